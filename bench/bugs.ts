@@ -20,25 +20,25 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { BugInfo } from '../src/kv/protocols/bug-info.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
-import { bugExamples } from '../src/kv/bugs/bug-examples.ts';
-import { bugList } from '../src/kv/bugs/bug-list.ts';
-import { bugsPage, type HuntedBugs } from '../src/kv/bugs/bug-page.ts';
+import { findBugExamples } from '../src/kv/bugs/bug-examples.ts';
+import { listBugs } from '../src/kv/bugs/bug-list.ts';
+import { renderBugsPage, type DetectionResults } from '../src/kv/bugs/bug-page.ts';
 import { fuzzRun } from '../src/harness/runner/fuzz-run.ts';
 import {
-  type Caught,
-  type HuntingWorld,
-  WORLDS,
-  huntExplored,
-  huntSimulated,
+  type Detections,
+  type DetectionMethod,
+  DETECTION_METHODS,
+  detectByExploration,
+  detectBySimulation,
 } from '../src/kv/bugs/hunt-bug.ts';
 import { prepareTest } from '../src/harness/plan/test-setup.ts';
 
-const FIGURES = new URL('../docs/bugs.json', import.meta.url);
+const RESULTS_FILE = new URL('../docs/bugs.json', import.meta.url);
 const PAGE = new URL('../docs/reference/bugs.md', import.meta.url);
 
 const { values: flags } = parseArgs({
   options: {
-    worlds: { type: 'string', default: WORLDS.join(',') },
+    worlds: { type: 'string', default: DETECTION_METHODS.join(',') },
     only: { type: 'string' },
     states: { type: 'string', default: '3000000' },
     seeds: { type: 'string', default: '2000' },
@@ -48,35 +48,39 @@ const { values: flags } = parseArgs({
   },
 });
 
-type Hunt = (bug: BugInfo) => Promise<Caught[HuntingWorld]>;
+type Hunt = (bug: BugInfo) => Promise<Detections[DetectionMethod]>;
 
-const HUNTS: Readonly<Record<HuntingWorld, Hunt>> = {
-  explore: (bug) => huntExplored(bug, { states: Number(flags.states) }),
-  sim: (bug) => simulated(bug, true),
-  clients: (bug) => simulated(bug, false),
-  real,
+const HUNTS: Readonly<Record<DetectionMethod, Hunt>> = {
+  explore: (bug) => detectByExploration(bug, { states: Number(flags.states) }),
+  sim: (bug) => searchSimulated(bug, true),
+  clients: (bug) => searchSimulated(bug, false),
+  real: searchReal,
 };
 
-async function simulated(bug: BugInfo, invariants: boolean): Promise<Caught[HuntingWorld]> {
+async function searchSimulated(
+  bug: BugInfo,
+  invariants: boolean,
+): Promise<Detections[DetectionMethod]> {
   if (bug.sim?.cannot !== undefined) return undefined;
   const limits = { seeds: Number(flags.seeds), seconds: Number(flags.seconds) };
-  return huntSimulated(bug, { ...limits, invariants });
+  return detectBySimulation(bug, { ...limits, invariants });
 }
 
 /**
  * Searches for a bug on real replica processes, with a private state directory that keeps the user's clusters
  * untouched.
  */
-async function real({ name }: BugInfo): Promise<Caught[HuntingWorld]> {
+async function searchReal({ name }: BugInfo): Promise<Detections[DetectionMethod]> {
   const scratch = await mkdtemp(join(tmpdir(), 'hermes-bugs-'));
   process.env['HERMES_STATE'] = join(scratch, 'state');
-  const began = performance.now();
-  const passed = (): number => (performance.now() - began) / 1000;
+  const start = performance.now();
+  const elapsedSeconds = (): number => (performance.now() - start) / 1000;
   const never = new AbortController().signal;
   try {
     const world = await prepareTest({ runtime: 'process', bugs: [name] });
     for (let seed = 1; seed <= Number(flags.runs); seed++) {
-      if (passed() > Number(flags.seconds)) return { tried: seed - 1, seconds: passed() };
+      if (elapsedSeconds() > Number(flags.seconds))
+        return { tried: seed - 1, seconds: elapsedSeconds() };
       const { results } = await fuzzRun(
         world,
         seed,
@@ -91,28 +95,29 @@ async function real({ name }: BugInfo): Promise<Caught[HuntingWorld]> {
         {},
       );
       const broke = results.anomalies[0]?.type ?? 'invalid';
-      if (results.valid === false) return { effort: seed, seconds: passed(), broke };
+      if (results.valid === false) return { effort: seed, seconds: elapsedSeconds(), broke };
     }
-    return { tried: Number(flags.runs), seconds: passed() };
+    return { tried: Number(flags.runs), seconds: elapsedSeconds() };
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
 }
 
 const only = flags.only?.toLowerCase().split(',');
-const wanted = PROTOCOL_NAMES.flatMap((name) => loadProtocol(name)?.bugs ?? []).filter(
-  ({ name, zoo }) => only?.some((asked) => asked === name || asked === zoo.toLowerCase()) ?? true,
+const selected = PROTOCOL_NAMES.flatMap((name) => loadProtocol(name)?.bugs ?? []).filter(
+  ({ name, zoo }) =>
+    only?.some((filter) => filter === name || filter === zoo.toLowerCase()) ?? true,
 );
-const worlds = flags.worlds.split(',') as HuntingWorld[];
-const before = JSON.parse(readFileSync(FIGURES, 'utf8')) as HuntedBugs;
-const bugs: Record<string, Caught> = { ...before.bugs };
+const worlds = flags.worlds.split(',') as DetectionMethod[];
+const before = JSON.parse(readFileSync(RESULTS_FILE, 'utf8')) as DetectionResults;
+const bugs: Record<string, Detections> = { ...before.bugs };
 const machine = `${platform()} ${arch()}, ${cpus().length} cores, Node ${process.versions.node}`;
 
-const isOver = (): boolean => performance.now() > Number(flags.minutes) * 60_000;
+const isOutOfTime = (): boolean => performance.now() > Number(flags.minutes) * 60_000;
 
-for (const bug of wanted)
+for (const bug of selected)
   for (const world of worlds) {
-    if (isOver()) break;
+    if (isOutOfTime()) break;
     const found = await HUNTS[world](bug).catch((error: unknown) => {
       console.log(`${bug.zoo} ${world}: ${String(error)}`);
       return undefined;
@@ -120,12 +125,12 @@ for (const bug of wanted)
     if (found === undefined) continue;
     bugs[bug.zoo] = { ...bugs[bug.zoo], [world]: found };
     console.log(`${bug.zoo.padEnd(5)} ${world.padEnd(8)} ${JSON.stringify(found)}`);
-    const figures: HuntedBugs = { machine, bugs };
-    writeFileSync(FIGURES, `${JSON.stringify(figures, null, 2)}\n`);
-    const listed = bugList();
-    writeFileSync(PAGE, bugsPage(listed, figures, await bugExamples(listed)));
+    const results: DetectionResults = { machine, bugs };
+    writeFileSync(RESULTS_FILE, `${JSON.stringify(results, null, 2)}\n`);
+    const listed = listBugs();
+    writeFileSync(PAGE, renderBugsPage(listed, results, await findBugExamples(listed)));
   }
-if (isOver())
+if (isOutOfTime())
   console.log(
     `Reached the ${flags.minutes}-minute limit; the remaining bugs keep their previous results.`,
   );

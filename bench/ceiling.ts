@@ -23,19 +23,19 @@ const [NEWLINE, MAP, CLOSE, LIST, END] = [0x0a, 0x7b, 0x7d, 0x5b, 0x5d];
 const [SPACE, COMMA, COLON, QUOTE] = [0x20, 0x2c, 0x3a, 0x22];
 const [ZERO, NINE, LETTER_I, LETTER_Y] = [0x30, 0x39, 0x69, 0x79];
 /** Lookup tables for the bytes that may precede a name or value, and for those that end a token. */
-const BEFORE = new Uint8Array(256);
-for (const c of Buffer.from(' ,:"')) BEFORE[c] = 1;
-const BEHIND = new Uint8Array(256);
-for (const c of Buffer.from(' ,"]}')) BEHIND[c] = 1;
+const IS_SEPARATOR = new Uint8Array(256);
+for (const c of Buffer.from(' ,:"')) IS_SEPARATOR[c] = 1;
+const IS_TERMINATOR = new Uint8Array(256);
+for (const c of Buffer.from(' ,"]}')) IS_TERMINATOR[c] = 1;
 const [PROCESS, TYPE, F, KEY, VALUE, TIME, NONE] = [1, 2, 3, 4, 5, 6, 0];
 
-function fieldOf(b: Buffer, from: number, length: number): number {
+function identifyField(b: Buffer, from: number, length: number): number {
   if (length === 4) return b[from + 1] === LETTER_Y ? TYPE : TIME;
   if (length === 5) return b[from] === LETTER_I ? NONE : VALUE;
   return length === 7 ? PROCESS : length === 1 ? F : KEY;
 }
 
-function word(b: Buffer, from: number, to: number): number {
+function internToken(b: Buffer, from: number, to: number): number {
   let hash = to - from;
   for (let p = from; p < to; p++) hash = (hash * 31 + (b[p] as number)) | 0;
   let known = words.get(hash);
@@ -56,7 +56,7 @@ function scan(b: Buffer, end: number): void {
       if (c === CLOSE) break;
       const name = p;
       while (c !== SPACE && c !== QUOTE) c = b[++p] as number;
-      const field = fieldOf(b, name, p - name);
+      const field = identifyField(b, name, p - name);
       while (c === SPACE || c === COLON || c === QUOTE) c = b[++p] as number;
       if (c >= ZERO && c <= NINE) {
         let x = 0;
@@ -66,11 +66,11 @@ function scan(b: Buffer, end: number): void {
         else if (field === VALUE) value[row] = x;
         else if (field === TIME) time[row] = x;
         else if (field === KEY) key[row] = x;
-      } else if (c === LIST) p = list(b, p);
+      } else if (c === LIST) p = parseList(b, p);
       else {
         const from = p;
         while (c !== SPACE && c !== COMMA && c !== QUOTE && c !== CLOSE) c = b[++p] as number;
-        const id = word(b, from, p);
+        const id = internToken(b, from, p);
         if (field === TYPE) type[row] = id;
         else if (field === F) f[row] = id;
         else if (field === VALUE) value[row] = -id;
@@ -81,7 +81,7 @@ function scan(b: Buffer, end: number): void {
 }
 
 /** Parses a list and returns the offset after it. */
-function list(b: Buffer, from: number): number {
+function parseList(b: Buffer, from: number): number {
   let depth = 0;
   let p = from;
   do {
@@ -95,10 +95,10 @@ function list(b: Buffer, from: number): number {
     }
     if (c === LIST) depth++;
     else if (c === END) depth--;
-    else if (BEFORE[c] === 0) {
+    else if (IS_SEPARATOR[c] === 0) {
       const begin = p;
-      while (BEHIND[b[p] as number] === 0) p++;
-      inner[filled++] = -word(b, begin, p);
+      while (IS_TERMINATOR[b[p] as number] === 0) p++;
+      inner[filled++] = -internToken(b, begin, p);
       continue;
     }
     p++;
@@ -109,14 +109,14 @@ function list(b: Buffer, from: number): number {
 const began = process.cpuUsage();
 const file = openSync(process.argv[2] as string, 'r');
 const bytes = Buffer.allocUnsafeSlow(8 << 20);
-for (let kept = 0; ;) {
-  const got = readSync(file, bytes, kept, bytes.length - kept, null);
-  if (got === 0) break;
-  const end = kept + got;
+for (let carried = 0; ;) {
+  const bytesRead = readSync(file, bytes, carried, bytes.length - carried, null);
+  if (bytesRead === 0) break;
+  const end = carried + bytesRead;
   const last = bytes.lastIndexOf(NEWLINE, end - 1) + 1;
   scan(bytes, last);
   bytes.copy(bytes, 0, last, end);
-  kept = end - last;
+  carried = end - last;
 }
 const { user, system } = process.cpuUsage(began);
 console.log(`${row} events, ${words.size} distinct tokens; CPU time in ms:`);

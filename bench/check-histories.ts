@@ -33,15 +33,15 @@ interface Client {
 
 /** Writes one history. The same shape always produces the same file. */
 export function writeHistory(path: string, shape: Shape): void {
-  const out = new Lines(path);
+  const out = new LineWriter(path);
   if (shape.notation !== 'edn') out.line('{"hermes":1,"model":"cas-register","initial":0}');
-  new Run(shape, out).all();
+  new HistoryGenerator(shape, out).all();
   out.close();
 }
 
-class Run {
+class HistoryGenerator {
   readonly #shape: Shape;
-  readonly #out: Lines;
+  readonly #out: LineWriter;
   readonly #random;
   readonly #state: Float64Array;
   readonly #clients: Client[];
@@ -51,7 +51,7 @@ class Run {
   #fresh = 0;
   #index = 0;
 
-  constructor(shape: Shape, out: Lines) {
+  constructor(shape: Shape, out: LineWriter) {
     this.#shape = shape;
     this.#out = out;
     this.#random = random(`bench/${JSON.stringify(shape)}`);
@@ -95,8 +95,8 @@ class Run {
     this.#started++;
     this.#running++;
     client.phase = 'called';
-    const gone = Math.floor((this.#started / operations) * (keys - keysAtOnce));
-    client.key = keys === 1 ? 0 : gone + this.#random.below(keysAtOnce);
+    const firstKey = Math.floor((this.#started / operations) * (keys - keysAtOnce));
+    client.key = keys === 1 ? 0 : firstKey + this.#random.below(keysAtOnce);
     client.f = this.#random.pick(['read', 'read', 'write', 'cas'] as const);
     client.a = client.f === 'write' ? this.#value() : (this.#state[client.key] as number);
     if (client.f === 'cas') {
@@ -129,9 +129,9 @@ class Run {
     const time = this.#index * 1000;
     if (this.#shape.notation === 'edn') {
       const plain = value === 'null' ? 'nil' : value.replace(',', ' ');
-      const said = this.#shape.keys === 1 ? plain : `[${key} ${plain}]`;
+      const encoded = this.#shape.keys === 1 ? plain : `[${key} ${plain}]`;
       this.#out.line(
-        `{:process ${process}, :type :${type}, :f :${f}, :value ${said}, :time ${time}, :index ${this.#index++}}`,
+        `{:process ${process}, :type :${type}, :f :${f}, :value ${encoded}, :time ${time}, :index ${this.#index++}}`,
       );
       return;
     }
@@ -142,7 +142,7 @@ class Run {
 }
 
 /** A buffered line writer. The output is compressed if the file name ends in `.gz`. */
-export class Lines {
+export class LineWriter {
   readonly #file: number;
   readonly #isGzip: boolean;
   #text = '';

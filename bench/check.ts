@@ -24,12 +24,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Shape, writeHistory } from './check-histories.ts';
-import { workingPorcupine } from './porcupine.ts';
-import { checkPacked } from '../src/checkers/check-packed.ts';
-import { judgeTxns } from '../src/checkers/elle/judge-transactions.ts';
+import { verifyPorcupine } from './porcupine.ts';
+import { checkColumnar } from '../src/checkers/check-packed.ts';
+import { checkTxnColumns } from '../src/checkers/elle/judge-transactions.ts';
 import type { Level } from '../src/checkers/elle/store.case.ts';
 import type { Verdict } from '../src/checkers/verdict.ts';
-import { readPacked } from '../src/history/columnar/read-packed.ts';
+import { readColumnar } from '../src/history/columnar/read-packed.ts';
 import { isTxnKind } from '../src/history/columnar/txns.ts';
 import { writeTxns } from './txn-histories.ts';
 
@@ -50,7 +50,7 @@ const { values: flags } = parseArgs({
   },
 });
 
-const porcupine = workingPorcupine(flags.porcupine);
+const porcupine = verifyPorcupine(flags.porcupine);
 const rows = flags.rows.split(',');
 const numbers = (text: string): number[] => text.split(',').map(Number);
 
@@ -95,8 +95,12 @@ function lastJson<T>(program: string, args: readonly string[], seconds: number):
 }
 
 /** Returns Porcupine's time and memory, and the ratio of its time to each entry of `ownMs`. */
-function peerOf(path: string, { operations, keys }: Shape, own: readonly number[]): string[] {
-  const none = own.map(() => '–');
+function measurePorcupine(
+  path: string,
+  { operations, keys }: Shape,
+  ownMs: readonly number[],
+): string[] {
+  const none = ownMs.map(() => '–');
   if (porcupine === '' || (keys === 1 && operations > PORCUPINE_MAX)) return ['–', ...none];
   const limit = Number(flags.limit);
   const found = lastJson<Peer>(
@@ -106,7 +110,7 @@ function peerOf(path: string, { operations, keys }: Shape, own: readonly number[
   );
   if (found === undefined) return ['failed', ...none];
   const ratios = (ms: number): string[] =>
-    own.map((mine) => (ms / mine).toFixed(ms / mine < 10 ? 1 : 0));
+    ownMs.map((mine) => (ms / mine).toFixed(ms / mine < 10 ? 1 : 0));
   if (found.valid === 'unknown')
     return [`> ${limit} s`, ...ratios(limit * 1000).map((ratio) => `> ${ratio}`)];
   const seconds = (found.checkMs / 1000).toFixed(2);
@@ -128,20 +132,20 @@ const print = (cells: readonly string[]): void =>
       .join(''),
   );
 
-function nameOf({ operations, clients, values, lostPermille, keys }: Shape): string {
+function describeShape({ operations, clients, values, lostPermille, keys }: Shape): string {
   const domain = values === 0 ? 'unique' : `${values} values`;
   const many = keys > 1 ? `, ${keys} keys` : '';
   return `${operations / 1000}k, ${clients} clients, ${domain}, ${lostPermille / 10} % lost${many}`;
 }
 
 /** The warm times, in milliseconds, of the rows without indeterminate operations. */
-const plain = new Map<string, number>();
+const baselineMs = new Map<string, number>();
 
 /** Returns the slowdown relative to the same row without indeterminate operations. */
-function timesPlain(shape: Shape, warmMs: number): string {
+function formatSlowdown(shape: Shape, warmMs: number): string {
   const twin = JSON.stringify({ ...shape, lostPermille: 0 });
-  if (shape.lostPermille === 0) plain.set(twin, warmMs);
-  const without = plain.get(twin);
+  if (shape.lostPermille === 0) baselineMs.set(twin, warmMs);
+  const without = baselineMs.get(twin);
   return shape.lostPermille === 0 || without === undefined ? '–' : (warmMs / without).toFixed(1);
 }
 
@@ -153,12 +157,14 @@ async function timed<T>(work: () => T | Promise<T>) {
 }
 
 async function measure(path: string) {
-  const read = await timed(() => readPacked(path));
+  const read = await timed(() => readColumnar(path));
   const history = read.result;
   if (history === undefined) throw new Error(`${path} is not supported by the columnar reader`);
   const { txns } = history;
   const check = (verdictOnly: boolean): Verdict | undefined =>
-    txns === undefined ? checkPacked(history, { verdictOnly }) : judgeTxns(txns, { verdictOnly });
+    txns === undefined
+      ? checkColumnar(history, { verdictOnly })
+      : checkTxnColumns(txns, { verdictOnly });
   const cold = await timed(() => check(true));
   let warmMs = Infinity;
   for (let i = 0; i < 3; i++) warmMs = Math.min(warmMs, (await timed(() => check(true))).wallMs);
@@ -194,9 +200,9 @@ function printRow(name: string, path: string, shape?: Shape): void {
   print([
     name,
     ...[coldMs, result?.cpuMs, warmMs].map(ms),
-    shape ? timesPlain(shape, warmMs) : '–',
+    shape ? formatSlowdown(shape, warmMs) : '–',
     ...[result?.readMs, result?.memoryMb, result?.proofMs].map(ms),
-    ...(shape ? peerOf(path, shape, [coldMs, warmMs]) : ['–', '–', '–']),
+    ...(shape ? measurePorcupine(path, shape, [coldMs, warmMs]) : ['–', '–', '–']),
     (loadavg()[0] as number).toFixed(1),
     result?.verdict ?? 'failed',
   ]);
@@ -207,7 +213,7 @@ function printTable(path: string): void {
   print(HEAD);
   for (const shape of shapes()) {
     writeHistory(path, shape);
-    printRow(nameOf(shape), path, shape);
+    printRow(describeShape(shape), path, shape);
   }
   for (const kind of rows.filter(isTxnKind))
     for (const level of flags.levels.split(',') as Level[])

@@ -22,7 +22,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { TxnKind } from '../src/history/columnar/txns.ts';
 import { writeHistory } from './check-histories.ts';
-import { workingPorcupine } from './porcupine.ts';
+import { verifyPorcupine } from './porcupine.ts';
 import { writeTxns } from './txn-histories.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
@@ -38,7 +38,7 @@ const { values: flags } = parseArgs({
   },
 });
 const operations = Number(flags.operations);
-const porcupine = workingPorcupine(flags.porcupine);
+const porcupine = verifyPorcupine(flags.porcupine);
 
 interface Row {
   readonly name: string;
@@ -73,7 +73,7 @@ function* rows(): Iterable<Row> {
 }
 
 /** Returns the CPU time of a program across all its threads, in seconds. Throws if the program fails. */
-function cpuOf(program: string, args: readonly string[]): number {
+function measureCpu(program: string, args: readonly string[]): number {
   const script = 'TIMEFORMAT="%U %S"; time "$0" "$@" > /dev/null';
   const { status, stderr } = spawnSync('bash', ['-c', script, program, ...args], {
     encoding: 'utf8',
@@ -87,8 +87,8 @@ function cpuOf(program: string, args: readonly string[]): number {
 function measure(row: Row, path: string): string[] {
   row.write(path);
   const initial = row.keys === undefined ? [] : ['--init', '0'];
-  const own = (): number =>
-    cpuOf(process.execPath, [here('../bin/run.js'), 'check', '--no-report', ...initial, path]);
+  const measureHermes = (): number =>
+    measureCpu(process.execPath, [here('../bin/run.js'), 'check', '--no-report', ...initial, path]);
   // Exclude Node's startup time, which makes the baseline stricter.
   const ceiling = (): number => {
     const { stdout } = spawnSync(process.execPath, [here('./ceiling.ts'), path], {
@@ -96,21 +96,23 @@ function measure(row: Row, path: string): string[] {
     });
     return Number(stdout.trim().split('\n').at(-1)) / 1000;
   };
-  let [least, plain, elapsed] = [Infinity, Infinity, Infinity];
+  let [minCpu, minCeiling, elapsed] = [Infinity, Infinity, Infinity];
   for (let round = 0; round < Number(flags.rounds); round++) {
     const began = performance.now();
-    least = Math.min(least, own());
+    minCpu = Math.min(minCpu, measureHermes());
     elapsed = Math.min(elapsed, (performance.now() - began) / 1000);
-    plain = Math.min(plain, ceiling());
+    minCeiling = Math.min(minCeiling, ceiling());
   }
-  const asked = porcupine !== '' && (row.keys ?? 1) > 1 && path.endsWith('.jsonl');
-  const peer = asked ? cpuOf(porcupine, ['-init', '0', '-limit', '600', path]) : undefined;
+  const runsPorcupine = porcupine !== '' && (row.keys ?? 1) > 1 && path.endsWith('.jsonl');
+  const peer = runsPorcupine
+    ? measureCpu(porcupine, ['-init', '0', '-limit', '600', path])
+    : undefined;
   return [
     row.name,
-    least.toFixed(2),
-    `${plain.toFixed(2)}, × ${(least / plain).toFixed(1)}`,
-    peer === undefined ? '–' : `${peer.toFixed(1)}, × ${(least / peer).toFixed(2)}`,
-    `${elapsed.toFixed(2)}, × ${(elapsed / plain).toFixed(1)}`,
+    minCpu.toFixed(2),
+    `${minCeiling.toFixed(2)}, × ${(minCpu / minCeiling).toFixed(1)}`,
+    peer === undefined ? '–' : `${peer.toFixed(1)}, × ${(minCpu / peer).toFixed(2)}`,
+    `${elapsed.toFixed(2)}, × ${(elapsed / minCeiling).toFixed(1)}`,
   ];
 }
 

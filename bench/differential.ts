@@ -10,10 +10,10 @@ import { random } from '../src/base/random.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
 import { type Call, callsByKey } from '../src/checkers/calls.ts';
 import { bruteForce } from '../src/checkers/linearizability/brute-force.ts';
-import { type Algorithm, judgeKey } from '../src/checkers/linearizability/judge-key.ts';
-import { judgeFrontier } from '../src/checkers/linearizability/frontier/judge.ts';
+import { type Algorithm, checkKey } from '../src/checkers/linearizability/judge-key.ts';
+import { checkFrontier } from '../src/checkers/linearizability/frontier/judge.ts';
 import { modelTask } from '../src/checkers/linearizability/frontier/model-task.ts';
-import { Follower } from '../src/checkers/online/follower.ts';
+import { OnlineChecker } from '../src/checkers/online/follower.ts';
 import { verifyLinearization } from '../src/checkers/linearizability/verify.ts';
 import { type ObjectKind, builtInModel } from '../src/checkers/models/models.ts';
 import {
@@ -75,71 +75,73 @@ const NAMES: Readonly<Record<ObjectKind, string>> = {
 const ALGORITHMS: readonly Algorithm[] = ['auto', 'frontier', 'wgl'];
 
 /** Describes the first disagreement between the algorithms on this history, if any. */
-function disagreement(
+function findDisagreement(
   kind: ObjectKind,
   calls: readonly Call[],
   initial: Value,
 ): string | undefined {
   const plain = builtInModel(kind, [], initial);
   const model = builtInModel(kind, calls, initial);
-  const right = bruteForce(calls, model);
-  if (kind !== 'register' && bruteForce(calls, plain) !== right)
+  const expected = bruteForce(calls, model);
+  if (kind !== 'register' && bruteForce(calls, plain) !== expected)
     return 'the model with lookahead disagrees with the plain model';
   for (const algorithm of ALGORITHMS) {
-    const { answer, by } = judgeKey({ calls, kind, initial, model, algorithm, limits: {} });
+    const { answer, by } = checkKey({ calls, kind, initial, model, algorithm, limits: {} });
     if (answer.type !== 'valid' && answer.type !== 'invalid') return `${algorithm}: ${answer.type}`;
-    if ((answer.type === 'valid') !== right) return `${algorithm} (${by}) returned ${answer.type}`;
-    const wrong = answer.type === 'valid' && verifyLinearization(calls, answer.order, model);
-    if (wrong) return `${algorithm} (${by}): ${wrong}`;
+    if ((answer.type === 'valid') !== expected)
+      return `${algorithm} (${by}) returned ${answer.type}`;
+    const problem = answer.type === 'valid' && verifyLinearization(calls, answer.order, model);
+    if (problem) return `${algorithm} (${by}): ${problem}`;
   }
-  const { answer } = judgeFrontier(modelTask(calls, model), {});
-  return (answer.type === 'valid') === right
+  const { answer } = checkFrontier(modelTask(calls, model), {});
+  return (answer.type === 'valid') === expected
     ? undefined
     : `model-based frontier search returned ${answer.type}`;
 }
 
 /** Describes the error that the online checker made on this history, if any. */
-function followedWrong(
+function findOnlineError(
   kind: ObjectKind,
   events: readonly HistoryEvent[],
   initial: Value,
-  right: boolean,
+  expected: boolean,
 ): string | undefined {
-  const follower = new Follower({ hermes: 1, model: NAMES[kind], initial });
-  for (const event of events) follower.take(event);
-  follower.finish();
-  const found = follower.violation;
+  const online = new OnlineChecker({ hermes: 1, model: NAMES[kind], initial });
+  for (const event of events) online.take(event);
+  online.finish();
+  const found = online.violation;
   if (found !== undefined)
-    return right
+    return expected
       ? `the online checker reported a violation at event ${found.invoke.index}`
       : undefined;
-  if (follower.progress.left > 0) return undefined;
+  if (online.progress.left > 0) return undefined;
   // The online checker may miss violations, such as those involving appends without a result or dequeues from an empty
   // queue.
-  if (right) followed++;
+  if (expected) passedOnline++;
   else missed++;
   return undefined;
 }
 
 const total = Number(process.argv[2] ?? 1_000_000);
 const label = `differential/${process.argv[3] ?? 'fixed'}`;
-let [valid, invalid, followed, missed] = [0, 0, 0, 0];
+let [valid, invalid, passedOnline, missed] = [0, 0, 0, 0];
 for (let i = 0; i < total; i++) {
   const [kind, family] = FAMILIES[i % FAMILIES.length] as (typeof FAMILIES)[number];
   const events = randomEvents(random(`${label}/${i}`), family);
   const { calls } = callsByKey(events)[0] ?? { calls: [] };
-  const right = bruteForce(calls, builtInModel(kind, calls, family.initial));
-  const wrong =
-    disagreement(kind, calls, family.initial) ?? followedWrong(kind, events, family.initial, right);
-  if (wrong !== undefined) {
-    console.error(`${family.name}, history ${i}: ${wrong}`);
+  const expected = bruteForce(calls, builtInModel(kind, calls, family.initial));
+  const problem =
+    findDisagreement(kind, calls, family.initial) ??
+    findOnlineError(kind, events, family.initial, expected);
+  if (problem !== undefined) {
+    console.error(`${family.name}, history ${i}: ${problem}`);
     for (const event of events) console.error(JSON.stringify(event));
     process.exit(1);
   }
-  if (right) valid++;
+  if (expected) valid++;
   else invalid++;
   if ((i + 1) % 100_000 === 0) console.log(`${i + 1} histories`);
 }
 console.log(
-  `${total} histories (${valid} linearizable, ${invalid} not; ${followed} passed online, ${missed} violations found only offline): no disagreement`,
+  `${total} histories (${valid} linearizable, ${invalid} not; ${passedOnline} passed online, ${missed} violations found only offline): no disagreement`,
 );

@@ -11,19 +11,19 @@
 import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
 import type { Bounds } from '../src/kv/protocols/model/bounds.ts';
 import { count } from '../src/base/figures.ts';
-import { ROWS } from '../src/kv/protocols/hermes/configurations.ts';
+import { EXPLORED_CONFIGURATIONS } from '../src/kv/protocols/hermes/configurations.ts';
 import { parseConfiguration } from '../src/kv/explore/configurations.ts';
 import { explore } from '../src/kv/explore/explore.ts';
 import { hermesModel } from '../src/kv/protocols/hermes/model.ts';
 
-interface Measured {
+interface Measurement {
   readonly valid: boolean | 'unknown';
   readonly distinct: number;
   readonly line: string;
 }
 
-async function measure(name: string, more: Partial<Bounds> = {}): Promise<Measured> {
-  const bounds = { ...(parseConfiguration(name, hermes) as Bounds), ...more };
+async function measure(name: string, overrides: Partial<Bounds> = {}): Promise<Measurement> {
+  const bounds = { ...(parseConfiguration(name, hermes) as Bounds), ...overrides };
   const before = process.cpuUsage();
   const { valid, search, seconds } = await explore(hermesModel(bounds), {
     onProgress: ({ distinct }, s) =>
@@ -44,11 +44,11 @@ async function measure(name: string, more: Partial<Bounds> = {}): Promise<Measur
   return { valid, distinct: search.distinct, line: cells.join('  ') };
 }
 
-const HEAD =
+const HEADER =
   'configuration                      valid         states     distinct  depth   cpu       wall     states/s  bytes';
 
-async function rates(): Promise<void> {
-  console.log(HEAD);
+async function printRates(): Promise<void> {
+  console.log(HEADER);
   const rows: readonly (readonly [string, Partial<Bounds>])[] = [
     ['3-w110', { reduce: false }],
     ['3-w110', {}],
@@ -56,29 +56,30 @@ async function rates(): Promise<void> {
     ['3-r111', {}],
     ['3-r110-rem1', {}],
   ];
-  for (const [name, more] of rows) {
-    const title = more.reduce === false ? `${name}, no reduction` : name;
-    console.log(`${title.padEnd(32)}  ${(await measure(name, more)).line}`);
+  for (const [name, overrides] of rows) {
+    const title = overrides.reduce === false ? `${name}, no reduction` : name;
+    console.log(`${title.padEnd(32)}  ${(await measure(name, overrides)).line}`);
   }
 }
 
 /** Returns false if a configuration is not valid or its state count differs from the pinned one. */
-async function table(words: readonly string[]): Promise<boolean> {
-  const most = words.length === 0 ? 1_000_000 : Number(words[0]);
-  const rows = ROWS.filter(({ name, states = Infinity }) =>
-    Number.isNaN(most) ? words.includes(name) : states <= most,
+async function checkTable(words: readonly string[]): Promise<boolean> {
+  const maxStates = words.length === 0 ? 1_000_000 : Number(words[0]);
+  const rows = EXPLORED_CONFIGURATIONS.filter(({ name, states = Infinity }) =>
+    Number.isNaN(maxStates) ? words.includes(name) : states <= maxStates,
   );
-  console.log(`${HEAD}  reference model`);
-  let good = true;
+  console.log(`${HEADER}  reference model`);
+  let passed = true;
   for (const { name, rules, states } of rows) {
     const { valid, distinct, line } = await measure(name);
-    const as = states === undefined || states === distinct ? '' : `  expected ${count(states)}`;
-    good &&= valid === true && as === '';
-    console.log(`${name.padEnd(32)}  ${line}  ${count(rules).padStart(13)}${as}`);
+    const mismatch =
+      states === undefined || states === distinct ? '' : `  expected ${count(states)}`;
+    passed &&= valid === true && mismatch === '';
+    console.log(`${name.padEnd(32)}  ${line}  ${count(rules).padStart(13)}${mismatch}`);
   }
-  return good;
+  return passed;
 }
 
-const [what, ...words] = process.argv.slice(2);
-if (what === 'table') process.exitCode = (await table(words)) ? 0 : 1;
-else await rates();
+const [subcommand, ...words] = process.argv.slice(2);
+if (subcommand === 'table') process.exitCode = (await checkTable(words)) ? 0 : 1;
+else await printRates();

@@ -18,15 +18,15 @@ import { checkHistory } from '../src/checkers/check.ts';
 import { parseHistory } from '../src/history/read.ts';
 import { isProgram } from '../src/base/modules/is-program.ts';
 import type { Finding } from '../src/kv/bugs/finding.ts';
-import { findingNamed, FINDINGS, isShown } from '../src/kv/bugs/findings.ts';
+import { getFinding, FINDINGS, isReproduced } from '../src/kv/bugs/findings.ts';
 import type { Results } from '../src/harness/runner/results.ts';
 
-interface Shown {
+interface FindingRun {
   readonly seen: Results;
   readonly held: Results | null;
 }
 
-interface Manner {
+interface CountOptions {
   readonly tries: number;
   readonly record: boolean;
 }
@@ -34,42 +34,42 @@ interface Manner {
 /** Prints the reproduction rates. Returns true if all are high enough and all control runs were valid. */
 export async function countFindings(
   names: readonly string[],
-  { tries, record }: Manner,
+  { tries, record }: CountOptions,
 ): Promise<boolean> {
-  const chosen = names.length === 0 ? FINDINGS : names.map(findingNamed);
+  const chosen = names.length === 0 ? FINDINGS : names.map(getFinding);
   const dir = await mkdtemp(join(tmpdir(), 'hermes-findings-'));
-  let good = true;
+  let passed = true;
   try {
     for (const finding of chosen) {
       const { name } = finding;
       const began = Date.now();
-      const runs: Shown[] = [];
-      for (let seed = 1; seed <= tries; seed++) runs.push(await show(name, seed, dir));
-      const seen = runs.filter((run) => isShown(finding, run.seen));
+      const runs: FindingRun[] = [];
+      for (let seed = 1; seed <= tries; seed++) runs.push(await runFinding(name, seed, dir));
+      const seen = runs.filter((run) => isReproduced(finding, run.seen));
       const held = String(runs[0]?.held?.valid);
       const seconds = Math.round((Date.now() - began) / 1000 / (tries + 1));
       console.log(
         `${name.padEnd(26)}${seen.length} of ${tries}   ${seconds} s each   control run valid: ${held}`,
       );
-      if (record && seen[0] !== undefined) await keep(finding, seen[0].seen);
-      good &&= seen.length >= 0.8 * tries && held === 'true';
+      if (record && seen[0] !== undefined) await saveHistory(finding, seen[0].seen);
+      passed &&= seen.length >= 0.8 * tries && held === 'true';
     }
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
-  return good;
+  return passed;
 }
 
-function show(name: string, seed: number, dir: string): Promise<Shown> {
+function runFinding(name: string, seed: number, dir: string): Promise<FindingRun> {
   const line = `bin/dev.js findings ${name} --seed ${seed} --json --store ${join(dir, 'runs')}`;
   const argv = [...line.split(' '), ...(seed === 1 ? [] : ['--no-control'])];
   const cwd = new URL('..', import.meta.url);
   const env = { ...process.env, HERMES_STATE: join(dir, 'state') };
   return new Promise((resolve, reject) => {
     execFile(process.execPath, argv, { cwd, env, maxBuffer: 1e9 }, (_, stdout, stderr) => {
-      const said = JSON.parse(stdout || '{}') as Partial<Shown>;
-      if (said.seen === undefined) reject(new Error(stderr));
-      else resolve(said as Shown);
+      const output = JSON.parse(stdout || '{}') as Partial<FindingRun>;
+      if (output.seen === undefined) reject(new Error(stderr));
+      else resolve(output as FindingRun);
     });
   });
 }
@@ -77,14 +77,16 @@ function show(name: string, seed: number, dir: string): Promise<Shown> {
 /**
  * Saves a prefix of the history that extends past the first anomaly and is long enough for the checker to detect it.
  */
-async function keep(finding: Finding, { anomalies, files }: Results): Promise<void> {
+async function saveHistory(finding: Finding, { anomalies, files }: Results): Promise<void> {
   const text = await readFile(files['history'] as string, 'utf8');
   const [header, ...lines] = text.trimEnd().split('\n');
-  const showing = anomalies.filter((each) => isShown(finding, { valid: false, anomalies: [each] }));
+  const showing = anomalies.filter((each) =>
+    isReproduced(finding, { valid: false, anomalies: [each] }),
+  );
   const last = Math.min(...showing.map(({ operations }) => Math.max(...operations)));
   const upTo = (end: number): string => [header, ...lines.slice(0, end), ''].join('\n');
   const shows = (end: number): boolean =>
-    isShown(finding, checkHistory(parseHistory(upTo(end)).history));
+    isReproduced(finding, checkHistory(parseHistory(upTo(end)).history));
   let end = last + 50;
   while (end < lines.length && !shows(end)) end *= 2;
   const file = new URL(`../histories/findings/${finding.name}.jsonl.gz`, import.meta.url);
@@ -99,6 +101,6 @@ if (isProgram(import.meta.url)) {
       record: { type: 'boolean', default: false },
     },
   });
-  const manner = { tries: Number(values.tries), record: values.record };
-  if (!(await countFindings(positionals, manner))) process.exitCode = 1;
+  const options = { tries: Number(values.tries), record: values.record };
+  if (!(await countFindings(positionals, options))) process.exitCode = 1;
 }

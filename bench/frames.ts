@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
 /** A script for the page that collects frame timestamps for five seconds. */
-const DRAWN = `new Promise((done) => {
+const COLLECT_FRAMES = `new Promise((done) => {
   const all = [];
   const draw = (now) => {
     all.push(now);
@@ -24,7 +24,7 @@ for (const width of [1280, 390])
     const tab = await browser.newPage({ viewport: { width, height: 900 } });
     await tab.goto(`file://${page}#protocol=${protocol}&nodes=7&seed=3`);
     await tab.waitForTimeout(1000);
-    const times = await tab.evaluate<number[]>(DRAWN);
+    const times = await tab.evaluate<number[]>(COLLECT_FRAMES);
     const gaps = times.slice(1).map((time, i) => time - (times[i] as number));
     const rate = (1000 * gaps.length) / gaps.reduce((sum, gap) => sum + gap, 0);
     console.log(

@@ -6,7 +6,7 @@
  * `write` is a complete update at its coordinator (request, two ACKs, response), `follow` is the same update at a
  * follower (INV, VAL), and `read` reads a Valid key.
  */
-import { timingOf } from '../src/kv/protocols/protocol.ts';
+import { scaledTiming } from '../src/kv/protocols/protocol.ts';
 import { NO_EFFECTS, type Config, type Effects } from '../src/kv/protocols/machine.ts';
 import type { HermesMessage, Inv } from '../src/kv/protocols/hermes/messages.ts';
 import { hermesDataPath } from '../src/kv/protocols/hermes/data-path.ts';
@@ -16,22 +16,22 @@ const KEYS = Array.from({ length: 10_000 }, (_, i) => `key:${i}`);
 const VALUE = Buffer.alloc(32, 'x');
 
 let sent: HermesMessage | undefined;
-let answers = 0;
+let responses = 0;
 const out: Effects<HermesMessage, never> = {
   ...NO_EFFECTS,
   send(_to, message) {
     sent = message;
   },
   reply() {
-    answers++;
+    responses++;
   },
 };
 
-function node(self: number) {
+function createNode(self: number) {
   const config: Config = {
     self,
     members: [0, 1, 2],
-    timing: timingOf(hermesDataPath),
+    timing: scaledTiming(hermesDataPath),
     options: {},
     bugs: new Set(),
     seed: 1,
@@ -51,9 +51,9 @@ function measure(name: string, count: number, run: (i: number) => void): void {
   console.log(`${name.padEnd(8)} ${Math.round(best / 1000)} k/s`);
 }
 
-const one = { id: 1, inc: 1 };
-const two = { id: 2, inc: 1 };
-const coordinator = node(0);
+const measurement = { id: 1, inc: 1 };
+const peer2 = { id: 2, inc: 1 };
+const coordinator = createNode(0);
 let now = 0;
 measure('write', 500_000, (i) => {
   now += 10;
@@ -61,25 +61,25 @@ measure('write', 500_000, (i) => {
   machine.step(coordinator, { kind: 'request', id: i, command, deadlineUs: now + 1e6 }, now, out);
   const { key, epoch, ts } = sent as Inv;
   const ack = { kind: 'ACK', key, epoch, ts, sup: false } as const;
-  machine.step(coordinator, { kind: 'message', from: one, message: ack }, now, out);
-  machine.step(coordinator, { kind: 'message', from: two, message: ack }, now, out);
+  machine.step(coordinator, { kind: 'message', from: measurement, message: ack }, now, out);
+  machine.step(coordinator, { kind: 'message', from: peer2, message: ack }, now, out);
 });
 
-const follower = node(1);
-const zero = { id: 0, inc: 1 };
+const follower = createNode(1);
+const peer0 = { id: 0, inc: 1 };
 let version = 0;
 measure('follow', 500_000, (i) => {
   const key = KEYS[i % KEYS.length] as string;
   if (i % KEYS.length === 0) version += 2;
   const ts = { v: version, c: 0, g: 1 };
   const inv = { kind: 'INV', key, epoch: 1, ts, rmw: false, value: VALUE, re: false } as const;
-  machine.step(follower, { kind: 'message', from: zero, message: inv }, now, out);
+  machine.step(follower, { kind: 'message', from: peer0, message: inv }, now, out);
   const val = { kind: 'VAL', key, epoch: 1, ts } as const;
-  machine.step(follower, { kind: 'message', from: zero, message: val }, now, out);
+  machine.step(follower, { kind: 'message', from: peer0, message: val }, now, out);
 });
 
 measure('read', 2_000_000, (i) => {
   const command = { f: 'get', key: KEYS[i % KEYS.length] as string } as const;
   machine.step(follower, { kind: 'request', id: i, command, deadlineUs: now + 1e6 }, now, out);
 });
-console.log(`${answers} responses`);
+console.log(`${responses} responses`);

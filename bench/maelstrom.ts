@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
-const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+const resolvePath = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
 const { values: flags } = parseArgs({
   options: {
@@ -34,31 +34,39 @@ lines.on('line', (line) => {
 });
 `;
 
-const folder = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
-const askedAt = join(folder, 'asked-at');
+const dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
+const firstRequestFile = join(dir, 'asked-at');
 
 function maelstrom(...args: string[]): { results: { stats: { count: number } } } {
-  const words = [here('../bin/run.js'), 'maelstrom', 'test', '--json', '--store', folder, ...args];
-  const env = { ...process.env, ASKED_AT: askedAt };
+  const argv = [
+    resolvePath('../bin/run.js'),
+    'maelstrom',
+    'test',
+    '--json',
+    '--store',
+    dir,
+    ...args,
+  ];
+  const env = { ...process.env, ASKED_AT: firstRequestFile };
   const options = { env, maxBuffer: 2 ** 28 };
-  return JSON.parse(execFileSync(process.execPath, words, options).toString());
+  return JSON.parse(execFileSync(process.execPath, argv, options).toString());
 }
 
 try {
   console.log(`Node ${process.version}, ${cpus().length} × ${cpus()[0]?.model}`);
-  const echo = join(folder, 'echo.cjs');
+  const echo = join(dir, 'echo.cjs');
   writeFileSync(echo, ECHO, { mode: 0o755 });
   const began = Date.now();
   maelstrom('-w', 'echo', '--bin', echo, '--node-count', '1', '--time-limit', '2', '--rate', '50');
-  console.log(`time to first request: ${Number(readFileSync(askedAt)) - began} ms`);
+  console.log(`time to first request: ${Number(readFileSync(firstRequestFile)) - began} ms`);
 
   const { nodes, rate, seconds } = flags;
   const load = ['--node-count', nodes, '--rate', rate, '--time-limit', seconds];
-  const program = here('../examples/maelstrom/broadcast.ts');
+  const program = resolvePath('../examples/maelstrom/broadcast.ts');
   const { results } = maelstrom('-w', 'broadcast', '--bin', program, ...load);
-  const made = results.stats.count - Number(nodes); // Exclude the final read of each node.
-  const perSecond = Math.round(made / Number(seconds));
+  const requests = results.stats.count - Number(nodes); // Exclude the final read of each node.
+  const perSecond = Math.round(requests / Number(seconds));
   console.log(`${nodes} nodes, target ${rate} requests/s: achieved ${perSecond}`);
 } finally {
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 }

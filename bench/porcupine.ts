@@ -15,7 +15,7 @@ const TINY = `{:process 0 :type :invoke :f :write :value 1}
  * output and exits with status 254 if it does not report the test history as valid. An empty string means that
  * Porcupine is not used.
  */
-export function workingPorcupine(program: string): string {
+export function verifyPorcupine(program: string): string {
   if (program === '') return '';
   const dir = mkdtempSync(join(tmpdir(), 'hermes-porcupine-'));
   const file = join(dir, 'tiny.edn');
@@ -25,7 +25,7 @@ export function workingPorcupine(program: string): string {
   });
   rmSync(dir, { recursive: true });
   if (stdout?.includes('"valid":true')) return program;
-  const said = error?.message ?? `${stderr}${stdout}`.trim();
-  console.error(`${program} failed to check a two-operation history: ${said}`);
+  const output = error?.message ?? `${stderr}${stdout}`.trim();
+  console.error(`${program} failed to check a two-operation history: ${output}`);
   process.exit(254);
 }

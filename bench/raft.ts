@@ -6,19 +6,19 @@
  */
 import type { NodeId } from '../src/base/operation.ts';
 import type { Effects } from '../src/kv/protocols/machine.ts';
-import { type Protocol, timingOf } from '../src/kv/protocols/protocol.ts';
+import { type Protocol, scaledTiming } from '../src/kv/protocols/protocol.ts';
 import { loadProtocol } from '../src/kv/protocols/protocols.ts';
 
 const COMMANDS = 50_000;
 
 class Cluster {
-  answered = 0;
+  completed = 0;
   readonly #protocol: Protocol;
   readonly #states: unknown[] = [];
   readonly #written: number[] = [];
   readonly #sinks: Effects<unknown, unknown>[];
   /** The undelivered messages, as `[to, from, message]`. */
-  #mail: (readonly [NodeId, NodeId, unknown])[] = [];
+  #queue: (readonly [NodeId, NodeId, unknown])[] = [];
   readonly #timers: Set<string>[];
 
   constructor(protocol: Protocol, members: number) {
@@ -31,7 +31,7 @@ class Cluster {
       const config = {
         self,
         members: ids,
-        timing: timingOf(protocol),
+        timing: scaledTiming(protocol),
         options: {},
         bugs: NO_BUGS,
         seed: 1,
@@ -72,10 +72,10 @@ class Cluster {
   }
 
   settle(): void {
-    while (this.#mail.length > 0) {
-      const mail = this.#mail;
-      this.#mail = [];
-      for (const [to, from, message] of mail)
+    while (this.#queue.length > 0) {
+      const batch = this.#queue;
+      this.#queue = [];
+      for (const [to, from, message] of batch)
         this.#step(to, { kind: 'message', from: { id: from, inc: 1 }, message });
     }
   }
@@ -87,20 +87,20 @@ class Cluster {
 
   #write(id: NodeId): void {
     const { machine } = this.#protocol;
-    let told = this.#told[id] ?? 0;
-    while (told < (this.#written[id] as number)) {
-      told = this.#told[id] = this.#written[id] as number;
-      machine.step(this.#states[id], { kind: 'durable', lsn: told }, 0, this.#sinks[id]!);
+    let durableLsn = this.#durableLsns[id] ?? 0;
+    while (durableLsn < (this.#written[id] as number)) {
+      durableLsn = this.#durableLsns[id] = this.#written[id] as number;
+      machine.step(this.#states[id], { kind: 'durable', lsn: durableLsn }, 0, this.#sinks[id]!);
     }
   }
 
-  readonly #told: number[] = [];
+  readonly #durableLsns: number[] = [];
 
   #sink(id: NodeId): Effects<unknown, unknown> {
     return {
       // Every write is durable by the end of the step, so messages need not be delayed.
-      send: (to, message) => void this.#mail.push([to, id, message]),
-      reply: () => void this.answered++,
+      send: (to, message) => void this.#queue.push([to, id, message]),
+      reply: () => void this.completed++,
       append: () => ++(this.#written[id] as number),
       checkpoint: () => ++(this.#written[id] as number),
       reborn() {},
@@ -121,8 +121,8 @@ for (const members of [1, 3, 5, 7]) {
     const before = process.cpuUsage();
     cluster.ask(COMMANDS);
     const { user, system } = process.cpuUsage(before);
-    if (cluster.answered !== COMMANDS)
-      throw new Error(`Only ${cluster.answered} of ${COMMANDS} commands completed.`);
+    if (cluster.completed !== COMMANDS)
+      throw new Error(`Only ${cluster.completed} of ${COMMANDS} commands completed.`);
     return (user + system) / COMMANDS;
   });
   console.log(

@@ -5,7 +5,7 @@
  *     node bench/resp-ceiling.ts PORT
  */
 import { latin1Text } from '../src/base/encodings.ts';
-import { keep } from '../src/base/memory.ts';
+import { copyBytes } from '../src/base/memory.ts';
 import { createServer } from 'node:net';
 import { Writer } from '../src/base/bytes.ts';
 import { RequestParser } from '../src/kv/resp/resp-request.ts';
@@ -18,19 +18,19 @@ const server = createServer((socket) => {
   const out = new Writer(1024);
   socket.setNoDelay(true);
   socket.on('error', () => socket.destroy());
-  socket.on('data', (piece: Uint8Array) => {
-    parser.push(piece);
-    for (let args = parser.next(); args !== undefined; args = parser.next()) answer(args, out);
+  socket.on('data', (chunk: Uint8Array) => {
+    parser.push(chunk);
+    for (let args = parser.next(); args !== undefined; args = parser.next()) respond(args, out);
     socket.write(Buffer.from(out.view()));
     out.reset();
   });
 });
 
-function answer(args: readonly Uint8Array[], out: Writer): void {
+function respond(args: readonly Uint8Array[], out: Writer): void {
   const [name, key, value] = args as [Uint8Array, Uint8Array | undefined, Uint8Array | undefined];
   switch (latin1Text(name).toUpperCase()) {
     case 'SET':
-      data.set(latin1Text(key as Uint8Array), keep(value as Uint8Array));
+      data.set(latin1Text(key as Uint8Array), copyBytes(value as Uint8Array));
       return writeOk(out);
     case 'GET': {
       const found = data.get(latin1Text(key as Uint8Array));

@@ -22,20 +22,20 @@ const rounds = Number(process.argv[2] ?? 3);
 const requests = Number(process.argv[3] ?? 200_000);
 const profile = process.env['HERMES_BENCH_PROFILE'];
 
-const SHAPES = [
+const LOADS = [
   { name: '-P 16', args: ['-P', '16'], requests },
   { name: '-P 16 -r 100000', args: ['-P', '16', '-r', '100000'], requests },
   { name: '-P 1', args: ['-P', '1'], requests: Math.ceil(requests / 4) },
 ];
 
 /** Reference results in operations per second: the best of several runs on two idle cores. */
-const KNOWN = {
+const REFERENCE_RESULTS = {
   'redis-server': { '-P 16': 590_000, '-P 1': 120_000 },
   'bare Node server': { '-P 16': 395_000, '-P 1': 58_000 },
   'minimal prototype, 3 nodes': { '-P 16': 151_000, '-P 1': 18_300 },
 } as const;
 
-interface Measured {
+interface Measurement {
   /** The number of requests per second. */
   readonly rate: number;
   /** The CPU time per request for each process, in µs. */
@@ -62,7 +62,7 @@ async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-async function listening(port: number): Promise<void> {
+async function waitForPort(port: number): Promise<void> {
   for (let tries = 0; tries < 200; tries++) {
     const socket = connect(port, '127.0.0.1');
     const up = await new Promise((done) => {
@@ -105,8 +105,8 @@ async function benchmark(
   port: number,
   processes: readonly ChildProcess[],
   operation: 'set' | 'get',
-  shape: (typeof SHAPES)[number],
-): Promise<Measured> {
+  shape: (typeof LOADS)[number],
+): Promise<Measurement> {
   const before = processes.map(cpuMs);
   const { stdout } = await run('redis-benchmark', [
     ...['-h', '127.0.0.1', '-p', String(port), '-t', operation, '-c', '50', '-d', '32', '--csv'],
@@ -132,15 +132,20 @@ function cpuMs(child: ChildProcess): number {
   }
 }
 
-function row(shape: string, operation: string, ceiling: Measured[], ours: Measured[]): string {
-  const [bare, replica] = [ceiling, ours].map((list) => median(list.map((m) => m.rate))) as [
+function row(
+  shape: string,
+  operation: string,
+  ceiling: Measurement[],
+  replicated: Measurement[],
+): string {
+  const [bare, replica] = [ceiling, replicated].map((list) => median(list.map((m) => m.rate))) as [
     number,
     number,
   ];
   const cpu = [
     median(ceiling.map((m) => m.cpuUs[0] as number)),
-    median(ours.map((m) => m.cpuUs[0] as number)),
-    median(ours.map((m) => m.cpuUs.reduce((sum, us) => sum + us))),
+    median(replicated.map((m) => m.cpuUs[0] as number)),
+    median(replicated.map((m) => m.cpuUs.reduce((sum, us) => sum + us))),
   ];
   const cells = [thousands(bare), thousands(replica), `${Math.round((100 * replica) / bare)} %`];
   return `| ${[shape, operation, ...cells, ...cpu.map((us) => us.toFixed(1))].join(' | ')} |`;
@@ -153,7 +158,7 @@ async function main(): Promise<void> {
   const ports = rest.slice(0, 3);
   const bareServer = start([source('resp-ceiling.ts'), String(bare)]);
   const replicas = startReplicas(ports, rest.slice(3));
-  await Promise.all([bare as number, ...ports].map(listening));
+  await Promise.all([bare as number, ...ports].map(waitForPort));
   await pause(500);
   console.log(
     `${cpus().length} cores, load ${loadavg()[0]?.toFixed(1)}, Node ${process.version}; 50 connections, 32-byte values, median of ${rounds}\n`,
@@ -162,22 +167,22 @@ async function main(): Promise<void> {
     '| shape | | bare server /s | replica of 3 /s | ratio | CPU µs per request: bare | coordinator | all three |',
   );
   console.log('| --- | --- | --- | --- | --- | --- | --- | --- |');
-  for (const shape of SHAPES) {
+  for (const shape of LOADS) {
     for (const operation of ['set', 'get'] as const) {
-      const ceiling: Measured[] = [];
-      const ours: Measured[] = [];
+      const ceiling: Measurement[] = [];
+      const replicated: Measurement[] = [];
       for (let round = 0; round < rounds; round++) {
         // The two servers alternate so that both see the same background noise.
         ceiling.push(await benchmark(bare as number, [bareServer], operation, shape));
-        ours.push(await benchmark(ports[0] as number, replicas, operation, shape));
+        replicated.push(await benchmark(ports[0] as number, replicas, operation, shape));
       }
-      console.log(row(shape.name, operation, ceiling, ours));
+      console.log(row(shape.name, operation, ceiling, replicated));
     }
   }
   console.log('\nReference SET/s, best of several runs on two idle cores:');
-  for (const [name, figures] of Object.entries(KNOWN))
+  for (const [name, rates] of Object.entries(REFERENCE_RESULTS))
     console.log(
-      `  ${name}: ${Object.entries(figures)
+      `  ${name}: ${Object.entries(rates)
         .map(([shape, n]) => `${shape} ${thousands(n)}`)
         .join(', ')}`,
     );

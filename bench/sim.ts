@@ -11,7 +11,7 @@ import { makePlan } from '../src/harness/plan/make-plan.ts';
 import type { PlanRequest } from '../src/harness/plan/plan-request.ts';
 import { simulatePlan } from '../src/kv/simulate/simulate-plan.ts';
 import { prepareTest } from '../src/harness/plan/test-setup.ts';
-import { CALM } from '../src/kv/sim/network.case.ts';
+import { RELIABLE_LINK } from '../src/kv/sim/network.case.ts';
 import { drawScenario, type Scenario } from '../src/kv/sim/scenario.case.ts';
 import { simulate } from '../src/kv/sim/simulate.case.ts';
 import { NO_DEADLINE } from '../src/kv/sim/step.ts';
@@ -38,11 +38,11 @@ function scenario(seed: number, nodes: number, faults: boolean): Scenario {
     requests: faults ? [200, 200] : [5000, 5000],
   });
   const mix = { read: 5, write: 5, cas: 1, setnx: 0, getset: 2, delete: 0 };
-  const calm = { links: drawn.links.map(() => CALM), disturbances: [], thinkUs: 0 };
+  const calm = { links: drawn.links.map(() => RELIABLE_LINK), disturbances: [], thinkUs: 0 };
   return { ...drawn, mix, deadlineUs: NO_DEADLINE, patienceUs: 0, ...(faults ? {} : calm) };
 }
 
-function machines(nodes: number, faults: boolean, checkEvery: number): Row {
+function machineRow(nodes: number, faults: boolean, checkEvery: number): Row {
   const invariants = checkEvery === 0 ? 'no invariants' : 'all invariants';
   return {
     name: `machines, ${nodes} nodes, ${faults ? 'faults' : 'calm'}, ${invariants}`,
@@ -59,12 +59,12 @@ function machines(nodes: number, faults: boolean, checkEvery: number): Row {
   };
 }
 
-async function runs(nodes: number, more: PlanRequest, invariants: number): Promise<Row> {
-  const request: PlanRequest = { runtime: 'sim', nodes, ...more };
+async function fullRunRow(nodes: number, overrides: PlanRequest, invariants: number): Promise<Row> {
+  const request: PlanRequest = { runtime: 'sim', nodes, ...overrides };
   const { context } = await prepareTest(request);
-  const said = invariants === 0 ? 'no invariants' : 'all invariants';
+  const invariantsLabel = invariants === 0 ? 'no invariants' : 'all invariants';
   return {
-    name: `runs, ${nodes} nodes, ${request.nemesis?.join() ?? ''}, ${request.ops} ops, ${said}`,
+    name: `runs, ${nodes} nodes, ${request.nemesis?.join() ?? ''}, ${request.ops} ops, ${invariantsLabel}`,
     async work(seed) {
       const plan = makePlan(request, seed, context);
       const { figures, verdict } = await simulatePlan(plan, { invariants });
@@ -117,13 +117,13 @@ const WRITES: PlanRequest = {
 const seconds = Number(process.argv[2] ?? 3);
 for (const nodes of [3, 5]) {
   const rows = [
-    machines(nodes, false, 0),
-    machines(nodes, true, 0),
-    machines(nodes, true, 1),
-    await runs(nodes, WRITES, 0),
-    await runs(nodes, SWARM, 0),
-    await runs(nodes, SWARM, 1),
-    await runs(nodes, SHORT, 1),
+    machineRow(nodes, false, 0),
+    machineRow(nodes, true, 0),
+    machineRow(nodes, true, 1),
+    await fullRunRow(nodes, WRITES, 0),
+    await fullRunRow(nodes, SWARM, 0),
+    await fullRunRow(nodes, SWARM, 1),
+    await fullRunRow(nodes, SHORT, 1),
   ];
   for (const row of rows) console.log(await measure(row, seconds));
 }

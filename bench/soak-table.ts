@@ -42,39 +42,39 @@ export function soakKinds(rows: readonly SoakRow[]): SoakKind[] {
   const faults = rows.flatMap((row) => row.faults).filter(({ startMs }) => startMs !== null);
   return [...new Set(faults.map(({ kind }) => kind))]
     .map((kind) => {
-      const own = faults.filter((fault) => fault.kind === kind);
-      const back = sorted(own.map(({ recoveryMs }) => recoveryMs));
-      const gaps = sorted(own.map(({ gapMs }) => gapMs));
+      const ofKind = faults.filter((fault) => fault.kind === kind);
+      const recoveries = sorted(ofKind.map(({ recoveryMs }) => recoveryMs));
+      const gaps = sorted(ofKind.map(({ gapMs }) => gapMs));
       return {
         kind,
-        applied: own.length,
-        bitten: own.filter(({ bitten }) => bitten).length,
-        recoveryMedianMs: middle(back),
-        recoveryWorstMs: back.at(-1) ?? null,
-        gapMedianMs: middle(gaps),
+        applied: ofKind.length,
+        bitten: ofKind.filter(({ bitten }) => bitten).length,
+        recoveryMedianMs: lowerMedian(recoveries),
+        recoveryWorstMs: recoveries.at(-1) ?? null,
+        gapMedianMs: lowerMedian(gaps),
         gapWorstMs: gaps.at(-1) ?? null,
-        shapes: shapesOf(own),
+        shapes: countShapes(ofKind),
       };
     })
     .toSorted((a, b) => b.applied - a.applied);
 }
 
 function sorted(times: readonly (number | null)[]): number[] {
-  return times.filter((time) => time !== null).toSorted((a, b) => a - b);
+  return times.filter((formatTime) => formatTime !== null).toSorted((a, b) => a - b);
 }
 
-function middle(times: readonly number[]): number | null {
+function lowerMedian(times: readonly number[]): number | null {
   return times[Math.floor((times.length - 1) / 2)] ?? null;
 }
 
-function shapesOf(faults: SoakRow['faults']): Record<string, number> {
+function countShapes(faults: SoakRow['faults']): Record<string, number> {
   const names = [...new Set(faults.map(({ shape }) => shape))].toSorted();
   return Object.fromEntries(
     names.map((name) => [name, faults.filter(({ shape }) => shape === name).length]),
   );
 }
 
-export function verdictWord(valid: SoakRow['valid']): string {
+export function formatVerdict(valid: SoakRow['valid']): string {
   return valid === true ? 'valid' : valid === false ? 'invalid' : valid;
 }
 
@@ -103,14 +103,14 @@ function kindTable(kinds: readonly SoakKind[]): string[] {
     '| fault | applied | effective | median outage | worst outage | median recovery | worst recovery | shapes |',
     '| --- | --: | --: | --: | --: | --: | --: | --- |',
     ...kinds.map((kind) =>
-      rowOf(
+      formatRow(
         kind.kind,
         count(kind.applied),
         count(kind.bitten),
-        time(kind.gapMedianMs),
-        time(kind.gapWorstMs),
-        time(kind.recoveryMedianMs),
-        time(kind.recoveryWorstMs),
+        formatTime(kind.gapMedianMs),
+        formatTime(kind.gapWorstMs),
+        formatTime(kind.recoveryMedianMs),
+        formatTime(kind.recoveryWorstMs),
         Object.entries(kind.shapes)
           .map(([shape, times]) => (shape === '' ? String(times) : `${shape} ${times}`))
           .join(', '),
@@ -125,10 +125,10 @@ function runTable(rows: readonly SoakRow[]): string[] {
     '| run | seed | verdict | operations | faults | view changes | time | |',
     '| --- | --: | --- | --: | --: | --: | --: | --- |',
     ...rows.map((row) =>
-      rowOf(
+      formatRow(
         row.name,
         String(row.seed),
-        verdictWord(row.valid),
+        formatVerdict(row.valid),
         count(row.ops),
         count(row.faults.filter(({ startMs }) => startMs !== null).length),
         count(row.viewChanges),
@@ -139,10 +139,10 @@ function runTable(rows: readonly SoakRow[]): string[] {
   ];
 }
 
-function rowOf(...cells: readonly string[]): string {
+function formatRow(...cells: readonly string[]): string {
   return `| ${cells.map((cell) => cell.replaceAll('|', '/').replaceAll('\n', ' ')).join(' | ')} |`;
 }
 
-function time(ms: number | null): string {
+function formatTime(ms: number | null): string {
   return ms === null ? '–' : duration(ms);
 }

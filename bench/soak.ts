@@ -29,15 +29,15 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 import { random } from '../src/base/random.ts';
-import { bugList } from '../src/kv/bugs/bug-list.ts';
+import { listBugs } from '../src/kv/bugs/bug-list.ts';
 import { runFigure } from '../src/report/charts/throughput-figure.ts';
 import { type FuzzRunOptions, type FuzzResult, fuzzRun } from '../src/harness/runner/fuzz-run.ts';
 import type { PlanRequest } from '../src/harness/plan/plan-request.ts';
-import { type ListedTarget, targetList } from '../src/harness/plan/target-list.ts';
+import { type ListedTarget, listTargets } from '../src/harness/plan/target-list.ts';
 import { prepareTest } from '../src/harness/plan/test-setup.ts';
 import { EndedBySignal, listenToSignals } from '../src/cli/fuzz/signals.ts';
 import { countFindings } from './findings.ts';
-import { soakKinds, soakMarkdown, type SoakRow, verdictWord } from './soak-table.ts';
+import { soakKinds, soakMarkdown, type SoakRow, formatVerdict } from './soak-table.ts';
 
 const { values: flags } = parseArgs({
   options: {
@@ -63,8 +63,8 @@ const { values: flags } = parseArgs({
 
 // Findings use their own directories.
 if (flags.findings) {
-  const manner = { tries: Number(flags.tries), record: false };
-  process.exit((await countFindings(flags.only?.split(',') ?? [], manner)) ? 0 : 1);
+  const options = { tries: Number(flags.tries), record: false };
+  process.exit((await countFindings(flags.only?.split(',') ?? [], options)) ? 0 : 1);
 }
 
 // Only a full soak repeats the unit tests, whose seed is otherwise fixed.
@@ -89,19 +89,19 @@ const fuzzOptions: Omit<FuzzRunOptions, 'abort'> = {
 const state = await mkdtemp(join(tmpdir(), 'hermes-soak-'));
 process.env['HERMES_STATE'] = state;
 
-const where = {
+const placement = {
   runtime: flags.runtime ?? 'process',
   dockerHost: flags['docker-host'],
 } satisfies PlanRequest;
 
 /** Draws the run parameters that were not set by flags from the seed. */
 function drawRequest(seed: number): PlanRequest {
-  const own = random(seed).split('soak');
-  const nodes = own.pick([3, 5]);
-  const concurrency = own.pick(['5', '30']);
-  const ops = own.chance(1, 10) ? 50_000 : 2000;
+  const rng = random(seed).split('soak');
+  const nodes = rng.pick([3, 5]);
+  const concurrency = rng.pick(['5', '30']);
+  const ops = rng.chance(1, 10) ? 50_000 : 2000;
   return {
-    ...where,
+    ...placement,
     nodes: flags.nodes === undefined ? nodes : Number(flags.nodes),
     concurrency: flags.concurrency ?? concurrency,
     ops: flags.ops === undefined ? ops : Number(flags.ops),
@@ -110,62 +110,68 @@ function drawRequest(seed: number): PlanRequest {
 }
 
 /** Returns the seeds of this shard. */
-function seeds(usualCount: number): number[] {
+function seeds(defaultCount: number): number[] {
   const [shard = 1, shards = 1] = flags.shard.split('/').map(Number);
   const all = Array.from(
-    { length: Number(flags.count ?? usualCount) },
+    { length: Number(flags.count ?? defaultCount) },
     (_, i) => Number(flags.first) + i,
   );
   return all.filter((_, i) => i % shards === shard - 1);
 }
 
 /** Runs one seed. A run that times out or fails to start also yields a row; only a signal stops the soak test. */
-async function one(
+async function measurement(
   name: string,
   request: PlanRequest,
   seed: number,
-  wanted: boolean,
+  expectedValid: boolean,
 ): Promise<SoakRow> {
   const began = performance.now();
-  const late = AbortSignal.timeout(Number(flags.limit) * 1000);
-  const abort = AbortSignal.any([signals.abort, late]);
+  const timeout = AbortSignal.timeout(Number(flags.limit) * 1000);
+  const abort = AbortSignal.any([signals.abort, timeout]);
   try {
     const world = await prepareTest(request);
     const result = await fuzzRun(world, seed, { ...fuzzOptions, abort }, {});
-    const row = rowOf(name, result, wanted, (performance.now() - began) / 1000);
-    await tell(row, result);
+    const row = buildRow(name, result, expectedValid, (performance.now() - began) / 1000);
+    await printRow(row, result);
     return row;
   } catch (error) {
     if (error instanceof EndedBySignal) throw error;
-    const why = late.aborted ? `timed out after ${flags.limit} s` : (error as Error).message;
+    const why = timeout.aborted ? `timed out after ${flags.limit} s` : (error as Error).message;
     const seconds = (performance.now() - began) / 1000;
-    const nothing = { ops: 0, viewChanges: 0, faults: [], skipped: [] };
-    const row: SoakRow = { name, seed, good: false, valid: 'error', why, seconds, ...nothing };
-    await tell(row, undefined);
+    const emptyCounts = { ops: 0, viewChanges: 0, faults: [], skipped: [] };
+    const row: SoakRow = { name, seed, good: false, valid: 'error', why, seconds, ...emptyCounts };
+    await printRow(row, undefined);
     return row;
   }
 }
 
-function rowOf(name: string, { results }: FuzzResult, wanted: boolean, seconds: number): SoakRow {
+function buildRow(
+  name: string,
+  { results }: FuzzResult,
+  expectedValid: boolean,
+  seconds: number,
+): SoakRow {
   const { seed, valid, ops, faults, skipped, epochs, anomalies } = results;
   const [first] = anomalies;
-  const doubt = valid === 'unknown' ? `${results.reason}: ${results.why}` : '';
-  const why = first === undefined ? doubt : `${first.type} ${first.key ?? ''}: ${first.why}`;
+  const unknownReason = valid === 'unknown' ? `${results.reason}: ${results.why}` : '';
+  const why =
+    first === undefined ? unknownReason : `${first.type} ${first.key ?? ''}: ${first.why}`;
   const viewChanges = epochs === null ? 0 : epochs.last - epochs.first;
   // With a caveat, the check demands more than the vendor promises, so a violation is expected.
-  const good = valid === wanted || (valid === false && results.caveat !== undefined);
+  const good = valid === expectedValid || (valid === false && results.caveat !== undefined);
   return { name, seed, good, valid, why, ops, seconds, viewChanges, faults, skipped };
 }
 
-async function tell(row: SoakRow, result: FuzzResult | undefined): Promise<void> {
+async function printRow(row: SoakRow, result: FuzzResult | undefined): Promise<void> {
   const mark = row.good ? '✔' : '✘';
   console.log(
-    `${mark} ${row.name.padEnd(34)} seed ${String(row.seed).padEnd(4)} ${verdictWord(row.valid).padEnd(8)} ${String(row.ops).padStart(6)} ops ${row.seconds.toFixed(1).padStart(6)} s  ${row.why.slice(0, 110)}`,
+    `${mark} ${row.name.padEnd(34)} seed ${String(row.seed).padEnd(4)} ${formatVerdict(row.valid).padEnd(8)} ${String(row.ops).padStart(6)} ops ${row.seconds.toFixed(1).padStart(6)} s  ${row.why.slice(0, 110)}`,
   );
   if (result === undefined) return;
   if (row.good && (flags.bugs || row.valid === true))
-    await rm(result.folder.dir, { recursive: true, force: true });
-  else console.log(`  kept: ${result.folder.dir}\n  rerun: ${result.results.again}`);
+    await rm(result.directory.dir, { recursive: true, force: true });
+  else console.log(`  kept: ${result.directory.dir}\n  rerun: ${result.results.again}`);
 }
 
 /** Writes the results. It is called after each run so that an interrupted soak test still has output. */
@@ -183,17 +189,17 @@ async function write(rows: readonly SoakRow[]): Promise<void> {
 /** Without injected bugs, every run must be valid. */
 async function soak(): Promise<SoakRow[]> {
   const rows: SoakRow[] = [];
-  const isWanted = (name: string): boolean => flags.target?.split(',').includes(name) ?? true;
-  for (const seed of isWanted('hermes') ? seeds(50) : []) {
+  const isSelected = (name: string): boolean => flags.target?.split(',').includes(name) ?? true;
+  for (const seed of isSelected('hermes') ? seeds(50) : []) {
     if (signals.interrupt.aborted) break;
     const request = drawRequest(seed);
     const { nodes, concurrency, ops, nemesis } = request;
     const name = `${nodes as number} nodes ${concurrency} clients ${ops} ops ${nemesis?.join()}`;
-    rows.push(await one(name, request, seed, true));
+    rows.push(await measurement(name, request, seed, true));
     await write(rows);
   }
-  for (const target of await targetList())
-    for (const seed of target.path !== null && isWanted(target.name) ? seeds(10) : []) {
+  for (const target of await listTargets())
+    for (const seed of target.path !== null && isSelected(target.name) ? seeds(10) : []) {
       if (signals.interrupt.aborted) return rows;
       rows.push(await soakTarget(target, seed));
       await write(rows);
@@ -208,8 +214,8 @@ async function soakTarget(target: ListedTarget, seed: number): Promise<SoakRow> 
   const workloads = target.workloads.filter((name) => !KNOWN_TO_FAIL.has(name));
   const workload = workloads[(seed - 1) % workloads.length];
   const request: PlanRequest = {
-    ...asked(),
-    ...where,
+    ...requestFromFlags(),
+    ...placement,
     runtime: flags.runtime,
     system: target.name,
     workload,
@@ -221,16 +227,21 @@ async function soakTarget(target: ListedTarget, seed: number): Promise<SoakRow> 
     () => new Worker('for (;;);', { eval: true }),
   );
   try {
-    return await one(`${target.name} ${workload}${isBusy ? ', busy' : ''}`, request, seed, true);
+    return await measurement(
+      `${target.name} ${workload}${isBusy ? ', busy' : ''}`,
+      request,
+      seed,
+      true,
+    );
   } finally {
     await Promise.all(spinners.map((spinner) => spinner.terminate()));
   }
 }
 
 /** Checks that each injected bug is found within `--tries` seeds. */
-async function hunt(): Promise<SoakRow[]> {
+async function searchForBugs(): Promise<SoakRow[]> {
   const only = flags.only?.split(',');
-  const bugs = bugList().filter((bug) =>
+  const bugs = listBugs().filter((bug) =>
     only === undefined
       ? bug.cannot.real === undefined
       : only.includes(bug.name) || only.includes(bug.zoo),
@@ -241,8 +252,8 @@ async function hunt(): Promise<SoakRow[]> {
   for (const bug of bugs.filter((_, i) => i % shards === shard - 1)) {
     for (let seed = first; seed < first + Number(flags.tries); seed++) {
       if (signals.interrupt.aborted) return rows;
-      const request = { ...asked(), ...where, bugs: [bug.name] };
-      const row = await one(`${bug.zoo} ${bug.name}`, request, seed, false);
+      const request = { ...requestFromFlags(), ...placement, bugs: [bug.name] };
+      const row = await measurement(`${bug.zoo} ${bug.name}`, request, seed, false);
       rows.push(row);
       await write(rows);
       if (row.good) break;
@@ -252,7 +263,7 @@ async function hunt(): Promise<SoakRow[]> {
 }
 
 /** Returns the run parameters set by flags. An injected bug supplies its own defaults for the rest. */
-function asked(): PlanRequest {
+function requestFromFlags(): PlanRequest {
   return {
     nodes: flags.nodes === undefined ? undefined : Number(flags.nodes),
     concurrency: flags.concurrency,
@@ -268,7 +279,7 @@ function missed(rows: readonly SoakRow[]): string[] {
 }
 
 try {
-  const rows = flags.bugs ? await hunt() : await soak();
+  const rows = flags.bugs ? await searchForBugs() : await soak();
   const bad = flags.bugs
     ? missed(rows)
     : rows.filter(({ good }) => !good).map(({ name, seed }) => `${name} seed ${seed}`);

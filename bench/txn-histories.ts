@@ -5,11 +5,11 @@
 import { random } from '../src/base/random.ts';
 import { type Level, storeEvents } from '../src/checkers/elle/store.case.ts';
 import type { TxnKind } from '../src/history/columnar/txns.ts';
-import { Lines } from './check-histories.ts';
+import { LineWriter } from './check-histories.ts';
 
 /** The same arguments always produce the same file. */
 export function writeTxns(path: string, kind: TxnKind, level: Level, txns: number): void {
-  const out = new Lines(path);
+  const out = new LineWriter(path);
   out.line(JSON.stringify({ hermes: 1, model: kind }));
   const events = storeEvents(random(`bench/elle/${kind}/${level}`), {
     kind,

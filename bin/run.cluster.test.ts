@@ -25,9 +25,9 @@ process.env['NODE_ENV'] = 'production'; // Vitest's own value would enable oclif
 
 /** Returns the first `node` on PATH or in a standard location that is too old for hermes. */
 function olderNode(): string | undefined {
-  const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/bin', '/usr/local/bin'];
-  return folders
-    .map((folder) => join(folder, 'node'))
+  const dirs = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/bin', '/usr/local/bin'];
+  return dirs
+    .map((dir) => join(dir, 'node'))
     .find((path) => {
       if (!existsSync(path)) return false;
       const major = execFileSync(path, ['-p', 'process.versions.node.split(".")[0]']).toString();
@@ -72,7 +72,7 @@ let root: string;
 beforeAll(() => {
   root = mkdtempSync(join(tmpdir(), 'hermes-run-'));
   mkdirSync(join(root, 'dist/commands'), { recursive: true });
-  copyStart(root);
+  copyLauncher(root);
   symlinkSync(join(repo, 'dist/src'), join(root, 'dist/src'));
   symlinkSync(join(repo, 'node_modules'), join(root, 'node_modules'));
   const oclif = {
@@ -151,23 +151,23 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
     ['SIGTERM', 143],
     ['SIGHUP', 129],
   ] as const)('exits with 128 + the signal number on %s before a verdict', async (signal, code) => {
-    const [child, pid] = await started(node, 'waits');
+    const [child, pid] = await startCommand(node, 'waits');
     child.kill(signal);
-    expect(await codeOf(child)).toBe(code);
-    await gone(pid);
+    expect(await waitForExitCode(child)).toBe(code);
+    await waitForExit(pid);
   });
 
   test('exits with the verdict if the command checks its history on Ctrl-C', async () => {
-    const [child] = await started(node, 'checks');
+    const [child] = await startCommand(node, 'checks');
     child.kill('SIGINT');
-    expect(await codeOf(child)).toBe(1);
+    expect(await waitForExitCode(child)).toBe(1);
   });
 
   test('kills the child when the launcher receives SIGKILL', async () => {
-    const [child, pid] = await started(node, 'waits');
+    const [child, pid] = await startCommand(node, 'waits');
     child.kill('SIGKILL');
     await once(child, 'exit');
-    await gone(pid);
+    await waitForExit(pid);
   });
 
   test.each([
@@ -181,7 +181,7 @@ describe.each(nodes)('the launcher, run by %s', (_, node) => {
     child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
     await once(child.stdout, 'data');
     child.stdout.destroy();
-    expect(await codeOf(child)).toBe(code);
+    expect(await waitForExitCode(child)).toBe(code);
     expect(stderr).toBe('');
   });
 
@@ -246,7 +246,7 @@ describe.each(nodes)('the real commands, run by %s', (_, node) => {
     });
     await once(child.stderr, 'data');
     child.kill('SIGTERM');
-    expect(await codeOf(child)).toBe(143);
+    expect(await waitForExitCode(child)).toBe(143);
   });
 
   test('cluster exits with 254 if no cluster exists', () => {
@@ -256,16 +256,16 @@ describe.each(nodes)('the real commands, run by %s', (_, node) => {
 
 describe('start-up failures', () => {
   function bare(node: string, parts: readonly string[]): { code: number | null; stderr: string } {
-    const folder = mkdtempSync(join(tmpdir(), 'hermes-bare-'));
+    const dir = mkdtempSync(join(tmpdir(), 'hermes-bare-'));
     try {
-      copyStart(folder);
-      for (const part of parts) symlinkSync(join(repo, part), join(folder, part));
-      writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-      const env = { ...process.env, PATH: folder, XDG_CACHE_HOME: folder }; // This PATH has no npm.
-      const end = spawnSync(node, [join(folder, 'bin/run.js'), 'fuzz'], { encoding: 'utf8', env });
+      copyLauncher(dir);
+      for (const part of parts) symlinkSync(join(repo, part), join(dir, part));
+      writeFileSync(join(dir, 'package.json'), '{"type":"module"}');
+      const env = { ...process.env, PATH: dir, XDG_CACHE_HOME: dir }; // This PATH has no npm.
+      const end = spawnSync(node, [join(dir, 'bin/run.js'), 'fuzz'], { encoding: 'utf8', env });
       return { code: end.status, stderr: end.stderr };
     } finally {
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(dir, { recursive: true, force: true });
     }
   }
 
@@ -289,13 +289,13 @@ describe('start-up failures', () => {
 });
 
 /** Copies the launcher and the files that it loads before hermes starts. */
-function copyStart(to: string): void {
+function copyLauncher(to: string): void {
   for (const part of ['run.js', 'own-node.js', 'oldest-node.cjs', 'node/package.json'])
     cpSync(join(repo, 'bin', part), join(to, 'bin', part));
 }
 
 /** Starts a command that prints its pid and keeps running. */
-async function started(node: string, command: string): Promise<[ChildProcess, number]> {
+async function startCommand(node: string, command: string): Promise<[ChildProcess, number]> {
   const child = spawn(node, [join(root, 'bin/run.js'), command], {
     stdio: ['ignore', 'pipe', 'inherit'],
     detached: true, // Detach from any terminal so that only this test sends signals.
@@ -305,14 +305,14 @@ async function started(node: string, command: string): Promise<[ChildProcess, nu
 }
 
 /** Returns the exit code as a shell would report it. */
-async function codeOf(child: ChildProcess): Promise<number> {
+async function waitForExitCode(child: ChildProcess): Promise<number> {
   const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
   const numbers = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as Record<string, number>;
   return code ?? numbers[signal ?? ''] ?? -1;
 }
 
 /** Resolves once the process has exited or is a zombie. The test timeout bounds the wait. */
-async function gone(pid: number): Promise<void> {
+async function waitForExit(pid: number): Promise<void> {
   while (runs(pid)) await new Promise((resolve) => setTimeout(resolve, 20));
 }
 

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { expect, test, vi } from 'vitest';
 import { sourceConfig } from '../docs/write.ts';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { writeCompletion } from '../src/cli/completion.ts';
 
-const cache = testFolder();
+const cache = testDirectory();
 
 test('bash completes commands, flags and file names', async () => {
   vi.stubEnv('XDG_CACHE_HOME', cache);

@@ -20,13 +20,13 @@ export default class AutocompleteCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args } = await this.parse(AutocompleteCommand);
     const { SHELLS, writeCompletion } = await import('../src/cli/completion.ts');
-    const { pasteable } = await import('../src/base/pasteable.ts');
+    const { rewriteCommands: pasteable } = await import('../src/base/pasteable.ts');
     const { UserError } = await import('../src/base/user-error.ts');
-    const typed = args.shell ?? this.config.shell;
-    const shell = SHELLS.find((each) => each === typed);
+    const requested = args.shell ?? this.config.shell;
+    const shell = SHELLS.find((each) => each === requested);
     if (shell === undefined)
       throw new UserError(
-        `completion is not available for ${typed}.`,
+        `completion is not available for ${requested}.`,
         `Supported shells: ${SHELLS.join(', ')}. For example: hermes autocomplete bash`,
       );
     const line = await writeCompletion(this.config, shell);

@@ -7,16 +7,16 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { BenchDocument } from '../src/bench/document.ts';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { start } from '../src/cli/start.case.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 const bench = (...flags: string[]) =>
   start(['bench', ...flags], { HERMES_STATE: join(dir, 'state'), CI: '1' }, 'bin/run.js');
 
 /** Returns the cluster processes that the benchmark started and that are still running. */
-function left(pid: number | undefined): string[] {
+function leftoverProcesses(pid: number | undefined): string[] {
   const all = execFileSync('ps', ['-eo', 'args=', '-ww'], { encoding: 'utf8' }).split('\n');
   return all.filter((line) => line.includes(`bench-${pid}-`));
 }
@@ -37,7 +37,7 @@ test('a short benchmark reports metrics, writes a page with charts and leaves no
   ]);
   expect(document.rows.every(({ perSecond }) => perSecond.median > 0)).toBe(true);
   expect(readFileSync(page, 'utf8')).toContain('<svg ');
-  expect(left(child.pid)).toEqual([]);
+  expect(leftoverProcesses(child.pid)).toEqual([]);
 
   const file = join(dir, 'one.json');
   writeFileSync(file, stdout);
@@ -49,8 +49,10 @@ test('a short benchmark reports metrics, writes a page with charts and leaves no
 
 test('Ctrl-C stops the benchmark and destroys its cluster', async () => {
   const { child, ended } = bench(...SMALL, '--time', '60');
-  await expect.poll(() => left(child.pid).length, { timeout: 60_000 }).toBeGreaterThan(2);
+  await expect
+    .poll(() => leftoverProcesses(child.pid).length, { timeout: 60_000 })
+    .toBeGreaterThan(2);
   child.kill('SIGINT');
   expect((await ended).code).toBe(130);
-  expect(left(child.pid)).toEqual([]);
+  expect(leftoverProcesses(child.pid)).toEqual([]);
 });

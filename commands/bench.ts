@@ -1,5 +1,5 @@
 /** `hermes bench` compares the throughput and latency of stores under the same load. */
-import { shellWord } from '../src/base/shell-word.ts';
+import { shellQuote } from '../src/base/shell-word.ts';
 import { UserError } from '../src/base/user-error.ts';
 import { BENCH_FLAGS } from '../src/cli/bench/flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
@@ -22,24 +22,24 @@ export default class BenchCommand extends HermesCommand {
   async run(): Promise<object> {
     const { flags } = await this.parse(BenchCommand);
     if (flags.compare !== undefined) return this.#compare(flags.compare);
-    const { expectWritable, writeWhole } = await import('../src/history/write-whole.ts');
+    const { expectWritable, writeAtomically } = await import('../src/history/write-whole.ts');
     await expectWritable(flags.page);
-    const { benchSession } = await import('../src/cli/bench/bench-session.ts');
+    const { runBenchSession } = await import('../src/cli/bench/bench-session.ts');
     const { benchText } = await import('../src/report/bench/bench-text.ts');
     const { benchPage } = await import('../src/report/bench/bench-page.ts');
-    const document = await benchSession(flags, {
-      command: ['hermes bench', ...this.argv.map(shellWord)].join(' '),
+    const document = await runBenchSession(flags, {
+      command: ['hermes bench', ...this.argv.map(shellQuote)].join(' '),
       // A benchmark takes a long time, so progress is printed even with --json.
-      tell: (line) => (this.told === 'quiet' ? undefined : this.note(line)),
+      progress: (line) => (this.told === 'quiet' ? undefined : this.note(line)),
     });
     this.log(benchText(document));
-    if (flags.page !== undefined) await writeWhole(flags.page, [benchPage(document)]);
+    if (flags.page !== undefined) await writeAtomically(flags.page, [benchPage(document)]);
     return document;
   }
 
   async #compare(files: readonly string[]): Promise<object> {
-    const [before, after, more] = files;
-    if (before === undefined || after === undefined || more !== undefined)
+    const [before, after, extra] = files;
+    if (before === undefined || after === undefined || extra !== undefined)
       throw new UserError(
         '--compare requires exactly two files.',
         'Give the older file first: hermes bench --compare before.json after.json',
@@ -47,9 +47,9 @@ export default class BenchCommand extends HermesCommand {
     const { readDocument } = await import('../src/bench/document.ts');
     const { compare } = await import('../src/bench/compare.ts');
     const { compareText } = await import('../src/report/bench/compare-text.ts');
-    const found = compare(await readDocument(before), await readDocument(after));
-    this.log(compareText(found));
-    this.exitWith(found.valid);
-    return found;
+    const comparison = compare(await readDocument(before), await readDocument(after));
+    this.log(compareText(comparison));
+    this.exitWith(comparison.valid);
+    return comparison;
   }
 }

@@ -8,9 +8,9 @@ export default class BugsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     await this.parse(BugsCommand);
-    const { bugList, bugLines } = await import('../src/kv/bugs/bug-list.ts');
-    const bugs = bugList();
-    for (const line of bugLines(bugs)) this.log(line);
+    const { listBugs, formatBugs } = await import('../src/kv/bugs/bug-list.ts');
+    const bugs = listBugs();
+    for (const line of formatBugs(bugs)) this.log(line);
     return { bugs };
   }
 }

@@ -3,13 +3,13 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { start } from '../src/cli/start.case.ts';
 
 const VALID = 'histories/examples/valid.jsonl';
 const INVALID = 'histories/examples/read-while-invalid.jsonl';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 const check = (...args: string[]) => start(['check', ...args]).ended;
 
@@ -61,12 +61,12 @@ test.skipIf(process.platform === 'win32')(
     writeFileSync(join(dir, 'seeds'), '1\n2\n');
     const loop =
       'while read seed; do "$0" bin/run.js check --store "$1" --verdict-only; done < "$2"';
-    const said = execFileSync(
+    const output = execFileSync(
       'sh',
       ['-c', loop, process.execPath, join(dir, 'store'), join(dir, 'seeds')],
       { encoding: 'utf8' },
     );
-    expect(said.trimEnd().split('\n')).toEqual(
+    expect(output.trimEnd().split('\n')).toEqual(
       Array.from({ length: 2 }, () => expect.stringMatching(/^✔ valid/)),
     );
   },

@@ -1,6 +1,6 @@
 import type { ColumnMap } from '../src/history/formats/fields.ts';
 import type { FileReport } from '../src/checkers/analyze/check-argument.ts';
-import { EXIT, endingOf, endingText } from '../src/cli/ending.ts';
+import { EXIT, toExitStatus, formatExitStatus } from '../src/cli/ending.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
@@ -126,26 +126,30 @@ export default class CheckCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags, raw } = await this.parse(CheckCommand);
-    const { judgedBy } = await import('../src/report/check-flags.ts');
-    const { memoryMb } = await import('../src/report/memory-flag.ts');
-    const { checkArguments, isRead, shownPath } =
+    const { toCheckJob } = await import('../src/report/check-flags.ts');
+    const { parseMemoryMb } = await import('../src/report/memory-flag.ts');
+    const { checkArguments, isFileReport, displayPath } =
       await import('../src/checkers/analyze/check-argument.ts');
-    const { documents, reportText, tally } = await import('../src/report/check-report.ts');
+    const {
+      combineDocuments: documents,
+      reportText,
+      countVerdicts: tally,
+    } = await import('../src/report/check-report.ts');
     const { checkProgress } = await import('../src/report/check-progress.ts');
-    const { isFileWaiting } = await import('../src/history/spool.ts');
+    const { isUnreadFileOnStdin } = await import('../src/history/spool.ts');
     const { wantsColor } = await import('../src/report/text.ts');
     const { verdictLine } = await import('../src/report/verdict-text.ts');
     const { verify, store } = flags;
-    const memory = memoryMb(flags.memory);
-    const judged = judgedBy(flags);
+    const memory = parseMemoryMb(flags.memory);
+    const checkOptions = toCheckJob(flags);
     const options = {
-      ...judged,
+      ...checkOptions,
       store,
-      map: await mapOf(flags.map),
+      map: await parseColumnMap(flags.map),
       verdictOnly: flags['verdict-only'],
       typed: this.typed(raw, ['report', 'open', 'store', 'verdict-only']),
       request: {
-        ...judged.request,
+        ...checkOptions.request,
         verify,
         limits: {
           bytes: (memory * 2 ** 20) / 2,
@@ -161,54 +165,54 @@ export default class CheckCommand extends HermesCommand {
       },
     };
     const color = wantsColor(process.stdout, process.env);
-    const wanted = args.history ?? [undefined];
-    if (args.history === undefined && isFileWaiting())
+    const histories = args.history ?? [undefined];
+    if (args.history === undefined && isUnreadFileOnStdin())
       this.note('ignoring standard input; use hermes check - to check it');
     const reports = [];
-    const drawn = flags.report && !flags['verdict-only'];
-    for await (const found of checkArguments(wanted, options)) {
-      if (!isRead(found)) {
+    const shouldRender = flags.report && !flags['verdict-only'];
+    for await (const found of checkArguments(histories, options)) {
+      if (!isFileReport(found)) {
         reports.push(found);
-        this.note(endingText(endingOf(found.error), found.error, false).trimEnd());
+        this.note(formatExitStatus(toExitStatus(found.error), found.error, false).trimEnd());
         continue;
       }
       const { located, checked } = found;
-      const wrong = drawn && checked.verdict.valid === false;
-      const report = wrong && located.pipe === undefined ? await withDrawings(found) : found;
+      const needsReport = shouldRender && checked.verdict.valid === false;
+      const report = needsReport && located.pipe === undefined ? await withDrawings(found) : found;
       reports.push(report);
       const line = verdictLine(checked.verdict);
-      const named = wanted.length > 1 ? `${line}   ${shownPath(located.history)}` : line;
+      const named = histories.length > 1 ? `${line}   ${displayPath(located.history)}` : line;
       const brief = this.told === 'quiet' && checked.verdict.valid === true;
       this.log(
         flags['verdict-only'] || brief ? named : reportText(report, color, this.told === 'verbose'),
       );
-      if (wanted.length > 1 && !flags['verdict-only'] && !brief) this.log('');
+      if (histories.length > 1 && !flags['verdict-only'] && !brief) this.log('');
     }
-    if (wanted.length > 1 && !flags['verdict-only']) this.log(tally(reports));
-    const page = reports.filter(isRead).find((report) => report.page !== undefined)?.page;
-    if (flags.open) await this.browse(page ?? (await pageOf(wanted[0], store)));
+    if (histories.length > 1 && !flags['verdict-only']) this.log(tally(reports));
+    const page = reports.filter(isFileReport).find((report) => report.page !== undefined)?.page;
+    if (flags.open) await this.browse(page ?? (await findReport(histories[0], store)));
     const document = documents(reports);
     this.exitWith(document.valid);
-    if (!reports.every(isRead)) process.exitCode = EXIT.user;
+    if (!reports.every(isFileReport)) process.exitCode = EXIT.user;
     return document;
   }
 }
 
 /** Returns the run's general report, for a history that has no anomaly report. */
-async function pageOf(argument: string | undefined, store: string): Promise<string> {
+async function findReport(argument: string | undefined, store: string): Promise<string> {
   const { pageFile } = await import('../src/report/html/read-report.ts');
   return pageFile(argument, store);
 }
 
 /** The CSV reader is loaded on demand, because few histories need it. */
-async function mapOf(text: string | undefined): Promise<ColumnMap | undefined> {
+async function parseColumnMap(text: string | undefined): Promise<ColumnMap | undefined> {
   if (text === undefined) return undefined;
-  const { columnMap } = await import('../src/history/formats/fields.ts');
+  const { parseColumnMap: columnMap } = await import('../src/history/formats/fields.ts');
   return columnMap(text);
 }
 
 /** The rendering code is loaded on demand, because most histories are valid. */
 async function withDrawings(found: FileReport): Promise<FileReport> {
   const drawing = await import('../src/report/draw-check.ts');
-  return drawing.withDrawings(found);
+  return drawing.writeReportFiles(found);
 }

@@ -7,7 +7,7 @@ import { sourceConfig } from '../docs/write.ts';
 import { WORDS } from '../src/base/words.ts';
 import { fold } from '../src/base/fold.ts';
 import { START } from '../src/cli/help.ts';
-import { commandsPage } from '../src/cli/commands-page.ts';
+import { renderCommandReference } from '../src/cli/commands-page.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const config = await sourceConfig();
@@ -18,7 +18,7 @@ test('all commands load', () => {
 });
 
 describe.each(loaded)('%s', (_, command) => {
-  const examples = examplesOf(command);
+  const examples = listExamples(command);
 
   test('has a summary and at least two examples', () => {
     expect(command.summary ?? command.description ?? '').not.toBe('');
@@ -53,12 +53,12 @@ test('no glossary term has the name of a command, which would hide it in hermes 
 
 test('docs/reference/commands.md is up to date (npm run docs regenerates it)', () => {
   const page = readFileSync(new URL('../docs/reference/commands.md', import.meta.url), 'utf8');
-  expect(page).toBe(commandsPage(config));
+  expect(page).toBe(renderCommandReference(config));
 });
 
 test.each([40, 60, 80])('help does not split words at %i columns', (columns) => {
-  const known = new Set(commandsPage(config, 500).split(/\s+/));
-  for (const line of fold(commandsPage(config, columns), columns).split('\n')) {
+  const known = new Set(renderCommandReference(config, 500).split(/\s+/));
+  for (const line of fold(renderCommandReference(config, columns), columns).split('\n')) {
     const words = line.trim().split(/\s+/);
     const whole = Math.max(...words.map((word) => word.length)) < columns - 8;
     if (whole) expect(Array.from(line).length, line).toBeLessThanOrEqual(columns);
@@ -67,7 +67,7 @@ test.each([40, 60, 80])('help does not split words at %i columns', (columns) => 
 });
 
 /** Returns the command lines of the examples, without their descriptions. */
-function examplesOf(command: Command.Class): string[] {
+function listExamples(command: Command.Class): string[] {
   const examples: readonly Command.Example[] = command.examples ?? [];
   return examples
     .map((example) =>

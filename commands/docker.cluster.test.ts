@@ -1,16 +1,20 @@
 /** End-to-end tests of the commands with the Docker runtime. Each command runs in its own process. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { downAll } from '../src/cli/cluster/down.ts';
-import { noDocker, onEngine, ownStateFolder } from '../src/harness/cluster/lab.case.ts';
-import { testFolder } from '../src/history/folder.case.ts';
+import { stopAllClusters } from '../src/cli/cluster/down.ts';
+import {
+  dockerSkipReason,
+  listEngineResources,
+  usePrivateStateDirectory,
+} from '../src/harness/cluster/lab.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
-const state = ownStateFolder();
-const store = testFolder();
-const trouble = await noDocker();
-const why = trouble === undefined ? '' : ` (skipped: ${trouble})`;
+const state = usePrivateStateDirectory();
+const store = testDirectory();
+const problem = await dockerSkipReason();
+const skipNote = problem === undefined ? '' : ` (skipped: ${problem})`;
 afterAll(async () => {
-  await downAll();
+  await stopAllClusters();
   state.remove();
 });
 
@@ -25,11 +29,11 @@ async function json(...words: string[]): Promise<Record<string, unknown>> {
   return JSON.parse(stdout);
 }
 
-describe.skipIf(trouble !== undefined)(`commands on containers${why}`, () => {
+describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () => {
   test('supports up, partition, heal, kill, restart, logs and down', async () => {
     const up = await json('cluster', 'up', '--name', 'box');
     expect(up).toMatchObject({ name: 'box', runtime: 'docker' });
-    expect((await onEngine(state.root)).toSorted()).toEqual([
+    expect((await listEngineResources(state.root)).toSorted()).toEqual([
       'container hermes-box-hub',
       ...['n1', 'n2', 'n3'].map((node) => `container hermes-box-${node}`),
       'network hermes-box',
@@ -56,7 +60,7 @@ describe.skipIf(trouble !== undefined)(`commands on containers${why}`, () => {
     const logs = await hermes('cluster', 'logs', 'n2', '--name', 'box');
     expect(logs.stdout.match(/"event":"started"/g)).toHaveLength(2);
     await json('cluster', 'down', '--name', 'box');
-    expect(await onEngine(state.root)).toEqual([]);
+    expect(await listEngineResources(state.root)).toEqual([]);
   });
 
   test('records and checks a run, then removes its containers', async () => {
@@ -66,7 +70,7 @@ describe.skipIf(trouble !== undefined)(`commands on containers${why}`, () => {
     expect(ran.stdout).toMatch(/✔ valid/);
     expect(ran.stdout).toMatch(/--memory 512m/);
     expect(ran.code).toBe(0);
-    expect(await onEngine(state.root)).toEqual([]);
+    expect(await listEngineResources(state.root)).toEqual([]);
   });
 
   test('exits with 254, a one-sentence error and a hint on a user error', async () => {

@@ -1,16 +1,16 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Examination } from '../src/cli/doctor/examine.ts';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
-const folder = testFolder();
+const directory = testDirectory();
 
 const doctor = (state: string): Promise<Ended> =>
   start(['doctor', '--json'], { HERMES_STATE: state }).ended;
 
 test('examines this machine and leaves nothing behind', async () => {
-  const { code, stdout } = await doctor(`${folder}/not/there/yet`);
+  const { code, stdout } = await doctor(`${directory}/not/there/yet`);
   const found = JSON.parse(stdout) as Examination;
   expect(code).toBe(0);
   expect(found.ready).toBe(true);
@@ -24,17 +24,17 @@ test('examines this machine and leaves nothing behind', async () => {
     expect(finding.says).not.toBe('');
     expect(finding.works || finding.mend !== undefined).toBe(true);
   }
-  expect(existsSync(`${folder}/not`)).toBe(false);
+  expect(existsSync(`${directory}/not`)).toBe(false);
 });
 
 test('keeps an existing state directory', async () => {
-  expect((await doctor(folder)).code).toBe(0);
-  expect(existsSync(folder)).toBe(true);
+  expect((await doctor(directory)).code).toBe(0);
+  expect(existsSync(directory)).toBe(true);
 });
 
 test('exits with 254 and suggests a fix if the machine cannot run a cluster', async () => {
-  writeFileSync(`${folder}/file`, '');
-  const { code, stdout } = await doctor(`${folder}/file/state`);
+  writeFileSync(`${directory}/file`, '');
+  const { code, stdout } = await doctor(`${directory}/file/state`);
   expect(code).toBe(254);
   const found = JSON.parse(stdout) as Examination;
   expect(found.ready).toBe(false);

@@ -16,12 +16,12 @@ export default class DoctorCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(DoctorCommand);
-    const { hostNames } = await import('../src/harness/cluster/hosts/host-names.ts');
-    const hosts = flags.hosts === undefined ? [] : hostNames(flags.hosts);
+    const { parseHosts } = await import('../src/harness/cluster/hosts/host-names.ts');
+    const hosts = flags.hosts === undefined ? [] : parseHosts(flags.hosts);
     const { examine } = await import('../src/cli/doctor/examine.ts');
-    const { doctorText } = await import('../src/cli/doctor/doctor-text.ts');
+    const { formatExamination } = await import('../src/cli/doctor/doctor-text.ts');
     const examination = await examine(hosts);
-    this.log(doctorText(examination));
+    this.log(formatExamination(examination));
     if (!examination.ready) process.exitCode = EXIT.user;
     return examination;
   }

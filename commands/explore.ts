@@ -1,4 +1,4 @@
-import { shellWord } from '../src/base/shell-word.ts';
+import { shellQuote } from '../src/base/shell-word.ts';
 import { EXPLORE_FLAGS } from '../src/cli/explore/flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 
@@ -17,13 +17,13 @@ export default class ExploreCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ExploreCommand);
-    const { exploreSession } = await import('../src/cli/explore/explore-session.ts');
-    const { valid, document } = await exploreSession(flags, {
-      again: `${this.config.bin} ${['explore', ...this.argv].map(shellWord).join(' ')}`,
+    const { runExploreSession } = await import('../src/cli/explore/explore-session.ts');
+    const { valid, document } = await runExploreSession(flags, {
+      again: `${this.config.bin} ${['explore', ...this.argv].map(shellQuote).join(' ')}`,
       quiet: this.jsonEnabled(),
       print: (line) => this.log(line),
       note: (line) => this.note(line),
-      tell: (line) => this.progress(line),
+      progress: (line) => this.progress(line),
     });
     this.exitWith(valid);
     return document;

@@ -2,11 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { PROTOCOL_FINDINGS } from '../src/kv/bugs/protocol-findings.ts';
 
 const program = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
-const store = testFolder();
+const store = testDirectory();
 
 test.each(PROTOCOL_FINDINGS.map(({ name }) => name))('%s', { timeout: 120_000 }, (name) => {
   const words = [program, 'findings', name, '--store', store];

@@ -1,8 +1,8 @@
 import { Args, Flags } from '../src/cli/oclif.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
-import { shellWord } from '../src/base/shell-word.ts';
+import { shellQuote } from '../src/base/shell-word.ts';
 import type { ReplayedScene } from '../src/kv/replay/replay-scene.ts';
-import type { Judged } from '../src/kv/bugs/finding.ts';
+import type { FindingVerdict } from '../src/kv/bugs/finding.ts';
 import type { NamedTrace } from '../src/kv/replay/named-trace.ts';
 import ExploreCommand from './explore.ts';
 import FuzzCommand from './fuzz.ts';
@@ -34,50 +34,50 @@ export default class FindingsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(FindingsCommand);
-    const { FINDINGS, findingLines, findingNamed, isShown } =
+    const { FINDINGS, formatFindings, getFinding, isReproduced } =
       await import('../src/kv/bugs/findings.ts');
     if (args.name === undefined) {
-      for (const line of findingLines(FINDINGS)) this.log(line);
+      for (const line of formatFindings(FINDINGS)) this.log(line);
       return { findings: FINDINGS };
     }
-    const finding = findingNamed(args.name);
+    const finding = getFinding(args.name);
     const { findingArguments } = await import('../src/kv/bugs/finding-arguments.ts');
     const run = await findingArguments(finding.run);
-    const holds = await findingArguments(finding.holds);
+    const control = await findingArguments(finding.holds);
     const rest = ['--seed', String(flags.seed), '--store', flags.store];
-    const show = (argv: readonly string[], more: readonly string[]): Promise<Judged> =>
+    const show = (argv: readonly string[], more: readonly string[]): Promise<FindingVerdict> =>
       finding.by === undefined
         ? this.#show(FuzzCommand, 'fuzz', [...argv, ...more, ...rest])
         : finding.by === 'replay'
           ? this.#replay(argv)
           : this.#show(ExploreCommand, 'explore', argv);
     const seen = await show(run, ['--stop-on-violation']);
-    const held = flags.control ? await show(holds, []) : null;
-    const shown = isShown(finding, seen);
-    const sentence = `${shown ? `Reproduced: ${finding.seen}.` : 'Not reproduced this time; try another --seed.'}${held === null ? '' : `\nControl run: ${WORDS[String(held.valid)]}.`}`;
+    const held = flags.control ? await show(control, []) : null;
+    const shown = isReproduced(finding, seen);
+    const sentence = `${shown ? `Reproduced: ${finding.seen}.` : 'Not reproduced this time; try another --seed.'}${held === null ? '' : `\nControl run: ${CONTROL_VERDICTS[String(held.valid)]}.`}`;
     this.log(`\n${sentence}`);
     this.exitWith(!shown ? 'unknown' : held === null || held.valid);
     return { finding, seen, held };
   }
 
   /** Replays a scene or a script. It counts as invalid if it violates an invariant. */
-  async #replay(argv: readonly string[]): Promise<Judged> {
+  async #replay(argv: readonly string[]): Promise<FindingVerdict> {
     const shown = await this.#show<NamedTrace | ReplayedScene>(ReplayCommand, 'replay', argv);
     return { ...shown, valid: 'valid' in shown ? shown.valid : shown.broken.length === 0 };
   }
 
-  async #show<R = Judged>(
+  async #show<R = FindingVerdict>(
     command: new (argv: string[], config: typeof this.config) => { run(): Promise<object> },
     name: string,
     argv: readonly string[],
   ): Promise<R> {
     const json = this.jsonEnabled() ? ['--json'] : [];
-    this.log(`\n$ ${this.config.bin} ${name} ${argv.map(shellWord).join(' ')}`);
+    this.log(`\n$ ${this.config.bin} ${name} ${argv.map(shellQuote).join(' ')}`);
     return (await new command([...argv, ...json], this.config).run()) as R;
   }
 }
 
-const WORDS: Readonly<Record<string, string>> = {
+const CONTROL_VERDICTS: Readonly<Record<string, string>> = {
   true: 'valid',
   false: 'invalid, which is unexpected',
   unknown: 'unknown',

@@ -4,11 +4,11 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import type { Results } from '../src/harness/runner/results.ts';
 import { start } from '../src/cli/start.case.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 const store = join(dir, 'histories');
 const env = { HERMES_STATE: join(dir, 'state'), CI: '1' };
 

@@ -32,11 +32,11 @@ export default class FuzzCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(FuzzCommand);
-    const { fuzzSession, printPlan } = await import('../src/cli/fuzz/fuzz-session.ts');
-    const { requestOf, sessionOptionsOf } = await import('../src/cli/fuzz/fuzz-flags.ts');
+    const { runFuzzSession, printPlan } = await import('../src/cli/fuzz/fuzz-session.ts');
+    const { toPlanRequest, toSessionOptions } = await import('../src/cli/fuzz/fuzz-flags.ts');
     const options = {
-      ...sessionOptionsOf(flags),
-      request: requestOf(flags),
+      ...toSessionOptions(flags),
+      request: toPlanRequest(flags),
       quiet: this.jsonEnabled(),
       told: this.told,
       print: (line: string) => this.log(line),
@@ -51,11 +51,11 @@ export default class FuzzCommand extends HermesCommand {
       const { prepareTest } = await import('../src/harness/plan/test-setup.ts');
       await prepareTest(other); // This reports a missing second build before the first run starts.
     }
-    const { valid, toothless, runs, simulated, shard } = await fuzzSession(options);
+    const { valid, toothless, runs, simulated, shard } = await runFuzzSession(options);
     const first = runs.at(-1)?.results;
     if (flags.against !== undefined && first !== undefined)
       return await this.#against(first, () =>
-        fuzzSession({ ...options, seed: first.seed, request: other }),
+        runFuzzSession({ ...options, seed: first.seed, request: other }),
       );
     this.exitWith(valid === 'unknown' && flags['unknown-ok'] ? true : valid);
     const page = runs.at(-1)?.results.files['report'];

@@ -18,8 +18,8 @@ export default class HelpCommand extends HermesCommand {
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(HelpCommand);
     if (flags.markdown) {
-      const { commandsPage } = await import('../src/cli/commands-page.ts');
-      const markdown = commandsPage(this.config);
+      const { renderCommandReference } = await import('../src/cli/commands-page.ts');
+      const markdown = renderCommandReference(this.config);
       // The document must not be wrapped to the terminal's width.
       if (!this.jsonEnabled()) process.stdout.write(markdown);
       return { markdown };

@@ -17,8 +17,8 @@ export default class MaelstromCommand extends HermesCommand {
     const names = this.config.commandIDs
       .filter((id) => id.startsWith('maelstrom:'))
       .map((id) => id.slice('maelstrom:'.length));
-    const [typed] = argv as string[];
-    const what = typed === undefined ? 'No command given' : `Unknown command "${typed}"`;
-    throw new UserError(`${what}.`, `Commands: ${names.join(', ')}.`);
+    const [name] = argv as string[];
+    const problem = name === undefined ? 'No command given' : `Unknown command "${name}"`;
+    throw new UserError(`${problem}.`, `Commands: ${names.join(', ')}.`);
   }
 }

@@ -2,10 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 const hermes = (...argv: string[]): Promise<Ended> =>
   start(argv, { CI: '1', HERMES_STATE: join(dir, 'state') }).ended;
@@ -21,7 +21,7 @@ async function shards(of: number, flags: readonly string[]): Promise<string[]> {
 }
 
 /** Removes what varies between runs: times, rates and directory names. */
-function timeless(text: string): string {
+function withoutTimings(text: string): string {
   return text
     .replaceAll(/ in [\d.]+ (?:m?s|min.*?s) on \d+ cores?/g, '')
     .replaceAll(/^ {2}(?:rate|checked) .*\n/gm, '')
@@ -37,8 +37,8 @@ test.each([
 ])('merges simulated seeds that are %s', async (_, flags, code) => {
   const one = await hermes(...simulated, ...flags);
   const merged = await hermes('merge', ...(await shards(3, [...simulated, ...flags])));
-  const known = timeless(merged.stdout).replace(/^ {2}also invalid .*\n/gm, '');
-  expect([merged.code, known]).toEqual([code, timeless(one.stdout)]);
+  const known = withoutTimings(merged.stdout).replace(/^ {2}also invalid .*\n/gm, '');
+  expect([merged.code, known]).toEqual([code, withoutTimings(one.stdout)]);
   expect(one.code).toBe(code);
 });
 

@@ -24,12 +24,12 @@ export default class MergeCommand extends HermesCommand {
     const { mergeShards } = await import('../src/cli/merge/merge-shards.ts');
     const { mergedDocument, mergedLines } = await import('../src/cli/fuzz/merged-text.ts');
     const { junitXml } = await import('../src/report/junit.ts');
-    const { writeWhole } = await import('../src/history/write-whole.ts');
+    const { writeAtomically } = await import('../src/history/write-whole.ts');
     const { found, unread } = await readShards(args.file);
     const merged = mergeShards(found, unread);
     for (const line of mergedLines(merged)) this.log(line);
     this.exitWith(merged.valid === 'unknown' && flags['unknown-ok'] ? true : merged.valid);
-    if (flags.junit !== undefined) await writeWhole(flags.junit, [junitXml(merged.results)]);
+    if (flags.junit !== undefined) await writeAtomically(flags.junit, [junitXml(merged.results)]);
     return mergedDocument(merged);
   }
 }

@@ -21,9 +21,9 @@ export default class NewCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args } = await this.parse(NewCommand);
     const { writeNewFile } = await import('../src/cli/new-file.ts');
-    const made = await writeNewFile(args.kind, args.name ?? args.kind);
-    this.log(`✔ ${made.file}`);
-    for (const line of made.uses) this.log(`  try          ${line}`);
-    return made;
+    const created = await writeNewFile(args.kind, args.name ?? args.kind);
+    this.log(`✔ ${created.file}`);
+    for (const line of created.uses) this.log(`  try          ${line}`);
+    return created;
   }
 }

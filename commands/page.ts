@@ -19,10 +19,10 @@ export default class PageCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(PageCommand);
     const { pageText } = await import('../src/kv/scene/page-text.ts');
-    const { expectWritable, writeWhole } = await import('../src/history/write-whole.ts');
+    const { expectWritable, writeAtomically } = await import('../src/history/write-whole.ts');
     await expectWritable(args.file);
     const text = await pageText();
-    await writeWhole(args.file, [text]);
+    await writeAtomically(args.file, [text]);
     this.log(args.file);
     if (flags.open) await this.browse(args.file);
     return { file: args.file, bytes: Buffer.byteLength(text) };

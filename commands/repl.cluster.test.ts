@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findTool } from '../src/harness/cluster/netns/tool.ts';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
 const dev = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
-const state = testFolder();
+const state = testDirectory();
 const env = { HERMES_STATE: state, TERM: 'xterm' };
 
 function hermes(args: readonly string[], lines: readonly string[] = []): Promise<Ended> {

@@ -40,14 +40,14 @@ export default class ReplayCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ReplayCommand);
     const { isScene } = await import('../src/kv/replay/replay-scene.ts');
-    if (args.run !== undefined && isScene(args.run)) return this.#scene(args.run);
+    if (args.run !== undefined && isScene(args.run)) return this.#replayScene(args.run);
     const { isTraceName } = await import('../src/kv/replay/named-trace.ts');
     if (args.run !== undefined && (await isTraceName(args.run)))
-      return this.#named(args.run, flags.rules ?? 'ours');
-    const { isTestFolder } = await import('../src/maelstrom/store/stored-test.ts');
-    if (args.run !== undefined && isTestFolder(args.run)) return this.#nodes(args.run);
-    if (flags.trace) return this.#trace(args.run, flags.store);
-    const { replayRun, replayScenario, replayText } =
+      return this.#replayNamed(args.run, flags.rules ?? 'ours');
+    const { isTestDirectory } = await import('../src/maelstrom/store/stored-test.ts');
+    if (args.run !== undefined && isTestDirectory(args.run)) return this.#replayMaelstrom(args.run);
+    if (flags.trace) return this.#replayTrace(args.run, flags.store);
+    const { replayRun, replayScenario, formatReplay } =
       await import('../src/kv/replay/replay-run.ts');
     const { readScenario } = await import('../src/kv/replay/scenario.ts');
     const scenario = args.run === undefined ? undefined : await readScenario(args.run);
@@ -79,7 +79,7 @@ export default class ReplayCommand extends HermesCommand {
           : await replayScenario(args.run as string, scenario, flags, options, view ?? {});
       view?.close();
       this.log(formatRun(replayed.result, { verbose: this.told === 'verbose' }));
-      this.log(replayText(replayed));
+      this.log(formatReplay(replayed));
       const { result, ...replay } = replayed;
       if (replay.same === false && !replay.otherVersion)
         throw new Error('a simulated run was not reproduced exactly');
@@ -93,7 +93,7 @@ export default class ReplayCommand extends HermesCommand {
   }
 
   /** Replays a playground link. */
-  async #scene(text: string): Promise<object> {
+  async #replayScene(text: string): Promise<object> {
     const { replayScene } = await import('../src/kv/replay/replay-scene.ts');
     const replayed = await replayScene(text);
     this.log(replayed.diagram.trimEnd());
@@ -107,23 +107,23 @@ export default class ReplayCommand extends HermesCommand {
   }
 
   /** Replays a stored Maelstrom test. */
-  #nodes(folder: string): Promise<object> {
+  #replayMaelstrom(folder: string): Promise<object> {
     const json = this.jsonEnabled() ? ['--json'] : [];
     return this.config.runCommand('maelstrom:replay', [folder, ...json]);
   }
 
-  async #trace(run: string | undefined, store: string): Promise<object> {
-    const { replayTrace, traceReplayText } = await import('../src/kv/replay/replay-trace.ts');
-    const taken = await replayTrace(run, store);
-    this.log(traceReplayText(taken));
-    this.exitWith(taken.steps === 0 ? 'unknown' : taken.valid);
-    return taken;
+  async #replayTrace(run: string | undefined, store: string): Promise<object> {
+    const { replayTrace, formatTraceReplay } = await import('../src/kv/replay/replay-trace.ts');
+    const replayed = await replayTrace(run, store);
+    this.log(formatTraceReplay(replayed));
+    this.exitWith(replayed.steps === 0 ? 'unknown' : replayed.valid);
+    return replayed;
   }
 
-  async #named(name: string, rules: 'ours' | 'published'): Promise<object> {
-    const { namedTrace } = await import('../src/kv/replay/named-trace.ts');
+  async #replayNamed(name: string, rules: 'ours' | 'published'): Promise<object> {
+    const { runNamedTrace } = await import('../src/kv/replay/named-trace.ts');
     const { drawText } = await import('../src/base/diagram/draw-text.ts');
-    const trace = await namedTrace(name, { rules });
+    const trace = await runNamedTrace(name, { rules });
     const broken = trace.broken.map(({ invariant, message }) => `${invariant}: ${message}`);
     const title = `${trace.name}, ${rules === 'ours' ? 'corrected rules' : 'published rules'}: ${trace.about}`;
     this.log(drawText(trace.events, { clock: 'steps', title, notes: broken }).trimEnd());

@@ -11,7 +11,7 @@ export default class ReplicaCommand extends HermesCommand {
     '<%= config.bin %> replica --config n1.json -v',
   ];
   static override flags: Record<string, Interfaces.Flag<unknown>> = Object.fromEntries(
-    REPLICA_FLAGS.map((flag) => [flag.name, flagOf(flag)]),
+    REPLICA_FLAGS.map((flag) => [flag.name, toOclifFlag(flag)]),
   );
 
   async run(): Promise<object> {
@@ -21,7 +21,7 @@ export default class ReplicaCommand extends HermesCommand {
   }
 }
 
-function flagOf({ name, about, value, char }: ReplicaFlag): Interfaces.Flag<unknown> {
+function toOclifFlag({ name, about, value, char }: ReplicaFlag): Interfaces.Flag<unknown> {
   const flag =
     value === undefined
       ? Flags.boolean({ name, summary: about, ...(char && { char }) })

@@ -28,12 +28,12 @@ export default class RunsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(RunsCommand);
-    const { findKept } = await import('../src/kv/replay/kept-runs.ts');
-    const { keptRows } = await import('../src/report/kept-text.ts');
+    const { listStoredRuns } = await import('../src/kv/replay/kept-runs.ts');
+    const { formatRunRows } = await import('../src/report/kept-text.ts');
     const { store, limit, workload } = flags;
     const verdict = flags.verdict === 'unchecked' ? 'unjudged' : flags.verdict;
-    const { runs, more } = await findKept(store, { limit, verdict, workload });
-    for (const row of keptRows(runs, process.stdout.columns)) this.log(row);
+    const { runs, more } = await listStoredRuns(store, { limit, verdict, workload });
+    for (const row of formatRunRows(runs, process.stdout.columns)) this.log(row);
     if (runs.length === 0) this.note(`no matching runs in ${store}; hermes fuzz records one`);
     if (more) this.note(`there are older runs; list them with hermes runs --limit ${limit * 5}`);
     return { runs, more };

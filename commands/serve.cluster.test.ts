@@ -3,20 +3,20 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const store = testFolder();
+const store = testDirectory();
 
 test('serves at the printed URL and exits on Ctrl-C while a browser is connected', async () => {
   const argv = ['bin/dev.js', 'serve', '--port', '0', '--json', '--store', store];
   const child = spawn(process.execPath, argv, { cwd: root });
-  let said = '';
-  for await (const piece of child.stdout) {
-    said += String(piece);
-    if (said.includes('}')) break;
+  let output = '';
+  for await (const chunk of child.stdout) {
+    output += String(chunk);
+    if (output.includes('}')) break;
   }
-  const { url } = JSON.parse(said) as { url: string };
+  const { url } = JSON.parse(output) as { url: string };
   // The connection stays open.
   expect(await (await fetch(url)).text()).toContain(`There are no runs in ${store} yet`);
   child.kill('SIGINT');

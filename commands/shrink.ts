@@ -33,8 +33,8 @@ export default class ShrinkCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ShrinkCommand);
-    const { isTestFolder } = await import('../src/maelstrom/store/stored-test.ts');
-    if (args.run !== undefined && isTestFolder(args.run)) {
+    const { isTestDirectory } = await import('../src/maelstrom/store/stored-test.ts');
+    if (args.run !== undefined && isTestDirectory(args.run)) {
       const json = this.jsonEnabled() ? ['--json'] : [];
       return this.config.runCommand('maelstrom:shrink', [args.run, ...json]);
     }
@@ -51,8 +51,8 @@ export default class ShrinkCommand extends HermesCommand {
       interrupt: signals.interrupt,
       abort: signals.abort,
     });
-    const { renewLinks } = await import('../src/report/html/renew-links.ts');
-    await renewLinks(dirname(dirname(result.files['plan'] ?? '.')));
+    const { updateLinks } = await import('../src/report/html/renew-links.ts');
+    await updateLinks(dirname(dirname(result.files['plan'] ?? '.')));
     const { before, after, reproduction, steps, files, tries, notes, page } = result;
     const stepText = steps === null ? '' : `; ${steps.after} of its ${steps.before} steps suffice`;
     this.log(result.diagram);

@@ -3,12 +3,12 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Results } from '../src/harness/runner/results.ts';
-import { noDocker } from '../src/harness/cluster/lab.case.ts';
-import { testFolder } from '../src/history/folder.case.ts';
-import { targetList } from '../src/harness/plan/target-list.ts';
+import { dockerSkipReason } from '../src/harness/cluster/lab.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
+import { listTargets } from '../src/harness/plan/target-list.ts';
 import { start } from '../src/cli/start.case.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 const RUNS: Readonly<Record<string, string>> = {
   etcd: '--workload watch --mix put=1 --ops 300 --nemesis kill:one --time-limit 6',
@@ -32,7 +32,7 @@ function hasPython(): boolean {
   return spawnSync('python3', ['--version']).status === 0;
 }
 
-const targets = await targetList();
+const targets = await listTargets();
 const [there, missing] = [true, false].map((installed) =>
   targets
     .filter(({ path }) => (path !== null) === installed)
@@ -47,7 +47,7 @@ test.each(there)('%s', async (name, target) => {
   expect(results.faults.every(({ bitten }) => bitten)).toBe(true);
 });
 
-test.runIf(there.some(([name]) => name === 'redis') && (await noDocker()) === undefined)(
+test.runIf(there.some(([name]) => name === 'redis') && (await dockerSkipReason()) === undefined)(
   'runs a target in containers, using an image built from its packages',
   async () => {
     const results = await hermes<Results>(
@@ -84,8 +84,8 @@ test.runIf(there.some(([name]) => name === 'etcd'))(
 );
 
 test.each(missing)('prints installation instructions when %s is not installed', async (name) => {
-  const said = await hermes<{ error: { hint: string } }>(`fuzz --target ${name}`);
-  expect(said.error.hint).toMatch(/^(apt-get install|micromamba create) /);
+  const output = await hermes<{ error: { hint: string } }>(`fuzz --target ${name}`);
+  expect(output.error.hint).toMatch(/^(apt-get install|micromamba create) /);
 });
 
 test.runIf(there.some(([name]) => name === 'etcd') && hasPython())(

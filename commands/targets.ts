@@ -12,8 +12,8 @@ export default class TargetsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     await this.parse(TargetsCommand);
-    const { targetLines, targetList } = await import('../src/harness/plan/target-list.ts');
-    const targets = await targetList();
+    const { targetLines, listTargets } = await import('../src/harness/plan/target-list.ts');
+    const targets = await listTargets();
     for (const line of targetLines(targets)) this.log(line);
     return { targets };
   }

@@ -2,13 +2,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { noDocker } from '../src/harness/cluster/lab.case.ts';
-import { testFolder } from '../src/history/folder.case.ts';
+import { dockerSkipReason } from '../src/harness/cluster/lab.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import type { ShrinkResult } from '../src/harness/shrink/shrink-trial.ts';
 import type { TraceReplay } from '../src/kv/replay/replay-trace.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 const env = { HERMES_STATE: join(dir, 'state'), CI: '1' };
 const real = join(dir, 'real');
 const simulated = join(dir, 'simulated');
@@ -27,7 +27,7 @@ async function trace(runtime: string, store: string): Promise<void> {
 
 beforeAll(() => trace('process', real), 120_000);
 
-async function isTakenAgain(store: string): Promise<void> {
+async function expectReplay(store: string): Promise<void> {
   const { code, stdout } = await hermes('replay', '--trace', '--store', store, '--json');
   const taken = JSON.parse(stdout) as TraceReplay;
   expect(taken).toMatchObject({ valid: true, deviations: [] });
@@ -38,18 +38,18 @@ async function isTakenAgain(store: string): Promise<void> {
 
 test(
   'fresh state machines reproduce a trace of real processes exactly, across kills',
-  () => isTakenAgain(real),
+  () => expectReplay(real),
   60_000,
 );
 
-const trouble = await noDocker();
+const trouble = await dockerSkipReason();
 
 test.skipIf(trouble !== undefined)(
   'fresh state machines reproduce a trace recorded in containers',
   async () => {
     const store = join(dir, 'containers');
     await trace('docker', store);
-    await isTakenAgain(store);
+    await expectReplay(store);
   },
   180_000,
 );

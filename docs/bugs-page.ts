@@ -1,7 +1,7 @@
 /** Generates `docs/reference/bugs.md` from the list of injectable bugs and the results of `npm run bugs`. */
 import type { ListedBug } from '../src/kv/bugs/bug-list.ts';
-import type { BugExamples, HuntedBugs } from '../src/kv/bugs/bug-page.ts';
-import type { Caught } from '../src/kv/bugs/hunt-bug.ts';
+import type { BugExamples, DetectionResults } from '../src/kv/bugs/bug-page.ts';
+import type { Detections } from '../src/kv/bugs/hunt-bug.ts';
 import { table } from './checks-page.ts';
 
 const INTRODUCTION = `# Injectable bugs
@@ -25,7 +25,7 @@ each bug, and explains why a method cannot find it.
 /** Returns the page as Markdown. The links in `examples` must be relative to `docs/`. */
 export function renderBugTable(
   bugs: readonly ListedBug[],
-  results: HuntedBugs,
+  results: DetectionResults,
   examples: BugExamples,
 ): string {
   const rows = bugs.map((bug) => [
@@ -40,7 +40,7 @@ export function renderBugTable(
   return [INTRODUCTION, ...table(head, rows), ''].join('\n');
 }
 
-function listMethods(bug: ListedBug, { explore, sim, clients, real }: Caught): string[] {
+function listMethods(bug: ListedBug, { explore, sim, clients, real }: Detections): string[] {
   const attempts = [
     [`explorer (\`${bug.explore}\`)`, explore],
     ['simulator', sim],

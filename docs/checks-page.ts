@@ -21,7 +21,7 @@ export function withTables(page: string, workloads: readonly Workload[]): string
     consistency: [`${CONSISTENCY_MODELS.map((name) => `\`${name}\``).join(', ')}.`],
     properties: table(
       ['Checker', 'Requirement', 'Required input'],
-      PROPERTIES.map(({ name, demands, wants }) => [
+      PROPERTIES.map(({ name, demands, requires: wants }) => [
         `\`${name}\``,
         demands,
         wants.replace(/^It requires (.*)\.$/, '$1'),

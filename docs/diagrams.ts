@@ -10,8 +10,8 @@ import { parseConfiguration } from '../src/kv/explore/configurations.ts';
 import { explore } from '../src/kv/explore/explore.ts';
 import { hermesModel } from '../src/kv/protocols/hermes/model.ts';
 import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
-import { type Rules, namedTrace } from '../src/kv/replay/named-trace.ts';
-import { bugNamed } from '../src/kv/protocols/bug-named.ts';
+import { type Rules, runNamedTrace } from '../src/kv/replay/named-trace.ts';
+import { getBug } from '../src/kv/protocols/bug-named.ts';
 
 const BLOCK = /<!-- drawn: (.*?) -->\n[\s\S]*?<!-- \/drawn -->/g;
 
@@ -38,7 +38,7 @@ async function draw([kind, ...words]: readonly string[]): Promise<string> {
 }
 
 async function drawTrace(name: string, rules: Rules): Promise<string> {
-  const { events } = await namedTrace(name, { rules });
+  const { events } = await runNamedTrace(name, { rules });
   return withCommand(
     `hermes replay ${name} --rules ${rules}`,
     drawText(events, { clock: 'steps' }),
@@ -47,7 +47,7 @@ async function drawTrace(name: string, rules: Rules): Promise<string> {
 
 async function drawCounterexample(name: string, bugId: string, invariant = ''): Promise<string> {
   const bounds = parseConfiguration(name, hermes);
-  const bug = bugNamed(hermes, bugId);
+  const bug = getBug(hermes, bugId);
   if (bounds === undefined || bug === undefined)
     throw new TypeError(`Unknown configuration ${name} or bug ${bugId}.`);
   const options = { ...bounds.options, ...bug.options };

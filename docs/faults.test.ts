@@ -5,14 +5,14 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { random } from '../src/base/random.ts';
 import { FAULT_KINDS, type FaultKind, type Nemesis } from '../src/harness/nemesis/fault.ts';
-import { makeSchedule, type Able } from '../src/harness/nemesis/fault-schedule.ts';
+import { buildSchedule, type FaultSupport } from '../src/harness/nemesis/fault-schedule.ts';
 import { KINDS, shapeNames } from '../src/harness/nemesis/kinds.ts';
 import { parseNemesis } from '../src/harness/nemesis/nemesis.ts';
-import { keepsPromises } from '../src/harness/nemesis/promises.ts';
+import { findViolation } from '../src/harness/nemesis/promises.ts';
 
 const page = readFileSync(fileURLToPath(new URL('reference/faults.md', import.meta.url)), 'utf8');
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
-const able = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as Able;
+const able = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
 
 /** The rows of the table of shapes. */
 const rows = Array.from(page.matchAll(/^\| `([a-z]+):([a-z-]+)` \|.*?\| ?([^|]*)\|$/gm)).map(
@@ -36,7 +36,7 @@ describe('the table of shapes', () => {
       for (let seed = 0; seed < 40; seed++) {
         const mix = parseNemesis([`${kind}:${shape}`]);
         const options = { durationNs: undefined, intervalNs: undefined };
-        for (const fault of makeSchedule(random(seed), mix, NODES, able, options).faults)
+        for (const fault of buildSchedule(random(seed), mix, NODES, able, options).faults)
           for (const name of Object.keys(fault.params)) generated.add(name);
       }
       expect([...generated].sort()).toEqual([...params].sort());
@@ -62,7 +62,7 @@ test('the example schedule loads and obeys the guarantees of generated schedules
       const options = { durationNs: 12e9, intervalNs: undefined };
       const faults = mine.schedule(random(seed), NODES, options);
       for (const { kind, shape } of faults) expect(KINDS[kind].shapes).toHaveProperty(shape);
-      expect(keepsPromises(faults, NODES)).toBeUndefined();
+      expect(findViolation(faults, NODES)).toBeUndefined();
     }
   } finally {
     rmSync(dir, { recursive: true });

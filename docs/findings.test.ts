@@ -5,7 +5,7 @@ import { checkHistory } from '../src/checkers/check.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
 import { FINDINGS } from '../src/kv/protocols/hermes/findings.ts';
 import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
-import { namedTrace, type Rules } from '../src/kv/replay/named-trace.ts';
+import { runNamedTrace, type Rules } from '../src/kv/replay/named-trace.ts';
 import { findingsDoc } from './write.ts';
 
 test(
@@ -28,7 +28,7 @@ describe.each(FINDINGS)('$id: the client history of $trace', ({ trace }) => {
     ['published', false],
     ['ours', true],
   ])('under the rules "%s", linearizable is %s', async (rules, valid) => {
-    const { events } = await namedTrace(trace, { rules });
+    const { events } = await runNamedTrace(trace, { rules });
     const history = { header: { hermes: 1 as const }, events: toHistory(events) };
     const options = { checkers: ['linearizable'], model: 'append-kv' } as const;
     expect(checkHistory(history as never, options).valid).toBe(valid);

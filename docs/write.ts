@@ -3,12 +3,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Config, settings } from '@oclif/core';
 import { wordsPage } from '../src/base/words.ts';
-import { bugList } from '../src/kv/bugs/bug-list.ts';
-import { bugExamples } from '../src/kv/bugs/bug-examples.ts';
-import type { HuntedBugs } from '../src/kv/bugs/bug-page.ts';
+import { listBugs } from '../src/kv/bugs/bug-list.ts';
+import { findBugExamples } from '../src/kv/bugs/bug-examples.ts';
+import type { DetectionResults } from '../src/kv/bugs/bug-page.ts';
 import { renderBugTable } from './bugs-page.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
-import { commandsPage } from '../src/cli/commands-page.ts';
+import { renderCommandReference } from '../src/cli/commands-page.ts';
 import { withDiagrams } from './diagrams.ts';
 import { withFileContents } from './fenced-blocks.ts';
 
@@ -40,8 +40,8 @@ export async function findingsDoc(): Promise<string> {
 /** Returns the page of injectable bugs, including the results of `npm run bugs`. */
 export async function bugsDoc(): Promise<string> {
   const results = readFileSync(new URL('bugs.json', import.meta.url), 'utf8');
-  const bugs = bugList();
-  return renderBugTable(bugs, JSON.parse(results) as HuntedBugs, await bugExamples(bugs));
+  const bugs = listBugs();
+  return renderBugTable(bugs, JSON.parse(results) as DetectionResults, await findBugExamples(bugs));
 }
 
 if (import.meta.main) {
@@ -56,6 +56,6 @@ if (import.meta.main) {
   }
   writeFileSync(
     new URL('reference/commands.md', import.meta.url),
-    commandsPage(await sourceConfig()),
+    renderCommandReference(await sourceConfig()),
   );
 }

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { bundle, pageText } from './bundle-page.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'hermes-bundle-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), 'hermes-bundle-'));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function entry(source: string): string {
-  const file = join(folder, `${source.length}.ts`);
+  const file = join(dir, `${source.length}.ts`);
   writeFileSync(file, source);
   return file;
 }

@@ -10,32 +10,32 @@ import { STYLE } from '../src/web/playground/style.ts';
 import { formatLicenses } from './licenses.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const inPage = (name: string): string => `${root}src/web/playground/instead/${name}.ts`;
+const substitutePath = (name: string): string => `${root}src/web/playground/instead/${name}.ts`;
 
 /** The browser substitutes for Node's built-in modules and for our modules that depend on them. */
-const INSTEAD: Readonly<Record<string, string>> = {
-  'node:buffer': inPage('buffer'),
-  'node:path': inPage('path'),
-  'node:timers/promises': inPage('timers'),
-  [`${root}src/history/blocks.ts`]: inPage('blocks'),
-  [`${root}src/history/scratch-file.ts`]: inPage('scratch-file'),
-  [`${root}src/report/columns.ts`]: inPage('columns'),
-  [`${root}src/checkers/analyze/node-logs.ts`]: inPage('node-logs'),
-  [`${root}src/checkers/analyze/user-modules.ts`]: inPage('user-modules'),
+const SUBSTITUTES: Readonly<Record<string, string>> = {
+  'node:buffer': substitutePath('buffer'),
+  'node:path': substitutePath('path'),
+  'node:timers/promises': substitutePath('timers'),
+  [`${root}src/history/blocks.ts`]: substitutePath('blocks'),
+  [`${root}src/history/scratch-file.ts`]: substitutePath('scratch-file'),
+  [`${root}src/report/columns.ts`]: substitutePath('columns'),
+  [`${root}src/checkers/analyze/node-logs.ts`]: substitutePath('node-logs'),
+  [`${root}src/checkers/analyze/user-modules.ts`]: substitutePath('user-modules'),
 };
 
 /** Reports contain only one script, so their content security policy can be computed at build time. */
 const POLICY = `export const buildPolicy = () => ${JSON.stringify(buildPolicy(PAGE_SCRIPT))};`;
 
 /** Modules that are evaluated at build time, so that the page includes their values but not their dependencies. */
-const FINISHED: Readonly<Record<string, () => Promise<string>>> = {
+const PRECOMPUTED: Readonly<Record<string, () => Promise<string>>> = {
   [`${root}src/report/html/policy.ts`]: async () => POLICY,
   [`${root}src/web/playground/watch/findings.ts`]: async () => {
     const { FINDING_STORIES } = await import('../src/web/playground/watch/findings.ts');
     return `export const FINDING_STORIES = ${JSON.stringify(FINDING_STORIES)};`;
   },
 };
-const FINISHED_MARK = '\0finished:';
+const PRECOMPUTED_PREFIX = '\0finished:';
 
 /** Node's globals. Free references to them are renamed with a marker so that they can be detected in the bundle. */
 const GLOBALS = ['process', 'global', 'setImmediate', '__dirname', '__filename'];
@@ -50,7 +50,7 @@ export async function bundle(
     configFile: false,
     logLevel: 'error',
     publicDir: false,
-    plugins: [insteadOfNode],
+    plugins: [substituteNodeModules],
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     build: {
       write: false,
@@ -61,7 +61,7 @@ export async function bundle(
         input: entry,
         treeshake: { propertyReadSideEffects: false, unknownGlobalSideEffects: false },
         transform: {
-          inject: { Buffer: [inPage('buffer'), 'Buffer'] },
+          inject: { Buffer: [substitutePath('buffer'), 'Buffer'] },
           define: Object.fromEntries(GLOBALS.map((name) => [name, `${MARK}${name}`])),
         },
         output: {
@@ -79,23 +79,23 @@ export async function bundle(
   return chunk;
 }
 
-const insteadOfNode: Plugin = {
+const substituteNodeModules: Plugin = {
   name: 'instead-of-node',
   enforce: 'pre',
   async resolveId(specifier, importer) {
     const found = specifier.startsWith('.')
       ? ((await this.resolve(specifier, importer, { skipSelf: true }))?.id ?? specifier)
       : specifier;
-    if (Object.hasOwn(FINISHED, found)) return FINISHED_MARK + found;
-    const other = INSTEAD[found];
-    if (other !== undefined) return other;
+    if (Object.hasOwn(PRECOMPUTED, found)) return PRECOMPUTED_PREFIX + found;
+    const substitute = SUBSTITUTES[found];
+    if (substitute !== undefined) return substitute;
     // Unused imports of Node's modules are removed by tree shaking.
     return specifier.startsWith('node:')
       ? { id: specifier, external: true, moduleSideEffects: false }
       : null;
   },
   load: (id) =>
-    id.startsWith(FINISHED_MARK) ? FINISHED[id.slice(FINISHED_MARK.length)]?.() : null,
+    id.startsWith(PRECOMPUTED_PREFIX) ? PRECOMPUTED[id.slice(PRECOMPUTED_PREFIX.length)]?.() : null,
 };
 
 /**

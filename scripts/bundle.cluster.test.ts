@@ -9,22 +9,22 @@ import { expect, test } from 'vitest';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** Prints every file that is loaded as a module. */
-const COUNTING = `data:text/javascript,${encodeURIComponent(`
+const LOGGING_HOOK = `data:text/javascript,${encodeURIComponent(`
 import { registerHooks } from 'node:module';
 const loaded = new Set();
 registerHooks({ load(url, context, next) { if (url.startsWith('file:')) loaded.add(url); return next(url, context); } });
 process.on('exit', () => process.stderr.write([...loaded].join('\\n')));
 `)}`;
 
-function loadedBy(...argv: string[]): string[] {
-  const all = ['--import', COUNTING, 'bin/run.js', ...argv];
+function listLoadedFiles(...argv: string[]): string[] {
+  const all = ['--import', LOGGING_HOOK, 'bin/run.js', ...argv];
   const { stderr, status } = spawnSync(process.execPath, all, { cwd: root, encoding: 'utf8' });
   expect(status).toBe(0);
   return stderr.split('\n').filter((line) => line.startsWith('file:'));
 }
 
 test('checking a small history loads fewer than 90 files, with oclif bundled into one', () => {
-  const loaded = loadedBy('check', 'histories/examples/valid.jsonl', '--verdict-only');
+  const loaded = listLoadedFiles('check', 'histories/examples/valid.jsonl', '--verdict-only');
   expect(loaded.filter((url) => url.endsWith('/tui/oclif.js'))).toHaveLength(1);
   expect(loaded.filter((url) => url.includes('/@oclif/'))).toEqual([]);
   expect(loaded.filter((url) => url.endsWith('/base/user-error.js'))).toHaveLength(1);

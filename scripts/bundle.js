@@ -9,7 +9,7 @@ import { BUNDLED } from './bundled.js';
 import { formatLicenses } from './licenses.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const left = new Map();
+const externalCache = new Map();
 
 const { output } = await build({
   root,
@@ -18,7 +18,7 @@ const { output } = await build({
   publicDir: false,
   ssr: { noExternal: true, external: ['react-devtools-core'] },
   define: { 'process.env.NODE_ENV': '"production"' },
-  plugins: [{ name: 'as-compiled', enforce: 'pre', resolveId: asCompiled }],
+  plugins: [{ name: 'as-compiled', enforce: 'pre', resolveId: resolveExternal }],
   build: {
     ssr: true,
     outDir: 'dist',
@@ -27,22 +27,22 @@ const { output } = await build({
     target: 'node22',
     rolldownOptions: {
       checks: { pluginTimings: false },
-      input: Object.fromEntries(BUNDLED.map((file) => [file, sourceOf(file)])),
+      input: Object.fromEntries(BUNDLED.map((file) => [file, findSource(file)])),
       output: { entryFileNames: '[name].js', chunkFileNames: 'shared/[name].js' },
     },
   },
 });
 const modules = output.flatMap(({ moduleIds = [] }) => moduleIds);
 await writeFile(`${root}dist/libraries.md`, formatLicenses(modules));
-const made = new Set(output.map(({ fileName }) => fileName));
-const former = (await readdir(`${root}dist/shared`)).map((name) => `shared/${name}`);
+const emitted = new Set(output.map(({ fileName }) => fileName));
+const existing = (await readdir(`${root}dist/shared`)).map((name) => `shared/${name}`);
 const stale = [
-  ...former.filter((name) => !made.has(name)),
+  ...existing.filter((name) => !emitted.has(name)),
   ...BUNDLED.map((file) => `${file}.js.map`),
 ];
 await Promise.all(stale.map((name) => rm(`${root}dist/${name}`, { force: true })));
 
-function sourceOf(file) {
+function findSource(file) {
   const path = `${root}${file}.ts`;
   return existsSync(path) ? path : `${path}x`;
 }
@@ -50,23 +50,23 @@ function sourceOf(file) {
 /**
  * Returns whether a module must stay out of the bundles. The result is cached because each file is imported many times.
  */
-function isLeft(id) {
-  if (!left.has(id)) {
+function isExternal(id) {
+  if (!externalCache.has(id)) {
     const byIdentity = /\/base\/(user-error|pasteable)\.ts$/.test(id);
-    left.set(id, byIdentity || readFileSync(id, 'utf8').includes('import.meta'));
+    externalCache.set(id, byIdentity || readFileSync(id, 'utf8').includes('import.meta'));
   }
-  return left.get(id);
+  return externalCache.get(id);
 }
 
 /**
  * Keeps two kinds of modules external: those that locate other files relative to `import.meta`, and those that must be
  * singletons, such as a class compared by identity or the record of how the program was started.
  */
-async function asCompiled(specifier, importer) {
+async function resolveExternal(specifier, importer) {
   if (importer === undefined || !specifier.startsWith('.')) return null;
   const resolved = await this.resolve(specifier, importer, { skipSelf: true });
   if (!resolved?.id.startsWith(`${root}src/`)) return null;
-  if (!isLeft(resolved.id)) return null;
+  if (!isExternal(resolved.id)) return null;
   const id = resolved.id.replace(root, `${root}dist/`).replace(/\.tsx?$/, '.js');
   return { id, external: 'relative' };
 }

@@ -2,10 +2,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 import { formatLicenses } from './licenses.ts';
 
-const root = testFolder();
+const root = testDirectory();
 
 /** Creates a package, and returns the path of its module. */
 function createPackage(name: string, license: string, files: Record<string, string>): string {

@@ -18,12 +18,12 @@ if (process.argv.includes('--remove')) {
 }
 
 function removeStale() {
-  for (const made of globSync('dist/{src,commands,workloads,targets}/**/*.{js,js.map,d.ts}', {
+  for (const output of globSync('dist/{src,commands,workloads,targets}/**/*.{js,js.map,d.ts}', {
     cwd: root,
   })) {
-    const source = made.replace(/^dist./, '').replace(/\.(js|js\.map|d\.ts)$/, '');
-    const gone = !existsSync(`${root}${source}.ts`) && !existsSync(`${root}${source}.tsx`);
-    if (gone) rmSync(`${root}${made}`);
+    const source = output.replace(/^dist./, '').replace(/\.(js|js\.map|d\.ts)$/, '');
+    const isOrphan = !existsSync(`${root}${source}.ts`) && !existsSync(`${root}${source}.tsx`);
+    if (isOrphan) rmSync(`${root}${output}`);
   }
 }
 

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/folder.case.ts';
 
-const cwd = testFolder();
+const cwd = testDirectory();
 
 function npm(...args: string[]): string {
   return execFileSync('npm', [...args, '--offline'], { cwd, encoding: 'utf8', stdio: 'pipe' });

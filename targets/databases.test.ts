@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { nodesAt } from '../src/harness/cluster/open-at.ts';
+import { parseAddresses } from '../src/harness/cluster/open-at.ts';
 import { decodeBson, type Document, encodeBson } from './mongodb/bson.ts';
 import { MongoClient, MongoError } from './mongodb/mongodb-client.ts';
 import type { NodeInfo, Target } from '../src/harness/target.ts';
@@ -33,7 +33,7 @@ async function mockMongo(respond: (command: string) => Document): Promise<NodeIn
       socket.write(response);
     }),
   );
-  return nodesAt(address, 'r', mongodb)[0] as NodeInfo;
+  return parseAddresses(address, 'r', mongodb)[0] as NodeInfo;
 }
 
 test('initiates a MongoDB replica set only on a node that hermes started', async () => {
@@ -72,13 +72,13 @@ test('closes the PostgreSQL connection to the primary if the standby is down', a
   });
   const standby = await listen((socket) => socket.destroy());
   const target = postgres.inMode?.('standby') as Target;
-  const [, node] = nodesAt(`${primary},${standby}`, 'r', target);
+  const [, node] = parseAddresses(`${primary},${standby}`, 'r', target);
   await expect(target.connect(node as NodeInfo, signal)).rejects.toThrow(/lost|ECONNRESET/);
   await closed.promise;
 });
 
 test.each([postgres, mariadb, galera, mongodb])('$name does not run as root', (target) => {
-  for (const node of nodesAt('a:1,b:2', 'r', target))
+  for (const node of parseAddresses('a:1,b:2', 'r', target))
     for (const bootstrap of [true, false])
       expect(target.program?.(node, { bootstrap, founders: ['n1', 'n2'] }).notAsRoot).toBe(true);
 });

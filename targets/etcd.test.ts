@@ -6,9 +6,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { outcomeOfAnswer, outcomeOfThrown } from '../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../src/base/answer.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
-import { nodesAt } from '../src/harness/cluster/open-at.ts';
+import { parseAddresses } from '../src/harness/cluster/open-at.ts';
 import type { NodeInfo } from '../src/harness/target.ts';
 import etcd from './etcd.ts';
 
@@ -25,7 +25,7 @@ async function gateway(respond: Respond): Promise<(op: Op) => Promise<Outcome>> 
     response.writeHead(status).end(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const [node] = nodesAt(`127.0.0.1:${(server.address() as AddressInfo).port}`, 'run', etcd);
+  const [node] = parseAddresses(`127.0.0.1:${(server.address() as AddressInfo).port}`, 'run', etcd);
   const client = await etcd.connect(node as NodeInfo, signal);
   onTestFinished(async () => {
     await client.close();
@@ -33,8 +33,8 @@ async function gateway(respond: Respond): Promise<(op: Op) => Promise<Outcome>> 
   });
   return (op) =>
     client.invoke(op, signal).then(
-      (value) => outcomeOfAnswer(op, value),
-      (error: Error) => outcomeOfThrown(op, error),
+      (value) => outcomeFromResponse(op, value),
+      (error: Error) => outcomeFromError(op, error),
     );
 }
 
@@ -84,7 +84,7 @@ test.each([
   ['3.7.0-rc.0', 'ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL'],
   ['3.10.1', 'ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL'],
 ])('starts etcd %s with %s', (version, name) => {
-  const [node] = nodesAt('127.0.0.1:1', 'run', etcd);
+  const [node] = parseAddresses('127.0.0.1:1', 'run', etcd);
   const start = { bootstrap: true, founders: ['n1'], ...(version !== undefined && { version }) };
   expect(etcd.program?.(node as NodeInfo, start).env).toEqual({ [name]: '1s' });
 });

@@ -10,7 +10,14 @@ import {
   type Target,
   type Value,
 } from '../src/harness/target-api.ts';
-import { call, encoded, type Json, keyName, runRange, valueOf } from './etcd/client.ts';
+import {
+  call,
+  encodeValue,
+  type EtcdResponse,
+  keyName,
+  runRange,
+  decodeValue,
+} from './etcd/client.ts';
 import { etcdSetting } from './etcd/flags.ts';
 import { LeaseLocks, revokeLeases } from './etcd/locks.ts';
 import { EtcdWatch } from './etcd/watch.ts';
@@ -72,7 +79,7 @@ function etcd(mode: string): Target {
     },
     async peek(node, key, signal) {
       const range = { key: keyName(node, key), serializable: true };
-      return { value: valueOf(await call(node, 'kv/range', range, signal)) };
+      return { value: decodeValue(await call(node, 'kv/range', range, signal)) };
     },
     async connect(node) {
       const locks = new LeaseLocks(node);
@@ -94,19 +101,19 @@ function etcd(mode: string): Target {
 
 function program(node: NodeInfo, { version }: StartOptions): Program {
   const env = { [etcdSetting(PROGRESS_INTERVAL, version)]: '1s' };
-  return { command: 'etcd', args: flagsOf(node), env, notAsRoot: true };
+  return { command: 'etcd', args: buildFlags(node), env, notAsRoot: true };
 }
 
-function flagsOf({ name, run, dataDir, places = [] }: NodeInfo): readonly string[] {
+function buildFlags({ name, run, dataDir, places = [] }: NodeInfo): readonly string[] {
   const url = ({ host, ports }: NodePlace, port: string): string => `http://${host}:${ports[port]}`;
-  const own = places.find((place) => place.name === name) as NodePlace;
+  const self = places.find((place) => place.name === name) as NodePlace;
   const flags = {
     name,
     'data-dir': `${dataDir}/etcd`,
-    'listen-client-urls': url(own, 'client'),
-    'advertise-client-urls': url(own, 'client'),
-    'listen-peer-urls': url(own, 'peer'),
-    'initial-advertise-peer-urls': url(own, 'peer'),
+    'listen-client-urls': url(self, 'client'),
+    'advertise-client-urls': url(self, 'client'),
+    'listen-peer-urls': url(self, 'peer'),
+    'initial-advertise-peer-urls': url(self, 'peer'),
     'initial-cluster': places.map((each) => `${each.name}=${url(each, 'peer')}`).join(','),
     'initial-cluster-token': run,
     logger: 'zap',
@@ -115,11 +122,15 @@ function flagsOf({ name, run, dataDir, places = [] }: NodeInfo): readonly string
 }
 
 async function leader(nodes: readonly NodeInfo[]): Promise<string | undefined> {
-  const within = AbortSignal.timeout(500);
-  const asked = nodes.map((node) => call(node, 'maintenance/status', {}, within).catch(() => ({})));
-  const said: readonly Json[] = await Promise.all(asked);
-  const leads = said.findIndex((each) => each.leader && each.leader === each.header?.member_id);
-  return nodes[leads]?.name;
+  const timeout = AbortSignal.timeout(500);
+  const requests = nodes.map((node) =>
+    call(node, 'maintenance/status', {}, timeout).catch(() => ({})),
+  );
+  const statuses: readonly EtcdResponse[] = await Promise.all(requests);
+  const leaderIndex = statuses.findIndex(
+    (each) => each.leader && each.leader === each.header?.member_id,
+  );
+  return nodes[leaderIndex]?.name;
 }
 
 /** Executes one operation. */
@@ -137,17 +148,21 @@ class Request {
   async invoke({ f, key: number, value }: Op): Promise<Value> {
     const key = this.#key(number);
     if (f === 'txn') return this.#transact(value as readonly Micro[]);
-    if (f === 'read') return valueOf(await this.#ask('kv/range', this.#range(key)));
+    if (f === 'read') return decodeValue(await this.#call('kv/range', this.#range(key)));
     if (f === 'put') return this.#change(key, value);
     if (f === 'compact') return this.#compact(value);
     if (f === 'cas') return this.#cas(key, value as readonly [Value, Value]);
-    const put = await this.#ask('kv/put', { key, value: encoded(value), prev_kv: f === 'getset' });
-    return f === 'getset' ? valueOf({ kvs: put.prev_kv && [put.prev_kv] }) : value;
+    const put = await this.#call('kv/put', {
+      key,
+      value: encodeValue(value),
+      prev_kv: f === 'getset',
+    });
+    return f === 'getset' ? decodeValue({ kvs: put.prev_kv && [put.prev_kv] }) : value;
   }
 
   /** With `physical`, etcd responds only after it has removed the old revisions from its backend. */
   async #compact(revision: Value): Promise<Value> {
-    await this.#ask('kv/compaction', { revision, physical: true }).catch((error: Error) => {
+    await this.#call('kv/compaction', { revision, physical: true }).catch((error: Error) => {
       if (!error.message.includes('has been compacted')) throw error;
     });
     return null;
@@ -157,57 +172,57 @@ class Request {
   async #change(key: string, value: Value): Promise<Value> {
     if (Array.isArray(value)) {
       const puts = (value as readonly (readonly [number, Value])[]).map(([each, next]) => ({
-        request_put: { key: this.#key(each), value: encoded(next) },
+        request_put: { key: this.#key(each), value: encodeValue(next) },
       }));
-      return Number((await this.#ask('kv/txn', { success: puts })).header?.revision);
+      return Number((await this.#call('kv/txn', { success: puts })).header?.revision);
     }
     const { header, deleted } =
       value === null
-        ? await this.#ask('kv/deleterange', { key })
-        : await this.#ask('kv/put', { key, value: encoded(value) });
+        ? await this.#call('kv/deleterange', { key })
+        : await this.#call('kv/put', { key, value: encodeValue(value) });
     return value === null && deleted === undefined ? null : Number(header?.revision);
   }
 
   async #cas(key: string, [expected, next]: readonly [Value, Value]): Promise<Value> {
-    const present =
+    const comparison =
       expected === null
         ? { target: 'CREATE', create_revision: 0 }
-        : { target: 'VALUE', value: encoded(expected) };
-    const { succeeded, responses } = await this.#ask('kv/txn', {
-      compare: [{ key, result: 'EQUAL', ...present }],
-      success: [{ request_put: { key, value: encoded(next) } }],
+        : { target: 'VALUE', value: encodeValue(expected) };
+    const { succeeded, responses } = await this.#call('kv/txn', {
+      compare: [{ key, result: 'EQUAL', ...comparison }],
+      success: [{ request_put: { key, value: encodeValue(next) } }],
       failure: [{ request_range: { key } }],
     });
     if (succeeded === true) return [expected, next];
-    throw new Definite('mismatch', valueOf(responses?.[0]?.response_range ?? {}));
+    throw new Definite('mismatch', decodeValue(responses?.[0]?.response_range ?? {}));
   }
 
   /** Reads all keys at one revision, and then writes only if none of them has changed. */
   async #transact(micros: readonly Micro[]): Promise<Value> {
     const keys = [...new Set(micros.map(([, key]) => key))];
     const reads = keys.map((key) => ({ request_range: this.#range(this.#key(key)) }));
-    const { responses = [] } = await this.#ask('kv/txn', { success: reads }).catch(asDefinite);
+    const { responses = [] } = await this.#call('kv/txn', { success: reads }).catch(asDefinite);
     const found = keys.map((_, i) => responses[i]?.response_range ?? {});
-    const values = new Map(keys.map((key, i) => [key, valueOf(found[i] ?? {})]));
-    const done = micros.map(([f, key, value]): Micro => {
+    const values = new Map(keys.map((key, i) => [key, decodeValue(found[i] ?? {})]));
+    const results = micros.map(([f, key, value]): Micro => {
       if (f === 'r') return [f, key, values.get(key) ?? null];
       const list = (values.get(key) ?? []) as readonly Value[];
       values.set(key, f === 'append' ? [...list, value] : value);
       return [f, key, value];
     });
     const written = new Set(micros.flatMap(([f, key]) => (f === 'r' ? [] : [key])));
-    if (written.size === 0) return done;
-    const { succeeded } = await this.#ask('kv/txn', {
+    if (written.size === 0) return results;
+    const { succeeded } = await this.#call('kv/txn', {
       compare: keys.map((key, i) => ({
         key: this.#key(key),
         target: 'MOD',
         mod_revision: found[i]?.kvs?.[0]?.mod_revision ?? 0,
       })),
       success: [...written].map((key) => ({
-        request_put: { key: this.#key(key), value: encoded(values.get(key) ?? null) },
+        request_put: { key: this.#key(key), value: encodeValue(values.get(key) ?? null) },
       })),
     });
-    if (succeeded === true) return done;
+    if (succeeded === true) return results;
     throw new Definite('conflict');
   }
 
@@ -219,7 +234,7 @@ class Request {
     return keyName(this.#node, key);
   }
 
-  #ask(method: string, body: object): Promise<Json> {
+  #call(method: string, body: object): Promise<EtcdResponse> {
     return call(this.#node, method, body, this.#signal);
   }
 }

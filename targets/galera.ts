@@ -10,11 +10,11 @@ import type {
   StartOptions,
   Target,
 } from '../src/harness/target-api.ts';
-import { serverOf } from './mariadb.ts';
+import { mariadbProgram } from './mariadb.ts';
 
 const LIBRARY = 'libgalera_smm.so';
 /** Debian's package, RHEL's, and those of MariaDB's own repositories install the library in these directories. */
-const LIBRARY_FOLDERS = ['/usr/lib/galera', '/usr/lib64/galera*'];
+const LIBRARY_DIRECTORIES = ['/usr/lib/galera', '/usr/lib64/galera*'];
 
 /**
  * Links the library into the node's directory. The node looks for it itself, because a container or another host may
@@ -22,7 +22,7 @@ const LIBRARY_FOLDERS = ['/usr/lib/galera', '/usr/lib64/galera*'];
  * If it finds none, `--arg=--wsrep-provider=PATH` can still name one.
  */
 const LINK_LIBRARY = `IFS=:
-for dir in $PATH ${LIBRARY_FOLDERS.join(' ')}; do
+for dir in $PATH ${LIBRARY_DIRECTORIES.join(' ')}; do
   if [ -r "$dir/${LIBRARY}" ]; then exec ln -s "$dir/${LIBRARY}" ${LIBRARY}; fi
 done`;
 
@@ -46,7 +46,7 @@ const MODES = [
  * The restart script. After a crash, the replication position must be recovered from the database. Like a service
  * manager, the script restarts a server that exits, which happens when its state transfer donor is partitioned away.
  */
-const AGAIN = `while :; do
+const RESTART_SCRIPT = `while :; do
 at=$(mariadbd "$@" --wsrep-recover --disable-log-error 2>&1 | sed -n 's/.*Recovered position: *//p' | tail -1)
 mariadbd "$@" \${at:+--wsrep-start-position=$at} && exit
 sleep 1
@@ -63,7 +63,7 @@ function galera(mode: string): Target {
     name: 'galera',
     needs: [
       { program: 'mariadbd', package: 'mariadb-server', version: ['--version'] },
-      { program: LIBRARY, package: 'galera-4', folders: LIBRARY_FOLDERS },
+      { program: LIBRARY, package: 'galera-4', folders: LIBRARY_DIRECTORIES },
       { program: 'rsync', package: 'rsync' },
     ],
     operations: ['read', 'write', 'cas', 'append', 'txn'],
@@ -73,14 +73,14 @@ function galera(mode: string): Target {
     ports: ['group', 'changes', 'copy'],
     failoverMs: 5_000,
     program,
-    ready: isSynced,
+    ready: assertSynced,
     async setup(nodes, signal) {
       await createTable(nodes, signal);
       await awaitReplication(connect, nodes, signal);
     },
     teardown: dropDatabase,
     async settled(nodes, signal) {
-      await Promise.all(nodes.map((node) => isSynced(node, signal)));
+      await Promise.all(nodes.map((node) => assertSynced(node, signal)));
       if (mode !== 'sync') await awaitReplication(connect, nodes, signal);
     },
     // A causality check would consult the other nodes, and the server may enable it by default.
@@ -91,32 +91,32 @@ function galera(mode: string): Target {
 
 function program(node: NodeInfo, { bootstrap }: StartOptions): Program {
   const { name, run, dataDir, places = [] } = node;
-  const own = places.find((place) => place.name === name) as NodePlace;
-  const at = ({ host, ports }: NodePlace, port: string): string => `${host}:${ports[port]}`;
-  const server = serverOf(node, {
+  const self = places.find((place) => place.name === name) as NodePlace;
+  const address = ({ host, ports }: NodePlace, port: string): string => `${host}:${ports[port]}`;
+  const server = mariadbProgram(node, {
     'wsrep-on': 'ON',
     'wsrep-provider': `${dataDir}/${LIBRARY}`,
-    'wsrep-provider-options': `gmcast.listen_addr=tcp://${at(own, 'group')};ist.recv_addr=${at(own, 'changes')}`,
+    'wsrep-provider-options': `gmcast.listen_addr=tcp://${address(self, 'group')};ist.recv_addr=${address(self, 'changes')}`,
     'wsrep-cluster-name': run,
-    'wsrep-cluster-address': `gcomm://${places.map((place) => at(place, 'group')).join(',')}`,
+    'wsrep-cluster-address': `gcomm://${places.map((place) => address(place, 'group')).join(',')}`,
     'wsrep-node-name': name,
-    'wsrep-node-address': at(own, 'group'),
+    'wsrep-node-address': address(self, 'group'),
     'wsrep-sst-method': 'rsync',
-    'wsrep-sst-receive-address': at(own, 'copy'),
+    'wsrep-sst-receive-address': address(self, 'copy'),
     'binlog-format': 'ROW',
     'innodb-autoinc-lock-mode': 2,
   });
   const link = ['sh', '-c', LINK_LIBRARY];
   const before = [link, ...server.before];
   if (!bootstrap)
-    return { ...server, before, command: 'sh', args: ['-c', AGAIN, 'sh', ...server.args] };
+    return { ...server, before, command: 'sh', args: ['-c', RESTART_SCRIPT, 'sh', ...server.args] };
   // The other nodes receive their data from the first one by a state transfer.
-  return own === places[0]
+  return self === places[0]
     ? { ...server, before, args: [...server.args, '--wsrep-new-cluster'] }
     : { ...server, before: [link, ['mkdir', 'db']] };
 }
 
-async function isSynced(node: NodeInfo, signal: AbortSignal): Promise<void> {
+async function assertSynced(node: NodeInfo, signal: AbortSignal): Promise<void> {
   const { rows } = await withConnection(MysqlClient.open(node, signal), signal, (client) =>
     client.query("SHOW STATUS LIKE 'wsrep_local_state_comment'"),
   );

@@ -38,7 +38,7 @@ function mariadb(mode: string): Target {
     usualNodes: 1,
     ports: [],
     failoverMs: 2_000, // There is no failover: the server is restarted.
-    program: (node) => serverOf(node),
+    program: (node) => mariadbProgram(node),
     ready: async (node, signal) => (await MysqlClient.open(node, signal)).close(),
     setup: createTable,
     teardown: dropDatabase,
@@ -48,7 +48,7 @@ function mariadb(mode: string): Target {
 }
 
 /** Returns the program of a MariaDB server with these additional options. */
-export function serverOf(
+export function mariadbProgram(
   { listen, dataDir }: NodeInfo,
   options: Readonly<Record<string, string | number>> = {},
 ): Program & { readonly before: readonly (readonly string[])[] } {

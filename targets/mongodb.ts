@@ -52,14 +52,14 @@ const MODES = [
   },
 ];
 
-const SET = 'hermes';
+const REPLICA_SET = 'hermes';
 /** The database of a cluster that hermes started. */
 const DATABASE = 'hermes';
 /** MongoDB allows at most this many voting members. */
-const MOST_VOTES = 7;
+const MAX_VOTING_MEMBERS = 7;
 /** The replica set's `electionTimeoutMillis`. */
-const SILENCE_MS = 2_000;
-const ASK_WITHIN_MS = 300;
+const ELECTION_TIMEOUT_MS = 2_000;
+const QUERY_TIMEOUT_MS = 300;
 
 /**
  * The logical sessions that each run opened on an external primary. Transactions and writes outlive their connection,
@@ -121,8 +121,8 @@ async function teardown(nodes: readonly NodeInfo[], signal: AbortSignal): Promis
   // Without a client there is no database either. An empty list would kill the sessions of other applications.
   if (sessions === undefined) return;
   await onAnyNode(nodes, (node) =>
-    withConnection(MongoClient.open(node, signal), signal, (own) =>
-      withConnection(openPrimary(own, node, signal), signal, async (primary) => {
+    withConnection(MongoClient.open(node, signal), signal, (local) =>
+      withConnection(openPrimary(local, node, signal), signal, async (primary) => {
         await primary.ask({ killSessions: sessions }, 'admin');
         await primary.ask({ dropDatabase: 1, writeConcern: { w: 'majority' } }, runNamespace(node));
       }),
@@ -134,7 +134,7 @@ async function teardown(nodes: readonly NodeInfo[], signal: AbortSignal): Promis
 function program({ name, dataDir, places = [] }: NodeInfo): Program {
   const { host, ports } = places.find((place) => place.name === name) as NodePlace;
   const flags = {
-    replSet: SET,
+    replSet: REPLICA_SET,
     dbpath: dataDir,
     bind_ip: host,
     port: ports['client'],
@@ -148,43 +148,43 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
 /** Resolves if the node is a member of a replica set whose primary accepts writes. */
 function ready(node: NodeInfo, signal: AbortSignal): Promise<void> {
   const { name, places = [] } = node;
-  return withConnection(MongoClient.open(node, signal), signal, async (own) => {
-    const { isreplicaset: isNew, isWritablePrimary, secondary } = own.hello;
+  return withConnection(MongoClient.open(node, signal), signal, async (local) => {
+    const { isreplicaset: isNew, isWritablePrimary, secondary } = local.hello;
     if (isNew === true && !isExternal(node) && name === places[0]?.name)
-      await own.ask({ replSetInitiate: configOf(places) }, 'admin');
+      await local.ask({ replSetInitiate: replicaSetConfig(places) }, 'admin');
     if (isWritablePrimary !== true && secondary !== true)
       throw new Error('neither the primary nor a secondary of a replica set');
-    (await openPrimary(own, node, signal)).close();
+    (await openPrimary(local, node, signal)).close();
   });
 }
 
-function configOf(places: readonly NodePlace[]): Document {
+function replicaSetConfig(places: readonly NodePlace[]): Document {
   const members = places.map((place, i) => ({
     _id: i,
-    host: nameOf(place),
-    ...(i >= MOST_VOTES && { votes: 0, priority: 0 }),
+    host: memberName(place),
+    ...(i >= MAX_VOTING_MEMBERS && { votes: 0, priority: 0 }),
   }));
   const settings = {
-    electionTimeoutMillis: SILENCE_MS,
-    heartbeatIntervalMillis: SILENCE_MS / 4,
+    electionTimeoutMillis: ELECTION_TIMEOUT_MS,
+    heartbeatIntervalMillis: ELECTION_TIMEOUT_MS / 4,
   };
-  return { _id: SET, members, settings };
+  return { _id: REPLICA_SET, members, settings };
 }
 
 /** Returns a member's name in the replica set configuration. */
-function nameOf({ host, ports }: NodePlace): string {
+function memberName({ host, ports }: NodePlace): string {
   return `${host}:${ports['client']}`;
 }
 
 async function leader(nodes: readonly NodeInfo[]): Promise<string | undefined> {
-  const signal = AbortSignal.timeout(ASK_WITHIN_MS);
-  const leads = async (node: NodeInfo): Promise<boolean> => {
+  const signal = AbortSignal.timeout(QUERY_TIMEOUT_MS);
+  const isPrimary = async (node: NodeInfo): Promise<boolean> => {
     const client = await MongoClient.open(node, signal);
     client.close();
     return client.hello['isWritablePrimary'] === true;
   };
-  const said = await Promise.all(nodes.map((node) => leads(node).catch(() => false)));
-  return nodes[said.indexOf(true)]?.name;
+  const results = await Promise.all(nodes.map((node) => isPrimary(node).catch(() => false)));
+  return nodes[results.indexOf(true)]?.name;
 }
 
 async function connect(
@@ -193,38 +193,38 @@ async function connect(
   session: ServerTimes,
   signal: AbortSignal,
 ): Promise<Client> {
-  const own = await MongoClient.open(node, signal, session);
-  return closeOnFailure(own, signal, async () => {
-    const primary = await openPrimary(own, node, signal);
+  const local = await MongoClient.open(node, signal, session);
+  return closeOnFailure(local, signal, async () => {
+    const primary = await openPrimary(local, node, signal);
     if (isExternal(node))
       externalSessions.set(node.run, [...(externalSessions.get(node.run) ?? []), primary.lsid]);
     const read = mode === 'w1' ? 'local' : (mode as Concerns['read']);
     const concerns = { ...mongoKeys(node), read, write: mode === 'w1' ? 1 : 'majority' } as const;
     return {
       invoke: (op) =>
-        invokeMongo(op.f === 'read' && read === 'majority' ? own : primary, concerns, op),
-      close: async () => [own, primary].forEach((each) => each.close()),
-      closed: Promise.race([own.closed, primary.closed]),
+        invokeMongo(op.f === 'read' && read === 'majority' ? local : primary, concerns, op),
+      close: async () => [local, primary].forEach((each) => each.close()),
+      closed: Promise.race([local.closed, primary.closed]),
     };
   });
 }
 
 /** Connects to the primary that `own` reported, within the same causally consistent session. */
 async function openPrimary(
-  own: MongoClient,
+  local: MongoClient,
   node: NodeInfo,
   signal: AbortSignal,
 ): Promise<MongoClient> {
-  const primary = await MongoClient.open(primaryOf(own, node), signal, own.times);
+  const primary = await MongoClient.open(primaryAddress(local, node), signal, local.times);
   if (primary.hello['isWritablePrimary'] === true) return primary;
   primary.close();
   throw new Unavailable('the reported primary does not accept writes');
 }
 
 /** Returns the client address of the primary that this node reports. */
-function primaryOf({ hello: { primary } }: MongoClient, { places = [] }: NodeInfo): Address {
+function primaryAddress({ hello: { primary } }: MongoClient, { places = [] }: NodeInfo): Address {
   if (typeof primary !== 'string') throw new Unavailable('no primary');
-  const place = places.find((each) => nameOf(each) === primary);
+  const place = places.find((each) => memberName(each) === primary);
   // In a replica set that hermes did not start, clients must be able to reach members by their configured names.
   const [host = '', port] = primary.split(/:(?=\d+$)/);
   return { host: place?.outside ?? host, port: Number(port) };

@@ -22,7 +22,7 @@ import {
 } from './sql/operations.ts';
 
 /** Debian, PostgreSQL's own RPMs and Homebrew keep each major version in a directory outside the PATH. */
-const FOLDERS = [
+const BIN_DIRECTORIES = [
   '/usr/lib/postgresql/*/bin',
   '/usr/pgsql-*/bin',
   '/opt/homebrew/opt/postgresql@*/bin',
@@ -77,9 +77,14 @@ function postgres(mode: string): Target {
   return {
     name: 'postgres',
     needs: [
-      { program: 'postgres', package: 'postgresql', folders: FOLDERS, version: ['--version'] },
-      { program: 'initdb', package: 'postgresql', folders: FOLDERS },
-      { program: 'pg_basebackup', package: 'postgresql', folders: FOLDERS },
+      {
+        program: 'postgres',
+        package: 'postgresql',
+        folders: BIN_DIRECTORIES,
+        version: ['--version'],
+      },
+      { program: 'initdb', package: 'postgresql', folders: BIN_DIRECTORIES },
+      { program: 'pg_basebackup', package: 'postgresql', folders: BIN_DIRECTORIES },
     ],
     operations: ['read', 'write', 'cas', 'append', 'txn'],
     modes: MODES,
@@ -124,15 +129,15 @@ async function execute(node: NodeInfo, statement: string, signal: AbortSignal): 
 }
 
 function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program {
-  const own = places.find((place) => place.name === name) as NodePlace;
+  const self = places.find((place) => place.name === name) as NodePlace;
   const source = places[0] as NodePlace;
   const from = `host=${source.host} port=${source.ports['client']} user=postgres`;
-  const isPrimary = own === source;
-  const make = `initdb -D data -A trust -U postgres --no-sync && echo 'host all,replication all all trust' >> data/pg_hba.conf`;
+  const isPrimary = self === source;
+  const initialize = `initdb -D data -A trust -U postgres --no-sync && echo 'host all,replication all all trust' >> data/pg_hba.conf`;
   const copy = `until pg_basebackup -D data -R -c fast --no-sync -d '${from}'; do rm -rf data; sleep 0.2; done`;
   const settings = {
-    listen_addresses: own.host,
-    port: own.ports['client'],
+    listen_addresses: self.host,
+    port: self.ports['client'],
     unix_socket_directories: '',
     max_connections: 50,
     shared_buffers: '32MB',
@@ -150,33 +155,36 @@ function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program
       'data',
       ...Object.entries(settings).flatMap(([key, value]) => ['-c', `${key}=${value}`]),
     ],
-    before: [['sh', '-c', isPrimary ? make : copy]],
+    before: [['sh', '-c', isPrimary ? initialize : copy]],
     notAsRoot: true,
   };
 }
 
 /** Returns the client address of the primary. */
-function primaryOf({ places = [] }: NodeInfo): { readonly host: string; readonly port: number } {
+function primaryAddress({ places = [] }: NodeInfo): {
+  readonly host: string;
+  readonly port: number;
+} {
   const { outside, ports } = places[0] as NodePlace;
   return { host: outside, port: ports['client'] as number };
 }
 
 async function connect(node: NodeInfo, mode: string, signal: AbortSignal): Promise<Client> {
   const standby = readsStandbys(mode);
-  const primary = await PostgresClient.open(primaryOf(node), signal);
-  const own = standby
+  const primary = await PostgresClient.open(primaryAddress(node), signal);
+  const self = standby
     ? await closeOnFailure(primary, signal, () => PostgresClient.open(node, signal))
     : primary;
   const level = standby ? 'repeatable read' : mode.replace('-', ' ');
   const dialect = { ...UPSERT, ...sqlKeys(node), begin: `BEGIN ISOLATION LEVEL ${level}` };
-  const close = async (): Promise<void> => [primary, own].forEach((each) => each.close());
+  const close = async (): Promise<void> => [primary, self].forEach((each) => each.close());
   return {
-    invoke: (op) => invokeSql(onlyReads(op) ? own : primary, dialect, op),
+    invoke: (op) => invokeSql(isReadOnly(op) ? self : primary, dialect, op),
     close,
-    closed: Promise.race([primary.closed, own.closed]),
+    closed: Promise.race([primary.closed, self.closed]),
   };
 }
 
-function onlyReads({ f, value }: Op): boolean {
+function isReadOnly({ f, value }: Op): boolean {
   return f === 'read' || (f === 'txn' && (value as readonly [string][]).every(([g]) => g === 'r'));
 }

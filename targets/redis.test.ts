@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { outcomeOfAnswer, outcomeOfThrown } from '../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../src/base/answer.ts';
 import { utf8Text } from '../src/base/encodings.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
-import { nodesAt } from '../src/harness/cluster/open-at.ts';
+import { parseAddresses } from '../src/harness/cluster/open-at.ts';
 import type { NodeInfo } from '../src/harness/target.ts';
 import { RequestParser } from '../src/kv/resp/resp-request.ts';
 import redis, { withSentinel } from './redis.ts';
@@ -29,15 +29,15 @@ async function server(replies: Readonly<Record<string, string>>): Promise<NodeIn
   onTestFinished(() => void listener.close());
   await once(listener, 'listening');
   const { port } = listener.address() as AddressInfo;
-  return nodesAt(`127.0.0.1:${port}`, 'run', redis)[0] as NodeInfo;
+  return parseAddresses(`127.0.0.1:${port}`, 'run', redis)[0] as NodeInfo;
 }
 
 async function outcome(op: Op, node: NodeInfo, mode = 'primary'): Promise<Outcome> {
   const client = await withSentinel('redis', mode).connect(node, signal);
   onTestFinished(() => client.close());
   return client.invoke(op, signal).then(
-    (value) => outcomeOfAnswer(op, value),
-    (error: Error) => outcomeOfThrown(op, error),
+    (value) => outcomeFromResponse(op, value),
+    (error: Error) => outcomeFromError(op, error),
   );
 }
 

@@ -23,7 +23,7 @@ import {
   invoke,
   read,
   request,
-  wordsOf,
+  flattenReply,
 } from './redis/operations.ts';
 
 const promises = ['linearizable'];
@@ -34,7 +34,7 @@ const MODES: readonly Mode[] = [
   { name: 'wait', promises, caveat, about: 'a write also waits for one replica (WAIT 1)' },
 ];
 
-const ASK_WITHIN_MS = 300;
+const QUERY_TIMEOUT_MS = 300;
 /** Sentinel's `down-after-milliseconds`. */
 const DOWN_AFTER_MS = 1_000;
 
@@ -55,19 +55,19 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     program: (node) => ({
       command: server,
       args: ['server.conf'],
-      files: filesOf(node),
+      files: configFiles(node),
       beside: [[server, 'sentinel.conf', '--sentinel']],
       notAsRoot: true,
     }),
     async ready(node, signal) {
       // ROLE succeeds while the server is loading its data set, whereas PING fails with LOADING.
-      await ask(node, ['PING'], signal);
-      const [role, , , link] = await ask(node, ['ROLE'], signal);
+      await sendCommand(node, ['PING'], signal);
+      const [role, , , link] = await sendCommand(node, ['ROLE'], signal);
       if (role !== 'master' && link !== 'connected')
         throw new Error(`the replica's link to the primary is in state "${link}"`);
     },
     setup: async (nodes, signal) => {
-      await Promise.all(nodes.map((node) => keepWatch(node, signal)));
+      await Promise.all(nodes.map((node) => armSentinel(node, signal)));
     },
     async teardown(nodes, signal) {
       // An unreachable replica must not keep the primary from being cleaned up.
@@ -78,31 +78,31 @@ export function withSentinel(name: string, mode = 'primary'): Target {
       value: await withClient(node, signal, (client) => read(client, keyName(node, key))),
     }),
     leader: async ([node]) =>
-      primaryOf(node as NodeInfo).then(
+      findPrimary(node as NodeInfo).then(
         (place) => place.name,
         () => undefined,
       ),
     async settled(nodes, signal) {
-      const named = await Promise.all(nodes.map((node) => primaryOf(node, [node.name])));
-      const primary = named[0]?.name;
-      const roles = await Promise.all(nodes.map((node) => ask(node, ['ROLE'], signal)));
+      const primaries = await Promise.all(nodes.map((node) => findPrimary(node, [node.name])));
+      const primary = primaries[0]?.name;
+      const roles = await Promise.all(nodes.map((node) => sendCommand(node, ['ROLE'], signal)));
       for (const [i, { name }] of nodes.entries())
-        if (named[i]?.name !== primary || (roles[i]?.[0] === 'master') !== (name === primary))
+        if (primaries[i]?.name !== primary || (roles[i]?.[0] === 'master') !== (name === primary))
           throw new Error(
-            `${name} has the role ${roles[i]?.[0]}, and its sentinel reports ${named[i]?.name} as the primary`,
+            `${name} has the role ${roles[i]?.[0]}, and its sentinel reports ${primaries[i]?.name} as the primary`,
           );
     },
     connect: (node, signal) => connect(node, mode === 'wait', signal),
   };
 }
 
-function filesOf({ name, places = [] }: NodeInfo): NonNullable<Program['files']> {
-  const own = places.find((place) => place.name === name) as NodePlace;
+function configFiles({ name, places = [] }: NodeInfo): NonNullable<Program['files']> {
+  const self = places.find((place) => place.name === name) as NodePlace;
   const [first, ...others] = places as readonly [NodePlace, ...NodePlace[]];
   const at = ({ host, ports }: NodePlace, port = 'client'): string => `${host} ${ports[port]}`;
   const common = (port: string): string[] => [
-    `port ${own.ports[port]}`,
-    `bind ${own.host}`,
+    `port ${self.ports[port]}`,
+    `bind ${self.host}`,
     'protected-mode no',
   ];
   const server = [
@@ -113,19 +113,22 @@ function filesOf({ name, places = [] }: NodeInfo): NonNullable<Program['files']>
     'appendfsync always',
     'repl-diskless-sync-delay 0',
     'repl-timeout 5',
-    ...(own === first ? [] : [`replicaof ${at(first)}`]),
+    ...(self === first ? [] : [`replicaof ${at(first)}`]),
   ];
   const sentinel = [
     ...common('sentinel'),
     `sentinel monitor main ${at(first)} ${Math.floor(places.length / 2) + 1}`,
     'sentinel down-after-milliseconds main 60000', // `armSentinel` lowers this after startup.
     'sentinel failover-timeout main 3000',
-    `sentinel myid ${idOf(name)}`,
+    `sentinel myid ${sentinelId(name)}`,
     // Listing the replicas and sentinels saves up to 10 s of discovery.
     ...others.map((place) => `sentinel known-replica main ${at(place)}`),
     ...places
-      .filter((place) => place !== own)
-      .map((place) => `sentinel known-sentinel main ${at(place, 'sentinel')} ${idOf(place.name)}`),
+      .filter((place) => place !== self)
+      .map(
+        (place) =>
+          `sentinel known-sentinel main ${at(place, 'sentinel')} ${sentinelId(place.name)}`,
+      ),
   ];
   return { 'server.conf': server.join('\n'), 'sentinel.conf': sentinel.join('\n') };
 }
@@ -134,19 +137,19 @@ function filesOf({ name, places = [] }: NodeInfo): NonNullable<Program['files']>
  * Lowers the sentinel's failure detection timeout once it has heard from the primary. A sentinel that started before
  * the primary retries only after a second, and would otherwise trigger a failover immediately.
  */
-async function keepWatch({ name, places = [] }: NodeInfo, signal: AbortSignal): Promise<void> {
+async function armSentinel({ name, places = [] }: NodeInfo, signal: AbortSignal): Promise<void> {
   const { outside: host, ports } = places.find((place) => place.name === name) as NodePlace;
   const { sentinel: port } = ports;
   if (port === undefined) return;
-  for (let heard = false; !heard; await pause(20)) {
-    const said = await ask({ host, port }, ['SENTINEL', 'MASTER', 'main'], signal);
-    heard = said[said.indexOf('last-ping-sent') + 1] === '0'; // No ping is outstanding.
+  for (let reachable = false; !reachable; await pause(20)) {
+    const fields = await sendCommand({ host, port }, ['SENTINEL', 'MASTER', 'main'], signal);
+    reachable = fields[fields.indexOf('last-ping-sent') + 1] === '0'; // No ping is outstanding.
   }
-  const silence = ['down-after-milliseconds', String(DOWN_AFTER_MS)];
-  await ask({ host, port }, ['SENTINEL', 'SET', 'main', ...silence], signal);
+  const setting = ['down-after-milliseconds', String(DOWN_AFTER_MS)];
+  await sendCommand({ host, port }, ['SENTINEL', 'SET', 'main', ...setting], signal);
 }
 
-function idOf(name: string): string {
+function sentinelId(name: string): string {
   return createHash('sha1').update(name).digest('hex');
 }
 
@@ -154,16 +157,16 @@ function idOf(name: string): string {
  * Finds the primary by asking the node's own sentinel first, then the other sentinels or, without sentinels, the
  * servers.
  */
-async function primaryOf(
+async function findPrimary(
   { name, places = [] }: NodeInfo,
   sentinels?: readonly string[],
 ): Promise<NodePlace> {
-  const own = (place: NodePlace): number => Number(place.name === name);
+  const self = (place: NodePlace): number => Number(place.name === name);
   let reason = '';
-  for (const place of places.toSorted((a, b) => own(b) - own(a))) {
+  for (const place of places.toSorted((a, b) => self(b) - self(a))) {
     if (sentinels?.includes(place.name) === false) continue;
     try {
-      const found = await namedBy(place, places);
+      const found = await queryPrimary(place, places);
       if (found !== undefined) return found;
     } catch (error) {
       reason = ` (${place.name}: ${(error as Error).message})`;
@@ -172,27 +175,27 @@ async function primaryOf(
   throw new Unavailable(`no primary was found${reason}`);
 }
 
-async function namedBy(
+async function queryPrimary(
   place: NodePlace,
   places: readonly NodePlace[],
 ): Promise<NodePlace | undefined> {
   const { outside: host, ports } = place;
-  const within = AbortSignal.timeout(ASK_WITHIN_MS);
+  const timeout = AbortSignal.timeout(QUERY_TIMEOUT_MS);
   const { client = 0, sentinel } = ports;
   // With --address, hermes knows only the servers and never contacts a sentinel.
   if (sentinel === undefined)
-    return (await ask({ host, port: client }, ['ROLE'], within))[0] === 'master'
+    return (await sendCommand({ host, port: client }, ['ROLE'], timeout))[0] === 'master'
       ? place
       : undefined;
-  const question = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'main'];
-  const [, port] = await ask({ host, port: sentinel }, question, within);
+  const command = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'main'];
+  const [, port] = await sendCommand({ host, port: sentinel }, command, timeout);
   return places.find((each) => String(each.ports['client']) === port);
 }
 
 async function connect(node: NodeInfo, wait: boolean, signal: AbortSignal): Promise<Client> {
-  const { name, outside, ports } = await primaryOf(node);
+  const { name, outside, ports } = await findPrimary(node);
   const address = { host: outside, port: ports['client'] as number };
-  if ((await ask(address, ['ROLE'], signal))[0] !== 'master')
+  if ((await sendCommand(address, ['ROLE'], signal))[0] !== 'master')
     throw new Error(`${name} is not the primary yet`);
   const client = await RespClient.open(address, signal);
   return {
@@ -207,7 +210,7 @@ async function connect(node: NodeInfo, wait: boolean, signal: AbortSignal): Prom
 }
 
 async function deleteKeys(node: NodeInfo, signal: AbortSignal): Promise<void> {
-  if ((await ask(node, ['ROLE'], signal))[0] !== 'master') return;
+  if ((await sendCommand(node, ['ROLE'], signal))[0] !== 'master') return;
   await withClient(node, signal, (client) => deleteMatching(client, keyName(node, '*')));
 }
 
@@ -216,12 +219,12 @@ function keyName(node: NodeInfo, key: number | '*'): string {
 }
 
 /** Sends one command on a new connection. Rejects if the reply is an error. */
-function ask(
+function sendCommand(
   address: Address,
-  words: readonly string[],
+  args: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  return withClient(address, signal, async (client) => wordsOf(await request(client, words)));
+  return withClient(address, signal, async (client) => flattenReply(await request(client, args)));
 }
 
 async function withClient<T>(

@@ -2,25 +2,25 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { outcomeOfAnswer, outcomeOfThrown } from '../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../src/base/answer.ts';
 import type { Outcome, Value } from '../src/base/operation.ts';
 import type { ClusterSystem } from '../src/harness/cluster/cluster-system.ts';
-import { ownStateFolder } from '../src/harness/cluster/lab.case.ts';
-import { nodesAt } from '../src/harness/cluster/open-at.ts';
+import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
+import { parseAddresses } from '../src/harness/cluster/open-at.ts';
 import { processRuntime } from '../src/harness/cluster/runtimes.ts';
 import { b64, call } from './etcd/client.ts';
-import { chosenBuild, findProgram } from '../src/harness/target/find-program.ts';
+import { resolveBuild, findProgram } from '../src/harness/target/find-program.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
-import { request, wordsOf } from './redis/operations.ts';
+import { request, flattenReply } from './redis/operations.ts';
 import { RespClient } from '../src/harness/target/resp-client.ts';
-import { usedAs } from '../src/harness/target/used-as.ts';
+import { configureTarget } from '../src/harness/target/used-as.ts';
 import { ZooKeeper } from './zookeeper/client.ts';
 import type { NodeInfo, Target } from '../src/harness/target.ts';
 import etcd from './etcd.ts';
 import redis from './redis.ts';
 import zookeeper from './zookeeper.ts';
 
-const state = ownStateFolder();
+const state = usePrivateStateDirectory();
 afterAll(() => state.remove());
 const { signal } = new AbortController();
 const KEY = 1_000_000_000;
@@ -38,7 +38,7 @@ function isInstalled({ needs = [] }: Target): boolean {
 
 /** Starts one node, writes a register in each of two runs, and checks what all targets have in common. */
 async function twoRuns(target: Target, args: readonly string[] = []): Promise<readonly [Run, Run]> {
-  const used = usedAs(target, { build: await chosenBuild(target, undefined), args });
+  const used = configureTarget(target, { build: await resolveBuild(target, undefined), args });
   const options = { name: 'shared', nodes: ['n1'], links: 'direct', logDir: state.root } as const;
   const system = (await processRuntime.open(used, options, () => {}, signal)) as ClusterSystem;
   onTestFinished(async () => void (await system.stop()));
@@ -58,15 +58,15 @@ async function twoRuns(target: Target, args: readonly string[] = []): Promise<re
 }
 
 async function run(target: Target, address: string, name: string): Promise<Run> {
-  const node = nodesAt(address, name, target)[0] as NodeInfo;
+  const node = parseAddresses(address, name, target)[0] as NodeInfo;
   const client = await target.connect(node, signal);
   onTestFinished(() => client.close());
   return {
     node,
     invoke: (f, key, value = null) =>
       client.invoke({ f, key, value }, signal).then(
-        (response) => outcomeOfAnswer({ f, key, value }, response),
-        (error: Error) => outcomeOfThrown({ f, key, value }, error),
+        (response) => outcomeFromResponse({ f, key, value }, response),
+        (error: Error) => outcomeFromError({ f, key, value }, error),
       ),
     peek: async (key) => (await target.peek?.(node, key, signal))?.value,
     teardown: async () => target.teardown?.([node], signal),
@@ -104,7 +104,7 @@ test.runIf(isInstalled(redis))('redis: teardown removes only the keys of its run
   const client = await RespClient.open(own.node, signal);
   onTestFinished(() => client.close());
   const ask = async (...words: string[]): Promise<string> =>
-    wordsOf(await request(client, words)).join(' ');
+    flattenReply(await request(client, words)).join(' ');
   expect(await ask('KEYS', '*')).toBe(`${keyPrefix(other.node)}:${KEY}`);
   expect(await ask('INFO', 'memory')).toContain('number_of_cached_scripts:0');
   expect(await ask('CONFIG', 'GET', 'appendfsync')).toBe('appendfsync always');

@@ -14,7 +14,7 @@ import {
 } from '../src/harness/target-api.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
-import { on, ZooKeeper } from './zookeeper/client.ts';
+import { onServerError, ZooKeeper } from './zookeeper/client.ts';
 
 /** ZooKeeper promises sequential consistency, which Elle calls strong session serializability. */
 const SEQUENTIAL = ['session-guarantees', 'strong-session-serializable'];
@@ -33,10 +33,10 @@ const MODES: readonly Mode[] = [
   },
 ];
 
-const ASK_WITHIN_MS = 1_000;
-const SESSION_WITHIN_MS = 2_000;
+const QUERY_TIMEOUT_MS = 1_000;
+const SESSION_OPEN_TIMEOUT_MS = 2_000;
 /** Debian's package has no logging backend on its class path, so the node's log would be empty without these. */
-const LOGS = [
+const LOGGING_FLAGS = [
   '-Xbootclasspath/a:/usr/share/java/slf4j-api.jar:/usr/share/java/slf4j-simple.jar',
   '-Dorg.slf4j.simpleLogger.showDateTime=true',
   '-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS',
@@ -71,7 +71,7 @@ function zookeeper(mode: string): Target {
     program,
     async ready(node, signal) {
       // A standalone server may neither serve nor close a connection that it accepted while it was starting.
-      const attempt = AbortSignal.any([signal, AbortSignal.timeout(SESSION_WITHIN_MS)]);
+      const attempt = AbortSignal.any([signal, AbortSignal.timeout(SESSION_OPEN_TIMEOUT_MS)]);
       (await ZooKeeper.open(node, attempt)).close();
     },
     teardown: (nodes, signal) =>
@@ -99,11 +99,11 @@ function zookeeper(mode: string): Target {
 
 function program({ name, dataDir, places = [] }: NodeInfo): Program {
   const id = places.findIndex((place) => place.name === name);
-  const own = places[id] as NodePlace;
+  const self = places[id] as NodePlace;
   const config = {
     dataDir,
-    clientPort: own.ports['client'],
-    clientPortAddress: own.host,
+    clientPort: self.ports['client'],
+    clientPortAddress: self.host,
     tickTime: 500,
     initLimit: 20,
     syncLimit: 4,
@@ -127,7 +127,9 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
       BASH_ENV: `${dataDir}/args.sh`,
       JMXDISABLE: 'true',
       ZOO_LOG_DIR: dataDir,
-      JVMFLAGS: ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', ...LOGS].join(' '),
+      JVMFLAGS: ['-Xmx192m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', ...LOGGING_FLAGS].join(
+        ' ',
+      ),
     },
   };
 }
@@ -142,7 +144,7 @@ function leader(nodes: readonly NodeInfo[]): Promise<string | undefined> {
 }
 
 async function srvr({ host, port }: NodeInfo): Promise<string> {
-  const socket = connect({ host, port, signal: AbortSignal.timeout(ASK_WITHIN_MS) });
+  const socket = connect({ host, port, signal: AbortSignal.timeout(QUERY_TIMEOUT_MS) });
   socket.write('srvr');
   return text(socket);
 }
@@ -181,8 +183,9 @@ class Registers {
       throw new Definite('mismatch');
     };
     const data = JSON.stringify(next);
-    if (version === undefined) await this.#zk.create(path, data).catch(on('NodeExists', mismatch));
-    else await this.#zk.set(path, data, version).catch(on('BadVersion', mismatch));
+    if (version === undefined)
+      await this.#zk.create(path, data).catch(onServerError('NodeExists', mismatch));
+    else await this.#zk.set(path, data, version).catch(onServerError('BadVersion', mismatch));
     return value;
   }
 
@@ -190,7 +193,7 @@ class Registers {
   get(key: number): Promise<{ readonly value: Value; readonly version?: number }> {
     return this.#zk.get(this.#path(key)).then(
       ({ data, version }) => ({ value: JSON.parse(data) as Value, version }),
-      on('NoNode', () => ({ value: null })),
+      onServerError('NoNode', () => ({ value: null })),
     );
   }
 
@@ -201,7 +204,9 @@ class Registers {
 
   async deleteAll(): Promise<void> {
     await this.#zk.sync(this.#parent);
-    const keys = await this.#zk.children(this.#parent).catch(on('NoNode', () => undefined));
+    const keys = await this.#zk
+      .children(this.#parent)
+      .catch(onServerError('NoNode', () => undefined));
     if (keys === undefined) return;
     for (const key of keys) await this.#zk.delete(this.#path(key));
     await this.#zk.delete(this.#parent);
@@ -210,7 +215,9 @@ class Registers {
   #write(path: string, data: string): Promise<void> {
     const set = (): Promise<void> => this.#zk.set(path, data);
     return set().catch(
-      on('NoNode', () => this.#zk.create(path, data).catch(on('NodeExists', set))),
+      onServerError('NoNode', () =>
+        this.#zk.create(path, data).catch(onServerError('NodeExists', set)),
+      ),
     );
   }
 

@@ -3,12 +3,12 @@
  * bytes gives an element's position. A read reveals the order of all earlier appends.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
-import { drawWeighted } from './unique-values.ts';
+import { pickWeighted } from './unique-values.ts';
 
 /** The number of digits per element, which is enough for ninety million elements. */
 const WIDTH = 8;
 /** The offset of the elements in plans without `shortValues`. */
-const LONG = 10_000_000;
+const LEGACY_OFFSET = 10_000_000;
 
 interface State {
   readonly mix: Readonly<Record<string, number>>;
@@ -26,13 +26,13 @@ const append: Workload<State> = {
   numbered: true,
   mix: { read: 40, append: 60 },
 
-  init: ({ mix, shortValues }) => ({ mix, appended: shortValues === true ? 0 : LONG }),
+  init: ({ mix, shortValues }) => ({ mix, appended: shortValues === true ? 0 : LEGACY_OFFSET }),
 
-  next(s, { key, random }) {
-    const f = drawWeighted(random, s.mix, ['read', 'append']);
+  next(state, { key, random }) {
+    const f = pickWeighted(random, state.mix, ['read', 'append']);
     if (f !== 'append') return { f: 'read', key, value: null };
-    s.appended += 1;
-    return { f, key, value: s.appended };
+    state.appended += 1;
+    return { f, key, value: state.appended };
   },
 };
 

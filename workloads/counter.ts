@@ -1,6 +1,6 @@
 /** Adds non-zero amounts from -5 to 5 to counters and reads them. An addition returns the new sum. */
 import type { Workload } from '../src/harness/clients/workload.ts';
-import { drawWeighted } from './unique-values.ts';
+import { pickWeighted } from './unique-values.ts';
 
 /** The largest absolute amount of an addition. */
 const STEP_MAX = 5;
@@ -20,7 +20,7 @@ const counter: Workload<State> = {
   init: ({ mix }) => ({ mix }),
 
   next({ mix }, { key, random }) {
-    const f = drawWeighted(random, mix, ['read', 'add']);
+    const f = pickWeighted(random, mix, ['read', 'add']);
     if (f !== 'add') return { f: 'read', key, value: null };
     const size = random.between(1, STEP_MAX);
     return { f, key, value: random.chance(1, 2) ? size : -size };

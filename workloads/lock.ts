@@ -18,11 +18,11 @@ const lock: Workload<Held> = {
   init: () => ({}),
 
   next(held, { process, key, random }) {
-    const own = held[process];
-    if (own === undefined)
+    const heldKey = held[process];
+    if (heldKey === undefined)
       return random.chance(1, 10) ? { f: 'acquire', key, value: null } : 'wait';
     // This runs every 10 ms, so a lock is held for 20 s on average, which outlasts any lease that is not renewed.
-    return random.chance(1, 2000) ? { f: 'release', key: own, value: null } : 'wait';
+    return random.chance(1, 2000) ? { f: 'release', key: heldKey, value: null } : 'wait';
   },
 
   update(held, event: HistoryEvent) {

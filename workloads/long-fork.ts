@@ -5,7 +5,7 @@
 import type { Workload } from '../src/harness/clients/workload.ts';
 
 /** The number of keys in a group. */
-const WIDTH = 8;
+const GROUP_SIZE = 8;
 
 interface State {
   group: number;
@@ -21,14 +21,14 @@ const longFork: Workload<State> = {
   mix: {},
   init: () => ({ group: 0, written: 0, reads: 0 }),
 
-  next(s, { random }) {
-    if (s.written === WIDTH && s.reads >= 3 * WIDTH)
-      Object.assign(s, { group: s.group + 1, written: 0, reads: 0 });
-    const key = s.group * WIDTH;
-    if (s.written < WIDTH && random.chance(1, 3))
-      return { f: 'txn', key, value: [['w', key + s.written++, 1]] };
-    s.reads += 1;
-    const keys = random.shuffle(Array.from({ length: WIDTH }, (_, i) => key + i));
+  next(state, { random }) {
+    if (state.written === GROUP_SIZE && state.reads >= 3 * GROUP_SIZE)
+      Object.assign(state, { group: state.group + 1, written: 0, reads: 0 });
+    const key = state.group * GROUP_SIZE;
+    if (state.written < GROUP_SIZE && random.chance(1, 3))
+      return { f: 'txn', key, value: [['w', key + state.written++, 1]] };
+    state.reads += 1;
+    const keys = random.shuffle(Array.from({ length: GROUP_SIZE }, (_, i) => key + i));
     return { f: 'txn', key, value: keys.map((each) => ['r', each, null]) };
   },
 

@@ -30,26 +30,26 @@ const mutex: Workload<State> = {
 
   init: () => ({ token: 0, orphans: {}, held: {} }),
 
-  next(s, { process, key, seen = null, random }) {
-    const own = s.held[process] ?? [];
-    const [one] = own;
+  next(state, { process, key, seen = null, random }) {
+    const heldLocks = state.held[process] ?? [];
+    const [firstLock] = heldLocks;
     // A client holds the lock for a few operations before releasing it.
-    if (one !== undefined && random.chance(2, 3))
-      return { f: 'cas', key: one[0], value: [one[1], -one[1]] };
-    const free = seen === null || (typeof seen === 'number' && seen < 0) || isOrphan(s, seen);
-    if (!free || own.some(([held]) => held === key)) return { f: 'read', key, value: null };
-    s.token += 1;
-    return { f: 'cas', key, value: [seen, s.token] };
+    if (firstLock !== undefined && random.chance(2, 3))
+      return { f: 'cas', key: firstLock[0], value: [firstLock[1], -firstLock[1]] };
+    const free = seen === null || (typeof seen === 'number' && seen < 0) || isOrphan(state, seen);
+    if (!free || heldLocks.some(([held]) => held === key)) return { f: 'read', key, value: null };
+    state.token += 1;
+    return { f: 'cas', key, value: [seen, state.token] };
   },
 
-  update(s, event) {
+  update(state, event) {
     if (event.f !== 'cas' || event.type === 'invoke') return;
     const [, next] = event.value as readonly [Value, number];
     const { process } = event;
-    const own = s.held[process] ?? [];
-    if (event.type === 'info') abandon(s, event, own);
-    else if (next < 0) s.held[process] = own.filter(([, token]) => token !== -next);
-    else if (event.type === 'ok') s.held[process] = [...own, [event.key as number, next]];
+    const heldLocks = state.held[process] ?? [];
+    if (event.type === 'info') abandon(state, event, heldLocks);
+    else if (next < 0) state.held[process] = heldLocks.filter(([, token]) => token !== -next);
+    else if (event.type === 'ok') state.held[process] = [...heldLocks, [event.key as number, next]];
   },
 };
 
@@ -58,10 +58,15 @@ function isOrphan({ orphans }: State, seen: Value): boolean {
 }
 
 /** Marks as orphaned every token that a crashed process holds or may have acquired. */
-function abandon(s: State, event: HistoryEvent, own: readonly (readonly [number, number])[]): void {
+function abandon(
+  state: State,
+  event: HistoryEvent,
+  heldLocks: readonly (readonly [number, number])[],
+): void {
   const [, next] = event.value as readonly [Value, number];
-  for (const token of [Math.abs(next), ...own.map(([, held]) => held)]) s.orphans[token] = true;
-  delete s.held[event.process];
+  for (const token of [Math.abs(next), ...heldLocks.map(([, held]) => held)])
+    state.orphans[token] = true;
+  delete state.held[event.process];
 }
 
 export default mutex;

@@ -3,9 +3,9 @@
  * checker applies.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
-import { noValues, readOrWrite, type Values } from './unique-values.ts';
+import { initUniqueValues, readOrWrite, type UniqueValuesState } from './unique-values.ts';
 
-const register: Workload<Values> = {
+const register: Workload<UniqueValuesState> = {
   name: 'register',
   about: 'reads and blind writes of unique values',
   needs: ['read', 'write'],
@@ -13,7 +13,7 @@ const register: Workload<Values> = {
   model: 'register',
   mix: { read: 50, write: 50 },
 
-  init: noValues,
+  init: initUniqueValues,
   next: (s, { key, random }) => readOrWrite(s, key, random),
 };
 

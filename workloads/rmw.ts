@@ -6,9 +6,14 @@
  * equals the share of `add` among the updates.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
-import { drawWeighted, freshValue, noValues, type Values } from './unique-values.ts';
+import {
+  pickWeighted,
+  freshValue,
+  initUniqueValues,
+  type UniqueValuesState,
+} from './unique-values.ts';
 
-const rmw: Workload<Values> = {
+const rmw: Workload<UniqueValuesState> = {
   name: 'rmw',
   about: 'reads, writes, compare-and-set, get-and-set, and adds on counter keys',
   needs: ['read', 'write', 'cas', 'getset', 'add'],
@@ -16,16 +21,16 @@ const rmw: Workload<Values> = {
   model: 'cas-register',
   mix: { read: 30, write: 20, cas: 20, getset: 10, add: 20 },
 
-  init: noValues,
+  init: initUniqueValues,
 
-  next(s, { key, random, seen }) {
-    const weight = (f: string): number => s.mix[f] ?? 0;
+  next(state, { key, random, seen }) {
+    const weight = (f: string): number => state.mix[f] ?? 0;
     const writes = weight('write') + weight('cas') + weight('getset') + weight('add');
-    const kind = drawWeighted(random, { read: weight('read'), change: writes }, ['read', 'change']);
+    const kind = pickWeighted(random, { read: weight('read'), change: writes }, ['read', 'change']);
     if (kind !== 'change') return { f: 'read', key, value: null };
-    if (isCounter(key, s.mix)) return { f: 'add', key, value: 1 };
-    const f = drawWeighted(random, s.mix, ['write', 'cas', 'getset']);
-    const value = freshValue(s);
+    if (isCounter(key, state.mix)) return { f: 'add', key, value: 1 };
+    const f = pickWeighted(random, state.mix, ['write', 'cas', 'getset']);
+    const value = freshValue(state);
     return f === 'cas' ? { f, key, value: [seen ?? null, value] } : { f: f ?? 'write', key, value };
   },
 };

@@ -3,9 +3,9 @@
  * and writes after reading. Values are unique.
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
-import { noValues, readOrWrite, type Values } from './unique-values.ts';
+import { initUniqueValues, readOrWrite, type UniqueValuesState } from './unique-values.ts';
 
-interface State extends Values {
+interface State extends UniqueValuesState {
   /** The key that each process used last. */
   readonly last: Record<string, number>;
 }
@@ -18,13 +18,13 @@ const session: Workload<State> = {
   model: 'register',
   mix: { read: 60, write: 40 },
 
-  init: (options) => ({ ...noValues(options), last: {} }),
+  init: (options) => ({ ...initUniqueValues(options), last: {} }),
 
-  next(s, { process, key: drawn, random }) {
-    const last = s.last[process];
-    const key = last !== undefined && random.chance(1, 2) ? last : drawn;
-    s.last[process] = key;
-    return readOrWrite(s, key, random);
+  next(state, { process, key: offeredKey, random }) {
+    const last = state.last[process];
+    const key = last !== undefined && random.chance(1, 2) ? last : offeredKey;
+    state.last[process] = key;
+    return readOrWrite(state, key, random);
   },
 };
 

@@ -8,14 +8,18 @@ import type { Workload } from '../src/harness/clients/workload.ts';
 interface State<S> {
   readonly single: S;
   /** The maximum number of micro-operations in a transaction, or 0 if the system has no transactions. */
-  readonly longest: number;
+  readonly maxLength: number;
   /** The keys seen so far, in order. The last few are still in use. */
-  readonly met: number[];
+  readonly seenKeys: number[];
   readonly inUse: number;
 }
 
 /** Elle's names for the micro-operations. */
-const MICRO: Readonly<Record<string, string>> = { read: 'r', append: 'append', write: 'w' };
+const MICRO_OP_NAMES: Readonly<Record<string, string>> = {
+  read: 'r',
+  append: 'append',
+  write: 'w',
+};
 
 /** Wraps a workload, which may use only read, append and write. */
 export function transactional<S>(single: Workload<S>): Workload<State<S>> {
@@ -26,29 +30,33 @@ export function transactional<S>(single: Workload<S>): Workload<State<S>> {
 
     init: (options) => ({
       single: single.init(options),
-      longest: options.txnLength ?? 0,
-      met: [],
+      maxLength: options.txnLength ?? 0,
+      seenKeys: [],
       inUse: options.keys,
     }),
 
-    next(s, at) {
-      if (s.longest === 0) return single.next(s.single, at);
-      if (!s.met.slice(-4 * s.inUse).includes(at.key)) s.met.push(at.key);
-      const recent = s.met.slice(-s.inUse);
-      const micros: Value[] = [];
-      for (let i = 1 + at.random.below(s.longest); i > 0; i--) {
+    next(state, at) {
+      if (state.maxLength === 0) return single.next(state.single, at);
+      if (!state.seenKeys.slice(-4 * state.inUse).includes(at.key)) state.seenKeys.push(at.key);
+      const recent = state.seenKeys.slice(-state.inUse);
+      const microOps: Value[] = [];
+      for (let i = 1 + at.random.below(state.maxLength); i > 0; i--) {
         const key =
-          micros.length === 0 ? at.key : (recent[at.random.below(recent.length)] as number);
-        const op = single.next(s.single, { ...at, key, seen: undefined });
+          microOps.length === 0 ? at.key : (recent[at.random.below(recent.length)] as number);
+        const op = single.next(state.single, { ...at, key, seen: undefined });
         if (typeof op === 'string') return op;
-        micros.push([MICRO[op.f] as string, key, op.value]);
+        microOps.push([MICRO_OP_NAMES[op.f] as string, key, op.value]);
       }
-      return { f: 'txn', key: at.key, value: micros };
+      return { f: 'txn', key: at.key, value: microOps };
     },
 
-    final(s) {
-      if (s.longest === 0) return undefined;
-      return [...new Set(s.met)].map((key): Op => ({ f: 'txn', key, value: [['r', key, null]] }));
+    final(state) {
+      if (state.maxLength === 0) return undefined;
+      return [...new Set(state.seenKeys)].map((key): Op => ({
+        f: 'txn',
+        key,
+        value: [['r', key, null]],
+      }));
     },
   };
 }

@@ -7,35 +7,35 @@ import type { Random } from '../src/base/random.ts';
 import type { WorkloadOptions } from '../src/harness/clients/workload.ts';
 
 /** The gap between values in plans without `shortValues`, which is kept so that old runs replay unchanged. */
-const STEP = 2 ** 24;
+const LEGACY_STEP = 2 ** 24;
 
 /** The state of a workload with unique values. */
-export interface Values {
+export interface UniqueValuesState {
   readonly mix: WorkloadOptions['mix'];
   /** The number of values issued so far. */
   written: number;
   readonly step: number;
 }
 
-export function noValues({ mix, shortValues }: WorkloadOptions): Values {
-  return { mix, written: 0, step: shortValues === true ? 1 : STEP };
+export function initUniqueValues({ mix, shortValues }: WorkloadOptions): UniqueValuesState {
+  return { mix, written: 0, step: shortValues === true ? 1 : LEGACY_STEP };
 }
 
 /** Returns a value that no other operation in the run writes. */
-export function freshValue(s: Values): number {
-  s.written += 1;
-  return s.written * s.step;
+export function freshValue(state: UniqueValuesState): number {
+  state.written += 1;
+  return state.written * state.step;
 }
 
 /** Returns a read, or a write of a fresh value. */
-export function readOrWrite(s: Values, key: number, random: Random): Op {
-  return drawWeighted(random, s.mix, ['read', 'write']) === 'write'
-    ? { f: 'write', key, value: freshValue(s) }
+export function readOrWrite(state: UniqueValuesState, key: number, random: Random): Op {
+  return pickWeighted(random, state.mix, ['read', 'write']) === 'write'
+    ? { f: 'write', key, value: freshValue(state) }
     : { f: 'read', key, value: null };
 }
 
 /** Picks one of the names at random according to its weight. Returns undefined if all weights are 0. */
-export function drawWeighted<T extends string>(
+export function pickWeighted<T extends string>(
   random: Random,
   mix: WorkloadOptions['mix'],
   names: readonly T[],

@@ -7,7 +7,7 @@ import type { Op, Value } from '../src/base/operation.ts';
 import type { Random } from '../src/base/random.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
-import { drawWeighted } from './unique-values.ts';
+import { pickWeighted } from './unique-values.ts';
 
 type Change = readonly [revision: number, key?: number, value?: Value];
 
@@ -42,58 +42,58 @@ const watch: Workload<State> = {
     next: {},
   }),
 
-  next(s, { process, key, random }) {
+  next(state, { process, key, random }) {
     if (process % 2 === 0) {
-      if (s.quiet) return 'wait';
-      return compacts(s, random) ? compact(s) : change(s, key, random);
+      if (state.quiet) return 'wait';
+      return shouldCompact(state, random) ? compact(state) : change(state, key, random);
     }
-    const roams = process % 4 === 1;
-    if (s.next[process] === undefined || (roams && random.chance(1, 5)))
-      s.next[process] = random.chance(1, 2) ? s.kept : s.last + 1;
-    return { f: 'watch', key: 0, value: s.next[process] ?? 1 };
+    const restarts = process % 4 === 1;
+    if (state.next[process] === undefined || (restarts && random.chance(1, 5)))
+      state.next[process] = random.chance(1, 2) ? state.kept : state.last + 1;
+    return { f: 'watch', key: 0, value: state.next[process] ?? 1 };
   },
 
-  update(s, { f, type, process, value, result, observed }: HistoryEvent) {
+  update(state, { f, type, process, value, result, observed }: HistoryEvent) {
     if (f === 'watch' && type === 'fail' && typeof observed === 'number')
-      s.next[process] = observed;
-    if (f === 'compact' && type !== 'invoke') s.quiet = false;
+      state.next[process] = observed;
+    if (f === 'compact' && type !== 'invoke') state.quiet = false;
     if (type !== 'ok') return;
     const [revision, , left] =
       f === 'watch' ? ((result as readonly Change[]).at(-1) ?? []) : [result, 0, value];
     if (typeof revision !== 'number') return;
-    if (revision > s.last) s.removed = left === null;
-    s.last = Math.max(s.last, revision);
-    if (f === 'watch') s.next[process] = revision + 1;
+    if (revision > state.last) state.removed = left === null;
+    state.last = Math.max(state.last, revision);
+    if (f === 'watch') state.next[process] = revision + 1;
   },
 
   /** On every node, a client watches all changes from the oldest retained revision. */
-  final: (s) => [{ f: 'watch', key: 0, value: s.kept }],
+  final: (state) => [{ f: 'watch', key: 0, value: state.kept }],
 };
 
 /**
  * Decides whether to compact. After a deletion, compaction is as likely as an update, so that the latest change is
  * often among those compacted.
  */
-function compacts({ mix, last, removed, kept }: State, random: Random): boolean {
+function shouldCompact({ mix, last, removed, kept }: State, random: Random): boolean {
   const { put = 0, compact = 0 } = mix;
   const weights = { put, compact: removed && compact > 0 ? put : compact };
-  return last > kept && drawWeighted(random, weights, ['put', 'compact']) === 'compact';
+  return last > kept && pickWeighted(random, weights, ['put', 'compact']) === 'compact';
 }
 
 /**
  * Updates pause while a deletion is being compacted, because a later change would mask what a crash at that point
  * loses.
  */
-function compact(s: State): Op {
-  s.quiet = s.removed;
-  s.kept = s.last;
-  return { f: 'compact', key: 0, value: s.last };
+function compact(state: State): Op {
+  state.quiet = state.removed;
+  state.kept = state.last;
+  return { f: 'compact', key: 0, value: state.last };
 }
 
 /** Returns an update. One in eight is a deletion, and one in eight writes two keys atomically. */
-function change(s: State, key: number, random: Random): Op {
+function change(state: State, key: number, random: Random): Op {
   const kind = random.below(8);
-  const value = (): number => ++s.written;
+  const value = (): number => ++state.written;
   const both = (): Value => [
     [key, value()],
     [key + 1, value()],

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Op, Value } from '../src/base/operation.ts';
 import { random } from '../src/base/random.ts';
-import { commandOf, decodeValue } from '../src/kv/codec/translate.ts';
+import { timeCommand, decodeValue } from '../src/kv/codec/translate.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
 import append from './append.ts';
 import listAppend from './list-append.ts';
@@ -9,7 +9,12 @@ import register from './register.ts';
 import rmw, { isCounter } from './rmw.ts';
 import rwRegister from './rw-register.ts';
 
-function opsOf(workload: Workload, mix = workload.mix, shortValues = true, count = 4000): Op[] {
+function generateOps(
+  workload: Workload,
+  mix = workload.mix,
+  shortValues = true,
+  count = 4000,
+): Op[] {
   const state = workload.init({ keys: 10, ops: count, mix, valueBytes: 0, shortValues });
   const source = random(7);
   return Array.from({ length: count }, (_, i) => {
@@ -38,11 +43,11 @@ describe.each(
   [register, rmw, append, listAppend, rwRegister].map((w) => [w.name, w as Workload] as const),
 )('%s', (_, w) => {
   test('uses only the operations that it declares', () => {
-    expect(new Set(opsOf(w).map(({ f }) => f))).toEqual(new Set(w.needs));
+    expect(new Set(generateOps(w).map(({ f }) => f))).toEqual(new Set(w.needs));
   });
 
   test.each([true, false])('never writes a value twice (short: %s)', (short) => {
-    const values = opsOf(w, w.mix, short)
+    const values = generateOps(w, w.mix, short)
       .map(written)
       .filter((value) => value !== undefined);
     expect(new Set(values).size).toBe(values.length);
@@ -54,17 +59,17 @@ describe.each(
   test('has JSON state and is deterministic for a seed', () => {
     const state = w.init({ keys: 10, ops: 10, mix: w.mix, valueBytes: 0 });
     expect(JSON.parse(JSON.stringify(state))).toEqual(state);
-    expect(opsOf(w)).toEqual(opsOf(w));
+    expect(generateOps(w)).toEqual(generateOps(w));
   });
 
   test('follows the requested mix', () => {
-    expect(share(opsOf(w), 'read')).toBeCloseTo((w.mix['read'] as number) / 100, 1);
-    expect(share(opsOf(w, { ...w.mix, read: 0 }), 'read')).toBe(0);
+    expect(share(generateOps(w), 'read')).toBeCloseTo((w.mix['read'] as number) / 100, 1);
+    expect(share(generateOps(w, { ...w.mix, read: 0 }), 'read')).toBe(0);
   });
 });
 
 test('rmw: sends only add +1 and read to counter keys, and no add to other keys', () => {
-  const ops = opsOf(rmw as Workload);
+  const ops = generateOps(rmw as Workload);
   const counters = ops.filter(({ key }) => isCounter(key, rmw.mix));
   const others = ops.filter(({ key }) => !isCounter(key, rmw.mix));
   expect(new Set(counters.map(({ f }) => f))).toEqual(new Set(['add', 'read']));
@@ -86,8 +91,8 @@ test.each([true, false])(
   (short) => {
     const { elementBytes = 0, numbered } = append;
     const wire = { keyPrefix: 'k', valueBytes: 0, elementBytes, numbered };
-    for (const op of opsOf(append as Workload, append.mix, short)) {
-      const command = commandOf(op, wire);
+    for (const op of generateOps(append as Workload, append.mix, short)) {
+      const command = timeCommand(op, wire);
       if (command.f !== 'append') continue;
       expect(command.value).toHaveLength(elementBytes);
       const list = Buffer.concat([command.value, command.value]);

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { Value } from '../../src/base/operation.ts';
 
-export interface Question {
+export interface PeerRequest {
   /** The path of an EDN file with one event per line. */
   readonly file: string;
   readonly object: 'list-append' | 'rw-register' | 'register' | 'mutex';
@@ -18,14 +18,14 @@ export interface Question {
   readonly models: readonly string[];
 }
 
-export interface Answer {
+export interface PeerResult {
   readonly valid: boolean | 'unknown' | 'failed';
   readonly why: string;
 }
 
 export interface Peer {
-  name(question: Question): string | undefined;
-  ask(question: Question): Promise<Answer>;
+  name(question: PeerRequest): string | undefined;
+  ask(question: PeerRequest): Promise<PeerResult>;
   close(): void;
 }
 
@@ -41,7 +41,7 @@ export function jvmPeer(classPath: string, limitS: number): Peer {
     { cwd: tmpdir(), stdio: ['pipe', 'pipe', 'inherit'] },
   );
   const lines = createInterface({ input: java.stdout })[Symbol.asyncIterator]();
-  const next = async (): Promise<Answer> => {
+  const next = async (): Promise<PeerResult> => {
     for (;;) {
       const { value, done } = await lines.next();
       if (done === true) return { valid: 'failed', why: 'the JVM exited' };
@@ -70,23 +70,19 @@ export function porcupinePeer(program: string, limitS: number): Peer {
   return {
     name: ({ object }) => (object === 'register' ? 'Porcupine' : undefined),
     ask: async ({ file, keyed, initial }) => {
-      const given = [
+      const args = [
         '-init',
         initial === null ? 'nil' : JSON.stringify(initial),
         '-limit',
         String(limitS),
       ];
-      const { stdout, stderr } = spawnSync(
-        program,
-        [...(keyed ? ['-keyed'] : []), ...given, file],
-        {
-          encoding: 'utf8',
-          timeout: (2 * limitS + 60) * 1000,
-        },
-      );
+      const { stdout, stderr } = spawnSync(program, [...(keyed ? ['-keyed'] : []), ...args, file], {
+        encoding: 'utf8',
+        timeout: (2 * limitS + 60) * 1000,
+      });
       const line = stdout?.trim().split('\n').at(-1) ?? '';
       return line.startsWith('{')
-        ? { valid: (JSON.parse(line) as Answer).valid, why: '' }
+        ? { valid: (JSON.parse(line) as PeerResult).valid, why: '' }
         : { valid: 'failed', why: stderr?.trim() ?? 'the program failed to start' };
     },
     close: () => undefined,

@@ -2,19 +2,19 @@
 import { utf8Text } from '../../src/base/encodings.ts';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import {
-  noNetns,
+  netnsSkipReason,
   eventually,
-  ownStateFolder,
-  processesOf,
+  usePrivateStateDirectory,
+  findClusterProcesses,
 } from '../../src/harness/cluster/lab.case.ts';
-import { downAll } from '../../src/cli/cluster/down.ts';
+import { stopAllClusters } from '../../src/cli/cluster/down.ts';
 import { RespClient } from '../../src/harness/target/resp-client.ts';
 import { type Ended, start as program } from '../../src/cli/start.case.ts';
 
-const state = ownStateFolder();
+const state = usePrivateStateDirectory();
 afterEach(async () => {
-  await downAll();
-  expect(await eventually(() => processesOf(state.root).length === 0, 2_000)).toBe(true);
+  await stopAllClusters();
+  expect(await eventually(() => findClusterProcesses(state.root).length === 0, 2_000)).toBe(true);
 });
 afterAll(() => state.remove());
 
@@ -23,7 +23,7 @@ const start = (...words: string[]) =>
 const hermes = (...words: string[]): Promise<Ended> => start(...words).ended;
 
 /** Runs a command that must succeed and returns its stdout. */
-async function says(...words: string[]): Promise<string> {
+async function runOk(...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await hermes(...words);
   expect(stderr.replaceAll(/^cluster .*$\n/gm, '')).toBe('');
   expect(code).toBe(0);
@@ -47,80 +47,82 @@ interface Report {
 }
 
 const report = async (name: string): Promise<Report> =>
-  JSON.parse(await says('status', '--name', name, '--json')) as Report;
+  JSON.parse(await runOk('status', '--name', name, '--json')) as Report;
 const states = async (name: string): Promise<string[]> =>
   (await report(name)).nodes.map((node) => `${node.name} ${node.state}`);
 
 /** Polls until `ask` returns the expected value. On timeout, fails with the last value. */
-async function becomes(ask: () => Promise<string>, wanted: string): Promise<void> {
-  let said = '';
-  for (let i = 0; i < 200 && said !== wanted; i++) {
+async function pollUntil(ask: () => Promise<string>, expected: string): Promise<void> {
+  let output = '';
+  for (let i = 0; i < 200 && output !== expected; i++) {
     if (i > 0) await new Promise((resolve) => setTimeout(resolve, 50));
-    said = await ask();
+    output = await ask();
   }
-  expect(said).toBe(wanted);
+  expect(output).toBe(expected);
 }
 
 /** Waits until the cluster consists of exactly these nodes and all of them are serving. */
 async function serve(name: string, nodes: readonly string[]): Promise<void> {
-  const wanted = nodes.map((node) => `${node} serving`).join(', ');
-  await becomes(async () => (await states(name)).join(', '), wanted);
+  const expected = nodes.map((node) => `${node} serving`).join(', ');
+  await pollUntil(async () => (await states(name)).join(', '), expected);
 }
 
-const trouble = await noNetns();
-const kinds = trouble === undefined ? ['process', 'netns'] : ['process'];
+const problem = await netnsSkipReason();
+const kinds = problem === undefined ? ['process', 'netns'] : ['process'];
 
 describe.each(kinds)('hermes cluster, %s', (kind) => {
   test('starts a cluster, injects and heals faults, and stops it', async () => {
-    const up = JSON.parse(await says('up', '--runtime', kind, '--name', kind, '--json')) as Report;
+    const up = JSON.parse(await runOk('up', '--runtime', kind, '--name', kind, '--json')) as Report;
     expect(up).toMatchObject({ name: kind, runtime: kind, protocol: 'hermes' });
     const [n1 = '', n2 = '', n3 = ''] = up.nodes.map(({ address }) => address);
     expect(n1).toMatch(/^127\.0\.0\.1:\d+$/);
     expect(await states(kind)).toEqual(['n1 serving', 'n2 serving', 'n3 serving']);
-    const table = await says('status');
+    const table = await runOk('status');
     expect(table).toContain(`cluster ${kind} · hermes · ${kind} · up`);
     expect(table).toContain(`n2    serving  ${n2}`);
 
     expect(await ask(n1, 'SET', 'greeting', 'hello')).toBe('OK');
     expect(await ask(n3, 'GET', 'greeting')).toBe('hello');
 
-    const cut = await says('partition', 'n1', '/', 'n2', 'n3', '--name', kind);
+    const cut = await runOk('partition', 'n1', '/', 'n2', 'n3', '--name', kind);
     expect(cut).toMatch(new RegExp(`to heal it: .* cluster heal --name ${kind}`));
-    expect(await says('status', '--name', kind)).toMatch(/partition links \{n1 \| n2 n3\}/);
+    expect(await runOk('status', '--name', kind)).toMatch(/partition links \{n1 \| n2 n3\}/);
     // Once its lease expires, the node rejects requests immediately.
     expect(await ask(n1, 'SET', 'lonely', 'cut')).toMatch(/^-(UNKNOWN|NOTSERVING|EXPIRED)$/);
-    await becomes(() => ask(n1, 'GET', 'greeting'), '-NOTSERVING');
+    await pollUntil(() => ask(n1, 'GET', 'greeting'), '-NOTSERVING');
     // The other nodes resume once they have committed a view without n1.
-    await becomes(() => ask(n3, 'SET', 'greeting', 'hello'), 'OK');
-    expect(await says('heal', '--name', kind)).toMatch(
+    await pollUntil(() => ask(n3, 'SET', 'greeting', 'hello'), 'OK');
+    expect(await runOk('heal', '--name', kind)).toMatch(
       /^#\d+ healed: .*(frames lost|packets dropped)/,
     );
-    expect(await says('heal', '--name', kind)).toBe('no active faults\n');
+    expect(await runOk('heal', '--name', kind)).toBe('no active faults\n');
 
     await serve(kind, ['n1', 'n2', 'n3']);
-    await says('pause', 'n2', '--name', kind);
+    await runOk('pause', 'n2', '--name', kind);
     expect(await states(kind)).toEqual(['n1 serving', 'n2 paused', 'n3 serving']);
-    expect(await says('resume', 'n2', '--name', kind)).toMatch(/^n2 resumed after \d+\.\d s\n$/);
+    expect(await runOk('resume', 'n2', '--name', kind)).toMatch(/^n2 resumed after \d+\.\d s\n$/);
     await serve(kind, ['n1', 'n2', 'n3']);
 
-    const lost = await says(
+    const lost = await runOk(
       ...['fault', 'messages:repeat', 'n1', '--set', 'percent=100', '--for', '0.2'],
       ...['--name', kind],
     );
     expect(lost).toMatch(/^#\d+ messages repeat 100 % .*\n#\d+ healed: /);
 
-    const killed = await says('kill', 'n3', '--name', kind, '--json');
+    const killed = await runOk('kill', 'n3', '--name', kind, '--json');
     expect(JSON.parse(killed)).toEqual({ nodes: ['n3'] });
     expect((await states(kind))[2]).toBe('n3 down');
-    await becomes(() => ask(n1, 'SET', 'greeting', 'without n3'), 'OK');
-    expect(await says('heal', '--name', kind)).toContain('still down: n3');
-    expect(await says('restart', 'n3', '--name', kind)).toMatch(/^n3 restarted, incarnation \d+/);
+    await pollUntil(() => ask(n1, 'SET', 'greeting', 'without n3'), 'OK');
+    expect(await runOk('heal', '--name', kind)).toContain('still down: n3');
+    expect(await runOk('restart', 'n3', '--name', kind)).toMatch(/^n3 restarted, incarnation \d+/);
     await serve(kind, ['n1', 'n2', 'n3']);
     expect(await ask(n3, 'GET', 'greeting')).toBe('without n3');
     expect((await report(kind)).faults).toEqual([]);
-    expect(await says('logs', 'n3', '-n', '100', '--name', kind)).toMatch(/"started"[^]*"started"/);
-    expect(await says('down', '--name', kind)).toBe(`✔ cluster ${kind} is down\n`);
-    expect(processesOf(state.root)).toEqual([]);
+    expect(await runOk('logs', 'n3', '-n', '100', '--name', kind)).toMatch(
+      /"started"[^]*"started"/,
+    );
+    expect(await runOk('down', '--name', kind)).toBe(`✔ cluster ${kind} is down\n`);
+    expect(findClusterProcesses(state.root)).toEqual([]);
   });
 });
 
@@ -132,10 +134,10 @@ interface Membership extends Report {
 
 describe.each(kinds)('hermes cluster, members, %s', (kind) => {
   test('updates the view and loses no data when nodes join, leave, rejoin or are replaced', async () => {
-    const up = JSON.parse(await says('up', '--runtime', kind, '--name', kind, '--json')) as Report;
+    const up = JSON.parse(await runOk('up', '--runtime', kind, '--name', kind, '--json')) as Report;
     const n1 = up.nodes[0]?.address ?? '';
     const members = async (): Promise<Membership> =>
-      JSON.parse(await says('status', '--name', kind, '--json')) as Membership;
+      JSON.parse(await runOk('status', '--name', kind, '--json')) as Membership;
     expect(await ask(n1, 'SET', 'k', 'v')).toBe('OK');
     expect(await members()).toMatchObject({
       view: { epoch: 1, members: ['n1', 'n2', 'n3'], copying: [] },
@@ -160,7 +162,7 @@ describe.each(kinds)('hermes cluster, members, %s', (kind) => {
     expect(await run(kind, 'join', '--node', 'n1')).toMatch(/^✔ n1 has joined/);
     expect(await ask(n1, 'GET', 'k')).toBe('v');
 
-    await says('kill', 'n2', '--name', kind);
+    await runOk('kill', 'n2', '--name', kind);
     const replaced = await run(kind, 'replace', 'n2');
     expect(replaced).toMatch(/^✔ n5 has replaced n2: view \d+ {n1 n3 n4 n5}/);
     expect(replaced).toContain('2 of 3 voters remain (n1 n3): all of them must be up');
@@ -172,9 +174,9 @@ describe.each(kinds)('hermes cluster, members, %s', (kind) => {
   });
 
   test('shows a manually injected member fault in the view and reverts it on heal', async () => {
-    await says('up', '--runtime', kind, '--name', kind);
+    await runOk('up', '--runtime', kind, '--name', kind);
     const view = async (): Promise<string[]> =>
-      (JSON.parse(await says('status', '--name', kind, '--json')) as Membership).view.members;
+      (JSON.parse(await runOk('status', '--name', kind, '--json')) as Membership).view.members;
     const fault = await run(kind, 'fault', 'member:leave', 'n2', '--json');
     expect(JSON.parse(fault)).toMatchObject({ nodes: ['n2'], bitten: true, counters: { left: 1 } });
     expect(await view()).toEqual(['n1', 'n3']);
@@ -192,7 +194,7 @@ async function run(cluster: string, ...words: string[]): Promise<string> {
 
 describe('hermes cluster', () => {
   test('exits with 254 and suggests a fix on a usage error', async () => {
-    await says('up', '--nodes', '2');
+    await runOk('up', '--nodes', '2');
     const wrong: [string[], RegExp][] = [
       [['up'], /a cluster "default" is already running.*\n.*cluster down/],
       [['up', '--name', '../x'], /Invalid cluster name/],
@@ -222,20 +224,20 @@ describe('hermes cluster', () => {
       expect(stderr).not.toMatch(/\n\s+at /);
       expect({ code, stdout }, words.join(' ')).toEqual({ code: 254, stdout: '' });
     }
-    expect(await says('down', '--all')).toBe('✔ cluster default is down\n');
-    expect(await says('down', '--all')).toBe('no cluster is running\n');
-    expect(await says('status')).toContain('no cluster is running');
+    expect(await runOk('down', '--all')).toBe('✔ cluster default is down\n');
+    expect(await runOk('down', '--all')).toBe('no cluster is running\n');
+    expect(await runOk('status')).toContain('no cluster is running');
   });
 
   test('cleans up when interrupted during startup', async () => {
     const { child, ended } = start('up', '--nodes', '5');
     // The four processes are the CLI, the supervisor, its watchdog and the first replica.
-    expect(await eventually(() => processesOf(state.root).length >= 4, 20_000)).toBe(true);
+    expect(await eventually(() => findClusterProcesses(state.root).length >= 4, 20_000)).toBe(true);
     child.kill('SIGINT');
     const { stderr } = await ended;
     expect(child.signalCode).toBe('SIGINT');
     expect(stderr).toContain('stopped by SIGINT');
-    expect(processesOf(state.root)).toEqual([]);
-    expect(await says('down', '--all')).toBe('no cluster is running\n');
+    expect(findClusterProcesses(state.root)).toEqual([]);
+    expect(await runOk('down', '--all')).toBe('no cluster is running\n');
   });
 });

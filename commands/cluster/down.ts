@@ -19,14 +19,14 @@ export default class ClusterDownCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterDownCommand);
-    const { downAll, downOne } = await import('../../src/cli/cluster/down.ts');
-    const stopped = flags.all ? await downAll() : [await downOne(flags.name)];
+    const { stopAllClusters, stopCluster } = await import('../../src/cli/cluster/down.ts');
+    const stopped = flags.all ? await stopAllClusters() : [await stopCluster(flags.name)];
     if (stopped.length === 0) this.log('no cluster is running');
     for (const { name, left } of stopped) {
       this.log(`✔ cluster ${name} is down`);
-      for (const what of left) this.note(`  could not be removed: ${what}`);
+      for (const resource of left) this.note(`  could not be removed: ${resource}`);
     }
-    if (stopped.some(({ left }) => left.length > 0)) process.exitCode = EXIT.ours;
+    if (stopped.some(({ left }) => left.length > 0)) process.exitCode = EXIT.internal;
     return { stopped };
   }
 }

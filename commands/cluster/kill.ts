@@ -1,6 +1,6 @@
-import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
+import { NodeCommand } from '../../src/cli/cluster/node-verb.ts';
 
-export default class ClusterKillCommand extends NodeVerb {
+export default class ClusterKillCommand extends NodeCommand {
   static override summary = 'kill nodes (SIGKILL)';
   static override description =
     'A killed replica loses its data, which is held in memory, but keeps its disk, which stores its votes on views. The other nodes remove it from the view and continue.';

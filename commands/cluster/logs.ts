@@ -25,8 +25,8 @@ export default class ClusterLogsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterLogsCommand);
-    const { lastLogs, followLogs } = await import('../../src/cli/cluster/logs.ts');
-    const logs = await lastLogs(flags.name, args.node, flags.lines);
+    const { tailLogs, followLogs } = await import('../../src/cli/cluster/logs.ts');
+    const logs = await tailLogs(flags.name, args.node, flags.lines);
     const prefix = (node: string): string => (args.node === undefined ? `${node}  ` : '');
     for (const { node, lines } of logs)
       for (const line of lines) this.log(`${prefix(node)}${line}`);

@@ -1,6 +1,6 @@
-import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
+import { NodeCommand } from '../../src/cli/cluster/node-verb.ts';
 
-export default class ClusterPauseCommand extends NodeVerb {
+export default class ClusterPauseCommand extends NodeCommand {
   static override summary = 'pause nodes (SIGSTOP)';
   static override description =
     'A paused replica stops responding, so the other nodes remove it from the view. After "hermes cluster resume" it finds that its lease has expired, serves no stale data, and rejoins.';

@@ -19,14 +19,14 @@ export default class ClusterResetCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterResetCommand);
-    const hand = await import('../../src/cli/cluster/reset.ts');
+    const reset = await import('../../src/cli/cluster/reset.ts');
     const { node } = args;
     if (node !== undefined)
-      return this.show(`reset ${node}`, (watch) => hand.resetNode(flags.name, node, watch));
-    const { risk } = await hand.resetOutlook(flags.name);
-    if (!flags.yes) await this.agree(`reset cluster ${flags.name}: ${risk}`);
+      return this.show(`reset ${node}`, (watch) => reset.resetNode(flags.name, node, watch));
+    const { risk } = await reset.fetchResetImpact(flags.name);
+    if (!flags.yes) await this.confirm(`reset cluster ${flags.name}: ${risk}`);
     return this.show(`reset cluster ${flags.name}`, (watch) =>
-      hand.resetCluster(flags.name, watch),
+      reset.resetCluster(flags.name, watch),
     );
   }
 }

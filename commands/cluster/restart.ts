@@ -1,6 +1,6 @@
-import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
+import { NodeCommand } from '../../src/cli/cluster/node-verb.ts';
 
-export default class ClusterRestartCommand extends NodeVerb {
+export default class ClusterRestartCommand extends NodeCommand {
   static override summary = 'restart nodes that are down';
   static override description =
     'A restarted replica is a new incarnation with its old disk and no data in memory. It rejoins automatically, copies the data from the other members while writes continue, and then starts serving.';

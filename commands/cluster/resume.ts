@@ -1,6 +1,6 @@
-import { NodeVerb } from '../../src/cli/cluster/node-verb.ts';
+import { NodeCommand } from '../../src/cli/cluster/node-verb.ts';
 
-export default class ClusterResumeCommand extends NodeVerb {
+export default class ClusterResumeCommand extends NodeCommand {
   static override summary = 'resume paused nodes (SIGCONT)';
   static override description = 'Heals every pause fault on these nodes.';
   static override examples = [

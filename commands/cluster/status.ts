@@ -17,7 +17,7 @@ export default class ClusterStatusCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterStatusCommand);
-    const { reports, watchReports } = await import('../../src/cli/cluster/watch.ts');
+    const { fetchReports: reports, watchReports } = await import('../../src/cli/cluster/watch.ts');
     if (this.jsonEnabled()) {
       const found = await reports(flags.name);
       return flags.name === undefined ? { clusters: found } : (found[0] ?? {});

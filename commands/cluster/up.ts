@@ -77,29 +77,29 @@ export default class ClusterUpCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterUpCommand);
-    const { upCluster, upText } = await import('../../src/cli/cluster/up.ts');
-    const { chosenTarget } = await import('../../src/cli/cluster/chosen-target.ts');
-    const { hostNames } = await import('../../src/harness/cluster/hosts/host-names.ts');
+    const { startCluster, formatStartedCluster } = await import('../../src/cli/cluster/up.ts');
+    const { resolveClusterTarget } = await import('../../src/cli/cluster/chosen-target.ts');
+    const { parseHosts } = await import('../../src/harness/cluster/hosts/host-names.ts');
     const { name, links, image } = flags;
     const runtime = image === undefined ? flags.runtime : 'docker';
-    const place = {
-      hosts: flags.hosts === undefined ? undefined : hostNames(flags.hosts),
+    const placement = {
+      hosts: flags.hosts === undefined ? undefined : parseHosts(flags.hosts),
       dockerHost: flags['docker-host'],
       cpus: flags.cpus,
       memory: flags.memory,
       image,
     };
     const bugs = flags.bug?.split(',') ?? [];
-    const target = await chosenTarget({
+    const target = await resolveClusterTarget({
       ...flags,
-      ...{ runtime, place, bugs, args: flags.arg, timeScale: flags['time-scale'] },
+      ...{ runtime, place: placement, bugs, args: flags.arg, timeScale: flags['time-scale'] },
     });
     const nodes = flags.nodes ?? target.usualNodes ?? 3;
     const basePort = flags['base-port'];
-    const request = { name, nodes, runtime, basePort, links, target, place };
+    const request = { name, nodes, runtime, basePort, links, target, place: placement };
     return this.show(`cluster ${name}`, async ({ onPhase, signal }) => {
-      const up = await upCluster(request, onPhase, signal);
-      return { ...up, lines: [upText(up)] };
+      const up = await startCluster(request, onPhase, signal);
+      return { ...up, lines: [formatStartedCluster(up)] };
     });
   }
 }

@@ -25,12 +25,12 @@ export default class MaelstromAnalyzeCommand extends HermesCommand {
     const { writeReports } = await import('../../src/cli/maelstrom/write-reports.ts');
     const folder = maelstrom.findTest(args.test ?? flags.test ?? '-1', flags.store);
     const stored = maelstrom.readTest(folder);
-    const judged = await maelstrom.analyze(stored);
-    maelstrom.writeResults(folder, judged);
-    await writeReports(folder, stored.test, judged);
-    this.log(await maelstrom.endText(judged, { folder }));
-    this.log(maelstrom.closingLine(judged.valid));
-    this.exitWith(judged.valid);
-    return { valid: judged.valid, folder, results: judged.document };
+    const analysis = await maelstrom.analyze(stored);
+    maelstrom.writeResults(folder, analysis);
+    await writeReports(folder, stored.test, analysis);
+    this.log(await maelstrom.formatResults(analysis, { folder }));
+    this.log(maelstrom.closingLine(analysis.valid));
+    this.exitWith(analysis.valid);
+    return { valid: analysis.valid, folder, results: analysis.document };
   }
 }

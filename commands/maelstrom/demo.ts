@@ -26,7 +26,7 @@ export default class MaelstromDemoCommand extends HermesCommand {
   async run(): Promise<object> {
     const { flags } = await this.parse(MaelstromDemoCommand);
     const { InitFailed, closingLine, testOptions } = await import('../../src/maelstrom/command.ts');
-    const { DEMOS, exitCodeOf, outcomesText } = await import('../../src/maelstrom/demos.ts');
+    const { DEMOS, demoExitCode, formatOutcomes } = await import('../../src/maelstrom/demos.ts');
     const { testSession } = await import('../../src/cli/maelstrom/test-session.ts');
     const outcomes = new Map<string, Outcome>();
     await testSession(flags, async (session) => {
@@ -45,8 +45,8 @@ export default class MaelstromDemoCommand extends HermesCommand {
         }
       }
     });
-    this.log(`\n${outcomesText(outcomes)}`);
-    process.exitCode = exitCodeOf(outcomes);
+    this.log(`\n${formatOutcomes(outcomes)}`);
+    process.exitCode = demoExitCode(outcomes);
     return Object.fromEntries(outcomes);
   }
 }

@@ -29,7 +29,7 @@ export default class MaelstromReplayCommand extends HermesCommand {
       const replayed = await maelstrom.replayTest(maelstrom.readTest(folder), flags.bin, {
         signal: signals.interrupt,
         note: (text) => line.note(text),
-        progress: (share) => line.say(`${Math.round(share * 100)} % of the messages`),
+        progress: (share) => line.update(`${Math.round(share * 100)} % of the messages`),
       });
       line.close();
       const { valid, problems, answers, different, first, missing, surplus, crashed } = replayed;

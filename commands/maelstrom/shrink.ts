@@ -52,7 +52,7 @@ export default class MaelstromShrinkCommand extends HermesCommand {
     const { folder, plan } = smallest;
     const { writeReports } = await import('../../src/cli/maelstrom/write-reports.ts');
     await writeReports(folder, stored.test, smallest);
-    this.log(await maelstrom.endText(smallest, { folder }));
+    this.log(await maelstrom.formatResults(smallest, { folder }));
     this.log(`From  ${maelstrom.sizeText(before)}\nto    ${maelstrom.sizeText(plan)}`);
     this.log(`Reproduced in ${shows.failures} of ${shows.runs} runs.`);
     return { folder, plan, shows };

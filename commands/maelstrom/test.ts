@@ -45,7 +45,7 @@ export default class MaelstromTestCommand extends HermesCommand {
   async run(): Promise<object> {
     const maelstrom = await import('../../src/maelstrom/command.ts');
     const { testSession } = await import('../../src/cli/maelstrom/test-session.ts');
-    const { challenge, flags, args } = await this.#typed();
+    const { challenge, flags, args } = await this.#parseArguments();
     const { options, notes } = maelstrom.testOptions(flags, args);
     for (const note of notes) this.note(note);
     return testSession(flags, async (session) => {
@@ -57,7 +57,7 @@ export default class MaelstromTestCommand extends HermesCommand {
         const quick = flags['quick-recovery'] || session.interrupted;
         const facts = { ...result, quick, options: test };
         const again = `To repeat the same requests, delays and partitions: --seed ${test.seed}`;
-        this.log(await maelstrom.endText(result, { folder, facts, again }));
+        this.log(await maelstrom.formatResults(result, { folder, facts, again }));
         if (challenge !== undefined)
           this.log(
             maelstrom.challengeText(
@@ -68,26 +68,28 @@ export default class MaelstromTestCommand extends HermesCommand {
           );
         this.log(maelstrom.closingLine(valid));
       }
-      return this.#end(result as TestResult);
+      return this.#finish(result as TestResult);
     });
   }
 
   /** Parses the command line. Explicit flags override those of the challenge. */
-  async #typed() {
+  async #parseArguments() {
     const { challengeNamed, flagsBeside } = await import('../../src/maelstrom/command.ts');
-    const { lastOfEach } = await import('../../src/cli/maelstrom/last-flags.ts');
-    this.argv = lastOfEach(this.argv, MaelstromTestCommand.flags);
+    const { keepLastOccurrences } = await import('../../src/cli/maelstrom/last-flags.ts');
+    this.argv = keepLastOccurrences(this.argv, MaelstromTestCommand.flags);
     const first = await this.parse(MaelstromTestCommand);
     const name = first.flags.challenge;
     if (name === undefined) return { flags: first.flags, args: first.argv as string[] };
     const challenge = challengeNamed(name);
-    const typed = new Set(first.raw.flatMap((word) => (word.type === 'flag' ? [word.flag] : [])));
-    const words = [...flagsBeside(challenge, typed), ...this.argv];
+    const explicitFlags = new Set(
+      first.raw.flatMap((word) => (word.type === 'flag' ? [word.flag] : [])),
+    );
+    const words = [...flagsBeside(challenge, explicitFlags), ...this.argv];
     const { flags, argv } = await this.parse(MaelstromTestCommand, words);
     return { challenge, flags, args: argv as string[] };
   }
 
-  #end({ valid, document, folder, crashed }: TestResult): object {
+  #finish({ valid, document, folder, crashed }: TestResult): object {
     this.exitWith(valid);
     if (crashed.length > 0) process.exitCode = 255;
     return { valid, folder, crashed, results: document };

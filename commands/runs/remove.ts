@@ -27,11 +27,11 @@ export default class RunsRemoveCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(RunsRemoveCommand);
-    const { chooseKept, removeRuns } = await import('../../src/kv/replay/kept-runs.ts');
-    const { keptRows, keptSum } = await import('../../src/report/kept-text.ts');
+    const { selectRunsToRemove, removeRuns } = await import('../../src/kv/replay/kept-runs.ts');
+    const { formatRunRows, formatRunTotal } = await import('../../src/report/kept-text.ts');
     const { store, keep, workload } = flags;
     const verdict = flags.verdict === 'unchecked' ? 'unjudged' : flags.verdict;
-    const runs = await chooseKept(store, args.run ?? [], {
+    const runs = await selectRunsToRemove(store, args.run ?? [], {
       verdict,
       workload,
       keep,
@@ -41,13 +41,13 @@ export default class RunsRemoveCommand extends HermesCommand {
       this.note(`nothing to remove in ${store}`);
       return { removed: [] };
     }
-    for (const row of keptRows(runs, process.stdout.columns)) this.log(row);
-    if (!flags.yes) await this.agree(`remove ${keptSum(runs, store)}`);
+    for (const row of formatRunRows(runs, process.stdout.columns)) this.log(row);
+    if (!flags.yes) await this.confirm(`remove ${formatRunTotal(runs, store)}`);
     await removeRuns(
       store,
       runs.map(({ dir }) => dir),
     );
-    this.log(`removed: ${keptSum(runs, store)}`);
+    this.log(`removed: ${formatRunTotal(runs, store)}`);
     return { removed: runs.map(({ dir }) => dir) };
   }
 }

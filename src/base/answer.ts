@@ -6,24 +6,25 @@ import { describeError } from './client-error.ts';
 import { Definite, type Op, type Outcome, type Value } from './operation.ts';
 
 /** The operations whose response carries no information. */
-const SILENT: ReadonlySet<string> = new Set(['write', 'cas']);
+const NO_RESULT_OPERATIONS: ReadonlySet<string> = new Set(['write', 'cas']);
 
 /**
  * Converts a client's response to an outcome. An outcome is returned unchanged, and a bare value means `ok`. The value
  * becomes `value` for a read or transaction, and `result` otherwise (for example, the sum for `add`).
  */
-export function outcomeOfAnswer(op: Op, answer: Outcome | Value | void): Outcome {
-  if (isOutcome(answer)) return answer;
-  if (op.f === 'read' || op.f === 'txn') return { type: 'ok', value: answer ?? null };
-  if (answer === undefined || SILENT.has(op.f)) return { type: 'ok', value: op.value };
-  return { type: 'ok', value: op.value, result: answer };
+export function outcomeFromResponse(op: Op, response: Outcome | Value | void): Outcome {
+  if (isOutcome(response)) return response;
+  if (op.f === 'read' || op.f === 'txn') return { type: 'ok', value: response ?? null };
+  if (response === undefined || NO_RESULT_OPERATIONS.has(op.f))
+    return { type: 'ok', value: op.value };
+  return { type: 'ok', value: op.value, result: response };
 }
 
 /**
  * Converts a thrown error to an outcome. A `Definite` error or a failed read yields `fail`, and anything else is
  * indeterminate.
  */
-export function outcomeOfThrown(op: Op, thrown: unknown): Outcome {
+export function outcomeFromError(op: Op, thrown: unknown): Outcome {
   const error = describeError(thrown);
   if (thrown instanceof Definite) {
     const { observed } = thrown;
@@ -33,8 +34,8 @@ export function outcomeOfThrown(op: Op, thrown: unknown): Outcome {
 }
 
 /** Distinguishes an outcome from a bare value. */
-function isOutcome(answer: Outcome | Value | void): answer is Outcome {
+function isOutcome(response: Outcome | Value | void): response is Outcome {
   // Other objects have a `type` too, such as the `Response` of `fetch`.
-  const type = (answer as { readonly type?: unknown } | null | undefined)?.type;
+  const type = (response as { readonly type?: unknown } | null | undefined)?.type;
   return type === 'ok' || type === 'fail' || type === 'info';
 }

@@ -6,8 +6,8 @@
  * check once, at the end.
  */
 import { latin1Bytes, utf8Bytes, utf8Text } from './encodings.ts';
-import { allocate, keep } from './memory.ts';
-import { textOf } from './short-text.ts';
+import { allocate, copyBytes } from './memory.ts';
+import { cachedLatin1 } from './short-text.ts';
 
 export class Writer {
   buffer: Uint8Array;
@@ -197,24 +197,24 @@ export class Reader {
   }
 
   /** Like `bytes`, but returns a copy. */
-  kept(): Uint8Array {
+  copiedBytes(): Uint8Array {
     const length = this.uint();
     const at = this.#take(length);
-    return at < 0 ? EMPTY : keep(this.buffer, at, at + length);
+    return at < 0 ? EMPTY : copyBytes(this.buffer, at, at + length);
   }
 
   /** Like `maybeBytes`, but returns a copy. */
-  maybeKept(): Uint8Array | null {
+  maybeCopiedBytes(): Uint8Array | null {
     const length = this.uint();
     if (length === 0) return null;
     const at = this.#take(length - 1);
-    return at < 0 ? null : keep(this.buffer, at, at + length - 1);
+    return at < 0 ? null : copyBytes(this.buffer, at, at + length - 1);
   }
 
   latin1(): string {
     const length = this.uint();
     const at = this.#take(length);
-    return at < 0 ? '' : textOf(this.buffer, at, at + length);
+    return at < 0 ? '' : cachedLatin1(this.buffer, at, at + length);
   }
 
   utf8(): string {

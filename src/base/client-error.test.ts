@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outcomeOfAnswer } from './answer.ts';
+import { outcomeFromResponse } from './answer.ts';
 import { describeError, isProgrammingError } from './client-error.ts';
 
 const withCode = (error: Error, code: string) => Object.assign(error, { code });
@@ -29,6 +29,6 @@ test('truncates a long message', () => {
 });
 
 test('does not mistake a fetch Response for an outcome', () => {
-  const outcome = outcomeOfAnswer({ f: 'write', key: 0, value: 1 }, new Response() as never);
+  const outcome = outcomeFromResponse({ f: 'write', key: 0, value: 1 }, new Response() as never);
   expect(outcome).toEqual({ type: 'ok', value: 1 });
 });

@@ -35,11 +35,11 @@ export function targetError(hook: string, thrown: unknown): UserError {
     .split('\n')
     .filter((line) => /^\s+at /.test(line) && !line.includes('node:internal'))
     .slice(0, MAX_FRAMES);
-  const ours = frames.findIndex((line) => CALLERS.test(line));
+  const firstInternalFrame = frames.findIndex((line) => CALLERS.test(line));
   return new UserError(
     `the target's ${hook}() threw ${isProgrammingError(thrown) ? '' : 'an error: '}${describeError(thrown)}`,
     frames
-      .slice(0, ours === -1 ? undefined : ours)
+      .slice(0, firstInternalFrame === -1 ? undefined : firstInternalFrame)
       .map((line) => line.trim())
       .join('\n') || undefined,
   );
@@ -48,11 +48,11 @@ export function targetError(hook: string, thrown: unknown): UserError {
 /** The `AggregateError` for a refused connection has a code but no message. */
 function message(thrown: unknown): string {
   if (thrown instanceof Error) return thrown.message || code(thrown) || thrown.name;
-  const own = (thrown as { readonly message?: unknown } | null | undefined)?.message;
-  return typeof own === 'string' ? own : String(thrown);
+  const property = (thrown as { readonly message?: unknown } | null | undefined)?.message;
+  return typeof property === 'string' ? property : String(thrown);
 }
 
 function code(error: unknown): string {
-  const own = (error as { readonly code?: unknown } | null | undefined)?.code;
-  return typeof own === 'string' ? own : '';
+  const property = (error as { readonly code?: unknown } | null | undefined)?.code;
+  return typeof property === 'string' ? property : '';
 }

@@ -54,10 +54,10 @@ test('is monotonic and predicts when it will first reach a time', () => {
         trueUs = us;
         return clock.nowUs();
       };
-      const wanted = shownAt(at) + more;
-      const found = clock.trueUsAt(wanted);
-      if (found > at) expect(shownAt(found - 1)).toBeLessThan(wanted);
-      expect(shownAt(Math.max(at, found))).toBeGreaterThanOrEqual(wanted);
+      const target = shownAt(at) + more;
+      const found = clock.trueUsAt(target);
+      if (found > at) expect(shownAt(found - 1)).toBeLessThan(target);
+      expect(shownAt(Math.max(at, found))).toBeGreaterThanOrEqual(target);
     }),
   );
 });

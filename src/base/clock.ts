@@ -38,8 +38,8 @@ export class Clock {
 
   /** Returns the true milliseconds that it takes for the local clock to advance by `us`. */
   trueMs(us: number): number {
-    const still = Math.max(0, this.#last - this.#rawUs());
-    return (us + still) / this.#rate / 1000;
+    const stallUs = Math.max(0, this.#last - this.#rawUs());
+    return (us + stallUs) / this.#rate / 1000;
   }
 
   /** Returns the first true time, in microseconds, at which the clock reads at least `us` at its current rate. */

@@ -1,4 +1,4 @@
 /** Truncates text to `maxLength` characters, ending it with an ellipsis if it was shortened. */
-export function cut(text: string, most: number): string {
-  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+export function truncate(text: string, maxLength: number): string {
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
 }

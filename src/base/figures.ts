@@ -10,8 +10,8 @@ export function count(n: number): string {
 }
 
 /** Formats a count with its noun, such as `1 key` or `2,000 keys`. */
-export function plural(n: number, one: string, many = `${one}s`): string {
-  return `${count(n)} ${n === 1 ? one : many}`;
+export function plural(n: number, singular: string, many = `${singular}s`): string {
+  return `${count(n)} ${n === 1 ? singular : many}`;
 }
 
 const MINUTES_FROM_MS = 119_950;
@@ -28,7 +28,7 @@ export function duration(ms: number): string {
 }
 
 /** Capitalizes the first letter, unless the text starts with a node name. */
-export function capital(text: string): string {
+export function capitalize(text: string): string {
   if (/^n\d/.test(text)) return text;
   return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
 }

@@ -19,8 +19,8 @@ test('describes an errno without the system call or a repeated path', () => {
 });
 
 test('reports other errors unchanged', () => {
-  const torn = fileError('x.gz', 'read', thrown('Z_BUF_ERROR', 'unexpected end of file'));
-  expect(torn.message).toBe('x.gz cannot be read: unexpected end of file.');
-  expect(torn.hint).toMatch(/is truncated/);
+  const truncated = fileError('x.gz', 'read', thrown('Z_BUF_ERROR', 'unexpected end of file'));
+  expect(truncated.message).toBe('x.gz cannot be read: unexpected end of file.');
+  expect(truncated.hint).toMatch(/is truncated/);
   expect(fileError('x', 'read', new Error('strange')).hint).toBeUndefined();
 });

@@ -2,7 +2,7 @@
 import { UserError } from './user-error.ts';
 
 /** The suggested fix for each error code that the user can resolve. */
-const MENDABLE: Readonly<Record<string, string>> = {
+const HINTS: Readonly<Record<string, string>> = {
   EACCES: 'Check the owner and permissions of that path.',
   EADDRINUSE: 'Choose another port, or stop the program that is using it.',
   EDQUOT: 'Free some of your disk quota.',
@@ -19,20 +19,20 @@ const MENDABLE: Readonly<Record<string, string>> = {
 };
 
 /** Returns the suggested fix for an error code, if there is one. */
-export function mendOf(errno: string | undefined): string | undefined {
-  return MENDABLE[errno ?? ''];
+export function hintForErrno(errno: string | undefined): string | undefined {
+  return HINTS[errno ?? ''];
 }
 
 /** Builds an error such as `mine.html cannot be written: no space left on device.`, with a suggested fix. */
-export function fileError(path: string, done: 'read' | 'written', error: unknown): UserError {
+export function fileError(path: string, action: 'read' | 'written', error: unknown): UserError {
   return new UserError(
-    `${path} cannot be ${done}: ${reasonOf(error)}.`,
-    mendOf((error as { code?: string }).code),
+    `${path} cannot be ${action}: ${errorReason(error)}.`,
+    hintForErrno((error as { code?: string }).code),
   );
 }
 
 /** Strips the error code and system call from a Node message such as `ENOSPC: no space left on device, write`. */
-export function reasonOf(error: unknown): string {
+export function errorReason(error: unknown): string {
   const { message } = error as Error;
   return /^[A-Z]+: (.*?), \w+/.exec(message)?.[1] ?? message;
 }

@@ -2,10 +2,10 @@
 import { WORD } from './wrap.ts';
 
 /** Matches the box-drawing characters of diagrams. Such lines cannot be wrapped, so they are truncated. */
-const PICTURE = /[│┼├┤╧⋮]/;
+const DIAGRAM_CHARACTERS = /[│┼├┤╧⋮]/;
 
 /** Narrower widths are ignored, because some terminals report 0. */
-const LEAST = 20;
+const MIN_COLUMNS = 20;
 
 /** Returns whether the text is a shell command, optionally after a prompt. Wrapping a command requires backslashes. */
 export function isCommand(text: string): boolean {
@@ -18,7 +18,7 @@ export function isCommand(text: string): boolean {
  * that there is no terminal.
  */
 export function fold(text: string, columns: number | undefined): string {
-  if (columns === undefined || columns < LEAST) return text;
+  if (columns === undefined || columns < MIN_COLUMNS) return text;
   return text
     .split('\n')
     .flatMap((line) => (width(line) <= columns ? [line] : foldLine(line, columns)))
@@ -26,9 +26,9 @@ export function fold(text: string, columns: number | undefined): string {
 }
 
 function foldLine(line: string, columns: number): string[] {
-  const plain = uncoloured(line);
-  if (PICTURE.test(plain)) return [`${plain.slice(0, columns - 1)}…`];
-  const begin = beginOf(plain, columns);
+  const plain = stripColors(line);
+  if (DIAGRAM_CHARACTERS.test(plain)) return [`${plain.slice(0, columns - 1)}…`];
+  const begin = textStart(plain, columns);
   const command = isCommand(plain.slice(begin));
   const [mark, hang] = command ? [' \\', begin + 2] : ['', begin];
   const lines: string[] = [];
@@ -48,10 +48,10 @@ function foldLine(line: string, columns: number): string[] {
 }
 
 /** Splits a command into words, keeping each flag with its value if both fit on a line. */
-function commandParts(line: string, room: number): string[] {
+function commandParts(line: string, available: number): string[] {
   const pairs = line.match(/ *(?:--?[\w-]+ +(?=[^\s-]))?(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? [];
   return pairs.flatMap((pair) =>
-    width(pair.trimStart()) <= room
+    width(pair.trimStart()) <= available
       ? [pair]
       : (pair.match(/ *(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? []),
   );
@@ -61,18 +61,18 @@ function commandParts(line: string, room: number): string[] {
  * Returns the column where a line's text begins: after its status mark, and after its label if that leaves half the
  * terminal.
  */
-function beginOf(line: string, columns: number): number {
+function textStart(line: string, columns: number): number {
   const indent = /^ *(?:[✔✘┄?] )?/.exec(line)?.[0].length ?? 0;
   const label = /^ *\S+(?: \S+)* {2,}(?=\S)/.exec(line)?.[0].length ?? indent;
   return label <= columns / 2 ? label : indent;
 }
 
-const COLOUR = new RegExp(String.raw`\u001B\[[\d;]*m`, 'g');
+const COLOR_CODE = new RegExp(String.raw`\u001B\[[\d;]*m`, 'g');
 
-function uncoloured(text: string): string {
-  return text.replaceAll(COLOUR, '');
+function stripColors(text: string): string {
+  return text.replaceAll(COLOR_CODE, '');
 }
 
 function width(text: string): number {
-  return Array.from(uncoloured(text)).length;
+  return Array.from(stripColors(text)).length;
 }

@@ -17,12 +17,12 @@ export class Heap {
     }
     const items = this.#items;
     const key = this.#key;
-    const mine = key[item] as number;
+    const itemKey = key[item] as number;
     let i = this.size++;
     while (i > 0) {
       const up = (i - 1) >> 1;
       const above = items[up] as number;
-      if ((key[above] as number) <= mine) break;
+      if ((key[above] as number) <= itemKey) break;
       items[i] = above;
       i = up;
     }
@@ -36,7 +36,7 @@ export class Heap {
     const top = items[0] as number;
     const n = --this.size;
     const last = items[n] as number;
-    const mine = key[last] as number;
+    const itemKey = key[last] as number;
     let i = 0;
     for (;;) {
       let child = 2 * i + 1;
@@ -48,7 +48,7 @@ export class Heap {
       )
         child = right;
       const below = items[child] as number;
-      if ((key[below] as number) >= mine) break;
+      if ((key[below] as number) >= itemKey) break;
       items[i] = below;
       i = child;
     }

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { inOrder } from './in-order.ts';
+import { mapConcurrently } from './in-order.ts';
 
 /** Creates tasks that the test completes manually, and tracks which ones have started. */
-function byHand(): {
+function manualTasks(): {
   work: (item: string, lane: number) => Promise<string>;
   begun: string[];
   end: (item: string) => void;
@@ -27,8 +27,8 @@ function byHand(): {
 const settled = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 test('yields results in item order and starts the next item when a lane is free', async () => {
-  const { work, begun, end } = byHand();
-  const results = inOrder(['a', 'b', 'c', 'd'], 2, work);
+  const { work, begun, end } = manualTasks();
+  const results = mapConcurrently(['a', 'b', 'c', 'd'], 2, work);
   const first = results.next();
   expect(begun).toEqual(['a in 0', 'b in 1']);
   end('b');
@@ -49,7 +49,7 @@ test('yields results in item order and starts the next item when a lane is free'
 test('stops working ahead when results are not consumed', async () => {
   const begun: number[] = [];
   const items = Array.from({ length: 100 }, (_, i) => i);
-  const results = inOrder(items, 2, async (i) => begun.push(i));
+  const results = mapConcurrently(items, 2, async (i) => begun.push(i));
   await results.next();
   await settled();
   const before = begun.length;
@@ -63,8 +63,8 @@ test('stops working ahead when results are not consumed', async () => {
 });
 
 test('stops at the first failure and ignores later failures', async () => {
-  const { work, begun, end, fail } = byHand();
-  const results = inOrder(['a', 'b', 'c'], 2, work);
+  const { work, begun, end, fail } = manualTasks();
+  const results = mapConcurrently(['a', 'b', 'c'], 2, work);
   const first = results.next();
   fail('b');
   await settled();
@@ -76,7 +76,7 @@ test('stops at the first failure and ignores later failures', async () => {
 });
 
 test('yields nothing for no items', async () => {
-  const { work, begun } = byHand();
-  expect((await inOrder([], 3, work).next()).done).toBe(true);
+  const { work, begun } = manualTasks();
+  expect((await mapConcurrently([], 3, work).next()).done).toBe(true);
   expect(begun).toEqual([]);
 });

@@ -9,7 +9,7 @@ const AHEAD = 8;
  * `work` rejects, this rejects with the error of the earliest failed item. No new work starts after a failure or after
  * the consumer stops.
  */
-export async function* inOrder<T, R>(
+export async function* mapConcurrently<T, R>(
   items: readonly T[],
   lanes: number,
   work: (item: T, lane: number) => Promise<R>,
@@ -17,16 +17,16 @@ export async function* inOrder<T, R>(
   const results: Promise<R>[] = [];
   const free = Array.from({ length: lanes }, (_, i) => lanes - 1 - i);
   let taken = 0;
-  let over = false;
+  let stopped = false;
   const begin = (): void => {
-    while (!over && results.length < Math.min(items.length, taken + AHEAD * lanes)) {
+    while (!stopped && results.length < Math.min(items.length, taken + AHEAD * lanes)) {
       const lane = free.pop();
       if (lane === undefined) return;
       const result = work(items[results.length] as T, lane);
       results.push(result);
       const ended = (failed: boolean): void => {
         free.push(lane);
-        over ||= failed;
+        stopped ||= failed;
         begin();
       };
       result.then(
@@ -44,6 +44,6 @@ export async function* inOrder<T, R>(
       yield result;
     }
   } finally {
-    over = true;
+    stopped = true;
   }
 }

@@ -16,10 +16,10 @@ export class IntList {
 
   /** Appends `by` zeros and returns the index of the first. */
   grow(by: number): number {
-    const place = this.n;
+    const index = this.n;
     this.n += by;
     if (this.n > this.a.length) this.#widen(this.n);
-    return place;
+    return index;
   }
 
   /** Ensures capacity for `n` numbers in total. */
@@ -32,8 +32,8 @@ export class IntList {
     return this.a.subarray(0, this.n);
   }
 
-  #widen(least: number): void {
-    const wider = new Int32Array(Math.max(2 * this.a.length + 16, least));
+  #widen(minCapacity: number): void {
+    const wider = new Int32Array(Math.max(2 * this.a.length + 16, minCapacity));
     wider.set(this.a);
     this.a = wider;
   }

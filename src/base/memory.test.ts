@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { joined, keep, sameBytes } from './memory.ts';
+import { concatBytes, copyBytes, sameBytes } from './memory.ts';
 
 test('keeps a copy intact despite later allocations and changes to its source', () => {
   const run = fc.uint8Array({ maxLength: 300 });
@@ -8,7 +8,7 @@ test('keeps a copy intact despite later allocations and changes to its source', 
     fc.property(fc.array(run, { maxLength: 200 }), (runs) => {
       const kept = runs.map((bytes) => {
         const source = Buffer.concat([Buffer.from('<'), bytes, Buffer.from('>')]);
-        const copy = keep(source, 1, source.length - 1);
+        const copy = copyBytes(source, 1, source.length - 1);
         source.fill(0);
         return copy;
       });
@@ -29,7 +29,7 @@ test('compares bytes by content and treats null as equal only to null', () => {
 test('concatenates arrays in the same way as Node', () => {
   fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 3000 }), { maxLength: 5 }), (runs) => {
-      expect(Buffer.from(joined(runs)).equals(Buffer.concat(runs))).toBe(true);
+      expect(Buffer.from(concatBytes(runs)).equals(Buffer.concat(runs))).toBe(true);
     }),
   );
 });

@@ -5,7 +5,7 @@
 
 const SLAB_BYTES = 8 * 1024;
 /** Longer arrays get their own buffer. */
-const MOST_BYTES = SLAB_BYTES / 2;
+const MAX_POOLED_BYTES = SLAB_BYTES / 2;
 /** Up to this many bytes, a loop is faster than a native call. */
 const SHORT_BYTES = 128;
 
@@ -14,7 +14,7 @@ let used = 0;
 
 /** Returns a zero-filled array of `length` bytes. */
 export function allocate(length: number): Uint8Array {
-  if (length > MOST_BYTES) return new Uint8Array(length);
+  if (length > MAX_POOLED_BYTES) return new Uint8Array(length);
   if (used + length > SLAB_BYTES) {
     slab = new ArrayBuffer(SLAB_BYTES);
     used = 0;
@@ -25,7 +25,7 @@ export function allocate(length: number): Uint8Array {
 }
 
 /** Copies `bytes[start … end)`, for data that outlives the original buffer. */
-export function keep(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
+export function copyBytes(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Array {
   const copy = allocate(end - start);
   if (copy.length > SHORT_BYTES) copy.set(bytes.subarray(start, end));
   else for (let i = 0; i < copy.length; i++) copy[i] = bytes[start + i] as number;
@@ -33,7 +33,7 @@ export function keep(bytes: Uint8Array, start = 0, end = bytes.length): Uint8Arr
 }
 
 /** Concatenates byte arrays. */
-export function joined(parts: readonly Uint8Array[]): Uint8Array {
+export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   const whole = allocate(parts.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
   for (const part of parts) {

@@ -22,10 +22,10 @@ export function nearest(typed: string, known: readonly string[]): string | undef
 export function didYouMean(
   typed: string | undefined,
   known: readonly string[],
-  written: (word: string) => string = (word) => word,
+  format: (word: string) => string = (word) => word,
 ): string {
-  const meant = typed === undefined ? undefined : nearest(typed, known);
-  return meant === undefined ? '' : `Did you mean ${written(meant)}? `;
+  const suggestion = typed === undefined ? undefined : nearest(typed, known);
+  return suggestion === undefined ? '' : `Did you mean ${format(suggestion)}? `;
 }
 
 /** Returns the optimal string alignment distance, in which swapping two adjacent characters counts as one edit. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outcomeOfError, outcomeOfSilence } from './outcomes.ts';
+import { outcomeOfError, outcomeOfNoResponse } from './outcomes.ts';
 
 const write = { f: 'write', key: 1, value: 2 } as const;
 const read = { f: 'read', key: 1, value: null } as const;
@@ -23,8 +23,8 @@ test('treats a listed error prefix as a definite failure and any other as indete
 
 test('fails a read in cases where a write would be indeterminate', () => {
   expect(outcomeOfError(read, 'UNKNOWN', '')).toEqual({ type: 'fail', error: 'UNKNOWN' });
-  expect(outcomeOfSilence(read, 'timeout').type).toBe('fail');
-  expect(outcomeOfSilence(write, 'connection lost')).toEqual({
+  expect(outcomeOfNoResponse(read, 'timeout').type).toBe('fail');
+  expect(outcomeOfNoResponse(write, 'connection lost')).toEqual({
     type: 'info',
     error: 'connection lost',
   });

@@ -33,7 +33,7 @@ export function outcomeOfError(op: Op, code: string, message: string): Outcome {
 }
 
 /** Returns the outcome for a timeout, or for a connection that was lost after the request was sent. */
-export function outcomeOfSilence(op: Op, error: 'timeout' | 'connection lost'): Outcome {
+export function outcomeOfNoResponse(op: Op, error: 'timeout' | 'connection lost'): Outcome {
   return op.f === 'read' ? { type: 'fail', error } : { type: 'info', error };
 }
 

@@ -4,16 +4,16 @@
  */
 let program = 'hermes';
 /** Matches `hermes` when followed by one of its commands. It is undefined if nothing needs to be replaced. */
-let named: RegExp | undefined;
+let commandPattern: RegExp | undefined;
 
 /**
  * Records how the user invoked the program, and the list of its commands (such as `cluster up`). Called once at
  * startup.
  */
-export function startedAs(typed: string, commands: readonly string[]): void {
+export function setInvocation(typed: string, commands: readonly string[]): void {
   const first = [...new Set(commands.map((command) => command.split(' ')[0] as string))];
   program = typed;
-  named =
+  commandPattern =
     typed === 'hermes'
       ? undefined
       : new RegExp(`${NOT_INSIDE}hermes(?= (?:--help|${first.join('|')})(?![\\w-])(?! ·))`, 'g');
@@ -23,6 +23,6 @@ export function startedAs(typed: string, commands: readonly string[]): void {
 const NOT_INSIDE = String.raw`(?<![\w./-])(?<!\b(?:npx|exec|yarn|bunx) )`;
 
 /** Rewrites the commands in `text` so that the user can paste them into a shell. */
-export function pasteable(text: string): string {
-  return named === undefined ? text : text.replaceAll(named, () => program);
+export function rewriteCommands(text: string): string {
+  return commandPattern === undefined ? text : text.replaceAll(commandPattern, () => program);
 }

@@ -2,9 +2,9 @@
 
 const CONTROL = /[^\P{Cc}\n\t]/gu;
 /** Matches control characters other than the escape that starts a color code. */
-const BUT_COLOURS = /[^\P{Cc}\n\t](?!\[[\d;]*m)/gu;
+const CONTROL_EXCEPT_COLORS = /[^\P{Cc}\n\t](?!\[[\d;]*m)/gu;
 
 /** Replaces control characters other than newline and tab with U+FFFD. Color codes are kept if `keepColors` is set. */
-export function printable(text: string, colours = false): string {
-  return text.replaceAll(colours ? BUT_COLOURS : CONTROL, '\uFFFD');
+export function printable(text: string, keepColors = false): string {
+  return text.replaceAll(keepColors ? CONTROL_EXCEPT_COLORS : CONTROL, '\uFFFD');
 }

@@ -25,24 +25,24 @@ export interface Random {
 
 /** Creates a generator from a seed, which is a string or an integer up to 2^53. */
 export function random(seed: number | string): Random {
-  return fromWords(words(String(seed)));
+  return fromWords(hashSeed(String(seed)));
 }
 
 /** Creates a generator that resumes from a state returned by `state()`. */
 export function resumeRandom(state: readonly [number, number, number, number]): Random {
-  return new Sfc32([...state], words(state.join()));
+  return new Sfc32([...state], hashSeed(state.join()));
 }
 
 function fromWords(seed: Words): Random {
-  const made = new Sfc32([...seed], seed);
-  for (let i = 0; i < 12; i++) made.next();
-  return made;
+  const generator = new Sfc32([...seed], seed);
+  for (let i = 0; i < 12; i++) generator.next();
+  return generator;
 }
 
 type Words = [number, number, number, number];
 
 /** Hashes a string to 128 bits, using four FNV-1a passes with different offset bases and a final mixer. */
-function words(text: string): Words {
+function hashSeed(text: string): Words {
   return [0x811c9dc5, 0x01000193, 0x9e3779b9, 0x85ebca6b].map((basis) => {
     let hash = basis;
     for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
@@ -101,7 +101,7 @@ class Sfc32 implements Random {
   }
 
   split(label: string): Random {
-    return fromWords(words(`${this.#seed.join()}/${label}`));
+    return fromWords(hashSeed(`${this.#seed.join()}/${label}`));
   }
 
   state(): Words {

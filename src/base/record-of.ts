@@ -1,5 +1,5 @@
 /** Builds an object with one property for each name. */
-export function recordOf<N extends string, T>(
+export function fromKeys<N extends string, T>(
   names: readonly N[],
   value: (name: N) => T,
 ): Readonly<Record<N, T>> {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { textOf } from './short-text.ts';
+import { cachedLatin1 } from './short-text.ts';
 
 test('decodes any bytes like Node, regardless of the cache contents', () => {
   const run = fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 2 }));
@@ -9,7 +9,9 @@ test('decodes any bytes like Node, regardless of the cache contents', () => {
       const bytes = Buffer.concat(runs);
       let at = 0;
       for (const { length } of runs) {
-        expect(textOf(bytes, at, at + length)).toBe(bytes.toString('latin1', at, at + length));
+        expect(cachedLatin1(bytes, at, at + length)).toBe(
+          bytes.toString('latin1', at, at + length),
+        );
         at += length;
       }
     }),

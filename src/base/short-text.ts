@@ -8,28 +8,28 @@ import { latin1Text } from './encodings.ts';
 /** Longer strings are not cached. */
 const SHORT_BYTES = 32;
 /** The size of the cache, which is indexed by hash. It must be a power of two. */
-const PLACES = 4096;
+const CACHE_SIZE = 4096;
 
-const lately = Array<string>(PLACES).fill('');
-const hashes = new Int32Array(PLACES);
+const cache = Array<string>(CACHE_SIZE).fill('');
+const hashes = new Int32Array(CACHE_SIZE);
 
 /** Decodes `bytes[start … end)` with one character per byte. */
-export function textOf(bytes: Uint8Array, start: number, end: number): string {
+export function cachedLatin1(bytes: Uint8Array, start: number, end: number): string {
   if (end - start > SHORT_BYTES) return latin1Text(bytes, start, end);
   let hash = end - start;
   for (let i = start; i < end; i++) hash = Math.imul(hash ^ (bytes[i] as number), 0x9e37_79b1);
-  const place = (hash ^ (hash >>> 15)) & (PLACES - 1);
-  if (hashes[place] === hash) {
-    const known = lately[place] as string;
-    if (isAt(known, bytes, start, end)) return known;
+  const slot = (hash ^ (hash >>> 15)) & (CACHE_SIZE - 1);
+  if (hashes[slot] === hash) {
+    const known = cache[slot] as string;
+    if (matchesBytes(known, bytes, start, end)) return known;
   }
   const text = latin1Text(bytes, start, end);
-  lately[place] = text;
-  hashes[place] = hash;
+  cache[slot] = text;
+  hashes[slot] = hash;
   return text;
 }
 
-function isAt(text: string, bytes: Uint8Array, start: number, end: number): boolean {
+function matchesBytes(text: string, bytes: Uint8Array, start: number, end: number): boolean {
   if (text.length !== end - start) return false;
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) !== bytes[start + i]) return false;
   return true;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { leftText, msLeft } from './time-left.ts';
+import { formatTimeLeft, msLeft } from './time-left.ts';
 
 test('extrapolates the remaining time from the progress so far', () => {
   expect(msLeft(250, 1000, 10_000)).toBe(30_000);
@@ -16,5 +16,5 @@ test.each([
   [119_000, 'about 2 min left'],
   [3_650_000, 'about 61 min left'],
 ])('%i ms: %s', (ms, text) => {
-  expect(leftText(ms)).toBe(text);
+  expect(formatTimeLeft(ms)).toBe(text);
 });

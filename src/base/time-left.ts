@@ -1,11 +1,11 @@
 /** Estimates the remaining time of a task from its progress so far. */
 
 /** An estimate is meaningless before this much time has elapsed. */
-const TELLING_MS = 1000;
+const MIN_ESTIMATE_MS = 1000;
 
 /** Returns the estimated milliseconds remaining, or undefined if it is too early to tell. */
 export function msLeft(done: number, of: number, tookMs: number): number | undefined {
-  if (done <= 0 || tookMs < TELLING_MS) return undefined;
+  if (done <= 0 || tookMs < MIN_ESTIMATE_MS) return undefined;
   return (Math.max(0, of - done) * tookMs) / done;
 }
 
@@ -13,8 +13,8 @@ export function msLeft(done: number, of: number, tookMs: number): number | undef
  * Formats an estimate such as `about 40 s left`, rounded to match its precision. Returns undefined if there is none to
  * show.
  */
-export function leftText(ms: number | undefined): string | undefined {
-  if (ms === undefined || ms < TELLING_MS) return undefined;
+export function formatTimeLeft(ms: number | undefined): string | undefined {
+  if (ms === undefined || ms < MIN_ESTIMATE_MS) return undefined;
   const seconds = ms / 1000;
   const step = seconds < 20 ? 1 : seconds < 120 ? 5 : 60;
   const rounded = Math.round(seconds / step) * step;

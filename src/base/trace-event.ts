@@ -8,7 +8,7 @@
 import type { NodeId, NodeName } from './operation.ts';
 
 /** The time and node of an event. */
-interface Where {
+interface EventOrigin {
   /**
    * The real or virtual time in microseconds since the start of the run, or the step number for an explored path. It
    * never decreases within a trace.
@@ -34,7 +34,7 @@ export interface TraceMessage {
  * A message event. A send shares its unique `id` with the matching receive or drop. A duplicated message has several
  * receives, and one that is still in flight at the end has none.
  */
-export type MessageEvent = Where &
+export type MessageEvent = EventOrigin &
   TraceMessage & { readonly id: string } & (
     | { readonly type: 'send'; readonly to: NodeName }
     | { readonly type: 'receive'; readonly from: NodeName }
@@ -43,7 +43,7 @@ export type MessageEvent = Where &
   );
 
 /** A client request or its reply. Both have the same `op`, which is unique per node. */
-export type ClientEvent = Where & {
+export type ClientEvent = EventOrigin & {
   readonly op: number;
   /**
    * The client's name, such as `c0`. It is absent in a node's own record of a request, because nodes do not know client
@@ -59,7 +59,7 @@ export type ClientEvent = Where & {
   );
 
 /** A change in the state of a key at a node. */
-export interface StateEvent extends Where {
+export interface StateEvent extends EventOrigin {
   readonly type: 'state';
   readonly key: string;
   /** The previous state in the protocol's own notation. It is absent the first time that the key is seen. */
@@ -71,7 +71,7 @@ export interface StateEvent extends Where {
 }
 
 /** Any other event at a node. */
-export type NodeEvent = Where &
+export type NodeEvent = EventOrigin &
   (
     | {
         readonly type: 'view';
@@ -105,7 +105,7 @@ export type NodeEvent = Where &
 /**
  * The start of an incarnation of a state machine, with everything needed to replay its steps. Bytes are base64-encoded.
  */
-export interface BootRecord extends Where {
+export interface BootRecord extends EventOrigin {
   readonly type: 'boot';
   readonly protocol: string;
   /** The revision of the protocol. Traces from before revision 1 do not have this field. */
@@ -134,7 +134,7 @@ export interface BootRecord extends Where {
 }
 
 /** An input to the state machine, or one of the outputs that follow it. Bytes are base64-encoded. */
-export type StepRecord = Where &
+export type StepRecord = EventOrigin &
   (
     | { readonly type: 'input'; readonly nowUs: number; readonly bytes: string }
     | { readonly type: 'output'; readonly bytes: string }

@@ -1,6 +1,6 @@
 /** Escapes text for use in XML elements and attributes. */
 
-const NAMED: Readonly<Record<string, string>> = {
+const ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
   '>': '&gt;',
@@ -9,8 +9,8 @@ const NAMED: Readonly<Record<string, string>> = {
 };
 
 /** Escapes text for XML. Control characters, which XML cannot represent, become spaces. */
-export function xmlText(text: string): string {
+export function escapeXml(text: string): string {
   // eslint-disable-next-line no-control-regex -- matching control characters is intended
   const plain = text.replaceAll(/[\u0000-\u0008\u000b-\u001f]/g, ' ');
-  return plain.replaceAll(/[&<>"']/g, (c) => NAMED[c] ?? c);
+  return plain.replaceAll(/[&<>"']/g, (c) => ENTITIES[c] ?? c);
 }

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { bench } from './bench.ts';
-import { USUAL } from './mix.ts';
+import { DEFAULT_MIX } from './mix.ts';
 import { protocolSubject } from './subject.ts';
 
 test('benchmarks two protocols in turn, and both serve requests', async () => {
   const load = {
-    mix: { ...USUAL, keys: 500, rmws: 10 },
+    mix: { ...DEFAULT_MIX, keys: 500, rmws: 10 },
     clients: 6,
     depth: 4,
     warmMs: 100,
@@ -23,7 +23,7 @@ test('benchmarks two protocols in turn, and both serve requests', async () => {
     },
     {
       signal: new AbortController().signal,
-      tell: (text) => void steps.push(text),
+      progress: (text) => void steps.push(text),
       makeGroup: undefined,
     },
   );

@@ -1,5 +1,5 @@
 /** A benchmark of several stores. They take turns under the same load so that all see the same machine conditions. */
-import { Lab, readyMs, turnMs, type Watch } from './lab.ts';
+import { Lab, estimateSetupMs, estimateTurnMs, type BenchContext } from './lab.ts';
 import type { Row } from './row.ts';
 import type { Subject } from './subject.ts';
 import type { Load } from './turn.ts';
@@ -14,14 +14,14 @@ export interface BenchPlan {
 }
 
 /** Estimates the duration of the benchmark, in ms. */
-export function expectedMs({ subjects, nodes, loads, rounds }: BenchPlan): number {
-  const turns = loads.reduce((sum, load) => sum + turnMs(load), 0);
-  return nodes.length * (readyMs(subjects) + subjects.length * rounds * turns);
+export function estimateBenchMs({ subjects, nodes, loads, rounds }: BenchPlan): number {
+  const turns = loads.reduce((sum, load) => sum + estimateTurnMs(load), 0);
+  return nodes.length * (estimateSetupMs(subjects) + subjects.length * rounds * turns);
 }
 
-export function bench(plan: BenchPlan, watch: Watch): Promise<readonly Row[]> {
+export function bench(plan: BenchPlan, context: BenchContext): Promise<readonly Row[]> {
   const { subjects, loads, rounds } = plan;
-  return Lab.with(watch, async (lab) => {
+  return Lab.with(context, async (lab) => {
     const rows: Row[] = [];
     for (const nodes of plan.nodes)
       await lab.withStores(subjects, nodes, loads[0] as Load, async (stores) => {

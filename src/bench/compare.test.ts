@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { random } from '../base/random.ts';
-import { compare, type Judgement } from './compare.ts';
+import { compare, type ChangeVerdict } from './compare.ts';
 import type { BenchDocument } from './document.ts';
-import { USUAL } from './mix.ts';
-import { type Row, spreadOf } from './row.ts';
+import { DEFAULT_MIX } from './mix.ts';
+import { type Row, computeSpread } from './row.ts';
 
 const ROUNDS = 5;
 const STORES = ['hermes', 'craq', 'raft', 'abd'];
@@ -19,7 +19,9 @@ function measurement(
   const normal = (): number =>
     Array.from({ length: 12 }, () => draw.next() / 2 ** 32).reduce((sum, x) => sum + x, -6);
   const rounds = (middle: number) =>
-    spreadOf(Array.from({ length: ROUNDS }, () => middle * Math.exp((noise / 100) * normal())));
+    computeSpread(
+      Array.from({ length: ROUNDS }, () => middle * Math.exp((noise / 100) * normal())),
+    );
   const rows = STORES.flatMap((store) =>
     [5, 20, 50].map((writes): Row => {
       return {
@@ -28,7 +30,7 @@ function measurement(
         durability: 'in memory',
         reads: 'linearizable',
         nodes: 5,
-        mix: { ...USUAL, writes },
+        mix: { ...DEFAULT_MIX, writes },
         clients: 50,
         depth: 16,
         rate,
@@ -48,8 +50,8 @@ function measurement(
   return { hermesBench: 1, ...about, rows, crashes: [] };
 }
 
-function told(before: BenchDocument, after: BenchDocument): Map<string, Set<Judgement>> {
-  const found = new Map<string, Set<Judgement>>();
+function reported(before: BenchDocument, after: BenchDocument): Map<string, Set<ChangeVerdict>> {
+  const found = new Map<string, Set<ChangeVerdict>>();
   for (const { before: row, judgement } of compare(before, after).changes)
     found.set(row.store, (found.get(row.store) ?? new Set()).add(judgement));
   return found;
@@ -69,7 +71,7 @@ test('reports only the stores whose throughput changed by a third', () => {
   const factor = (store: string): number =>
     ({ craq: 0.7, raft: 1.4 })[store as 'craq' | 'raft'] ?? 1;
   for (let i = 0; i < 20; i++)
-    expect(told(measurement(`a${i}`, 2), measurement(`b${i}`, 2, factor))).toEqual(
+    expect(reported(measurement(`a${i}`, 2), measurement(`b${i}`, 2, factor))).toEqual(
       new Map([
         ['hermes', new Set(['same'])],
         ['craq', new Set(['worse'])],
@@ -81,7 +83,7 @@ test('reports only the stores whose throughput changed by a third', () => {
 
 test('compares latencies for an open loop and treats an increase as worse', () => {
   const slower = (store: string): number => (store === 'abd' ? 0.5 : 1);
-  const found = told(measurement('a', 2, undefined, 100), measurement('b', 2, slower, 100));
+  const found = reported(measurement('a', 2, undefined, 100), measurement('b', 2, slower, 100));
   expect(found.get('abd')).toEqual(new Set(['worse']));
   expect(found.get('hermes')).toEqual(new Set(['same']));
 });
@@ -90,7 +92,7 @@ test('returns unknown for a single round, which gives no estimate of noise', () 
   const one = (document: BenchDocument): BenchDocument => {
     const rows = document.rows.map((row) => ({
       ...row,
-      perSecond: spreadOf([row.perSecond.median]),
+      perSecond: computeSpread([row.perSecond.median]),
     }));
     return { ...document, rows };
   };

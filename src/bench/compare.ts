@@ -2,9 +2,9 @@
 import type { BenchDocument } from './document.ts';
 import { loadKey } from './ratio.ts';
 import type { Row } from './row.ts';
-import { chanceOf } from './welch.ts';
+import { welchPValue } from './welch.ts';
 
-export type Judgement = 'better' | 'worse' | 'same' | 'unknown';
+export type ChangeVerdict = 'better' | 'worse' | 'same' | 'unknown';
 
 export interface Change {
   readonly before: Row;
@@ -14,7 +14,7 @@ export interface Change {
   /** The new median divided by the old one. */
   readonly ratio: number;
   /** The outcome, which is `unknown` if there are too few rounds to distinguish a change from noise. */
-  readonly judgement: Judgement;
+  readonly judgement: ChangeVerdict;
 }
 
 export interface Comparison {
@@ -28,53 +28,53 @@ export interface Comparison {
 }
 
 /** The acceptable probability that comparing two equal stores reports a change in any metric. */
-const FALSE_ALARMS = 0.02;
+const FALSE_POSITIVE_RATE = 0.02;
 /** Relative changes below this threshold are ignored, even if they are statistically significant. */
-const LEAST_CHANGE = 0.03;
+const MIN_CHANGE = 0.03;
 
 export function compare(before: BenchDocument, after: BenchDocument): Comparison {
   const pairs = before.rows.flatMap((row) => {
-    const same = after.rows.find((other) => keyOf(other) === keyOf(row));
+    const same = after.rows.find((other) => rowKey(other) === rowKey(row));
     return same === undefined ? [] : [[row, same] as const];
   });
-  const figures = pairs.flatMap(([one, other]) =>
-    figuresOf(one).map((figure) => ({ before: one, after: other, figure })),
+  const metrics = pairs.flatMap(([one, other]) =>
+    selectMetrics(one).map((figure) => ({ before: one, after: other, figure })),
   );
   const rows = before.rows.length + after.rows.length;
-  const alarm = FALSE_ALARMS / figures.length;
-  const changes = figures.map((each): Change => ({ ...each, ...judged(each, alarm) }));
-  const has = (judgement: Judgement): boolean =>
+  const significance = FALSE_POSITIVE_RATE / metrics.length;
+  const changes = metrics.map((each): Change => ({ ...each, ...testChange(each, significance) }));
+  const has = (judgement: ChangeVerdict): boolean =>
     changes.some((each) => each.judgement === judgement);
-  const doubt = changes.length === 0 || has('unknown');
+  const isInconclusive = changes.length === 0 || has('unknown');
   return {
-    valid: has('worse') ? false : doubt ? 'unknown' : true,
+    valid: has('worse') ? false : isInconclusive ? 'unknown' : true,
     changes,
     unmatched: rows - 2 * pairs.length,
     otherMachine: before.machine !== after.machine,
   };
 }
 
-function keyOf(row: Row): string {
+function rowKey(row: Row): string {
   return `${row.session} ${row.store} ${row.durability} ${loadKey(row)}`;
 }
 
-function figuresOf({ rate }: Row): readonly Change['figure'][] {
+function selectMetrics({ rate }: Row): readonly Change['figure'][] {
   return rate === null ? ['perSecond'] : ['p50Ms', 'p99Ms'];
 }
 
 /** Tests for a change on a logarithmic scale, because the noise is multiplicative. */
-function judged(
+function testChange(
   { before, after, figure }: Pick<Change, 'before' | 'after' | 'figure'>,
-  alarm: number,
+  significance: number,
 ): Pick<Change, 'ratio' | 'judgement'> {
   const [old, now] = [before[figure], after[figure]];
   const ratio = now.median / old.median;
   const logs = (values: readonly number[]): number[] =>
     values.map((value) => Math.log(Math.max(value, Number.MIN_VALUE)));
-  const chance = chanceOf(logs(old.all), logs(now.all));
-  if (chance === undefined) return { ratio, judgement: 'unknown' };
-  if (chance >= alarm || Math.abs(Math.log(ratio)) < LEAST_CHANGE)
+  const pValue = welchPValue(logs(old.all), logs(now.all));
+  if (pValue === undefined) return { ratio, judgement: 'unknown' };
+  if (pValue >= significance || Math.abs(Math.log(ratio)) < MIN_CHANGE)
     return { ratio, judgement: 'same' };
-  const more = ratio > 1;
-  return { ratio, judgement: more === (figure === 'perSecond') ? 'better' : 'worse' };
+  const increased = ratio > 1;
+  return { ratio, judgement: increased === (figure === 'perSecond') ? 'better' : 'worse' };
 }

@@ -2,10 +2,10 @@
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../history/folder.case.ts';
+import { testDirectory } from '../history/folder.case.ts';
 import { cpuGroups } from './cpu-limit.ts';
 
-const all = testFolder();
+const all = testDirectory();
 
 /**
  * Creates a fake cgroup hierarchy from the contents of /proc/self/cgroup and the existing groups with their
@@ -31,7 +31,7 @@ test('cgroup v2: sets a quota with a short period under the group of this proces
   const { make, read } = kernel('0::/user/shell\n', { 'user/shell': 'cpu memory', user: 'cpu' });
   if (typeof make === 'string') return expect.fail(make);
   const group = make('n1');
-  group.take([12]);
+  group.addProcesses([12]);
   group.limit(0.2);
   expect(read(`user/shell/${PREFIX}-n1/cgroup.procs`)).toBe('12');
   expect(read(`user/shell/${PREFIX}-n1/cpu.max`)).toBe('1000 5000');

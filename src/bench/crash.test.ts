@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { measured } from './crash.ts';
+import { measureOutage } from './crash.ts';
 
 /** Returns the response counts for consecutive 10 ms intervals. */
 const steps = (count: number, each: number): number[] => Array.from({ length: count }, () => each);
@@ -13,7 +13,7 @@ test('measures the longest outage and the throughput before and after it', () =>
     ...steps(65, 40),
     ...steps(50, 0),
   ];
-  expect(measured(all, { killedMs: 1000, revivedMs: 2000 })).toMatchObject({
+  expect(measureOutage(all, { killedMs: 1000, revivedMs: 2000 })).toMatchObject({
     outageMs: { median: 300 },
     before: 5000,
     after: 4000,
@@ -21,6 +21,6 @@ test('measures the longest outage and the throughput before and after it', () =>
 });
 
 test('reports no outage if throughput never drops', () => {
-  const found = measured(steps(100, 10), { killedMs: 300, revivedMs: 700 });
+  const found = measureOutage(steps(100, 10), { killedMs: 300, revivedMs: 700 });
   expect(found).toMatchObject({ outageMs: { median: 0 }, before: 1000, after: 1000 });
 });

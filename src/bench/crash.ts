@@ -1,9 +1,9 @@
 /** A benchmark of throughput during a node failure. The node is killed under load and restarted later. */
 import { duration } from '../base/figures.ts';
 import type { NodeName } from '../base/operation.ts';
-import { Lab, readyMs, turnMs, type Watch } from './lab.ts';
+import { Lab, estimateSetupMs, estimateTurnMs, type BenchContext } from './lab.ts';
 import { STEP_MS } from './load/order.ts';
-import { type Spread, spreadOf } from './row.ts';
+import { type Spread, computeSpread } from './row.ts';
 import type { Store, Victim } from './store.ts';
 import type { Durability, Subject } from './subject.ts';
 import type { Load } from './turn.ts';
@@ -36,86 +36,86 @@ export interface Crash {
 
 /** The fractions of the measurement period after which the node is killed and restarted. */
 const KILL_AT = 0.25;
-const REVIVE_AT = 0.65;
+const RESTART_AT = 0.65;
 
 /** Estimates the duration of the benchmark, in ms. */
-export function crashesMs({ subjects, load, rounds }: CrashPlan): number {
-  return rounds * (readyMs(subjects) + subjects.length * turnMs(load));
+export function estimateCrashesMs({ subjects, load, rounds }: CrashPlan): number {
+  return rounds * (estimateSetupMs(subjects) + subjects.length * estimateTurnMs(load));
 }
 
-export function crashes(plan: CrashPlan, watch: Watch): Promise<readonly Crash[]> {
+export function crashes(plan: CrashPlan, context: BenchContext): Promise<readonly Crash[]> {
   const { subjects, nodes, load, rounds, victim } = plan;
-  return Lab.with(watch, async (lab) => {
+  return Lab.with(context, async (lab) => {
     const found = subjects.map((): Crash[] => []);
     for (let round = 1; round <= rounds; round++)
       for (const [i, subject] of subjects.entries())
-        found[i]?.push(await crashOf(lab, subject, nodes, load, victim));
-    return found.map(together);
+        found[i]?.push(await measureCrash(lab, subject, nodes, load, victim));
+    return found.map(combineRounds);
   });
 }
 
 /** Measures one crash on a fresh cluster, because a cluster behaves differently after losing a node. */
-export function crashOf(
+export function measureCrash(
   lab: Lab,
   subject: Subject,
   nodes: number,
-  plain: Load,
+  baseLoad: Load,
   victim: Victim,
 ): Promise<Crash> {
-  const load = { ...plain, losses: 1 };
+  const load = { ...baseLoad, losses: 1 };
   return lab.withStores([subject], nodes, load, async ([store]) => {
     const node = await (store as Store).victim(victim);
     const times = { killedMs: 0, revivedMs: 0 };
     let done: Promise<void> | undefined;
     const { steps } = await lab.turn(store as Store, load, () => {
-      done = strike(store as Store, node, load, times);
+      done = killAndRestart(store as Store, node, load, times);
       done.catch(() => {});
     });
     await done;
     const { name, durability } = subject;
-    const crash = { ...measured(steps, times), store: name, durability, nodes, victim };
-    lab.watch.tell(`${name}: outage of ${duration(crash.outageMs.median)}`);
+    const crash = { ...measureOutage(steps, times), store: name, durability, nodes, victim };
+    lab.context.progress(`${name}: outage of ${duration(crash.outageMs.median)}`);
     return crash;
   });
 }
 
-async function strike(
+async function killAndRestart(
   store: Store,
   node: NodeName,
   { warmMs, measureMs, cores }: Load,
   times: { killedMs: number; revivedMs: number },
 ): Promise<void> {
   const began = performance.now() + warmMs;
-  const until = (part: number): Promise<void> =>
-    new Promise((go) => setTimeout(go, began + part * measureMs - performance.now()));
+  const until = (fraction: number): Promise<void> =>
+    new Promise((go) => setTimeout(go, began + fraction * measureMs - performance.now()));
   await until(KILL_AT);
   times.killedMs = performance.now() - began;
   await store.kill(node);
-  await until(REVIVE_AT);
+  await until(RESTART_AT);
   times.revivedMs = performance.now() - began;
-  await store.revive(node, cores);
+  await store.restart(node, cores);
 }
 
-type Measured = Omit<Crash, 'store' | 'durability' | 'nodes' | 'victim'>;
+type OutageMetrics = Omit<Crash, 'store' | 'durability' | 'nodes' | 'victim'>;
 
 /** Derives the outage and the surrounding throughput from the response counts. */
-export function measured(
+export function measureOutage(
   steps: readonly number[],
   { killedMs, revivedMs }: Pick<Crash, 'killedMs' | 'revivedMs'>,
-): Measured {
+): OutageMetrics {
   const killed = Math.round(killedMs / STEP_MS);
   const revived = Math.round(revivedMs / STEP_MS);
   const before = rate(steps.slice(0, killed));
-  const few = (before * STEP_MS) / 1000 / 10;
+  const threshold = (before * STEP_MS) / 1000 / 10;
   let [longest, end, run] = [0, killed, 0];
   for (let step = killed; step < revived; step++) {
-    run = (steps[step] as number) < few ? run + 1 : 0;
+    run = (steps[step] as number) < threshold ? run + 1 : 0;
     if (run > longest) [longest, end] = [run, step + 1];
   }
   return {
     killedMs: Math.round(killedMs),
     revivedMs: Math.round(revivedMs),
-    outageMs: spreadOf([longest * STEP_MS]),
+    outageMs: computeSpread([longest * STEP_MS]),
     before: Math.round(before),
     after: Math.round(rate(steps.slice(end, revived))),
     stepMs: STEP_MS,
@@ -124,13 +124,13 @@ export function measured(
 }
 
 function rate(steps: readonly number[]): number {
-  const answers = steps.reduce((sum, each) => sum + each, 0);
-  return (answers * 1000) / (STEP_MS * Math.max(1, steps.length));
+  const responses = steps.reduce((sum, each) => sum + each, 0);
+  return (responses * 1000) / (STEP_MS * Math.max(1, steps.length));
 }
 
 /** Returns the median round together with the spread of all outages. */
-function together(rounds: readonly Crash[]): Crash {
+function combineRounds(rounds: readonly Crash[]): Crash {
   const sorted = rounds.toSorted((a, b) => a.outageMs.median - b.outageMs.median);
-  const outageMs = spreadOf(rounds.map((each) => each.outageMs.median));
+  const outageMs = computeSpread(rounds.map((each) => each.outageMs.median));
   return { ...(sorted[Math.floor((sorted.length - 1) / 2)] as Crash), outageMs };
 }

@@ -3,8 +3,8 @@
  * throughput, scaling with the number of replicas, and the failure of a replica. It also varies the number of requests
  * in flight, which dominates the results on small machines.
  */
-import { type Crash, crashOf } from './crash.ts';
-import { Lab, readyMs, turnMs, type Watch } from './lab.ts';
+import { type Crash, measureCrash } from './crash.ts';
+import { Lab, estimateSetupMs, estimateTurnMs, type BenchContext } from './lab.ts';
 import type { Row } from './row.ts';
 import type { Store } from './store.ts';
 import type { Subject } from './subject.ts';
@@ -26,27 +26,32 @@ const DEPTHS = [1, 4, 64];
 const SIZES = [3, 7];
 const SIZE_WRITES = [1, 20];
 /** The cluster sizes at which third-party stores are compared with the first protocol. */
-const OTHERS_SIZES = [3, 5];
-const OTHERS_WRITES = [5, 50];
+const EXTERNAL_SIZES = [3, 5];
+const EXTERNAL_WRITES = [5, 50];
 /** The open-loop rates, as fractions of the slowest store's peak throughput and then of each faster store's. */
-const PARTS = [0.25, 0.5, 0.75];
+const RATE_FRACTIONS = [0.25, 0.5, 0.75];
 const CRASH = { warmMs: 1000, measureMs: 6000 };
 
 /** The size of the largest cluster, which determines each replica's CPU share. */
-export const MOST_REPLICAS = Math.max(NODES, ...SIZES);
+export const MAX_REPLICAS = Math.max(NODES, ...SIZES);
 
 /** Estimates the duration of the benchmark, in ms. */
-export function figuresMs({ subjects, others, load, rounds }: FiguresPlan): number {
-  const loads = 2 * WRITES.length + DEPTHS.length + 2 * PARTS.length;
-  const turns = rounds * turnMs(load);
-  const ready = readyMs(subjects);
+export function estimateFiguresMs({ subjects, others, load, rounds }: FiguresPlan): number {
+  const loads = 2 * WRITES.length + DEPTHS.length + 2 * RATE_FRACTIONS.length;
+  const turns = rounds * estimateTurnMs(load);
+  const ready = estimateSetupMs(subjects);
   const paper = ready + subjects.length * turns * loads;
   const sizes = SIZES.length * (ready + subjects.length * turns * SIZE_WRITES.length);
   const compared = others.length + 1;
-  const beside = readyMs([...others, ...subjects.slice(0, 1)]);
-  const foreign = OTHERS_SIZES.length * (beside + compared * turns * OTHERS_WRITES.length);
+  const externalReadyMs = estimateSetupMs([...others, ...subjects.slice(0, 1)]);
+  const externalMs =
+    EXTERNAL_SIZES.length * (externalReadyMs + compared * turns * EXTERNAL_WRITES.length);
   return (
-    paper + sizes + (others.length === 0 ? 0 : foreign) + ready + subjects.length * turnMs(CRASH)
+    paper +
+    sizes +
+    (others.length === 0 ? 0 : externalMs) +
+    ready +
+    subjects.length * estimateTurnMs(CRASH)
   );
 }
 
@@ -59,12 +64,12 @@ export interface Figures {
 
 export function paperFigures(
   { subjects, others, load, rounds }: FiguresPlan,
-  watch: Watch,
+  context: BenchContext,
 ): Promise<Figures> {
   const withWrites = (writes: number): Load => ({ ...load, mix: { ...load.mix, writes } });
-  return Lab.with(watch, async (lab) => {
+  return Lab.with(context, async (lab) => {
     const rows: Row[] = [];
-    const take = async (stores: readonly Store[], loads: readonly Load[]): Promise<void> => {
+    const measure = async (stores: readonly Store[], loads: readonly Load[]): Promise<void> => {
       for (const each of loads) rows.push(...(await lab.rounds(stores, each, rounds)));
     };
     const missing: string[] = [];
@@ -72,42 +77,44 @@ export function paperFigures(
       try {
         await work();
       } catch (error) {
-        watch.signal.throwIfAborted();
+        context.signal.throwIfAborted();
         missing.push(`${what}: ${(error as Error).message}`);
-        watch.tell(`skipped: ${missing.at(-1)}`);
+        context.progress(`skipped: ${missing.at(-1)}`);
       }
     };
     await attempt(`${NODES} replicas`, () =>
       lab.withStores(subjects, NODES, load, async (stores) => {
         const uniform = WRITES.map(withWrites);
-        await take(stores, uniform);
-        await take(
+        await measure(stores, uniform);
+        await measure(
           stores,
           uniform.map((each) => ({ ...each, mix: { ...each.mix, chosen: 0.99 } })),
         );
-        await take(
+        await measure(
           stores,
           DEPTHS.map((depth) => ({ ...withWrites(20), depth })),
         );
-        await latencies(lab, stores, withWrites(5), rows, rounds);
+        await measureLatencies(lab, stores, withWrites(5), rows, rounds);
       }),
     );
     for (const nodes of SIZES)
       await attempt(`${nodes} replicas`, () =>
         lab.withStores(subjects, nodes, load, (stores) =>
-          take(stores, SIZE_WRITES.map(withWrites)),
+          measure(stores, SIZE_WRITES.map(withWrites)),
         ),
       );
-    for (const nodes of others.length > 0 ? OTHERS_SIZES : [])
+    for (const nodes of others.length > 0 ? EXTERNAL_SIZES : [])
       await attempt(`third-party stores on ${nodes} nodes`, () =>
         lab.withStores([...subjects.slice(0, 1), ...others], nodes, load, (stores) =>
-          take(stores, OTHERS_WRITES.map(withWrites)),
+          measure(stores, EXTERNAL_WRITES.map(withWrites)),
         ),
       );
     const crashes: Crash[] = [];
     for (const subject of subjects)
       await attempt(`${subject.name} without its leader`, async () => {
-        crashes.push(await crashOf(lab, subject, NODES, { ...withWrites(5), ...CRASH }, 'leader'));
+        crashes.push(
+          await measureCrash(lab, subject, NODES, { ...withWrites(5), ...CRASH }, 'leader'),
+        );
       });
     return { rows, crashes, missing };
   });
@@ -117,7 +124,7 @@ export function paperFigures(
  * Measures open-loop latency. All stores first run at fractions of the slowest store's peak throughput, so that they
  * see the same load. The faster stores then run at fractions of their own peak.
  */
-async function latencies(
+async function measureLatencies(
   lab: Lab,
   stores: readonly Store[],
   load: Load,
@@ -125,21 +132,22 @@ async function latencies(
   rounds: number,
 ): Promise<void> {
   const best = stores.map(({ subject }) => {
-    const own = rows.find(
+    const row = rows.find(
       ({ store, mix, depth }) =>
         store === subject.name &&
         mix.writes === load.mix.writes &&
         mix.chosen === load.mix.chosen &&
         depth === load.depth,
     );
-    return own?.perSecond.median ?? 0;
+    return row?.perSecond.median ?? 0;
   });
   const slowest = Math.min(...best);
   const at = (rate: number): Load => ({ ...load, rate: Math.max(1, Math.round(rate)) });
-  for (const part of PARTS) rows.push(...(await lab.rounds(stores, at(part * slowest), rounds)));
+  for (const fraction of RATE_FRACTIONS)
+    rows.push(...(await lab.rounds(stores, at(fraction * slowest), rounds)));
   for (const [i, store] of stores.entries())
-    for (const part of PARTS) {
-      const rate = part * (best[i] as number);
+    for (const fraction of RATE_FRACTIONS) {
+      const rate = fraction * (best[i] as number);
       if (rate > slowest) rows.push(...(await lab.rounds([store], at(rate), rounds)));
     }
 }

@@ -4,28 +4,28 @@
  */
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
-import { chosenBuild, withBuild, withProgram } from '../harness/target/find-program.ts';
+import { resolveBuild, withBuild, withProgram } from '../harness/target/find-program.ts';
 import type { Target } from '../harness/target.ts';
-import type { Speech } from './load/order.ts';
-import { type Durability, noMode, type Subject } from './subject.ts';
+import type { WireProtocol } from './load/order.ts';
+import { type Durability, throwUnknownMode, type Subject } from './subject.ts';
 
-interface Foreign {
+interface ExternalStore {
   load(): Promise<{ readonly default: Target }>;
-  speech(mode: string, nodes: number): Speech;
+  speech(mode: string, nodes: number): WireProtocol;
   /** The default mode. If unset, the target's first mode is used. */
-  readonly usual?: string;
+  readonly defaultMode?: string;
   /** Modes of the target that the load generator does not implement. */
-  readonly lacks?: readonly string[];
+  readonly unsupportedModes?: readonly string[];
   readonly synced: Durability;
   readonly rmws: boolean;
   readonly firstOnly?: boolean;
-  readonly getsFastMs: number;
+  readonly warmUpMs: number;
   /** Environment variables that tune the server for performance rather than for testing. */
   readonly env?: Readonly<Record<string, string>>;
   readonly args?: readonly string[];
 }
 
-const FOREIGN: Readonly<Record<string, Foreign>> = {
+const EXTERNAL_STORES: Readonly<Record<string, ExternalStore>> = {
   redis: {
     load: () => import('../../targets/redis.ts'),
     speech: (mode, nodes) => ({
@@ -34,11 +34,11 @@ const FOREIGN: Readonly<Record<string, Foreign>> = {
       ...(mode === 'wait' && { copies: nodes - 1 }),
     }),
     // Wait for all replicas, to match the guarantee of the other stores.
-    usual: 'wait',
+    defaultMode: 'wait',
     synced: 'synced each second',
     rmws: true,
     firstOnly: true,
-    getsFastMs: 500,
+    warmUpMs: 500,
     args: ['--appendfsync', 'everysec'],
   },
   etcd: {
@@ -46,15 +46,15 @@ const FOREIGN: Readonly<Record<string, Foreign>> = {
     speech: (mode) => ({ type: 'etcd', serializable: mode === 'serializable' }),
     synced: 'synced to disk',
     rmws: true,
-    getsFastMs: 500,
+    warmUpMs: 500,
   },
   zookeeper: {
     load: () => import('../../targets/zookeeper.ts'),
     speech: (mode) => ({ type: 'zookeeper', sync: mode === 'sync' }),
-    lacks: ['linearizable'],
+    unsupportedModes: ['linearizable'],
     synced: 'synced to disk',
     rmws: false,
-    getsFastMs: 6_000,
+    warmUpMs: 6_000,
     env: { JVMFLAGS: '-Xmx512m -XX:+UseSerialGC' },
   },
 };
@@ -62,20 +62,24 @@ const FOREIGN: Readonly<Record<string, Foreign>> = {
 /**
  * Resolves a name such as `etcd` or `etcd:serializable`. Throws a `UserError` if the store is unknown or not installed.
  */
-export async function foreignSubject(name: string, sync: boolean): Promise<Subject> {
-  const [asked = '', way] = name.split(':');
-  const found = FOREIGN[asked];
-  const names = Object.keys(FOREIGN);
+export async function loadExternalSubject(name: string, sync: boolean): Promise<Subject> {
+  const [storeName = '', requestedMode] = name.split(':');
+  const found = EXTERNAL_STORES[storeName];
+  const names = Object.keys(EXTERNAL_STORES);
   if (found === undefined)
     throw new UserError(
-      `hermes bench has no client for "${asked}".`,
-      `${didYouMean(asked, names)}Choose ${names.join(', ')}.`,
+      `hermes bench has no client for "${storeName}".`,
+      `${didYouMean(storeName, names)}Choose ${names.join(', ')}.`,
     );
-  const { default: plain } = await found.load();
-  const modes = (plain.modes ?? []).filter((each) => found.lacks?.includes(each.name) !== true);
-  const wanted = way ?? found.usual ?? modes[0]?.name;
-  const mode = modes.find((each) => each.name === wanted) ?? noMode(asked, way, modes);
-  const target = withBuild(plain, await chosenBuild(plain, undefined));
+  const { default: baseTarget } = await found.load();
+  const modes = (baseTarget.modes ?? []).filter(
+    (each) => found.unsupportedModes?.includes(each.name) !== true,
+  );
+  const modeName = requestedMode ?? found.defaultMode ?? modes[0]?.name;
+  const mode =
+    modes.find((each) => each.name === modeName) ??
+    throwUnknownMode(storeName, requestedMode, modes);
+  const target = withBuild(baseTarget, await resolveBuild(baseTarget, undefined));
   return {
     name,
     durability: sync ? found.synced : 'not synced',
@@ -83,7 +87,7 @@ export async function foreignSubject(name: string, sync: boolean): Promise<Subje
     rmws: found.rmws,
     speech: (nodes) => found.speech(mode.name, nodes),
     ...(found.firstOnly === true && { firstOnly: true }),
-    getsFastMs: found.getsFastMs,
+    warmUpMs: found.warmUpMs,
     target: () =>
       withProgram(target, (program) => ({
         ...program,

@@ -7,9 +7,9 @@ import type { NodeInfo } from '../harness/target.ts';
 import { b64, call } from '../../targets/etcd/client.ts';
 import { RespClient } from '../harness/target/resp-client.ts';
 import { ZooKeeper } from '../../targets/zookeeper/client.ts';
-import { foreignSubject } from './foreign-subject.ts';
+import { loadExternalSubject } from './foreign-subject.ts';
 import { Generators } from './generators.ts';
-import { USUAL } from './mix.ts';
+import { DEFAULT_MIX } from './mix.ts';
 import { Store } from './store.ts';
 import { fillStore, takeTurn } from './turn.ts';
 
@@ -38,7 +38,7 @@ const READ: Readonly<Record<string, (node: NodeInfo) => Promise<string>>> = {
 const subjects = await Promise.all(
   Object.keys(READ).map(async (name) => ({
     name,
-    subject: await foreignSubject(name, false).catch((error: Error) => error.message),
+    subject: await loadExternalSubject(name, false).catch((error: Error) => error.message),
   })),
 );
 
@@ -46,7 +46,13 @@ for (const { name, subject } of subjects) {
   const missing = typeof subject === 'string' ? ` (skipped: ${subject})` : '';
   test.skipIf(missing !== '')(`${name} stores the generated writes${missing}`, async () => {
     if (typeof subject === 'string') return;
-    const mix = { ...USUAL, keys: 100, writes: 50, rmws: subject.rmws ? 10 : 0, valueBytes: 200 };
+    const mix = {
+      ...DEFAULT_MIX,
+      keys: 100,
+      writes: 50,
+      rmws: subject.rmws ? 10 : 0,
+      valueBytes: 200,
+    };
     const times = { warmMs: 100, measureMs: 500 };
     const load = { mix, clients: 4, depth: 3, rate: undefined, cores: undefined, ...times };
     const generators = new Generators();

@@ -34,40 +34,42 @@ export class Generators {
     onStart: () => void = () => {},
   ): Promise<readonly LoadReport[]> {
     signal.throwIfAborted();
-    await this.#all(signal, (i) => ({ type: 'order', order: orders[i] as LoadOrder }));
+    await this.#requestAll(signal, (i) => ({ type: 'order', order: orders[i] as LoadOrder }));
     const atNs = process.hrtime.bigint() + BigInt(START_MS * 1e6);
     onStart();
-    const said = await this.#all(signal, () => ({ type: 'go', atNs }));
-    return said.flatMap((each) => (each.type === 'report' ? [each.report] : []));
+    const reply = await this.#requestAll(signal, () => ({ type: 'go', atNs }));
+    return reply.flatMap((each) => (each.type === 'report' ? [each.report] : []));
   }
 
   stop(): void {
     for (const child of this.#children) child.kill('SIGKILL');
   }
 
-  #all(signal: AbortSignal, message: (i: number) => ToGenerator): Promise<FromGenerator[]> {
-    return Promise.all(this.#children.map((child, i) => ask(child, message(i), signal)));
+  #requestAll(signal: AbortSignal, message: (i: number) => ToGenerator): Promise<FromGenerator[]> {
+    return Promise.all(this.#children.map((child, i) => request(child, message(i), signal)));
   }
 }
 
 /** Sends a message to a generator and returns its reply. */
-function ask(
+function request(
   child: ChildProcess,
   message: ToGenerator,
   signal: AbortSignal,
 ): Promise<FromGenerator> {
   return new Promise((resolve, reject) => {
-    const over = (end: () => void): void => {
-      child.off('message', hear).off('exit', gone);
+    const settle = (end: () => void): void => {
+      child.off('message', onMessage).off('exit', onExit);
       signal.removeEventListener('abort', stop);
       end();
     };
-    const hear = (said: FromGenerator): void =>
-      over(() => (said.type === 'failed' ? reject(new Error(said.message)) : resolve(said)));
-    const gone = (code: number | null): void =>
-      over(() => reject(new Error(`A load generator exited unexpectedly (${code ?? 'killed'}).`)));
-    const stop = (): void => over(() => reject(signal.reason as Error));
-    child.on('message', hear).on('exit', gone);
+    const onMessage = (reply: FromGenerator): void =>
+      settle(() => (reply.type === 'failed' ? reject(new Error(reply.message)) : resolve(reply)));
+    const onExit = (code: number | null): void =>
+      settle(() =>
+        reject(new Error(`A load generator exited unexpectedly (${code ?? 'killed'}).`)),
+      );
+    const stop = (): void => settle(() => reject(signal.reason as Error));
+    child.on('message', onMessage).on('exit', onExit);
     signal.addEventListener('abort', stop);
     child.send(message);
   });

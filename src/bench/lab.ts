@@ -2,22 +2,22 @@
 import { availableParallelism } from 'node:os';
 import { duration } from '../base/figures.ts';
 import { Generators } from './generators.ts';
-import { leaveMemory } from './memory-folder.ts';
-import { mixText } from './mix.ts';
-import { type Row, rowOf } from './row.ts';
-import { type MakeGroup, Store } from './store.ts';
+import { removeTmpfsDirectory } from './memory-folder.ts';
+import { formatMix } from './mix.ts';
+import { type Row, buildRow } from './row.ts';
+import { type CpuGroupFactory, Store } from './store.ts';
 import type { Subject } from './subject.ts';
 import { fillStore, type Load, takeTurn, type Turn } from './turn.ts';
 
-export interface Watch {
+export interface BenchContext {
   readonly signal: AbortSignal;
   /** Receives a progress message for each step. */
-  readonly tell: (text: string) => void;
-  readonly makeGroup: MakeGroup;
+  readonly progress: (text: string) => void;
+  readonly makeGroup: CpuGroupFactory;
 }
 
 /** The maximum number of generators, which is enough to saturate any store running on the remaining cores. */
-const MOST_GENERATORS = Math.max(1, Math.floor(availableParallelism() / 2));
+const MAX_GENERATORS = Math.max(1, Math.floor(availableParallelism() / 2));
 
 /** The approximate time to start a cluster and load its keys, in ms. */
 const OPEN_MS = 5_000;
@@ -25,35 +25,35 @@ const OPEN_MS = 5_000;
  * The factor that slows the timers when several clusters take turns, because five idle replicas use a fifth of a core
  * on heartbeats alone. No request waits on a timer.
  */
-const CALM = 5;
+const IDLE_TIME_SCALE = 5;
 /** The approximate overhead of each turn, in ms. */
-const BETWEEN_MS = 150;
+const TURN_OVERHEAD_MS = 150;
 
 /** Estimates the time to start and warm up the stores, in ms. */
-export function readyMs(subjects: readonly Subject[]): number {
-  return subjects.reduce((sum, { getsFastMs }) => sum + OPEN_MS + getsFastMs, 0);
+export function estimateSetupMs(subjects: readonly Subject[]): number {
+  return subjects.reduce((sum, { warmUpMs: getsFastMs }) => sum + OPEN_MS + getsFastMs, 0);
 }
-export function turnMs({ warmMs, measureMs }: Pick<Load, 'warmMs' | 'measureMs'>): number {
-  return warmMs + measureMs + BETWEEN_MS;
+export function estimateTurnMs({ warmMs, measureMs }: Pick<Load, 'warmMs' | 'measureMs'>): number {
+  return warmMs + measureMs + TURN_OVERHEAD_MS;
 }
 
 export class Lab {
-  readonly watch: Watch;
+  readonly context: BenchContext;
   readonly #generators = new Generators();
   #session = 0;
 
-  private constructor(watch: Watch) {
-    this.watch = watch;
+  private constructor(context: BenchContext) {
+    this.context = context;
     this.#generators.add();
   }
 
-  static async with<T>(watch: Watch, work: (lab: Lab) => Promise<T>): Promise<T> {
-    const lab = new Lab(watch);
+  static async with<T>(context: BenchContext, work: (lab: Lab) => Promise<T>): Promise<T> {
+    const lab = new Lab(context);
     try {
       return await work(lab);
     } finally {
       lab.#generators.stop();
-      leaveMemory();
+      removeTmpfsDirectory();
     }
   }
 
@@ -66,11 +66,11 @@ export class Lab {
   ): Promise<T> {
     const stores: Store[] = [];
     this.#session++;
-    const timeScale = subjects.length > 1 ? CALM : 1;
+    const timeScale = subjects.length > 1 ? IDLE_TIME_SCALE : 1;
     try {
       for (const subject of subjects) {
-        this.watch.tell(`${subject.name}: starting ${nodes} replicas and loading keys`);
-        const { makeGroup, signal } = this.watch;
+        this.context.progress(`${subject.name}: starting ${nodes} replicas and loading keys`);
+        const { makeGroup, signal } = this.context;
         const store = await Store.open(subject, nodes, makeGroup, signal, timeScale);
         stores.push(store);
         await this.#prepare(store, load);
@@ -87,10 +87,12 @@ export class Lab {
    */
   async turn(store: Store, load: Load, onStart?: () => void): Promise<Turn> {
     for (;;) {
-      const turn = await takeTurn(store, load, this.#generators, this.watch.signal, onStart);
-      const enough = turn.limit !== 'generators' || this.#generators.count >= MOST_GENERATORS;
+      const turn = await takeTurn(store, load, this.#generators, this.context.signal, onStart);
+      const enough = turn.limit !== 'generators' || this.#generators.count >= MAX_GENERATORS;
       if (enough || onStart !== undefined) return turn;
-      this.watch.tell('the load generators were saturated; adding one and repeating the turn');
+      this.context.progress(
+        'the load generators were saturated; adding one and repeating the turn',
+      );
       this.#generators.add();
     }
   }
@@ -103,19 +105,19 @@ export class Lab {
         const turn = await this.turn(store, load);
         turns[i]?.push(turn);
         const rate = `${Math.round(turn.perSecond)} ops/s, p99 ${duration(turn.p99Ms)}`;
-        const what = `${store.subject.name}: ${mixText(load.mix)}`;
-        this.watch.tell(`${what}, round ${round} of ${rounds}: ${rate}`);
+        const what = `${store.subject.name}: ${formatMix(load.mix)}`;
+        this.context.progress(`${what}, round ${round} of ${rounds}: ${rate}`);
       }
     return stores.map(({ subject, nodes }, i) =>
-      rowOf(this.#session, subject, nodes.length, load, turns[i] as Turn[]),
+      buildRow(this.#session, subject, nodes.length, load, turns[i] as Turn[]),
     );
   }
 
   /** Loads the keys and runs one unthrottled turn to warm up the store's JIT compiler. */
   async #prepare(store: Store, load: Load): Promise<void> {
-    await fillStore(store, load, this.#generators, this.watch.signal);
-    const measureMs = store.subject.getsFastMs;
-    const free = { cores: undefined, rate: undefined, warmMs: 0, measureMs };
-    await this.turn(store, { ...load, ...free });
+    await fillStore(store, load, this.#generators, this.context.signal);
+    const measureMs = store.subject.warmUpMs;
+    const unthrottled = { cores: undefined, rate: undefined, warmMs: 0, measureMs };
+    await this.turn(store, { ...load, ...unthrottled });
   }
 }

@@ -7,28 +7,31 @@ const TMPFS = 0x01_02_19_94;
 const SHARED_MEMORY = '/dev/shm';
 
 /** Returns this user's directory on tmpfs, or undefined if the machine has no tmpfs. */
-export function memoryFolder(): string | undefined {
+export function tmpfsDirectory(): string | undefined {
   if (!existsSync(SHARED_MEMORY) || statfsSync(SHARED_MEMORY).type !== TMPFS) return undefined;
-  const folder = join(SHARED_MEMORY, `hermes-bench-${process.getuid?.() ?? 0}`);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  return folder;
+  const dir = join(SHARED_MEMORY, `hermes-bench-${process.getuid?.() ?? 0}`);
+  mkdirSync(dir, { recursive: true, mode: 0o700 });
+  return dir;
 }
 
 /** Removes the directory unless another benchmark is using it. */
-export function leaveMemory(): void {
-  const folder = memoryFolder();
-  if (folder === undefined) return;
+export function removeTmpfsDirectory(): void {
+  const dir = tmpfsDirectory();
+  if (dir === undefined) return;
   try {
-    rmdirSync(folder);
+    rmdirSync(dir);
   } catch {
     // The directory is not empty.
   }
 }
 
 /** Runs `work` with the cluster state in `dir`, or in the default location if `dir` is undefined. */
-export async function withState<T>(folder: string | undefined, work: () => Promise<T>): Promise<T> {
+export async function withStateDirectory<T>(
+  dir: string | undefined,
+  work: () => Promise<T>,
+): Promise<T> {
   const before = process.env['HERMES_STATE'];
-  if (folder !== undefined) process.env['HERMES_STATE'] = folder;
+  if (dir !== undefined) process.env['HERMES_STATE'] = dir;
   try {
     return await work();
   } finally {

@@ -20,7 +20,7 @@ export interface Mix {
 }
 
 /** The mix from the Hermes paper, except for the number of keys. */
-export const USUAL: Mix = {
+export const DEFAULT_MIX: Mix = {
   writes: 5,
   rmws: 0,
   keys: 100_000,
@@ -42,28 +42,28 @@ const YCSB: Readonly<Record<string, Partial<Mix>>> = {
 
 /** Returns the mix of a YCSB workload such as `a` or `ycsb-a`. Throws a `UserError` for an unknown one. */
 export function ycsbMix(name: string): Partial<Mix> {
-  const letter = name.toLowerCase().replace(/^(ycsb|workload)-?/, '');
-  const found = YCSB[letter];
+  const workload = name.toLowerCase().replace(/^(ycsb|workload)-?/, '');
+  const found = YCSB[workload];
   if (found !== undefined) return { valueBytes: YCSB_VALUE, ...found };
   const names = Object.keys(YCSB);
   throw new UserError(
-    letter === 'e'
+    workload === 'e'
       ? 'YCSB workload e requires range scans, which these stores do not support.'
       : `Unknown YCSB workload "${name}".`,
-    `${didYouMean(letter, names)}Choose ${names.join(', ')}.`,
+    `${didYouMean(workload, names)}Choose ${names.join(', ')}.`,
   );
 }
 
 /** Describes a mix, for example `5 % writes, uniform`. */
-export function mixText({ writes, rmws, chosen, trace }: Mix): string {
+export function formatMix({ writes, rmws, chosen, trace }: Mix): string {
   if (trace !== undefined) return `${writes + rmws} % updates, from ${basename(trace)}`;
   const shares = [
     ...(writes > 0 || rmws === 0 ? [`${writes} % writes`] : []),
     ...(rmws > 0 ? [`${rmws} % read-modify-writes`] : []),
   ];
-  return `${shares.join(', ')}, ${chosenText(chosen)}`;
+  return `${shares.join(', ')}, ${formatDistribution(chosen)}`;
 }
 
-export function chosenText(chosen: Mix['chosen']): string {
+export function formatDistribution(chosen: Mix['chosen']): string {
   return typeof chosen === 'number' ? `zipf ${chosen}` : chosen;
 }

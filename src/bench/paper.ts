@@ -6,45 +6,45 @@
 import type { Row } from './row.ts';
 
 /** The throughput of each protocol, in millions of requests per second. */
-interface Measured {
+interface Throughputs {
   readonly hermes: number;
   readonly craq: number;
   readonly 'zab:local': number;
 }
 
 /** The throughputs by write percentage. */
-type ByWrites = Readonly<Record<number, Measured>>;
+type ByWrites = Readonly<Record<number, Throughputs>>;
 
-const of = (hermes: number, craq: number, zab: number): Measured => ({
+const throughputs = (hermes: number, craq: number, zab: number): Throughputs => ({
   hermes,
   craq,
   'zab:local': zab,
 });
 
 const UNIFORM: ByWrites = {
-  0: of(985, 985, 985),
-  1: of(770, 688, 172),
-  5: of(525, 420, 130),
-  20: of(260, 186, 76),
-  50: of(132, 87, 29),
-  75: of(93, 60, 20),
-  100: of(72, 46, 16),
+  0: throughputs(985, 985, 985),
+  1: throughputs(770, 688, 172),
+  5: throughputs(525, 420, 130),
+  20: throughputs(260, 186, 76),
+  50: throughputs(132, 87, 29),
+  75: throughputs(93, 60, 20),
+  100: throughputs(72, 46, 16),
 };
 
 const SKEWED: ByWrites = {
-  0: of(4183, 4183, 4183),
-  1: of(1190, 598, 197),
-  5: of(723, 343, 156),
-  20: of(223, 102, 63),
-  50: of(154, 39, 26),
-  75: of(129, 29, 17),
-  100: of(127, 22, 15),
+  0: throughputs(4183, 4183, 4183),
+  1: throughputs(1190, 598, 197),
+  5: throughputs(723, 343, 156),
+  20: throughputs(223, 102, 63),
+  50: throughputs(154, 39, 26),
+  75: throughputs(129, 29, 17),
+  100: throughputs(127, 22, 15),
 };
 
 /** The throughputs with uniform keys, by number of replicas and write percentage. */
 const SIZES: Readonly<Record<number, ByWrites>> = {
-  3: { 1: of(512, 464, 132), 20: of(224, 185, 63) },
-  7: { 1: of(1091, 882, 199), 20: of(279, 119, 37) },
+  3: { 1: throughputs(512, 464, 132), 20: throughputs(224, 185, 63) },
+  7: { 1: throughputs(1091, 882, 199), 20: throughputs(279, 119, 37) },
 };
 
 export const PAPER_RIVALS = ['craq', 'zab:local'] as const;

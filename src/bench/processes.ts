@@ -5,17 +5,17 @@ import { readdirSync, readFileSync } from 'node:fs';
 const TICK_MS = 10;
 
 /** Returns the members of a process group, which includes any processes that a server started. */
-export function groupOf(leader: number): number[] {
+export function listProcessGroup(leader: number): number[] {
   const all = readProc(() => readdirSync('/proc').filter((name) => /^\d+$/.test(name))) ?? [];
-  const inGroup = all.map(Number).filter((pid) => Number(statOf(pid)?.[2]) === leader);
+  const inGroup = all.map(Number).filter((pid) => Number(readStat(pid)?.[2]) === leader);
   return inGroup.length === 0 ? [leader] : inGroup;
 }
 
 /** Returns the CPU time that the processes have used in ms, or undefined if it is unavailable. */
-export function cpuMsOf(pids: readonly number[]): number | undefined {
-  const each = pids.map((pid) => statOf(pid)).filter((stat) => stat !== undefined);
-  if (each.length === 0) return undefined;
-  return each.reduce((sum, stat) => sum + (Number(stat[11]) + Number(stat[12])) * TICK_MS, 0);
+export function readCpuMs(pids: readonly number[]): number | undefined {
+  const stats = pids.map((pid) => readStat(pid)).filter((stat) => stat !== undefined);
+  if (stats.length === 0) return undefined;
+  return stats.reduce((sum, stat) => sum + (Number(stat[11]) + Number(stat[12])) * TICK_MS, 0);
 }
 
 /** Returns the CPU time that the whole machine has used in ms, or undefined if it is unavailable. */
@@ -30,7 +30,7 @@ export function machineCpuMs(): number | undefined {
 }
 
 /** Returns the fields of /proc/PID/stat after the command name, or undefined if the process has exited. */
-function statOf(pid: number): string[] | undefined {
+function readStat(pid: number): string[] | undefined {
   const stat = readProc(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
 }

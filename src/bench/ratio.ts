@@ -1,5 +1,5 @@
 /** Computes the throughput ratio of two stores under the same load. */
-import { type Row, type Spread, spreadOf } from './row.ts';
+import { type Row, type Spread, computeSpread } from './row.ts';
 
 /** Returns a key that is equal for comparable rows. */
 export function loadKey({ nodes, mix, clients, depth, rate, cores }: Row): string {
@@ -8,25 +8,25 @@ export function loadKey({ nodes, mix, clients, depth, rate, cores }: Row): strin
 }
 
 /** Returns whether two rows were measured in turns under the same load. */
-export function tookTurns(one: Row, other: Row): boolean {
-  return one.session === other.session && loadKey(one) === loadKey(other);
+export function tookTurns(first: Row, second: Row): boolean {
+  return first.session === second.session && loadKey(first) === loadKey(second);
 }
 
 /**
  * Computes the ratio round by round, because adjacent turns saw the same machine conditions. Returns undefined if the
  * rows are not comparable.
  */
-export function ratioOf(one: Row, other: Row): Spread | undefined {
-  if (!tookTurns(one, other) || one.rate !== null) return undefined;
-  const each = one.perSecond.all.flatMap((rate, round) => {
-    const against = other.perSecond.all[round] ?? 0;
-    return against > 0 ? [rate / against] : [];
+export function throughputRatio(first: Row, second: Row): Spread | undefined {
+  if (!tookTurns(first, second) || first.rate !== null) return undefined;
+  const ratios = first.perSecond.all.flatMap((rate, round) => {
+    const baseline = second.perSecond.all[round] ?? 0;
+    return baseline > 0 ? [rate / baseline] : [];
   });
-  return each.length === 0 ? undefined : spreadOf(each);
+  return ratios.length === 0 ? undefined : computeSpread(ratios);
 }
 
 /** Returns whether both stores wait for the disk or neither does. Other pairs are not compared. */
-export function sameDurability(one: Row, other: Row): boolean {
+export function sameDurability(first: Row, second: Row): boolean {
   const waits = ({ durability }: Row): boolean => durability === 'synced to disk';
-  return waits(one) === waits(other);
+  return waits(first) === waits(second);
 }

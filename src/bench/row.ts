@@ -36,7 +36,7 @@ export interface Row
 
 const PERCENTS = [50, 90, 95, 99, 99.9, 99.99, 100];
 
-export function rowOf(
+export function buildRow(
   session: number,
   subject: Subject,
   nodes: number,
@@ -57,9 +57,9 @@ export function rowOf(
     depth,
     rate: rate ?? null,
     cores: cores ?? null,
-    perSecond: spreadOf(turns.map((turn) => turn.perSecond)),
-    p50Ms: spreadOf(turns.map((turn) => turn.p50Ms)),
-    p99Ms: spreadOf(turns.map((turn) => turn.p99Ms)),
+    perSecond: computeSpread(turns.map((turn) => turn.perSecond)),
+    p50Ms: computeSpread(turns.map((turn) => turn.p50Ms)),
+    p99Ms: computeSpread(turns.map((turn) => turn.p99Ms)),
     latencyMs: Object.fromEntries(
       PERCENTS.map((percent) => [percent, rounded(latency.percentile(percent) / 1e6)]),
     ),
@@ -72,11 +72,11 @@ export function rowOf(
             all: rounded(median(cpu.map(({ all }) => all))),
             busiest: rounded(median(cpu.map(({ busiest }) => busiest))),
           },
-    limit: mostOften(turns.map(({ limit }) => limit)),
+    limit: mostFrequent(turns.map(({ limit }) => limit)),
   };
 }
 
-export function spreadOf(values: readonly number[]): Spread {
+export function computeSpread(values: readonly number[]): Spread {
   const all = values.map(rounded);
   return { median: rounded(median(all)), least: Math.min(...all), most: Math.max(...all), all };
 }
@@ -89,7 +89,7 @@ export function median(values: readonly number[]): number {
   return ((sorted[low] as number) + (sorted[high] as number)) / 2;
 }
 
-function mostOften<T>(values: readonly T[]): T {
+function mostFrequent<T>(values: readonly T[]): T {
   const times = (value: T): number => values.filter((each) => each === value).length;
   return values.toSorted((a, b) => times(b) - times(a))[0] as T;
 }

@@ -1,18 +1,21 @@
 /** A cluster under benchmark, with its client addresses, processes and CPU limits. */
 import { nodeName } from '../base/node-name.ts';
 import type { NodeName } from '../base/operation.ts';
-import { inflict, lastingFault, relieve } from '../harness/cluster/supervisor/faults.ts';
-import { findHolder, type HolderClient } from '../harness/cluster/supervisor/holder-client.ts';
+import { injectFault, manualFault, healNodeFaults } from '../harness/cluster/supervisor/faults.ts';
+import {
+  findSupervisor,
+  type SupervisorClient,
+} from '../harness/cluster/supervisor/holder-client.ts';
 import { processRuntime } from '../harness/cluster/runtimes.ts';
 import type { NodeInfo, System, Target } from '../harness/target.ts';
 import type { CpuGroup } from './cpu-limit.ts';
 import type { Address } from '../harness/cluster/testbed/network.ts';
-import { memoryFolder, withState } from './memory-folder.ts';
-import { groupOf } from './processes.ts';
+import { tmpfsDirectory, withStateDirectory } from './memory-folder.ts';
+import { listProcessGroup } from './processes.ts';
 import type { Subject } from './subject.ts';
 
 /** A cgroup factory, or undefined if cgroups are unavailable and CPU is not limited. */
-export type MakeGroup = ((name: string) => CpuGroup) | undefined;
+export type CpuGroupFactory = ((name: string) => CpuGroup) | undefined;
 
 export type Victim = 'leader' | 'follower';
 
@@ -24,7 +27,7 @@ export class Store {
   readonly #infos: readonly NodeInfo[];
   readonly #target: Target;
   readonly #system: System;
-  readonly #holder: HolderClient;
+  readonly #supervisor: SupervisorClient;
   readonly #groups: readonly CpuGroup[];
 
   private constructor(
@@ -32,16 +35,16 @@ export class Store {
     target: Target,
     infos: readonly NodeInfo[],
     system: System,
-    holder: HolderClient,
-    makeGroup: MakeGroup,
+    supervisor: SupervisorClient,
+    makeGroup: CpuGroupFactory,
   ) {
     this.subject = subject;
     this.nodes = infos.map(({ host, port }) => ({ host, port }));
     this.#target = target;
     this.#infos = infos;
     this.#system = system;
-    this.#holder = holder;
-    const groups = makeGroup && system.nodes.map((node) => makeGroup(`${holder.name}-${node}`));
+    this.#supervisor = supervisor;
+    const groups = makeGroup && system.nodes.map((node) => makeGroup(`${supervisor.name}-${node}`));
     this.#groups = groups ?? [];
   }
 
@@ -49,26 +52,26 @@ export class Store {
   static open(
     subject: Subject,
     nodes: number,
-    makeGroup: MakeGroup,
+    makeGroup: CpuGroupFactory,
     signal: AbortSignal,
     timeScale = 1,
   ): Promise<Store> {
     const name = `bench-${process.pid}-${++opened}`;
-    const folder = subject.durability === 'synced to disk' ? undefined : memoryFolder();
+    const dir = subject.durability === 'synced to disk' ? undefined : tmpfsDirectory();
     const options = {
       name,
       nodes: Array.from({ length: nodes }, (_, id) => nodeName(id)),
       links: 'direct',
     } as const;
-    return withState(folder, async () => {
+    return withStateDirectory(dir, async () => {
       const target = subject.target(timeScale);
       const system = await processRuntime.open(target, options, () => {}, signal);
       try {
-        const holder = await findHolder(name);
-        if (holder === undefined)
+        const supervisor = await findSupervisor(name);
+        if (supervisor === undefined)
           throw new Error(`Cluster ${name} exited immediately after starting.`);
-        const infos = (await holder.call('describe', {})).nodes;
-        return new Store(subject, target, infos, system, holder, makeGroup);
+        const infos = (await supervisor.call('describe', {})).nodes;
+        return new Store(subject, target, infos, system, supervisor, makeGroup);
       } catch (error) {
         await system.stop();
         throw error;
@@ -78,35 +81,35 @@ export class Store {
 
   /** Limits each node to `cores`, or removes the limit if it is undefined. Returns each node's processes. */
   async limit(cores: number | undefined): Promise<readonly (readonly number[])[]> {
-    const { nodes } = await this.#holder.call('describe', {});
-    const processes = nodes.map(({ pid }) => (pid === null ? [] : groupOf(pid)));
+    const { nodes } = await this.#supervisor.call('describe', {});
+    const processes = nodes.map(({ pid }) => (pid === null ? [] : listProcessGroup(pid)));
     for (const [i, group] of this.#groups.entries()) {
-      group.take(processes[i] ?? []);
+      group.addProcesses(processes[i] ?? []);
       group.limit(cores);
     }
     return processes;
   }
 
   /** Chooses the node to kill: the leader, if there is one, or a follower. */
-  async victim(who: Victim): Promise<NodeName> {
+  async victim(role: Victim): Promise<NodeName> {
     const leader = await this.#target.leader?.(this.#infos);
     const names = this.#infos.map(({ name }) => name);
-    if (who === 'leader') return leader ?? (names[0] as NodeName);
+    if (role === 'leader') return leader ?? (names[0] as NodeName);
     return names.findLast((name) => name !== leader) as NodeName;
   }
 
   async kill(node: NodeName): Promise<void> {
-    await inflict(this.#holder, lastingFault({ kind: 'kill', nodes: [node] }));
+    await injectFault(this.#supervisor, manualFault({ kind: 'kill', nodes: [node] }));
   }
 
   /** Restarts a node with its previous CPU limit. */
-  async revive(node: NodeName, cores: number | undefined): Promise<void> {
-    await relieve(this.#holder, 'kill', node);
+  async restart(node: NodeName, cores: number | undefined): Promise<void> {
+    await healNodeFaults(this.#supervisor, 'kill', node);
     await this.limit(cores);
   }
 
   async stop(): Promise<void> {
-    this.#holder.close();
+    this.#supervisor.close();
     await this.#system.stop();
     for (const group of this.#groups) group.remove();
   }

@@ -3,10 +3,10 @@ import type { Mode } from '../base/mode.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { replicaTarget } from '../kv/target/replica.ts';
-import { modeOf } from '../kv/protocols/protocol.ts';
+import { findMode } from '../kv/protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../kv/protocols/protocols.ts';
 import type { Target } from '../harness/target.ts';
-import type { Speech } from './load/order.ts';
+import type { WireProtocol } from './load/order.ts';
 
 /** How durable a write is when it is acknowledged. */
 export type Durability = 'in memory' | 'synced to disk' | 'synced each second' | 'not synced';
@@ -20,27 +20,28 @@ export interface Subject {
   /** Whether it supports atomic read-modify-writes. */
   readonly rmws: boolean;
   /** Returns the wire protocol for a cluster in which `nodes` nodes stay up throughout. */
-  speech(nodes: number): Speech;
+  speech(nodes: number): WireProtocol;
   /** Whether clients start at the first node because no other node accepts writes. */
   readonly firstOnly?: boolean;
   /** The warm-up time needed to reach peak performance, in ms. */
-  readonly getsFastMs: number;
+  readonly warmUpMs: number;
   /** Returns the target for a new cluster. `timeScale` scales the timers of the built-in store. */
   target(timeScale: number): Target;
 }
 
-const GETS_FAST_MS = 1_500;
+const WARM_UP_MS = 1_500;
 
 /** Resolves a name such as `hermes` or `zab:local`. Throws a `UserError` for an unknown protocol or mode. */
 export function protocolSubject(name: string, sync: boolean): Subject {
-  const [asked = '', way] = name.split(':');
-  const protocol = loadProtocol(asked);
+  const [protocolName = '', modeName] = name.split(':');
+  const protocol = loadProtocol(protocolName);
   if (protocol === undefined)
     throw new UserError(
-      `Unknown protocol "${asked}".`,
-      `${didYouMean(asked, PROTOCOL_NAMES)}Choose ${PROTOCOL_NAMES.join(', ')}.`,
+      `Unknown protocol "${protocolName}".`,
+      `${didYouMean(protocolName, PROTOCOL_NAMES)}Choose ${PROTOCOL_NAMES.join(', ')}.`,
     );
-  const mode = modeOf(protocol, way) ?? noMode(asked, way, protocol.modes);
+  const mode =
+    findMode(protocol, modeName) ?? throwUnknownMode(protocolName, modeName, protocol.modes);
   const synced = sync ? 'synced to disk' : 'not synced';
   return {
     name,
@@ -48,14 +49,18 @@ export function protocolSubject(name: string, sync: boolean): Subject {
     reads: mode.promises.join(', '),
     rmws: protocol.operations.includes('getset'),
     speech: () => ({ type: 'resp' }),
-    getsFastMs: GETS_FAST_MS,
-    target: (timeScale) => replicaTarget({ protocol: asked, mode: mode.name, timeScale }),
+    warmUpMs: WARM_UP_MS,
+    target: (timeScale) => replicaTarget({ protocol: protocolName, mode: mode.name, timeScale }),
   };
 }
 
-export function noMode(name: string, way: string | undefined, modes: readonly Mode[]): never {
+export function throwUnknownMode(
+  name: string,
+  modeName: string | undefined,
+  modes: readonly Mode[],
+): never {
   throw new UserError(
-    `${name} has no mode "${way}".`,
+    `${name} has no mode "${modeName}".`,
     `Choose ${modes.map((each) => `${name}:${each.name}`).join(', ')}.`,
   );
 }

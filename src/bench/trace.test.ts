@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../history/folder.case.ts';
-import { READ, RMW, shareOf, WRITE } from './load/requests.ts';
+import { testDirectory } from '../history/folder.case.ts';
+import { READ, RMW, selectShare, WRITE } from './load/requests.ts';
 import { readTrace } from './trace.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 async function read(text: string, name = 'trace.txt') {
   const path = join(dir, name);
@@ -21,16 +21,20 @@ async function read(text: string, name = 'trace.txt') {
 }
 
 test('parses one request per line, with or without a timestamp', async () => {
-  const asked = [
+  const requests = [
     [READ, 'user:17', 0],
     [WRITE, 'user:17', 120],
     [RMW, 'hits', 32],
   ];
   const plain = 'GET user:17\nset user:17 120\nINCR hits\n';
-  expect(await read(`# of Monday\n\n${plain}`)).toEqual({ asked, times: undefined, skipped: 0 });
-  expect(await read(plain.replaceAll('\n', '\r\n'))).toMatchObject({ asked });
+  expect(await read(`# of Monday\n\n${plain}`)).toEqual({
+    asked: requests,
+    times: undefined,
+    skipped: 0,
+  });
+  expect(await read(plain.replaceAll('\n', '\r\n'))).toMatchObject({ asked: requests });
   expect(await read('5 GET user:17\n5.25 SET user:17 120\n6 INCR hits')).toEqual({
-    asked,
+    asked: requests,
     times: [0, 250, 1000],
     skipped: 0,
   });
@@ -70,7 +74,7 @@ test('splits a trace among generators without duplicates', async () => {
   const path = join(dir, 'all.txt');
   await writeFile(path, Array.from({ length: 7 }, (_, i) => `${i} GET k${i}`).join('\n'));
   const all = await readTrace(path);
-  const shares = [0, 1, 2].map((share) => shareOf(all, share, 3));
+  const shares = [0, 1, 2].map((share) => selectShare(all, share, 3));
   expect(shares.map(({ keys }) => [...keys])).toEqual([
     [0, 3, 6],
     [1, 4],

@@ -28,18 +28,18 @@ const KINDS: ReadonlyMap<string, number> = new Map([
 ]);
 
 /** The value size to use when the trace does not record one. */
-const USUAL_BYTES = 32;
+const DEFAULT_VALUE_BYTES = 32;
 const NEWLINE = 10;
 
 /** Reads a trace. Throws a `UserError` with the line number if it is invalid. */
 export async function readTrace(path: string): Promise<Trace> {
-  const trace = new Builder();
-  let begin: string | undefined;
+  const trace = new TraceBuilder();
+  let prefix: string | undefined;
   let number = 0;
   await eachText(path, (bytes, last) => {
-    begin ??= bytes.toString('utf8', 0, 200).trimStart();
+    prefix ??= bytes.toString('utf8', 0, 200).trimStart();
     const end = last ? bytes.length : bytes.lastIndexOf(NEWLINE) + 1;
-    if (!isHistory(begin, path))
+    if (!isHistory(prefix, path))
       for (const line of bytes
         .toString('utf8', 0, end)
         .split('\n')
@@ -47,22 +47,22 @@ export async function readTrace(path: string): Promise<Trace> {
         trace.line(line.trim(), `${basename(path)}, line ${++number}`);
     return end;
   });
-  if (isHistory(begin ?? '', path))
+  if (isHistory(prefix ?? '', path))
     for (const event of (await readHistory(path)).history.events) trace.event(event);
   return trace.finish(path);
 }
 
-function isHistory(begin: string, path: string): boolean {
-  return /^[{[]/.test(begin) || /\.[ct]sv(\.gz)?$/.test(path);
+function isHistory(prefix: string, path: string): boolean {
+  return /^[{[]/.test(prefix) || /\.[ct]sv(\.gz)?$/.test(path);
 }
 
 /** Matches `[seconds] command key [bytes]`. */
-const OWN = /^(?:(\d+(?:\.\d+)?)\s+)?([a-z]+)\s+(\S+)(?:\s+(\d+))?$/i;
+const PLAIN_LINE = /^(?:(\d+(?:\.\d+)?)\s+)?([a-z]+)\s+(\S+)(?:\s+(\d+))?$/i;
 /** Matches a MONITOR line such as `1339518083.107412 [0 127.0.0.1:60866] "set" "key" "value"`. */
-const MONITORED =
+const MONITOR_LINE =
   /^(\d+\.\d+) \[\d+ [^\]]+\] "(\w+)"(?: "((?:[^"\\]|\\.)*)")?((?: "(?:[^"\\]|\\.)*")*)$/;
 
-class Builder {
+class TraceBuilder {
   readonly #kinds: number[] = [];
   readonly #keys: number[] = [];
   readonly #sizes: number[] = [];
@@ -72,7 +72,7 @@ class Builder {
 
   line(line: string, where: string): void {
     if (line === '' || line.startsWith('#') || line === 'OK') return;
-    const monitored = MONITORED.exec(line);
+    const monitored = MONITOR_LINE.exec(line);
     if (monitored !== null) {
       const [, time, command = '', key, rest = ''] = monitored;
       const value =
@@ -82,7 +82,7 @@ class Builder {
           ?.replace(/^ "|"$/g, '') ?? '';
       return this.#add(command, key, byteLength(value), Number(time));
     }
-    const [, time, command, key, bytes] = OWN.exec(line) ?? [];
+    const [, time, command, key, bytes] = PLAIN_LINE.exec(line) ?? [];
     if (command === undefined || !KINDS.has(command.toLowerCase()))
       throw new UserError(
         `${where}: "${line.slice(0, 60)}" is not a valid request.`,
@@ -107,7 +107,7 @@ class Builder {
     this.#numbers.set(key, number);
     this.#kinds.push(kind);
     this.#keys.push(number);
-    this.#sizes.push(kind === READ ? 0 : (bytes ?? USUAL_BYTES));
+    this.#sizes.push(kind === READ ? 0 : (bytes ?? DEFAULT_VALUE_BYTES));
     this.#times.push(time * 1000);
   }
 
@@ -134,6 +134,6 @@ class Builder {
 }
 
 /** Returns the byte length of a string as MONITOR escapes it, where `\x00` or `\n` stands for one byte. */
-function byteLength(written: string): number {
-  return written.replace(/\\x[0-9a-f]{2}|\\./gi, '.').length;
+function byteLength(escaped: string): number {
+  return escaped.replace(/\\x[0-9a-f]{2}|\\./gi, '.').length;
 }

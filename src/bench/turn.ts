@@ -5,7 +5,7 @@ import type { Generators } from './generators.ts';
 import type { Address } from '../harness/cluster/testbed/network.ts';
 import type { LoadOrder, LoadReport } from './load/order.ts';
 import type { Mix } from './mix.ts';
-import { cpuMsOf, machineCpuMs } from './processes.ts';
+import { readCpuMs, machineCpuMs } from './processes.ts';
 import type { Store } from './store.ts';
 
 export interface Load {
@@ -41,7 +41,7 @@ export interface Turn {
 /** The bottleneck of a turn. `clients` means that nothing was saturated and the clients offered no more load. */
 export type Limit = 'replicas' | 'generators' | 'machine' | 'clients';
 
-const BUSY = 0.92;
+const SATURATED = 0.92;
 
 export async function takeTurn(
   store: Store,
@@ -51,17 +51,20 @@ export async function takeTurn(
   onStart: () => void = () => {},
 ): Promise<Turn> {
   const work = { warmMs: load.warmMs, measureMs: load.measureMs };
-  const orders = ordersFor(store, load, generators.count, work);
+  const orders = buildOrders(store, load, generators.count, work);
   const processes = await store.limit(load.cores);
   const cpu: CpuTime[] = [];
-  const look = (): void => void cpu.push(cpuTimeOf(processes));
+  const sampleCpu = (): void => void cpu.push(readCpuTime(processes));
   const timers: NodeJS.Timeout[] = [];
   const reports = await generators.run(orders, signal, () => {
-    timers.push(setTimeout(look, load.warmMs), setTimeout(look, load.warmMs + load.measureMs));
+    timers.push(
+      setTimeout(sampleCpu, load.warmMs),
+      setTimeout(sampleCpu, load.warmMs + load.measureMs),
+    );
     onStart();
   });
   for (const timer of timers) clearTimeout(timer);
-  return summed(reports, cpu, load);
+  return mergeReports(reports, cpu, load);
 }
 
 /** Writes every key once. */
@@ -72,10 +75,10 @@ export async function fillStore(
   signal: AbortSignal,
 ): Promise<void> {
   await store.limit(undefined);
-  await generators.run(ordersFor(store, load, generators.count, 'fill'), signal);
+  await generators.run(buildOrders(store, load, generators.count, 'fill'), signal);
 }
 
-function ordersFor(
+function buildOrders(
   { subject, nodes }: Store,
   { mix, clients, depth, rate, losses = 0 }: Load,
   shares: number,
@@ -104,8 +107,8 @@ interface CpuTime {
   readonly machine: number | undefined;
 }
 
-function cpuTimeOf(nodes: readonly (readonly number[])[]): CpuTime {
-  return { atMs: performance.now(), nodes: nodes.map(cpuMsOf), machine: machineCpuMs() };
+function readCpuTime(nodes: readonly (readonly number[])[]): CpuTime {
+  return { atMs: performance.now(), nodes: nodes.map(readCpuMs), machine: machineCpuMs() };
 }
 
 /** Returns the average cores used by each node and by the machine between two samples. */
@@ -116,11 +119,11 @@ function coresBetween([from, to]: readonly CpuTime[]) {
   return { nodes, machine: (to.machine - from.machine) / ms };
 }
 
-function summed(reports: readonly LoadReport[], cpu: readonly CpuTime[], load: Load): Turn {
+function mergeReports(reports: readonly LoadReport[], cpu: readonly CpuTime[], load: Load): Turn {
   const latency = new Histogram();
   for (const report of reports) latency.merge(report.latency);
-  const answered = reports.reduce((sum, each) => sum + each.answered, 0);
-  const perSecond = (answered * 1000) / load.measureMs;
+  const responses = reports.reduce((sum, each) => sum + each.answered, 0);
+  const perSecond = (responses * 1000) / load.measureMs;
   const cores = coresBetween(cpu);
   const us = (used: number): number => (used * 1e6) / Math.max(1, perSecond);
   const nodes = cores?.nodes ?? [];
@@ -138,7 +141,7 @@ function summed(reports: readonly LoadReport[], cpu: readonly CpuTime[], load: L
       all: us(nodes.reduce((sum, used) => sum + used, 0)),
       busiest: us(Math.max(...nodes)),
     },
-    limit: limitOf(
+    limit: findBottleneck(
       reports,
       nodes.map((used) => used / Math.min(1, load.cores ?? 1)),
       cores?.machine,
@@ -147,8 +150,12 @@ function summed(reports: readonly LoadReport[], cpu: readonly CpuTime[], load: L
 }
 
 /** Finds the bottleneck. `nodes` holds the fraction of its CPU limit that each node used. */
-function limitOf(reports: readonly LoadReport[], nodes: readonly number[], machine = 0): Limit {
-  if (nodes.some((used) => used >= BUSY)) return 'replicas';
-  if (reports.some(({ busy }) => busy >= BUSY)) return 'generators';
-  return machine >= BUSY * availableParallelism() ? 'machine' : 'clients';
+function findBottleneck(
+  reports: readonly LoadReport[],
+  nodes: readonly number[],
+  machine = 0,
+): Limit {
+  if (nodes.some((used) => used >= SATURATED)) return 'replicas';
+  if (reports.some(({ busy }) => busy >= SATURATED)) return 'generators';
+  return machine >= SATURATED * availableParallelism() ? 'machine' : 'clients';
 }

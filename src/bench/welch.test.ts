@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { random } from '../base/random.ts';
-import { beyond, chanceOf } from './welch.ts';
+import { twoTailedProbability, welchPValue } from './welch.ts';
 
 test.each([
   // These are two-tailed critical values from tables of Student's t-distribution.
@@ -12,7 +12,7 @@ test.each([
 ])(
   't = %f with %i degrees of freedom has a two-tailed probability of %f',
   (t, freedom, expected) => {
-    expect(beyond(t, freedom)).toBeCloseTo(expected, 4);
+    expect(twoTailedProbability(t, freedom)).toBeCloseTo(expected, 4);
   },
 );
 
@@ -26,15 +26,15 @@ test('agrees with a permutation test', () => {
     const [a, b] = [sample(0), sample(shift)];
     let further = 0;
     for (let i = 0; i < 20_000; i++) {
-      const dealt = draw.shuffle([...a, ...b]);
-      if (distance(dealt.slice(0, 12), dealt.slice(12)) >= distance(a, b)) further++;
+      const shuffled = draw.shuffle([...a, ...b]);
+      if (distance(shuffled.slice(0, 12), shuffled.slice(12)) >= distance(a, b)) further++;
     }
-    expect(Math.abs((chanceOf(a, b) as number) - further / 20_000)).toBeLessThan(0.03);
+    expect(Math.abs((welchPValue(a, b) as number) - further / 20_000)).toBeLessThan(0.03);
   }
 });
 
 test('handles a single value and samples with zero variance', () => {
-  expect(chanceOf([1], [1, 2])).toBeUndefined();
-  expect(chanceOf([1, 1], [1, 1])).toBe(1);
-  expect(chanceOf([1, 1], [2, 2])).toBe(0);
+  expect(welchPValue([1], [1, 2])).toBeUndefined();
+  expect(welchPValue([1, 1], [1, 1])).toBe(1);
+  expect(welchPValue([1, 1], [2, 2])).toBe(0);
 });

@@ -86,7 +86,7 @@ export function malformed(event: HistoryEvent, why: string): MalformedHistory {
 }
 
 /** Groups calls by key, in order of first appearance. A history without keys counts as one key. */
-export function byKey(calls: readonly Call[]): Map<KeyName, Call[]> {
+export function groupByKey(calls: readonly Call[]): Map<KeyName, Call[]> {
   return Map.groupBy(calls, ({ invoke }) => invoke.key);
 }
 
@@ -103,12 +103,12 @@ export function isFailed({ end }: Call): boolean {
 export type Id = number | string;
 
 /** Returns an ID that is equal for equal values. Numbers represent themselves, for speed. */
-export function idOf(value: Value | undefined): Id {
+export function valueId(value: Value | undefined): Id {
   return Number.isFinite(value) ? (value as number) : `${JSON.stringify(value)}`;
 }
 
 /** Describes an operation for use in a sentence, such as `append 4 (event 12)`. */
-export function said({ invoke }: Call): string {
+export function describeInvocation({ invoke }: Call): string {
   const value = invoke.value === null ? '' : ` ${JSON.stringify(invoke.value)}`;
   return `${invoke.f}${value} (event ${invoke.index})`;
 }
@@ -124,13 +124,13 @@ export function isTake({ invoke: { f } }: Call): boolean {
 }
 
 /** Returns the operation as it was invoked. */
-export function opOf(call: Call): Op {
+export function toOp(call: Call): Op {
   const { f, key, value } = call.invoke;
   return { f, key: key as number, value };
 }
 
 /** Returns the outcome of an operation, which is indeterminate if it is still open. */
-export function outcomeOf(call: Call): Outcome {
+export function toOutcome(call: Call): Outcome {
   const { end } = call;
   switch (end?.type) {
     case 'ok':
@@ -150,16 +150,16 @@ export function outcomeOf(call: Call): Outcome {
  * Returns whether the operation definitely took effect or observed a value. This holds for `ok` and for a failure that
  * reports the value it found.
  */
-export function isCertain(call: Call): boolean {
+export function isDefinite(call: Call): boolean {
   return call.end?.type === 'ok' || (call.end?.type === 'fail' && call.end.observed !== undefined);
 }
 
 /** Returns whether the operation is indeterminate, meaning that it may or may not have taken effect. */
-export function isUnknown(call: Call): boolean {
+export function isIndeterminate(call: Call): boolean {
   return call.end === undefined || call.end.type === 'info';
 }
 
 /** Returns an indeterminate copy of the operation, which weakens the history. */
-export function asUnknown(call: Call): Call {
+export function asIndeterminate(call: Call): Call {
   return { ...call, end: undefined, ret: NEVER };
 }

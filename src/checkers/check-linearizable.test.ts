@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkLinearizable } from './user-checks.ts';
 import { explain } from './explain.ts';
-import { historyOf } from './history.case.ts';
+import { parseTestHistory } from './history.case.ts';
 
 const STALE = `
   0 invoke write 1
@@ -10,7 +10,7 @@ const STALE = `
   1 ok read 0`;
 
 test('explains a failure with its key, reason and events', () => {
-  const verdict = checkLinearizable(historyOf(STALE), 'register', { init: 0 });
+  const verdict = checkLinearizable(parseTestHistory(STALE), 'register', { init: 0 });
   expect(explain(verdict)).toBe(
     [
       'invalid: nonlinearizable on key 1',
@@ -21,13 +21,13 @@ test('explains a failure with its key, reason and events', () => {
 });
 
 test('summarizes a valid or unknown verdict in one line', () => {
-  const good = historyOf(STALE.replace('read 0', 'read 1'));
+  const good = parseTestHistory(STALE.replace('read 0', 'read 1'));
   expect(explain(checkLinearizable(good, 'register'))).toBe(
     'valid: 2 operations on 1 key, zones 1 key',
   );
-  const one = historyOf('0 invoke cas [null,1]\n0 ok cas [null,1]');
+  const one = parseTestHistory('0 invoke cas [null,1]\n0 ok cas [null,1]');
   expect(explain(checkLinearizable(one, 'cas-register'))).toMatch(/weak/);
-  expect(explain(checkLinearizable(historyOf(''), 'register'))).toBe(
+  expect(explain(checkLinearizable(parseTestHistory(''), 'register'))).toBe(
     'unknown (nothing-to-check): The history contains no operations.',
   );
 });
@@ -35,7 +35,7 @@ test('summarizes a valid or unknown verdict in one line', () => {
 test('applies the limits to the search', () => {
   const busy = Array.from({ length: 9 }, (_, p) => `${p} invoke write ${p % 3}`);
   const done = busy.map((line) => line.replace('invoke', 'ok'));
-  const repeated = historyOf([...busy, '9 invoke read', '9 ok read 2', ...done].join('\n'));
+  const repeated = parseTestHistory([...busy, '9 invoke read', '9 ok read 2', ...done].join('\n'));
   expect(checkLinearizable(repeated, 'register', { init: 0, steps: 1 })).toMatchObject({
     valid: 'unknown',
     reason: 'budget',

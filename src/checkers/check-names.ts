@@ -3,11 +3,11 @@ import type { HistoryHeader } from '../history/event.ts';
 import { PROPERTIES } from './properties/properties.ts';
 
 /** The default checkers. Each runs only if the history contains data that it applies to. */
-export const USUAL_CHECKS: readonly string[] = ['linearizable', 'elle', 'divergent'];
+export const DEFAULT_CHECKERS: readonly string[] = ['linearizable', 'elle', 'divergent'];
 
 /** The names that `--checker` accepts. */
 export const CHECKER_NAMES: readonly string[] = [
-  ...USUAL_CHECKS,
+  ...DEFAULT_CHECKERS,
   ...PROPERTIES.map(({ name }) => name),
 ];
 
@@ -15,10 +15,10 @@ export const CHECKER_NAMES: readonly string[] = [
  * Returns the checkers that the header requests, plus the replica divergence check. Returns undefined if the header
  * names no property checker, in which case the defaults apply.
  */
-export function checksOf({ checks }: HistoryHeader): readonly string[] | undefined {
+export function requestedCheckers({ checks }: HistoryHeader): readonly string[] | undefined {
   if (!Array.isArray(checks)) return undefined;
   const names = checks.filter((name) => typeof name === 'string');
-  return names.every((name) => USUAL_CHECKS.includes(name))
+  return names.every((name) => DEFAULT_CHECKERS.includes(name))
     ? undefined
     : [...new Set([...names, 'divergent'])];
 }

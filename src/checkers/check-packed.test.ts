@@ -3,20 +3,20 @@ import { describe, expect, test } from 'vitest';
 import { cases } from '../base/cases.case.ts';
 import { random } from '../base/random.ts';
 import type { HistoryEvent } from '../history/event.ts';
-import { packText } from '../history/columnar/pack-text.case.ts';
+import { textToColumns } from '../history/columnar/pack-text.case.ts';
 import { parseHistory } from '../history/read.ts';
 import { callsByKey } from './calls.ts';
 import { checkHistory } from './check.ts';
-import { checkPacked } from './check-packed.ts';
-import { type Columns, isUnfit, registerColumns } from './columns.ts';
-import { packedColumns } from './packed-columns.ts';
+import { checkColumnar } from './check-packed.ts';
+import { type Columns, isInapplicable, registerColumns } from './columns.ts';
+import { splitColumnsByKey } from './packed-columns.ts';
 import { randomEvents, registerFamily } from './random-history.case.ts';
-import { understood } from './reading.ts';
+import { interpretCalls } from './reading.ts';
 
 const FAMILIES = [registerFamily(0), registerFamily(3), registerFamily(2, 7)];
 
 /** Generates JSON Lines for three keys that are used sequentially. */
-function textOf(seed: string, initial: unknown, family = registerFamily(0)): string {
+function generateText(seed: string, initial: unknown, family = registerFamily(0)): string {
   const r = random(seed);
   const events: HistoryEvent[] = [];
   for (const [i, key] of [5, 'x', 70_000].entries())
@@ -49,18 +49,19 @@ describe.each([{}, { nilRead: 'any', failedCas: 'observed' } as const])(
       const seen = { columns: 0, valid: 0, passed: 0 };
       const count = cases(240);
       for (let i = 0; i < count; i++) {
-        const text = textOf(`packed/${family.name}/${i}`, family.initial, family);
+        const text = generateText(`packed/${family.name}/${i}`, family.initial, family);
         const { history } = parseHistory(text);
-        const packed = packText(text);
-        if (packed === undefined) throw new Error(`seed ${i} was declined by the columnar reader`);
-        const keys = packedColumns(packed, family.initial, reading);
-        const calls = callsByKey(history.events).map((k) => understood(k.calls, reading).calls);
+        const columnar = textToColumns(text);
+        if (columnar === undefined)
+          throw new Error(`seed ${i} was declined by the columnar reader`);
+        const keys = splitColumnsByKey(columnar, family.initial, reading);
+        const calls = callsByKey(history.events).map((k) => interpretCalls(k.calls, reading).calls);
         const columns = calls.map((each) => registerColumns(each, family.initial));
-        expect(keys === undefined).toBe(columns.some(isUnfit));
+        expect(keys === undefined).toBe(columns.some(isInapplicable));
         if (keys === undefined) continue;
         seen.columns++;
         expect(keys.map((k) => plain(k.columns))).toEqual(columns.map((c) => plain(c as Columns)));
-        const fast = checkPacked(packed, reading);
+        const fast = checkColumnar(columnar, reading);
         const slow = checkHistory(history, reading);
         if (slow.valid === true) seen.valid++;
         if (fast === undefined) continue;
@@ -82,10 +83,10 @@ test('reports an abandoned search with the same explanation', () => {
   const seen = { unknown: 0, invalid: 0 };
   for (let i = 0; i < 600; i++) {
     const family = registerFamily(3);
-    const text = textOf(`gives up/${i}`, null, family);
-    const packed = packText(text);
+    const text = generateText(`gives up/${i}`, null, family);
+    const columnar = textToColumns(text);
     const request = { algorithm: 'frontier', limits: { steps: 2 + (i % 9) } } as const;
-    const fast = packed && checkPacked(packed, request);
+    const fast = columnar && checkColumnar(columnar, request);
     if (fast === undefined) continue;
     const slow = checkHistory(parseHistory(text).history, request);
     expect(fast.valid).toBe(slow.valid);
@@ -100,22 +101,22 @@ test('reports an abandoned search with the same explanation', () => {
 
 const HEADER = '{"hermes":1,"initial":0}\n';
 const READ = '{"process":0,"type":"invoke","f":"read","key":1,"value":null}\n';
-const OKED = '{"process":0,"type":"ok","f":"read","key":1,"value":3}\n';
+const COMPLETED = '{"process":0,"type":"ok","f":"read","key":1,"value":3}\n';
 
 test.each([
   ['a header that is not first', READ + HEADER],
   ['invalid JSON', `${READ}{"process":0,\n`],
   ['a list', `${READ}[]\n`],
-  ['a decreasing index', READ.replace('{', '{"index":4,') + OKED.replace('{', '{"index":4,')],
-  ['a decreasing time', READ.replace('{', '{"time":4,') + OKED.replace('{', '{"time":3,')],
+  ['a decreasing index', READ.replace('{', '{"index":4,') + COMPLETED.replace('{', '{"index":4,')],
+  ['a decreasing time', READ.replace('{', '{"time":4,') + COMPLETED.replace('{', '{"time":3,')],
   ['two pending operations of one process', READ + READ],
-  ['a completion without an invocation', OKED],
-  ['a different f', READ + OKED.replace('read', 'write')],
-  ['a different key', READ + OKED.replace('"key":1', '"key":2')],
-  ['an invalid value', READ + OKED.replace('3', '{"a":1}')],
+  ['a completion without an invocation', COMPLETED],
+  ['a different f', READ + COMPLETED.replace('read', 'write')],
+  ['a different key', READ + COMPLETED.replace('"key":1', '"key":2')],
+  ['an invalid value', READ + COMPLETED.replace('3', '{"a":1}')],
   ['an unknown type', READ.replace('invoke', 'maybe')],
 ])('leaves %s to the general reader', (_, text) => {
-  expect(packText(text)).toBeUndefined();
+  expect(textToColumns(text)).toBeUndefined();
 });
 
 test.each([
@@ -131,9 +132,9 @@ test.each([
   ],
 ])('reads %s', (_, line) => {
   const text = HEADER + line;
-  const packed = packText(text);
+  const columnar = textToColumns(text);
   const [event] = parseHistory(text).history.events;
-  const [key] = (packed && packedColumns(packed, 0, {})) ?? [];
+  const [key] = (columnar && splitColumnsByKey(columnar, 0, {})) ?? [];
   expect(key?.columns.values.at(-1)).toEqual(event?.value);
 });
 
@@ -141,17 +142,19 @@ test('checks final replica states, and declines those that it cannot check alone
   const sample = (node: string, value: number) =>
     `{"process":"final","type":"ok","key":1,"node":"${node}","value":${value}}\n`;
   const write = '{"process":1,"type":"invoke","f":"write","key":1,"value":3}\n';
-  const good = packText(HEADER + write + READ + OKED + sample('n1', 3) + sample('n2', 3));
-  expect(good && checkPacked(good, {})).toMatchObject({
+  const good = textToColumns(HEADER + write + READ + COMPLETED + sample('n1', 3) + sample('n2', 3));
+  expect(good && checkColumnar(good, {})).toMatchObject({
     valid: true,
     checker: 'zones 1 key; divergent 1 key',
   });
-  const split = packText(HEADER + write + READ + OKED + sample('n1', 3) + sample('n2', 0));
-  expect(split && checkPacked(split, {})).toBeUndefined();
-  expect(good && checkPacked(good, { algorithm: 'frontier', verdictOnly: true })).toMatchObject({
+  const split = textToColumns(
+    HEADER + write + READ + COMPLETED + sample('n1', 3) + sample('n2', 0),
+  );
+  expect(split && checkColumnar(split, {})).toBeUndefined();
+  expect(good && checkColumnar(good, { algorithm: 'frontier', verdictOnly: true })).toMatchObject({
     valid: true,
     checker: expect.stringContaining('frontier 1 key'),
   });
   for (const request of [{ algorithm: 'wgl' }, { verify: true }, { model: 'counter' }] as const)
-    expect(good && checkPacked(good, request)).toBeUndefined();
+    expect(good && checkColumnar(good, request)).toBeUndefined();
 });

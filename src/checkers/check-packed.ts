@@ -3,21 +3,37 @@
  * For each anomaly it lists the operations that the general checker must reread to explain it. Anything that it does
  * not support is left to the general checker.
  */
-import type { PackedHistory } from '../history/columnar/packed-history.ts';
+import type { ColumnarHistory } from '../history/columnar/packed-history.ts';
 import type { CheckRequest } from './check.ts';
-import { checksOf } from './check-names.ts';
-import { judgeDivergence } from './divergence.ts';
+import { requestedCheckers } from './check-names.ts';
+import { checkDivergence } from './divergence.ts';
 import { CAS, type Columns, WRITE } from './columns.ts';
 import { NEVER } from './calls.ts';
-import { type ColumnsAsk, type KeyOutcome, judgeBySearch, judgeByZones } from './judge-columns.ts';
-import { type KeySum, type Told, countKey, emptySum, verdictOf } from './key-sum.ts';
-import { type Conflict, culpritRow, rowsOf } from './linearizability/conflict.ts';
-import { type Planting, plantInOrder, plantInto, plantingOrder } from './linearizability/power.ts';
-import type { Reached } from './linearizability/wgl.ts';
+import {
+  type KeyCheckOptions,
+  type KeyOutcome,
+  checkKeyBySearch,
+  checkKeyByZones,
+} from './judge-columns.ts';
+import {
+  type KeySummary,
+  type VerdictContext,
+  countKey,
+  emptySummary,
+  buildVerdict,
+} from './key-sum.ts';
+import { type Conflict, culpritRow, conflictRows } from './linearizability/conflict.ts';
+import {
+  type MutationPlan,
+  mutateInOrder,
+  selfCheckKey,
+  planMutations,
+} from './linearizability/power.ts';
+import type { SearchPosition } from './linearizability/wgl.ts';
 import type { CheckProgress } from './linearizable.ts';
-import { type PackedKey, packedColumns } from './packed-columns.ts';
+import { type ColumnarKey, splitColumnsByKey } from './packed-columns.ts';
 import { suspectRows } from './packed-suspects.ts';
-import { type Undecided, gaveUp } from './undecided.ts';
+import { type Undecided, limitReached } from './undecided.ts';
 import type { Anomaly, Verdict } from './verdict.ts';
 import { decline, unlessDeclined } from './decline.ts';
 
@@ -28,7 +44,7 @@ const SUSPECTS_MAX = 20_000;
 /** The models that the columnar check supports. */
 const REGISTERS = ['register', 'cas-register'];
 
-export interface PackedRequest extends CheckRequest {
+export interface ColumnarRequest extends CheckRequest {
   /** Whether to skip building a linearization and running the self-check. */
   readonly verdictOnly?: boolean;
   /**
@@ -42,18 +58,24 @@ export interface PackedRequest extends CheckRequest {
 }
 
 /** Returns the verdict, or undefined if the history needs the general checker. */
-export function checkPacked(history: PackedHistory, request: PackedRequest): Verdict | undefined {
+export function checkColumnar(
+  history: ColumnarHistory,
+  request: ColumnarRequest,
+): Verdict | undefined {
   return unlessDeclined(() => {
-    const check = packedCheck(history, request);
-    for (const key of check.searches()) check.take(key, check.search(key));
+    const check = prepareColumnarCheck(history, request);
+    for (const key of check.checkZonesFirst()) check.record(key, check.search(key));
     return check.verdict();
   });
 }
 
 /** Prepares the check, or declines if the history cannot be checked in columnar form. */
-export function packedCheck(history: PackedHistory, request: PackedRequest): PackedCheck {
+export function prepareColumnarCheck(
+  history: ColumnarHistory,
+  request: ColumnarRequest,
+): ColumnarCheck {
   const { algorithm = 'auto', verify, partial = false } = request;
-  const checkers = request.checkers ?? checksOf(history.header);
+  const checkers = request.checkers ?? requestedCheckers(history.header);
   const model = request.model ?? history.header.model;
   if (algorithm === 'wgl') decline('--algorithm wgl was given');
   if (verify === true) decline('--verify was given');
@@ -65,19 +87,19 @@ export function packedCheck(history: PackedHistory, request: PackedRequest): Pac
   if (history.n === 0 && !partial) decline('the history has no operations');
   const initial = request.initial ?? history.header.initial ?? null;
   const keys =
-    packedColumns(history, initial, request, request.last) ??
+    splitColumnsByKey(history, initial, request, request.last) ??
     decline('not all operations are register operations');
-  if (!partial && !keys.some(({ columns }) => looks(columns)))
+  if (!partial && !keys.some(({ columns }) => hasObservation(columns)))
     decline('no operation observed a value');
   const sampled = checkers?.includes('divergent') !== false && history.final.length > 0;
-  if (sampled && !agree(history)) decline('the replica samples differ');
-  const ask = { algorithm, limits: request.limits ?? {}, prove: request.verdictOnly !== true };
-  return new PackedCheck(history, keys, request, ask, sampled);
+  if (sampled && !replicasAgree(history)) decline('the replica samples differ');
+  const options = { algorithm, limits: request.limits ?? {}, prove: request.verdictOnly !== true };
+  return new ColumnarCheck(history, keys, request, options, sampled);
 }
 
 /** Returns whether all replicas responded to the final reads with the same values. */
-function agree({ final }: PackedHistory): boolean {
-  const { anomalies, notServed } = judgeDivergence(final);
+function replicasAgree({ final }: ColumnarHistory): boolean {
+  const { anomalies, notServed } = checkDivergence(final);
   return anomalies.length === 0 && notServed.length === 0;
 }
 
@@ -85,7 +107,7 @@ function agree({ final }: PackedHistory): boolean {
  * Returns whether any completed operation observed a value, without which no violation is possible. A lone replacement
  * of the initial value is left to the general checker.
  */
-function looks({ n, f, a, ret }: Columns): boolean {
+function hasObservation({ n, f, a, ret }: Columns): boolean {
   let [done, first] = [0, false];
   for (let i = 0; i < n; i++) {
     if (ret[i] === NEVER) continue;
@@ -98,7 +120,7 @@ function looks({ n, f, a, ret }: Columns): boolean {
 }
 
 /** Returns whether a cas replaced the initial value. */
-function replacesFirst({ columns: { f, a, ret, row }, nameOf }: PackedKey): boolean {
+function replacesInitial({ columns: { f, a, ret, row }, nameOf }: ColumnarKey): boolean {
   return f.some(
     (each, i) =>
       each === CAS && a[i] === 0 && ret[i] !== NEVER && nameOf(row[i] as number) === 'cas',
@@ -108,32 +130,32 @@ function replacesFirst({ columns: { f, a, ret, row }, nameOf }: PackedKey): bool
 /**
  * A columnar check in progress. Zones check the keys that they apply to, and the rest may be searched on any thread.
  */
-export class PackedCheck {
-  readonly keys: readonly PackedKey[];
-  readonly #history: PackedHistory;
-  readonly #request: PackedRequest;
-  readonly #ask: Omit<ColumnsAsk, 'plant'>;
+export class ColumnarCheck {
+  readonly keys: readonly ColumnarKey[];
+  readonly #history: ColumnarHistory;
+  readonly #request: ColumnarRequest;
+  readonly #options: Omit<KeyCheckOptions, 'plant'>;
   readonly #sampled: boolean;
   readonly #outcomes: (KeyOutcome | undefined)[];
-  readonly #planting: Planting;
+  readonly #mutationPlan: MutationPlan;
   #done = 0;
   #invalid = false;
 
   constructor(
-    history: PackedHistory,
-    keys: readonly PackedKey[],
-    request: PackedRequest,
-    ask: Omit<ColumnsAsk, 'plant'>,
+    history: ColumnarHistory,
+    keys: readonly ColumnarKey[],
+    request: ColumnarRequest,
+    options: Omit<KeyCheckOptions, 'plant'>,
     sampled: boolean,
   ) {
     this.#history = history;
     this.keys = keys;
     this.#request = request;
-    this.#ask = ask;
+    this.#options = options;
     this.#sampled = sampled;
     this.#outcomes = keys.map(() => undefined);
     const share = history.allKeys ? keys.length / history.allKeys : 1;
-    this.#planting = plantingOrder(
+    this.#mutationPlan = planMutations(
       keys.map(({ columns }) => columns.n),
       share,
     );
@@ -141,14 +163,14 @@ export class PackedCheck {
 
   /** The event index of each row's invocation. */
   get event(): Int32Array {
-    return (this.keys[0] as PackedKey).event;
+    return (this.keys[0] as ColumnarKey).event;
   }
 
   /** Checks the keys that zones apply to, and returns the remaining ones. */
-  searches(): number[] {
+  checkZonesFirst(): number[] {
     return [...this.keys.keys()].filter((key) => {
-      const outcome = judgeByZones(this.#key(key).columns, this.asks(key));
-      if (outcome !== undefined) this.take(key, outcome);
+      const outcome = checkKeyByZones(this.#key(key).columns, this.optionsFor(key));
+      if (outcome !== undefined) this.record(key, outcome);
       return outcome === undefined;
     });
   }
@@ -156,23 +178,23 @@ export class PackedCheck {
   /** Searches one key in this thread, calling `meanwhile` periodically. */
   search(key: number, meanwhile?: () => void): KeyOutcome {
     const { onProgress } = this.#request;
-    const onReached = (at: Reached): void => {
+    const onReached = (at: SearchPosition): void => {
       onProgress?.(this.#progress(key, at));
       meanwhile?.();
     };
-    return judgeBySearch(this.#key(key).columns, this.asks(key), onReached);
+    return checkKeyBySearch(this.#key(key).columns, this.optionsFor(key), onReached);
   }
 
   /** Returns the options for checking a key. The self-check is skipped once any key is invalid. */
-  asks(key: number): ColumnsAsk {
-    const plant = this.#ask.prove && !this.#invalid && this.#planting.sure.has(key);
-    return { ...this.#ask, plant };
+  optionsFor(key: number): KeyCheckOptions {
+    const plant = this.#options.prove && !this.#invalid && this.#mutationPlan.required.has(key);
+    return { ...this.#options, plant };
   }
 
-  take(key: number, outcome: KeyOutcome): void {
+  record(key: number, outcome: KeyOutcome): void {
     this.#outcomes[key] = outcome;
     this.#done++;
-    if (outcome.answer.type !== 'invalid' || this.#invalid) return;
+    if (outcome.result.type !== 'invalid' || this.#invalid) return;
     this.#invalid = true;
     const found = this.verdict();
     if (found?.valid !== false) return;
@@ -181,92 +203,96 @@ export class PackedCheck {
     this.#request.onProgress?.(so);
   }
 
-  #progress(key: number, { at, width }: Reached): CheckProgress {
+  #progress(key: number, { at, width }: SearchPosition): CheckProgress {
     const event = this.event[at] as number;
     return { done: this.#done, of: this.keys.length, key: this.#key(key).key, event, width };
   }
 
   /** Returns the verdict on the keys checked so far, or undefined if they need the general checker. */
   verdict(): Verdict | undefined {
-    return unlessDeclined(() => verdictOf(this.sum(), this.told));
+    return unlessDeclined(() => buildVerdict(this.sum(), this.context));
   }
 
   /** The context that is needed, in addition to the summary, to build a verdict. */
-  get told(): Told {
+  get context(): VerdictContext {
     const { final, reads, nils } = this.#history;
     const silent = this.#request.nilRead === 'any' ? nils : 0;
     const sampled = this.#sampled ? new Set(final.map(({ key }) => key)).size : 0;
-    return { reads, silent, sampled, unplanted: !this.#ask.prove };
+    return { reads, silent, sampled, unplanted: !this.#options.prove };
   }
 
   /** Summarizes the keys checked so far, or declines if the result cannot be verified. */
-  sum(): KeySum {
-    const sum = emptySum(this.#history.n, this.keys.length);
+  sum(): KeySummary {
+    const sum = emptySummary(this.#history.n, this.keys.length);
     const { initial = this.#history.header.initial ?? null } = this.#request;
-    sum.beganEmpty = initial === null && this.keys.some(replacesFirst);
-    const wrong: [number, Conflict][] = [];
+    sum.beganEmpty = initial === null && this.keys.some(replacesInitial);
+    const conflicts: [number, Conflict][] = [];
     for (const [key, outcome] of this.#outcomes.entries()) {
       if (outcome === undefined) continue;
-      const { answer } = outcome;
+      const { result: answer } = outcome;
       countKey(sum, outcome);
-      if (answer.type === 'invalid') wrong.push([key, answer.conflict]);
+      if (answer.type === 'invalid') conflicts.push([key, answer.conflict]);
       else if (answer.type === 'undecided' || answer.type === 'lost')
         sum.undecided.push(this.#undecided(key, answer));
       else if (answer.type !== 'valid') decline('the result for a key could not be verified');
     }
-    if (wrong.length > 0) return { ...sum, anomalies: this.#anomalies(wrong) };
-    if (sum.undecided.length > 0 || !this.#ask.prove) return sum;
-    const power = plantInOrder(this.#planting, (key) => {
+    if (conflicts.length > 0) return { ...sum, anomalies: this.#anomalies(conflicts) };
+    if (sum.undecided.length > 0 || !this.#options.prove) return sum;
+    const power = mutateInOrder(this.#mutationPlan, (key) => {
       const { by, power: known } = this.#outcomes[key] as KeyOutcome;
       const { columns } = this.#key(key);
-      return known ?? plantInto({ by, answer: { type: 'valid', order: [] }, columns });
+      return known ?? selfCheckKey({ by, answer: { type: 'valid', order: [] }, columns });
     });
     if (power.found < power.planted) decline('the self-check missed a violation');
     return { ...sum, ...power };
   }
 
-  #key(key: number): PackedKey {
-    return this.keys[key] as PackedKey;
+  #key(key: number): ColumnarKey {
+    return this.keys[key] as ColumnarKey;
   }
 
-  #undecided(at: number, answer: AnswerOf<'undecided' | 'lost'>): Undecided {
+  #undecided(at: number, answer: ResultOfType<'undecided' | 'lost'>): Undecided {
     const { key, nameOf } = this.#key(at);
     if (answer.type === 'undecided')
-      return gaveUp(key, { f: nameOf(answer.at), index: this.event[answer.at] as number }, answer);
+      return limitReached(
+        key,
+        { f: nameOf(answer.at), index: this.event[answer.at] as number },
+        answer,
+      );
     const { reason, why, at: last } = answer;
     const detail = last && { event: this.event[last.at] as number, width: last.width };
     return { key, reason, why, detail };
   }
 
   /** Builds the anomalies. Each lists all operations of its key, until the total reaches the limit. */
-  #anomalies(wrong: readonly (readonly [number, Conflict])[]): Anomaly[] {
-    let room = this.#request.explainMax ?? EXPLAIN_MAX;
-    return wrong.map(([at, conflict]) => {
+  #anomalies(conflicts: readonly (readonly [number, Conflict])[]): Anomaly[] {
+    let budget = this.#request.explainMax ?? EXPLAIN_MAX;
+    return conflicts.map(([at, conflict]) => {
       const key = this.#key(at);
-      const whole = key.operations <= room;
-      if (whole) room -= key.operations;
+      const whole = key.operations <= budget;
+      if (whole) budget -= key.operations;
       return this.#anomaly(key, conflict, whole);
     });
   }
 
   /** Builds a preliminary anomaly from the columns, listing the operations to reread. */
-  #anomaly(judged: PackedKey, conflict: Conflict, whole: boolean): Anomaly {
-    const { key, columns, operations, failed, event } = judged;
+  #anomaly(checkedKey: ColumnarKey, conflict: Conflict, whole: boolean): Anomaly {
+    const { key, columns, operations, failed, event } = checkedKey;
     const row = culpritRow(conflict);
-    const named = new Set([row, ...rowsOf(conflict)]);
+    const named = new Set([row, ...conflictRows(conflict)]);
     const more = whole ? [...columns.row] : suspectRows(columns, [...named], SUSPECTS_MAX);
     // A value with no writer may come from a failed write.
-    const unmade =
+    const failedWrites =
       (whole || conflict.kind === 'phantom') && failed.length <= EXPLAIN_MAX ? failed : [];
     const i = columns.row.indexOf(row);
     const value = columns.values[(columns.f[i] === CAS ? columns.b : columns.a)[i] as number];
-    const became = columns.ret[i] === NEVER ? 'indeterminate' : 'completed';
+    const status = columns.ret[i] === NEVER ? 'indeterminate' : 'completed';
     return {
       type: 'nonlinearizable',
       ...(key !== undefined && { key }),
-      why: `No linearization explains the ${judged.nameOf(row)} (${JSON.stringify(value)}, ${became}) at event ${event[row]}.`,
+      why: `No linearization explains the ${checkedKey.nameOf(row)} (${JSON.stringify(value)}, ${status}) at event ${event[row]}.`,
       operations: [...named].map((each) => event[each] as number),
-      optional: [...(more ?? []), ...unmade]
+      optional: [...(more ?? []), ...failedWrites]
         .filter((r) => !named.has(r))
         .map((r) => event[r] as number),
       detail: { event: event[row] as number, of: operations, ...(whole && { whole }) },
@@ -274,4 +300,4 @@ export class PackedCheck {
   }
 }
 
-type AnswerOf<T> = Extract<KeyOutcome['answer'], { readonly type: T }>;
+type ResultOfType<T> = Extract<KeyOutcome['result'], { readonly type: T }>;

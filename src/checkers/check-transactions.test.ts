@@ -42,7 +42,7 @@ class Store {
   }
 }
 
-async function historyOf(locks: boolean) {
+async function recordHistory(locks: boolean) {
   const store = new Store(locks);
   const { run, history } = record();
   let next = 0;
@@ -64,13 +64,17 @@ async function historyOf(locks: boolean) {
 
 describe('a list store', () => {
   test('is strictly serializable with a lock, and passes the self-check', async () => {
-    const verdict = checkTransactions(await historyOf(true), { models: ['strict-serializable'] });
+    const verdict = checkTransactions(await recordHistory(true), {
+      models: ['strict-serializable'],
+    });
     expect(verdict.valid, explain(verdict)).toBe(true);
     expect(verdict).toMatchObject({ operations: 40, power: { planted: expect.any(Number) } });
   });
 
   test('loses updates without a lock, which snapshot isolation forbids', async () => {
-    const verdict = checkTransactions(await historyOf(false), { models: ['snapshot-isolation'] });
+    const verdict = checkTransactions(await recordHistory(false), {
+      models: ['snapshot-isolation'],
+    });
     expect(verdict.valid, explain(verdict)).toBe(false);
     expect(explain(verdict)).toMatch(/invalid: [\w-]+ on key/);
     expect(verdict.consistency?.refuted).toEqual(['snapshot-isolation']);
@@ -78,7 +82,7 @@ describe('a list store', () => {
 
   test('rejects a consistency model that no history could violate', async () => {
     for (const name of ['linearizable', 'causal', 'snapshot isolation', '']) {
-      const verdict = checkTransactions(await historyOf(false), {
+      const verdict = checkTransactions(await recordHistory(false), {
         models: [name as ConsistencyModel],
       });
       expect(verdict).toMatchObject({ valid: 'unknown', reason: 'not-applicable' });

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { FinalSample, History } from '../history/event.ts';
 import { checkHistory, joinVerdicts } from './check.ts';
 import type { Model } from './checker.ts';
-import { historyOf } from './history.case.ts';
+import { parseTestHistory } from './history.case.ts';
 import type { CheckProgress } from './linearizable.ts';
 import { worst } from './verdict.ts';
 
@@ -30,7 +30,7 @@ const REPEATED = `
 
 describe('checking a whole history', () => {
   test('uses the best algorithm for each key and reports the linearization and self-check', () => {
-    const verdict = checkHistory(historyOf(`${GOOD}${ADDS}${REPEATED}`));
+    const verdict = checkHistory(parseTestHistory(`${GOOD}${ADDS}${REPEATED}`));
     expect(verdict).toMatchObject({
       valid: true,
       checker: 'zones 1 key; chain 1 key; frontier 1 key, widest 1',
@@ -46,7 +46,7 @@ describe('checking a whole history', () => {
   });
 
   test('reports an invalid key with its operations and the reason', () => {
-    const verdict = checkHistory(historyOf(`${STALE}${ADDS}`));
+    const verdict = checkHistory(parseTestHistory(`${STALE}${ADDS}`));
     expect(verdict).toMatchObject({
       valid: false,
       anomalies: [{ type: 'nonlinearizable', key: 1, operations: [0, 4, 6], optional: [] }],
@@ -54,7 +54,7 @@ describe('checking a whole history', () => {
   });
 
   test('honors the requested algorithm, and zones decline keys that they cannot check', () => {
-    const history = historyOf(REPEATED);
+    const history = parseTestHistory(REPEATED);
     expect(checkHistory(history, { algorithm: 'wgl' })).toMatchObject({
       valid: true,
       checker: 'wgl 1 key',
@@ -64,27 +64,35 @@ describe('checking a whole history', () => {
       reason: 'not-applicable',
       why: 'key 3 cannot be checked with zones: a value is written twice.',
     });
-    expect(checkHistory(historyOf(STALE), { algorithm: 'wgl' })).toMatchObject({
+    expect(checkHistory(parseTestHistory(STALE), { algorithm: 'wgl' })).toMatchObject({
       valid: false,
       anomalies: [{ detail: { algorithm: 'wgl', confirmed: true } }],
     });
   });
 
   test('returns unknown with the position and concurrency when a limit is reached', () => {
-    const verdict = checkHistory(historyOf(STALE), { algorithm: 'wgl', limits: { steps: 2 } });
+    const verdict = checkHistory(parseTestHistory(STALE), {
+      algorithm: 'wgl',
+      limits: { steps: 2 },
+    });
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'budget', detail: { key: 1 } });
-    const memory = checkHistory(historyOf(STALE), { algorithm: 'wgl', limits: { bytes: 10 } });
+    const memory = checkHistory(parseTestHistory(STALE), {
+      algorithm: 'wgl',
+      limits: { bytes: 10 },
+    });
     expect(memory).toMatchObject({ valid: 'unknown', reason: 'memory' });
     expect(memory.valid === 'unknown' && memory.why).toMatch(/memory limit/);
   });
 
   test('never returns valid if nothing was observed', () => {
     const nothing = { valid: 'unknown', reason: 'nothing-to-check' };
-    expect(checkHistory(historyOf(''))).toMatchObject(nothing);
-    expect(checkHistory(historyOf('0 invoke write 1\n0 ok write 1'))).toMatchObject(nothing);
-    expect(checkHistory(historyOf('0 invoke read\n0 info read'))).toMatchObject(nothing);
-    expect(checkHistory(historyOf(''), { model: COUNTING })).toMatchObject(nothing);
-    expect(checkHistory(historyOf(GOOD), { checkers: ['divergent'] })).toMatchObject(nothing);
+    expect(checkHistory(parseTestHistory(''))).toMatchObject(nothing);
+    expect(checkHistory(parseTestHistory('0 invoke write 1\n0 ok write 1'))).toMatchObject(nothing);
+    expect(checkHistory(parseTestHistory('0 invoke read\n0 info read'))).toMatchObject(nothing);
+    expect(checkHistory(parseTestHistory(''), { model: COUNTING })).toMatchObject(nothing);
+    expect(checkHistory(parseTestHistory(GOOD), { checkers: ['divergent'] })).toMatchObject(
+      nothing,
+    );
   });
 
   test('treats reads of empty lists as list reads rather than as unwritten values', () => {
@@ -93,58 +101,58 @@ describe('checking a whole history', () => {
       0 ok read []
       1 invoke read
       1 ok read []`;
-    expect(checkHistory(historyOf(reads)).valid).toBe(true);
+    expect(checkHistory(parseTestHistory(reads)).valid).toBe(true);
     const phantom = reads.replaceAll('[]', '["001"]');
-    expect(checkHistory(historyOf(phantom)).valid).toBe(false);
+    expect(checkHistory(parseTestHistory(phantom)).valid).toBe(false);
   });
 
   test('marks the verdict as weak if no observation could have been wrong', () => {
-    const one = historyOf('0 invoke cas [null,1]\n0 ok cas [null,1]');
+    const one = parseTestHistory('0 invoke cas [null,1]\n0 ok cas [null,1]');
     expect(checkHistory(one)).toMatchObject({ valid: true, weak: true });
   });
 
   test('takes the initial value from the request, then the header, and otherwise treats it as absent', () => {
     const reads = '0 invoke read\n0 ok read 5';
-    expect(checkHistory(historyOf(reads)).valid).toBe(false);
-    expect(checkHistory(historyOf(reads, { initial: 5 })).valid).toBe(true);
-    expect(checkHistory(historyOf(reads, { initial: 4 }), { initial: 5 }).valid).toBe(true);
+    expect(checkHistory(parseTestHistory(reads)).valid).toBe(false);
+    expect(checkHistory(parseTestHistory(reads, { initial: 5 })).valid).toBe(true);
+    expect(checkHistory(parseTestHistory(reads, { initial: 4 }), { initial: 5 }).valid).toBe(true);
   });
 
   test('returns unknown for an inapplicable or unrecognized model', () => {
-    expect(checkHistory(historyOf(GOOD, { model: 'append-list' }))).toMatchObject({
+    expect(checkHistory(parseTestHistory(GOOD, { model: 'append-list' }))).toMatchObject({
       reason: 'not-applicable',
       why: 'The append-list model does not support the operation "write" (event 0); it supports append, read.',
     });
-    expect(checkHistory(historyOf(GOOD, { model: 'heap' }))).toMatchObject({
+    expect(checkHistory(parseTestHistory(GOOD, { model: 'heap' }))).toMatchObject({
       reason: 'not-applicable',
       why: 'Unknown model "heap".',
     });
-    expect(checkHistory(historyOf('0 invoke shove 1\n0 ok shove 1'))).toMatchObject({
+    expect(checkHistory(parseTestHistory('0 invoke shove 1\n0 ok shove 1'))).toMatchObject({
       reason: 'not-applicable',
     });
-    expect(checkHistory(historyOf('0 invoke cas 4\n0 ok cas 4'))).toMatchObject({
+    expect(checkHistory(parseTestHistory('0 invoke cas 4\n0 ok cas 4'))).toMatchObject({
       reason: 'not-applicable',
       why: 'A cas takes [old, new], but event 0 has 4.',
     });
-    expect(checkHistory(historyOf('0 invoke add "x"\n0 ok add "x"'))).toMatchObject({
+    expect(checkHistory(parseTestHistory('0 invoke add "x"\n0 ok add "x"'))).toMatchObject({
       reason: 'not-applicable',
       why: 'An add to a register takes a number, but event 0 has "x".',
     });
-    expect(checkHistory(historyOf(GOOD), { checkers: ['mine'] })).toMatchObject({
+    expect(checkHistory(parseTestHistory(GOOD), { checkers: ['mine'] })).toMatchObject({
       reason: 'not-applicable',
       why: 'Unknown checker "mine".',
     });
   });
 
   test('confirms small keys by brute force on request', () => {
-    expect(checkHistory(historyOf(STALE), { verify: true }).valid).toBe(false);
-    expect(checkHistory(historyOf(`${GOOD}${ADDS}`), { verify: true }).valid).toBe(true);
+    expect(checkHistory(parseTestHistory(STALE), { verify: true }).valid).toBe(false);
+    expect(checkHistory(parseTestHistory(`${GOOD}${ADDS}`), { verify: true }).valid).toBe(true);
   });
 
   test('reports progress after each key', () => {
-    const told: CheckProgress[] = [];
-    checkHistory(historyOf(`${GOOD}${ADDS}`), { onProgress: (p) => told.push(p) });
-    expect(told).toEqual([
+    const reports: CheckProgress[] = [];
+    checkHistory(parseTestHistory(`${GOOD}${ADDS}`), { onProgress: (p) => reports.push(p) });
+    expect(reports).toEqual([
       { done: 1, of: 2 },
       { done: 2, of: 2 },
     ]);
@@ -170,8 +178,8 @@ describe('a custom model', () => {
     0 ok tick key=2 result=${second}`;
 
   test('checks the history as a single object', () => {
-    expect(checkHistory(historyOf(ticks(2)), { model: COUNTING }).valid).toBe(true);
-    expect(checkHistory(historyOf(ticks(1)), { model: COUNTING })).toMatchObject({
+    expect(checkHistory(parseTestHistory(ticks(2)), { model: COUNTING }).valid).toBe(true);
+    expect(checkHistory(parseTestHistory(ticks(1)), { model: COUNTING })).toMatchObject({
       valid: false,
       anomalies: [{ operations: [0, 2], detail: { confirmed: true } }],
     });
@@ -179,16 +187,16 @@ describe('a custom model', () => {
 
   test('can partition the history into independent parts', () => {
     const parted = { ...COUNTING, partition: (op: { key: number }) => String(op.key) };
-    expect(checkHistory(historyOf(ticks(1)), { model: parted }).valid).toBe(true);
+    expect(checkHistory(parseTestHistory(ticks(1)), { model: parted }).valid).toBe(true);
     const partly = {
       ...COUNTING,
       partition: (op: { key: number }) => (op.key === 1 ? 'a' : undefined),
     };
-    expect(checkHistory(historyOf(ticks(1)), { model: partly }).valid).toBe(false);
+    expect(checkHistory(parseTestHistory(ticks(1)), { model: partly }).valid).toBe(false);
   });
 
   test('yields unknown rather than valid if it throws', () => {
-    expect(checkHistory(historyOf(GOOD), { model: COUNTING })).toMatchObject({
+    expect(checkHistory(parseTestHistory(GOOD), { model: COUNTING })).toMatchObject({
       valid: 'unknown',
       reason: 'crashed-check',
       why: 'The checker crashed: only ticks',
@@ -198,7 +206,7 @@ describe('a custom model', () => {
 
 describe('an inconsistent checker result yields unknown', () => {
   /** Returns a model that accepts the first `yes` steps and rejects the rest. */
-  const fickle = (yes: number): Model<number> => {
+  const acceptThenReject = (yes: number): Model<number> => {
     let left = yes;
     return {
       name: 'fickle',
@@ -211,7 +219,7 @@ describe('an inconsistent checker result yields unknown', () => {
   const two = '0 invoke tick\n0 ok tick\n0 invoke tick\n0 ok tick';
 
   test('if the linearization fails verification', () => {
-    const verdict = checkHistory(historyOf(two), { model: fickle(3) });
+    const verdict = checkHistory(parseTestHistory(two), { model: acceptThenReject(3) });
     expect(verdict).toMatchObject(broken);
     expect(verdict.valid === 'unknown' && verdict.why).toMatch(
       /failed verification: tick \(event 2\)/,
@@ -219,19 +227,24 @@ describe('an inconsistent checker result yields unknown', () => {
   });
 
   test('if brute force disagrees', () => {
-    const verdict = checkHistory(historyOf(two), { model: fickle(4), verify: true });
+    const verdict = checkHistory(parseTestHistory(two), {
+      model: acceptThenReject(4),
+      verify: true,
+    });
     expect(verdict).toMatchObject(broken);
     expect(verdict.valid === 'unknown' && verdict.why).toMatch(
       /Brute force disagrees about the history/,
     );
-    const no = checkHistory(historyOf(two), { model: fickle(0), verify: true });
+    const no = checkHistory(parseTestHistory(two), { model: acceptThenReject(0), verify: true });
     expect(no.valid).toBe(false);
-    const late: Model<number> = { ...fickle(0), step: moody() };
-    expect(checkHistory(historyOf(two), { model: late, verify: true })).toMatchObject(broken);
+    const late: Model<number> = { ...acceptThenReject(0), step: rejectThenAccept() };
+    expect(checkHistory(parseTestHistory(two), { model: late, verify: true })).toMatchObject(
+      broken,
+    );
   });
 
   /** Returns a step function that rejects its first call and accepts the rest. */
-  function moody(): (s: number) => number | undefined {
+  function rejectThenAccept(): (s: number) => number | undefined {
     let no = 1;
     return (s) => (no-- > 0 ? undefined : s + 1);
   }
@@ -250,7 +263,7 @@ describe('final replica states', () => {
     time: 0,
     ...more,
   });
-  const check = (...final: FinalSample[]) => checkHistory(historyOf(GOOD, {}, final));
+  const check = (...final: FinalSample[]) => checkHistory(parseTestHistory(GOOD, {}, final));
 
   test('leave the verdict unchanged if they agree', () => {
     expect(check(sample('n1'), sample('n2'))).toMatchObject({
@@ -304,9 +317,9 @@ describe('final replica states', () => {
 });
 
 test('combines verdicts by taking the worst', () => {
-  const valid = checkHistory(historyOf(GOOD));
-  const invalid = checkHistory(historyOf(STALE));
-  const unknown = checkHistory(historyOf(''));
+  const valid = checkHistory(parseTestHistory(GOOD));
+  const invalid = checkHistory(parseTestHistory(STALE));
+  const unknown = checkHistory(parseTestHistory(''));
   expect(worst([valid, invalid, unknown])).toBe(false);
   expect(worst([valid, unknown])).toBe('unknown');
   expect(worst([valid])).toBe(true);
@@ -320,12 +333,12 @@ test('combines verdicts by taking the worst', () => {
 });
 
 test('returns unknown with a reason for a malformed history', () => {
-  expect(checkHistory(historyOf('0 ok read 3'))).toMatchObject({
+  expect(checkHistory(parseTestHistory('0 ok read 3'))).toMatchObject({
     valid: 'unknown',
     reason: 'not-applicable',
     why: 'The history is malformed: event 0: an "ok" for process 0, which has no open operation.',
   });
-  expect(checkHistory(historyOf('0 invoke read\n0 invoke read')).valid).toBe('unknown');
+  expect(checkHistory(parseTestHistory('0 invoke read\n0 invoke read')).valid).toBe('unknown');
 });
 
 test('never throws on garbage and never returns valid without an operation', () => {

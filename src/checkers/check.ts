@@ -5,15 +5,15 @@
  */
 import type { History } from '../history/event.ts';
 import { MalformedHistory } from './calls.ts';
-import { CHECKER_NAMES, USUAL_CHECKS, checksOf } from './check-names.ts';
-import { judgeDivergence } from './divergence.ts';
-import { type TransactionsRequest, judgeTransactions } from './elle/judge-transactions.ts';
+import { CHECKER_NAMES, DEFAULT_CHECKERS, requestedCheckers } from './check-names.ts';
+import { checkDivergence } from './divergence.ts';
+import { type TransactionsRequest, checkTxnHistory } from './elle/judge-transactions.ts';
 import { isTxnKind } from '../history/columnar/txns.ts';
-import { type LinearizableRequest, judgeLinearizable } from './linearizable.ts';
-import { judgeProperty } from './properties/judge-property.ts';
-import { propertyNamed } from './properties/properties.ts';
-import { notJudged } from './undecided.ts';
-import type { Invalid, Judged, Unknown, Valid, Verdict } from './verdict.ts';
+import { type LinearizableRequest, checkLinearizability } from './linearizable.ts';
+import { checkProperty } from './properties/judge-property.ts';
+import { findProperty } from './properties/properties.ts';
+import { unknownVerdict } from './undecided.ts';
+import type { Invalid, VerdictBase, Unknown, Valid, Verdict } from './verdict.ts';
 
 export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequest, 'kind'> {
   /** The checkers to run. Defaults to those in the header, or else to all that apply to the history. */
@@ -25,39 +25,40 @@ export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequ
  * clock.
  */
 export function checkHistory(history: History, request: CheckRequest = {}): Verdict {
-  const wanted = request.checkers ?? checksOf(history.header) ?? USUAL_CHECKS;
-  const odd = wanted.find((name) => !CHECKER_NAMES.includes(name));
-  if (odd !== undefined) return notJudged('not-applicable', `Unknown checker "${odd}".`);
+  const checkers = request.checkers ?? requestedCheckers(history.header) ?? DEFAULT_CHECKERS;
+  const unknownName = checkers.find((name) => !CHECKER_NAMES.includes(name));
+  if (unknownName !== undefined)
+    return unknownVerdict('not-applicable', `Unknown checker "${unknownName}".`);
   try {
     const verdicts: Verdict[] = [];
     const model = request.model ?? history.header.model;
     // Transactions are checked with Elle's rules. Other checkers run only if they are requested by name.
     const txns = isTxnKind(model);
-    if (wanted.includes('elle') && (txns || request.checkers !== undefined))
-      verdicts.push(judgeTransactions(history, { ...request, ...(txns && { kind: model }) }));
-    if (wanted.includes('linearizable') && !(txns && wanted.includes('elle')))
-      verdicts.push(judgeLinearizable(history, request));
-    for (const property of wanted.map(propertyNamed))
-      if (property !== undefined) verdicts.push(judgeProperty(history, property, request));
-    const replicas = wanted.includes('divergent') ? divergence(history) : undefined;
+    if (checkers.includes('elle') && (txns || request.checkers !== undefined))
+      verdicts.push(checkTxnHistory(history, { ...request, ...(txns && { kind: model }) }));
+    if (checkers.includes('linearizable') && !(txns && checkers.includes('elle')))
+      verdicts.push(checkLinearizability(history, request));
+    for (const property of checkers.map(findProperty))
+      if (property !== undefined) verdicts.push(checkProperty(history, property, request));
+    const replicas = checkers.includes('divergent') ? checkReplicas(history) : undefined;
     if (replicas !== undefined) verdicts.push(replicas);
     return verdicts.length === 0
-      ? notJudged('nothing-to-check', 'No final samples of the replicas were recorded.')
+      ? unknownVerdict('nothing-to-check', 'No final samples of the replicas were recorded.')
       : joinVerdicts(verdicts);
   } catch (error) {
     if (error instanceof MalformedHistory)
-      return notJudged('not-applicable', `The history is malformed: ${error.message}`);
+      return unknownVerdict('not-applicable', `The history is malformed: ${error.message}`);
     const message = error instanceof Error ? error.message : String(error);
-    return notJudged('crashed-check', `The checker crashed: ${message}`);
+    return unknownVerdict('crashed-check', `The checker crashed: ${message}`);
   }
 }
 
 /** Combines several verdicts on one history into the worst of them, keeping all anomalies. */
 export function joinVerdicts(verdicts: readonly Verdict[]): Verdict {
   const first = verdicts[0];
-  if (first === undefined) return notJudged('nothing-to-check', 'Nothing was checked.');
+  if (first === undefined) return unknownVerdict('nothing-to-check', 'Nothing was checked.');
   const consistency = verdicts.find((v) => v.consistency !== undefined)?.consistency;
-  const judged = {
+  const summary = {
     checker: verdicts.map((v) => v.checker).join('; '),
     operations: Math.max(...verdicts.map((v) => v.operations)),
     keys: Math.max(...verdicts.map((v) => v.keys)),
@@ -67,25 +68,25 @@ export function joinVerdicts(verdicts: readonly Verdict[]): Verdict {
   };
   const invalid = verdicts.filter((v): v is Invalid => v.valid === false);
   if (invalid.length > 0)
-    return { ...judged, valid: false, anomalies: invalid.flatMap((v) => v.anomalies) };
+    return { ...summary, valid: false, anomalies: invalid.flatMap((v) => v.anomalies) };
   const undecided = verdicts.find((v): v is Unknown => v.valid === 'unknown');
-  if (undecided !== undefined) return { ...undecided, ...judged };
+  if (undecided !== undefined) return { ...undecided, ...summary };
   const { onlyProperties: _, ...rest } = first;
-  return { ...rest, ...judged, ...joinPower(verdicts as readonly Valid[]) };
+  return { ...rest, ...summary, ...joinSelfChecks(verdicts as readonly Valid[]) };
 }
 
 function joinProperties(
   verdicts: readonly Verdict[],
-): Pick<Judged, 'properties' | 'onlyProperties'> {
+): Pick<VerdictBase, 'properties' | 'onlyProperties'> {
   const properties = verdicts.flatMap((v) => v.properties ?? []);
   if (properties.length === 0) return {};
-  const judging = verdicts.filter(({ operations }) => operations > 0);
-  const only = judging.every((v) => v.onlyProperties === true);
+  const nonEmpty = verdicts.filter(({ operations }) => operations > 0);
+  const only = nonEmpty.every((v) => v.onlyProperties === true);
   return { properties, ...(only && { onlyProperties: true }) };
 }
 
 /** Sums the self-check results. The combined verdict is weak if any of the verdicts is. */
-function joinPower(verdicts: readonly Valid[]): Pick<Valid, 'power' | 'weak'> {
+function joinSelfChecks(verdicts: readonly Valid[]): Pick<Valid, 'power' | 'weak'> {
   const powers = verdicts.flatMap(({ power }) => power ?? []);
   const sum = (of: 'planted' | 'found'): number => powers.reduce((n, power) => n + power[of], 0);
   return {
@@ -94,21 +95,21 @@ function joinPower(verdicts: readonly Valid[]): Pick<Valid, 'power' | 'weak'> {
   };
 }
 
-function divergence(history: History): Verdict | undefined {
+function checkReplicas(history: History): Verdict | undefined {
   if (history.final === undefined || history.final.length === 0) return undefined;
-  const { anomalies, notServed } = judgeDivergence(history.final);
+  const { anomalies, notServed } = checkDivergence(history.final);
   const keys = new Set(history.final.map((sample) => sample.key)).size;
-  const judged = {
+  const summary = {
     checker: `divergent ${keys} ${keys === 1 ? 'key' : 'keys'}`,
     operations: 0,
     keys,
   };
-  if (anomalies.length > 0) return { ...judged, valid: false, anomalies };
+  if (anomalies.length > 0) return { ...summary, valid: false, anomalies };
   const [missing] = notServed;
-  if (missing === undefined) return { ...judged, valid: true };
+  if (missing === undefined) return { ...summary, valid: true };
   const more = notServed.length > 1 ? ` (and ${notServed.length - 1} more)` : '';
   return {
-    ...judged,
+    ...summary,
     valid: 'unknown',
     reason: 'not-served',
     why: `After all faults were healed, ${missing.node} did not serve key ${missing.key}${more}: ${missing.why}`,

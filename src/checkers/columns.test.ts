@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { callsByKey } from './calls.ts';
-import { CAS, READ, WRITE, isUnfit, registerColumns } from './columns.ts';
-import { eventsOf } from './history.case.ts';
+import { CAS, READ, WRITE, isInapplicable, registerColumns } from './columns.ts';
+import { parseEvents } from './history.case.ts';
 
 /** Formats the columns of one key as strings. */
-function words(text: string, initial: number | null = null): string[] | string {
-  const columns = registerColumns(callsByKey(eventsOf(text))[0]?.calls ?? [], initial);
-  if (isUnfit(columns)) return columns.unfit;
+function formatColumns(text: string, initial: number | null = null): string[] | string {
+  const columns = registerColumns(callsByKey(parseEvents(text))[0]?.calls ?? [], initial);
+  if (isInapplicable(columns)) return columns.unfit;
   const value = (id: number | undefined) => JSON.stringify(columns.values[id as number]);
   return Array.from({ length: columns.n }, (_, i) => {
     const lost = columns.ret[i] === 0x7fff_ffff ? '?' : '';
@@ -58,20 +58,19 @@ test.each([
   ['0 invoke delete\n0 ok delete result=1', 'a delete that removed an unknown value'],
   ['0 invoke append "a"\n0 ok append "a"', 'an operation "append"'],
 ])('%j', (text, expected) => {
-  expect(words(text)).toEqual(expected);
+  expect(formatColumns(text)).toEqual(expected);
 });
 
 test('treats absent and 0 as equal on a key with adds', () => {
-  expect(words('0 invoke add 1\n0 ok add 1 result=1\n0 invoke read\n0 ok read null')).toEqual([
-    '0→1',
-    'read 0',
-  ]);
+  expect(
+    formatColumns('0 invoke add 1\n0 ok add 1 result=1\n0 invoke read\n0 ok read null'),
+  ).toEqual(['0→1', 'read 0']);
 });
 
 test('assigns equal values the same ID, and the initial value ID 0', () => {
   const text =
     '0 invoke write [1,{"b64":"/w=="}]\n0 ok write\n0 invoke read\n0 ok read [1,{"b64":"/w=="}]';
-  const columns = registerColumns(callsByKey(eventsOf(text))[0]?.calls ?? [], 7);
+  const columns = registerColumns(callsByKey(parseEvents(text))[0]?.calls ?? [], 7);
   expect(columns).toMatchObject({ values: [7, [1, { b64: '/w==' }]] });
-  expect(!isUnfit(columns) && [...columns.a]).toEqual([1, 1]);
+  expect(!isInapplicable(columns) && [...columns.a]).toEqual([1, 1]);
 });

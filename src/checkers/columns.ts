@@ -6,7 +6,7 @@
  * dropped. docs/reference/histories.md specifies the operations.
  */
 import type { Value } from '../base/operation.ts';
-import { type Call, NEVER, isUnknown } from './calls.ts';
+import { type Call, NEVER, isIndeterminate } from './calls.ts';
 
 export const READ = 0;
 export const WRITE = 1;
@@ -37,7 +37,7 @@ export interface Columns {
 export type PerOperation = Pick<Columns, 'f' | 'a' | 'b' | 'call' | 'ret' | 'row'>;
 
 /** Allocates empty columns for `n` operations. */
-export function roomFor(n: number): PerOperation {
+export function allocateColumns(n: number): PerOperation {
   return {
     f: new Uint8Array(n),
     a: new Int32Array(n),
@@ -49,7 +49,7 @@ export function roomFor(n: number): PerOperation {
 }
 
 /** Returns a view of a range of the columns. */
-export function partOf(
+export function sliceColumns(
   { f, a, b, call, ret, row }: PerOperation,
   from: number,
   to: number,
@@ -68,7 +68,7 @@ export function partOf(
  * Returns the prefix of `n` operations, treating those still open at its end as indeterminate. The prefix is
  * linearizable if the whole key is.
  */
-export function firstOf(columns: Columns, n: number): Columns {
+export function prefixColumns(columns: Columns, n: number): Columns {
   const end = columns.call[n] as number;
   const { f, ret } = columns;
   const rows = Int32Array.from({ length: n }, (_, i) => i).filter(
@@ -76,7 +76,7 @@ export function firstOf(columns: Columns, n: number): Columns {
   );
   const of = (column: Int32Array): Int32Array => rows.map((i) => column[i] as number);
   const [a, b] = [of(columns.a), of(columns.b)];
-  return changed(columns, {
+  return withColumns(columns, {
     n: rows.length,
     f: Uint8Array.from(rows, (i) => f[i] as number),
     a,
@@ -89,7 +89,7 @@ export function firstOf(columns: Columns, n: number): Columns {
 }
 
 /** Returns a copy with some columns replaced. `values` is computed lazily. */
-export function changed(columns: Columns, changes: Partial<Omit<Columns, 'values'>>): Columns {
+export function withColumns(columns: Columns, changes: Partial<Omit<Columns, 'values'>>): Columns {
   const { n, f, a, b, call, ret, row, size } = columns;
   return {
     ...{ n, f, a, b, call, ret, row, size },
@@ -105,16 +105,16 @@ function larger(x: number, y: number): number {
 }
 
 /** The reason why an algorithm does not apply. */
-export interface Unfit {
+export interface Inapplicable {
   readonly unfit: string;
 }
 
-export function isUnfit(x: object): x is Unfit {
+export function isInapplicable(x: object): x is Inapplicable {
   return 'unfit' in x;
 }
 
 /** Returns whether the key has an `add`, in which case an absent value is equivalent to 0. */
-export function seesAdd(calls: readonly Call[]): boolean {
+export function containsAdd(calls: readonly Call[]): boolean {
   return calls.some((call) => call.invoke.f === 'add');
 }
 
@@ -126,9 +126,9 @@ export function seesAdd(calls: readonly Call[]): boolean {
 export function registerColumns(
   calls: readonly Call[],
   initial: Value,
-  nullIsZero: boolean = seesAdd(calls),
-): Columns | Unfit {
-  const columns = roomFor(calls.length);
+  nullIsZero: boolean = containsAdd(calls),
+): Columns | Inapplicable {
+  const columns = allocateColumns(calls.length);
   const { f, a, b, call: called, ret, row: rows } = columns;
   const ids = new Interner();
   const idOf = (value: Value): number => ids.id(value === null && nullIsZero ? 0 : value);
@@ -138,7 +138,7 @@ export function registerColumns(
     const call = calls[row] as Call;
     const op = registerOp(call);
     if (op === undefined) continue;
-    if (isUnfit(op)) return op;
+    if (isInapplicable(op)) return op;
     f[n] = op.f;
     a[n] = idOf(op.a);
     b[n] = op.f === CAS ? idOf(op.b) : 0;
@@ -152,7 +152,7 @@ export function registerColumns(
     ret[n] = call.ret;
     rows[n++] = row;
   }
-  return { n, ...partOf(columns, 0, n), size: ids.values.length, values: ids.values };
+  return { n, ...sliceColumns(columns, 0, n), size: ids.values.length, values: ids.values };
 }
 
 /** A call expressed as a register operation. See `Columns` for `f`, `a` and `b`. */
@@ -166,39 +166,40 @@ export interface RegisterOp {
  * Converts a call to a register operation. Returns undefined if it neither has an effect nor observes anything, and
  * `Inapplicable` if it cannot be expressed.
  */
-export function registerOp(call: Call): RegisterOp | Unfit | undefined {
+export function registerOp(call: Call): RegisterOp | Inapplicable | undefined {
   const { invoke, end } = call;
   const { f, value } = invoke;
-  if (end?.type === 'fail') return end.observed === undefined ? undefined : one(READ, end.observed);
-  const ok = isUnknown(call) ? undefined : end;
+  if (end?.type === 'fail')
+    return end.observed === undefined ? undefined : unaryOp(READ, end.observed);
+  const ok = isIndeterminate(call) ? undefined : end;
   switch (f) {
     case 'read':
-      return ok && one(READ, ok.value);
+      return ok && unaryOp(READ, ok.value);
     case 'not':
-      return ok && one(NOT, value);
+      return ok && unaryOp(NOT, value);
     case 'write':
-      return one(WRITE, value);
+      return unaryOp(WRITE, value);
     case 'cas':
       if (!Array.isArray(value) || value.length !== 2) return { unfit: 'a cas without [old, new]' };
       return { f: CAS, a: value[0] as Value, b: value[1] as Value };
     case 'getset':
-      return ok?.result === undefined ? one(WRITE, value) : { f: CAS, a: ok.result, b: value };
+      return ok?.result === undefined ? unaryOp(WRITE, value) : { f: CAS, a: ok.result, b: value };
     case 'add':
       return addition(value, ok);
     case 'delete':
-      if (ok === undefined || ok.result === undefined) return one(WRITE, null);
+      if (ok === undefined || ok.result === undefined) return unaryOp(WRITE, null);
       if (ok.result === 1) return { unfit: 'a delete that removed an unknown value' };
-      return one(READ, null);
+      return unaryOp(READ, null);
     default:
       return { unfit: `an operation "${f}"` };
   }
 }
 
-function one(f: number, a: Value): RegisterOp {
+function unaryOp(f: number, a: Value): RegisterOp {
   return { f, a, b: null };
 }
 
-function addition(value: Value, ok: Call['end']): RegisterOp | Unfit {
+function addition(value: Value, ok: Call['end']): RegisterOp | Inapplicable {
   if (typeof value !== 'number') return { unfit: 'an add with a non-numeric argument' };
   if (ok === undefined) return { unfit: 'an indeterminate add mixed with other writes' };
   if (typeof ok.result !== 'number') return { unfit: 'an add with a non-numeric result' };

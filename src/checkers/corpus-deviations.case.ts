@@ -8,7 +8,7 @@ export interface Deviation {
 }
 
 /** The public files that are rejected under every checker because they are not well-formed Jepsen histories. */
-export const REFUSED: readonly Omit<Deviation, 'valid'>[] = [
+export const REJECTED: readonly Omit<Deviation, 'valid'>[] = [
   {
     file: 'elle-cli/custom-comments.edn',
     why: 'The file was written for a checker that folds over events: process 0 invokes two writes while its read is still open. A process has one open operation at a time, so pairing the completions would be a guess that could make the verdict wrong either way. Knossos rejects it too.',

@@ -11,11 +11,11 @@ import { UserError } from '../base/user-error.ts';
 import { splitKeys } from '../history/independent.ts';
 import { readHistory } from '../history/read.ts';
 import { checkHistory } from './check.ts';
-import { DEVIATIONS, REFUSED } from './corpus-deviations.case.ts';
+import { DEVIATIONS, REJECTED } from './corpus-deviations.case.ts';
 import type { Verdict } from './verdict.ts';
 
-const beside = fileURLToPath(new URL('../../../shared/corpus/checkers', import.meta.url));
-const corpus = process.env['HERMES_CORPUS'] ?? beside;
+const defaultCorpus = fileURLToPath(new URL('../../../shared/corpus/checkers', import.meta.url));
+const corpus = process.env['HERMES_CORPUS'] ?? defaultCorpus;
 
 interface Entry {
   readonly file: string;
@@ -31,9 +31,9 @@ const MODELS = ['register', 'cas-register', 'mutex', 'append-kv', 'multi-registe
 
 const manifest = join(corpus, 'manifest.json');
 const entries = existsSync(manifest) ? (JSON.parse(readFileSync(manifest, 'utf8')) as Entry[]) : [];
-const judged = entries.filter(({ model }) => MODELS.includes(model));
+const checkable = entries.filter(({ model }) => MODELS.includes(model));
 
-async function verdictOf({ file, model, keys, init }: Entry): Promise<Verdict> {
+async function checkEntry({ file, model, keys, init }: Entry): Promise<Verdict> {
   const read = await readHistory(join(corpus, file));
   const { history, split } = splitKeys(read.history, 'auto');
   expect(split).toBe(keys === 'independent');
@@ -49,21 +49,21 @@ function expected({ file, valid, byConstruction }: Entry): Verdict['valid'] | un
   return valid === 'unknown' ? undefined : valid;
 }
 
-describe.skipIf(judged.length === 0)(`history corpus (skipped if ${corpus} is missing)`, () => {
-  test.each(judged.map((entry) => [entry.file, entry] as const))('%s', async (_, entry) => {
-    const { valid } = await verdictOf(entry);
-    const right = expected(entry);
-    if (right === undefined) expect(valid).not.toBe('unknown');
-    else expect(valid).toBe(right);
+describe.skipIf(checkable.length === 0)(`history corpus (skipped if ${corpus} is missing)`, () => {
+  test.each(checkable.map((entry) => [entry.file, entry] as const))('%s', async (_, entry) => {
+    const { valid } = await checkEntry(entry);
+    const expectedVerdict = expected(entry);
+    if (expectedVerdict === undefined) expect(valid).not.toBe('unknown');
+    else expect(valid).toBe(expectedVerdict);
   });
 
   test('rejects exactly the listed files', async () => {
-    const refused: string[] = [];
+    const rejected: string[] = [];
     for (const { file } of entries)
       await readHistory(join(corpus, file)).catch((error: unknown) => {
         expect(error).toBeInstanceOf(UserError);
-        refused.push(file);
+        rejected.push(file);
       });
-    expect(refused).toEqual(REFUSED.map(({ file }) => expect.stringMatching(`${file}$`)));
+    expect(rejected).toEqual(REJECTED.map(({ file }) => expect.stringMatching(`${file}$`)));
   });
 });

@@ -17,7 +17,7 @@ export interface Divergence {
 }
 
 /** Compares all nodes that appear in the samples. Only the last sample for each key and node counts. */
-export function judgeDivergence(final: readonly FinalSample[]): Divergence {
+export function checkDivergence(final: readonly FinalSample[]): Divergence {
   const nodes = [...new Set(final.map((s) => s.node))];
   const anomalies: Anomaly[] = [];
   const notServed: Divergence['notServed'][number][] = [];
@@ -29,13 +29,16 @@ export function judgeDivergence(final: readonly FinalSample[]): Divergence {
       if (sample?.type === 'ok') served.push(sample);
       else notServed.push({ key, node, why: sample?.error ?? 'no sample was taken' });
     }
-    const anomaly = differing(key, served);
+    const anomaly = findDivergence(key, served);
     if (anomaly !== undefined) anomalies.push(anomaly);
   }
   return { anomalies, notServed };
 }
 
-function differing(key: number | string, samples: readonly FinalSample[]): Anomaly | undefined {
+function findDivergence(
+  key: number | string,
+  samples: readonly FinalSample[],
+): Anomaly | undefined {
   const values = new Set(samples.map((s) => JSON.stringify(s.value)));
   const stamps = new Set(samples.map((s) => s.ts).filter((ts) => ts !== undefined && ts !== null));
   if (values.size < 2 && stamps.size < 2) return undefined;

@@ -6,8 +6,8 @@ import { describe, expect, test } from 'vitest';
 import { parseHistory } from '../history/read.ts';
 import { checkHistory } from './check.ts';
 
-const folder = fileURLToPath(new URL('../../histories/examples/', import.meta.url));
-const names = readdirSync(folder).filter((name) => name.endsWith('.jsonl'));
+const directory = fileURLToPath(new URL('../../histories/examples/', import.meta.url));
+const names = readdirSync(directory).filter((name) => name.endsWith('.jsonl'));
 
 describe('example histories', () => {
   test('include a valid history and one for each of at least three injected bugs', () => {
@@ -16,7 +16,7 @@ describe('example histories', () => {
   });
 
   test.each(names)('%s', (name) => {
-    const { history, notes } = parseHistory(readFileSync(join(folder, name), 'utf8'), name);
+    const { history, notes } = parseHistory(readFileSync(join(directory, name), 'utf8'), name);
     expect(notes).toEqual([]);
     const bug = basename(name, '.jsonl');
     const verdict = checkHistory(history, { verify: true });

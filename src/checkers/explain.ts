@@ -6,9 +6,9 @@ export function explain(verdict: Verdict): string {
   const { operations, keys, checker } = verdict;
   switch (verdict.valid) {
     case true: {
-      const doubt =
+      const caveat =
         verdict.weak === true ? ' (weak: the self-check could not inject any violation)' : '';
-      return `valid: ${operations} operations on ${keys} ${keys === 1 ? 'key' : 'keys'}, ${checker}${doubt}`;
+      return `valid: ${operations} operations on ${keys} ${keys === 1 ? 'key' : 'keys'}, ${checker}${caveat}`;
     }
     case 'unknown':
       return `unknown (${verdict.reason}): ${verdict.why}`;

@@ -6,7 +6,7 @@ import type { FinalSample, History, HistoryEvent, HistoryHeader } from '../histo
  * Parses one event per line: `PROCESS invoke|ok|fail|info F [key=K] [VALUE] [result=…] [observed=…]`. Values are JSON
  * without spaces, and the key defaults to 1.
  */
-export function eventsOf(text: string): HistoryEvent[] {
+export function parseEvents(text: string): HistoryEvent[] {
   const lines = text
     .split('\n')
     .map((line) => line.trim())
@@ -34,11 +34,15 @@ export function eventsOf(text: string): HistoryEvent[] {
 }
 
 /** Like `parseEvents`, but returns a history. */
-export function historyOf(
+export function parseTestHistory(
   text: string,
   header: Partial<HistoryHeader> = {},
   final?: readonly FinalSample[],
 ): History {
-  const base = { header: { hermes: 1 as const, ...header }, events: eventsOf(text), nemesis: [] };
+  const base = {
+    header: { hermes: 1 as const, ...header },
+    events: parseEvents(text),
+    nemesis: [],
+  };
   return final === undefined ? base : { ...base, final };
 }

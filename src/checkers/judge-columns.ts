@@ -3,18 +3,18 @@
  * input and the outcome are plain data, so that any thread can do the work.
  */
 import type { Columns } from './columns.ts';
-import type { Answer } from './linearizability/conflict.ts';
-import { judgeFrontier } from './linearizability/frontier/judge.ts';
+import type { SearchResult } from './linearizability/conflict.ts';
+import { checkFrontier } from './linearizability/frontier/judge.ts';
 import { registerTask } from './linearizability/frontier/register-task.ts';
-import type { Algorithm, KeyAnswer } from './linearizability/judge-key.ts';
-import { type Power, plantInto } from './linearizability/power.ts';
+import type { Algorithm, KeyResult } from './linearizability/judge-key.ts';
+import { type Power, selfCheckKey } from './linearizability/power.ts';
 import { verifyColumns } from './linearizability/verify-columns.ts';
-import type { Reached } from './linearizability/wgl.ts';
-import { judgeZones } from './linearizability/zones.ts';
+import type { SearchPosition } from './linearizability/wgl.ts';
+import { checkZones } from './linearizability/zones.ts';
 import type { Limits } from './verdict.ts';
 
 /** The options for checking a key. */
-export interface ColumnsAsk {
+export interface KeyCheckOptions {
   readonly algorithm: Exclude<Algorithm, 'wgl'>;
   readonly limits: Limits;
   /** Whether to build and verify a linearization. */
@@ -27,16 +27,16 @@ export interface ColumnsAsk {
  * The result for a key, without the linearization, which has already been verified. `wrong` means that verification
  * failed. `lost` means that the search thread died, and `at` is the last position that it reported.
  */
-export interface KeyOutcome extends Pick<KeyAnswer, 'by' | 'widest'> {
-  readonly answer:
-    | Exclude<Answer, { readonly type: 'valid' }>
+export interface KeyOutcome extends Pick<KeyResult, 'by' | 'widest'> {
+  readonly result:
+    | Exclude<SearchResult, { readonly type: 'valid' }>
     | { readonly type: 'valid' }
     | { readonly type: 'wrong'; readonly why: string }
     | {
         readonly type: 'lost';
         readonly reason: 'memory' | 'crashed-check';
         readonly why: string;
-        readonly at?: Reached;
+        readonly at?: SearchPosition;
       };
   /** Whether the result might have been different with more memory. */
   readonly short?: true;
@@ -45,33 +45,40 @@ export interface KeyOutcome extends Pick<KeyAnswer, 'by' | 'widest'> {
 }
 
 /** Checks the key with zones, or returns undefined if it needs a search. */
-export function judgeByZones(columns: Columns, ask: ColumnsAsk): KeyOutcome | undefined {
-  if (ask.algorithm === 'frontier') return undefined;
-  const answer = judgeZones(columns, ask.prove);
-  if (answer.type === 'not-applicable' && ask.algorithm !== 'zones') return undefined;
-  return proved({ by: 'zones', answer, columns }, ask);
+export function checkKeyByZones(
+  columns: Columns,
+  options: KeyCheckOptions,
+): KeyOutcome | undefined {
+  if (options.algorithm === 'frontier') return undefined;
+  const answer = checkZones(columns, options.prove);
+  if (answer.type === 'not-applicable' && options.algorithm !== 'zones') return undefined;
+  return verifyResult({ by: 'zones', answer, columns }, options);
 }
 
 /** Checks the key with the frontier search. */
-export function judgeBySearch(
+export function checkKeyBySearch(
   columns: Columns,
-  { limits, ...ask }: ColumnsAsk,
-  onReached?: (reached: Reached) => void,
+  { limits, ...options }: KeyCheckOptions,
+  onReached?: (reached: SearchPosition) => void,
 ): KeyOutcome {
-  const found = judgeFrontier(registerTask(columns), { limits, wantOrder: ask.prove, onReached });
+  const found = checkFrontier(registerTask(columns), {
+    limits,
+    wantOrder: options.prove,
+    onReached,
+  });
   const { answer, widest, short } = found;
-  const outcome = proved({ by: 'frontier', answer, widest, columns }, ask);
+  const outcome = verifyResult({ by: 'frontier', answer, widest, columns }, options);
   return { ...outcome, ...(short && { short }) };
 }
 
-function proved(
-  key: KeyAnswer & { readonly columns: Columns },
-  { prove, plant }: Pick<ColumnsAsk, 'prove' | 'plant'>,
+function verifyResult(
+  key: KeyResult & { readonly columns: Columns },
+  { prove, plant }: Pick<KeyCheckOptions, 'prove' | 'plant'>,
 ): KeyOutcome {
   const { by, answer, widest, columns } = key;
-  const judged = { by, ...(widest !== undefined && { widest }) };
-  if (answer.type !== 'valid') return { ...judged, answer };
-  const wrong = prove ? verifyColumns(columns, answer.order) : undefined;
-  if (wrong !== undefined) return { ...judged, answer: { type: 'wrong', why: wrong } };
-  return { ...judged, answer: { type: 'valid' }, ...(plant && { power: plantInto(key) }) };
+  const summary = { by, ...(widest !== undefined && { widest }) };
+  if (answer.type !== 'valid') return { ...summary, result: answer };
+  const problem = prove ? verifyColumns(columns, answer.order) : undefined;
+  if (problem !== undefined) return { ...summary, result: { type: 'wrong', why: problem } };
+  return { ...summary, result: { type: 'valid' }, ...(plant && { power: selfCheckKey(key) }) };
 }

@@ -2,17 +2,17 @@
  * Derives the linearizability verdict from a summary of the checked keys. A large history is checked in parts that are
  * then discarded, so its verdict comes from the combined summaries.
  */
-import type { JudgedBy, KeyAnswer } from './linearizability/judge-key.ts';
+import type { AlgorithmUsed, KeyResult } from './linearizability/judge-key.ts';
 import type { Power } from './linearizability/power.ts';
-import { SILENT_MAX } from './reading.ts';
+import { MAX_IGNORED_READS } from './reading.ts';
 import type { Undecided } from './undecided.ts';
 import type { Anomaly, Verdict } from './verdict.ts';
 
-export interface KeySum extends Power {
+export interface KeySummary extends Power {
   operations: number;
   readonly keys: number;
   /** The number of keys that each algorithm checked. */
-  readonly by: Map<JudgedBy, number>;
+  readonly by: Map<AlgorithmUsed, number>;
   /** The largest width that any search reached. */
   widest: number;
   readonly anomalies: Anomaly[];
@@ -21,19 +21,22 @@ export interface KeySum extends Power {
   beganEmpty: boolean;
 }
 
-export function emptySum(operations: number, keys: number): KeySum {
+export function emptySummary(operations: number, keys: number): KeySummary {
   const power = { planted: 0, found: 0 };
   const none = { widest: 0, anomalies: [], undecided: [], beganEmpty: false };
   return { operations, keys, by: new Map(), ...none, ...power };
 }
 
 /** Records which algorithm checked a key. */
-export function countKey(sum: KeySum, { by, widest = 0 }: Pick<KeyAnswer, 'by' | 'widest'>): void {
+export function countKey(
+  sum: KeySummary,
+  { by, widest = 0 }: Pick<KeyResult, 'by' | 'widest'>,
+): void {
   sum.by.set(by, (sum.by.get(by) ?? 0) + 1);
   sum.widest = Math.max(sum.widest, widest);
 }
 
-export function sumOf(x: KeySum, y: KeySum): KeySum {
+export function mergeSummaries(x: KeySummary, y: KeySummary): KeySummary {
   const by = new Map(x.by);
   for (const [algorithm, keys] of y.by) by.set(algorithm, (by.get(algorithm) ?? 0) + keys);
   return {
@@ -50,7 +53,7 @@ export function sumOf(x: KeySum, y: KeySum): KeySum {
 }
 
 /** The facts about a check that are not part of the summary. */
-export interface Told {
+export interface VerdictContext {
   /** The number of completed reads, and how many of them were ignored. */
   readonly reads: number;
   readonly silent: number;
@@ -62,25 +65,26 @@ export interface Told {
   readonly doubt?: Undecided | undefined;
 }
 
-export function verdictOf(sum: KeySum, told: Told): Verdict {
+export function buildVerdict(sum: KeySummary, context: VerdictContext): Verdict {
   const { operations, keys, anomalies, undecided, planted, found } = sum;
   const began = sum.beganEmpty && { beganEmpty: true as const };
-  const judged = { checker: checkerOf(sum, told.sampled), operations, keys, ...began };
-  if (anomalies.length > 0) return { valid: false, ...judged, anomalies };
-  const first = undecided[0] ?? told.doubt;
+  const common = { checker: describeAlgorithms(sum, context.sampled), operations, keys, ...began };
+  if (anomalies.length > 0) return { valid: false, ...common, anomalies };
+  const first = undecided[0] ?? context.doubt;
   if (first !== undefined) {
     const { key, reason, why, detail } = first;
-    const place = { ...(key !== undefined && { key }), ...detail };
+    const location = { ...(key !== undefined && { key }), ...detail };
     const decided = keys - undecided.length;
-    return { valid: 'unknown', ...judged, reason, why, detail: { ...place, decided } };
+    return { valid: 'unknown', ...common, reason, why, detail: { ...location, decided } };
   }
-  const weak = told.silent > SILENT_MAX * told.reads || (!told.unplanted && planted === 0);
+  const weak =
+    context.silent > MAX_IGNORED_READS * context.reads || (!context.unplanted && planted === 0);
   const power = planted > 0 && { power: { planted, found } };
-  return { valid: true, ...judged, ...power, ...(weak && { weak }) };
+  return { valid: true, ...common, ...power, ...(weak && { weak }) };
 }
 
 /** Describes the algorithms that checked the keys. `sampled` is the number of keys whose replicas were compared. */
-function checkerOf({ by, widest }: KeySum, sampled: number): string {
+function describeAlgorithms({ by, widest }: KeySummary, sampled: number): string {
   const keys = (n: number): string => `${n} ${n === 1 ? 'key' : 'keys'}`;
   const each = [...by].map(([algorithm, n]) =>
     algorithm === 'frontier' ? `frontier ${keys(n)}, widest ${widest}` : `${algorithm} ${keys(n)}`,

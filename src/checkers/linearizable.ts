@@ -3,7 +3,7 @@
  * by a verified linearization and the self-check, and an invalid one by a few operations that a second checker
  * confirms.
  */
-import { capital } from '../base/figures.ts';
+import { capitalize } from '../base/figures.ts';
 import type { Value } from '../base/operation.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import {
@@ -12,36 +12,36 @@ import {
   type KeyName,
   callsByKey,
   isOk,
-  opOf,
+  toOp,
   pairCalls,
 } from './calls.ts';
 import type { Model } from './checker.ts';
-import { anomalyOf } from './linearizability/evidence.ts';
+import { buildAnomaly } from './linearizability/evidence.ts';
 import {
   type Algorithm,
-  type KeyAnswer,
-  type KeyQuestion,
-  judgeKey,
+  type KeyResult,
+  type KeyTask,
+  checkKey,
 } from './linearizability/judge-key.ts';
 import { bruteForce } from './linearizability/brute-force.ts';
-import { measurePower } from './linearizability/power.ts';
-import { type Undecided, gaveUp, keyName } from './undecided.ts';
+import { runSelfCheck } from './linearizability/power.ts';
+import { type Undecided, limitReached, keyName } from './undecided.ts';
 import { verifyLinearization } from './linearizability/verify.ts';
-import type { Reached } from './linearizability/wgl.ts';
-import { inPlace } from './models/in-place.ts';
+import type { SearchPosition } from './linearizability/wgl.ts';
+import { createMutableModel } from './models/in-place.ts';
 import {
   builtInModel,
   isModelName,
   objectKind,
   replacesNil,
-  tellsAnything,
+  hasObservations,
 } from './models/models.ts';
-import { guarded } from './own-code.ts';
-import { type KeySum, countKey, emptySum, verdictOf } from './key-sum.ts';
-import { type Reading, understood } from './reading.ts';
+import { guardModel } from './own-code.ts';
+import { type KeySummary, countKey, emptySummary, buildVerdict } from './key-sum.ts';
+import { type Interpretation, interpretCalls } from './reading.ts';
 import type { Invalid, Limits, UnknownReason, Valid, Verdict } from './verdict.ts';
 
-export interface LinearizableRequest extends Reading {
+export interface LinearizableRequest extends Interpretation {
   /**
    * A model or the name of a built-in one. Defaults to the header's model, or else is inferred for each key from its
    * operations.
@@ -71,7 +71,7 @@ export interface CheckProgress {
   /** The fraction of the file read so far. It is absent once reading is complete. */
   readonly read?: number;
   /** The line at which the columnar reader gave up, after which all events are kept as objects. */
-  readonly oddLine?: number | undefined;
+  readonly unsupportedLine?: number | undefined;
   /** The key that is being searched, if any. */
   readonly key?: KeyName;
   /** The event index of the operation that the search is stuck at, and the number of concurrent operations there. */
@@ -82,42 +82,42 @@ export interface CheckProgress {
 }
 
 /** Checks all keys. For a history that a reader accepted, this throws only if a custom model does. */
-export function judgeLinearizable(history: History, request: LinearizableRequest = {}): Verdict {
-  const judge = new Judge(history, request);
-  judge.judgeAll();
-  return judge.verdict();
+export function checkLinearizability(history: History, request: LinearizableRequest = {}): Verdict {
+  const check = new LinearizabilityCheck(history, request);
+  check.checkAllKeys();
+  return check.verdict();
 }
 
-class Judge {
+class LinearizabilityCheck {
   readonly #request: LinearizableRequest;
   readonly #initial: Value;
   /** A model or the name of a built-in one. */
   readonly #model: string | Model<unknown> | undefined;
   readonly #parts: readonly KeyCalls[];
-  readonly #sum: KeySum;
+  readonly #sum: KeySummary;
   readonly #orders = new Map<number | string, readonly number[]>();
-  readonly #passed: KeyAnswer[] = [];
+  readonly #passed: KeyResult[] = [];
   #reads = 0;
-  #silent = 0;
+  #ignoredReads = 0;
   #observed = false;
 
   constructor(history: History, request: LinearizableRequest) {
     const model = request.model ?? history.header.model;
     this.#request = request;
     this.#initial = request.initial ?? history.header.initial ?? null;
-    this.#model = typeof model === 'object' ? guarded(model) : model;
+    this.#model = typeof model === 'object' ? guardModel(model) : model;
     this.#parts =
       typeof this.#model === 'object'
-        ? partsOf(history.events, this.#model)
+        ? partitionHistory(history.events, this.#model)
         : callsByKey(history.events);
-    this.#sum = emptySum(0, this.#parts.length);
+    this.#sum = emptySummary(0, this.#parts.length);
   }
 
-  judgeAll(): void {
+  checkAllKeys(): void {
     for (const [i, { key, calls }] of this.#parts.entries()) {
       this.#sum.operations += calls.length;
       const wrong = this.#sum.anomalies.length;
-      this.#judge(key, calls, i);
+      this.#checkKey(key, calls, i);
       const found = this.#sum.anomalies.length > wrong ? this.verdict() : undefined;
       const more = found?.valid === false && { found };
       this.#request.onProgress?.({ done: i + 1, of: this.#parts.length, ...more });
@@ -126,45 +126,45 @@ class Judge {
 
   verdict(): Verdict {
     const { verdictOnly = false } = this.#request;
-    const told = {
+    const context = {
       reads: this.#reads,
-      silent: this.#silent,
+      silent: this.#ignoredReads,
       sampled: 0,
       // The self-check cannot inject violations for a custom model.
       unplanted: verdictOnly || typeof this.#model === 'object',
       doubt: this.#vacuous(),
     };
-    const found = verdictOf(this.#sum, told);
+    const found = buildVerdict(this.#sum, context);
     if (found.valid !== true || verdictOnly) return found;
-    const power = measurePower(this.#passed);
+    const power = runSelfCheck(this.#passed);
     if (power.found < power.planted) {
       const why = `The self-check detected only ${power.found} of the ${power.planted} violations injected into copies of the history, so the verdict cannot be trusted. This is a bug in the checker.`;
-      return verdictOf(this.#sum, { ...told, doubt: { reason: 'crashed-check', why } });
+      return buildVerdict(this.#sum, { ...context, doubt: { reason: 'crashed-check', why } });
     }
-    const passed = verdictOf({ ...this.#sum, ...power }, told) as Valid;
+    const passed = buildVerdict({ ...this.#sum, ...power }, context) as Valid;
     return { ...passed, linearization: this.#orders };
   }
 
-  #judge(key: KeyName, recorded: readonly Call[], done: number): void {
-    const { calls, silent } = understood(recorded, this.#request);
-    this.#silent += silent;
+  #checkKey(key: KeyName, recorded: readonly Call[], done: number): void {
+    const { calls, silent } = interpretCalls(recorded, this.#request);
+    this.#ignoredReads += silent;
     if (this.#request.nilRead === 'any')
       for (const { invoke, end } of recorded)
         if (invoke.f === 'read' && end?.type === 'ok') this.#reads++;
-    const question = this.#question(key, calls, done);
-    if (typeof question === 'string') {
-      this.#unknown(key, 'not-applicable', question);
+    const task = this.#buildTask(key, calls, done);
+    if (typeof task === 'string') {
+      this.#unknown(key, 'not-applicable', task);
       return;
     }
     this.#sum.beganEmpty ||= calls.some((call) => isOk(call) && replacesNil(call.invoke));
-    this.#observed ||= tellsAnything(calls, this.#request.nilRead);
-    const judged = judgeKey(question);
-    countKey(this.#sum, judged);
-    const { answer } = judged;
+    this.#observed ||= hasObservations(calls, this.#request.nilRead);
+    const keyResult = checkKey(task);
+    countKey(this.#sum, keyResult);
+    const { answer } = keyResult;
     switch (answer.type) {
       case 'invalid':
-        if (this.#bruteForceAgrees(key, question, false))
-          this.#sum.anomalies.push(anomalyOf(key, question, judged, answer.conflict));
+        if (this.#bruteForceAgrees(key, task, false))
+          this.#sum.anomalies.push(buildAnomaly(key, task, keyResult, answer.conflict));
         return;
       case 'not-applicable': {
         const why = `${keyName(key)} cannot be checked with zones: ${answer.why}.`;
@@ -172,17 +172,17 @@ class Judge {
         return;
       }
       case 'undecided':
-        this.#sum.undecided.push(gaveUp(key, (calls[answer.at] as Call).invoke, answer));
+        this.#sum.undecided.push(limitReached(key, (calls[answer.at] as Call).invoke, answer));
         return;
       case 'valid':
-        this.#accept(key, question, judged, answer.order);
+        this.#accept(key, task, keyResult, answer.order);
     }
   }
 
-  #accept(key: KeyName, question: KeyQuestion, judged: KeyAnswer, order: ArrayLike<number>): void {
-    const { calls, kind, initial, model, verdictOnly } = question;
+  #accept(key: KeyName, task: KeyTask, keyResult: KeyResult, order: ArrayLike<number>): void {
+    const { calls, kind, initial, model, verdictOnly } = task;
     if (verdictOnly !== true) {
-      const quick = inPlace(kind, calls, initial);
+      const quick = createMutableModel(kind, calls, initial);
       const holds = quick !== undefined && verifyLinearization(calls, order, quick) === undefined;
       const wrong = holds ? undefined : verifyLinearization(calls, order, model);
       if (wrong !== undefined) {
@@ -192,13 +192,13 @@ class Judge {
       }
       const events = Array.from(order, (row) => (calls[row] as Call).invoke.index);
       this.#orders.set(key ?? '', events);
-      this.#passed.push(judged);
+      this.#passed.push(keyResult);
     }
-    this.#bruteForceAgrees(key, question, true);
+    this.#bruteForceAgrees(key, task, true);
   }
 
   /** With `--verify`, rechecks a small key by brute force and marks it as undecided if the results differ. */
-  #bruteForceAgrees(key: KeyName, { calls, model }: KeyQuestion, valid: boolean): boolean {
+  #bruteForceAgrees(key: KeyName, { calls, model }: KeyTask, valid: boolean): boolean {
     if (this.#request.verify !== true || calls.length > VERIFY_MAX) return true;
     if (bruteForce(calls, model) === valid) return true;
     const why = `Brute force disagrees about ${keyName(key)}. This is a bug in the checker.`;
@@ -207,20 +207,22 @@ class Judge {
   }
 
   /** Builds the task for a key, or returns a sentence that explains why no model applies. */
-  #question(key: KeyName, calls: readonly Call[], done: number): KeyQuestion | string {
+  #buildTask(key: KeyName, calls: readonly Call[], done: number): KeyTask | string {
     const { algorithm = 'auto', limits = {}, onProgress, verdictOnly } = this.#request;
     const onReached =
       onProgress &&
-      (({ at, width }: Reached): void => {
+      (({ at, width }: SearchPosition): void => {
         const event = (calls[at] as Call).invoke.index;
         onProgress({ done, of: this.#parts.length, key, event, width });
       });
     const common = { calls, initial: this.#initial, algorithm, limits, onReached, verdictOnly };
-    const given = this.#model;
-    if (typeof given === 'object') return { ...common, kind: undefined, model: given };
-    if (given !== undefined && !isModelName(given)) return `Unknown model "${given}".`;
-    const found = objectKind(calls, given);
-    if ('unfit' in found) return `${capital(found.unfit)}.`;
+    const requestedModel = this.#model;
+    if (typeof requestedModel === 'object')
+      return { ...common, kind: undefined, model: requestedModel };
+    if (requestedModel !== undefined && !isModelName(requestedModel))
+      return `Unknown model "${requestedModel}".`;
+    const found = objectKind(calls, requestedModel);
+    if ('unfit' in found) return `${capitalize(found.unfit)}.`;
     const { kind } = found;
     return { ...common, kind, model: builtInModel(kind, calls, this.#initial) };
   }
@@ -248,9 +250,9 @@ class Judge {
  * Partitions a history with a custom model. The history stays whole unless the model assigns every operation to a
  * partition.
  */
-function partsOf(events: readonly HistoryEvent[], model: Model<unknown>): KeyCalls[] {
+function partitionHistory(events: readonly HistoryEvent[], model: Model<unknown>): KeyCalls[] {
   const part = (invoke: HistoryEvent): string | undefined =>
-    model.partition?.(opOf({ invoke, end: undefined, call: 0, ret: 0 }));
+    model.partition?.(toOp({ invoke, end: undefined, call: 0, ret: 0 }));
   const whole = events.some((e) => e.type === 'invoke' && part(e) === undefined);
   return pairCalls(events, whole ? () => undefined : part);
 }

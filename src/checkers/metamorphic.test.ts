@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../base/random.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
-import { judgeLinearizable } from './linearizable.ts';
+import { checkLinearizability } from './linearizable.ts';
 import type { Verdict } from './verdict.ts';
 import {
   type Family,
@@ -24,7 +24,7 @@ function verdictOf(events: readonly HistoryEvent[], family: Family): Verdict['va
     events: numbered,
     nemesis: [],
   };
-  return judgeLinearizable(history).valid;
+  return checkLinearizability(history).valid;
 }
 
 /** Yields larger histories, half of which are linearizable by construction. */
@@ -123,10 +123,10 @@ describe('a linearizable history stays linearizable', () => {
         .filter((e) => end.f !== 'read' || (e !== end && e !== call))
         .map((e) => (e === end ? { ...e, type: 'info' as const } : e));
       // A process is retired after an indeterminate operation, so a new process takes over its later operations.
-      const heir = weaker.map((e) =>
+      const renumbered = weaker.map((e) =>
         e.process === end.process && e.index > end.index ? { ...e, process: 'heir' } : e,
       );
-      expect(verdictOf(heir, family)).not.toBe(false);
+      expect(verdictOf(renumbered, family)).not.toBe(false);
     }
   });
 });

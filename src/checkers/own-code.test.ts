@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { checkLinearizable } from './user-checks.ts';
 import type { Checker, Model } from './checker.ts';
-import { historyOf } from './history.case.ts';
-import { judgeByOwn } from './own-code.ts';
+import { parseTestHistory } from './history.case.ts';
+import { runCustomChecker } from './own-code.ts';
 
-const history = historyOf('0 invoke write 1\n0 ok write 1\n1 invoke read\n1 ok read 1');
+const history = parseTestHistory('0 invoke write 1\n0 ok write 1\n1 invoke read\n1 ok read 1');
 
 describe('a custom checker', () => {
   const judge = (check: () => unknown) =>
-    judgeByOwn({ name: 'mine', check } as unknown as Checker, history);
+    runCustomChecker({ name: 'mine', check } as unknown as Checker, history);
 
   test('returns one of three verdicts, with missing fields filled in', () => {
     expect(judge(() => ({ valid: true }))).toMatchObject({
@@ -82,10 +82,10 @@ describe('a custom model', () => {
           : s,
     key: String,
   };
-  const judge = (more: object) => checkLinearizable(history, { ...model, ...more } as Model);
+  const check = (more: object) => checkLinearizable(history, { ...model, ...more } as Model);
 
   test('checks a history, including when it is a class instance', () => {
-    expect(judge({}).valid).toBe(true);
+    expect(check({}).valid).toBe(true);
     class Register implements Model<number | null> {
       readonly name = 'class';
       readonly init = null;
@@ -117,7 +117,7 @@ describe('a custom model', () => {
     ['has objects as keys', { key: () => ({}) }, 'a string or number that identifies the state'],
     ['returns NaN as a key', { key: () => Number.NaN }, 'returned NaN'],
   ])('yields unknown if it %s', (_, more, why) => {
-    const verdict = judge(more);
+    const verdict = check(more);
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'crashed-check' });
     expect(verdict.valid === 'unknown' && verdict.why).toContain(why);
   });

@@ -4,14 +4,14 @@
  */
 import type { History } from '../history/event.ts';
 import type { Checker, Model } from './checker.ts';
-import type { Anomaly, Judged, Limits, Unknown, Verdict } from './verdict.ts';
+import type { Anomaly, VerdictBase, Limits, Unknown, Verdict } from './verdict.ts';
 
 /** Runs a custom checker and fills in its name and any missing fields. Never throws. */
-export function judgeByOwn(checker: Checker, history: History, limits?: Limits): Verdict {
+export function runCustomChecker(checker: Checker, history: History, limits?: Limits): Verdict {
   const { name } = checker;
   const operations = history.events.filter(({ type }) => type === 'invoke').length;
   const keys = new Set(history.events.map(({ key }) => key)).size;
-  const judged = (valid: Verdict['valid']): Judged => ({
+  const baseVerdict = (valid: Verdict['valid']): VerdictBase => ({
     checker: name,
     operations,
     keys,
@@ -20,48 +20,59 @@ export function judgeByOwn(checker: Checker, history: History, limits?: Limits):
     ],
     onlyProperties: true,
   });
-  const broken = (why: string): Unknown => ({
-    ...judged('unknown'),
+  const crashVerdict = (why: string): Unknown => ({
+    ...baseVerdict('unknown'),
     valid: 'unknown',
     reason: 'crashed-check',
     why: `The checker ${name} ${why}.`,
   });
-  let answer: unknown;
+  let result: unknown;
   try {
-    answer = checker.check(history, limits);
+    result = checker.check(history, limits);
   } catch (error) {
-    return broken(`failed: ${error instanceof Error ? error.message : String(error)}`);
+    return crashVerdict(`failed: ${error instanceof Error ? error.message : String(error)}`);
   }
-  if (answer instanceof Promise) {
-    answer.catch(() => {});
-    return broken('returned a promise: check() must not be async');
+  if (result instanceof Promise) {
+    result.catch(() => {});
+    return crashVerdict('returned a promise: check() must not be async');
   }
-  if (typeof answer !== 'object' || answer === null)
-    return broken(`returned ${String(answer)} instead of { valid: … }`);
-  const { valid, anomalies, why } = answer as Readonly<Record<string, unknown>>;
+  if (typeof result !== 'object' || result === null)
+    return crashVerdict(`returned ${String(result)} instead of { valid: … }`);
+  const { valid, anomalies, why } = result as Readonly<Record<string, unknown>>;
   switch (valid) {
     case true:
-      return { ...judged(true), valid };
+      return { ...baseVerdict(true), valid };
     case false: {
-      const found = Array.isArray(anomalies) ? anomalies.map((one) => anomalyOf(one, name)) : [];
+      const found = Array.isArray(anomalies)
+        ? anomalies.map((anomaly) => normalizeAnomaly(anomaly, name))
+        : [];
       return {
-        ...judged(false),
+        ...baseVerdict(false),
         valid,
-        anomalies: found.length > 0 ? found : [anomalyOf(undefined, name)],
+        anomalies: found.length > 0 ? found : [normalizeAnomaly(undefined, name)],
       };
     }
     case 'unknown': {
-      const said = typeof why === 'string' ? why : 'No reason was given.';
-      return { ...judged(valid), valid, reason: 'not-applicable', why: `${name}: ${said}` };
+      const reported = typeof why === 'string' ? why : 'No reason was given.';
+      return {
+        ...baseVerdict(valid),
+        valid,
+        reason: 'not-applicable',
+        why: `${name}: ${reported}`,
+      };
     }
     default:
-      return broken(`returned valid: ${JSON.stringify(valid)}; expected true, false or "unknown"`);
+      return crashVerdict(
+        `returned valid: ${JSON.stringify(valid)}; expected true, false or "unknown"`,
+      );
   }
 }
 
 /** Normalizes an anomaly from a custom checker, filling in fields that are missing or have the wrong type. */
-function anomalyOf(said: unknown, name: string): Anomaly {
-  const { type, why, operations, key, ...rest } = (said ?? {}) as Readonly<Record<string, unknown>>;
+function normalizeAnomaly(reported: unknown, name: string): Anomaly {
+  const { type, why, operations, key, ...rest } = (reported ?? {}) as Readonly<
+    Record<string, unknown>
+  >;
   const indices = Array.isArray(operations) ? operations.filter(Number.isSafeInteger) : [];
   return {
     ...(rest as Partial<Anomaly>),
@@ -73,7 +84,7 @@ function anomalyOf(said: unknown, name: string): Anomaly {
 }
 
 /** Wraps a custom model so that it throws a `TypeError` if one of its functions returns an invalid result. */
-export function guarded<S>(model: Model<S>): Model<S> {
+export function guardModel<S>(model: Model<S>): Model<S> {
   const name = String(model.name);
   for (const part of ['step', 'key'] as const)
     if (typeof model[part] !== 'function')

@@ -6,30 +6,32 @@ import { expect, test } from 'vitest';
 import { cases } from '../base/cases.case.ts';
 import { random } from '../base/random.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
-import { packText } from '../history/columnar/pack-text.case.ts';
+import { textToColumns } from '../history/columnar/pack-text.case.ts';
 import { checkHistory } from './check.ts';
-import { checkPacked } from './check-packed.ts';
-import { packedColumns } from './packed-columns.ts';
+import { checkColumnar } from './check-packed.ts';
+import { splitColumnsByKey } from './packed-columns.ts';
 import { suspectRows } from './packed-suspects.ts';
 import { randomEvents, registerFamily } from './random-history.case.ts';
 
 const FAMILIES = [registerFamily(0), registerFamily(3)];
 
 /** Selects the operations with the given event indices. */
-function some({ header, events }: History, wanted: ReadonlySet<number>): History {
+function some({ header, events }: History, selected: ReadonlySet<number>): History {
   const open = new Set<HistoryEvent['process']>();
   const kept = events.filter((event) => {
     if (event.type !== 'invoke') return open.delete(event.process);
-    if (wanted.has(event.index)) open.add(event.process);
-    return wanted.has(event.index);
+    if (selected.has(event.index)) open.add(event.process);
+    return selected.has(event.index);
   });
   return { header, events: kept, nemesis: [] };
 }
 
-function pack({ header, events }: History) {
-  const packed = packText([header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(''));
-  if (packed === undefined) throw new Error('the columnar reader declined');
-  return packed;
+function toColumnar({ header, events }: History) {
+  const columnar = textToColumns(
+    [header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(''),
+  );
+  if (columnar === undefined) throw new Error('the columnar reader declined');
+  return columnar;
 }
 
 const COUNT = cases(300);
@@ -44,13 +46,13 @@ test.each(FAMILIES)('keeps a valid $name valid for any subset of its values', (f
       events: randomEvents(r, family, { operationsMax: 14, sound: true }),
       nemesis: [],
     };
-    const packed = pack(history);
-    const [key] = packedColumns(packed, family.initial, {}) ?? [];
+    const columnar = toColumnar(history);
+    const [key] = splitColumnsByKey(columnar, family.initial, {}) ?? [];
     if (key === undefined || key.columns.n === 0 || checkHistory(history).valid === false) continue;
     const rows = [0, 1].map(() => key.columns.row[r.below(key.columns.n)] as number);
     const suspects = suspectRows(key.columns, rows, 1000) ?? [];
     for (const row of rows) expect(suspects).toContain(row);
-    if (suspects.length === packed.n) continue;
+    if (suspects.length === columnar.n) continue;
     looked++;
     const kept = some(history, new Set(suspects.map((row) => key.event[row] as number)));
     expect(checkHistory(kept).valid).not.toBe(false);
@@ -64,12 +66,12 @@ test.each(FAMILIES)('usually selects an invalid subset of a large invalid $name'
     const r = random(`named/${family.name}/${i}`);
     const header = { hermes: 1 as const, initial: family.initial };
     const history: History = { header, events: randomEvents(r, family), nemesis: [] };
-    const verdict = checkPacked(pack(history), { explainMax: 0 });
+    const verdict = checkColumnar(toColumnar(history), { explainMax: 0 });
     if (verdict?.valid !== false) continue;
     seen.invalid++;
     const [anomaly] = verdict.anomalies;
-    const wanted = new Set([...(anomaly?.operations ?? []), ...(anomaly?.optional ?? [])]);
-    if (checkHistory(some(history, wanted)).valid === false) seen.shown++;
+    const selected = new Set([...(anomaly?.operations ?? []), ...(anomaly?.optional ?? [])]);
+    if (checkHistory(some(history, selected)).valid === false) seen.shown++;
   }
   expect(seen.invalid).toBeGreaterThan((COUNT * 2) / 15);
   expect(seen.shown / seen.invalid).toBeGreaterThan(0.9);

@@ -25,13 +25,13 @@ export function suspectRows(
 ): readonly number[] | undefined {
   const { n, f, a, b, row } = columns;
   const values = new Uint8Array(columns.size);
-  const given = new Set(rows);
+  const seedRows = new Set(rows);
   for (let i = 0; i < n; i++) {
-    if (!given.has(row[i] as number)) continue;
+    if (!seedRows.has(row[i] as number)) continue;
     values[a[i] as number] = 1;
     if (f[i] === CAS) values[b[i] as number] = 1;
   }
-  if (!close(columns, values)) return undefined;
+  if (!addReplacedValues(columns, values)) return undefined;
   const found: number[] = [];
   for (let i = 0; i < n; i++) {
     const touches = values[a[i] as number] === 1 || (f[i] === CAS && values[b[i] as number] === 1);
@@ -42,7 +42,7 @@ export function suspectRows(
 }
 
 /** Extends the set with the values that its members replaced, transitively. */
-function close({ n, f, a, b }: Columns, values: Uint8Array): boolean {
+function addReplacedValues({ n, f, a, b }: Columns, values: Uint8Array): boolean {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     let more = false;
     // Scan backward, because a value is usually written before it is replaced, so one round follows many replacements.

@@ -15,7 +15,7 @@ export interface Family {
   /** Applies an operation to the correct object. */
   apply(state: Value, op: Op): { state: Value; outcome: Outcome };
   /** Generates an arbitrary, possibly wrong outcome. */
-  lie(r: Random, op: Op, n: number): Outcome;
+  randomOutcome(r: Random, op: Op, n: number): Outcome;
 }
 
 export interface Shape {
@@ -78,7 +78,7 @@ export function randomEvents(r: Random, family: Family, shape: Shape = {}): Hist
       names[slot] = retired++;
     } else if (it.outcome === undefined) {
       if (really) effect(it);
-      else it.outcome = family.lie(r, it.op, started);
+      else it.outcome = family.randomOutcome(r, it.op, started);
     } else {
       running.delete(process);
       emit(process, it.outcome.type, it.op, it.outcome);
@@ -93,7 +93,7 @@ function corrupt(r: Random, events: HistoryEvent[], family: Family, n: number): 
   const i = r.below(events.length);
   const event = events[i] as HistoryEvent;
   if (event.type === 'ok') {
-    const lie = family.lie(r, { f: event.f, key: 1, value: event.value }, n);
+    const lie = family.randomOutcome(r, { f: event.f, key: 1, value: event.value }, n);
     const { index, process, f, key, time } = event;
     events[i] = { index, process, f, key: key ?? 1, time, value: event.value, ...lie };
     return;
@@ -135,7 +135,7 @@ export function registerFamily(values: number, initial: Value = null): Family {
         ? { state: to, outcome: ok(value) }
         : { state, outcome: { type: 'fail', error: 'mismatch', observed: state } };
     },
-    lie(r, { f, value }, n) {
+    randomOutcome(r, { f, value }, n) {
       if (f === 'read') return ok(known(r, n));
       if (f === 'write') return r.chance(1, 9) ? { type: 'fail', error: 'LOST' } : ok(value);
       if (f === 'getset') return ok(value, known(r, n));
@@ -167,54 +167,59 @@ export function mixedFamily(initial: Value): Family {
       const sum = ((state as number | null) ?? 0) + (it.value as number);
       return { state: sum, outcome: ok(it.value, sum) };
     },
-    lie(r, it, n) {
+    randomOutcome(r, it, n) {
       const sum = r.between(0, n) * 1000 + r.between(0, 3);
       if (it.f === 'add') return ok(it.value, sum);
       return it.f === 'read'
         ? ok(sum === 0 && r.chance(1, 2) ? null : sum)
-        : register.lie(r, it, n);
+        : register.randomOutcome(r, it, n);
     },
   };
 }
 
 /** A counter with a fixed increment, in which `resultsPerTen` of ten adds return the sum. */
-export function counterFamily(step: number, initial: Value, answers = 10): Family {
+export function counterFamily(step: number, initial: Value, resultsPerTen = 10): Family {
   const any = (r: Random, n: number): Value => {
     const places = r.between(0, n);
     return places === 0 && r.chance(1, 2) ? initial : ((initial as number) ?? 0) + places * step;
   };
-  const told = (sum: number): boolean => answers === 10 || (Math.abs(sum) * 7) % 10 < answers;
+  const hasResult = (sum: number): boolean =>
+    resultsPerTen === 10 || (Math.abs(sum) * 7) % 10 < resultsPerTen;
   return {
-    name: `counter of ${step} from ${JSON.stringify(initial)}${answers < 10 ? `, ${answers} of 10 with a result` : ''}`,
+    name: `counter of ${step} from ${JSON.stringify(initial)}${resultsPerTen < 10 ? `, ${resultsPerTen} of 10 with a result` : ''}`,
     initial,
     op: (r) => (r.chance(3, 5) ? op('add', step) : op('read')),
     apply(state, { f, value }) {
       if (f === 'read') return { state, outcome: ok(state) };
       const sum = ((state as number | null) ?? 0) + step;
-      return { state: sum, outcome: told(sum) ? ok(value, sum) : ok(value) };
+      return { state: sum, outcome: hasResult(sum) ? ok(value, sum) : ok(value) };
     },
-    lie(r, { f, value }, n) {
+    randomOutcome(r, { f, value }, n) {
       const sum = any(r, n);
-      return f === 'read' ? ok(sum) : told(sum as number) ? ok(value, sum) : ok(value);
+      return f === 'read' ? ok(sum) : hasResult(sum as number) ? ok(value, sum) : ok(value);
     },
   };
 }
 
 /** An append-only list, in which `resultsPerTen` of ten appends return the length. */
-export function listFamily(answers: number): Family {
-  const told = (n: number): boolean => (n * 7) % 10 < answers;
+export function listFamily(resultsPerTen: number): Family {
+  const hasResult = (n: number): boolean => (n * 7) % 10 < resultsPerTen;
   return {
-    name: `list with ${answers} of 10 results`,
+    name: `list with ${resultsPerTen} of 10 results`,
     initial: null,
     op: (r, n) => (r.chance(3, 5) ? op('append', n) : op('read')),
     apply(state, { f, value }) {
       const list = (state as readonly Value[] | null) ?? [];
       if (f === 'read') return { state, outcome: ok(list.length === 0 ? state : list) };
       const after = [...list, value];
-      return { state: after, outcome: told(value as number) ? ok(value, after.length) : ok(value) };
+      return {
+        state: after,
+        outcome: hasResult(value as number) ? ok(value, after.length) : ok(value),
+      };
     },
-    lie(r, { f, value }, n) {
-      if (f === 'append') return told(value as number) ? ok(value, r.between(1, n)) : ok(value);
+    randomOutcome(r, { f, value }, n) {
+      if (f === 'append')
+        return hasResult(value as number) ? ok(value, r.between(1, n)) : ok(value);
       const list = Array.from({ length: n }, (_, i) => i + 1).filter(() => r.chance(2, 3));
       return ok(r.chance(1, 3) ? r.shuffle(list) : list);
     },
@@ -225,9 +230,9 @@ export function listFamily(answers: number): Family {
  * A FIFO or unordered queue with `values` distinct elements, or unique ones if it is 0. With `reportsEmpty`, an empty
  * dequeue returns nil.
  */
-export function queueFamily(fifo: boolean, values: number, tells = false): Family {
+export function queueFamily(fifo: boolean, values: number, reportsEmpty = false): Family {
   return {
-    name: `${fifo ? 'queue' : 'bag'} of ${values === 0 ? 'unique' : values} elements${tells ? ', seen empty' : ''}`,
+    name: `${fifo ? 'queue' : 'bag'} of ${values === 0 ? 'unique' : values} elements${reportsEmpty ? ', seen empty' : ''}`,
     initial: null,
     op: (r, n) =>
       r.chance(1, 2) ? op('enqueue', values === 0 ? n : r.between(1, values)) : op('dequeue'),
@@ -235,13 +240,13 @@ export function queueFamily(fifo: boolean, values: number, tells = false): Famil
       const list = (state as readonly Value[] | null) ?? [];
       if (f === 'enqueue') return { state: [...list, value], outcome: ok(value) };
       if (list.length === 0)
-        return { state, outcome: tells ? ok(null) : { type: 'fail', error: 'empty' } };
+        return { state, outcome: reportsEmpty ? ok(null) : { type: 'fail', error: 'empty' } };
       const at = fifo ? 0 : list.length >> 1;
       return { state: list.toSpliced(at, 1), outcome: ok(list[at] as Value) };
     },
-    lie(r, { f, value }, n) {
+    randomOutcome(r, { f, value }, n) {
       if (f === 'enqueue') return ok(value);
-      if (r.chance(1, 5)) return tells ? ok(null) : { type: 'fail', error: 'empty' };
+      if (r.chance(1, 5)) return reportsEmpty ? ok(null) : { type: 'fail', error: 'empty' };
       return ok(r.between(1, n));
     },
   };
@@ -250,9 +255,9 @@ export function queueFamily(fifo: boolean, values: number, tells = false): Famil
 /**
  * A stack with `values` distinct elements, or unique ones if it is 0. With `reportsEmpty`, an empty pop returns nil.
  */
-export function stackFamily(values: number, tells = false): Family {
+export function stackFamily(values: number, reportsEmpty = false): Family {
   return {
-    name: `stack of ${values === 0 ? 'unique' : values} elements${tells ? ', seen empty' : ''}`,
+    name: `stack of ${values === 0 ? 'unique' : values} elements${reportsEmpty ? ', seen empty' : ''}`,
     initial: null,
     op: (r, n) =>
       r.chance(1, 2) ? op('push', values === 0 ? n : r.between(1, values)) : op('pop'),
@@ -260,26 +265,26 @@ export function stackFamily(values: number, tells = false): Family {
       const list = (state as readonly Value[] | null) ?? [];
       if (f === 'push') return { state: [...list, value], outcome: ok(value) };
       if (list.length === 0)
-        return { state, outcome: tells ? ok(null) : { type: 'fail', error: 'empty' } };
+        return { state, outcome: reportsEmpty ? ok(null) : { type: 'fail', error: 'empty' } };
       return { state: list.slice(0, -1), outcome: ok(list.at(-1) as Value) };
     },
-    lie(r, { f, value }, n) {
+    randomOutcome(r, { f, value }, n) {
       if (f === 'push') return ok(value);
-      if (r.chance(1, 5)) return tells ? ok(null) : { type: 'fail', error: 'empty' };
+      if (r.chance(1, 5)) return reportsEmpty ? ok(null) : { type: 'fail', error: 'empty' };
       return ok(r.between(1, values === 0 ? n : values));
     },
   };
 }
 
 /** A set. `removes` enables removals and membership queries, and `wholeReads` enables reads of the whole set. */
-export function setFamily(removes: boolean, wholes = true): Family {
+export function setFamily(removes: boolean, wholeReads = true): Family {
   return {
-    name: `${removes ? 'set with removals' : 'set that only grows'}${wholes ? '' : ', by element'}`,
+    name: `${removes ? 'set with removals' : 'set that only grows'}${wholeReads ? '' : ', by element'}`,
     initial: null,
     op(r, n) {
       if (removes && r.chance(1, 3))
         return op(r.pick(['remove', 'contains', 'contains']), r.between(1, n));
-      if (!wholes) return op(r.pick(['add', 'contains']), r.between(1, 3));
+      if (!wholeReads) return op(r.pick(['add', 'contains']), r.between(1, 3));
       return r.chance(1, 2) ? op('add', n) : op('read');
     },
     apply(state, { f, value }) {
@@ -289,7 +294,7 @@ export function setFamily(removes: boolean, wholes = true): Family {
       if (f === 'contains') return { state, outcome: ok(value, Number(set.includes(value))) };
       return { state, outcome: ok(set) };
     },
-    lie(r, { f, value }, n) {
+    randomOutcome(r, { f, value }, n) {
       if (f === 'contains') return ok(value, r.below(2));
       if (f !== 'read') return ok(value);
       return ok(Array.from({ length: n }, (_, i) => i + 1).filter(() => r.chance(2, 3)));
@@ -308,7 +313,7 @@ export function mutexFamily(): Family {
         ? { state: f === 'acquire' ? 1 : null, outcome: ok(null) }
         : { state, outcome: { type: 'fail', error: 'refused' } };
     },
-    lie: (r) => (r.chance(1, 2) ? ok(null) : { type: 'fail', error: 'refused' }),
+    randomOutcome: (r) => (r.chance(1, 2) ? ok(null) : { type: 'fail', error: 'refused' }),
   };
 }
 
@@ -326,7 +331,7 @@ export function textFamily(): Family {
       if (f === 'get') return { state, outcome: ok(text) };
       return { state: f === 'put' ? value : `${text}${value as string}`, outcome: ok(value) };
     },
-    lie: (r, { f, value }, n) =>
+    randomOutcome: (r, { f, value }, n) =>
       f === 'get'
         ? ok(Array.from({ length: r.below(4) }, () => r.between(0, n) % 4).join(''))
         : ok(value),
@@ -358,7 +363,7 @@ export function multiRegisterFamily(together = false): Family {
       });
       return { state: [...now], outcome: ok(saw as Value) };
     },
-    lie: (r, { value }) =>
+    randomOutcome: (r, { value }) =>
       ok(
         (value as readonly (readonly [string, number, Value])[]).map(([f, key, v]) => [
           f,

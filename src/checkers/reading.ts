@@ -1,8 +1,8 @@
 /** How to interpret the results on which systems and tools disagree: a read of nil and a failed cas. */
 import type { Value } from '../base/operation.ts';
-import { type Call, isCertain } from './calls.ts';
+import { type Call, isDefinite } from './calls.ts';
 
-export interface Reading {
+export interface Interpretation {
   /**
    * The meaning of a successful read of nil. With `unset` (the default, as in Porcupine), the value is absent or the
    * initial one. With `any` (as in Knossos), the read is ignored.
@@ -16,31 +16,31 @@ export interface Reading {
 }
 
 /** A pass is weak if more than this fraction of the reads is ignored. */
-export const SILENT_MAX = 0.01;
+export const MAX_IGNORED_READS = 0.01;
 
 /** Applies the interpretation to the calls, and counts the nil reads that were ignored. */
-export function understood(
+export function interpretCalls(
   calls: readonly Call[],
-  { nilRead = 'unset', failedCas = 'ignore' }: Reading,
+  { nilRead = 'unset', failedCas = 'ignore' }: Interpretation,
 ): { readonly calls: readonly Call[]; readonly silent: number } {
   if (nilRead === 'unset' && failedCas === 'ignore') return { calls, silent: 0 };
   let silent = 0;
   const read = calls.map((call) => {
-    if (nilRead === 'any' && saysNil(call)) {
+    if (nilRead === 'any' && isNilRead(call)) {
       silent++;
-      return asSilent(call);
+      return asIgnored(call);
     }
     return failedCas === 'observed' ? (asNot(call) ?? call) : call;
   });
   return { calls: read, silent };
 }
 
-function saysNil({ invoke, end }: Call): boolean {
+function isNilRead({ invoke, end }: Call): boolean {
   return invoke.f === 'read' && end?.type === 'ok' && end.value === null;
 }
 
 /** Marks a read as failed so that it is ignored. */
-function asSilent(call: Call): Call {
+function asIgnored(call: Call): Call {
   const { end } = call;
   return end === undefined ? call : { ...call, end: { ...end, type: 'fail' } };
 }
@@ -48,7 +48,7 @@ function asSilent(call: Call): Call {
 /** Converts a failed cas to a `not` operation, which asserts that the register did not hold the expected value. */
 function asNot(call: Call): Call | undefined {
   const { invoke, end } = call;
-  if (invoke.f !== 'cas' || end?.type !== 'fail' || isCertain(call)) return undefined;
+  if (invoke.f !== 'cas' || end?.type !== 'fail' || isDefinite(call)) return undefined;
   if (!Array.isArray(invoke.value)) return undefined;
   const value = invoke.value[0] as Value;
   return {

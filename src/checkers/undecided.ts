@@ -1,5 +1,5 @@
 /** Describes why a key or a whole history could not be decided. */
-import { capital, plural } from '../base/figures.ts';
+import { capitalize, plural } from '../base/figures.ts';
 import type { Value } from '../base/operation.ts';
 import type { KeyName } from './calls.ts';
 import type { Unknown, UnknownReason } from './verdict.ts';
@@ -13,18 +13,18 @@ export interface Undecided {
 }
 
 /** Describes a search that reached a limit at the return of `invoke`, with `width` concurrent operations. */
-export function gaveUp(
+export function limitReached(
   key: KeyName,
   invoke: { readonly f: string; readonly index: number },
   { reason, width }: { readonly reason: 'budget' | 'memory'; readonly width: number },
 ): Undecided {
   const limit = reason === 'budget' ? 'step' : 'memory';
-  const why = `${capital(keyName(key))}: the search reached its ${limit} limit at the completion of the ${invoke.f} at event ${invoke.index}, with ${plural(width, 'concurrent operation')}.`;
+  const why = `${capitalize(keyName(key))}: the search reached its ${limit} limit at the completion of the ${invoke.f} at event ${invoke.index}, with ${plural(width, 'concurrent operation')}.`;
   return { key, reason, why, detail: { event: invoke.index, width } };
 }
 
 /** Returns the unknown verdict for a history in which nothing could be checked. */
-export function notJudged(reason: UnknownReason, why: string): Unknown {
+export function unknownVerdict(reason: UnknownReason, why: string): Unknown {
   return { valid: 'unknown', checker: 'none', operations: 0, keys: 0, reason, why };
 }
 

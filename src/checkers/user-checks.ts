@@ -6,12 +6,12 @@ import type { Model } from './checker.ts';
 import type { TransactionsRequest } from './elle/judge-transactions.ts';
 import type { ConsistencyModel } from './elle/models.ts';
 import type { ModelName } from './models/models.ts';
-import { propertyNamed } from './properties/properties.ts';
-import type { Reading } from './reading.ts';
-import { notJudged } from './undecided.ts';
+import { findProperty } from './properties/properties.ts';
+import type { Interpretation } from './reading.ts';
+import { unknownVerdict } from './undecided.ts';
 import type { Limits, Verdict } from './verdict.ts';
 
-export interface CheckLinearizableOptions extends Limits, Reading {
+export interface CheckLinearizableOptions extends Limits, Interpretation {
   /**
    * The initial value of every key for a built-in model. Defaults to the one in the history's header, or else to
    * absent.
@@ -62,8 +62,8 @@ export function checkTransactions(history: History, options: CheckTransactionsOp
  * pass per property and never throws.
  */
 export function checkProperties(history: History, names: readonly string[]): Verdict {
-  const odd = names.find((name) => propertyNamed(name) === undefined);
-  return odd === undefined
+  const unknownName = names.find((name) => findProperty(name) === undefined);
+  return unknownName === undefined
     ? checkHistory(history, { checkers: names })
-    : notJudged('not-applicable', `Unknown property "${odd}".`);
+    : unknownVerdict('not-applicable', `Unknown property "${unknownName}".`);
 }

@@ -62,7 +62,7 @@ export interface PropertyResult {
   readonly figures: Readonly<Record<string, number>>;
 }
 
-export interface Judged {
+export interface VerdictBase {
   /** A summary of the algorithms used, such as `zones 9 keys; wgl 1 key`. */
   readonly checker: string;
   readonly operations: number;
@@ -80,7 +80,7 @@ export interface Judged {
   readonly beganEmpty?: true;
 }
 
-export interface Valid extends Judged {
+export interface Valid extends VerdictBase {
   readonly valid: true;
   /** For each key, the event indices of the invocations in linearization order. */
   readonly linearization?: ReadonlyMap<number | string, readonly number[]>;
@@ -92,12 +92,12 @@ export interface Valid extends Judged {
   readonly weak?: boolean;
 }
 
-export interface Invalid extends Judged {
+export interface Invalid extends VerdictBase {
   readonly valid: false;
   readonly anomalies: readonly Anomaly[];
 }
 
-export interface Unknown extends Judged {
+export interface Unknown extends VerdictBase {
   readonly valid: 'unknown';
   readonly reason: UnknownReason;
   /** An explanation of why there is no verdict, and what to try. */

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../base/random.ts';
 import type { History } from '../history/event.ts';
-import { type Call, asUnknown } from './calls.ts';
+import { type Call, asIndeterminate } from './calls.ts';
 import { checkHistory } from './check.ts';
-import { historyOf } from './history.case.ts';
+import { parseTestHistory } from './history.case.ts';
 import { bruteForce } from './linearizability/brute-force.ts';
 import { registerModel } from './models/register.ts';
-import { callsOf } from './properties/judge-property.ts';
+import { toCalls } from './properties/judge-property.ts';
 import { randomEvents, registerFamily } from './random-history.case.ts';
 import type { Anomaly } from './verdict.ts';
 import { walkAnomaly } from './walk-anomaly.ts';
@@ -32,7 +32,7 @@ const STALE = `
   0 ok read 1`;
 
 describe('walk', () => {
-  const { steps, stuck, tried, skipped } = walked(callsOf(historyOf(STALE)).all) as Walk;
+  const { steps, stuck, tried, skipped } = walked(toCalls(parseTestHistory(STALE)).all) as Walk;
 
   test('lists every possible state after each response', () => {
     expect(skipped).toBe(0);
@@ -70,17 +70,19 @@ test('keeps the end of a long walk and abandons one with too many orders', () =>
   const write = (n: number): string => `0 invoke write ${n}\n0 ok write ${n}\n`;
   const long = Array.from({ length: 100 }, (_, n) => write(n)).join('');
   const end = '0 invoke read\n0 ok read 3';
-  const { steps, skipped } = walked(callsOf(historyOf(long + end)).all) as Walk;
+  const { steps, skipped } = walked(toCalls(parseTestHistory(long + end)).all) as Walk;
   expect([steps.length, skipped]).toEqual([40, 61]);
   expect(steps.at(-1)).toMatchObject({ event: 198, states: ['99'] });
   const wide = Array.from({ length: 20 }, (_, p) => `${p} invoke write ${p}\n`).join('');
-  expect(walked(callsOf(historyOf(`${wide}50 invoke read\n50 ok read 77`)).all)).toBeUndefined();
+  expect(
+    walked(toCalls(parseTestHistory(`${wide}50 invoke read\n50 ok read 77`)).all),
+  ).toBeUndefined();
 });
 
 const randomCalls = (r: Random, fs?: readonly string[]): readonly Call[] => {
   const all = randomEvents(r, registerFamily(r.pick([0, 2])));
   const events = fs === undefined ? all : all.filter(({ f }) => fs.includes(f));
-  return callsOf({ header: { hermes: 1 }, events, nemesis: [] }).all;
+  return toCalls({ header: { hermes: 1 }, events, nemesis: [] }).all;
 };
 
 test('gets stuck if and only if brute force finds no order', () => {
@@ -107,7 +109,7 @@ test('gets stuck at the first response that makes the history non-linearizable',
     const { ret } = calls.find(({ invoke }) => invoke.index === found.stuck) as Call;
     const before = (rank: number): Call[] =>
       calls.flatMap((call) =>
-        call.call >= rank ? [] : [call.ret < rank ? call : asUnknown(call)],
+        call.call >= rank ? [] : [call.ret < rank ? call : asIndeterminate(call)],
       );
     expect(bruteForce(before(ret), model)).toBe(true);
     expect(bruteForce(before(ret + 1), model)).toBe(false);
@@ -117,11 +119,11 @@ test('gets stuck at the first response that makes the history non-linearizable',
 
 describe('walkAnomaly', () => {
   const through = (history: History): Walk | undefined =>
-    walkAnomaly(anomalies(history)[0] as Anomaly, callsOf(history).all, {});
+    walkAnomaly(anomalies(history)[0] as Anomaly, toCalls(history).all, {});
 
   test('walks the whole key and ignores other keys', () => {
     const noise = '8 invoke write key=7 5\n8 ok write key=7 5\n';
-    expect(through(historyOf(noise + STALE))).toMatchObject({
+    expect(through(parseTestHistory(noise + STALE))).toMatchObject({
       stuck: 8,
       skipped: 0,
       through: 'key',
@@ -130,7 +132,7 @@ describe('walkAnomaly', () => {
 
   test('walks only the evidence for a highly concurrent key, starting from any value if necessary', () => {
     const crowd = Array.from({ length: 24 }, (_, p) => `${p} invoke write ${p + 10}\n`).join('');
-    const history = historyOf(
+    const history = parseTestHistory(
       `${crowd}50 invoke write 1\n50 ok write 1\n51 invoke write 2\n51 ok write 2\n50 invoke read\n50 ok read 1`,
     );
     const found = through(history) as Walk;
@@ -142,15 +144,15 @@ describe('walkAnomaly', () => {
   test('supports lists, counters and custom models, but not other anomaly types', () => {
     const list =
       '0 invoke append 1\n0 ok append 1\n1 invoke read\n1 ok read [1]\n1 invoke read\n1 ok read []';
-    expect(through(historyOf(list))).toMatchObject({ stuck: 4, tried: [{ state: '[1]' }] });
+    expect(through(parseTestHistory(list))).toMatchObject({ stuck: 4, tried: [{ state: '[1]' }] });
     const lost = '0 invoke add 1\n1 invoke add 1\n0 ok add 1 result=1\n1 ok add 1 result=1';
-    expect(through(historyOf(lost))).toMatchObject({ stuck: 1 });
+    expect(through(parseTestHistory(lost))).toMatchObject({ stuck: 1 });
     const put = [1, 2].map((n) => `0 invoke enqueue ${n}\n0 ok enqueue ${n}\n`).join('');
     const taken = [2, 1].map((n) => `1 invoke dequeue\n1 ok dequeue ${n}\n`).join('');
-    const overtaken = historyOf(put + taken, { model: 'queue' });
+    const overtaken = parseTestHistory(put + taken, { model: 'queue' });
     const [overtaking] = anomalies(overtaken);
     expect(
-      walkAnomaly(overtaking as Anomaly, callsOf(overtaken).all, { model: 'queue' }),
+      walkAnomaly(overtaking as Anomaly, toCalls(overtaken).all, { model: 'queue' }),
     ).toMatchObject({ stuck: 4, tried: [{ state: '[1 2]' }] });
     const broken = {
       ...model,
@@ -158,9 +160,9 @@ describe('walkAnomaly', () => {
         throw new Error('oh');
       },
     };
-    const history = historyOf(STALE);
+    const history = parseTestHistory(STALE);
     const [anomaly] = anomalies(history);
-    const calls = callsOf(history).all;
+    const calls = toCalls(history).all;
     expect(walkAnomaly(anomaly as Anomaly, calls, { model: broken as never })).toBeUndefined();
     expect(walkAnomaly({ ...(anomaly as Anomaly), type: 'lost' }, calls, {})).toBeUndefined();
   });

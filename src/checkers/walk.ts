@@ -6,11 +6,11 @@
  * Operations are linearized as late as possible (just-in-time linearization, Lowe 2017). When an operation that has not
  * been linearized returns, all orders of running operations that end with it are tried.
  */
-import { type Call, NEVER, isCertain, isUnknown, opOf, outcomeOf } from './calls.ts';
+import { type Call, NEVER, isDefinite, isIndeterminate, toOp, toOutcome } from './calls.ts';
 import type { Model } from './checker.ts';
 
 /** An order that explains all responses so far. */
-export interface Way {
+export interface WalkOrder {
   readonly state: string;
   /** The most recently linearized operations, oldest first. */
   readonly last: readonly number[];
@@ -21,7 +21,7 @@ export interface Way {
 }
 
 /** The effect that a running operation would have next, for each state in which it is legal. */
-export interface Next {
+export interface NextEffect {
   readonly event: number;
   readonly gives: readonly (readonly [from: string, to: string])[];
   /** The states in which the operation cannot return its recorded result. */
@@ -31,23 +31,23 @@ export interface Next {
 }
 
 /** The possible states and orders at the start or after a response. */
-export interface Standing {
+export interface WalkStep {
   /** The operation that returned, or undefined at the start. */
   readonly event: number | undefined;
   readonly states: readonly string[];
-  readonly ways: readonly Way[];
-  readonly next: readonly Next[];
+  readonly ways: readonly WalkOrder[];
+  readonly next: readonly NextEffect[];
 }
 
 export interface Walk {
   /** The last steps before the walk gets stuck. */
-  readonly steps: readonly Standing[];
+  readonly steps: readonly WalkStep[];
   /** The number of responses before the first of `steps`. */
   readonly skipped: number;
   /** The invocation index of the operation that cannot be linearized. */
   readonly stuck: number;
   /** Every possible state before that operation, with its shortest order. Its result is illegal in all of them. */
-  readonly tried: readonly Way[];
+  readonly tried: readonly WalkOrder[];
 }
 
 export interface WalkOptions {
@@ -58,7 +58,7 @@ export interface WalkOptions {
 
 /** The number of steps to keep, of orders per step, and of operations per order. */
 const STEPS_KEPT = 40;
-const WAYS_KEPT = 12;
+const ORDERS_KEPT = 12;
 const TRAIL_KEPT = 8;
 
 /** The walk is abandoned above this many simultaneous orders or total steps. */
@@ -93,7 +93,7 @@ interface Order {
 }
 
 /** A snapshot of the orders before a response, kept in case it is one of the last steps. */
-interface Moment {
+interface Snapshot {
   readonly answered: number | undefined;
   readonly orders: readonly Order[];
   readonly running: readonly number[];
@@ -105,8 +105,8 @@ class Walker {
   readonly #show: WalkOptions['show'];
   #orders: readonly Order[];
   readonly #running = new Set<number>();
-  readonly #moments: Moment[] = [];
-  #answers = 0;
+  readonly #snapshots: Snapshot[] = [];
+  #responses = 0;
   #trials = 0;
 
   constructor(calls: readonly Call[], model: Model<unknown>, { starts, show }: WalkOptions) {
@@ -118,29 +118,29 @@ class Walker {
 
   run(): Walk | undefined {
     let answered: number | undefined;
-    for (const { row, ends } of eventsOf(this.#calls)) {
+    for (const { row, ends } of orderedEvents(this.#calls)) {
       if (!ends) {
         this.#running.add(row);
         continue;
       }
       this.#keep(answered);
-      const tried = this.#place(row);
+      const tried = this.#linearize(row);
       if (tried === undefined) return undefined;
-      if (this.#orders.length === 0) return this.#told(row, tried);
+      if (this.#orders.length === 0) return this.#buildWalk(row, tried);
       this.#running.delete(row);
       answered = row;
     }
     return undefined;
   }
 
-  #told(stuck: number, tried: readonly Order[]): Walk {
+  #buildWalk(stuck: number, tried: readonly Order[]): Walk {
     return {
-      steps: this.#moments.map((moment) => this.#step(moment)),
-      skipped: this.#answers - this.#moments.length,
+      steps: this.#snapshots.map((snapshot) => this.#step(snapshot)),
+      skipped: this.#responses - this.#snapshots.length,
       stuck: this.#event(stuck),
       tried: distinct(tried, (order) => this.#key(order.state))
-        .slice(0, WAYS_KEPT)
-        .map((order) => this.#way(order)),
+        .slice(0, ORDERS_KEPT)
+        .map((order) => this.#describeOrder(order)),
     };
   }
 
@@ -148,7 +148,7 @@ class Walker {
    * Keeps the orders in which the operation can be linearized. Returns all orders tried, or undefined if there are too
    * many.
    */
-  #place(row: number): readonly Order[] | undefined {
+  #linearize(row: number): readonly Order[] | undefined {
     const tried: Order[] = [];
     const passed: Order[] = [];
     const seen = new Set<string>();
@@ -176,7 +176,7 @@ class Walker {
     if (order.early.includes(row)) return undefined;
     this.#trials++;
     const call = this.#calls[row] as Call;
-    const state = this.#model.step(order.state, opOf(call), outcomeOf(call));
+    const state = this.#model.step(order.state, toOp(call), toOutcome(call));
     if (state === undefined) return undefined;
     return this.#order(state, [...order.early, row], { row, before: order.trail });
   }
@@ -188,25 +188,25 @@ class Walker {
 
   /** Takes a snapshot before the next response. */
   #keep(answered: number | undefined): void {
-    this.#answers++;
-    this.#moments.push({ answered, orders: this.#orders, running: [...this.#running] });
-    if (this.#moments.length > STEPS_KEPT) this.#moments.shift();
+    this.#responses++;
+    this.#snapshots.push({ answered, orders: this.#orders, running: [...this.#running] });
+    if (this.#snapshots.length > STEPS_KEPT) this.#snapshots.shift();
   }
 
-  #step({ answered, orders, running }: Moment): Standing {
+  #step({ answered, orders, running }: Snapshot): WalkStep {
     const ways = distinct(orders, (order) => this.#key(order.state));
     return {
       event: answered === undefined ? undefined : this.#event(answered),
-      states: ways.slice(0, 4 * WAYS_KEPT).map(({ state }) => this.#show(state)),
-      ways: ways.slice(0, WAYS_KEPT).map((order) => this.#way(order)),
+      states: ways.slice(0, 4 * ORDERS_KEPT).map(({ state }) => this.#show(state)),
+      ways: ways.slice(0, ORDERS_KEPT).map((order) => this.#describeOrder(order)),
       next: running.map((row) => this.#next(row, orders)),
     };
   }
 
-  #next(row: number, orders: readonly Order[]): Next {
+  #next(row: number, orders: readonly Order[]): NextEffect {
     const gives = new Map<string, string>();
     const never = new Set<string>();
-    for (const order of orders.slice(0, 4 * WAYS_KEPT)) {
+    for (const order of orders.slice(0, 4 * ORDERS_KEPT)) {
       if (order.early.includes(row)) continue;
       const after = this.#after(order, row);
       const from = this.#show(order.state);
@@ -215,13 +215,13 @@ class Walker {
     }
     return {
       event: this.#event(row),
-      gives: [...gives].slice(0, WAYS_KEPT),
-      never: [...never].slice(0, WAYS_KEPT),
+      gives: [...gives].slice(0, ORDERS_KEPT),
+      never: [...never].slice(0, ORDERS_KEPT),
       done: orders.some(({ early }) => early.includes(row)),
     };
   }
 
-  #way({ state, early, trail }: Order): Way {
+  #describeOrder({ state, early, trail }: Order): WalkOrder {
     const last: number[] = [];
     let at = trail;
     for (; at !== undefined && last.length < TRAIL_KEPT; at = at.before)
@@ -240,10 +240,10 @@ class Walker {
 }
 
 /** Returns the invocations and returns in rank order, omitting failures that observed nothing. */
-function eventsOf(calls: readonly Call[]): { row: number; ends: boolean }[] {
+function orderedEvents(calls: readonly Call[]): { row: number; ends: boolean }[] {
   const events: { at: number; row: number; ends: boolean }[] = [];
   for (const [row, call] of calls.entries()) {
-    if (!isCertain(call) && !isUnknown(call)) continue;
+    if (!isDefinite(call) && !isIndeterminate(call)) continue;
     events.push({ at: call.call, row, ends: false });
     if (call.ret !== NEVER) events.push({ at: call.ret, row, ends: true });
   }
@@ -251,8 +251,8 @@ function eventsOf(calls: readonly Call[]): { row: number; ends: boolean }[] {
 }
 
 /** Keeps the first element for each distinct name. */
-function distinct<T>(all: readonly T[], name: (one: T) => string): T[] {
+function distinct<T>(all: readonly T[], name: (item: T) => string): T[] {
   const first = new Map<string, T>();
-  for (const one of all) if (!first.has(name(one))) first.set(name(one), one);
+  for (const item of all) if (!first.has(name(item))) first.set(name(item), item);
   return [...first.values()];
 }

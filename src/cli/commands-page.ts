@@ -3,7 +3,7 @@ import HermesHelp from './help.ts';
 import type { Command, Interfaces } from './oclif.ts';
 
 /** Returns a section for each command in alphabetical order, with its help wrapped to `columns`. */
-export function commandsPage(config: Interfaces.Config, columns = 100): string {
+export function renderCommandReference(config: Interfaces.Config, columns = 100): string {
   const help = new Page(config, {
     ...config.pjson.oclif.helpOptions,
     maxWidth: columns,
@@ -13,10 +13,10 @@ export function commandsPage(config: Interfaces.Config, columns = 100): string {
     .filter((command) => command.hidden !== true && command.aliases.includes(command.id) === false)
     .toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const sections = commands.map((command) => help.entry(command));
-  const everywhere = GLOBAL.exec(sections[0] ?? '')?.[0] ?? '';
+  const globalFlags = GLOBAL.exec(sections[0] ?? '')?.[0] ?? '';
   return [
     '# Commands\n\nThis page is the output of `hermes help --markdown`. `npm run docs` regenerates it.\n',
-    `Every command also accepts these flags:\n\n\`\`\`\n${everywhere.trim()}\n\`\`\`\n`,
+    `Every command also accepts these flags:\n\n\`\`\`\n${globalFlags.trim()}\n\`\`\`\n`,
     ...sections.map((section) => section.replace(GLOBAL, '')),
   ].join('\n');
 }

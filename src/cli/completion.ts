@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Create from '../../node_modules/@oclif/plugin-autocomplete/lib/commands/autocomplete/create.js';
-import { shellWord } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-word.ts';
 import type { Interfaces } from './oclif.ts';
 
 export const SHELLS = ['bash', 'zsh', 'powershell'] as const;
@@ -22,5 +22,5 @@ export async function writeCompletion(
   const text = await readFile(forBash, 'utf8');
   await writeFile(forBash, text.replace('complete -F', 'complete -o default -F'));
   if (shell === 'powershell') return `. '${join(dir, 'functions/powershell/hermes.ps1')}'`;
-  return `source ${shellWord(join(dir, `${shell}_setup`))}`;
+  return `source ${shellQuote(join(dir, `${shell}_setup`))}`;
 }

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../history/folder.case.ts';
-import { addedBy } from './config-file.ts';
+import { testDirectory } from '../history/folder.case.ts';
+import { readConfigArguments } from './config-file.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 const text = { type: 'option' } as const;
 const fuzz = {
@@ -30,7 +30,7 @@ function added(content: object | string, typed = '', ending = 'json'): Promise<s
   const file = join(dir, `${Math.random()}.${ending}`);
   writeFileSync(file, typeof content === 'string' ? content : JSON.stringify(content));
   const argv = typed.split(' ').filter((word) => word !== '');
-  return addedBy(file, { id: 'fuzz', argv, flags: fuzz }, known);
+  return readConfigArguments(file, { id: 'fuzz', argv, flags: fuzz }, known);
 }
 
 test('appends per-command and top-level flags to the typed arguments', async () => {

@@ -18,12 +18,12 @@ interface Flag {
 }
 type Flags = Readonly<Record<string, Flag>>;
 /** The subset of oclif's config that lists the commands and their flags. */
-export interface Known {
+export interface CommandCatalog {
   readonly commands: readonly { readonly id: string; readonly flags: Flags }[];
 }
 type Section = Readonly<Record<string, unknown>>;
 
-export interface Asked {
+export interface Invocation {
   /** The command's id, such as `cluster:up`. */
   readonly id: string;
   readonly argv: readonly string[];
@@ -31,9 +31,13 @@ export interface Asked {
 }
 
 /** Returns the arguments that the file adds to the command line. Throws a `UserError` if the file is invalid. */
-export async function addedBy(file: string, asked: Asked, known: Known): Promise<string[]> {
+export async function readConfigArguments(
+  file: string,
+  invocation: Invocation,
+  known: CommandCatalog,
+): Promise<string[]> {
   const content = await readConfig(file);
-  const wrong = (message: string, hint?: string): UserError =>
+  const configError = (message: string, hint?: string): UserError =>
     new UserError(`${file}: ${message}`, hint);
   const found = new Map<string, unknown>();
   for (const [name, value] of Object.entries(content)) {
@@ -41,29 +45,34 @@ export async function addedBy(file: string, asked: Asked, known: Known): Promise
     const command = known.commands.find((each) => each.id === id);
     if (command !== undefined && isSection(value)) {
       for (const [key, inner] of Object.entries(value)) {
-        const flag = resolveAlias(flagNamed(key), command.flags);
+        const flag = resolveAlias(toFlagName(key), command.flags);
         if (!(flag in command.flags))
-          throw wrong(`hermes ${name} has no flag --${flag}.`, meant(flag, command.flags));
-        if (id === asked.id) found.set(flag, inner);
+          throw configError(
+            `hermes ${name} has no flag --${flag}.`,
+            suggestName(flag, command.flags),
+          );
+        if (id === invocation.id) found.set(flag, inner);
       }
       continue;
     }
-    const flag = flagNamed(name);
-    const anywhere = Object.assign({}, ...known.commands.map((each) => each.flags)) as Flags;
-    if (!(resolveAlias(flag, anywhere) in anywhere)) {
+    const flag = toFlagName(name);
+    const allFlags = Object.assign({}, ...known.commands.map((each) => each.flags)) as Flags;
+    if (!(resolveAlias(flag, allFlags) in allFlags)) {
       const names = known.commands.map((each) => each.id.replaceAll(':', ' '));
-      throw wrong(
+      throw configError(
         `"${name}" is neither a command nor a flag.`,
-        meant(name, anywhere, names) ??
+        suggestName(name, allFlags, names) ??
           'Put flags under the name of their command: { "fuzz": { "nodes": 3 } }.',
       );
     }
-    const own = resolveAlias(flag, asked.flags);
-    if (own in asked.flags && !found.has(own)) found.set(own, value);
+    const own = resolveAlias(flag, invocation.flags);
+    if (own in invocation.flags && !found.has(own)) found.set(own, value);
   }
   return [...found].flatMap(([name, value]) => {
-    const flag = asked.flags[name];
-    return flag === undefined || isSettled(name, asked) ? [] : wordsOf(name, flag, value, wrong);
+    const flag = invocation.flags[name];
+    return flag === undefined || isOverridden(name, invocation)
+      ? []
+      : toArguments(name, flag, value, configError);
   });
 }
 
@@ -87,7 +96,7 @@ function isSection(value: unknown): value is Section {
 }
 
 /** Flags may be written in camel case: `timeLimit` is `--time-limit`. */
-function flagNamed(key: string): string {
+function toFlagName(key: string): string {
   return key.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
@@ -97,7 +106,11 @@ function resolveAlias(name: string, flags: Flags): string {
   return Object.keys(flags).find((flag) => flags[flag]?.aliases?.includes(name)) ?? name;
 }
 
-function meant(typed: string, flags: Flags, commands: readonly string[] = []): string | undefined {
+function suggestName(
+  typed: string,
+  flags: Flags,
+  commands: readonly string[] = [],
+): string | undefined {
   const found = nearest(typed, [...Object.keys(flags), ...commands]);
   return found === undefined ? undefined : `Did you mean "${found}"?`;
 }
@@ -109,7 +122,7 @@ const BY_ENVIRONMENT: Readonly<Record<string, string>> = {
 };
 
 /** Whether the flag was set on the command line or in the environment, or conflicts with a typed flag. */
-function isSettled(name: string, { argv, flags }: Asked): boolean {
+function isOverridden(name: string, { argv, flags }: Invocation): boolean {
   if (process.env[BY_ENVIRONMENT[name] ?? ''] !== undefined) return true;
   const end = argv.indexOf('--');
   const words = end === -1 ? argv : argv.slice(0, end);
@@ -132,20 +145,21 @@ function isTyped(name: string, flag: Flag | undefined, words: readonly string[])
 }
 
 /** Converts a flag's value to command-line arguments. */
-function wordsOf(
+function toArguments(
   name: string,
   flag: Flag,
   value: unknown,
-  wrong: (message: string) => UserError,
+  configError: (message: string) => UserError,
 ): string[] {
   if (flag.type === 'boolean') {
-    if (typeof value !== 'boolean') throw wrong(`--${name} must be true or false.`);
+    if (typeof value !== 'boolean') throw configError(`--${name} must be true or false.`);
     if (value) return [`--${name}`];
     return flag.allowNo === true ? [`--no-${name}`] : [];
   }
   const values: readonly unknown[] = Array.isArray(value) ? value : [value];
   const plain = (each: unknown): each is string | number =>
     ['string', 'number'].includes(typeof each);
-  if (!values.every(plain)) throw wrong(`--${name} must be a string, a number, or a list of them.`);
+  if (!values.every(plain))
+    throw configError(`--${name} must be a string, a number, or a list of them.`);
   return values.map((each) => `--${name}=${each}`);
 }

@@ -1,7 +1,7 @@
 import { Errors } from '@oclif/core';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../base/user-error.ts';
-import { endingOf, endingText } from './ending.ts';
+import { toExitStatus, formatExitStatus } from './ending.ts';
 
 const errno = (code: string, syscall: string | undefined = 'open') =>
   Object.assign(new Error(`${code}: it failed`), { code, syscall });
@@ -42,24 +42,24 @@ describe('exit codes for errors', () => {
     ['a verdict code without a verdict', new Errors.ExitError(1), 255],
     ['another verdict code without a verdict', new Errors.ExitError(2), 255],
   ])('%s: %s → %i', (_, error, code) => {
-    expect(endingOf(error).code).toBe(code);
+    expect(toExitStatus(error).code).toBe(code);
   });
 });
 
 test('prints the cause and the fix, and the stack only with DEBUG', () => {
   const error = new UserError('port 7101 is taken.', 'Choose another.\nOr stop it.');
-  const ending = endingOf(error);
-  expect(endingText(ending, error, false)).toBe(
+  const ending = toExitStatus(error);
+  expect(formatExitStatus(ending, error, false)).toBe(
     'Error: port 7101 is taken.\n  Choose another.\n  Or stop it.\n',
   );
-  expect(endingText(ending, error, true)).toContain('ending.test.ts');
+  expect(formatExitStatus(ending, error, true)).toContain('ending.test.ts');
 });
 
 test("replaces oclif's help hint with one that names the command", () => {
   const error = new Errors.CLIError('Nonexistent flag: --x\nSee more help with --help');
-  expect(endingOf(error).message).toBe('Nonexistent flag: --x');
+  expect(toExitStatus(error).message).toBe('Nonexistent flag: --x');
 });
 
 test('prints nothing for an exit without a message', () => {
-  expect(endingText(endingOf(new Errors.ExitError(0)), undefined, true)).toBe('');
+  expect(formatExitStatus(toExitStatus(new Errors.ExitError(0)), undefined, true)).toBe('');
 });

@@ -3,7 +3,7 @@ import type { Config } from '@oclif/core';
 import { sourceConfig } from '../../docs/write.ts';
 import { UserError } from '../base/user-error.ts';
 import { WORDS, wordOf } from '../base/words.ts';
-import { entryText, explain } from './explain.ts';
+import { formatEntry, explain } from './explain.ts';
 
 let config: Config;
 beforeEach(async () => {
@@ -11,7 +11,7 @@ beforeEach(async () => {
 });
 
 /** Returns the result of `explain` and its output. */
-async function told(
+async function runExplain(
   words: readonly string[],
   quiet = false,
 ): Promise<{ result: object; text: string }> {
@@ -28,34 +28,34 @@ async function told(
 }
 
 test('explains a term in any of its spellings', async () => {
-  const { result, text } = await told(['read', 'skew']);
+  const { result, text } = await runExplain(['read', 'skew']);
   expect(result).toMatchObject({ word: 'G-single' });
-  expect(text).toBe(entryText(wordOf('G-single') ?? WORDS[0]!));
+  expect(text).toBe(formatEntry(wordOf('G-single') ?? WORDS[0]!));
 });
 
 test('lists the commands of a topic', async () => {
-  expect((await told(['cluster'])).text).toContain('cluster up');
+  expect((await runExplain(['cluster'])).text).toContain('cluster up');
 });
 
 test('shows the help of a command, with examples first', async () => {
-  const { result, text } = await told(['cluster', 'up']);
+  const { result, text } = await runExplain(['cluster', 'up']);
   expect(result).toEqual({ command: 'cluster up' });
   expect(text.indexOf('EXAMPLES')).toBeGreaterThan(0);
   expect(text.indexOf('EXAMPLES')).toBeLessThan(text.indexOf('USAGE'));
 });
 
 test('shows examples and all commands without an argument', async () => {
-  const { text } = await told([]);
+  const { text } = await runExplain([]);
   expect(text).toContain('$ hermes fuzz\n');
   expect(text).toContain('COMMANDS');
   expect(text).not.toContain('VERSION');
 });
 
 test('returns the same result without printing when quiet', async () => {
-  const loud = await told(['lease']);
-  const quiet = await told(['lease'], true);
+  const loud = await runExplain(['lease']);
+  const quiet = await runExplain(['lease'], true);
   expect(quiet).toEqual({ result: loud.result, text: '' });
-  expect((await told(['fuzz'], true)).text).toBe('');
+  expect((await runExplain(['fuzz'], true)).text).toBe('');
 });
 
 test('suggests the nearest term for an unknown one, and lists all terms', async () => {
@@ -69,7 +69,7 @@ test('suggests the nearest term for an unknown one, and lists all terms', async 
 
 test('wraps entries to 80 columns without losing text', () => {
   for (const entry of WORDS) {
-    const [, , ...lines] = entryText(entry).split('\n');
+    const [, , ...lines] = formatEntry(entry).split('\n');
     const prose = lines.slice(0, lines.indexOf(''));
     expect(prose.every((line) => line.length <= 78)).toBe(true);
     expect(prose.join(' ')).toBe(entry.means);

@@ -1,6 +1,6 @@
 /** Implements `hermes help`. */
 import { fold } from '../base/fold.ts';
-import { pasteable } from '../base/pasteable.ts';
+import { rewriteCommands } from '../base/pasteable.ts';
 import { UserError } from '../base/user-error.ts';
 import { WORDS, wordOf, type Word } from '../base/words.ts';
 import { didYouMean } from '../base/nearest.ts';
@@ -27,13 +27,14 @@ export async function explain(
   }
   const phrase = typed.join(' ');
   const entry = wordOf(phrase);
-  if (entry === undefined) throw unknownWord(phrase, config);
-  if (!quiet) process.stdout.write(fold(pasteable(entryText(entry)), process.stdout.columns));
+  if (entry === undefined) throw unknownTermError(phrase, config);
+  if (!quiet)
+    process.stdout.write(fold(rewriteCommands(formatEntry(entry)), process.stdout.columns));
   return { word: entry.word, means: entry.means, example: entry.example };
 }
 
 /** Formats an entry to at most 78 columns. Its example is indented but not wrapped. */
-export function entryText({ word, also, means, example }: Word): string {
+export function formatEntry({ word, also, means, example }: Word): string {
   const heading = also === undefined ? word : `${word} (${also.join(', ')})`;
   const indented = example.split('\n').map((line) => `  ${line}`);
   return [
@@ -51,7 +52,7 @@ async function showHelp(typed: string[], config: Interfaces.Config): Promise<voi
   await new Help(config, config.pjson.oclif.helpOptions).showHelp(typed);
 }
 
-function unknownWord(phrase: string, config: Interfaces.Config): UserError {
+function unknownTermError(phrase: string, config: Interfaces.Config): UserError {
   const words = WORDS.flatMap(({ word, also }) => [word, ...(also ?? [])]);
   const commands = config.commandIDs.map((id) => id.replaceAll(':', ' '));
   const suggestion = didYouMean(

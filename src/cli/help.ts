@@ -3,7 +3,7 @@
  * last.
  */
 import { fold } from '../base/fold.ts';
-import { pasteable } from '../base/pasteable.ts';
+import { rewriteCommands } from '../base/pasteable.ts';
 import { type Command, CommandHelp, Help } from './oclif.ts';
 
 class ExamplesFirst extends CommandHelp {
@@ -82,7 +82,7 @@ export default class HermesHelp extends Help {
 
   /** Wraps lines without breaking words. */
   protected override log(...lines: string[]): void {
-    super.log(fold(pasteable(lines.join('\n')), process.stdout.columns));
+    super.log(fold(rewriteCommands(lines.join('\n')), process.stdout.columns));
   }
 
   protected override async showRootHelp(): Promise<void> {

@@ -30,7 +30,7 @@ afterEach(() => {
 });
 
 /** Runs the sample command. The exit code is the one it requested, or else the process's. */
-async function ended(
+async function runSample(
   ...argv: string[]
 ): Promise<{ code: unknown; stdout: string; stderr: string }> {
   const written = { stdout: '', stderr: '' };
@@ -56,32 +56,32 @@ test.each([
   ['unknown', 2],
 ] as const)('exits with the code for the verdict %s: %i', async (value, code) => {
   verdict = value;
-  expect((await ended()).code).toBe(code);
+  expect((await runSample()).code).toBe(code);
 });
 
 test('--json prints only the document on stdout, and notes go to stderr', async () => {
   verdict = true;
-  const { stdout, stderr } = await ended('--json');
+  const { stdout, stderr } = await runSample('--json');
   expect(JSON.parse(stdout)).toEqual({ verdict: true });
   expect(stderr).toBe('a remark\n');
 });
 
 test('exits with 254 and a hint after a user error, with a document under --json', async () => {
   thrown = new UserError('port 7101 is taken.', 'Choose another.');
-  const plain = await ended();
+  const plain = await runSample();
   expect(plain.code).toBe(254);
   expect(plain.stdout).toBe('');
   expect(plain.stderr).toContain('Error: port 7101 is taken.\n  Choose another.\n');
-  expect(JSON.parse((await ended('--json')).stdout)).toEqual({
+  expect(JSON.parse((await runSample('--json')).stdout)).toEqual({
     error: { message: 'port 7101 is taken.', hint: 'Choose another.' },
   });
 });
 
 test('suggests the intended flag and points to the help', async () => {
-  const { code, stderr } = await ended('--sede', '4');
+  const { code, stderr } = await runSample('--sede', '4');
   expect(code).toBe(254);
   expect(stderr).toContain('Did you mean --seed? All flags: hermes sample --help');
-  expect((await ended('--seed', 'x')).stderr).toContain('All flags: hermes sample --help');
+  expect((await runSample('--seed', 'x')).stderr).toContain('All flags: hermes sample --help');
 });
 
 test('passes --config through to a command that defines it', async () => {
@@ -89,12 +89,12 @@ test('passes --config through to a command that defines it', async () => {
     static override flags = { ...Sample.flags, config: Flags.string({ options: ['3-w11'] }) };
   }
   await expect(Own.run(['--config', '3-w11'], config)).resolves.toEqual({ verdict: null });
-  expect((await ended('--config', '3-w11')).stderr).toContain('3-w11 cannot be read');
+  expect((await runSample('--config', '3-w11')).stderr).toContain('3-w11 cannot be read');
 });
 
 test('exits with 255 after an internal error', async () => {
   thrown = new TypeError('x is undefined');
-  const { code, stderr } = await ended();
+  const { code, stderr } = await runSample();
   expect(code).toBe(255);
   expect(stderr).toContain('a bug in hermes');
 });

@@ -5,10 +5,10 @@
 import { existsSync } from 'node:fs';
 import type { Interfaces } from '@oclif/core';
 import { fold } from '../base/fold.ts';
-import { pasteable } from '../base/pasteable.ts';
+import { rewriteCommands } from '../base/pasteable.ts';
 import { redactFlags } from '../base/secrets.ts';
-import { shellWord } from '../base/shell-word.ts';
-import { EXIT, endingOf, endingText, type Ending } from './ending.ts';
+import { shellQuote } from '../base/shell-word.ts';
+import { EXIT, toExitStatus, formatExitStatus, type ExitStatus } from './ending.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { Command, Flags } from './oclif.ts';
@@ -16,11 +16,11 @@ import { Command, Flags } from './oclif.ts';
 export { EXIT } from './ending.ts';
 
 /** The possible names of the config file, in order of precedence. */
-const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map((ending) => `hermes.config.${ending}`);
+const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map((status) => `hermes.config.${status}`);
 
-const ABOUT_OUTPUT = ['json', 'quiet', 'verbose', 'no-color', 'config'];
+const OUTPUT_FLAGS = ['json', 'quiet', 'verbose', 'no-color', 'config'];
 
-type Named = Record<string, unknown>;
+type Values = Record<string, unknown>;
 type ParsingToken = Interfaces.ParserOutput['raw'][number];
 
 export abstract class HermesCommand extends Command {
@@ -51,12 +51,12 @@ export abstract class HermesCommand extends Command {
   protected told: 'quiet' | 'normal' | 'verbose' = 'normal';
 
   /** Parses the command line together with the config file. */
-  protected override async parse<F extends Named, B extends Named, A extends Named>(
+  protected override async parse<F extends Values, B extends Values, A extends Values>(
     options?: Interfaces.Input<F, B, A>,
     argv = this.argv,
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
     const parsed = await super.parse(options, await this.#withConfig(argv));
-    const { quiet, verbose }: Named = parsed.flags;
+    const { quiet, verbose }: Values = parsed.flags;
     this.told = quiet === true ? 'quiet' : verbose === true ? 'verbose' : 'normal';
     if (this.told === 'verbose' && this.#added !== undefined) this.progress(this.#added);
     return parsed;
@@ -69,23 +69,23 @@ export abstract class HermesCommand extends Command {
     const typed = at === -1 ? undefined : (/=(.*)/.exec(argv[at] ?? '')?.[1] ?? argv[at + 1]);
     const file = typed ?? CONFIG_FILES.find((name) => existsSync(name));
     if (file === undefined) return argv;
-    const { addedBy } = await import('./config-file.ts');
+    const { readConfigArguments } = await import('./config-file.ts');
     const flags = { ...this.ctor.baseFlags, ...this.ctor.flags };
-    const added = await addedBy(file, { id: this.ctor.id, argv, flags }, this.config);
+    const added = await readConfigArguments(file, { id: this.ctor.id, argv, flags }, this.config);
     if (added.length > 0)
-      this.#added = `${file} adds ${redactFlags(added).map(shellWord).join(' ')}`;
+      this.#added = `${file} adds ${redactFlags(added).map(shellQuote).join(' ')}`;
     const end = argv.indexOf('--');
     return argv.toSpliced(end === -1 ? argv.length : end, 0, ...added);
   }
 
   /** Prints the result on stdout, wrapped without breaking words. */
   override log(text = ''): void {
-    super.log(fold(pasteable(text), process.stdout.columns));
+    super.log(fold(rewriteCommands(text), process.stdout.columns));
   }
 
   /** Prints a note on stderr, so that stdout carries only the result. */
   note(line: string): void {
-    process.stderr.write(`${fold(pasteable(line), process.stderr.columns)}\n`);
+    process.stderr.write(`${fold(rewriteCommands(line), process.stderr.columns)}\n`);
   }
 
   /** Whether progress is suppressed. */
@@ -104,10 +104,10 @@ export abstract class HermesCommand extends Command {
   }
 
   /** Asks for confirmation, and throws a `UserError` unless the user gives it. */
-  async agree(what: string): Promise<void> {
-    const { agreed } = await import('./agreed.ts');
-    const answer = this.jsonEnabled() ? undefined : await agreed(`${what}. Continue? [y/N] `);
-    if (answer === undefined) throw new UserError(`${what}.`, 'Pass --yes to confirm.');
+  async confirm(action: string): Promise<void> {
+    const { confirm: agreed } = await import('./agreed.ts');
+    const answer = this.jsonEnabled() ? undefined : await agreed(`${action}. Continue? [y/N] `);
+    if (answer === undefined) throw new UserError(`${action}.`, 'Pass --yes to confirm.');
     if (!answer) throw new UserError('cancelled; nothing was changed.');
   }
 
@@ -121,23 +121,23 @@ export abstract class HermesCommand extends Command {
   /** Returns the flags as typed, quoted for a shell, without those named in `except`. */
   typed(raw: readonly ParsingToken[], except: readonly string[]): string[] {
     return raw.flatMap((token) => {
-      if (token.type !== 'flag' || [...ABOUT_OUTPUT, ...except].includes(token.flag)) return [];
+      if (token.type !== 'flag' || [...OUTPUT_FLAGS, ...except].includes(token.flag)) return [];
       const { flag, input } = token;
       // For a boolean flag, `input` is the flag itself.
-      return [input.startsWith(`--`) ? input : `--${flag} ${shellWord(input)}`];
+      return [input.startsWith(`--`) ? input : `--${flag} ${shellQuote(input)}`];
     });
   }
 
   /** Prints the error, on stdout too under `--json`, and exits with its code. */
   protected override async catch(error: Error & { flags?: readonly string[] }): Promise<never> {
-    const ending = this.#withConfigNamed(this.#withHelp(endingOf(error), error));
-    const text = endingText(ending, error, this.#wantsStack());
-    process.stderr.write(fold(pasteable(text), process.stderr.columns));
-    if (this.jsonEnabled() && ending.message !== undefined) {
-      const { message, hint } = ending;
-      this.logJson({ error: { message, hint: hint === undefined ? null : pasteable(hint) } });
+    const status = this.#withConfigNamed(this.#withHelp(toExitStatus(error), error));
+    const text = formatExitStatus(status, error, this.#wantsStack());
+    process.stderr.write(fold(rewriteCommands(text), process.stderr.columns));
+    if (this.jsonEnabled() && status.message !== undefined) {
+      const { message, hint } = status;
+      this.logJson({ error: { message, hint: hint === undefined ? null : rewriteCommands(hint) } });
     }
-    return this.exit(ending.code);
+    return this.exit(status.code);
   }
 
   #wantsStack(): boolean {
@@ -148,22 +148,22 @@ export abstract class HermesCommand extends Command {
     );
   }
 
-  #withConfigNamed(ending: Ending): Ending {
-    if (ending.code !== EXIT.user || this.#added === undefined) return ending;
-    return { ...ending, hint: [ending.hint, this.#added].filter(Boolean).join('\n') };
+  #withConfigNamed(status: ExitStatus): ExitStatus {
+    if (status.code !== EXIT.user || this.#added === undefined) return status;
+    return { ...status, hint: [status.hint, this.#added].filter(Boolean).join('\n') };
   }
 
   /** Adds a hint to usage errors that have none: the likely intended flag and the help command. */
-  #withHelp(ending: Ending, error: { flags?: readonly string[] }): Ending {
-    if (ending.code !== EXIT.user || ending.message === undefined || ending.hint !== undefined) {
-      return ending;
+  #withHelp(status: ExitStatus, error: { flags?: readonly string[] }): ExitStatus {
+    if (status.code !== EXIT.user || status.message === undefined || status.hint !== undefined) {
+      return status;
     }
     const flags: object | undefined = this.ctor.flags; // It is undefined for a command without flags.
     const known = Object.keys({ ...this.ctor.baseFlags, ...flags, json: true });
     const typed = error.flags?.[0]?.replace(/^-+/, '');
     const help = `${this.config.bin} ${(this.id ?? '').replaceAll(':', ' ')} --help`;
-    const meant = didYouMean(typed, known, (flag) => `--${flag}`);
-    const hint = `${meant}All flags: ${help}`;
-    return { ...ending, hint };
+    const suggestion = didYouMean(typed, known, (flag) => `--${flag}`);
+    const hint = `${suggestion}All flags: ${help}`;
+    return { ...status, hint };
   }
 }

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../base/user-error.ts';
-import { refuseUnknown, withoutComment } from './main.ts';
+import { rejectUnknownCommand, withoutComment } from './main.ts';
 
 const commandIDs = [
   'check',
@@ -30,11 +30,11 @@ const config = {
   // In oclif, every command is also a topic.
   findTopic: (id: string) =>
     ['cluster', ...commandIDs].includes(id) ? ({ name: id } as never) : undefined,
-} as unknown as Parameters<typeof refuseUnknown>[1];
+} as unknown as Parameters<typeof rejectUnknownCommand>[1];
 
 function refusal(line: string): UserError | undefined {
   try {
-    refuseUnknown(line.split(' ').filter(Boolean), config);
+    rejectUnknownCommand(line.split(' ').filter(Boolean), config);
     return undefined;
   } catch (error) {
     return error as UserError;

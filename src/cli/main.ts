@@ -3,11 +3,11 @@
  * sources.
  */
 import { fold } from '../base/fold.ts';
-import { pasteable, startedAs } from '../base/pasteable.ts';
+import { rewriteCommands, setInvocation } from '../base/pasteable.ts';
 import { UserError } from '../base/user-error.ts';
-import { EXIT, endingOf, endingText } from './ending.ts';
+import { EXIT, toExitStatus, formatExitStatus } from './ending.ts';
 import { didYouMean } from '../base/nearest.ts';
-import { programOf } from './program.ts';
+import { detectLauncher } from './program.ts';
 import { type Command, Config, type Interfaces, flush, run } from './oclif.ts';
 
 /** Runs `process.argv`. An error exits the process; otherwise it exits when the event loop is empty. */
@@ -22,8 +22,8 @@ export async function main(load: Interfaces.LoadOptions): Promise<void> {
     const argv = withoutColor(withoutComment(process.argv.slice(2)));
     const config = await Config.load(load);
     const commands = config.commandIDs.map((id) => id.replaceAll(':', ' '));
-    startedAs(programOf(process.argv[1] ?? '', process.env, process.cwd()), commands);
-    refuseUnknown(argv, config);
+    setInvocation(detectLauncher(process.argv[1] ?? '', process.env, process.cwd()), commands);
+    rejectUnknownCommand(argv, config);
     await run(argv, config);
     await flush();
   } catch (error) {
@@ -47,7 +47,7 @@ function withoutColor(argv: string[]): string[] {
 }
 
 /** Throws a `UserError` with a suggestion if the arguments before the first flag are not a command. */
-export function refuseUnknown(argv: readonly string[], config: Known): void {
+export function rejectUnknownCommand(argv: readonly string[], config: CommandLookup): void {
   const end = argv.findIndex((word) => word.startsWith('-'));
   const words = end === -1 ? [...argv] : argv.slice(0, end);
   if (words.length === 0) return;
@@ -57,7 +57,8 @@ export function refuseUnknown(argv: readonly string[], config: Known): void {
     if (command === undefined) continue;
     // A command with subcommands, such as `hermes runs`, may be followed only by one of their names.
     const isGroup = config.commandIDs.some((other) => other.startsWith(`${id}:`));
-    if (!isGroup || n === words.length) return refuseExtra(command, words.slice(n), config.bin);
+    if (!isGroup || n === words.length)
+      return rejectExtraArgument(command, words.slice(n), config.bin);
   }
   if (config.findTopic(words.join(':')) !== undefined) return;
   const typed = words.slice(0, config.findTopic(words[0] ?? '') === undefined ? 1 : 2).join(' ');
@@ -72,7 +73,7 @@ export function refuseUnknown(argv: readonly string[], config: Known): void {
 }
 
 /** Rejects a positional argument to a command that takes none. It is usually meant for `--name`. */
-function refuseExtra(command: Command.Loadable, extra: string[], bin: string): void {
+function rejectExtraArgument(command: Command.Loadable, extra: string[], bin: string): void {
   const [word] = extra;
   if (word === undefined || command.strict === false || Object.keys(command.args).length > 0)
     return;
@@ -86,13 +87,13 @@ function refuseExtra(command: Command.Loadable, extra: string[], bin: string): v
 }
 
 /** The subset of oclif's config that is needed to look up commands. */
-type Known = Pick<Interfaces.Config, 'findCommand' | 'findTopic' | 'commandIDs' | 'bin'>;
+type CommandLookup = Pick<Interfaces.Config, 'findCommand' | 'findTopic' | 'commandIDs' | 'bin'>;
 
 function fail(error: unknown): never {
-  const ending = endingOf(error);
-  const text = endingText(ending, error, process.env['DEBUG'] !== undefined);
-  process.stderr.write(fold(pasteable(text), process.stderr.columns));
-  process.exit(ending.code);
+  const status = toExitStatus(error);
+  const text = formatExitStatus(status, error, process.env['DEBUG'] !== undefined);
+  process.stderr.write(fold(rewriteCommands(text), process.stderr.columns));
+  process.exit(status.code);
 }
 
 /**

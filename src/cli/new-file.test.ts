@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../history/folder.case.ts';
+import { testDirectory } from '../history/folder.case.ts';
 import { fuzz } from '../harness/runner/fuzz.ts';
 import { writeNewFile } from './new-file.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 test('a generated workload runs unchanged, and all its operations can be checked', async () => {
   const { file, uses } = await writeNewFile('workload', join(dir, 'tests/bank'));

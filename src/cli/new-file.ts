@@ -2,12 +2,12 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { didYouMean } from '../base/nearest.ts';
-import { shellWord } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
 import { packageRoot } from '../harness/runner/build-info.ts';
 
 /** Lists the available templates, such as `workload` and `target`. */
-export async function kindsOfFile(): Promise<string[]> {
+export async function listTemplates(): Promise<string[]> {
   const names = await readdir(join(await packageRoot(), 'examples/new'));
   return names.map((name) => basename(name, '.ts'));
 }
@@ -20,7 +20,7 @@ export interface NewFile {
 
 /** Writes the file unless it already exists. `name` is a path, with or without its extension. */
 export async function writeNewFile(kind: string, name: string): Promise<NewFile> {
-  const kinds = await kindsOfFile();
+  const kinds = await listTemplates();
   if (!kinds.includes(kind))
     throw new UserError(
       `hermes new has no template "${kind}".`,
@@ -32,7 +32,7 @@ export async function writeNewFile(kind: string, name: string): Promise<NewFile>
   const text = template
     .replaceAll(
       './NAME.ts',
-      shellWord(file.startsWith('/') || file.startsWith('.') ? file : `./${file}`),
+      shellQuote(file.startsWith('/') || file.startsWith('.') ? file : `./${file}`),
     )
     .replaceAll('NAME', basename(path))
     .replace("'../../src/api.ts'", "'hermes'");

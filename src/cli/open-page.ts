@@ -3,7 +3,7 @@ import open from 'open';
 
 /** Opens a file or URL in the user's browser. Returns the reason if that is not possible. */
 export async function openPage(file: string): Promise<string | undefined> {
-  if (!hasScreen(process.platform, process.env)) return 'no display is available';
+  if (!hasDisplay(process.platform, process.env)) return 'no display is available';
   try {
     await open(/^https?:/.test(file) ? file : resolve(file));
     return undefined;
@@ -13,7 +13,7 @@ export async function openPage(file: string): Promise<string | undefined> {
 }
 
 /** On Linux, `xdg-open` starts successfully without a display and fails only later. */
-function hasScreen(platform: string, env: NodeJS.ProcessEnv): boolean {
+function hasDisplay(platform: string, env: NodeJS.ProcessEnv): boolean {
   if (platform !== 'linux') return true;
   return ['DISPLAY', 'WAYLAND_DISPLAY', 'WSL_DISTRO_NAME', 'BROWSER'].some((name) => env[name]);
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { programOf } from './program.ts';
+import { detectLauncher } from './program.ts';
 
 const PATH = { PATH: '/usr/bin:/usr/local/bin' };
 /** Yarn 4 sets only this variable. */
@@ -27,6 +27,6 @@ describe('printed commands use the launcher that started the program', () => {
     ['/home/me/app/bin/run.js', { npm_command: 'exec' }, 'node bin/run.js'],
     ['/opt/her mes/bin/run.js', PATH, "node '/opt/her mes/bin/run.js'"],
   ])('%s', (script, env, program) => {
-    expect(programOf(script, env, '/home/me/app')).toBe(program);
+    expect(detectLauncher(script, env, '/home/me/app')).toBe(program);
   });
 });

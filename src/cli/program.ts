@@ -1,6 +1,6 @@
 /** Detects how hermes was started, so that printed commands can be pasted. */
 import { basename, delimiter, dirname, relative } from 'node:path';
-import { shellWord } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-word.ts';
 
 /** The command with which each package manager runs a project's executables. */
 const RUNNERS = { pnpm: 'pnpm exec', yarn: 'yarn', bun: 'bunx' } as const;
@@ -8,13 +8,13 @@ const RUNNERS = { pnpm: 'pnpm exec', yarn: 'yarn', bun: 'bunx' } as const;
 const INSTALLED = /[\\/]node_modules[\\/]hermes[\\/]bin[\\/]run\.js$/;
 
 /** Returns `npx hermes`, `hermes` or `node …/run.js`, depending on the script path and the environment. */
-export function programOf(script: string, env: NodeJS.ProcessEnv, cwd: string): string {
+export function detectLauncher(script: string, env: NodeJS.ProcessEnv, cwd: string): string {
   const installed = INSTALLED.test(script);
   const name = installed ? 'hermes' : basename(script).replace(/\.cmd$/, '');
-  const below = relative(cwd, script);
-  const outside = below.startsWith('..');
-  const path = outside ? script : below;
-  if (/\.[cm]?[jt]s$/.test(name)) return `node ${shellWord(path)}`;
+  const relativePath = relative(cwd, script);
+  const outside = relativePath.startsWith('..');
+  const path = outside ? script : relativePath;
+  if (/\.[cm]?[jt]s$/.test(name)) return `node ${shellQuote(path)}`;
   const manager = /^(pnpm|yarn|bun)\//.exec(env['npm_config_user_agent'] ?? '')?.[1];
   if (
     manager !== undefined ||
@@ -24,5 +24,5 @@ export function programOf(script: string, env: NodeJS.ProcessEnv, cwd: string): 
     return `${RUNNERS[manager as keyof typeof RUNNERS] ?? 'npx'} ${name}`;
   if (installed) return outside ? name : `npx ${name}`;
   const found = (env['PATH'] ?? '').split(delimiter).includes(dirname(script));
-  return found ? name : shellWord(path.includes('/') ? path : `./${path}`);
+  return found ? name : shellQuote(path.includes('/') ? path : `./${path}`);
 }

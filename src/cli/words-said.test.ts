@@ -6,7 +6,7 @@ import { wordOf } from '../base/words.ts';
 import { checkHistory } from '../checkers/check.ts';
 import { SEVERITY } from '../checkers/elle/judge.ts';
 import { FAULT_KINDS } from '../harness/nemesis/fault.ts';
-import { testFolder } from '../history/folder.case.ts';
+import { testDirectory } from '../history/folder.case.ts';
 import { parseHistory } from '../history/read.ts';
 import { hermes } from '../kv/protocols/hermes/hermes.ts';
 import { reportText } from '../report/check-report.ts';
@@ -18,7 +18,7 @@ import type { PlanRequest } from '../harness/plan/plan-request.ts';
 import { prepareTest } from '../harness/plan/test-setup.ts';
 import { plainView } from './fuzz/plain-view.ts';
 
-const store = testFolder();
+const store = testDirectory();
 
 /** Ordinary words. A new word in the output belongs in the glossary, or here if it needs no explanation. */
 const PLAIN = new Set(

@@ -41,90 +41,90 @@ const PACKETS = [
 
 /** Registers the suite with vitest. */
 export function linksConform({ name, open, unavailable }: LinkConformance): void {
-  const why = unavailable === undefined ? '' : ` (skipped: ${unavailable})`;
-  describe.skipIf(unavailable !== undefined)(`links of ${name} conform${why}`, () => {
-    let it: Hands;
+  const reason = unavailable === undefined ? '' : ` (skipped: ${unavailable})`;
+  describe.skipIf(unavailable !== undefined)(`links of ${name} conform${reason}`, () => {
+    let driver: Driver;
     beforeAll(async () => {
-      it = new Hands(await open());
+      driver = new Driver(await open());
     });
-    afterAll(() => it.system.stop());
+    afterAll(() => driver.system.stop());
 
     /** Defines a test for a shape. If the system does not support it, the test checks that it is rejected. */
     const check = (shape: string, title: string, body: () => Promise<void>): void =>
       test(`${shape}: ${title}, or is rejected with a reason`, async () => {
-        const unable = it.system.capabilities[`link:${shape}`];
+        const unable = driver.system.capabilities[`link:${shape}`];
         if (unable === undefined) return body();
         expect(unable).toMatch(/\w+ \w+/);
-        const report = await it.inject(shape, {});
+        const report = await driver.inject(shape, {});
         expect(report).toMatchObject({ bitten: false, error: expect.stringMatching(/\w+ \w+/) });
         // The rejected fault must not be active.
-        expect((await it.undo()).error).toMatch(/fault 1 is not active/);
+        expect((await driver.undo()).error).toMatch(/fault 1 is not active/);
       });
 
     check('delay', 'delays every write until it is healed', async () => {
       for (const distribution of [0, 1, 2]) {
         const params = { delayMs: 60, jitterMs: distribution === 0 ? 0 : 6, distribution };
-        const report = await it.inject('delay', params);
+        const report = await driver.inject('delay', params);
         expect(report.error).toBeUndefined();
         // A normal distribution may yield up to four jitters less on each trip.
-        const least = TRIPS * (60 - 4 * params.jitterMs);
-        for (const ms of await it.writes(3)) expect(ms).toBeGreaterThanOrEqual(least);
-        const last = await it.undo();
+        const minimum = TRIPS * (60 - 4 * params.jitterMs);
+        for (const ms of await driver.writes(3)) expect(ms).toBeGreaterThanOrEqual(minimum);
+        const last = await driver.undo();
         expect(last.bitten).toBe(true);
-        expect(await it.quickest(least)).toBeLessThan(least);
+        expect(await driver.quickest(minimum)).toBeLessThan(minimum);
       }
     });
 
     check('delay', 'applies once per write if it affects one direction', async () => {
-      await it.inject('delay', { delayMs: 80, jitterMs: 0 }, [
+      await driver.inject('delay', { delayMs: 80, jitterMs: 0 }, [
         ['n1', 'n2'],
         ['n1', 'n3'],
       ]);
-      const times = await it.writes(3);
+      const times = await driver.writes(3);
       for (const ms of times) expect(ms).toBeGreaterThanOrEqual(80);
-      expect(await it.quickest(160)).toBeLessThan(160);
-      await it.undo();
+      expect(await driver.quickest(160)).toBeLessThan(160);
+      await driver.undo();
     });
 
     check('rate', 'slows down a write that exceeds the limit', async () => {
       const count = 12;
-      const report = await it.inject('rate', { kbit: KBIT });
+      const report = await driver.inject('rate', { kbit: KBIT });
       expect(report.error).toBeUndefined();
-      const [first = 0, ...rest] = await it.writes(count, BIG_VALUE);
-      const least = (count * BIG_BYTES - BURST_BYTES) / BYTES_PER_MS;
-      expect(rest.reduce((sum, ms) => sum + ms, first)).toBeGreaterThanOrEqual(least);
-      expect((await it.undo()).bitten).toBe(true);
-      expect(await it.quickest(BIG_BYTES / BYTES_PER_MS, BIG_VALUE)).toBeLessThan(
+      const [first = 0, ...rest] = await driver.writes(count, BIG_VALUE);
+      const minimum = (count * BIG_BYTES - BURST_BYTES) / BYTES_PER_MS;
+      expect(rest.reduce((sum, ms) => sum + ms, first)).toBeGreaterThanOrEqual(minimum);
+      expect((await driver.undo()).bitten).toBe(true);
+      expect(await driver.quickest(BIG_BYTES / BYTES_PER_MS, BIG_VALUE)).toBeLessThan(
         BIG_BYTES / BYTES_PER_MS,
       );
     });
 
     check('delay', 'adds up with a second delay, which outlives the first', async () => {
-      await it.inject('delay', { delayMs: 40, jitterMs: 0 }, LINKS, 1);
-      await it.inject('delay', { delayMs: 50, jitterMs: 0 }, LINKS, 2);
-      for (const ms of await it.writes(2)) expect(ms).toBeGreaterThanOrEqual(TRIPS * 90);
-      expect((await it.undo(1)).bitten).toBe(true);
-      for (const ms of await it.writes(2)) expect(ms).toBeGreaterThanOrEqual(TRIPS * 50);
-      expect(await it.quickest(TRIPS * 90)).toBeLessThan(TRIPS * 90);
-      expect((await it.undo(2)).bitten).toBe(true);
+      await driver.inject('delay', { delayMs: 40, jitterMs: 0 }, LINKS, 1);
+      await driver.inject('delay', { delayMs: 50, jitterMs: 0 }, LINKS, 2);
+      for (const ms of await driver.writes(2)) expect(ms).toBeGreaterThanOrEqual(TRIPS * 90);
+      expect((await driver.undo(1)).bitten).toBe(true);
+      for (const ms of await driver.writes(2)) expect(ms).toBeGreaterThanOrEqual(TRIPS * 50);
+      expect(await driver.quickest(TRIPS * 90)).toBeLessThan(TRIPS * 90);
+      expect((await driver.undo(2)).bitten).toBe(true);
     });
 
     for (const [shape, params, counter] of PACKETS)
       check(shape, 'is counted, and TCP recovers from it', async () => {
-        expect((await it.inject(shape, params)).error).toBeUndefined();
-        await it.writes(40);
-        const last = await it.undo();
+        expect((await driver.inject(shape, params)).error).toBeUndefined();
+        await driver.writes(40);
+        const last = await driver.undo();
         // A kernel that duplicates with netem does not count the duplicates.
         const counted = last.counters[counter] ?? last.counters['packetsExposed'] ?? 0;
         expect(counted).toBeGreaterThan(0);
         expect(last.bitten).toBe(true);
-        await it.writes(1);
+        await driver.writes(1);
       });
   });
 }
 
 /** Runs operations and faults against one system sequentially. */
-class Hands {
+class Driver {
   readonly system: System;
   #key = 0;
 
@@ -153,12 +153,12 @@ class Hands {
     try {
       await new Promise<void>((done) => session.onUp(done));
       for (let tries = 0; times.length < count && tries < count + 40; tries++) {
-        const began = this.system.nowNs();
+        const startedAt = this.system.nowNs();
         const op = { f: 'write', key: ++this.#key, value };
         const outcome = await new Promise<Outcome>((done) => session.submit(op, done));
-        if (outcome.type === 'ok') times.push((this.system.nowNs() - began) / MS);
+        if (outcome.type === 'ok') times.push((this.system.nowNs() - startedAt) / MS);
         // The connection may need to be re-established.
-        else await new Promise<void>((done) => void this.system.at(began + 100 * MS, done));
+        else await new Promise<void>((done) => void this.system.at(startedAt + 100 * MS, done));
       }
     } finally {
       session.close();
@@ -169,9 +169,9 @@ class Hands {
 
   /** Writes until one write is faster than `thanMs`, at most 30 times, and returns the lowest latency. */
   async quickest(thanMs: number, value: number | string = 1): Promise<number> {
-    let least = Number.POSITIVE_INFINITY;
-    for (let tries = 0; tries < 30 && least >= thanMs; tries++)
-      least = Math.min(least, ...(await this.writes(1, value)));
-    return least;
+    let minimum = Number.POSITIVE_INFINITY;
+    for (let tries = 0; tries < 30 && minimum >= thanMs; tries++)
+      minimum = Math.min(minimum, ...(await this.writes(1, value)));
+    return minimum;
   }
 }

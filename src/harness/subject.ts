@@ -5,7 +5,7 @@
 import type { Mode } from '../base/mode.ts';
 import type { Random } from '../base/random.ts';
 import type { History } from '../history/event.ts';
-import type { RunFolder } from '../history/store.ts';
+import type { RunDirectory } from '../history/store.ts';
 import type { Workload } from './clients/workload.ts';
 import type { Plan } from './plan/plan.ts';
 import type { SimConditions } from './plan/sim-conditions.ts';
@@ -40,7 +40,7 @@ export interface Subject {
   /** Returns a sentence for each limitation of the plan that is specific to this system. */
   warnings?(plan: Plan): string[];
   /** Merges the nodes' traces into the run's `trace.jsonl`. */
-  gatherTrace?(directory: RunFolder, run: TracedRun): Promise<void>;
+  gatherTrace?(directory: RunDirectory, run: TracedRun): Promise<void>;
 }
 
 export interface RunContext {
@@ -74,11 +74,11 @@ export interface InjectableBug {
   /** The options without which the bug is unreachable. */
   readonly options?: Plan['options'];
   /** Defaults for the flags of a run that is meant to expose the bug. */
-  readonly run?: BugNeeds;
+  readonly run?: BugRequirements;
 }
 
 /** The settings that expose a bug, in the syntax of the corresponding `hermes fuzz` flags. */
-export interface BugNeeds {
+export interface BugRequirements {
   readonly nemesis?: string;
   readonly workload?: string;
   readonly mix?: string;

@@ -8,7 +8,7 @@ import { FAULT_KINDS, type Fault, type FaultReport, type Link } from './nemesis/
 import type { Session, System, SystemEvent } from './target.ts';
 
 /** A system that was started for the suite. */
-export interface Subject {
+export interface SystemUnderTest {
   readonly system: System;
   /** Crashes a node without the system's knowledge. */
   crash(node: NodeName): Promise<void>;
@@ -19,7 +19,7 @@ export interface Subject {
 export interface Conformance {
   readonly name: string;
   /** Starts three nodes, n1 to n3, that store registers. Its clients must time out after `CLIENT_TIMEOUT_MS`. */
-  open(): Promise<Subject>;
+  open(): Promise<SystemUnderTest>;
   /** The tests that this system cannot pass, each with the reason. */
   readonly skips: readonly { readonly test: TestName; readonly why: string }[];
   /** The reason why this machine cannot run the suite, if any. */
@@ -60,18 +60,20 @@ const MS = 1e6;
 
 /** Registers the suite with vitest. It is one long function because all tests share a single running system. */
 export function conforms({ name, open, skips, unavailable }: Conformance): void {
-  const why = unavailable === undefined ? '' : ` (skipped: ${unavailable})`;
-  describe.skipIf(unavailable !== undefined)(`${name} conforms${why}`, () => {
-    let subject: Subject;
+  const skipNote = unavailable === undefined ? '' : ` (skipped: ${unavailable})`;
+  describe.skipIf(unavailable !== undefined)(`${name} conforms${skipNote}`, () => {
+    let subject: SystemUnderTest;
     let system: System;
     let key = 0;
     const events: SystemEvent[] = [];
-    const reasons = new Map<string, string>(skips.map(({ test: skipped, why }) => [skipped, why]));
+    const reasons = new Map<string, string>(
+      skips.map(({ test: skipped, why: skipNote }) => [skipped, skipNote]),
+    );
     /** Defines one of the listed tests. A skipped test has the reason in its title. */
     const check = (title: TestName, body: () => Promise<void>): void => {
       const reason = reasons.get(title);
-      const said = reason === undefined ? '' : ` (skipped: ${reason})`;
-      test.skipIf(reason !== undefined)(`${title}${said}`, body);
+      const suffix = reason === undefined ? '' : ` (skipped: ${reason})`;
+      test.skipIf(reason !== undefined)(`${title}${suffix}`, body);
     };
 
     beforeAll(async () => {
@@ -140,7 +142,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
     }
 
     /** Asserts that every node returns the acknowledged writes. */
-    async function holds(writes: readonly Op[]): Promise<void> {
+    async function expectDurable(writes: readonly Op[]): Promise<void> {
       expect(writes.length).toBeGreaterThan(0);
       for (const node of NODES) {
         await serves(node);
@@ -167,12 +169,12 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
         expect(last.error).toBeUndefined();
       });
       expect(during.length).toBeGreaterThan(0);
-      await holds(all);
+      await expectDurable(all);
       return { first, last };
     }
 
     /** Injects a fault, writes on all nodes for a while, heals it and returns the final report. */
-    async function under(
+    async function writeUnderFault(
       fault: Partial<Fault> & Pick<Fault, 'kind'>,
       value: Op['value'] = 1,
     ): Promise<FaultReport> {
@@ -244,11 +246,11 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       await up(open);
       for (const session of [closed, open]) {
         let returned = false;
-        const told = new Promise<boolean>((done) =>
+        const reported = new Promise<boolean>((done) =>
           session.submit(fresh('read'), () => done(returned)),
         );
         returned = true;
-        expect(await told).toBe(true);
+        expect(await reported).toBe(true);
       }
       open.close();
     });
@@ -303,9 +305,9 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       await up(other);
       const first = await inject({ id: 12, kind: 'pause', shape: 'one', nodes: ['n2'] });
       expect(first).toMatchObject({ bitten: true, nodes: ['n2'] });
-      const began = system.nowNs();
+      const startedAt = system.nowNs();
       expect(await submit(session, fresh('write', 1))).toEqual({ type: 'info', error: 'timeout' });
-      expect(system.nowNs() - began).toBeGreaterThanOrEqual((CLIENT_TIMEOUT_MS - 1) * MS);
+      expect(system.nowNs() - startedAt).toBeGreaterThanOrEqual((CLIENT_TIMEOUT_MS - 1) * MS);
       expect(await status('n2')).toBeUndefined();
       expect(await submit(other, fresh('read'))).toEqual({ type: 'fail', error: 'timeout' });
       other.close();
@@ -331,7 +333,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       const links = both(ALL_PAIRS);
       const params = { percent: 40, delayMs: 10, jitterMs: 10 };
       for (const [shape, counter] of MESSAGES) {
-        const report = await under({ id: 14, kind: 'messages', shape, links, params });
+        const report = await writeUnderFault({ id: 14, kind: 'messages', shape, links, params });
         expect(report.counters[counter], shape).toBeGreaterThan(0);
         expect(report.bitten).toBe(true);
         await serves('n1');
@@ -346,7 +348,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
         ['delay', { delayMs: 20, jitterMs: 5 }, 1],
         ['rate', { kbit: 512 }, big],
       ] as const) {
-        const report = await under({ id: 15, kind: 'link', shape, links, params }, value);
+        const report = await writeUnderFault({ id: 15, kind: 'link', shape, links, params }, value);
         expect(report.bitten, shape).toBe(true);
         await serves('n1');
       }
@@ -358,7 +360,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
         ['steady', { percent: 20 }],
         ['burst', { percent: 20, burst: 4 }],
       ] as const) {
-        const report = await under({ id: 16, kind: 'loss', shape, links, params });
+        const report = await writeUnderFault({ id: 16, kind: 'loss', shape, links, params });
         expect(report.counters['packets'], shape).toBeGreaterThan(0);
         expect(report.bitten).toBe(true);
         await serves('n1');
@@ -373,11 +375,14 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
 
     check('reports an unsupported fault instead of ignoring it', async () => {
       const unable = Object.entries(system.capabilities).filter(([, able]) => able !== true);
-      for (const [, why] of unable) expect(why).toMatch(/\w+ \w+/);
+      for (const [, skipNote] of unable) expect(skipNote).toMatch(/\w+ \w+/);
       const links = both(ALL_PAIRS);
       const kinds = FAULT_KINDS.filter((kind) => system.capabilities[kind] !== true);
-      const wishes = [...kinds.map((kind) => [kind, 'one'] as const), ['member', 'dance'] as const];
-      for (const [kind, shape] of wishes) {
+      const requests = [
+        ...kinds.map((kind) => [kind, 'one'] as const),
+        ['member', 'dance'] as const,
+      ];
+      for (const [kind, shape] of requests) {
         const report = await inject({ id: 17, kind, shape, nodes: ['n1'], links });
         expect(report, kind).toMatchObject({
           bitten: false,
@@ -409,7 +414,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
         expect(last).toMatchObject({ counters: { restarted: 1 } });
         await serves('n3');
       });
-      await holds([...during, ...all]);
+      await expectDurable([...during, ...all]);
     });
 
     check('loses no write while a member leaves and rejoins', async () => {

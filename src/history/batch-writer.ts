@@ -65,7 +65,7 @@ export class BatchWriter {
     try {
       await this.#file.appendFile(text);
     } catch (error) {
-      this.#failed = unwritable(this.#path, error as NodeJS.ErrnoException);
+      this.#failed = writeError(this.#path, error as NodeJS.ErrnoException);
       this.#pending = [];
       this.#onError?.(this.#failed);
     }
@@ -80,11 +80,11 @@ export async function openWriter(
   try {
     return new BatchWriter(await open(path, 'wx'), path, onError);
   } catch (error) {
-    throw unwritable(path, error as NodeJS.ErrnoException);
+    throw writeError(path, error as NodeJS.ErrnoException);
   }
 }
 
-function unwritable(path: string, error: NodeJS.ErrnoException): UserError {
+function writeError(path: string, error: NodeJS.ErrnoException): UserError {
   switch (error.code) {
     case 'ENOSPC':
     case 'EDQUOT':

@@ -6,16 +6,16 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { random } from '../base/random.ts';
 import { eachBlock } from './blocks.ts';
-import { EMPTY, type Take, feeding } from './feeding.ts';
-import { testFolder } from './folder.case.ts';
+import { EMPTY, type BlockConsumer, createFeeder } from './feeding.ts';
+import { testDirectory } from './folder.case.ts';
 
 const MB = 1 << 20;
-const dir = testFolder();
+const dir = testDirectory();
 
 /** Creates a consumer that takes only whole lines, and the remainder at the end. */
-function lines(): { take: Take; text: () => string; blocks: () => number } {
+function lines(): { take: BlockConsumer; text: () => string; blocks: () => number } {
   const taken: string[] = [];
-  const take: Take = (bytes, last) => {
+  const take: BlockConsumer = (bytes, last) => {
     const end = last ? bytes.length : bytes.lastIndexOf(0x0a) + 1;
     taken.push(bytes.toString('latin1', 0, end));
     return end;
@@ -63,7 +63,7 @@ test('feeds in-memory blocks of any size', () => {
     at += length;
   }
   const { take, text: taken } = lines();
-  const feed = feeding(take);
+  const feed = createFeeder(take);
   for (const block of cut) expect(feed(block, false)).toBe(true);
   expect(feed(EMPTY, true)).toBe(true);
   expect(taken() === text).toBe(true);
@@ -74,9 +74,9 @@ test('stops when the consumer is done and leaves no file open', async () => {
   await writeFile(path, noise(9 * MB));
   const open = async (): Promise<number> => (await readdir('/proc/self/fd')).length;
   const before = await open();
-  let asked = 0;
-  expect(await eachBlock(path, () => (++asked < 3 ? 0 : -1))).toBe(false);
-  expect(asked).toBe(3);
+  let calls = 0;
+  expect(await eachBlock(path, () => (++calls < 3 ? 0 : -1))).toBe(false);
+  expect(calls).toBe(3);
   await expect(
     eachBlock(path, () => {
       throw new Error('mine');

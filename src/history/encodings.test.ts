@@ -3,11 +3,11 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { testFolder } from './folder.case.ts';
-import { readPacked } from './columnar/read-packed.ts';
+import { testDirectory } from './folder.case.ts';
+import { readColumnar } from './columnar/read-packed.ts';
 import { readHistory } from './read.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 const wide = (text: string): Buffer => Buffer.from(text, 'utf16le');
 const FORMS: Readonly<Record<string, (text: string) => Buffer>> = {
@@ -49,9 +49,9 @@ test.each(
     const { history } = await readHistory(path);
     expect(history.events).toHaveLength(LINES);
     expect(history.events.at(-1)).toMatchObject({ type: 'ok', value: `käse ${LINES - 2}` });
-    const packed = await readPacked(path);
-    if (packed !== undefined)
-      expect(packed.values.of(-1 - packed.values.size)).toBe(`käse ${LINES - 2}`);
+    const columnar = await readColumnar(path);
+    if (columnar !== undefined)
+      expect(columnar.values.of(-1 - columnar.values.size)).toBe(`käse ${LINES - 2}`);
     await writeFile(`${path}.gz`, gzipSync(write(`${lines.slice(0, 101).join('\n')}\n`)));
     expect((await readHistory(`${path}.gz`)).history.events.length).toBeGreaterThanOrEqual(100);
   },
@@ -62,7 +62,7 @@ test('keeps the characters of a legacy code page distinct and adds a note', asyn
   const path = join(dir, 'old.jsonl');
   const text = `{"process":0,"type":"invoke","f":"write","value":"é"}\n{"process":1,"type":"invoke","f":"write","value":"è"}\n`;
   await writeFile(path, Buffer.from(text, 'latin1'));
-  expect(await readPacked(path)).toBeUndefined();
+  expect(await readColumnar(path)).toBeUndefined();
   const { history, notes } = await readHistory(path);
   expect(history.events.map(({ value }) => value)).toEqual(['é', 'è']);
   expect(notes[0]).toContain('the file is not valid UTF-8');

@@ -12,24 +12,24 @@ export interface Encoding {
 }
 
 /** The number of bytes inspected to detect the encoding. */
-const SNIFFED = 1 << 14;
+const SNIFF_BYTES = 1 << 14;
 const [NEWLINE, RETURN] = [0x0a, 0x0d];
 
 /**
  * Detects the encoding from the start of a file, or returns undefined if no conversion is needed. `legacy` means that
  * the file is known not to be UTF-8.
  */
-export function encodingOf(file: Buffer, legacy: boolean): Encoding | undefined {
-  const begin = file.subarray(0, SNIFFED);
-  const wide = marked(begin) ?? unmarked(begin);
-  if (wide !== undefined) return { name: wide, returns: returnsOnly(begin) };
-  const returns = returnsOnly(begin);
+export function detectEncoding(file: Buffer, legacy: boolean): Encoding | undefined {
+  const begin = file.subarray(0, SNIFF_BYTES);
+  const wide = detectUtf16Bom(begin) ?? detectBareUtf16(begin);
+  if (wide !== undefined) return { name: wide, returns: hasBareCarriageReturns(begin) };
+  const returns = hasBareCarriageReturns(begin);
   if (legacy) return { name: 'windows-1252', returns };
   const mark = begin[0] === 0xef && begin[1] === 0xbb && begin[2] === 0xbf;
   return mark || returns ? { name: 'utf-8', returns } : undefined;
 }
 
-function marked([a, b]: Buffer): 'utf-16le' | 'utf-16be' | undefined {
+function detectUtf16Bom([a, b]: Buffer): 'utf-16le' | 'utf-16be' | undefined {
   if (a === 0xff && b === 0xfe) return 'utf-16le';
   return a === 0xfe && b === 0xff ? 'utf-16be' : undefined;
 }
@@ -38,7 +38,7 @@ function marked([a, b]: Buffer): 'utf-16le' | 'utf-16be' | undefined {
  * Detects UTF-16 without a byte order mark. Every history starts with ASCII characters, so each is paired with a zero
  * byte.
  */
-function unmarked(begin: Buffer): 'utf-16le' | 'utf-16be' | undefined {
+function detectBareUtf16(begin: Buffer): 'utf-16le' | 'utf-16be' | undefined {
   const few = begin.subarray(0, Math.min(8, begin.length & ~1));
   if (few.length < 4) return undefined;
   const zero = (from: number): boolean => few.every((c, i) => i % 2 !== from || c === 0);
@@ -49,12 +49,15 @@ function unmarked(begin: Buffer): 'utf-16le' | 'utf-16be' | undefined {
 }
 
 /** Detects bare carriage returns in both single-byte and UTF-16 text. */
-function returnsOnly(begin: Buffer): boolean {
+function hasBareCarriageReturns(begin: Buffer): boolean {
   return begin.includes(RETURN) && !begin.includes(NEWLINE);
 }
 
 /** Returns a function that converts blocks in this encoding to UTF-8 with line feeds. */
-export function recoder({ name, returns }: Encoding): (block: Buffer, last: boolean) => Buffer {
+export function createTranscoder({
+  name,
+  returns,
+}: Encoding): (block: Buffer, last: boolean) => Buffer {
   const decoder = new TextDecoder(name);
   return (block, last) => {
     const text = decoder.decode(block, { stream: !last });
@@ -63,7 +66,7 @@ export function recoder({ name, returns }: Encoding): (block: Buffer, last: bool
 }
 
 /** Returns the end of the last complete UTF-8 character, because a block boundary may split one. */
-export function wholeCharacters(bytes: Buffer): number {
+export function lastCharacterBoundary(bytes: Buffer): number {
   const { length } = bytes;
   for (let back = 1; back <= Math.min(3, length); back++) {
     const c = bytes[length - back] as number;

@@ -22,16 +22,16 @@ export function exactNumber(written: string): number | string | undefined {
 }
 
 /** Quotes a string, unless it represents a large integer. */
-export function quoted(text: string): string {
+export function quoteUnlessInteger(text: string): string {
   return /^-?\d{16,}$/.test(text) ? text : JSON.stringify(text);
 }
 
 /** Like `JSON.parse`, but without losing numeric precision. */
 export function parseJson(text: string): unknown {
-  return LONG.test(text) ? JSON.parse(text, exactly) : JSON.parse(text);
+  return LONG.test(text) ? JSON.parse(text, reviveExact) : JSON.parse(text);
 }
 
-function exactly(_: string, value: unknown, context?: { readonly source?: string }): unknown {
+function reviveExact(_: string, value: unknown, context?: { readonly source?: string }): unknown {
   return typeof value === 'number' && context?.source !== undefined
     ? exactNumber(context.source)
     : value;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll } from 'vitest';
 
 /** Creates a directory that is removed after the tests. */
-export function testFolder(): string {
+export function testDirectory(): string {
   const path = mkdtempSync(join(tmpdir(), 'hermes-test-'));
   afterAll(() => rmSync(path, { recursive: true, force: true }));
   return path;

@@ -11,7 +11,7 @@ const ENDS: Readonly<Record<string, string>> = { resume: 'pause', restart: 'kill
 const LASTING = new Set(['pause', 'kill']);
 
 /** Wraps the value of an external nemesis event, which has no structured fields. */
-export function told(said: unknown): NemesisEvent['value'] {
+export function externalNemesisValue(said: unknown): NemesisEvent['value'] {
   return { id: 0, nodes: [], links: [], ...(said !== null && said !== undefined && { said }) };
 }
 
@@ -24,13 +24,13 @@ export function asFaults(events: readonly NemesisEvent[]): readonly NemesisEvent
   for (let i = 0; i < events.length; i++) {
     const begin = events[i] as NemesisEvent;
     const end = events[i + 1]?.f === begin.f ? (events[++i] as NemesisEvent) : begin;
-    const { kind, starts, stops } = deedOf(begin.f, open);
+    const { kind, starts, stops } = classifyAction(begin.f, open);
     const add = (event: NemesisEvent, f: string, what: NemesisEvent['value']): void => {
       faults.push({ ...event, f: `${f} ${kind}`, value: what });
     };
     if (starts) {
       open.set(kind, ++id);
-      add(begin, 'start', { ...hit(begin.value['said'], end.value['said']), id });
+      add(begin, 'start', { ...affectedTargets(begin.value['said'], end.value['said']), id });
     }
     const begun = open.get(kind);
     if (!stops || begun === undefined) continue;
@@ -41,7 +41,7 @@ export function asFaults(events: readonly NemesisEvent[]): readonly NemesisEvent
 }
 
 /** Determines which fault an action belongs to, and whether it starts the fault, stops it, or both. */
-function deedOf(
+function classifyAction(
   f: string,
   open: ReadonlyMap<string, number>,
 ): { kind: string; starts: boolean; stops: boolean } {
@@ -55,23 +55,23 @@ function deedOf(
 }
 
 /** Extracts the affected nodes and links from the values logged before and after an action. */
-function hit(
+function affectedTargets(
   before: unknown,
   after: unknown,
 ): Pick<NemesisEvent['value'], 'nodes' | 'links'> & { readonly shape?: string } {
   const shape = typeof before === 'string' ? { shape: before } : {};
   const said =
     Array.isArray(after) && typeof after[0] === 'string' && after.length === 2 ? after[1] : after;
-  const cut = pairsIn(said);
+  const cut = mapEntries(said);
   const links = cut.flatMap(([to, from]) =>
     Array.isArray(from) ? (from as NodeName[]).map((each) => [each, to] as const) : [],
   );
-  const nodes = cut.length > 0 ? cut.map(([node]) => node) : namesIn(said ?? before);
+  const nodes = cut.length > 0 ? cut.map(([node]) => node) : nodeNames(said ?? before);
   return { ...shape, nodes, links };
 }
 
 /** Returns the entries of a map with string keys, or an empty list for any other value. */
-function pairsIn(said: unknown): (readonly [NodeName, Value])[] {
+function mapEntries(said: unknown): (readonly [NodeName, Value])[] {
   const all = Array.isArray(said) ? (said as readonly Value[]) : [];
   const pairs = all.filter(
     (pair): pair is [NodeName, Value] =>
@@ -80,6 +80,6 @@ function pairsIn(said: unknown): (readonly [NodeName, Value])[] {
   return pairs.length === all.length ? pairs : [];
 }
 
-function namesIn(said: unknown): NodeName[] {
+function nodeNames(said: unknown): NodeName[] {
   return Array.isArray(said) && said.every((each) => typeof each === 'string') ? said : [];
 }

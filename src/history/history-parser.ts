@@ -6,22 +6,22 @@ import { plural } from '../base/figures.ts';
 import type { Value } from '../base/operation.ts';
 import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
-import { Customs, type Held } from './normalize/customs.ts';
+import { EventNormalizer, type DeferredEvent } from './normalize/customs.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
-import { told } from './foreign-faults.ts';
+import { externalNemesisValue } from './foreign-faults.ts';
 import { jsonRecord, parseRecord } from './formats/json-events.ts';
 import type { RecordSink } from './formats/record-sink.ts';
 import { isObject } from './formats/unfolded.ts';
 import { isOperation } from './formats/words.ts';
-import { withCustomaryCheck } from './normalize/customary-checks.ts';
-import { asAsked } from './normalize/same-text.ts';
-import type { TimedOut } from './timed-out.ts';
+import { withDefaultChecker } from './normalize/customary-checks.ts';
+import { matchInvocation } from './normalize/same-text.ts';
+import type { TimeoutPolicy } from './timed-out.ts';
 import { addsVersion, contradicts, outcomeIn } from './written.ts';
 
 export interface ReadHistory {
   readonly history: History;
   /** Whether the file was written by another tool, in which case keys may be inside the values. */
-  readonly foreign: boolean;
+  readonly external: boolean;
   /** The default meaning of a read of nil: ignored, as in Knossos, or an absent value. */
   readonly nilRead: 'any' | 'unset';
   /** Whether the file has a hermes header, in which case names, numbers and failures are taken literally. */
@@ -44,9 +44,9 @@ export interface ParserOptions {
    * Enables lenient parsing for external histories. Out-of-order indices are reassigned, decreasing times are clamped
    * with a note, and no header is expected. The order of the lines defines the order of events.
    */
-  readonly foreign?: boolean;
+  readonly external?: boolean;
   /** How to interpret a failure caused by a timeout in a history without a header. Defaults to `failed`. */
-  readonly timedOut?: TimedOut | undefined;
+  readonly timedOut?: TimeoutPolicy | undefined;
 }
 
 /** Consumes events one at a time, and throws a `UserError` for invalid input. */
@@ -57,28 +57,28 @@ export class HistoryParser implements RecordSink {
   readonly #final: FinalSample[] = [];
   readonly #open = new Map<number | string, Open>();
   readonly #notes: string[] = [];
-  readonly #foreign: boolean;
-  #answered: boolean;
-  readonly #customs: Customs;
+  readonly #external: boolean;
+  #readsHaveResults: boolean;
+  readonly #conventions: EventNormalizer;
   /** The drains whose dequeues were recorded individually, and the processes that are running them. */
   readonly #drains = new Set<HistoryEvent>();
   readonly #draining = new Set<number | string>();
   /** The first occurrence of each kind of event that may be just a log message. */
-  readonly #remarks = new Map<string, Held>();
+  readonly #logMessages = new Map<string, DeferredEvent>();
   #header: HistoryHeader | undefined;
   /** The current line. */
   #text = '';
   #number = 0;
-  #lifted = 0;
+  #clampedTimes = 0;
   #index = -1;
   #time = 0;
   #first: bigint | undefined;
 
-  constructor({ name, foreign = false, timedOut = 'failed' }: ParserOptions) {
-    this.#customs = new Customs(timedOut);
+  constructor({ name, external: foreign = false, timedOut = 'failed' }: ParserOptions) {
+    this.#conventions = new EventNormalizer(timedOut);
     this.#name = name;
-    this.#foreign = foreign;
-    this.#answered = !foreign;
+    this.#external = foreign;
+    this.#readsHaveResults = !foreign;
   }
 
   /** Consumes an event from another format's reader. */
@@ -87,23 +87,23 @@ export class HistoryParser implements RecordSink {
     this.#object(record);
   }
 
-  torn(line: number): void {
+  truncated(line: number): void {
     this.note(
       `line ${line} is truncated (the recorder was stopped while writing it) and was skipped`,
     );
   }
 
-  answered(): void {
-    this.#answered = true;
+  markReadsHaveResults(): void {
+    this.#readsHaveResults = true;
   }
 
   note(what: string): void {
     this.#notes.push(`${this.#name}: ${what}`);
   }
 
-  refuse(why: string, text: string, line: number): never {
+  reject(why: string, text: string, line: number): never {
     this.#goTo(text, line);
-    return this.#refuse(why);
+    return this.#reject(why);
   }
 
   /** Consumes one complete line. */
@@ -116,20 +116,20 @@ export class HistoryParser implements RecordSink {
   finish(last: string): ReadHistory {
     if (last.trim() !== '') {
       this.#goTo(last, this.#number + 1);
-      if (parseRecord(last) === undefined) this.torn(this.#number);
+      if (parseRecord(last) === undefined) this.truncated(this.#number);
       else this.#object(this.#json());
     }
-    const { odd } = this.#customs;
-    if (odd !== undefined) this.refuse(noneOpen(odd.json), odd.text, odd.line);
-    for (const { json, text, line } of this.#customs.rest()) {
+    const { firstUnpaired: odd } = this.#conventions;
+    if (odd !== undefined) this.reject(noOpenOperationMessage(odd.json), odd.text, odd.line);
+    for (const { json, text, line } of this.#conventions.deferredEvents()) {
       this.#goTo(text, line);
       this.#event(json);
     }
-    for (const note of this.#customs.notes()) this.note(note);
-    if (this.#lifted > 0) this.note(liftedNote(this.#lifted));
-    this.#settleRemarks();
-    const headed = this.#header !== undefined;
-    if (!headed && this.#events.length > 0 && !this.#foreign)
+    for (const note of this.#conventions.notes()) this.note(note);
+    if (this.#clampedTimes > 0) this.note(clampedTimesNote(this.#clampedTimes));
+    this.#validateLogMessages();
+    const hasHeader = this.#header !== undefined;
+    if (!hasHeader && this.#events.length > 0 && !this.#external)
       this.note('no header line; the model and initial value are taken from the flags');
     const recorded: History = {
       header: this.#header ?? { hermes: 1 },
@@ -138,12 +138,12 @@ export class HistoryParser implements RecordSink {
       nemesis: this.#nemesis,
       ...(this.#final.length > 0 && { final: this.#final }),
     };
-    const { history, notes } = headed
+    const { history, notes } = hasHeader
       ? { history: recorded, notes: [] }
-      : withCustomaryCheck(recorded);
+      : withDefaultChecker(recorded);
     for (const note of notes) this.note(note);
-    const nilRead = nilReadIn(history.header) ?? (this.#answered ? 'unset' : 'any');
-    return { history, foreign: this.#foreign, nilRead, headed, notes: this.#notes };
+    const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
+    return { history, external: this.#external, nilRead, headed: hasHeader, notes: this.#notes };
   }
 
   #goTo(text: string, line: number): void {
@@ -155,14 +155,17 @@ export class HistoryParser implements RecordSink {
     const found = parseRecord(this.#text);
     // Other programs use booleans and objects as values.
     const others = this.#header === undefined && found !== undefined && !('hermes' in found);
-    const json = others && Object.values(found).some(isOdd) ? jsonRecord(found) : found;
+    const json = others && Object.values(found).some(needsNormalizing) ? jsonRecord(found) : found;
     if (json !== undefined) return json;
-    return this.#refuse('expected a JSON object; each line must contain one event.');
+    return this.#reject('expected a JSON object; each line must contain one event.');
   }
 
   #object(json: Json): void {
     if ('hermes' in json && !('type' in json)) this.#takeHeader(json);
-    else if (this.#header !== undefined || this.#customs.takes(json, this.#text, this.#number))
+    else if (
+      this.#header !== undefined ||
+      this.#conventions.normalize(json, this.#text, this.#number)
+    )
       this.#event(json);
   }
 
@@ -172,34 +175,34 @@ export class HistoryParser implements RecordSink {
     if (json['process'] === 'nemesis')
       this.#nemesis.push(
         nemesisEvent(json) ??
-          this.#refuse(`"f" is ${show(json['f'])}; expected the name of a nemesis action.`),
+          this.#reject(`"f" is ${show(json['f'])}; expected the name of a nemesis action.`),
       );
     else if (json['process'] === 'final') this.#final.push(this.#sample(json));
     else this.#client(json);
   }
 
   #takeHeader(json: Json): void {
-    if (this.#number !== 1) this.#refuse('a header is allowed only on the first line.');
+    if (this.#number !== 1) this.#reject('a header is allowed only on the first line.');
     if (json['hermes'] !== 1)
-      this.#refuse(`unsupported format version ${show(json['hermes'])}; expected version 1.`);
+      this.#reject(`unsupported format version ${show(json['hermes'])}; expected version 1.`);
     if ('initial' in json && !isValue(json['initial']))
-      this.#refuse(`"initial" is ${show(json['initial'])}; expected ${VALUES}.`);
+      this.#reject(`"initial" is ${show(json['initial'])}; expected ${VALUES}.`);
     this.#header = json as unknown as HistoryHeader;
   }
 
   /** Assigns the index and time. Either may be missing, but neither may decrease. */
   #stamp(json: Json): void {
     json['time'] = this.#sinceFirst(json['time']);
-    if (this.#foreign) this.#restamp(json);
+    if (this.#external) this.#restamp(json);
     const { index = this.#index + 1, time = this.#time } = json;
     if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < 0)
-      this.#refuse(`"index" is ${show(index)}; expected a non-negative integer.`);
+      this.#reject(`"index" is ${show(index)}; expected a non-negative integer.`);
     if (index <= this.#index)
-      this.#refuse(`"index" is ${index} after ${this.#index}; event indices must increase.`);
+      this.#reject(`"index" is ${index} after ${this.#index}; event indices must increase.`);
     if (typeof time !== 'number' || !Number.isFinite(time))
-      this.#refuse(`"time" is ${show(time)}; expected nanoseconds since the run began.`);
+      this.#reject(`"time" is ${show(time)}; expected nanoseconds since the run began.`);
     if (time < this.#time)
-      this.#refuse(
+      this.#reject(
         `the time decreases from ${this.#time} to ${time}; lines must be in event order.`,
       );
     this.#index = index;
@@ -224,7 +227,7 @@ export class HistoryParser implements RecordSink {
     if (!Number.isSafeInteger(index) || (index as number) <= this.#index) delete json['index'];
     if (typeof time !== 'number' || !Number.isFinite(time)) delete json['time'];
     else if (time < this.#time) {
-      this.#lifted++;
+      this.#clampedTimes++;
       json['time'] = this.#time;
     }
   }
@@ -232,36 +235,38 @@ export class HistoryParser implements RecordSink {
   #client(json: Json): void {
     const { process, type } = json;
     if (process === undefined)
-      this.#refuse(
+      this.#reject(
         '"process" is missing, and this event does not match exactly one open operation: specify the field with --map process=FIELD.',
       );
     if (
       !(typeof process === 'string' || (Number.isSafeInteger(process) && (process as number) >= 0))
     )
-      this.#refuse(`"process" is ${show(process)}; expected a number, "nemesis" or "final".`);
+      this.#reject(`"process" is ${show(process)}; expected a number, "nemesis" or "final".`);
     this.#values(json);
-    if (type === 'info' && this.#isRemark(json)) return;
+    if (type === 'info' && this.#isLogMessage(json)) return;
     if (type === 'invoke') this.#invoke(json, process as number | string);
     else if (json['f'] === 'drain' && this.#draining.delete(process as number | string)) return;
     else if (type === 'ok' || type === 'fail' || type === 'info')
       this.#complete(json, process as number | string);
-    else this.#refuse(`"type" is ${show(type)}; expected "invoke", "ok", "fail" or "info".`);
+    else this.#reject(`"type" is ${show(type)}; expected "invoke", "ok", "fail" or "info".`);
     this.#events.push(json as unknown as HistoryEvent);
   }
 
   /** Returns whether the event is just a log message that an external client emitted between operations. */
-  #isRemark(json: Json): boolean {
+  #isLogMessage(json: Json): boolean {
     const { process, f } = json;
-    if (!this.#foreign || this.#open.has(process as number | string)) return false;
+    if (!this.#external || this.#open.has(process as number | string)) return false;
     if (typeof f !== 'string' || isOperation(f)) return false;
-    if (!this.#remarks.has(f)) this.#remarks.set(f, { json, text: this.#text, line: this.#number });
+    if (!this.#logMessages.has(f))
+      this.#logMessages.set(f, { json, text: this.#text, line: this.#number });
     return true;
   }
 
   /** Rejects supposed log messages if any process invoked an operation with the same name. */
-  #settleRemarks(): void {
-    for (const [name, { json, text, line }] of this.#remarks) {
-      if (this.#events.some(({ f }) => f === name)) this.refuse(noneOpen(json), text, line);
+  #validateLogMessages(): void {
+    for (const [name, { json, text, line }] of this.#logMessages) {
+      if (this.#events.some(({ f }) => f === name))
+        this.reject(noOpenOperationMessage(json), text, line);
       this.note(`"${name}" events belong to no operation and were skipped`);
     }
   }
@@ -270,11 +275,11 @@ export class HistoryParser implements RecordSink {
     json['value'] ??= null;
     for (const field of ['value', 'result', 'observed'] as const)
       if (json[field] !== undefined && !isValue(json[field]))
-        this.#refuse(`"${field}" is ${show(json[field])}; expected ${VALUES}.`);
+        this.#reject(`"${field}" is ${show(json[field])}; expected ${VALUES}.`);
     if (json['key'] === null) delete json['key'];
     const { key } = json;
     if (key !== undefined && typeof key !== 'string' && !Number.isSafeInteger(key))
-      this.#refuse(`"key" is ${show(key)}; expected an integer or a string.`);
+      this.#reject(`"key" is ${show(key)}; expected an integer or a string.`);
   }
 
   #invoke(json: Json, process: number | string): void {
@@ -283,37 +288,42 @@ export class HistoryParser implements RecordSink {
       this.#drains.add(open.event);
       this.#draining.add(process);
     } else if (open !== undefined)
-      this.#refuse(
+      this.#reject(
         `an "invoke" for process ${process}, whose "${open.event.f}" on line ${open.line} is still open.`,
       );
     if (typeof json['f'] !== 'string' || json['f'] === '')
-      this.#refuse(`"f" is ${show(json['f'])}; expected an operation name such as read or write.`);
+      this.#reject(`"f" is ${show(json['f'])}; expected an operation name such as read or write.`);
     this.#open.set(process, { event: json as unknown as HistoryEvent, line: this.#number });
   }
 
   #complete(json: Json, process: number | string): void {
     const { event: open, line } = this.#open.get(process) ?? {};
-    if (open === undefined) return this.#refuse(noneOpen(json));
+    if (open === undefined) return this.#reject(noOpenOperationMessage(json));
     if (open.f === 'txn' && this.#header === undefined) json['f'] = 'txn';
     json['f'] ??= open.f;
     if (open.key !== undefined) json['key'] ??= open.key;
     for (const field of ['f', 'key'] as const)
       if (json[field] !== open[field])
-        this.#refuse(
+        this.#reject(
           `"${field}" is ${show(json[field])}, but process ${process} invoked ${show(open[field])}.`,
         );
-    const [asked, said] = [open.value, json['value'] as Value];
-    const versioned = this.#foreign && addsVersion(open.f, asked, said);
-    if (json['type'] === 'ok' && !versioned && contradicts(open.f, asked, said)) {
+    const [invoked, completed] = [open.value, json['value'] as Value];
+    const versioned = this.#external && addsVersion(open.f, invoked, completed);
+    if (json['type'] === 'ok' && !versioned && contradicts(open.f, invoked, completed)) {
       const isOpen = this.#header === undefined;
-      const told = isOpen ? outcomeIn(open.f, asked, said) : undefined;
-      const meant = told !== undefined ? asked : isOpen ? asAsked(open.f, asked, said) : undefined;
-      json['type'] = told ?? 'ok';
-      if (meant === undefined)
-        this.#refuse(
-          `an "ok" of "${open.f}" with ${show(said)}, but process ${process} invoked it with ${show(asked)} on line ${line}; the written value must be the same in both.`,
+      const outcome = isOpen ? outcomeIn(open.f, invoked, completed) : undefined;
+      const resolved =
+        outcome !== undefined
+          ? invoked
+          : isOpen
+            ? matchInvocation(open.f, invoked, completed)
+            : undefined;
+      json['type'] = outcome ?? 'ok';
+      if (resolved === undefined)
+        this.#reject(
+          `an "ok" of "${open.f}" with ${show(completed)}, but process ${process} invoked it with ${show(invoked)} on line ${line}; the written value must be the same in both.`,
         );
-      json['value'] = meant;
+      json['value'] = resolved;
     }
     this.#open.delete(process);
   }
@@ -321,14 +331,14 @@ export class HistoryParser implements RecordSink {
   #sample(json: Json): FinalSample {
     this.#values(json);
     if (json['key'] === undefined || typeof json['node'] !== 'string')
-      this.#refuse('a final sample must have "key" and "node".');
+      this.#reject('a final sample must have "key" and "node".');
     if (json['type'] !== 'ok' && json['type'] !== 'fail')
-      this.#refuse(`"type" is ${show(json['type'])}; expected "ok" or "fail".`);
+      this.#reject(`"type" is ${show(json['type'])}; expected "ok" or "fail".`);
     json['f'] = 'peek';
     return json as unknown as FinalSample;
   }
 
-  #refuse(why: string): never {
+  #reject(why: string): never {
     const text = this.#text.slice(0, 1000).replaceAll(/[\t\r\n]\s*/g, ' ');
     const short = text.length > 100 ? `${text.slice(0, 99)}…` : text;
     throw new UserError(`${this.#name}, line ${this.#number}: ${why}`, `Line: ${printable(short)}`);
@@ -340,7 +350,7 @@ export function nemesisEvent(json: Json): NemesisEvent | undefined {
   const { f, value } = json;
   if (typeof f !== 'string') return undefined;
   if (!isObject(value))
-    return { ...json, type: 'info', value: told(value) } as unknown as NemesisEvent;
+    return { ...json, type: 'info', value: externalNemesisValue(value) } as unknown as NemesisEvent;
   const { id, nodes, links } = value;
   const whole = {
     ...value,
@@ -357,31 +367,31 @@ export function isSample({ process, f, value }: Json): boolean {
 }
 
 /** Returns the note for timestamps that were clamped. */
-export function liftedNote(count: number): string {
+export function clampedTimesNote(count: number): string {
   const times = `${plural(count, 'timestamp')} decreased and ${count === 1 ? 'was' : 'were'} clamped`;
   return `${times}; the order of the lines defines the order of events`;
 }
 
-function noneOpen({ type, process }: Json): string {
-  const whose = process === undefined ? 'an unnamed process' : `process ${show(process)}`;
-  return `an "${String(type)}" for ${whose}, which has no open operation.`;
+function noOpenOperationMessage({ type, process }: Json): string {
+  const owner = process === undefined ? 'an unnamed process' : `process ${show(process)}`;
+  return `an "${String(type)}" for ${owner}, which has no open operation.`;
 }
 
 /** Returns the nil-read mode in the header, if it is valid. */
-export function nilReadIn({ nilRead }: HistoryHeader): 'any' | 'unset' | undefined {
+export function headerNilRead({ nilRead }: HistoryHeader): 'any' | 'unset' | undefined {
   return nilRead === 'any' || nilRead === 'unset' ? nilRead : undefined;
 }
 
 /** Lists the supported formats, for error messages. */
-export const KNOWN_FORMS =
+export const SUPPORTED_FORMATS =
   "the supported formats are JSON, Jepsen's EDN, history.txt and logs, and tables with a header row, each optionally gzipped";
 
 /** The error message for a text without any event. */
-export const UNKNOWN_FORM = `no events were found: ${KNOWN_FORMS}.`;
+export const NO_EVENTS_MESSAGE = `no events were found: ${SUPPORTED_FORMATS}.`;
 
 const VALUES = 'null, a number up to 2^53, a string, {"b64": …}, or a list of these';
 
-function isOdd(x: unknown): boolean {
+function needsNormalizing(x: unknown): boolean {
   return typeof x === 'boolean' || isObject(x) || (Array.isArray(x) && x.some(isObject));
 }
 

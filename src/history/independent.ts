@@ -12,7 +12,7 @@ export type Independent = 'auto' | 'yes' | 'no';
 /** Matches the common names of a read. */
 const READ = /^(?:r|read|get)$/i;
 
-export interface Split {
+export interface SplitResult {
   readonly history: History;
   /** Whether the values contained keys. */
   readonly split: boolean;
@@ -24,13 +24,13 @@ export interface Split {
  * Moves the keys from the values to the `key` field. Throws a `UserError` if `independent` is `yes` and the values are
  * not pairs.
  */
-export function splitKeys(history: History, independent: Independent): Split {
-  const found = independent === 'auto' ? keysIn(history.events) : independent;
+export function splitKeys(history: History, independent: Independent): SplitResult {
+  const found = independent === 'auto' ? detectKeys(history.events) : independent;
   if (found !== 'yes') return { history, split: false, inDoubt: found === 'ambiguous' };
-  if (independent === 'yes') refuseUnpaired(history.events);
+  if (independent === 'yes') rejectUnpaired(history.events);
   const keys = new Map<number | string, HistoryEvent['key']>();
-  const events = askingForKeys(history.events).map((event): HistoryEvent => {
-    const pair = keyedBy(event);
+  const events = withReadKeys(history.events).map((event): HistoryEvent => {
+    const pair = keyAndValue(event);
     if (event.type === 'invoke') {
       if (pair === undefined) return event;
       const key = asKey(pair[0]);
@@ -45,16 +45,16 @@ export function splitKeys(history: History, independent: Independent): Split {
 }
 
 /** Rejects a history in which only some operations have keys, because splitting it would change its meaning. */
-function refuseUnpaired(events: readonly HistoryEvent[]): void {
-  const odd = events.find((event) => {
+function rejectUnpaired(events: readonly HistoryEvent[]): void {
+  const unpaired = events.find((event) => {
     const { type, f, value } = event;
-    const pair = keyedBy(event);
+    const pair = keyAndValue(event);
     if (type !== 'invoke' || value === null) return false;
     return pair === undefined || (f === 'cas' && asPair(pair[1]) === undefined);
   });
-  if (odd === undefined) return;
+  if (unpaired === undefined) return;
   throw new UserError(
-    `--independent yes: the ${odd.f} at event ${odd.index} has the value ${JSON.stringify(odd.value)}; expected [key value].`,
+    `--independent yes: the ${unpaired.f} at event ${unpaired.index} has the value ${JSON.stringify(unpaired.value)}; expected [key value].`,
     'Omit the flag: values of that form are detected automatically.',
   );
 }
@@ -64,12 +64,13 @@ function refuseUnpaired(events: readonly HistoryEvent[]): void {
  * with one row per operation, a pair in a response may be a key and a value, or the value of one register. A pair that
  * contains nil and was never written is a key without a value.
  */
-function keysIn(events: readonly HistoryEvent[]): 'yes' | 'no' | 'ambiguous' {
-  if (versioned(events)) return 'no';
+function detectKeys(events: readonly HistoryEvent[]): 'yes' | 'no' | 'ambiguous' {
+  if (isVersioned(events)) return 'no';
   if (looksIndependent(events.filter(({ type }) => type === 'invoke'))) return 'yes';
-  const told = events.filter(({ type, f }) => type === (READ.test(f) ? 'ok' : 'invoke'));
-  if (!looksIndependent(told) || told.some((event) => keyedBy(event)?.[0] === null)) return 'no';
-  const nils = told.filter((event) => keyedBy(event)?.[1] === null);
+  const relevant = events.filter(({ type, f }) => type === (READ.test(f) ? 'ok' : 'invoke'));
+  if (!looksIndependent(relevant) || relevant.some((event) => keyAndValue(event)?.[0] === null))
+    return 'no';
+  const nils = relevant.filter((event) => keyAndValue(event)?.[1] === null);
   return nils.length > 0 && nils.every(({ f }) => READ.test(f)) ? 'yes' : 'ambiguous';
 }
 
@@ -81,7 +82,7 @@ function looksIndependent(events: readonly HistoryEvent[]): boolean {
   return (
     events.length > 0 &&
     events.every((event) => {
-      const pair = keyedBy(event);
+      const pair = keyAndValue(event);
       if (event.key !== undefined || pair === undefined || Array.isArray(pair[0])) return false;
       return event.f !== 'txn' && (event.f !== 'cas' || asPair(pair[1]) !== undefined);
     })
@@ -89,21 +90,21 @@ function looksIndependent(events: readonly HistoryEvent[]): boolean {
 }
 
 /** Copies the key from the response to the invocation of each read that was invoked with nil. */
-function askingForKeys(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
-  const ends = new Map<HistoryEvent['process'], HistoryEvent>();
+function withReadKeys(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+  const completions = new Map<HistoryEvent['process'], HistoryEvent>();
   const backwards = events.toReversed().map((event) => {
     const { type, f, process, value } = event;
-    if (type !== 'invoke') ends.set(process, event);
+    if (type !== 'invoke') completions.set(process, event);
     if (type !== 'invoke' || !READ.test(f) || value !== null) return event;
-    const end = ends.get(process);
-    const pair = end?.type === 'ok' ? asPair(end.value) : undefined;
+    const completion = completions.get(process);
+    const pair = completion?.type === 'ok' ? asPair(completion.value) : undefined;
     return pair === undefined ? event : { ...event, value: [pair[0], null] };
   });
   return backwards.toReversed();
 }
 
 /** Returns the key and the value. A cas may list both of its values after the key: `[key old new]`. */
-function keyedBy({ f, value }: HistoryEvent): readonly [Value, Value] | undefined {
+function keyAndValue({ f, value }: HistoryEvent): readonly [Value, Value] | undefined {
   if (f !== 'cas' || !Array.isArray(value) || value.length !== 3) return asPair(value);
   const [key, ...both] = value as readonly Value[];
   return [key as Value, both];
@@ -121,7 +122,7 @@ export function asPair(value: Value): readonly [Value, Value] | undefined {
  * invocation. Returns `undefined` if there are no versions.
  */
 export function withoutVersions(history: History): History | undefined {
-  if (!versioned(history.events)) return undefined;
+  if (!isVersioned(history.events)) return undefined;
   const events = history.events.map((event) => {
     const pair = asPair(event.value);
     return pair === undefined ? event : { ...event, value: pair[1] };
@@ -130,11 +131,11 @@ export function withoutVersions(history: History): History | undefined {
 }
 
 /** Returns whether the version is nil in every invocation. In a cas, the pair of values follows the version. */
-function versioned(events: readonly HistoryEvent[]): boolean {
-  const asked = events.filter(({ type }) => type === 'invoke');
+function isVersioned(events: readonly HistoryEvent[]): boolean {
+  const invocations = events.filter(({ type }) => type === 'invoke');
   return (
-    asked.length > 0 &&
-    asked.every(({ f, value }) => {
+    invocations.length > 0 &&
+    invocations.every(({ f, value }) => {
       const pair = asPair(value);
       return pair?.[0] === null && (f !== 'cas' || asPair(pair[1]) !== undefined);
     })

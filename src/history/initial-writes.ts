@@ -13,11 +13,15 @@ export type Initials = Readonly<Record<string, Value>>;
  * Prepends the initial writes. `model` is the model that the user specified. Throws a `UserError` for a key that does
  * not occur in the history.
  */
-export function withInitials(history: History, initials: Initials, model?: string): History {
+export function withInitialWrites(
+  history: History,
+  initialValues: Initials,
+  model?: string,
+): History {
   const { events } = history;
   const txns = events.some(({ f }) => f === 'txn');
   const byName = keysOf(history);
-  const writes = Object.entries(initials).map(([name, value]): Partial<HistoryEvent>[] => {
+  const writes = Object.entries(initialValues).map(([name, value]): Partial<HistoryEvent>[] => {
     const key = byName.get(name);
     if (key === undefined)
       throw new UserError(

@@ -9,41 +9,41 @@ import { UserError } from '../base/user-error.ts';
 /** The files that contain all events of a test, most detailed first. */
 const HISTORIES = ['history.edn', 'history.edn.gz', 'history.txt', 'history.txt.gz', 'jepsen.log'];
 /** Other files of a test, which the user may specify instead of its history. */
-const BESIDE = new Set(['test.jepsen', 'results.edn', 'test.fressian', 'timeline.html']);
+const TEST_FILES = new Set(['test.jepsen', 'results.edn', 'test.fressian', 'timeline.html']);
 /** Matches `20260303T100000.000Z`, or the same with a time zone offset. */
 const RUN_NAME = /^\d{8}T\d{6}(\.\d+)?([+-]\d{4}|Z)?$/;
 
 /** Returns whether the file identifies the test in its directory. */
-export function standsForTest(path: string): boolean {
-  return BESIDE.has(basename(path));
+export function isTestFile(path: string): boolean {
+  return TEST_FILES.has(basename(path));
 }
 
 /**
  * Returns the history in a test directory, or that of the latest test below it, or `undefined` if there is none. Throws
  * a `UserError` if only Jepsen's binary file exists.
  */
-export async function jepsenHistory(folder: string): Promise<string | undefined> {
-  const names = new Set(await readdir(folder).catch(() => []));
-  for (const name of HISTORIES) if (names.has(name)) return join(folder, name);
-  if (names.has('test.jepsen')) throw onlyBinary(join(folder, 'test.jepsen'));
+export async function jepsenHistory(directory: string): Promise<string | undefined> {
+  const names = new Set(await readdir(directory).catch(() => []));
+  for (const name of HISTORIES) if (names.has(name)) return join(directory, name);
+  if (names.has('test.jepsen')) throw binaryOnlyError(join(directory, 'test.jepsen'));
   for (const link of ['latest', 'current'])
-    if (names.has(link) && (await isFolder(join(folder, link))))
-      return jepsenHistory(join(folder, link));
-  const [newest] = newestFirst(await foldersNamed(RUN_NAME, folder));
+    if (names.has(link) && (await isDirectory(join(directory, link))))
+      return jepsenHistory(join(directory, link));
+  const [newest] = newestFirst(await findDirectories(RUN_NAME, directory));
   return newest === undefined ? undefined : jepsenHistory(newest);
 }
 
 /** Returns all test directories of a store, which are named by a timestamp and contain a file that Jepsen writes. */
 export async function jepsenRuns(store: string): Promise<string[]> {
-  const named = await foldersNamed(RUN_NAME, store);
-  const held = await Promise.all(named.map((dir) => readdir(dir).catch(() => [])));
+  const named = await findDirectories(RUN_NAME, store);
+  const contents = await Promise.all(named.map((dir) => readdir(dir).catch(() => [])));
   return named.filter((_, i) =>
-    held[i]?.some((name) => BESIDE.has(name) || HISTORIES.includes(name)),
+    contents[i]?.some((name) => TEST_FILES.has(name) || HISTORIES.includes(name)),
   );
 }
 
 /** Returns the history in the same directory as a test file. Throws a `UserError` if there is none. */
-export async function historyBeside(path: string): Promise<string> {
+export async function siblingHistory(path: string): Promise<string> {
   const found = await jepsenHistory(dirname(path));
   if (found === undefined)
     throw new UserError(
@@ -53,7 +53,7 @@ export async function historyBeside(path: string): Promise<string> {
   return found;
 }
 
-function onlyBinary(path: string): UserError {
+function binaryOnlyError(path: string): UserError {
   return new UserError(
     `${path} is in Jepsen's binary format, which only Jepsen can read, and its directory contains no history.edn.`,
     `Export one in Jepsen's REPL: (jepsen.util/write-history! "history.edn" prn (:history (jepsen.store/load-jepsen-file "${path}")))`,
@@ -63,18 +63,22 @@ function onlyBinary(path: string): UserError {
 /**
  * Returns the directories whose names match, up to two levels deep. If `links` is true, symbolic links are included.
  */
-export async function foldersNamed(form: RegExp, folder: string, links = true): Promise<string[]> {
+export async function findDirectories(
+  pattern: RegExp,
+  directory: string,
+  links = true,
+): Promise<string[]> {
   const found: string[] = [];
-  for (const name of await foldersIn(folder, links)) {
-    if (form.test(name)) found.push(resolve(folder, name));
+  for (const name of await subdirectories(directory, links)) {
+    if (pattern.test(name)) found.push(resolve(directory, name));
     else
-      for (const inner of await foldersIn(join(folder, name), links))
-        if (form.test(inner)) found.push(resolve(folder, name, inner));
+      for (const inner of await subdirectories(join(directory, name), links))
+        if (pattern.test(inner)) found.push(resolve(directory, name, inner));
   }
   return found;
 }
 
-async function foldersIn(path: string, links: boolean): Promise<string[]> {
+async function subdirectories(path: string, links: boolean): Promise<string[]> {
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
   return entries
     .filter((entry) => (links ? !entry.isFile() : entry.isDirectory()))
@@ -86,6 +90,6 @@ export function newestFirst(dirs: readonly string[]): string[] {
   return dirs.toSorted((a, b) => (basename(a) < basename(b) ? 1 : -1));
 }
 
-async function isFolder(path: string): Promise<boolean> {
+async function isDirectory(path: string): Promise<boolean> {
   return (await stat(path).catch(() => undefined))?.isDirectory() === true;
 }

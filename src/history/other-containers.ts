@@ -1,6 +1,6 @@
 /** Recognizes archives and binary formats that hermes cannot read, and suggests a command that extracts the history. */
 import { basename } from 'node:path';
-import { shellWord } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
 
 /** The signature of each format, decoded as UTF-8 or Windows-1252. In a hint, `@` is replaced with the path. */
@@ -21,8 +21,11 @@ const CONTAINERS: readonly (readonly [RegExp, string, string])[] = [
 ];
 
 /** Throws a `UserError` if the file has one of these formats. */
-export function refuseContainer(begin: string, path: string): void {
-  const [, what, way] = CONTAINERS.find(([form]) => form.test(begin)) ?? [];
-  if (what !== undefined && way !== undefined)
-    throw new UserError(`${basename(path)} is ${what}.`, way.replace('@', shellWord(path)));
+export function rejectContainer(prefix: string, path: string): void {
+  const [, description, hint] = CONTAINERS.find(([signature]) => signature.test(prefix)) ?? [];
+  if (description !== undefined && hint !== undefined)
+    throw new UserError(
+      `${basename(path)} is ${description}.`,
+      hint.replace('@', shellQuote(path)),
+    );
 }

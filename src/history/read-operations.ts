@@ -1,6 +1,6 @@
 /** Reads some or all operations of a columnar history again, as objects. */
 import type { HistoryEvent } from './event.ts';
-import { changed, readEvents } from './columnar/read-packed.ts';
+import { fileChangedError, readEvents } from './columnar/read-packed.ts';
 import { type ReadOptions, readHistory } from './read.ts';
 
 /**
@@ -25,6 +25,6 @@ export async function readOperations(
     missing--;
     return true;
   });
-  if (missing > 0) throw changed(path);
+  if (missing > 0) throw fileChangedError(path);
   return events;
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../base/user-error.ts';
-import { testFolder } from './folder.case.ts';
+import { testDirectory } from './folder.case.ts';
 import { parseHistory, readHistory } from './read.ts';
 
 const HEADER = '{"hermes":1,"workload":"register"}';
@@ -12,7 +12,7 @@ const invoke = (process: number, more = '') =>
 const ok = (process: number, more = '') => `{"process":${process},"type":"ok","value":2${more}}`;
 const text = (...lines: string[]) => `${lines.join('\n')}\n`;
 
-const dir = testFolder();
+const dir = testDirectory();
 
 describe('a well-formed file', () => {
   test('keeps unknown fields, and missing indices, times and names are derived from the event order', () => {

@@ -8,10 +8,10 @@
  * Unknown fields are preserved.
  */
 import { basename } from 'node:path';
-import { capital } from '../base/figures.ts';
+import { capitalize } from '../base/figures.ts';
 import { fileError } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
-import type { Between, Take } from './feeding.ts';
+import type { ReadProgress, BlockConsumer } from './feeding.ts';
 import { CsvEvents } from './formats/csv-events.ts';
 import { EdnEvents } from './formats/edn-events.ts';
 import type { ColumnMap } from './formats/fields.ts';
@@ -20,20 +20,25 @@ import { readLists } from './formats/list-rows.ts';
 import { LogEvents } from './formats/log-events.ts';
 import { NamedFields } from './formats/named-fields.ts';
 import type { RecordSink } from './formats/record-sink.ts';
-import { type Format, formatIn } from './formats/sniff.ts';
+import { type Format, detectFileFormat } from './formats/sniff.ts';
 import { readSnippets } from './formats/snippet-events.ts';
-import { HistoryParser, KNOWN_FORMS, type ReadHistory, UNKNOWN_FORM } from './history-parser.ts';
-import { refuseContainer } from './other-containers.ts';
-import type { TimedOut } from './timed-out.ts';
-import { LegacyText, eachText, takingBytes } from './text-blocks.ts';
+import {
+  HistoryParser,
+  SUPPORTED_FORMATS,
+  type ReadHistory,
+  NO_EVENTS_MESSAGE,
+} from './history-parser.ts';
+import { rejectContainer } from './other-containers.ts';
+import type { TimeoutPolicy } from './timed-out.ts';
+import { LegacyEncodingError, eachText, decodingConsumer } from './text-blocks.ts';
 
 export interface ReadOptions {
   /** Maps fields to the columns of a table. By default, the mapping is inferred from the first row. */
   readonly map?: ColumnMap | undefined;
   /** How to interpret a failure that reports a timeout. By default, it is a definite failure. */
-  readonly timedOut?: TimedOut | undefined;
+  readonly timedOut?: TimeoutPolicy | undefined;
   /** Receives the number of bytes read and the size of the file. */
-  readonly onRead?: Between | undefined;
+  readonly onRead?: ReadProgress | undefined;
 }
 
 /** Reads a file in blocks. Throws a `UserError`. */
@@ -41,19 +46,19 @@ export async function readHistory(path: string, options: ReadOptions = {}): Prom
   try {
     return await readAs(path, options, false);
   } catch (error) {
-    if (!(error instanceof LegacyText)) throw readable(path, error);
+    if (!(error instanceof LegacyEncodingError)) throw toUserError(path, error);
   }
   try {
     const read = await readAs(path, options, true);
     const note = `${basename(path)}: the file is not valid UTF-8 and was read as Windows-1252; non-ASCII characters may be displayed incorrectly, but remain distinct`;
     return { ...read, notes: [note, ...read.notes] };
   } catch (error) {
-    throw readable(path, error);
+    throw toUserError(path, error);
   }
 }
 
 async function readAs(path: string, options: ReadOptions, legacy: boolean): Promise<ReadHistory> {
-  const { take, found } = reading(path, options);
+  const { take, found } = createReader(path, options);
   await eachText(path, take, { legacy, between: options.onRead });
   return found();
 }
@@ -64,27 +69,33 @@ export function parseHistory(
   name = 'history.jsonl',
   options: ReadOptions = {},
 ): ReadHistory {
-  const { take, found } = reading(name, options);
-  takingBytes(take)(Buffer.from(text), true);
+  const { take, found } = createReader(name, options);
+  decodingConsumer(take)(Buffer.from(text), true);
   return found();
 }
 
 const NEWLINE = 0x0a;
 /** The number of bytes used to detect the format. */
-const SNIFFED = 4096;
+const SNIFF_BYTES = 4096;
 
 /** Returns a consumer for the text of a history, and a function that returns the result after the last block. */
-function reading(path: string, options: ReadOptions): { take: Take; found: () => ReadHistory } {
-  const begins = (begin: string): FrontEnd => {
-    refuseContainer(begin, path);
-    if (begin.includes('\0'))
-      throw new UserError(`${path} is a binary file, not a history.`, `${capital(KNOWN_FORMS)}.`);
-    return frontEnd(formatIn(path, begin, options.map), basename(path), options);
+function createReader(
+  path: string,
+  options: ReadOptions,
+): { take: BlockConsumer; found: () => ReadHistory } {
+  const openFrontEnd = (prefix: string): FrontEnd => {
+    rejectContainer(prefix, path);
+    if (prefix.includes('\0'))
+      throw new UserError(
+        `${path} is a binary file, not a history.`,
+        `${capitalize(SUPPORTED_FORMATS)}.`,
+      );
+    return frontEnd(detectFileFormat(path, prefix, options.map), basename(path), options);
   };
   let front: FrontEnd | undefined;
   let history: ReadHistory | undefined;
-  const take: Take = (bytes, last) => {
-    front ??= begins(bytes.toString('utf8', 0, SNIFFED));
+  const take: BlockConsumer = (bytes, last) => {
+    front ??= openFrontEnd(bytes.toString('utf8', 0, SNIFF_BYTES));
     const end = bytes.lastIndexOf(NEWLINE) + 1;
     if (end > 0) front.lines(bytes.toString('utf8', 0, end));
     if (!last) return end;
@@ -101,7 +112,7 @@ interface FrontEnd {
 }
 
 function frontEnd(format: Format, name: string, { map, timedOut }: ReadOptions): FrontEnd {
-  const parser = new HistoryParser({ name, foreign: format !== 'jsonl', timedOut });
+  const parser = new HistoryParser({ name, external: format !== 'jsonl', timedOut });
   if (format === 'jsonl')
     return {
       lines: (text) => eachLine(text, (line) => parser.line(line)),
@@ -135,9 +146,9 @@ function readerOf(
     case 'json':
       return new JsonObjects(new NamedFields(parser, map));
     case 'snippet':
-      return atOnce((text) => readSnippets(text, new NamedFields(parser, map)));
+      return buffered((text) => readSnippets(text, new NamedFields(parser, map)));
     case 'lists':
-      return atOnce((text) => readLists(text, parser, map));
+      return buffered((text) => readLists(text, parser, map));
     case 'csv': {
       const table = new CsvEvents(parser, map);
       return {
@@ -149,13 +160,13 @@ function readerOf(
       const log = new LogEvents(new NamedFields(parser, map));
       return {
         push: (text) => eachLine(text, (line) => log.line(line)),
-        finish: () => log.finish(UNKNOWN_FORM),
+        finish: () => log.finish(NO_EVENTS_MESSAGE),
       };
     }
   }
 }
 
-function atOnce(read: (text: string) => void): FormatReader {
+function buffered(read: (text: string) => void): FormatReader {
   let all = '';
   return { push: (text) => void (all += text), finish: () => read(all) };
 }
@@ -167,7 +178,7 @@ function eachLine(text: string, take: (line: string) => void): void {
   for (const line of lines) take(line);
 }
 
-function readable(path: string, error: unknown): unknown {
+function toUserError(path: string, error: unknown): unknown {
   if (error instanceof UserError) return error;
   const { code } = error as NodeJS.ErrnoException;
   if (code === 'ENOENT') return new UserError(`the file ${path} does not exist.`);

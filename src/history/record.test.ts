@@ -8,11 +8,11 @@ const write = (value: number): Op => ({ f: 'write', key: 1, value });
 test('an operation is invoked before its function runs and completed after it', async () => {
   const recording = record();
   const seen: number[] = [];
-  const answer = await recording.run(0, read, async () => {
+  const respond = await recording.run(0, read, async () => {
     seen.push(recording.history.events.length);
     return 7;
   });
-  expect(answer).toBe(7);
+  expect(respond).toBe(7);
   expect(seen).toEqual([1]);
   expect(recording.history.events).toMatchObject([
     { index: 0, process: 0, type: 'invoke', f: 'read', key: 1, value: null },
@@ -51,8 +51,8 @@ test('a client continues with an unused process id after an indeterminate operat
 test('a client keeps its process id after a definite failure', async () => {
   const { run, history } = record();
   const cas: Op = { f: 'cas', key: 1, value: [1, 2] };
-  const refuse = (): Promise<number> => Promise.reject(new Definite('mismatch', 5));
-  await expect(run(0, cas, refuse)).rejects.toThrow(Definite);
+  const reject = (): Promise<number> => Promise.reject(new Definite('mismatch', 5));
+  await expect(run(0, cas, reject)).rejects.toThrow(Definite);
   await run(0, read, async () => 5);
   expect(history.events[1]).toMatchObject({ type: 'fail', error: 'mismatch', observed: 5 });
   expect(history.events[2]).toMatchObject({ type: 'invoke', process: 0 });

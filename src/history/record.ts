@@ -1,7 +1,7 @@
 /** Implements `record()`, which records a history from operations that a user's own test performs. */
-import { outcomeOfAnswer, outcomeOfThrown } from '../base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../base/answer.ts';
 import type { Op, Value } from '../base/operation.ts';
-import { within } from '../base/within.ts';
+import { getOrCreate } from '../base/within.ts';
 import type { History } from './event.ts';
 import { recordInMemory } from './recorder.ts';
 
@@ -20,15 +20,15 @@ export interface Recording {
 
 /** Creates an empty recording. Times are measured from this call with the monotonic clock of the process. */
 export function record(): Recording {
-  const began = process.hrtime.bigint();
-  const recorder = recordInMemory({ nowNs: () => Number(process.hrtime.bigint() - began) });
+  const startedAt = process.hrtime.bigint();
+  const recorder = recordInMemory({ nowNs: () => Number(process.hrtime.bigint() - startedAt) });
   /** Maps each client to its current process id. */
-  const numbers = new Map<number, number>();
+  const processIds = new Map<number, number>();
   const used = new Set<number>();
   const busy = new Set<number>();
 
   /** Returns the client's own number if it is unused, and otherwise the next unused one. */
-  const fresh = (client: number): number => {
+  const allocateProcessId = (client: number): number => {
     let free = client;
     while (used.has(free)) free += 1;
     used.add(free);
@@ -40,16 +40,16 @@ export function record(): Recording {
     async run<T extends Value | void>(client: number, op: Op, f: () => Promise<T>): Promise<T> {
       if (busy.has(client)) throw new TypeError(`client ${client} already has a pending operation`);
       busy.add(client);
-      const number = within(numbers, client, () => fresh(client));
-      const invocation = recorder.invoke(number, op);
+      const processId = getOrCreate(processIds, client, () => allocateProcessId(client));
+      const invocation = recorder.invoke(processId, op);
       try {
-        const answer = await f();
-        recorder.complete(invocation, outcomeOfAnswer(op, answer as Value | undefined));
-        return answer;
+        const response = await f();
+        recorder.complete(invocation, outcomeFromResponse(op, response as Value | undefined));
+        return response;
       } catch (thrown) {
-        const outcome = outcomeOfThrown(op, thrown);
+        const outcome = outcomeFromError(op, thrown);
         recorder.complete(invocation, outcome);
-        if (outcome.type === 'info') numbers.delete(client);
+        if (outcome.type === 'info') processIds.delete(client);
         throw thrown;
       } finally {
         busy.delete(client);

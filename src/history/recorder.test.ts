@@ -3,11 +3,11 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BatchWriter } from './batch-writer.ts';
-import { testFolder } from './folder.case.ts';
+import { testDirectory } from './folder.case.ts';
 import { readHistory } from './read.ts';
 import { openRecorder } from './recorder.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 let files = 0;
 const freshPath = (): string => join(dir, `${++files}.jsonl`);
 
@@ -102,14 +102,14 @@ test('an existing history is never overwritten', async () => {
 test.runIf(existsSync('/dev/full'))(
   'a full disk is reported once and does not block the recorder',
   async () => {
-    const told: string[] = [];
+    const errors: string[] = [];
     const writer = new BatchWriter(await open('/dev/full', 'a'), 'history.jsonl', (error) =>
-      told.push(error.message),
+      errors.push(error.message),
     );
     writer.push({ index: 0 });
     await expect(writer.flush()).rejects.toThrow('the disk is full: history.jsonl');
     writer.push({ index: 1 });
     await expect(writer.close()).rejects.toThrow('the disk is full');
-    expect(told).toHaveLength(1);
+    expect(errors).toHaveLength(1);
   },
 );

@@ -80,7 +80,7 @@ export class Recorder {
   complete(invocation: HistoryEvent, outcome: Outcome): HistoryEvent {
     const { process, f, key, node } = invocation;
     const value: Value = outcome.type === 'ok' ? outcome.value : invocation.value;
-    const event: Changeable<HistoryEvent> = {
+    const event: Mutable<HistoryEvent> = {
       index: this.#index++,
       process,
       type: outcome.type,
@@ -159,4 +159,4 @@ export class Recorder {
   }
 }
 
-type Changeable<T> = { -readonly [K in keyof T]: T[K] };
+type Mutable<T> = { -readonly [K in keyof T]: T[K] };

@@ -6,12 +6,12 @@ afterEach(() => vi.unstubAllEnvs());
 
 test('chunks can be read back in any order', () => {
   const file = new ScratchFile();
-  const pieces = [1, 2, 3].map((x) => Int32Array.of(x, -x, 0x7fff_ffff));
-  const numbers = pieces.map((piece) => file.add(piece));
+  const chunks = [1, 2, 3].map((x) => Int32Array.of(x, -x, 0x7fff_ffff));
+  const numbers = chunks.map((piece) => file.add(piece));
   const into = new Int32Array(3);
   for (const [i, number] of [...numbers.entries()].toReversed()) {
     file.read(number, into);
-    expect(into).toEqual(pieces[i]);
+    expect(into).toEqual(chunks[i]);
   }
   file.close();
 });

@@ -14,13 +14,13 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { reasonOf } from '../base/file-error.ts';
+import { errorReason } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
 
 /**
  * Returns the directory for large temporary files. /var/tmp is preferred, because /tmp is in memory on many machines.
  */
-export function roomyFolder(): string {
+export function largeTempDirectory(): string {
   if (process.env['TMPDIR'] !== undefined) return tmpdir();
   try {
     accessSync('/var/tmp', constants.W_OK | constants.X_OK);
@@ -31,13 +31,13 @@ export function roomyFolder(): string {
 }
 
 export class ScratchFile {
-  readonly #folder = roomyFolder();
+  readonly #directory = largeTempDirectory();
   readonly #file: number;
-  #pieces = 0;
+  #chunks = 0;
 
   constructor() {
-    this.#file = this.#trying(() => {
-      const path = join(this.#folder, `hermes-${randomUUID()}`);
+    this.#file = this.#withUserError(() => {
+      const path = join(this.#directory, `hermes-${randomUUID()}`);
       const file = openSync(path, 'wx+', 0o600);
       unlinkSync(path);
       return file;
@@ -45,14 +45,14 @@ export class ScratchFile {
   }
 
   /** Appends a chunk and returns its index. Throws a `UserError` if the disk is full. */
-  add(piece: Int32Array): number {
-    this.#trying(() => writeFileSync(this.#file, piece));
-    return this.#pieces++;
+  add(chunk: Int32Array): number {
+    this.#withUserError(() => writeFileSync(this.#file, chunk));
+    return this.#chunks++;
   }
 
   /** Reads a chunk into an array of the same size. */
-  read(piece: number, into: Int32Array): void {
-    const read = readSync(this.#file, into, 0, into.byteLength, piece * into.byteLength);
+  read(chunk: number, into: Int32Array): void {
+    const read = readSync(this.#file, into, 0, into.byteLength, chunk * into.byteLength);
     if (read !== into.byteLength) throw new Error(`short read of a chunk: got ${read} bytes`);
   }
 
@@ -60,12 +60,12 @@ export class ScratchFile {
     closeSync(this.#file);
   }
 
-  #trying<T>(act: () => T): T {
+  #withUserError<T>(action: () => T): T {
     try {
-      return act();
+      return action();
     } catch (error) {
       throw new UserError(
-        `a history of this size needs temporary space in ${this.#folder}: ${reasonOf(error)}.`,
+        `a history of this size needs temporary space in ${this.#directory}: ${errorReason(error)}.`,
         'Free some space there, or specify another directory, as in TMPDIR=/home/me hermes check …',
       );
     }

@@ -53,13 +53,13 @@ test.skipIf(process.platform !== 'linux')(
     const { history, pipe } = await locate('-', '.');
     console.log(JSON.stringify([fresh, elsewhere, isFileWaiting(), pipe, history.startsWith('/dev')]));`;
     const stdin = openSync(file, 'r');
-    const said = execFileSync(process.execPath, ['--input-type=module', '-e', script], {
+    const output = execFileSync(process.execPath, ['--input-type=module', '-e', script], {
       stdio: [stdin, 'pipe', 'inherit'],
       encoding: 'utf8',
     });
     closeSync(stdin);
     // A partially read file belongs to another reader, such as a shell loop.
-    expect(JSON.parse(said)).toEqual([true, true, false, '/dev/stdin', false]);
+    expect(JSON.parse(output)).toEqual([true, true, false, '/dev/stdin', false]);
     await rm(dir, { recursive: true });
   },
 );

@@ -18,7 +18,7 @@ import { pipeline } from 'node:stream/promises';
 import { isatty } from 'node:tty';
 import { fileError } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
-import { roomyFolder } from './scratch-file.ts';
+import { largeTempDirectory } from './scratch-file.ts';
 
 /** The prefix of the directory names, which is followed by the process id. */
 const PREFIX = 'hermes-pipe-';
@@ -31,28 +31,28 @@ export async function spool(pipe: string): Promise<string> {
       'standard input is a terminal; expected a piped history.',
       'For example: zcat run.edn.gz | hermes check -',
     );
-  const folder = ownFolder();
-  const path = join(folder, basename(pipe));
+  const directory = createSpoolDirectory();
+  const path = join(directory, basename(pipe));
   try {
     // Standard input may be a socket, which cannot be opened by path.
     const from = pipe === '/dev/stdin' ? process.stdin : createReadStream(pipe);
     await pipeline(from, createWriteStream(path, { mode: 0o600 }));
     return path;
   } catch (error) {
-    throw fileError(folder, 'written', error);
+    throw fileError(directory, 'written', error);
   }
 }
 
-function ownFolder(): string {
-  for (const name of readdirSync(roomyFolder()))
+function createSpoolDirectory(): string {
+  for (const name of readdirSync(largeTempDirectory()))
     if (name.startsWith(PREFIX) && !isAlive(Number(name.slice(PREFIX.length).split('-')[0])))
-      rmSync(join(roomyFolder(), name), { recursive: true, force: true });
-  const folder = mkdtempSync(join(roomyFolder(), `${PREFIX}${process.pid}-`));
-  const remove = (): void => rmSync(folder, { recursive: true, force: true });
+      rmSync(join(largeTempDirectory(), name), { recursive: true, force: true });
+  const directory = mkdtempSync(join(largeTempDirectory(), `${PREFIX}${process.pid}-`));
+  const remove = (): void => rmSync(directory, { recursive: true, force: true });
   process.once('exit', remove);
   for (const signal of SIGNALS)
     process.once(signal, () => process.exit(128 + constants.signals[signal]));
-  return folder;
+  return directory;
 }
 
 function isAlive(pid: number): boolean {
@@ -68,7 +68,7 @@ function isAlive(pid: number): boolean {
  * Returns whether standard input is an unread file, as in `hermes check < history.edn`. The input of a shell loop is
  * already partially read. Only Linux reports the offset, in `fdinfo`, so on other systems every file counts as unread.
  */
-export function isFileWaiting(fdinfo = '/proc/self/fdinfo/0'): boolean {
+export function isUnreadFileOnStdin(fdinfo = '/proc/self/fdinfo/0'): boolean {
   try {
     if (!fstatSync(0).isFile()) return false;
   } catch {

@@ -1,10 +1,10 @@
 import { mkdir, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { testFolder } from './folder.case.ts';
+import { testDirectory } from './folder.case.ts';
 import { createRun, locate } from './store.ts';
 
-const store = join(testFolder(), 'histories');
+const store = join(testDirectory(), 'histories');
 const at = (second: number) => new Date(Date.UTC(2026, 10, 20, 20, 31, second));
 
 beforeAll(async () => {
@@ -78,16 +78,16 @@ test('a text file in a run directory is used as given', async () => {
 });
 
 test('a directory resolves to its only possible history file', async () => {
-  const folder = join(store, '..', 'mine');
-  await mkdir(folder);
-  await writeFile(join(folder, 'README.md'), '');
-  await expect(locate(folder, store)).rejects.toThrow('contains no history');
-  const path = join(folder, 'a.edn');
+  const directory = join(store, '..', 'mine');
+  await mkdir(directory);
+  await writeFile(join(directory, 'README.md'), '');
+  await expect(locate(directory, store)).rejects.toThrow('contains no history');
+  const path = join(directory, 'a.edn');
   await writeFile(path, '');
-  expect(await locate(folder, store)).toEqual({ history: path });
+  expect(await locate(directory, store)).toEqual({ history: path });
   expect(await locate(`file://${path}`, store)).toEqual({ history: path });
-  await writeFile(join(folder, 'b.edn'), '');
-  await expect(locate(folder, store)).rejects.toThrow(
+  await writeFile(join(directory, 'b.edn'), '');
+  await expect(locate(directory, store)).rejects.toThrow(
     'several files that may be histories: a.edn, b.edn',
   );
 });

@@ -7,17 +7,17 @@ import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { lstat, mkdir, readdir, readlink, rename, rm, stat, symlink } from 'node:fs/promises';
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { reasonOf } from '../base/file-error.ts';
-import { shellWord } from '../base/shell-word.ts';
+import { errorReason } from '../base/file-error.ts';
+import { shellQuote } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
-import { makeFolder } from './make-folder.ts';
+import { makeDirectory } from './make-folder.ts';
 import { spool } from './spool.ts';
 import {
-  foldersNamed,
-  historyBeside,
+  findDirectories,
+  siblingHistory,
   jepsenHistory,
   newestFirst,
-  standsForTest,
+  isTestFile,
 } from './jepsen-store.ts';
 
 /** The default of `--store`, relative to the working directory. */
@@ -44,13 +44,13 @@ const FILES = {
 } as const;
 
 /** The paths of the files of a run. */
-export type RunFolder = { readonly dir: string } & {
+export type RunDirectory = { readonly dir: string } & {
   readonly [name in keyof typeof FILES]: string;
 };
 
-export function runFolder(dir: string): RunFolder {
+export function runDirectory(dir: string): RunDirectory {
   const paths = Object.entries(FILES).map(([name, file]) => [name, join(dir, file)]);
-  return { dir, ...Object.fromEntries(paths) } as RunFolder;
+  return { dir, ...Object.fromEntries(paths) } as RunDirectory;
 }
 
 export interface NewRun {
@@ -62,18 +62,18 @@ export interface NewRun {
 }
 
 /** Creates the directory of a new run and points the `latest` links to it. Throws a `UserError` on failure. */
-export async function createRun(run: NewRun): Promise<RunFolder> {
+export async function createRun(run: NewRun): Promise<RunDirectory> {
   const parent = join(run.store, basename(run.workload).replace(/\.[cm]?[jt]s$/, ''));
   const stamp = run.startedAt.toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '');
   try {
-    makeFolder(parent);
-    const dir = await freshFolder(parent, `${stamp}-${run.seed}`);
+    makeDirectory(parent);
+    const dir = await createUniqueDirectory(parent, `${stamp}-${run.seed}`);
     await mkdir(join(dir, 'nodes'));
-    await pointLatest(parent, dir);
-    await pointLatest(run.store, dir);
-    return runFolder(dir);
+    await updateLatestLink(parent, dir);
+    await updateLatestLink(run.store, dir);
+    return runDirectory(dir);
   } catch (error) {
-    throw noRoomFor(run.store, error);
+    throw storeError(run.store, error);
   }
 }
 
@@ -81,26 +81,26 @@ export async function createRun(run: NewRun): Promise<RunFolder> {
  * Checks that runs can be created in the store, so that a command fails before it does any work. Leaves no files
  * behind. Throws a `UserError`.
  */
-export function expectStore(store: string): void {
+export function checkStoreWritable(store: string): void {
   // The store itself is not created and removed again, because a concurrent run may have begun to use it.
   let existing = resolve(store);
   while (!existsSync(existing) && existing !== dirname(existing)) existing = dirname(existing);
   try {
     rmdirSync(mkdtempSync(join(existing, '.trial-')));
   } catch (error) {
-    throw noRoomFor(store, error);
+    throw storeError(store, error);
   }
 }
 
-function noRoomFor(store: string, error: unknown): UserError {
+function storeError(store: string, error: unknown): UserError {
   return new UserError(
-    `cannot create a run directory in ${store}: ${reasonOf(error)}.`,
+    `cannot create a run directory in ${store}: ${errorReason(error)}.`,
     'Specify another directory with --store.',
   );
 }
 
 /** Creates a directory with a unique name. A second run with the same seed in the same second gets the suffix `-2`. */
-async function freshFolder(parent: string, name: string): Promise<string> {
+async function createUniqueDirectory(parent: string, name: string): Promise<string> {
   for (let copy = 1; ; copy++) {
     const dir = join(parent, copy === 1 ? name : `${name}-${copy}`);
     try {
@@ -116,16 +116,20 @@ async function freshFolder(parent: string, name: string): Promise<string> {
  * Points the `latest` link of a directory to a run. The link is replaced atomically, so readers see either the old or
  * the new target.
  */
-export async function pointLatest(folder: string, dir: string, name = 'latest'): Promise<void> {
-  const link = join(folder, name);
+export async function updateLatestLink(
+  directory: string,
+  dir: string,
+  name = 'latest',
+): Promise<void> {
+  const link = join(directory, name);
   // Concurrent runs can share a process id: within one process, or in different containers.
-  const fresh = join(folder, `.${name}-${randomUUID()}`);
+  const temporary = join(directory, `.${name}-${randomUUID()}`);
   try {
-    await symlink(relative(folder, dir), fresh, 'dir');
-    await rename(fresh, link);
+    await symlink(relative(directory, dir), temporary, 'dir');
+    await rename(temporary, link);
   } catch (error) {
     // The link is optional: if links are not supported, the newest directory is found by name.
-    await rm(fresh, { force: true });
+    await rm(temporary, { force: true });
     if (!['EPERM', 'ENOTSUP', 'EISDIR'].includes(String((error as NodeJS.ErrnoException).code)))
       throw error;
   }
@@ -135,7 +139,7 @@ export async function pointLatest(folder: string, dir: string, name = 'latest'):
 export interface Located {
   /** The path of the history file. */
   readonly history: string;
-  readonly run?: RunFolder;
+  readonly run?: RunDirectory;
   /** The original argument, if it is a pipe. `history` is then a temporary file that exists until the process exits. */
   readonly pipe?: string;
 }
@@ -166,7 +170,7 @@ export async function locate(
     kind === 'file'
       ? await locateFile(resolve(argument))
       : kind === 'directory'
-        ? ((await locateFolder(resolve(argument))) ??
+        ? ((await locateDirectory(resolve(argument))) ??
           (await latestIn(argument)) ??
           (await locateJepsen(resolve(argument))) ??
           (await onlyFileIn(argument)))
@@ -175,7 +179,7 @@ export async function locate(
   if (/^https?:\/\//.test(argument))
     throw new UserError(
       `${argument} is a URL, not a file.`,
-      `curl -L ${shellWord(argument)} | hermes check -`,
+      `curl -L ${shellQuote(argument)} | hermes check -`,
     );
   throw new UserError(
     kind === 'directory'
@@ -188,39 +192,39 @@ export async function locate(
 /** Matches the paths of redirected files, whose parent is not the directory of the actual file. */
 const STREAM = /^\/dev\/(?:stdin|fd\/\d+)$/;
 
-async function locateJepsen(folder: string): Promise<Located | undefined> {
-  const history = await jepsenHistory(folder);
+async function locateJepsen(directory: string): Promise<Located | undefined> {
+  const history = await jepsenHistory(directory);
   return history === undefined ? undefined : { history };
 }
 
 /** Returns the only file in a directory that may be a history. Throws a `UserError` if there are several. */
-async function onlyFileIn(folder: string): Promise<Located | undefined> {
-  const names = (await readdir(folder)).filter((name) => A_HISTORY.test(name));
+async function onlyFileIn(directory: string): Promise<Located | undefined> {
+  const names = (await readdir(directory)).filter((name) => HISTORY_FILE.test(name));
   const [only, ...others] = names.toSorted();
   if (only === undefined) return undefined;
-  if (others.length === 0) return { history: resolve(folder, only) };
+  if (others.length === 0) return { history: resolve(directory, only) };
   const more = others.length > 3 ? ', …' : '';
   throw new UserError(
-    `${folder} contains several files that may be histories: ${[only, ...others.slice(0, 3)].join(', ')}${more}.`,
-    `Specify one of them, or check all: hermes check ${shellWord(folder).replace(/\/$/, '')}/*${extname(only)}`,
+    `${directory} contains several files that may be histories: ${[only, ...others.slice(0, 3)].join(', ')}${more}.`,
+    `Specify one of them, or check all: hermes check ${shellQuote(directory).replace(/\/$/, '')}/*${extname(only)}`,
   );
 }
 
-const A_HISTORY = /^[^.].*\.(?:jsonl|json|edn|log|txt|csv|tsv)(?:\.gz)?$/;
+const HISTORY_FILE = /^[^.].*\.(?:jsonl|json|edn|log|txt|csv|tsv)(?:\.gz)?$/;
 
 async function locateFile(path: string): Promise<Located | undefined> {
-  if (standsForTest(path)) return { history: await historyBeside(path) };
+  if (isTestFile(path)) return { history: await siblingHistory(path) };
   if (!Object.values<string>(FILES).includes(basename(path))) return { history: path };
-  return (await locateFolder(dirname(path))) ?? { history: path };
+  return (await locateDirectory(dirname(path))) ?? { history: path };
 }
 
-async function locateFolder(dir: string): Promise<Located | undefined> {
-  const run = runFolder(await throughLink(dir));
+async function locateDirectory(dir: string): Promise<Located | undefined> {
+  const run = runDirectory(await resolveLink(dir));
   return (await kindOf(run.history)) === 'file' ? { history: run.history, run } : undefined;
 }
 
 /** Resolves a link, so that `latest` is displayed as the run that it points to. */
-async function throughLink(dir: string): Promise<string> {
+async function resolveLink(dir: string): Promise<string> {
   const link = await lstat(dir).catch(() => undefined);
   return link?.isSymbolicLink() === true ? resolve(dirname(dir), await readlink(dir)) : dir;
 }
@@ -231,13 +235,15 @@ async function locateSeed(argument: string, store: string): Promise<Located | un
   return newest((await runsIn(store)).filter((dir) => named.test(dir)));
 }
 
-async function latestIn(folder: string): Promise<Located | undefined> {
-  return (await locateFolder(join(resolve(folder), 'latest'))) ?? newest(await runsIn(folder));
+async function latestIn(directory: string): Promise<Located | undefined> {
+  return (
+    (await locateDirectory(join(resolve(directory), 'latest'))) ?? newest(await runsIn(directory))
+  );
 }
 
 async function newest(dirs: readonly string[]): Promise<Located | undefined> {
   for (const dir of newestFirst(dirs)) {
-    const found = await locateFolder(dir);
+    const found = await locateDirectory(dir);
     if (found !== undefined) return found;
   }
   return undefined;
@@ -247,8 +253,8 @@ async function newest(dirs: readonly string[]): Promise<Located | undefined> {
  * Returns the run directories up to two levels deep. Symbolic links are not followed, because their targets are not
  * part of this store.
  */
-export function runsIn(folder: string): Promise<string[]> {
-  return foldersNamed(/^\d{8}T\d{6}Z-/, folder, false);
+export function runsIn(directory: string): Promise<string[]> {
+  return findDirectories(/^\d{8}T\d{6}Z-/, directory, false);
 }
 
 async function kindOf(path: string): Promise<'file' | 'directory' | 'pipe' | undefined> {

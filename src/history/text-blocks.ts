@@ -4,18 +4,18 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { eachBlock } from './blocks.ts';
-import { encodingOf, recoder, wholeCharacters } from './encodings.ts';
-import { type Between, type Take, feeding } from './feeding.ts';
+import { detectEncoding, createTranscoder, lastCharacterBoundary } from './encodings.ts';
+import { type ReadProgress, type BlockConsumer, createFeeder } from './feeding.ts';
 
 /** Thrown if a file is not valid UTF-8. The caller must read it again with `legacy` set. */
-export class LegacyText extends Error {
+export class LegacyEncodingError extends Error {
   readonly code = 'LEGACY_TEXT';
 }
 
 interface TextOptions {
   /** Whether the file uses a legacy code page. */
   readonly legacy?: boolean;
-  readonly between?: Between | undefined;
+  readonly between?: ReadProgress | undefined;
 }
 
 /**
@@ -24,63 +24,67 @@ interface TextOptions {
  */
 export async function eachText(
   path: string,
-  take: Take,
+  take: BlockConsumer,
   { legacy = false, between }: TextOptions = {},
 ): Promise<boolean> {
-  return eachBlock(path, takingBytes(take, legacy), between);
+  return eachBlock(path, decodingConsumer(take, legacy), between);
 }
 
 /** Returns a consumer that decodes the raw bytes of a file. */
-export function takingBytes(given: Take, legacy = false): Take {
-  const take = withoutFrame(given);
-  let taking: Take | undefined;
+export function decodingConsumer(given: BlockConsumer, legacy = false): BlockConsumer {
+  const take = withoutFences(given);
+  let consumer: BlockConsumer | undefined;
   return (bytes, last) => {
-    taking ??= recoding(bytes, take, legacy) ?? expectingUtf8(take);
-    return taking(bytes, last);
+    consumer ??= transcodingConsumer(bytes, take, legacy) ?? expectingUtf8(take);
+    return consumer(bytes, last);
   };
 }
 
-function expectingUtf8(take: Take): Take {
+function expectingUtf8(take: BlockConsumer): BlockConsumer {
   return (bytes, last) => {
-    refuseLegacy(bytes);
+    rejectInvalidUtf8(bytes);
     return take(bytes, last);
   };
 }
 
 /** Returns `undefined` if the file needs no transcoding. */
-function recoding(first: Buffer, take: Take, legacy: boolean): Take | undefined {
-  const encoding = encodingOf(first, legacy);
+function transcodingConsumer(
+  first: Buffer,
+  take: BlockConsumer,
+  legacy: boolean,
+): BlockConsumer | undefined {
+  const encoding = detectEncoding(first, legacy);
   if (encoding === undefined) return undefined;
-  const recode = recoder(encoding);
-  const feed = feeding(take);
+  const recode = createTranscoder(encoding);
+  const feed = createFeeder(take);
   return (bytes, last) => {
     const utf8 = encoding.name === 'utf-8';
-    if (utf8) refuseLegacy(bytes);
-    const whole = utf8 && !last ? wholeCharacters(bytes) : bytes.length;
+    if (utf8) rejectInvalidUtf8(bytes);
+    const whole = utf8 && !last ? lastCharacterBoundary(bytes) : bytes.length;
     return feed(recode(bytes.subarray(0, whole), last), last) ? whole : -1;
   };
 }
 
-function refuseLegacy(bytes: Buffer): void {
-  if (!isUtf8(bytes.subarray(0, wholeCharacters(bytes)))) throw new LegacyText();
+function rejectInvalidUtf8(bytes: Buffer): void {
+  if (!isUtf8(bytes.subarray(0, lastCharacterBoundary(bytes)))) throw new LegacyEncodingError();
 }
 
 /** Matches code fences and comments before the history. */
-const ABOVE = /^(?:\s*(?:```|~~~|\/\/).*\n)+|^(?:\s*#[ \t!].*\n)+(?=\s*[[{(])/;
-const BELOW = /\n[ \t]*(?:```|~~~)\s*$/;
+const PREAMBLE = /^(?:\s*(?:```|~~~|\/\/).*\n)+|^(?:\s*#[ \t!].*\n)+(?=\s*[[{(])/;
+const CLOSING_FENCE = /\n[ \t]*(?:```|~~~)\s*$/;
 /** The characters with which such lines can start. */
-const BEGINNINGS = Buffer.from('`~/# \t\n');
+const PREAMBLE_STARTS = Buffer.from('`~/# \t\n');
 /** The number of bytes that are searched at each end of the file. */
-const LOOKED_AT = 4096;
+const SEARCH_BYTES = 4096;
 
 /** Overwrites fences and comments with spaces, which preserves the line numbers. */
-function withoutFrame(take: Take): Take {
+function withoutFences(take: BlockConsumer): BlockConsumer {
   let framed: boolean | undefined;
   return (bytes, last) => {
-    framed ??= blankAbove(bytes);
+    framed ??= blankPreamble(bytes);
     if (framed && last) {
-      const from = Math.max(0, bytes.length - LOOKED_AT);
-      const found = BELOW.exec(bytes.toString('latin1', from));
+      const from = Math.max(0, bytes.length - SEARCH_BYTES);
+      const found = CLOSING_FENCE.exec(bytes.toString('latin1', from));
       if (found !== null) blank(bytes, from + found.index, bytes.length);
     }
     return take(bytes, last);
@@ -88,9 +92,9 @@ function withoutFrame(take: Take): Take {
 }
 
 /** Returns whether anything was overwritten. */
-function blankAbove(bytes: Buffer): boolean {
-  if (!BEGINNINGS.includes(bytes[0] ?? 0)) return false;
-  const [above = ''] = ABOVE.exec(bytes.toString('latin1', 0, LOOKED_AT)) ?? [];
+function blankPreamble(bytes: Buffer): boolean {
+  if (!PREAMBLE_STARTS.includes(bytes[0] ?? 0)) return false;
+  const [above = ''] = PREAMBLE.exec(bytes.toString('latin1', 0, SEARCH_BYTES)) ?? [];
   blank(bytes, 0, above.length);
   return above !== '';
 }

@@ -5,19 +5,20 @@
  */
 import { plural } from '../base/figures.ts';
 
-export type TimedOut = 'failed' | 'unknown';
+export type TimeoutPolicy = 'failed' | 'unknown';
 
-const SAYS = /time[sd]?[-_ ]?out|deadline[-_ ]?exceeded/i;
+const TIMEOUT_PATTERN = /time[sd]?[-_ ]?out|deadline[-_ ]?exceeded/i;
 
 /** Returns whether the error reports a timeout. */
-export function saysTimedOut(error: unknown): boolean {
+export function isTimeoutError(error: unknown): boolean {
   return (
-    error !== undefined && SAYS.test(typeof error === 'string' ? error : JSON.stringify(error))
+    error !== undefined &&
+    TIMEOUT_PATTERN.test(typeof error === 'string' ? error : JSON.stringify(error))
   );
 }
 
 /** Returns the note about `count` such failures. Reads are not counted, because they have no effect. */
-export function timedOutNote(count: number, as: TimedOut): string {
+export function timedOutNote(count: number, as: TimeoutPolicy): string {
   const failures = `${plural(count, 'failure')} ${count === 1 ? 'reports' : 'report'} a timeout`;
   return as === 'unknown'
     ? `${failures}: treated as indeterminate (--timed-out), so ${count === 1 ? 'it' : 'each'} may have taken effect`

@@ -2,17 +2,17 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from './folder.case.ts';
-import { makeFolder } from './make-folder.ts';
-import { expectStore } from './store.ts';
-import { expectWritable, writeWhole } from './write-whole.ts';
+import { testDirectory } from './folder.case.ts';
+import { makeDirectory } from './make-folder.ts';
+import { checkStoreWritable } from './store.ts';
+import { expectWritable, writeAtomically } from './write-whole.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 test('checking that a path is writable leaves no files behind', async () => {
   await expectWritable(join(dir, 'x.xml'));
   expect(readdirSync(dir)).toEqual([]);
-  await writeWhole(join(dir, 'x.xml'), ['old']);
+  await writeAtomically(join(dir, 'x.xml'), ['old']);
   await expectWritable(join(dir, 'x.xml'));
   expect(readFileSync(join(dir, 'x.xml'), 'utf8')).toBe('old');
   expect(readdirSync(dir)).toEqual(['x.xml']);
@@ -23,9 +23,9 @@ test.each([
   ['x.xml/x.xml', /x\.xml cannot be written/, /./],
   ['.', /it is a directory/, /Specify a file/],
 ])('%s is rejected', async (name, message, hint) => {
-  const refused = expectWritable(join(dir, name));
-  await expect(refused).rejects.toThrow(message);
-  await expect(refused).rejects.toMatchObject({ hint: expect.stringMatching(hint) });
+  const rejected = expectWritable(join(dir, name));
+  await expect(rejected).rejects.toThrow(message);
+  await expect(rejected).rejects.toMatchObject({ hint: expect.stringMatching(hint) });
 });
 
 test('a pipe is written to, not replaced', async () => {
@@ -33,33 +33,33 @@ test('a pipe is written to, not replaced', async () => {
   execFileSync('mkfifo', [pipe]);
   await expectWritable(pipe);
   const read = import('node:fs/promises').then(({ readFile }) => readFile(pipe, 'utf8'));
-  await writeWhole(pipe, ['through']);
+  await writeAtomically(pipe, ['through']);
   expect(await read).toBe('through');
 });
 
 test('parent directories are created and returned outermost first', () => {
   const [a, b] = [join(dir, 'a'), join(dir, 'a', 'b')];
-  expect(makeFolder(b)).toEqual([a, b]);
-  expect(makeFolder(b)).toEqual([]);
-  expect(() => makeFolder(join(dir, 'x.xml', 'c'))).toThrow(/exists/);
+  expect(makeDirectory(b)).toEqual([a, b]);
+  expect(makeDirectory(b)).toEqual([]);
+  expect(() => makeDirectory(join(dir, 'x.xml', 'c'))).toThrow(/exists/);
 });
 
 test('checking a store does not change it', () => {
-  expectStore(join(dir, 'new', 'store'));
+  checkStoreWritable(join(dir, 'new', 'store'));
   expect(existsSync(join(dir, 'new'))).toBe(false);
   mkdirSync(join(dir, 'there'));
-  expectStore(join(dir, 'there'));
+  checkStoreWritable(join(dir, 'there'));
   expect(readdirSync(join(dir, 'there'))).toEqual([]);
-  expect(() => expectStore(join(dir, 'x.xml'))).toThrow(/cannot create a run directory/);
+  expect(() => checkStoreWritable(join(dir, 'x.xml'))).toThrow(/cannot create a run directory/);
 });
 
 test.runIf(existsSync('/proc/self'))('a path that can never be created fails immediately', () => {
-  expect(() => expectStore('/proc/nothing')).toThrow(/cannot create a run directory/);
+  expect(() => checkStoreWritable('/proc/nothing')).toThrow(/cannot create a run directory/);
 });
 
 test('concurrent writers of one path each write a complete file', async () => {
   const path = join(dir, 'shared.txt');
   const texts = ['a', 'b', 'c'].map((letter) => letter.repeat(100_000));
-  await Promise.all(texts.map((text) => writeWhole(path, [text])));
+  await Promise.all(texts.map((text) => writeAtomically(path, [text])));
   expect(texts).toContain(readFileSync(path, 'utf8'));
 });

@@ -7,25 +7,25 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { fileError } from '../base/file-error.ts';
-import { shellWord } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
 
 /**
  * Writes the chunks to `path`, compressed if the name ends in `.gz`. An existing file is replaced only after everything
  * has been written. A special file such as `/dev/stdout` is written directly. Throws a `UserError`.
  */
-export async function writeWhole(
+export async function writeAtomically(
   path: string,
-  pieces: Iterable<string> | AsyncIterable<string>,
+  chunks: Iterable<string> | AsyncIterable<string>,
 ): Promise<void> {
   const device = isDevice(path);
-  const fresh = device ? path : partOf(path);
-  const packing = path.endsWith('.gz') ? [createGzip()] : [];
+  const temporary = device ? path : temporaryPath(path);
+  const compression = path.endsWith('.gz') ? [createGzip()] : [];
   try {
-    await pipeline([Readable.from(pieces), ...packing, createWriteStream(fresh)]);
-    if (!device) await rename(fresh, path);
+    await pipeline([Readable.from(chunks), ...compression, createWriteStream(temporary)]);
+    if (!device) await rename(temporary, path);
   } catch (error) {
-    if (!device) await rm(fresh, { force: true }).catch(() => undefined);
+    if (!device) await rm(temporary, { force: true }).catch(() => undefined);
     throw fileError(path, 'written', error);
   }
 }
@@ -36,17 +36,17 @@ export async function writeWhole(
  */
 export async function expectWritable(path: string | undefined): Promise<void> {
   if (path === undefined) return;
-  const folder = dirname(resolve(path));
-  if (statSync(folder, { throwIfNoEntry: false }) === undefined)
+  const directory = dirname(resolve(path));
+  if (statSync(directory, { throwIfNoEntry: false }) === undefined)
     throw new UserError(
-      `${path} cannot be written: the directory ${folder} does not exist.`,
-      `Create it first (mkdir -p ${shellWord(folder)}), or specify another path.`,
+      `${path} cannot be written: the directory ${directory} does not exist.`,
+      `Create it first (mkdir -p ${shellQuote(directory)}), or specify another path.`,
     );
   if (isDevice(path)) return;
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
       throw Object.assign(new Error('it is a directory'), { code: 'EISDIR' });
-    const part = partOf(path);
+    const part = temporaryPath(path);
     await (await open(part, 'w')).close();
     await rm(part);
   } catch (error) {
@@ -62,6 +62,6 @@ function isDevice(path: string): boolean {
 }
 
 /** Returns a new temporary name, so that concurrent writers of one path do not share a file. */
-function partOf(path: string): string {
+function temporaryPath(path: string): string {
   return `${path}.${randomBytes(4).toString('hex')}.part`;
 }

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Value } from '../base/operation.ts';
 import { callsByKey } from '../checkers/calls.ts';
 import type { HistoryEvent } from './event.ts';
-import { packText } from './columnar/pack-text.case.ts';
+import { textToColumns } from './columnar/pack-text.case.ts';
 import { parseHistory } from './read.ts';
 
 const txn = (...micros: Value[]): Value => micros;
@@ -37,38 +37,38 @@ const OTHER: typeof SAME = [
   ['txn', txn(['w', 1, 5], ['w', 1, 6]), txn(['w', 1, 6], ['w', 1, 5])],
 ];
 
-const events = (f: string, asked: Value, said: Value): HistoryEvent[] => [
-  { index: 0, process: 1, type: 'invoke', f, value: asked, time: 0 },
-  { index: 1, process: 1, type: 'ok', f, value: said, time: 1 },
+const events = (f: string, invoked: Value, completed: Value): HistoryEvent[] => [
+  { index: 0, process: 1, type: 'invoke', f, value: invoked, time: 0 },
+  { index: 1, process: 1, type: 'ok', f, value: completed, time: 1 },
 ];
 const written = (all: readonly object[]): string =>
   all.map((line) => `${JSON.stringify(line)}\n`).join('');
 /** Wraps the values as `[key value]`, like `jepsen.independent`. */
-const behindKey = (all: HistoryEvent[]): HistoryEvent[] =>
+const withKey = (all: HistoryEvent[]): HistoryEvent[] =>
   all.map((event) => ({ ...event, value: [9, event.value] }));
 
-describe.each(SAME)('%s %j, %j', (f, asked, said) => {
+describe.each(SAME)('%s %j, %j', (f, invoked, completed) => {
   test('is accepted', () => {
-    const all = events(f, asked, said);
-    for (const each of f === 'txn' ? [all] : [all, behindKey(all)]) {
+    const all = events(f, invoked, completed);
+    for (const each of f === 'txn' ? [all] : [all, withKey(all)]) {
       expect(parseHistory(written(each)).history.events).toHaveLength(2);
       expect(callsByKey(each)).toHaveLength(1);
       // The columnar transaction reader infers the kind of history from the first transaction.
-      const kind = asked ?? said;
+      const kind = invoked ?? completed;
       if (Array.isArray(kind) || f !== 'txn')
-        expect(packText(written([{ hermes: 1 }, ...each]))).toBeDefined();
+        expect(textToColumns(written([{ hermes: 1 }, ...each]))).toBeDefined();
     }
   });
 });
 
 test('numeric strings equal numbers, unless the history has a hermes header', () => {
   const micros = txn(['w', 1, 5], ['r', 1, null]);
-  for (const [f, asked, said, as] of [
+  for (const [f, invoked, completed, as] of [
     ['write', 3, '3', 3],
     ['cas', ['1', '2'], [1, 2], ['1', '2']],
     ['txn', micros, txn(['w', '1', '5'], ['r', '1', '5']), txn(['w', 1, 5], ['r', 1, '5'])],
   ] as const) {
-    const text = written(events(f, asked, said));
+    const text = written(events(f, invoked, completed));
     expect(parseHistory(text).history.events[1]?.value).toEqual(as);
     expect(() => parseHistory(`{"hermes":1}\n${text}`)).toThrow(
       'the written value must be the same',
@@ -76,13 +76,13 @@ test('numeric strings equal numbers, unless the history has a hermes header', ()
   }
 });
 
-describe.each(OTHER)('%s %j, %j', (f, asked, said) => {
+describe.each(OTHER)('%s %j, %j', (f, invoked, completed) => {
   test('is rejected', () => {
-    const all = events(f, asked, said);
-    for (const each of [all, behindKey(all)]) {
+    const all = events(f, invoked, completed);
+    for (const each of [all, withKey(all)]) {
       expect(() => parseHistory(written(each))).toThrow(/^history.jsonl, line 2: .* on line 1;/);
       expect(() => callsByKey(each)).toThrow('event 1');
-      expect(packText(written(each))).toBeUndefined();
+      expect(textToColumns(written(each))).toBeUndefined();
     }
     for (const type of ['fail', 'info'] as const) {
       const [invoke, end] = all as [HistoryEvent, HistoryEvent];

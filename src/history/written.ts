@@ -24,21 +24,21 @@ export function isWriting(f: string): boolean {
 }
 
 /** Returns whether a completion reports a different written value than its invocation. Nil contradicts nothing. */
-export function contradicts(f: string, asked: Value, said: Value): boolean {
-  if (said === null) return false;
-  if (f === 'txn') return asked !== null && !sameMicros(micros(asked), micros(said));
-  return isWriting(f) && !agrees(asked, said);
+export function contradicts(f: string, invoked: Value, completed: Value): boolean {
+  if (completed === null) return false;
+  if (f === 'txn') return invoked !== null && !sameMicros(micros(invoked), micros(completed));
+  return isWriting(f) && !agrees(invoked, completed);
 }
 
 /**
  * Returns the outcome if a completion has a status instead of the written value: `:ok`, `true`, or `false` for a cas.
  * Returns `undefined` if the value is not a status, or if such a string was the written value.
  */
-export function outcomeIn(f: string, asked: Value, said: Value): 'ok' | 'fail' | undefined {
-  const isWord = (value: Value): value is string =>
+export function outcomeIn(f: string, invoked: Value, completed: Value): 'ok' | 'fail' | undefined {
+  const isStatus = (value: Value): value is string =>
     typeof value === 'string' && /^(?:ok|true|false)$/i.test(value);
-  if (f === 'txn' || !isWord(said) || isWord(asked)) return undefined;
-  if (said.toLowerCase() !== 'false') return 'ok';
+  if (f === 'txn' || !isStatus(completed) || isStatus(invoked)) return undefined;
+  if (completed.toLowerCase() !== 'false') return 'ok';
   return f === 'cas' ? 'fail' : undefined;
 }
 
@@ -46,35 +46,35 @@ export function outcomeIn(f: string, asked: Value, said: Value): 'ok' | 'fail' |
  * Returns whether a completion only adds the version, which is unknown at invocation, so that `[nil 3]` becomes `[1
  * 3]`. For a cas, `[nil 3]` instead means that nil is replaced.
  */
-export function addsVersion(f: string, asked: Value, said: Value): boolean {
-  const [before, after] = [itemsOf(asked), itemsOf(said)];
+export function addsVersion(f: string, invoked: Value, completed: Value): boolean {
+  const [before, after] = [itemsOf(invoked), itemsOf(completed)];
   const [version = null, value = null] = before;
-  const [found = null, told = null] = after;
+  const [found = null, completedValue = null] = after;
   if (before.length !== 2 || after.length !== 2) return false;
   // The first element is a key.
-  if (version !== null) return agrees(version, found) && addsVersion(f, value, told);
-  return (f === 'write' || (f === 'cas' && Array.isArray(value))) && agrees(value, told);
+  if (version !== null) return agrees(version, found) && addsVersion(f, value, completedValue);
+  return (f === 'write' || (f === 'cas' && Array.isArray(value))) && agrees(value, completedValue);
 }
 
-function agrees(asked: Value, said: Value): boolean {
-  if (!Array.isArray(asked) || !Array.isArray(said))
-    return asked === said || JSON.stringify(asked) === JSON.stringify(said);
-  const others = said as readonly Value[];
+function agrees(invoked: Value, completed: Value): boolean {
+  if (!Array.isArray(invoked) || !Array.isArray(completed))
+    return invoked === completed || JSON.stringify(invoked) === JSON.stringify(completed);
+  const others = completed as readonly Value[];
   return (
-    asked.length === others.length &&
-    (asked as readonly Value[]).every(
+    invoked.length === others.length &&
+    (invoked as readonly Value[]).every(
       (each, i) => others[i] === null || agrees(each, others[i] as Value),
     )
   );
 }
 
 /** Returns whether both lists have the same micro-operations, keys and written values. */
-function sameMicros(asked: readonly Value[], said: readonly Value[]): boolean {
+function sameMicros(invoked: readonly Value[], completed: readonly Value[]): boolean {
   return (
-    asked.length === said.length &&
-    asked.every((each, i) => {
+    invoked.length === completed.length &&
+    invoked.every((each, i) => {
       const [f, key, value] = parts(each);
-      const [otherF, otherKey, other] = parts(said[i] as Value);
+      const [otherF, otherKey, other] = parts(completed[i] as Value);
       return f === otherF && agrees(key, otherKey) && (isRead(f) || agrees(value, other));
     })
   );
@@ -92,8 +92,8 @@ function parts(micro: Value): readonly [Value, Value, Value] {
 /** Returns the micro-operations of a value, which may have an outer key. */
 function micros(value: Value): readonly Value[] {
   const list = itemsOf(value);
-  const behindKey = list.length === 2 && !Array.isArray(list[0]) && Array.isArray(list[1]);
-  return behindKey ? itemsOf(list[1] as Value) : list;
+  const hasOuterKey = list.length === 2 && !Array.isArray(list[0]) && Array.isArray(list[1]);
+  return hasOuterKey ? itemsOf(list[1] as Value) : list;
 }
 
 /** Returns the elements of a list, or an empty array for any other value. */

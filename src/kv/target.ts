@@ -1,13 +1,13 @@
 /** The built-in store as a system under test. This is the only module of `kv` that the harness loads. */
-import { keepsPromises } from '../harness/nemesis/promises.ts';
+import { findViolation } from '../harness/nemesis/promises.ts';
 import type { Plan } from '../harness/plan/plan.ts';
 import type { RunContext, Subject } from '../harness/subject.ts';
 import type { Target } from '../harness/target.ts';
 import type { BuiltInStore } from '../harness/target/built-in-store.ts';
-import { wireOf } from './codec/wire-of.ts';
-import { bugNamed } from './protocols/bug-named.ts';
+import { encodingForPlan } from './codec/wire-of.ts';
+import { getBug } from './protocols/bug-named.ts';
 import type { Protocol } from './protocols/protocol.ts';
-import { protocolOf } from './protocols/protocol-of.ts';
+import { resolveProtocol } from './protocols/protocol-of.ts';
 import { drawConditions } from './sim/conditions.ts';
 import { simCapabilities } from './sim/sim-system.ts';
 import { openSimulated } from './simulate/simulated-place.ts';
@@ -20,7 +20,7 @@ import { gatherTrace } from './trace/gather-trace.ts';
 
 export default {
   createSubject(request): Subject {
-    const protocol = protocolOf(request.protocol, request.bugs);
+    const protocol = resolveProtocol(request.protocol, request.bugs);
     return {
       target: replicaTarget({ protocol: protocol.name }),
       protocol: protocol.name,
@@ -32,7 +32,7 @@ export default {
       independentKeys: true,
       simulator: { capabilities: simCapabilities(protocol), drawConditions, open: openSimulated },
       createTarget,
-      findBug: (name) => bugNamed(protocol, name),
+      findBug: (name) => getBug(protocol, name),
       warnings: (plan) => [...warnOfSchedule(plan), ...warnOfHiddenBugs(plan, protocol)],
       gatherTrace: ({ nodes, trace }, { name, ...run }) =>
         gatherTrace(nodes, trace, { ...run, keyPrefix: keyPrefix(name) }),
@@ -58,13 +58,13 @@ function createTarget(plan: Plan, { name, workload, traceDir }: RunContext): Tar
     bugs,
     options,
     timeScale: timing.scale,
-    wire: { keyPrefix: keyPrefix(name), ...wireOf(plan, workload) },
+    wire: { keyPrefix: keyPrefix(name), ...encodingForPlan(plan, workload) },
     ...(traceDir !== undefined && { traceDir }),
   });
 }
 
 function warnOfSchedule({ faults, nodes }: Plan): string[] {
-  const violation = keepsPromises(faults, nodes);
+  const violation = findViolation(faults, nodes);
   return violation === undefined
     ? []
     : [`the schedule violates the protocol's assumptions: ${violation}`];

@@ -18,7 +18,7 @@ export interface Challenge {
   readonly limits: readonly Limit[];
 }
 
-function efficient(messages: number, median: number, highest: number): Limit[] {
+function efficiencyLimits(messages: number, median: number, highest: number): Limit[] {
   const latency = (name: string, point: number, below: number): Limit => ({
     name,
     below,
@@ -37,9 +37,10 @@ function efficient(messages: number, median: number, highest: number): Limit[] {
   ];
 }
 
-const MANY = '--workload broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100';
-const LOGS = '--concurrency 2n --time-limit 20 --rate 1000';
-const REGISTERS = '--concurrency 2n --time-limit 20 --rate 1000 --availability total';
+const LARGE_BROADCAST_FLAGS =
+  '--workload broadcast --node-count 25 --time-limit 20 --rate 100 --latency 100';
+const KAFKA_FLAGS = '--concurrency 2n --time-limit 20 --rate 1000';
+const TRANSACTION_FLAGS = '--concurrency 2n --time-limit 20 --rate 1000 --availability total';
 
 function challenge(title: string, flags: string, limits: readonly Limit[] = []): Challenge {
   const pairs = flags.matchAll(/--(\S+) (\S+)/g);
@@ -68,31 +69,39 @@ export const CHALLENGES: Readonly<Record<string, Challenge>> = {
     'Fault-tolerant broadcast',
     '--workload broadcast --node-count 5 --time-limit 20 --rate 10 --nemesis partition',
   ),
-  '3d': challenge('Efficient broadcast, part I', MANY, efficient(30, 400, 600)),
-  '3e': challenge('Efficient broadcast, part II', MANY, efficient(20, 1000, 2000)),
+  '3d': challenge(
+    'Efficient broadcast, part I',
+    LARGE_BROADCAST_FLAGS,
+    efficiencyLimits(30, 400, 600),
+  ),
+  '3e': challenge(
+    'Efficient broadcast, part II',
+    LARGE_BROADCAST_FLAGS,
+    efficiencyLimits(20, 1000, 2000),
+  ),
   '4': challenge(
     'Grow-only counter',
     '--workload g-counter --node-count 3 --rate 100 --time-limit 20 --nemesis partition',
   ),
-  '5a': challenge('Single-node Kafka-style log', `--workload kafka --node-count 1 ${LOGS}`),
-  '5b': challenge('Multi-node Kafka-style log', `--workload kafka --node-count 2 ${LOGS}`),
-  '5c': challenge('Efficient Kafka-style log', `--workload kafka --node-count 2 ${LOGS}`),
+  '5a': challenge('Single-node Kafka-style log', `--workload kafka --node-count 1 ${KAFKA_FLAGS}`),
+  '5b': challenge('Multi-node Kafka-style log', `--workload kafka --node-count 2 ${KAFKA_FLAGS}`),
+  '5c': challenge('Efficient Kafka-style log', `--workload kafka --node-count 2 ${KAFKA_FLAGS}`),
   '6a': challenge(
     'Single-node, totally available transactions',
-    `--workload txn-rw-register --node-count 1 ${REGISTERS} --consistency-models read-uncommitted`,
+    `--workload txn-rw-register --node-count 1 ${TRANSACTION_FLAGS} --consistency-models read-uncommitted`,
   ),
   '6b': challenge(
     'Totally available, read uncommitted transactions',
-    `--workload txn-rw-register --node-count 2 ${REGISTERS} --consistency-models read-uncommitted --nemesis partition`,
+    `--workload txn-rw-register --node-count 2 ${TRANSACTION_FLAGS} --consistency-models read-uncommitted --nemesis partition`,
   ),
   '6c': challenge(
     'Totally available, read committed transactions',
-    `--workload txn-rw-register --node-count 2 ${REGISTERS} --consistency-models read-committed --nemesis partition`,
+    `--workload txn-rw-register --node-count 2 ${TRANSACTION_FLAGS} --consistency-models read-committed --nemesis partition`,
   ),
 };
 
 /** Returns a challenge by its number. Throws a `UserError` that lists all challenges if it is unknown. */
-export function challengeNamed(name: string): Challenge {
+export function findChallenge(name: string): Challenge {
   const found = CHALLENGES[name.toLowerCase()];
   if (found !== undefined) return found;
   const all = Object.entries(CHALLENGES).map(([number, { title }]) => `${number} ${title}`);
@@ -100,17 +109,22 @@ export function challengeNamed(name: string): Challenge {
 }
 
 /** Returns a challenge's flags as arguments, omitting those that the user set. */
-export function flagsBeside({ flags }: Challenge, typed: ReadonlySet<string>): string[] {
-  return [...flags].flatMap(([name, value]) => (typed.has(name) ? [] : [`--${name}`, value]));
+export function challengeArguments(
+  { flags }: Challenge,
+  explicitFlags: ReadonlySet<string>,
+): string[] {
+  return [...flags].flatMap(([name, value]) =>
+    explicitFlags.has(name) ? [] : [`--${name}`, value],
+  );
 }
 
-export interface Measured extends Limit {
+export interface LimitResult extends Limit {
   readonly value: number | undefined;
   readonly passed: boolean;
 }
 
 /** Compares a test's results with the limits of a challenge. */
-export function measured({ limits }: Challenge, document: unknown): Measured[] {
+export function checkLimits({ limits }: Challenge, document: unknown): LimitResult[] {
   return limits.map((limit) => {
     const value = limit.path.reduce<unknown>(
       (at, name) =>

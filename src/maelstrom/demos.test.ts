@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { DEMOS, type Outcome, exitCodeOf, outcomesText } from './demos.ts';
+import { DEMOS, type Outcome, demoExitCode, formatOutcomes } from './demos.ts';
 import { WORKLOADS } from './workloads/workloads.ts';
 
 test('has an example node for every workload', () => {
@@ -16,11 +16,11 @@ test.each<[Outcome[], number]>([
   [['failures', 'unknown'], 2],
   [['unknown', 'crashed', 'failures'], 255],
 ])('outcomes %s give exit code %i', (outcomes, code) => {
-  expect(exitCodeOf(new Map(outcomes.map((outcome, i) => [`${i}`, outcome])))).toBe(code);
+  expect(demoExitCode(new Map(outcomes.map((outcome, i) => [`${i}`, outcome])))).toBe(code);
 });
 
 test('lists and counts the tests by outcome', () => {
-  const text = outcomesText(
+  const text = formatOutcomes(
     new Map<string, Outcome>([
       ['store/a', 'failures'],
       ['store/b', 'successes'],

@@ -31,7 +31,7 @@ export const DEMOS: readonly Demo[] = Object.entries(PROGRAMS).map(([workload, n
 
 export type Outcome = 'successes' | 'unknown' | 'crashed' | 'failures';
 
-const HEADS: Readonly<Record<Outcome, string>> = {
+const HEADINGS: Readonly<Record<Outcome, string>> = {
   successes: 'Successful',
   unknown: 'Indeterminate',
   crashed: 'Crashed',
@@ -39,18 +39,20 @@ const HEADS: Readonly<Record<Outcome, string>> = {
 };
 
 /** Lists the test directories by outcome, followed by the counts, in Jepsen's format. */
-export function outcomesText(outcomes: ReadonlyMap<string, Outcome>): string {
-  const kinds = Object.keys(HEADS) as Outcome[];
-  const of = (kind: Outcome): string[] =>
-    [...outcomes].flatMap(([folder, outcome]) => (outcome === kind ? [folder] : []));
+export function formatOutcomes(outcomes: ReadonlyMap<string, Outcome>): string {
+  const kinds = Object.keys(HEADINGS) as Outcome[];
+  const withOutcome = (kind: Outcome): string[] =>
+    [...outcomes].flatMap(([dir, outcome]) => (outcome === kind ? [dir] : []));
   const lists = kinds.flatMap((kind) =>
-    of(kind).length === 0 ? [] : [`# ${HEADS[kind]} tests`, '', ...of(kind), ''],
+    withOutcome(kind).length === 0
+      ? []
+      : [`# ${HEADINGS[kind]} tests`, '', ...withOutcome(kind), ''],
   );
-  return [...lists, ...kinds.map((kind) => `${of(kind).length} ${kind}`)].join('\n');
+  return [...lists, ...kinds.map((kind) => `${withOutcome(kind).length} ${kind}`)].join('\n');
 }
 
 /** Returns the exit code. A crash takes precedence over an unknown verdict, which takes precedence over a failure. */
-export function exitCodeOf(outcomes: ReadonlyMap<string, Outcome>): number {
+export function demoExitCode(outcomes: ReadonlyMap<string, Outcome>): number {
   const all = new Set(outcomes.values());
   return all.has('crashed') ? 255 : all.has('unknown') ? 2 : all.has('failures') ? 1 : 0;
 }

@@ -36,37 +36,37 @@ export async function drive({
   signal,
 }: LoadOptions): Promise<Load> {
   const began = performance.now();
-  const free = new Set(workers);
+  const idle = new Set(workers);
   const busy = new Set<Promise<void>>();
   let [due, made] = [0, 0];
   const limitMs = limitS * 1000;
   const atMs = (): number => performance.now() - began;
 
-  const ask = (): void => {
-    const own = random.split(`request ${made++}`);
-    const worker = own.split('client').pick([...free]);
-    free.delete(worker);
+  const sendNext = (): void => {
+    const requestRandom = random.split(`request ${made++}`);
+    const worker = requestRandom.split('client').pick([...idle]);
+    idle.delete(worker);
     const { client, process } = worker;
-    const op = requests.next(own, { client, process, atMs: atMs() });
+    const op = requests.next(requestRandom, { client, process, atMs: atMs() });
     const done = worker.invoke(op).then((event: TestEvent) => {
       requests.seen?.(event);
-      free.add(worker);
+      idle.add(worker);
       busy.delete(done);
-      if (made < due && !over()) ask();
+      if (made < due && !isFinished()) sendNext();
     });
     busy.add(done);
   };
-  const over = (): boolean => signal.aborted || atMs() >= limitMs;
+  const isFinished = (): boolean => signal.aborted || atMs() >= limitMs;
 
   let at = 0;
-  const distances = random.split('distances');
-  const step = (): number => (rate === 0 ? Infinity : (distances.next() / 2 ** 32) * (2000 / rate));
-  for (at += step(); !over();) {
+  const intervals = random.split('distances');
+  const step = (): number => (rate === 0 ? Infinity : (intervals.next() / 2 ** 32) * (2000 / rate));
+  for (at += step(); !isFinished();) {
     const wait = Math.min(at, limitMs) - atMs();
     if (wait > 0) await pause(wait, signal);
     for (; at <= atMs() && at < limitMs; at += step()) {
       due++;
-      if (free.size > 0 && made < due) ask();
+      if (idle.size > 0 && made < due) sendNext();
     }
   }
   await Promise.all(busy);

@@ -22,12 +22,16 @@ export function planFaults(
 ): PlannedFault[] {
   const pace = { intervalS, limitS };
   const draw = (kind: NemesisKind): PlannedFault[] => {
-    const own = random.split(kind);
+    const kindRandom = random.split(kind);
     if (kind === 'partition')
-      return drawCuts(own, nodes, pace).map((cut) => ({ fault: kind, ...cut }));
-    return drawSteps(own, pace).map((times) => {
-      const count = own.pick([1, Math.ceil((nodes.length - 1) / 2), nodes.length]);
-      return { fault: kind, ...times, nodes: own.shuffle(nodes).slice(0, Math.max(1, count)) };
+      return drawCuts(kindRandom, nodes, pace).map((cut) => ({ fault: kind, ...cut }));
+    return drawSteps(kindRandom, pace).map((times) => {
+      const count = kindRandom.pick([1, Math.ceil((nodes.length - 1) / 2), nodes.length]);
+      return {
+        fault: kind,
+        ...times,
+        nodes: kindRandom.shuffle(nodes).slice(0, Math.max(1, count)),
+      };
     });
   };
   return nemesis.flatMap(draw).sort((a, b) => a.at - b.at);
@@ -40,14 +44,14 @@ export interface NemesisOptions {
 }
 
 export class Nemesis {
-  readonly #o: NemesisOptions;
+  readonly #options: NemesisOptions;
   readonly #timers: NodeJS.Timeout[] = [];
-  readonly #on = new Set<PlannedFault>();
+  readonly #active = new Set<PlannedFault>();
   /** The queue that serializes kills and restarts. */
-  #work: Promise<void> = Promise.resolve();
+  #queue: Promise<void> = Promise.resolve();
 
   constructor(options: NemesisOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   begin(plan: readonly PlannedFault[]): void {
@@ -60,46 +64,46 @@ export class Nemesis {
   /** Cancels the pending faults and heals the active ones. */
   async finish(): Promise<void> {
     for (const timer of this.#timers) clearTimeout(timer);
-    for (const fault of this.#on) this.#end(fault);
-    await this.#work;
+    for (const fault of this.#active) this.#end(fault);
+    await this.#queue;
   }
 
   #start(fault: PlannedFault): void {
-    this.#on.add(fault);
-    const { network, nodes } = this.#o;
+    this.#active.add(fault);
+    const { network, nodes } = this.#options;
     if (fault.fault === 'partition') {
-      this.#tell('start-partition', fault.kind);
+      this.#record('start-partition', fault.kind);
       network.cut(fault.links);
-      this.#tell('start-partition', { isolated: fault.links });
+      this.#record('start-partition', { isolated: fault.links });
       return;
     }
-    this.#tell(fault.fault, fault.nodes);
+    this.#record(fault.fault, fault.nodes);
     if (fault.fault === 'pause') nodes.pause(fault.nodes);
-    else this.#then(() => nodes.kill(fault.nodes));
+    else this.#enqueue(() => nodes.kill(fault.nodes));
   }
 
   #end(fault: PlannedFault): void {
-    if (!this.#on.delete(fault)) return;
-    const { network, nodes } = this.#o;
+    if (!this.#active.delete(fault)) return;
+    const { network, nodes } = this.#options;
     if (fault.fault === 'partition') {
       network.heal();
-      this.#tell('stop-partition', 'network-healed');
+      this.#record('stop-partition', 'network-healed');
     } else if (fault.fault === 'pause') {
       nodes.resume(fault.nodes);
-      this.#tell('resume', fault.nodes);
+      this.#record('resume', fault.nodes);
     } else {
-      this.#then(() => nodes.start(fault.nodes));
-      this.#tell('start', fault.nodes);
+      this.#enqueue(() => nodes.start(fault.nodes));
+      this.#record('start', fault.nodes);
     }
   }
 
-  #then(next: () => Promise<void>): void {
-    this.#work = this.#work.then(next);
+  #enqueue(next: () => Promise<void>): void {
+    this.#queue = this.#queue.then(next);
     // `finish` reports a failure later; this prevents an unhandled rejection in the meantime.
-    this.#work.catch(() => {});
+    this.#queue.catch(() => {});
   }
 
-  #tell(f: string, value: unknown): void {
-    this.#o.record({ process: 'nemesis', type: 'info', f, value });
+  #record(f: string, value: unknown): void {
+    this.#options.record({ process: 'nemesis', type: 'info', f, value });
   }
 }

@@ -15,7 +15,7 @@ export interface TestPlan {
 }
 
 /** Extracts the requests from a history, except the final reads, which every test adds itself. */
-export function requestsOf(
+export function extractRequests(
   history: readonly TestEvent[],
   clients: number,
   beganNs: number,

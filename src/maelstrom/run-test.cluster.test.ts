@@ -3,12 +3,12 @@ import { mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
-import { testFolder } from '../history/folder.case.ts';
+import { testDirectory } from '../history/folder.case.ts';
 import { analyze, readTest, replayTest, shrinkTest } from './command.ts';
 import { type TestResult, runTest } from './run-test.ts';
 import { type TestFlags, testOptions } from './test-flags.ts';
 
-const place = testFolder();
+const dir = testDirectory();
 
 const DEFAULTS: Omit<TestFlags, 'workload' | 'bin'> = {
   'node-count': 3,
@@ -30,7 +30,7 @@ const hooks = { signal: new AbortController().signal, note: () => {} };
 
 /** Wraps an example node in a script that uses this test's Node, which the shell might not find. */
 function program(name: string): string {
-  const path = join(place, name);
+  const path = join(dir, name);
   const source = fileURLToPath(new URL(`../../examples/maelstrom/${name}.ts`, import.meta.url));
   writeFileSync(path, `#!/bin/sh\nexec '${process.execPath}' '${source}' "$@"\n`, { mode: 0o755 });
   return path;
@@ -44,7 +44,7 @@ function run(
 ): Promise<TestResult> {
   const flags = { ...DEFAULTS, workload, bin: program(name), ...more };
   const { options } = testOptions(flags, mistake === undefined ? [] : [mistake]);
-  const store = mkdtempSync(join(place, 'store-'));
+  const store = mkdtempSync(join(dir, 'store-'));
   return runTest({ test: options, store, quietMs: 1000 }, hooks);
 }
 
@@ -127,13 +127,13 @@ test('replay reproduces the recorded responses and detects a different program',
   expect(same).toMatchObject({ different: 0, first: undefined, missing: 0, valid: false });
   expect(same.answers).toBeGreaterThan(50);
   const echo = await run('echo', 'echo', {}, 'wrong');
-  const mended = await replayTest(
+  const fixed = await replayTest(
     { ...readTest(echo.folder), test: { ...readTest(echo.folder).test, args: [] } },
     undefined,
     hooks,
   );
-  expect(mended.valid).toBe(true);
-  expect(mended.first).toMatchObject({ recorded: { echo: 'what?' } });
+  expect(fixed.valid).toBe(true);
+  expect(fixed.first).toMatchObject({ recorded: { echo: 'what?' } });
 });
 
 test('shrinks a message lost in a partition to one request and one fault', async () => {
@@ -146,7 +146,7 @@ test('shrinks a message lost in a partition to one request and one fault', async
 });
 
 /** Returns the source of a minimal node that runs the given code for each message. */
-const byHand = (answer: string): string => `#!${process.execPath}
+const nodeSource = (answer: string): string => `#!${process.execPath}
 const lines = require('node:readline').createInterface({ input: process.stdin });
 const say = (src, dest, body) => console.log(JSON.stringify({ src, dest, body }));
 let init;
@@ -156,7 +156,7 @@ lines.on('line', (line) => {
 });`;
 
 /** A node that responds to `init` only after a service has responded to it. */
-const ASKS_FIRST = byHand(`
+const CALLS_SERVICE_FIRST = nodeSource(`
   if (body.type === 'init') {
     init = { src, id: body.msg_id };
     say(dest, 'lin-kv', { type: 'write', key: 1, value: 1, msg_id: 9 });
@@ -164,21 +164,21 @@ const ASKS_FIRST = byHand(`
   else say(dest, src, { type: 'echo_ok', echo: body.echo, in_reply_to: body.msg_id });`);
 
 /** A node that exits on its first request. */
-const SHORT = byHand(`
+const EXITS_EARLY = nodeSource(`
   if (body.type === 'init') return say(dest, src, { type: 'init_ok', in_reply_to: body.msg_id });
   console.error('done');
   process.exit(7);`);
 
 test('lets a node send requests before it responds to init', async () => {
-  const path = join(place, 'asks-first');
-  writeFileSync(path, ASKS_FIRST, { mode: 0o755 });
+  const path = join(dir, 'asks-first');
+  writeFileSync(path, CALLS_SERVICE_FIRST, { mode: 0o755 });
   const { valid } = await run('echo', 'echo', { bin: path });
   expect(valid).toBe(true);
 });
 
 test('reports a node that is silent, writes garbage or exits, with its last output', async () => {
   const bad = (script: string): string => {
-    const path = join(mkdtempSync(join(place, 'bad-')), 'node');
+    const path = join(mkdtempSync(join(dir, 'bad-')), 'node');
     writeFileSync(path, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     return path;
   };
@@ -190,8 +190,8 @@ test('reports a node that is silent, writes garbage or exits, with its last outp
   const garbage = await test(`echo 'Hello!'; echo '${id}'; exec '${node}'`);
   expect(garbage.valid).toBe(false);
   expect(garbage.problems[0]?.why).toContain('printed Hello!');
-  const path = join(place, 'short');
-  writeFileSync(path, SHORT, { mode: 0o755 });
+  const path = join(dir, 'short');
+  writeFileSync(path, EXITS_EARLY, { mode: 0o755 });
   const short = await run('echo', 'echo', { bin: path });
   expect(short.crashed[0]).toMatchObject({ how: 'with exit status 7', logged: ['done'] });
   await expect(run('echo', 'echo', { bin: '/nope' })).rejects.toThrow('no such file');

@@ -9,13 +9,13 @@ import { type Load, drive, drivePlanned, pause } from './load.ts';
 import { Nemesis, planFaults } from './nemesis.ts';
 import type { NodeExit } from './nodes/nodes.ts';
 import { resolveBin } from '../base/modules/resolve-bin.ts';
-import { type TestPlan, requestsOf } from './plan.ts';
-import { type Judged, judgeTest, workloadOptions, writeTest } from './store/stored-test.ts';
-import { makeTestFolder } from './store/test-folder.ts';
+import { type TestPlan, extractRequests } from './plan.ts';
+import { type Analysis, checkTest, workloadOptions, writeTest } from './store/stored-test.ts';
+import { createTestDirectory } from './store/test-folder.ts';
 import { type LogOptions, TestBed } from './test-bed.ts';
 import type { TestOptions } from './test-options.ts';
 import type { FinalRequests, Requests } from './workloads/workload.ts';
-import { workloadNamed } from './workloads/workloads.ts';
+import { getWorkload } from './workloads/workloads.ts';
 
 /** The recovery period before the final reads, in which nodes can finish timer-driven work. */
 const RECOVERY_MS = 10_000;
@@ -55,7 +55,7 @@ export interface RunOptions {
   readonly plan?: TestPlan | undefined;
 }
 
-export interface TestResult extends Judged {
+export interface TestResult extends Analysis {
   readonly folder: string;
   /** The nodes that exited unexpectedly. Any crash sets the exit code, regardless of the verdict. */
   readonly crashed: readonly NodeExit[];
@@ -72,67 +72,73 @@ export async function runTest(options: RunOptions, hooks: TestHooks): Promise<Te
   const bin = await resolveBin(options.test.bin);
   const test = { ...options.test, bin };
   const folder =
-    options.folder ?? (await makeTestFolder(options.store ?? 'store', test.workload, new Date()));
+    options.folder ??
+    (await createTestDirectory(options.store ?? 'store', test.workload, new Date()));
   mkdirSync(join(folder, 'node-logs'), { recursive: true });
   return new Test({ ...options, test, folder }, hooks).run();
 }
 
-interface Placed extends RunOptions {
+interface ResolvedRunOptions extends RunOptions {
   readonly folder: string;
 }
 
 class Test {
-  readonly #o: Placed;
+  readonly #options: ResolvedRunOptions;
   readonly #hooks: TestHooks;
   readonly #bed: TestBed;
   /** Aborted when a node exits unexpectedly. */
-  readonly #lost = new AbortController();
+  readonly #crash = new AbortController();
   #phase: Progress['phase'] = 'start';
   #phaseBegan = performance.now();
 
-  constructor(options: Placed, hooks: TestHooks) {
+  constructor(options: ResolvedRunOptions, hooks: TestHooks) {
     const { test, log = {}, folder } = options;
-    this.#o = options;
+    this.#options = options;
     this.#hooks = hooks;
     this.#bed = new TestBed({
       test,
       log,
       folder,
       note: hooks.note,
-      onLost: () => this.#lost.abort(),
+      onCrash: () => this.#crash.abort(),
     });
   }
 
   async run(): Promise<TestResult> {
     const { abort } = this.#hooks;
-    const timer = setInterval(() => this.#tell(), 1000);
+    const timer = setInterval(() => this.#reportProgress(), 1000);
     try {
-      this.#bed.log(`Running test: ${JSON.stringify(this.#o.test)}`);
+      this.#bed.log(`Running test: ${JSON.stringify(this.#options.test)}`);
       // An abort does not wait for the requests in flight.
-      return await Promise.race([this.#whole(), ...(abort ? [aborted(abort)] : [])]);
+      return await Promise.race([this.#runPhases(), ...(abort ? [aborted(abort)] : [])]);
     } finally {
       clearInterval(timer);
       await this.#bed.close();
     }
   }
 
-  async #whole(): Promise<TestResult> {
-    await this.#bed.nodes.start(this.#o.test.nodes);
+  async #runPhases(): Promise<TestResult> {
+    await this.#bed.nodes.start(this.#options.test.nodes);
     const { load, plan } = await this.#load();
     this.#enter('checking');
     const { history, broken, crashed, journal, network } = this.#bed;
-    const judged = judgeTest({ test: this.#o.test, history, broken, traffic: journal.traffic });
-    writeTest(this.#o.folder, { test: this.#o.test, plan, judged, broken });
+    const analysis = checkTest({
+      test: this.#options.test,
+      history,
+      broken,
+      traffic: journal.traffic,
+    });
+    writeTest(this.#options.folder, { test: this.#options.test, plan, analysis, broken });
     const { lost } = journal.traffic;
     const { worstDelayMs: lateMs } = network;
-    return { ...judged, folder: this.#o.folder, crashed, plan, load, lost, lateMs };
+    return { ...analysis, folder: this.#options.folder, crashed, plan, load, lost, lateMs };
   }
 
   async #load(): Promise<{ load: Load; plan: TestPlan }> {
-    const { plan, test } = this.#o;
+    const { plan, test } = this.#options;
     const { seed, rate, timeLimitS, concurrency, nodes } = test;
     const bed = this.#bed;
-    const workload = workloadNamed(test.workload);
+    const workload = getWorkload(test.workload);
     const options = workloadOptions(test);
     const workers = Array.from(
       { length: concurrency },
@@ -154,11 +160,11 @@ class Test {
       record: (event) => bed.record(event),
     });
     const requests = workload.requests(options);
-    const faults = plan?.faults ?? planFaults(random(`${seed}/nemesis`), this.#o.test);
+    const faults = plan?.faults ?? planFaults(random(`${seed}/nemesis`), this.#options.test);
     this.#enter('requests');
     const beganNs = bed.nowNs();
     nemesis.begin(faults);
-    const signal = AbortSignal.any([this.#hooks.signal, this.#lost.signal]);
+    const signal = AbortSignal.any([this.#hooks.signal, this.#crash.signal]);
     const common = { workers, requests, signal };
     const load = await (plan === undefined
       ? drive({ ...common, random: random(`${seed}/requests`), rate, limitS: timeLimitS })
@@ -169,18 +175,18 @@ class Test {
         }));
     const lastedMs = (bed.nowNs() - beganNs) / 1e6;
     await nemesis.finish();
-    const done = {
-      requests: requestsOf(bed.history, concurrency, beganNs),
+    const executed = {
+      requests: extractRequests(bed.history, concurrency, beganNs),
       faults: faults.filter(({ at }) => at < lastedMs),
     };
     if (workload.final !== undefined && bed.crashed.length === 0)
-      await this.#lastRequests(workload.final(options, requests), requests, workers);
+      await this.#runFinalRequests(workload.final(options, requests), requests, workers);
     for (const worker of workers) worker.close();
-    return { load, plan: done };
+    return { load, plan: executed };
   }
 
   /** Waits for recovery after the network has healed, then runs every client's final requests. */
-  async #lastRequests(
+  async #runFinalRequests(
     last: FinalRequests,
     requests: Requests,
     workers: readonly Worker[],
@@ -188,19 +194,19 @@ class Test {
     const bed = this.#bed;
     this.#enter('recovery');
     bed.log('Waiting for recovery...');
-    const { signal: hurry, abort: signal = new AbortController().signal } = this.#hooks;
+    const { signal: interrupt, abort: signal = new AbortController().signal } = this.#hooks;
     const until = performance.now() + RECOVERY_MS;
     while (performance.now() < until && !signal.aborted) {
-      const quietMs = this.#o.quietMs ?? (hurry.aborted ? QUIET_MS : Infinity);
+      const quietMs = this.#options.quietMs ?? (interrupt.aborted ? QUIET_MS : Infinity);
       if (bed.silentFor(quietMs)) break;
       await pause(Math.min(100, until - performance.now()), signal);
     }
     this.#enter('final reads');
-    const over = performance.now() + (last.limitMs ?? Infinity);
+    const deadline = performance.now() + (last.limitMs ?? Infinity);
     const began = performance.now();
     await Promise.all(
       workers.map(async (worker) => {
-        while (performance.now() < over && bed.crashed.length === 0) {
+        while (performance.now() < deadline && bed.crashed.length === 0) {
           const { client, process } = worker;
           const op = last.next({ client, process, atMs: performance.now() - began });
           if (op === undefined) return;
@@ -216,13 +222,13 @@ class Test {
   #enter(phase: Progress['phase']): void {
     this.#phase = phase;
     this.#phaseBegan = performance.now();
-    this.#tell();
+    this.#reportProgress();
   }
 
-  #tell(): void {
-    const planned = Math.ceil((this.#o.plan?.requests.at(-1)?.at ?? 0) / 1000);
+  #reportProgress(): void {
+    const planned = Math.ceil((this.#options.plan?.requests.at(-1)?.at ?? 0) / 1000);
     const limits: Partial<Record<Progress['phase'], number>> = {
-      requests: this.#o.plan === undefined ? this.#o.test.timeLimitS : planned,
+      requests: this.#options.plan === undefined ? this.#options.test.timeLimitS : planned,
       recovery: RECOVERY_MS / 1000,
     };
     const { ok, fail, info } = this.#bed.counts;

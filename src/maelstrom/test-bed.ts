@@ -4,9 +4,9 @@ import type { TestEvent } from './history.ts';
 import { Journal } from './network/journal.ts';
 import { Network } from './network/network.ts';
 import { seededServices } from './network/services.ts';
-import { type NodeExit, Nodes, lastWords } from './nodes/nodes.ts';
-import { isOfClient, shown } from '../harness/wire/node-protocol/message.ts';
-import { GrowingFile } from './store/growing-file.ts';
+import { type NodeExit, Nodes, describeExit } from './nodes/nodes.ts';
+import { involvesClient, formatValue } from '../harness/wire/node-protocol/message.ts';
+import { BufferedFile } from './store/growing-file.ts';
 import { operationText } from './store/history-text.ts';
 import type { TestOptions } from './test-options.ts';
 
@@ -26,7 +26,7 @@ export interface TestBedOptions {
   /** Shows a message to the user immediately. */
   readonly note: (line: string) => void;
   /** Called when a node exits unexpectedly. */
-  readonly onLost: () => void;
+  readonly onCrash: () => void;
 }
 
 export class TestBed {
@@ -38,7 +38,7 @@ export class TestBed {
   readonly crashed: NodeExit[] = [];
   /** The protocol violations of nodes that wrote invalid messages. */
   readonly broken: string[] = [];
-  readonly #o: TestBedOptions;
+  readonly #options: TestBedOptions;
   readonly #log: TestLog;
   readonly #began = process.hrtime.bigint();
   #clients = 0;
@@ -46,7 +46,7 @@ export class TestBed {
   #longestPause = 0;
 
   constructor(options: TestBedOptions) {
-    this.#o = options;
+    this.#options = options;
     const { test, log, folder } = options;
     this.#log = new TestLog(join(folder, 'jepsen.log'), log.json === true);
     this.journal = new Journal(folder);
@@ -57,33 +57,41 @@ export class TestBed {
       nowUs: () => Math.floor(this.nowNs() / 1000),
       watch: {
         send: (message) => {
-          if (!isOfClient(message)) this.#heard();
+          if (!involvesClient(message)) this.#noteServerMessage();
           if (log.sends === true)
-            this.#say('maelstrom net', 'maelstrom.net', `:send ${shown(message, 1000)}`);
+            this.#logAndShow(
+              'maelstrom net',
+              'maelstrom.net',
+              `:send ${formatValue(message, 1000)}`,
+            );
         },
         recv: (message) => {
           if (log.receives === true)
-            this.#say('maelstrom net', 'maelstrom.net', `:recv ${shown(message, 1000)}`);
+            this.#logAndShow(
+              'maelstrom net',
+              'maelstrom.net',
+              `:recv ${formatValue(message, 1000)}`,
+            );
         },
       },
     });
-    for (const [name, answer] of seededServices(test.seed))
-      this.network.join(name, (message) => this.network.send(answer(message)));
+    for (const [name, respond] of seededServices(test.seed))
+      this.network.join(name, (message) => this.network.send(respond(message)));
     this.nodes = new Nodes({
       names: test.nodes,
       bin: test.bin,
       args: test.args,
-      logFolder: join(folder, 'node-logs'),
+      logDir: join(folder, 'node-logs'),
       network: this.network,
       nextName: () => this.nextName(),
       onLog: (node, line) => {
-        if (log.stderr === true) this.#say(`${node} stderr`, 'maelstrom.process', line);
+        if (log.stderr === true) this.#logAndShow(`${node} stderr`, 'maelstrom.process', line);
       },
-      onBroken: (why) => {
+      onViolation: (why) => {
         this.broken.push(why);
         this.#warn(why);
       },
-      onExit: (exit) => this.#lost(exit),
+      onExit: (exit) => this.#handleCrash(exit),
     });
   }
 
@@ -106,15 +114,15 @@ export class TestBed {
   }
 
   record(event: Omit<TestEvent, 'index' | 'time'>): TestEvent {
-    const whole = { index: this.history.length, time: this.nowNs(), ...event };
-    this.history.push(whole);
-    if (whole.process !== 'nemesis') this.counts[whole.type]++;
-    const who =
-      whole.process === 'nemesis'
+    const recorded = { index: this.history.length, time: this.nowNs(), ...event };
+    this.history.push(recorded);
+    if (recorded.process !== 'nemesis') this.counts[recorded.type]++;
+    const thread =
+      recorded.process === 'nemesis'
         ? 'jepsen nemesis'
-        : `jepsen worker ${whole.process % this.#o.test.concurrency}`;
-    this.#log.add(who, 'jepsen.util', operationText(whole));
-    return whole;
+        : `jepsen worker ${recorded.process % this.#options.test.concurrency}`;
+    this.#log.add(thread, 'jepsen.util', operationText(recorded));
+    return recorded;
   }
 
   log(line: string): void {
@@ -128,38 +136,38 @@ export class TestBed {
     this.#log.close();
   }
 
-  #lost(exit: NodeExit): void {
+  #handleCrash(exit: NodeExit): void {
     this.crashed.push(exit);
-    this.#warn(lastWords(exit));
-    this.#o.onLost();
+    this.#warn(describeExit(exit));
+    this.#options.onCrash();
   }
 
   #warn(line: string): void {
     this.#log.add('main', 'maelstrom.process', line, 'WARN');
-    this.#o.note(line);
+    this.#options.note(line);
   }
 
-  #heard(): void {
+  #noteServerMessage(): void {
     const now = performance.now();
     this.#longestPause = Math.max(this.#longestPause, now - this.#lastMessage);
     this.#lastMessage = now;
   }
 
   /** Writes a line to the log and shows it to the user. */
-  #say(thread: string, speaker: string, line: string): void {
-    this.#log.add(thread, speaker, line);
-    this.#o.note(`[${thread}] ${line}`);
+  #logAndShow(thread: string, logger: string, line: string): void {
+    this.#log.add(thread, logger, line);
+    this.#options.note(`[${thread}] ${line}`);
   }
 }
 
 /** Writes `jepsen.log` in Jepsen's format, with a timestamp, thread and logger on each line. */
 class TestLog {
-  readonly #file: GrowingFile;
+  readonly #file: BufferedFile;
   readonly #isJson: boolean;
 
   /** Writes JSON Lines instead of text if `isJson` is set. */
   constructor(path: string, isJson: boolean) {
-    this.#file = new GrowingFile(path);
+    this.#file = new BufferedFile(path);
     this.#isJson = isJson;
   }
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { UserError } from '../base/user-error.ts';
 import { nearest } from '../base/nearest.ts';
-import { MODEL_NAMES, refusal } from '../checkers/elle/models.ts';
+import { MODEL_NAMES, explainUnsupportedModel } from '../checkers/elle/models.ts';
 import type { Latency } from './network/network.ts';
 import { NEMESES, type NemesisKind, type TestOptions } from './test-options.ts';
 
@@ -29,7 +29,7 @@ export interface TestFlags {
   readonly seed?: string | undefined;
 }
 
-export interface ChosenTest {
+export interface ResolvedTest {
   readonly options: TestOptions;
   /** Notes about arguments that were adjusted or may have been mistyped. */
   readonly notes: readonly string[];
@@ -39,9 +39,9 @@ export interface ChosenTest {
  * Builds the options. `args` are the non-flag arguments, which are passed to the node. Throws a `UserError` on an
  * invalid flag.
  */
-export function testOptions(flags: TestFlags, args: readonly string[]): ChosenTest {
-  const nodes = nodesOf(flags);
-  const { concurrency, notes } = concurrencyOf(flags, nodes.length);
+export function testOptions(flags: TestFlags, args: readonly string[]): ResolvedTest {
+  const nodes = resolveNodes(flags);
+  const { concurrency, notes } = parseConcurrency(flags, nodes.length);
   const options = {
     workload: flags.workload,
     bin: flags.bin,
@@ -49,23 +49,23 @@ export function testOptions(flags: TestFlags, args: readonly string[]): ChosenTe
     nodes,
     concurrency,
     timeLimitS: flags['time-limit'],
-    rate: number('--rate', flags.rate, 0),
-    nemesis: listOf(flags.nemesis).map(nemesisNamed),
-    nemesisIntervalS: number('--nemesis-interval', flags['nemesis-interval'], 0.001),
+    rate: parseNumber('--rate', flags.rate, 0),
+    nemesis: splitLists(flags.nemesis).map(parseNemesis),
+    nemesisIntervalS: parseNumber('--nemesis-interval', flags['nemesis-interval'], 0.001),
     latency: { mean: flags.latency, distribution: flags['latency-dist'] },
-    availability: availabilityOf(flags.availability),
+    availability: parseAvailability(flags.availability),
     topology: flags.topology,
-    consistencyModels: listOf(flags['consistency-models']).map(modelNamed),
+    consistencyModels: splitLists(flags['consistency-models']).map(parseModel),
     keyCount: flags['key-count'],
     maxTxnLength: flags['max-txn-length'],
     maxWritesPerKey: flags['max-writes-per-key'],
     seed: flags.seed ?? String(Math.floor(Math.random() * 1e9)),
   };
-  return { options, notes: [...notes, ...args.flatMap(oddDash)] };
+  return { options, notes: [...notes, ...args.flatMap(warnAboutDash)] };
 }
 
 /** Warns about a flag whose `--` was turned into a dash, as happens when it is copied from a web page. */
-function oddDash(word: string): string[] {
+function warnAboutDash(word: string): string[] {
   const [, name] = /^[-–—−]*[–—−][-–—−]*(\w.*)/.exec(word) ?? [];
   if (name === undefined) return [];
   return [
@@ -74,54 +74,55 @@ function oddDash(word: string): string[] {
 }
 
 /** Flattens repeated, comma-separated flag values. */
-function listOf(texts: readonly string[]): string[] {
+function splitLists(texts: readonly string[]): string[] {
   return texts.flatMap((text) => text.split(',')).flatMap((text) => text.trim() || []);
 }
 
-function nodesOf(flags: TestFlags): string[] {
+function resolveNodes(flags: TestFlags): string[] {
   const count = flags['node-count'];
   if (count !== undefined) return Array.from({ length: count }, (_, i) => `n${i}`);
   const file = flags['nodes-file'];
   const read = file === undefined ? [] : readFileSync(file, 'utf8').split(/\s+/).filter(Boolean);
-  const named = [...(flags.node ?? []), ...listOf([flags.nodes ?? '']), ...read];
+  const named = [...(flags.node ?? []), ...splitLists([flags.nodes ?? '']), ...read];
   if (named.length === 0) return ['n1', 'n2', 'n3', 'n4', 'n5'];
-  const odd = named.find((name) => name.startsWith('c'));
-  if (odd !== undefined)
+  const reserved = named.find((name) => name.startsWith('c'));
+  if (reserved !== undefined)
     throw new UserError(
-      `Invalid node name "${odd}".`,
+      `Invalid node name "${reserved}".`,
       'Names that begin with c are reserved for clients.',
     );
   return [...new Set(named)];
 }
 
 /** Parses a concurrency such as `4`, or `2n` for twice the number of nodes. */
-function concurrencyOf(
+function parseConcurrency(
   { concurrency: text, workload }: TestFlags,
   nodes: number,
 ): { concurrency: number; notes: string[] } {
   const [, digits = '', each] = /^(\d+)(n?)$/.exec(text) ?? [];
-  const asked = Number(digits) * (each === 'n' ? nodes : 1);
-  if (asked < 1)
+  const requested = Number(digits) * (each === 'n' ? nodes : 1);
+  if (requested < 1)
     throw new UserError(
       `Invalid --concurrency "${text}".`,
       'Expected a number of clients, or 2n for two clients per node.',
     );
   const group = 2 * nodes;
-  if (workload !== 'lin-kv' || asked % group === 0) return { concurrency: asked, notes: [] };
-  const concurrency = Math.ceil(asked / group) * group;
-  const why = `lin-kv needs a multiple of ${group} clients (2n), so it uses ${concurrency} instead of ${asked}.`;
+  if (workload !== 'lin-kv' || requested % group === 0)
+    return { concurrency: requested, notes: [] };
+  const concurrency = Math.ceil(requested / group) * group;
+  const why = `lin-kv needs a multiple of ${group} clients (2n), so it uses ${concurrency} instead of ${requested}.`;
   return { concurrency, notes: [why] };
 }
 
-function number(flag: string, text: string, least: number): number {
+function parseNumber(flag: string, text: string, min: number): number {
   const x = Number(text);
-  if (text.trim() !== '' && x >= least && Number.isFinite(x)) return x;
+  if (text.trim() !== '' && x >= min && Number.isFinite(x)) return x;
   throw new UserError(
-    `Invalid ${flag} "${text}": expected a ${least === 0 ? 'non-negative' : 'positive'} number.`,
+    `Invalid ${flag} "${text}": expected a ${min === 0 ? 'non-negative' : 'positive'} number.`,
   );
 }
 
-function availabilityOf(text: string | undefined): number | undefined {
+function parseAvailability(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const share = text === 'total' ? 1 : Number(text);
   if (text !== '' && share >= 0 && share <= 1) return share;
@@ -131,15 +132,18 @@ function availabilityOf(text: string | undefined): number | undefined {
   );
 }
 
-function nemesisNamed(name: string): NemesisKind {
+function parseNemesis(name: string): NemesisKind {
   const found = NEMESES.find((kind) => kind === name);
   if (found !== undefined) return found;
   throw new UserError(`Unknown --nemesis "${name}".`, `Expected one of: ${NEMESES.join(', ')}.`);
 }
 
-function modelNamed(name: string): string {
-  const why = refusal(name);
+function parseModel(name: string): string {
+  const why = explainUnsupportedModel(name);
   if (why === undefined) return name;
-  const meant = nearest(name, MODEL_NAMES);
-  throw new UserError(why, meant === undefined ? MODEL_NAMES.join(', ') : `Did you mean ${meant}?`);
+  const suggestion = nearest(name, MODEL_NAMES);
+  throw new UserError(
+    why,
+    suggestion === undefined ? MODEL_NAMES.join(', ') : `Did you mean ${suggestion}?`,
+  );
 }

@@ -4,11 +4,14 @@ import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { wrap } from '../base/wrap.ts';
 import { CHECKER_NAMES } from '../checkers/check-names.ts';
-import { MODEL_NAMES as CONSISTENCY_MODELS, refusal } from '../checkers/elle/models.ts';
+import {
+  MODEL_NAMES as CONSISTENCY_MODELS,
+  explainUnsupportedModel,
+} from '../checkers/elle/models.ts';
 import { MODEL_NAMES, isModelName } from '../checkers/models/models.ts';
 import type { KeyAssumption } from '../checkers/elle/version-order.ts';
 import type { Algorithm } from '../checkers/linearizability/judge-key.ts';
-import { patternsOf } from '../checkers/analyze/log-patterns.ts';
+import { compilePatterns } from '../checkers/analyze/log-patterns.ts';
 import { isPath } from '../checkers/analyze/user-modules.ts';
 import { isValue } from '../history/history-parser.ts';
 import type { Initials } from '../history/initial-writes.ts';
@@ -19,7 +22,7 @@ import { COLUMNS } from './text.ts';
 type Request = CheckJob['request'];
 
 /** The flags that determine how a history is checked. */
-export interface JudgingFlags extends Partial<Readonly<Record<KeyAssumption, boolean>>> {
+export interface CheckFlags extends Partial<Readonly<Record<KeyAssumption, boolean>>> {
   readonly model?: string | undefined;
   readonly checker?: readonly string[] | undefined;
   readonly algorithm: Algorithm | 'linear' | 'competition';
@@ -33,11 +36,11 @@ export interface JudgingFlags extends Partial<Readonly<Record<KeyAssumption, boo
 }
 
 /** Converts the flags to a check job. Throws a `UserError` for an invalid value. */
-export function judgedBy(flags: JudgingFlags): Omit<CheckJob, 'path'> {
+export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
   const initials = initialValues(flags.init);
   const initial = initials === undefined ? initialValue(flags.init) : undefined;
   const { model, checkers } = modelAndCheckers(flags.model, flags.checker);
-  patternsOf(flags['log-pattern']);
+  compilePatterns(flags['log-pattern']);
   return {
     model,
     independent: flags.independent,
@@ -46,7 +49,7 @@ export function judgedBy(flags: JudgingFlags): Omit<CheckJob, 'path'> {
     ownCheckers: checkerFiles(checkers),
     request: {
       checkers: checkerNames(checkers),
-      algorithm: algorithmNamed(flags.algorithm),
+      algorithm: resolveAlgorithm(flags.algorithm),
       consistencyModels: consistencyModels(flags['consistency-models']),
       keyAssumptions: keyAssumptions(flags),
       logPatterns: flags['log-pattern'],
@@ -58,7 +61,7 @@ export function judgedBy(flags: JudgingFlags): Omit<CheckJob, 'path'> {
 }
 
 /** Resolves an algorithm name, including Knossos's aliases. */
-export function algorithmNamed(name: Algorithm | 'linear' | 'competition'): Algorithm {
+export function resolveAlgorithm(name: Algorithm | 'linear' | 'competition'): Algorithm {
   if (name === 'linear') return 'frontier';
   return name === 'competition' ? 'auto' : name;
 }
@@ -94,17 +97,17 @@ export function initialValues(text: string | undefined): Initials | undefined {
 }
 
 /** The elle-cli and Knossos names of our models, without hyphens. */
-const OTHERS: ReadonlyMap<string, string> = new Map([
+const MODEL_ALIASES: ReadonlyMap<string, string> = new Map([
   ['fifoqueue', 'queue'],
   ['comments', 'set'],
 ]);
 
 /** Normalizes another tool's spelling of a model or checker, such as `knossos-cas-register` or `CASRegister`. */
-function ourName(typed: string): string {
+function normalizeName(typed: string): string {
   const bare = (name: string): string => name.toLowerCase().replaceAll(/[-_]/g, '');
-  const meant = bare(typed.replace(/^(?::|elle-|knossos-|jepsen-)/, ''));
+  const normalized = bare(typed.replace(/^(?::|elle-|knossos-|jepsen-)/, ''));
   const ours = [...MODEL_NAMES, ...TXN_KINDS, ...CHECKER_NAMES];
-  return OTHERS.get(meant) ?? ours.find((name) => bare(name) === meant) ?? typed;
+  return MODEL_ALIASES.get(normalized) ?? ours.find((name) => bare(name) === normalized) ?? typed;
 }
 
 /** Resolves `--model` and `--checker` together, because elle-cli also calls checkers models. */
@@ -112,7 +115,7 @@ export function modelAndCheckers(
   typed: string | undefined,
   checkers: readonly string[] | undefined,
 ): { readonly model: string | undefined; readonly checkers: readonly string[] | undefined } {
-  const model = typed && ourName(typed);
+  const model = typed && normalizeName(typed);
   const isCheck = model !== undefined && !isModelName(model) && CHECKER_NAMES.includes(model);
   if (isCheck && checkers === undefined) return { model: undefined, checkers: [model] };
   return { model, checkers };
@@ -131,9 +134,12 @@ function allNames(texts: readonly string[]): string[] {
 export function checkerNames(texts: readonly string[] | undefined): readonly string[] | undefined {
   if (texts === undefined) return undefined;
   const names = allNames(texts).filter((name) => !isPath(name));
-  const odd = names.find((name) => !CHECKER_NAMES.includes(name));
-  if (odd === undefined) return names;
-  throw new UserError(`unknown checker "${odd}".`, choice(odd, CHECKER_NAMES));
+  const unknownName = names.find((name) => !CHECKER_NAMES.includes(name));
+  if (unknownName === undefined) return names;
+  throw new UserError(
+    `unknown checker "${unknownName}".`,
+    suggestNames(unknownName, CHECKER_NAMES),
+  );
 }
 
 /**
@@ -146,13 +152,16 @@ export function consistencyModels(texts: readonly string[] = []): readonly strin
     return CONSISTENCY_MODELS.find((name) => name.toLowerCase() === bare) ?? typed;
   });
   if (names.length === 0) return undefined;
-  const odd = names.find((name) => refusal(name) !== undefined);
-  if (odd === undefined) return names;
-  throw new UserError(refusal(odd) ?? '', choice(odd, CONSISTENCY_MODELS));
+  const unknownName = names.find((name) => explainUnsupportedModel(name) !== undefined);
+  if (unknownName === undefined) return names;
+  throw new UserError(
+    explainUnsupportedModel(unknownName) ?? '',
+    suggestNames(unknownName, CONSISTENCY_MODELS),
+  );
 }
 
 /** Builds a hint with the likely intended name and all valid names. */
-function choice(typed: string, known: readonly string[]): string {
+function suggestNames(typed: string, known: readonly string[]): string {
   return wrap(`${didYouMean(typed, known)}Choose from ${known.join(', ')}.`, COLUMNS - 2).join(
     '\n',
   );

@@ -1,6 +1,6 @@
 /** Prints occasional progress lines while a large history is checked. */
 import { count } from '../base/figures.ts';
-import { leftText, msLeft } from '../base/time-left.ts';
+import { formatTimeLeft, msLeft } from '../base/time-left.ts';
 import type { CheckProgress } from '../checkers/linearizable.ts';
 
 /** The minimum time before the first line and between lines. */
@@ -10,24 +10,24 @@ const SHARE = 0.2;
 
 /** Returns a progress callback that may be called many times per second. */
 export function checkProgress(
-  tell: (line: string) => void,
+  print: (line: string) => void,
   now: () => number = () => performance.now(),
 ): (progress: CheckProgress) => void {
   /** The start of the current stage, which is either a pass over the file or the check. */
   let began = now();
-  let [told, heard] = [began, began];
+  let [printedAt, updatedAt] = [began, began];
   let wasRead = 0;
   return ({ read, done, of }) => {
     const at = now();
     const isReading = read !== undefined;
-    if (isReading ? read < wasRead : wasRead < Infinity) began = heard;
-    [heard, wasRead] = [at, read ?? Infinity];
-    if (at - told < Math.max(EVERY_MS, SHARE * (at - began)) || (read ?? of) === 0) return;
-    told = at;
-    const far = isReading
+    if (isReading ? read < wasRead : wasRead < Infinity) began = updatedAt;
+    [updatedAt, wasRead] = [at, read ?? Infinity];
+    if (at - printedAt < Math.max(EVERY_MS, SHARE * (at - began)) || (read ?? of) === 0) return;
+    printedAt = at;
+    const status = isReading
       ? `read ${Math.floor(100 * read)} %`
       : `checked ${count(done)} of ${count(of)} keys`;
-    const left = leftText(msLeft(read ?? done / of, 1, at - began));
-    tell(left === undefined ? far : `${far}, ${left}`);
+    const left = formatTimeLeft(msLeft(read ?? done / of, 1, at - began));
+    print(left === undefined ? status : `${status}, ${left}`);
   };
 }

@@ -2,10 +2,10 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { UserError } from '../base/user-error.ts';
-import { testFolder } from '../history/folder.case.ts';
+import { testDirectory } from '../history/folder.case.ts';
 import { FileChecker } from '../checkers/analyze/check-in-worker.ts';
 import {
-  algorithmNamed,
+  resolveAlgorithm,
   checkerFiles,
   checkerNames,
   consistencyModels,
@@ -13,8 +13,13 @@ import {
   keyAssumptions,
   modelAndCheckers,
 } from './check-flags.ts';
-import { memoryMb } from './memory-flag.ts';
-import { type CheckDocuments, documents, reportText, tally } from './check-report.ts';
+import { parseMemoryMb } from './memory-flag.ts';
+import {
+  type CheckDocuments,
+  combineDocuments,
+  reportText,
+  countVerdicts,
+} from './check-report.ts';
 import {
   type CheckOptions,
   checkArgument,
@@ -44,7 +49,7 @@ const MODEL = `export default {
   name: 'anything', init: 0, step: (s: number) => s, key: () => 0,
 };`;
 
-const dir = testFolder();
+const dir = testDirectory();
 const file = (name: string) => join(dir, name);
 const options = (more: Partial<CheckOptions> = {}): CheckOptions => ({
   store: dir,
@@ -76,7 +81,7 @@ describe('a history file', () => {
 
   test('that is invalid yields a document, evidence and text', async () => {
     const report = await checkArgument(file('STALE.jsonl'), options());
-    expect(documents([report])).toMatchObject({
+    expect(combineDocuments([report])).toMatchObject({
       file: file('STALE.jsonl'),
       valid: false,
       anomalies: [{ type: 'nonlinearizable', key: 1, operations: [0, 2] }],
@@ -99,11 +104,11 @@ describe('a history file', () => {
     const stale = await checkArgument(file('STALE.jsonl'), options());
     expect(good.document).toMatchObject({ valid: true, evidence: [], power: { found: 3 } });
     expect(torn.document.notes[0]).toMatch(/line 7 is truncated/);
-    expect(documents([good, stale])).toMatchObject({
+    expect(combineDocuments([good, stale])).toMatchObject({
       valid: false,
       results: [{ valid: true }, { valid: false }],
     });
-    expect(documents([good, torn])).toMatchObject({ valid: true });
+    expect(combineDocuments([good, torn])).toMatchObject({ valid: true });
   });
 
   test("that exceeds the time limit is unknown, with the search's progress", async () => {
@@ -149,16 +154,16 @@ describe('a history file', () => {
 
 describe('a checker from a file', () => {
   test('runs with or without the built-in checkers, and gives unknown if it throws', async () => {
-    const judge = (name: string, body: string) =>
+    const runCheck = (name: string, body: string) =>
       writeFile(
         file(name),
         `export default { name: 'mine', check(history: { events: unknown[] }) { ${body} } };`,
       );
-    await judge(
+    await runCheck(
       'strict.ts',
       `return { valid: false, checker: 'mine', operations: 1, keys: 1, anomalies: [{ type: 'odd', why: 'x', operations: [0] }] };`,
     );
-    await judge('broken.ts', `throw new Error('oh');`);
+    await runCheck('broken.ts', `throw new Error('oh');`);
     const check = async (ownCheckers: string[], checkers?: string[]) =>
       (await checkArgument(file('GOOD.jsonl'), options({ ownCheckers, request: { checkers } })))
         .document;
@@ -223,7 +228,7 @@ describe('flags', () => {
   test("accepts checker files and Knossos's algorithm names", () => {
     expect(checkerFiles(['linearizable,./mine.ts', 'b.js'])).toEqual(['./mine.ts', 'b.js']);
     expect(checkerNames(['linearizable,./mine.ts'])).toEqual(['linearizable']);
-    expect(['linear', 'competition', 'wgl'].map((n) => algorithmNamed(n as 'wgl'))).toEqual([
+    expect(['linear', 'competition', 'wgl'].map((n) => resolveAlgorithm(n as 'wgl'))).toEqual([
       'frontier',
       'auto',
       'wgl',
@@ -231,12 +236,15 @@ describe('flags', () => {
   });
 
   test('parses --memory', () => {
-    expect([memoryMb('8g'), memoryMb('512m'), memoryMb('64'), memoryMb('1GB')]).toEqual([
-      8192, 512, 64, 1024,
-    ]);
-    expect(memoryMb(undefined)).toBeGreaterThan(16);
-    expect(() => memoryMb('much')).toThrow('expected a size of at least 16m');
-    expect(() => memoryMb('2m')).toThrow('expected a size of at least 16m');
+    expect([
+      parseMemoryMb('8g'),
+      parseMemoryMb('512m'),
+      parseMemoryMb('64'),
+      parseMemoryMb('1GB'),
+    ]).toEqual([8192, 512, 64, 1024]);
+    expect(parseMemoryMb(undefined)).toBeGreaterThan(16);
+    expect(() => parseMemoryMb('much')).toThrow('expected a size of at least 16m');
+    expect(() => parseMemoryMb('2m')).toThrow('expected a size of at least 16m');
   });
 
   test('parses --init', () => {
@@ -297,7 +305,7 @@ test('checks many histories in parallel and in order, despite an unreadable one'
     'STALE.jsonl',
   ];
   const found = await all(names);
-  const document = documents(found) as CheckDocuments;
+  const document = combineDocuments(found) as CheckDocuments;
   expect(document.results.map((each) => each.file)).toEqual(names.map(file));
   const alone = names.map(async (name) => {
     if (name === 'odd.jsonl') return undefined;
@@ -309,9 +317,11 @@ test('checks many histories in parallel and in order, despite an unreadable one'
   expect(document.results[2]).toMatchObject({
     error: { message: expect.stringMatching(/odd\.jsonl.*dance/) },
   });
-  expect(documents(await all(['GOOD.jsonl', 'odd.jsonl']))).toMatchObject({ valid: 'unknown' });
+  expect(combineDocuments(await all(['GOOD.jsonl', 'odd.jsonl']))).toMatchObject({
+    valid: 'unknown',
+  });
   await expect(all(['odd.jsonl'])).rejects.toThrow('dance');
-  expect(tally(found)).toBe('6 histories: 3 valid, 2 invalid, 1 not read');
+  expect(countVerdicts(found)).toBe('6 histories: 3 valid, 2 invalid, 1 not read');
 });
 
 test('distinguishes files with the same name by their directory', async () => {
@@ -320,11 +330,11 @@ test('distinguishes files with the same name by their directory', async () => {
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, '{:process 0, :type :ok, :f :read}');
   }
-  const said: string[] = [];
+  const output: string[] = [];
   for await (const found of checkArguments(paths, options()))
-    said.push('error' in found ? found.error.message : '');
+    output.push('error' in found ? found.error.message : '');
   for (const [i, path] of paths.entries())
-    expect(said[i]).toContain(`${path}, line 1: an "ok" for process 0`);
+    expect(output[i]).toContain(`${path}, line 1: an "ok" for process 0`);
 });
 
 test('suggested commands keep the typed flags and list a raised limit once', async () => {
@@ -341,8 +351,8 @@ test('notes the choices that a flag or a default made', async () => {
   expect(await notes('PHANTOM.jsonl', {})).toContain('initial value: absent');
   expect(await notes('STALE.jsonl', {})).not.toContain('initial value:');
   expect(await notes('STALE.jsonl', { initial: 7 })).toContain('initial value: 7 (--init)');
-  const asked = await notes('GOOD.jsonl', { nilRead: 'unset', failedCas: 'observed' });
-  expect(asked).toMatch(/nil-read: unset .*failed-cas: observed/);
+  const requested = await notes('GOOD.jsonl', { nilRead: 'unset', failedCas: 'observed' });
+  expect(requested).toMatch(/nil-read: unset .*failed-cas: observed/);
 });
 
 test('rejects consistency models for a history without transactions', async () => {
@@ -365,10 +375,10 @@ test.each([
 });
 
 test('escapes terminal control characters in names from a history', async () => {
-  const told = { process: '\u001B[2Jc', f: 'read', key: '\u001B]0;title\u0007' };
+  const reported = { process: '\u001B[2Jc', f: 'read', key: '\u001B]0;title\u0007' };
   const events = [
-    { ...told, type: 'invoke' },
-    { ...told, type: 'ok', value: 5 },
+    { ...reported, type: 'invoke' },
+    { ...reported, type: 'ok', value: 5 },
   ];
   await writeFile(file('steering.jsonl'), events.map((e) => JSON.stringify(e)).join('\n'));
   const report = await checkArgument(file('steering.jsonl'), options());

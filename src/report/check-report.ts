@@ -3,9 +3,9 @@ import { count, plural } from '../base/figures.ts';
 import { type Verdict, worst } from '../checkers/verdict.ts';
 import {
   type FileReport,
-  isRead,
-  shownPath,
-  type Unread,
+  isFileReport,
+  displayPath,
+  type FileFailure,
 } from '../checkers/analyze/check-argument.ts';
 import type { CheckDocument } from '../checkers/analyze/check-document.ts';
 import type { Line } from './text.ts';
@@ -24,17 +24,17 @@ export interface CheckDocuments {
 }
 
 /** Returns the document of a single history, or a combined one for several. */
-export function documents(
-  reports: readonly (FileReport | Unread)[],
+export function combineDocuments(
+  reports: readonly (FileReport | FileFailure)[],
 ): CheckDocument | CheckDocuments {
   const [only] = reports;
-  if (only !== undefined && reports.length === 1 && isRead(only)) return only.document;
-  const judged = reports.filter(isRead);
-  const valid = worst(judged.map(({ checked }) => checked.verdict));
+  if (only !== undefined && reports.length === 1 && isFileReport(only)) return only.document;
+  const readable = reports.filter(isFileReport);
+  const valid = worst(readable.map(({ checked }) => checked.verdict));
   return {
-    valid: valid === true && judged.length < reports.length ? 'unknown' : valid,
+    valid: valid === true && readable.length < reports.length ? 'unknown' : valid,
     results: reports.map((report) =>
-      isRead(report)
+      isFileReport(report)
         ? report.document
         : {
             file: report.file,
@@ -45,17 +45,17 @@ export function documents(
 }
 
 /** Counts the verdicts, as in `6 histories: 3 valid, 2 invalid, 1 not read`. */
-export function tally(reports: readonly (FileReport | Unread)[]): string {
+export function countVerdicts(reports: readonly (FileReport | FileFailure)[]): string {
   const of = (valid: Verdict['valid']): number =>
-    reports.filter((report) => isRead(report) && report.document.valid === valid).length;
+    reports.filter((report) => isFileReport(report) && report.document.valid === valid).length;
   const counts: [number, string][] = [
     [of(true), 'valid'],
     [of(false), 'invalid'],
     [of('unknown'), 'unknown'],
-    [reports.filter((report) => !isRead(report)).length, 'not read'],
+    [reports.filter((report) => !isFileReport(report)).length, 'not read'],
   ];
-  const told = counts.flatMap(([n, what]) => (n > 0 ? [`${count(n)} ${what}`] : []));
-  return `${plural(reports.length, 'history', 'histories')}: ${told.join(', ')}`;
+  const parts = counts.flatMap(([n, what]) => (n > 0 ? [`${count(n)} ${what}`] : []));
+  return `${plural(reports.length, 'history', 'histories')}: ${parts.join(', ')}`;
 }
 
 export function reportText(
@@ -71,8 +71,8 @@ export function reportText(
       checked.declined === undefined ? 'used' : `not used: ${checked.declined}`,
     ]);
   if (tryLine !== undefined) more.push(['try', tryLine]);
-  more.push(['file', located.pipe ?? shownPath(located.history)]);
-  if (page !== undefined) more.push(['report', shownPath(page)]);
-  if (drawings !== undefined) more.push(['charts', `${shownPath(drawings)}/`]);
+  more.push(['file', located.pipe ?? displayPath(located.history)]);
+  if (page !== undefined) more.push(['report', displayPath(page)]);
+  if (drawings !== undefined) more.push(['charts', `${displayPath(drawings)}/`]);
   return verdictText({ verdict, history: shown, more, color, verbose });
 }

@@ -2,11 +2,11 @@ import { link, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from 'vitest';
-import { testFolder } from '../history/folder.case.ts';
+import { testDirectory } from '../history/folder.case.ts';
 import { checkJob } from '../checkers/analyze/check-job.ts';
 import { convertHistory } from './convert-history.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 const file = (name: string) => join(dir, name);
 beforeAll(async () => {
   await writeFile(
@@ -119,10 +119,10 @@ test('keeps the meaning of nil reads, or suggests the flag for it', async () => 
   await convertHistory(file('silent.edn'), file('silent.jsonl'), { store: dir });
   expect(await verdictOf(file('silent.jsonl'))).toBe(true);
   expect(await verdictOf(file('silent.jsonl'), 'unset')).toBe(false);
-  const told = JSON.stringify({ process: 0, type: 'invoke', f: 'write', value: 1 });
+  const noted = JSON.stringify({ process: 0, type: 'invoke', f: 'write', value: 1 });
   const read = JSON.stringify({ process: 0, type: 'invoke', f: 'read', value: null });
   const both = (event: string): string[] => [event, event.replace('invoke', 'ok')];
-  await writeFile(file('absent.jsonl'), [...both(told), ...both(read)].join('\n'));
+  await writeFile(file('absent.jsonl'), [...both(noted), ...both(read)].join('\n'));
   const { notes } = await convertHistory(file('absent.jsonl'), file('absent.edn'), { store: dir });
   expect(notes).toContainEqual(expect.stringContaining('--nil-read unset'));
 });

@@ -1,22 +1,22 @@
 /** Converts a history into the format of another tool. */
 import { statSync } from 'node:fs';
-import { checksOf } from '../checkers/check-names.ts';
+import { requestedCheckers } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/models/infer.ts';
-import { shellWord } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-word.ts';
 import { UserError } from '../base/user-error.ts';
-import { type Meant, asMeant } from '../history/normalize/as-meant.ts';
+import { type NormalizedHistory, normalizeHistory } from '../history/normalize/as-meant.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
-import { columnMap } from '../history/formats/fields.ts';
-import { type WrittenFormat, writtenHistory } from '../history/formats/write-history.ts';
+import { parseColumnMap } from '../history/formats/fields.ts';
+import { type OutputFormat, serializeHistory } from '../history/formats/write-history.ts';
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
-import { writeWhole } from '../history/write-whole.ts';
-import { inPlainWords } from '../checkers/analyze/check-events.ts';
+import { writeAtomically } from '../history/write-whole.ts';
+import { normalizeOperations } from '../checkers/analyze/check-events.ts';
 
-export interface Converted {
+export interface ConversionResult {
   readonly file: string;
   readonly out: string;
-  readonly format: WrittenFormat;
+  readonly format: OutputFormat;
   readonly events: number;
   readonly notes: readonly string[];
 }
@@ -30,13 +30,13 @@ export async function convertHistory(
     store,
     map,
   }: {
-    readonly to?: WrittenFormat | undefined;
+    readonly to?: OutputFormat | undefined;
     readonly store: string;
     /** The argument of `--map`. */
     readonly map?: string | undefined;
   },
-): Promise<Converted> {
-  const format = to ?? formatOf(out);
+): Promise<ConversionResult> {
+  const format = to ?? inferFormat(out);
   const located = await locate(history, store);
   if (isSameFile(located.history, out))
     throw new UserError(
@@ -44,21 +44,23 @@ export async function convertHistory(
       'Choose another output file.',
     );
   const read = await readHistory(located.history, {
-    map: map === undefined ? undefined : columnMap(map),
+    map: map === undefined ? undefined : parseColumnMap(map),
   });
-  const meant = read.headed ? undefined : asMeant(read);
-  const split = meant === undefined ? read.history : asJudged(meant);
-  await writeWhole(out, writtenHistory(split, format));
+  const normalized = read.headed ? undefined : normalizeHistory(read);
+  const split = normalized === undefined ? read.history : toNativeForm(normalized);
+  await writeAtomically(out, serializeHistory(split, format));
   const notes =
-    format === 'jsonl' ? read.notes : [...read.notes, ...lostIn(out, split, meant ?? read)];
+    format === 'jsonl'
+      ? read.notes
+      : [...read.notes, ...noteLostSettings(out, split, normalized ?? read)];
   return { file: located.history, out, format, events: split.events.length, notes };
 }
 
 /** The native format uses the models' operation names, and numbers rather than numeric strings. */
-function asJudged({ history: given, nilRead }: Meant): History {
-  const { history } = inPlainWords(given);
-  const silent = nilRead === 'any' && history.events.some(isNilRead);
-  return silent ? { ...history, header: { ...history.header, nilRead } } : history;
+function toNativeForm({ history: given, nilRead }: NormalizedHistory): History {
+  const { history } = normalizeOperations(given);
+  const ignoresNilReads = nilRead === 'any' && history.events.some(isNilRead);
+  return ignoresNilReads ? { ...history, header: { ...history.header, nilRead } } : history;
 }
 
 function isNilRead({ f, type, value }: HistoryEvent): boolean {
@@ -76,13 +78,13 @@ function isSameFile(one: string, other: string): boolean {
 /**
  * Returns a note with the flags that replace what other formats cannot store: the header and the meaning of nil reads.
  */
-function lostIn(
+function noteLostSettings(
   out: string,
   { header, events }: History,
-  { nilRead }: Pick<Meant, 'nilRead'>,
+  { nilRead }: Pick<NormalizedHistory, 'nilRead'>,
 ): string[] {
   const { initial = null, consistencyModels } = header;
-  const checks = checksOf(header);
+  const checks = requestedCheckers(header);
   const inferred = inferModel(events, undefined);
   const flags = {
     init: initial === null ? undefined : JSON.stringify(initial),
@@ -92,15 +94,15 @@ function lostIn(
     'consistency-models': consistencyModels?.join(','),
   };
   const typed = Object.entries(flags).flatMap(([name, value]) =>
-    value === undefined ? [] : `--${name} ${shellWord(value)}`,
+    value === undefined ? [] : `--${name} ${shellQuote(value)}`,
   );
-  const line = ['hermes check', shellWord(out), ...typed].join(' ');
+  const line = ['hermes check', shellQuote(out), ...typed].join(' ');
   return typed.length === 0
     ? []
     : [`${out} cannot store its check settings; check it with: ${line}`];
 }
 
-function formatOf(out: string): WrittenFormat {
+function inferFormat(out: string): OutputFormat {
   const name = out.replace(/\.gz$/, '');
   if (name.endsWith('.jsonl')) return 'jsonl';
   if (name.endsWith('.edn')) return 'edn';

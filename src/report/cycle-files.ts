@@ -5,10 +5,10 @@ import { fileError } from '../base/file-error.ts';
 import type { FileReport } from '../checkers/analyze/check-argument.ts';
 import { cycleFile } from './charts/cycle-figure.ts';
 import { besideHistory } from './html/read-report.ts';
-import { writeWhole } from '../history/write-whole.ts';
+import { writeAtomically } from '../history/write-whole.ts';
 
 /** Matches the names of the generated files. */
-const OURS = /^\d+-[\w-]+\.svg$/;
+const DIAGRAM_FILE = /^\d+-[\w-]+\.svg$/;
 
 /**
  * Writes `NAME.cycles/1-G0.svg` and so on, replacing those of an earlier check. Returns the directory, or undefined if
@@ -22,14 +22,15 @@ export async function writeCycles({ located, checked }: FileReport): Promise<str
     return text === undefined ? [] : [{ type: anomaly.type, text }];
   });
   if (drawings.length === 0) return undefined;
-  const folder = besideHistory(located.history, 'cycles', '');
+  const directory = besideHistory(located.history, 'cycles', '');
   try {
-    await mkdir(folder, { recursive: true });
-    for (const name of await readdir(folder)) if (OURS.test(name)) await rm(join(folder, name));
+    await mkdir(directory, { recursive: true });
+    for (const name of await readdir(directory))
+      if (DIAGRAM_FILE.test(name)) await rm(join(directory, name));
   } catch (error) {
-    throw fileError(folder, 'written', error);
+    throw fileError(directory, 'written', error);
   }
   for (const [i, { type, text }] of drawings.entries())
-    await writeWhole(join(folder, `${i + 1}-${type}.svg`), [text]);
-  return folder;
+    await writeAtomically(join(directory, `${i + 1}-${type}.svg`), [text]);
+  return directory;
 }

@@ -2,27 +2,30 @@
  * Draws a transactional anomaly as text: a row per process with its transactions in event order, and the dependency
  * cycle below.
  */
-import { type Box, type ShownCycle, shownCycle } from './charts/shown-cycle.ts';
+import { type Box, type CycleDiagram, buildCycleDiagram } from './charts/shown-cycle.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
-import { cut } from '../base/cut.ts';
+import { truncate } from '../base/cut.ts';
 import { COLUMNS } from './text.ts';
 
-const NAME = 14;
+const NAME_WIDTH = 14;
 
 /** Returns lines for an 80-column terminal, or none if the anomaly has no cycle. */
 export function cycleText(anomaly: Anomaly): string[] {
-  const shown = shownCycle(anomaly);
+  const shown = buildCycleDiagram(anomaly);
   if (shown === undefined || shown.arrows.length === 0) return [];
   const rows = shown.boxes.every(({ lines }) => lines.length === 0) ? [] : rowLines(shown);
   return [...rows, ...(rows.length > 0 ? [''] : []), ...chain(shown)];
 }
 
 /** Returns the process rows, or none if the events do not fit on a line. */
-function rowLines({ boxes }: ShownCycle): string[] {
+function rowLines({ boxes }: CycleDiagram): string[] {
   const events = [...new Set(boxes.flatMap(({ from, to }) => [from, to ?? Infinity]))].toSorted(
     (a, b) => a - b,
   );
-  const step = Math.min(10, Math.floor((COLUMNS - NAME - 4) / Math.max(1, events.length - 1)));
+  const step = Math.min(
+    10,
+    Math.floor((COLUMNS - NAME_WIDTH - 4) / Math.max(1, events.length - 1)),
+  );
   const longest = Math.max(...boxes.map(({ name }) => name.length));
   if (step < longest + 2) return [];
   const column = (event: number): number => step * events.indexOf(event);
@@ -31,9 +34,10 @@ function rowLines({ boxes }: ShownCycle): string[] {
   return [...first]
     .toSorted((a, b) => a[1] - b[1])
     .map(([row]) => {
-      const own = boxes.filter((box) => box.row === row).toSorted((a, b) => a.from - b.from);
-      let line = `  ${cut(row, NAME - 2).padEnd(NAME)}`;
-      for (const box of own) line = line.padEnd(NAME + 2 + column(box.from)) + bar(box, column);
+      const rowBoxes = boxes.filter((box) => box.row === row).toSorted((a, b) => a.from - b.from);
+      let line = `  ${truncate(row, NAME_WIDTH - 2).padEnd(NAME_WIDTH)}`;
+      for (const box of rowBoxes)
+        line = line.padEnd(NAME_WIDTH + 2 + column(box.from)) + bar(box, column);
       return line;
     });
 }
@@ -45,7 +49,7 @@ function bar({ name, from, to, fate }: Box, column: (event: number) => number): 
 }
 
 /** Formats the cycle as `T1 ──rw 3──▶ T2 ──wr 5──▶ T1`, wrapped as needed. */
-function chain({ boxes, arrows }: ShownCycle): string[] {
+function chain({ boxes, arrows }: CycleDiagram): string[] {
   const lines: string[] = [];
   let line = '';
   let at = -1;

@@ -9,14 +9,14 @@ import { writeCycles } from './cycle-files.ts';
 import { writeCheckPage } from './html/read-report.ts';
 
 /** Returns the report with the written files. A failed write becomes a note and does not affect the verdict. */
-export async function withDrawings(report: FileReport): Promise<FileReport> {
+export async function writeReportFiles(report: FileReport): Promise<FileReport> {
   const notes = [...report.document.notes];
-  const told = (error: unknown): undefined => {
+  const noteError = (error: unknown): undefined => {
     if (!(error instanceof UserError)) throw error;
     notes.push(error.message);
   };
-  const page = await writeCheckPage(report).catch(told);
-  const drawings = await writeCycles(report).catch(told);
+  const page = await writeCheckPage(report).catch(noteError);
+  const drawings = await writeCycles(report).catch(noteError);
   const files = { ...report.document.files, ...given({ page, drawings }) };
   return { ...report, page, drawings, document: { ...report.document, notes, files } };
 }

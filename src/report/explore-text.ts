@@ -1,11 +1,11 @@
 /** Formats the result of an exploration: the verdict, the statistics and any counterexample. */
 import { count, duration, plural } from '../base/figures.ts';
 import { drawText } from '../base/diagram/draw-text.ts';
-import type { Counterexample, Explored } from '../kv/explore/explore.ts';
+import type { Counterexample, ExploreResult } from '../kv/explore/explore.ts';
 import type { Search } from '../kv/explore/search.ts';
 import { type Line, labelled, painter, wantsColor } from './text.ts';
 
-export interface AskedToExplore {
+export interface ExploreContext {
   /** A description of what was explored. */
   readonly about: string;
   /** The command that repeats the exploration. */
@@ -13,7 +13,7 @@ export interface AskedToExplore {
 }
 
 /** Returns the whole text, ending with a line break. */
-export function exploreText(explored: Explored, { about, again }: AskedToExplore): string {
+export function exploreText(explored: ExploreResult, { about, again }: ExploreContext): string {
   const { counterexample, search } = explored;
   const lines: Line[] = [
     ['explored', about],
@@ -28,15 +28,15 @@ export function exploreText(explored: Explored, { about, again }: AskedToExplore
   return [verdictLine(explored), ...lines.flatMap(labelled), ...drawn, ''].join('\n');
 }
 
-function verdictLine({ valid, end, search, counterexample }: Explored): string {
+function verdictLine({ valid, end, search, counterexample }: ExploreResult): string {
   const paint = painter(wantsColor(process.stdout, process.env));
   if (counterexample !== undefined) {
     const { name, message } = counterexample.violation;
     return `${paint('red', '✘ invalid')}   ${name}: ${message}`;
   }
   if (valid === true) {
-    const kept = 'every state satisfies all checked properties';
-    return `${paint('green', '✔ valid')}   ${kept} (${count(search.distinct)})`;
+    const summary = 'every state satisfies all checked properties';
+    return `${paint('green', '✔ valid')}   ${summary} (${count(search.distinct)})`;
   }
   const why = end.type === 'limit' ? LIMITS[end.limit] : 'it was interrupted';
   return `${paint('yellow', '? unknown')}   no violation was found, but ${why}`;
@@ -49,7 +49,7 @@ const LIMITS = {
   walks: 'random walks are not exhaustive',
 } as const;
 
-function advice({ end }: Explored): string {
+function advice({ end }: ExploreResult): string {
   if (end.type !== 'limit') return 'letting it finish';
   if (end.limit === 'walks') return '--order bfs, which visits every state';
   if (end.limit === 'bytes') return 'a larger --memory, or a smaller configuration';
@@ -61,7 +61,7 @@ function statesText(search: Search): string {
   return `${count(search.distinct)} distinct of ${count(search.generated)} generated${walks}, up to ${plural(search.depth, 'step')} from the start`;
 }
 
-function rateText({ search, seconds }: Explored): string {
+function rateText({ search, seconds }: ExploreResult): string {
   const rate = count(Math.round(search.generated / Math.max(seconds, 1e-3)));
   const bytes = Math.round(search.bytes / search.distinct);
   return `${duration(seconds * 1000)}, ${rate} states/s, ${bytes} bytes per distinct state`;
@@ -79,7 +79,7 @@ function diagram({ events, violation }: Counterexample): string {
 }
 
 /** Returns the `--json` document. */
-export function exploreDocument(explored: Explored, { about, again }: AskedToExplore): object {
+export function exploreDocument(explored: ExploreResult, { about, again }: ExploreContext): object {
   const { search, seconds, valid, end, counterexample } = explored;
   return {
     valid,

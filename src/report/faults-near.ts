@@ -2,7 +2,7 @@
 import type { History, NemesisEvent } from '../history/event.ts';
 import { asFaults } from '../history/foreign-faults.ts';
 import type { NodeName } from '../base/operation.ts';
-import { faultText } from '../harness/nemesis/fault-text.ts';
+import { formatFault } from '../harness/nemesis/fault-text.ts';
 
 interface Span {
   readonly kind: string;
@@ -14,7 +14,7 @@ interface Span {
 
 /** A fault counts as near if it is within this distance of an operation. */
 const NEAR_NS = 500e6;
-const SHOWN = 3;
+const MAX_FAULTS = 3;
 
 /** Describes up to three faults near the given times (in nanoseconds), nearest first. */
 export function faultsNear(history: History, times: readonly number[]): string[] {
@@ -25,16 +25,16 @@ export function faultsNear(history: History, times: readonly number[]): string[]
       ...times.map((t) => (t < span.from ? span.from - t : Math.max(0, t - (span.to ?? t)))),
     );
   const nemesis = asFaults(history.nemesis);
-  const nodes = nodesOf({ ...history, nemesis });
+  const nodes = listNodes({ ...history, nemesis });
   return spans(nemesis)
     .map((span) => ({ span, away: distance(span) }))
-    .filter(({ away }) => away <= NEAR_NS)
+    .filter(({ away: distanceNs }) => distanceNs <= NEAR_NS)
     .toSorted((x, y) => x.away - y.away)
-    .slice(0, SHOWN)
-    .map(({ span }) => described(span, nodes));
+    .slice(0, MAX_FAULTS)
+    .map(({ span }) => describeSpan(span, nodes));
 }
 
-function nodesOf({ header, nemesis }: History): readonly NodeName[] {
+function listNodes({ header, nemesis }: History): readonly NodeName[] {
   const { nodes } = header as { readonly nodes?: readonly NodeName[] };
   return nodes ?? [...new Set(nemesis.flatMap(({ value }) => value.links.flat()))];
 }
@@ -52,14 +52,14 @@ function spans(events: readonly NemesisEvent[]): Span[] {
   return all;
 }
 
-function described({ kind, value, from, to }: Span, among: readonly NodeName[]): string {
+function describeSpan({ kind, value, from, to }: Span, among: readonly NodeName[]): string {
   const { nodes, links, shape = '', params = {} } = value;
-  const what = { kind, shape, params, nodes, links } as Parameters<typeof faultText>[0];
-  const until = to === undefined ? 'on' : `to ${seconds(to)}`;
-  return `${faultText(what, among)} from ${seconds(from)} ${until}`;
+  const what = { kind, shape, params, nodes, links } as Parameters<typeof formatFault>[0];
+  const until = to === undefined ? 'on' : `to ${formatMs(to)}`;
+  return `${formatFault(what, among)} from ${formatMs(from)} ${until}`;
 }
 
 /** Formats a time in milliseconds, as the timeline does. */
-function seconds(ns: number): string {
+function formatMs(ns: number): string {
   return (ns / 1e6).toFixed(3);
 }

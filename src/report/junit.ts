@@ -1,6 +1,6 @@
 /** Formats runs as JUnit XML for CI systems. */
 import type { RunOutcome } from '../harness/runner/results.ts';
-import { xmlText } from '../base/xml-text.ts';
+import { escapeXml } from '../base/xml-text.ts';
 
 /** Each run is a test case. An invalid run is a failure, and an unknown one is an error. */
 export function junitXml(runs: readonly RunOutcome[]): string {
@@ -20,7 +20,7 @@ export function junitXml(runs: readonly RunOutcome[]): string {
 }
 
 function testCase(run: RunOutcome): string[] {
-  const head = `    <testcase classname="${xmlText(`${run.system}.${run.workload}`)}" name="${xmlText(`seed ${run.seed}`)}" time="${(run.durationMs / 1000).toFixed(3)}"`;
+  const head = `    <testcase classname="${escapeXml(`${run.system}.${run.workload}`)}" name="${escapeXml(`seed ${run.seed}`)}" time="${(run.durationMs / 1000).toFixed(3)}"`;
   const body = outcome(run);
   return body === undefined ? [`${head}/>`] : [`${head}>`, body, '    </testcase>'];
 }
@@ -29,11 +29,11 @@ function outcome(run: RunOutcome): string | undefined {
   if (run.valid === true) return undefined;
   const again = `repeat: ${run.again}`;
   if (run.valid === 'unknown') {
-    return `      <error type="${xmlText(run.reason ?? 'unknown')}" message="${xmlText(run.why ?? '')}">${xmlText(again)}</error>`;
+    return `      <error type="${escapeXml(run.reason ?? 'unknown')}" message="${escapeXml(run.why ?? '')}">${escapeXml(again)}</error>`;
   }
   const [first] = run.anomalies;
   const all = run.anomalies.map(
     ({ type, key, why }) => `${type}${key === undefined ? '' : ` (key ${key})`}: ${why}`,
   );
-  return `      <failure type="${xmlText(first?.type ?? 'invalid')}" message="${xmlText(first?.why ?? '')}">${xmlText([...all, again].join('\n'))}</failure>`;
+  return `      <failure type="${escapeXml(first?.type ?? 'invalid')}" message="${escapeXml(first?.why ?? '')}">${escapeXml([...all, again].join('\n'))}</failure>`;
 }

@@ -1,27 +1,30 @@
 /** Formats the table of `hermes runs`. */
-import { cut } from '../base/cut.ts';
+import { truncate } from '../base/cut.ts';
 import { plural } from '../base/figures.ts';
-import type { KeptRun } from '../kv/replay/kept-runs.ts';
+import type { StoredRunSummary } from '../kv/replay/kept-runs.ts';
 import { aligned } from './text.ts';
-import { signOf } from './verdict-sign.ts';
+import { verdictSign } from './verdict-sign.ts';
 
 /** Returns a line per run, truncated to `columns` if that is given. */
-export function keptRows(runs: readonly KeptRun[], columns: number | undefined): string[] {
+export function formatRunRows(
+  runs: readonly StoredRunSummary[],
+  columns: number | undefined,
+): string[] {
   const rows = runs.map((run) => [
-    run.goesOn ? '… running' : signOf(run.valid).word,
+    run.goesOn ? '… running' : verdictSign(run.valid).word,
     dayAndTime(run.startedAt),
     run.workload,
     `seed ${run.seed ?? '?'}`,
-    size(run.bytes),
+    formatBytes(run.bytes),
     run.what,
   ]);
-  return aligned(rows, [4]).map((line) => cut(line, columns || Infinity));
+  return aligned(rows, [4]).map((line) => truncate(line, columns || Infinity));
 }
 
 /** Formats a total such as `12 runs in histories, 48 MB`. */
-export function keptSum(runs: readonly KeptRun[], store: string): string {
+export function formatRunTotal(runs: readonly StoredRunSummary[], store: string): string {
   const bytes = runs.reduce((sum, run) => sum + run.bytes, 0);
-  return `${plural(runs.length, 'run')} in ${store}, ${size(bytes)}`;
+  return `${plural(runs.length, 'run')} in ${store}, ${formatBytes(bytes)}`;
 }
 
 /** Formats a time as `22 Dec 20:13`, in UTC like the directory names. For another year, the year replaces the time. */
@@ -38,7 +41,7 @@ export function dayAndTime(iso: string): string {
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
 /** Formats a size such as `48 MB`. */
-export function size(bytes: number): string {
+export function formatBytes(bytes: number): string {
   if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
   return bytes < 1e9
     ? `${Number((bytes / 1e6).toPrecision(3))} MB`

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { checkHistory } from '../checkers/check.ts';
-import { historyOf } from '../checkers/history.case.ts';
-import { figureTexts } from './property-text.ts';
+import { parseTestHistory } from '../checkers/history.case.ts';
+import { formatMetrics } from './property-text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 
 const ADDED = `
   0 invoke append 1
   0 ok append 1 result=1
   1 invoke read`;
-const GOOD = historyOf(`${ADDED}\n1 ok read [1]`);
-const LOST = historyOf(`${ADDED}\n1 ok read []`);
+const GOOD = parseTestHistory(`${ADDED}\n1 ok read [1]`);
+const LOST = parseTestHistory(`${ADDED}\n1 ok read []`);
 
 test('a pass of properties alone does not claim linearizability', () => {
   const verdict = checkHistory(GOOD, { checkers: ['set', 'set-full'] });
@@ -38,14 +38,14 @@ test('shows an anomaly with its operations and metrics', () => {
 });
 
 test('formats metrics with their units', () => {
-  const figures = {
+  const metrics = {
     okPercent: 66.6,
     stableMsP50: 2,
     stableMsMax: 1250,
     'read p99Ms': 0.5,
     neverRead: 1200,
   };
-  expect(figureTexts(figures)).toEqual([
+  expect(formatMetrics(metrics)).toEqual([
     'ok 66.6 %',
     'stable p50 2 ms max 1.25 s',
     'read p99 0.5 ms',

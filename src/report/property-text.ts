@@ -2,14 +2,14 @@
 import { count, duration, plural } from '../base/figures.ts';
 import type { PropertyResult } from '../checkers/verdict.ts';
 import type { Line } from './text.ts';
-import { signOf } from './verdict-sign.ts';
+import { verdictSign } from './verdict-sign.ts';
 
 /** Returns a line per property, with its name and metrics. */
 export function propertyLines(properties: readonly PropertyResult[] = []): Line[] {
   return properties.map(({ name, valid, figures }) => {
-    const numbers = figureTexts(figures);
+    const numbers = formatMetrics(figures);
     const counted = numbers.length === 0 ? '' : `: ${numbers.join(', ')}`;
-    return ['property', `${signOf(valid).sign} ${name}${counted}`];
+    return ['property', `${verdictSign(valid).sign} ${name}${counted}`];
   });
 }
 
@@ -17,12 +17,14 @@ export function propertyLines(properties: readonly PropertyResult[] = []): Line[
  * Formats metrics as `lost 3`, `ok 66.7 %` or `stable p50 1 ms p99 12.5 ms`. Adjacent metrics with the same first word
  * are joined.
  */
-export function figureTexts(figures: PropertyResult['figures']): string[] {
+export function formatMetrics(figures: PropertyResult['figures']): string[] {
   const texts: string[] = [];
   let last: string | undefined;
   for (const [what, n] of Object.entries(figures)) {
-    const [first = '', ...rest] = words(what.replace(/Percent$|Ms(?=[A-Z]|$)/, '')).split(' ');
-    const number = figureText(what, n);
+    const [first = '', ...rest] = splitCamelCase(what.replace(/Percent$|Ms(?=[A-Z]|$)/, '')).split(
+      ' ',
+    );
+    const number = formatMetric(what, n);
     if (rest.length > 0 && first === last) texts.push(`${texts.pop()} ${rest.join(' ')} ${number}`);
     else texts.push([first, ...rest, number].join(' '));
     last = rest.length > 0 ? first : undefined;
@@ -30,14 +32,14 @@ export function figureTexts(figures: PropertyResult['figures']): string[] {
   return texts;
 }
 
-function figureText(what: string, n: number): string {
+function formatMetric(what: string, n: number): string {
   if (what.endsWith('Percent')) return `${n} %`;
   if (/Ms(?:[A-Z]|$)/.test(what)) return duration(n);
   return Number.isInteger(n) ? count(n) : String(n);
 }
 
 /** Describes a valid verdict for which only properties were checked. */
-export function propertiesPraise(
+export function describeValidProperties(
   properties: readonly PropertyResult[],
   operations: number,
   keys: number,
@@ -47,6 +49,6 @@ export function propertiesPraise(
 }
 
 /** Converts `framesLost` to `frames lost`. */
-export function words(name: string): string {
+export function splitCamelCase(name: string): string {
   return name.replaceAll(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`);
 }

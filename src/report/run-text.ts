@@ -3,8 +3,8 @@ import { relative } from 'node:path';
 import { count, duration, plural } from '../base/figures.ts';
 import type { FuzzResult } from '../harness/runner/fuzz-run.ts';
 import type { Results } from '../harness/runner/results.ts';
-import type { KindService } from '../harness/runner/service.ts';
-import { judgedLateText, seenText } from './seen-text.ts';
+import type { KindAvailability } from '../harness/runner/service.ts';
+import { describeDeferred, describeOnlineViolation } from './seen-text.ts';
 import { aligned, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 
@@ -44,13 +44,13 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ...labelRows('operations', verbose ? latencyTable(results) : outcomeTable(results)),
     ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
-    ['detected', seenText(results)],
+    ['detected', describeOnlineViolation(results)],
     ...labelRows('faults', verbose ? faultTable(results) : summarizeFaults(results)),
     ...labelRows(
       'skipped',
       results.skipped.map(({ kind, reason }) => `${kind}: ${reason}`),
     ),
-    ['outage', servedText(results)],
+    ['outage', describeOutage(results)],
     ...(verbose ? detailLines(results) : []),
     ['notes', results.notes.join('; ') || undefined],
     ['not removed', results.left.join('; ') || undefined],
@@ -148,7 +148,7 @@ function faultTable({ faultKinds }: Results): string[] {
   return aligned([['kind', 'effective', 'outage', 'median recovery'], ...rows], [1, 2]);
 }
 
-function describeRecovery(kind: KindService): string {
+function describeRecovery(kind: KindAvailability): string {
   const { recoveryMedianMs: median, recoveryWorstMs: worst, unrecovered } = kind;
   return [
     median !== null && duration(median),
@@ -160,7 +160,7 @@ function describeRecovery(kind: KindService): string {
 }
 
 /** Describes the longest time for which the clients of a running node got no response. */
-export function servedText({ service }: Results): string | undefined {
+export function describeOutage({ service }: Results): string | undefined {
   const { longestGapMs, longestGapNode } = service;
   return longestGapMs === 0
     ? undefined
@@ -188,7 +188,7 @@ function detailLines(results: Results): Line[] {
     ['executable', build && `${build.path} (sha256 ${build.sha256.slice(0, 12)}…)`],
     ['final write', finalWrite?.node ? `accepted by ${finalWrite.node}` : undefined],
     ['final reads', finalReads > 0 ? `${count(finalReads)}, every key on every node` : undefined],
-    ['deferred', judgedLateText(results)],
+    ['deferred', describeDeferred(results)],
     [
       'views',
       epochs === null || epochs.first === epochs.last

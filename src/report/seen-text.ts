@@ -3,7 +3,9 @@ import { duration } from '../base/figures.ts';
 import type { Results } from '../harness/runner/results.ts';
 
 /** Describes when and at which operation the first violation was detected, if there was one. */
-export function seenText({ seen }: Partial<Pick<Results, 'seen'>>): string | undefined {
+export function describeOnlineViolation({
+  seen,
+}: Partial<Pick<Results, 'seen'>>): string | undefined {
   if (seen === undefined || seen === null) return undefined;
   const { atMs, f, key, event, stopped } = seen;
   const what = `${f}${key === null ? '' : ` of key ${key}`} (event ${event})`;
@@ -12,7 +14,7 @@ export function seenText({ seen }: Partial<Pick<Results, 'seen'>>): string | und
 }
 
 /** Describes what the online check deferred. Results of older versions lack the field. */
-export function judgedLateText({
+export function describeDeferred({
   judgedLate = [],
 }: Partial<Pick<Results, 'judgedLate'>>): string | undefined {
   return judgedLate.join('; ') || undefined;

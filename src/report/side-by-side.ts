@@ -2,14 +2,14 @@
 import { count, duration } from '../base/figures.ts';
 import type { Results } from '../harness/runner/results.ts';
 import { aligned } from './text.ts';
-import { signOf } from './verdict-sign.ts';
+import { verdictSign } from './verdict-sign.ts';
 
 type Row = readonly [what: string, of: (results: Results) => string | undefined];
 
 const ROWS: readonly Row[] = [
   ['version', ({ build }) => build?.version],
   ['sha256', ({ build }) => build?.sha256.slice(0, 12)],
-  ['verdict', ({ valid }) => signOf(valid).word],
+  ['verdict', ({ valid }) => verdictSign(valid).word],
   [
     'anomalies',
     ({ anomalies }) => [...new Set(anomalies.map(({ type }) => type))].join(', ') || '-',

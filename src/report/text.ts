@@ -3,7 +3,7 @@
  */
 import { styleText } from 'node:util';
 import { fold, isCommand } from '../base/fold.ts';
-import { pasteable } from '../base/pasteable.ts';
+import { rewriteCommands } from '../base/pasteable.ts';
 import { wrap } from '../base/wrap.ts';
 import { COLUMNS } from './columns.ts';
 
@@ -39,7 +39,7 @@ export type Style = 'green' | 'red' | 'yellow' | 'dim' | 'bold';
 /** Formats `  label        text`, with wrapped lines aligned under the text. */
 export function labelled([label, text]: Line): string[] {
   const first = `  ${label}`.padEnd(INDENT - 1);
-  const shown = pasteable(text);
+  const shown = rewriteCommands(text);
   const lines = isCommand(shown)
     ? fold(shown, COLUMNS - INDENT).split('\n')
     : wrap(shown, COLUMNS - INDENT);

@@ -3,15 +3,15 @@
  * ends, and the one that no order explains is marked.
  */
 import type { HistoryEvent } from '../history/event.ts';
-import { naming, show } from '../checkers/linearizability/sentences.ts';
+import { describeOperation, formatValue } from '../checkers/linearizability/sentences.ts';
 import type { Call } from '../checkers/calls.ts';
-import { cut } from '../base/cut.ts';
+import { truncate } from '../base/cut.ts';
 import { COLUMNS } from './text.ts';
-import { answerText, clockOf } from './told.ts';
+import { formatResponse, chooseClock } from './told.ts';
 
-type Clock = ReturnType<typeof clockOf>;
+type Clock = ReturnType<typeof chooseClock>;
 
-export interface Drawn {
+export interface TimelineOperation {
   readonly call: Call;
   /** Whether the operation is indeterminate. No valid order exists whether or not it happened. */
   readonly optional: boolean;
@@ -19,18 +19,22 @@ export interface Drawn {
   readonly marked: boolean;
 }
 
-const TIME = 11;
+const TIME_WIDTH = 11;
 /** A narrower column would truncate most values. */
-const LEAST = 16;
+const MIN_COLUMN_WIDTH = 16;
 /** The width of `─┐` and the mark. */
-const ENDS = 5;
+const END_WIDTH = 5;
 
 /** Returns the drawing, or a plain list if there are too many processes for columns. */
-export function timeline(operations: readonly Drawn[]): string[] {
-  const clock = clockOf(operations.flatMap(({ call }) => [call.invoke, call.end ?? call.invoke]));
+export function timeline(operations: readonly TimelineOperation[]): string[] {
+  const clock = chooseClock(
+    operations.flatMap(({ call }) => [call.invoke, call.end ?? call.invoke]),
+  );
   const processes = [...new Set(operations.map(({ call }) => call.invoke.process))];
-  const width = Math.min(26, Math.floor((COLUMNS - TIME - 2) / processes.length));
-  return width < LEAST ? listed(operations, clock) : drawn(operations, processes, clock, width);
+  const width = Math.min(26, Math.floor((COLUMNS - TIME_WIDTH - 2) / processes.length));
+  return width < MIN_COLUMN_WIDTH
+    ? drawList(operations, clock)
+    : drawColumns(operations, processes, clock, width);
 }
 
 interface Row {
@@ -40,8 +44,8 @@ interface Row {
   readonly end: string;
 }
 
-function drawn(
-  operations: readonly Drawn[],
+function drawColumns(
+  operations: readonly TimelineOperation[],
   processes: readonly (number | string)[],
   clock: Clock,
   width: number,
@@ -50,41 +54,49 @@ function drawn(
   for (const { call, optional, marked } of operations) {
     const column = processes.indexOf(call.invoke.process);
     const dash = optional ? '┄' : '─';
-    rows.push({ event: call.invoke, column, text: naming(call), end: `${dash}┐` });
+    rows.push({ event: call.invoke, column, text: describeOperation(call), end: `${dash}┐` });
     if (call.end !== undefined) {
       const end = `${dash}┘${marked ? ' ✘' : ''}`;
-      rows.push({ event: call.end, column, text: answerText(call.invoke, call.end, shown), end });
+      rows.push({
+        event: call.end,
+        column,
+        text: formatResponse(call.invoke, call.end, shown),
+        end,
+      });
     }
   }
   const heads = processes.map((process) => {
     const node = operations.find(({ call }) => call.invoke.process === process)?.call.invoke.node;
-    return cut(`process ${process}${node === undefined ? '' : `, ${node}`}`, width - 1).padEnd(
+    return truncate(`process ${process}${node === undefined ? '' : `, ${node}`}`, width - 1).padEnd(
       width,
     );
   });
-  const room = Math.min(width - ENDS, Math.max(14, ...rows.map(({ text }) => text.length)));
+  const textWidth = Math.min(
+    width - END_WIDTH,
+    Math.max(14, ...rows.map(({ text }) => text.length)),
+  );
   return [
-    `${clock.unit.padStart(TIME)}  ${heads.join('')}`.trimEnd(),
+    `${clock.unit.padStart(TIME_WIDTH)}  ${heads.join('')}`.trimEnd(),
     ...rows
       .toSorted((x, y) => x.event.index - y.event.index)
       .map(({ event, column, text, end }) => {
-        const cell = cut(text, room).padEnd(room);
-        return `${clock.text(event).padStart(TIME)}  ${' '.repeat(column * width)}${cell} ${end}`;
+        const cell = truncate(text, textWidth).padEnd(textWidth);
+        return `${clock.text(event).padStart(TIME_WIDTH)}  ${' '.repeat(column * width)}${cell} ${end}`;
       }),
   ];
 }
 
-function listed(operations: readonly Drawn[], clock: Clock): string[] {
+function drawList(operations: readonly TimelineOperation[], clock: Clock): string[] {
   return operations.map(({ call, optional, marked }) => {
     const { invoke, end } = call;
     const time = `${clock.text(invoke)} to ${end === undefined ? 'the end' : clock.text(end)}`;
     const who = `process ${invoke.process}${invoke.node === undefined ? '' : `, ${invoke.node}`}`;
-    const what = `${naming(call)} → ${end === undefined ? 'unknown' : answerText(invoke, end, shown)}`;
-    return `${marked ? '✘' : optional ? '┄' : ' '} ${time.padEnd(24)} ${who.padEnd(15)} ${cut(what, 36)}`;
+    const what = `${describeOperation(call)} → ${end === undefined ? 'unknown' : formatResponse(invoke, end, shown)}`;
+    return `${marked ? '✘' : optional ? '┄' : ' '} ${time.padEnd(24)} ${who.padEnd(15)} ${truncate(what, 36)}`;
   });
 }
 
 function shown(value: HistoryEvent['value']): string {
   if (Array.isArray(value) && value.length > 3) return `[${value.length} elements]`;
-  return show(value);
+  return formatValue(value);
 }

@@ -3,55 +3,55 @@ import type { Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 
 /** The operations whose response is the value they found, which may be nil. */
-const ASKING = new Set(['read', 'get', 'dequeue', 'pop', 'txn']);
+const QUERIES = new Set(['read', 'get', 'dequeue', 'pop', 'txn']);
 
 /**
  * Returns the `value` that an ok operation read or the `result` of its update, or undefined for a bare acknowledgement.
  */
-function answerOf(
-  asked: HistoryEvent,
+function extractResponse(
+  invocation: HistoryEvent,
   end: HistoryEvent,
 ): { readonly value: Value } | { readonly result: Value } | undefined {
   if (end.result !== undefined) return { result: end.result };
-  if (ASKING.has(end.f)) return { value: end.value };
-  const changed = JSON.stringify(asked.value ?? null) !== JSON.stringify(end.value ?? null);
+  if (QUERIES.has(end.f)) return { value: end.value };
+  const changed = JSON.stringify(invocation.value ?? null) !== JSON.stringify(end.value ?? null);
   return changed ? { value: end.value } : undefined;
 }
 
 /** Summarizes a completion as `4`, `ok`, `found 7`, `failed` or `unknown`. */
-export function answerText(
-  asked: HistoryEvent,
+export function formatResponse(
+  invocation: HistoryEvent,
   end: HistoryEvent,
-  shown: (value: Value) => string,
+  formatValue: (value: Value) => string,
 ): string {
   if (end.type === 'fail')
-    return end.observed === undefined ? 'failed' : `found ${shown(end.observed)}`;
+    return end.observed === undefined ? 'failed' : `found ${formatValue(end.observed)}`;
   if (end.type !== 'ok') return 'unknown';
-  const answer = answerOf(asked, end);
-  if (answer === undefined) return 'ok';
-  return 'value' in answer ? shown(answer.value) : `ok ${shown(answer.result)}`;
+  const response = extractResponse(invocation, end);
+  if (response === undefined) return 'ok';
+  return 'value' in response ? formatValue(response.value) : `ok ${formatValue(response.result)}`;
 }
 
 /** Returns the milliseconds since the start of the run, or the event's index if the history has no times. */
-export function momentOf({ time, index }: HistoryEvent, timed: boolean): string {
+export function formatMoment({ time, index }: HistoryEvent, timed: boolean): string {
   return timed ? (time / 1e6).toFixed(3) : String(index);
 }
 
 /** Chooses the time unit for a few events. The times of a logical clock would be indistinguishable in milliseconds. */
-export function clockOf(events: readonly HistoryEvent[]): {
+export function chooseClock(events: readonly HistoryEvent[]): {
   readonly unit: 'ms' | 'ns' | 'event';
   readonly text: (event: HistoryEvent) => string;
 } {
   const timed = isTimed(events);
   const times = new Set(events.map(({ time }) => time));
-  const alike = new Set(events.map((event) => momentOf(event, timed))).size < times.size;
-  if (timed && alike && Math.max(...times) < SHORT)
+  const alike = new Set(events.map((event) => formatMoment(event, timed))).size < times.size;
+  if (timed && alike && Math.max(...times) < LOGICAL_LIMIT_NS)
     return { unit: 'ns', text: ({ time }) => String(time) };
-  return { unit: timed ? 'ms' : 'event', text: (event) => momentOf(event, timed) };
+  return { unit: timed ? 'ms' : 'event', text: (event) => formatMoment(event, timed) };
 }
 
 /** Times below this many nanoseconds are assumed to come from a logical clock. */
-const SHORT = 1e5;
+const LOGICAL_LIMIT_NS = 1e5;
 
 /** Some tools record only the order of events, without times. */
 function isTimed(events: readonly HistoryEvent[]): boolean {
@@ -60,5 +60,5 @@ function isTimed(events: readonly HistoryEvent[]): boolean {
 
 /** Whether the events can be drawn to scale. Missing or logical times would all fall in one place. */
 export function isToScale(events: readonly HistoryEvent[]): boolean {
-  return events.some(({ time }) => time >= SHORT);
+  return events.some(({ time }) => time >= LOGICAL_LIMIT_NS);
 }

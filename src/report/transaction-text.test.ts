@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { judgeModels } from '../checkers/elle/models.ts';
+import { summarizeRefuted } from '../checkers/elle/models.ts';
 import { modelLines } from './transaction-text.ts';
 
 const lines = (
@@ -10,15 +10,15 @@ const lines = (
   modelLines({
     asked,
     refuted,
-    ...judgeModels(anomalies),
+    ...summarizeRefuted(anomalies),
     incomplete: [],
     found: Object.fromEntries(anomalies.map((name) => [name, 1])),
   });
 
 test('lists the refuted models, the weakest ones, those implied, and those that remain', () => {
-  const told = lines(['lost-update'], ['serializable', 'read-committed'], ['serializable']);
-  const names = Object.fromEntries(told);
-  expect(told.map(([label]) => label)).toEqual([
+  const output = lines(['lost-update'], ['serializable', 'read-committed'], ['serializable']);
+  const names = Object.fromEntries(output);
+  expect(output.map(([label]) => label)).toEqual([
     'refuted',
     'not refuted',
     'weakest',

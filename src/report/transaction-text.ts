@@ -1,7 +1,7 @@
 /** Formats transactional anomalies, with a line per transaction and a sentence per dependency. */
 import { plural } from '../base/figures.ts';
 import { wrap } from '../base/wrap.ts';
-import { mainName, strongestKept } from '../checkers/elle/models.ts';
+import { canonicalName, strongestSatisfied } from '../checkers/elle/models.ts';
 import type { ShownTxn } from '../checkers/elle/txn-text.ts';
 import type { Anomaly, Consistency } from '../checkers/verdict.ts';
 import { cycleText } from './cycle-text.ts';
@@ -25,7 +25,7 @@ function listed<T>(x: unknown): readonly T[] {
 }
 
 /** Describes a valid verdict on transactions. */
-export function transactionsPraise(
+export function describeValidTransactions(
   { asked }: Consistency,
   operations: number,
   keys: number,
@@ -42,19 +42,20 @@ export function modelLines(consistency: Consistency | undefined): Line[] {
   if (refuted.length > 0) lines.push(['refuted', refuted.join(', ')]);
   if (kept.length > 0 && refuted.length > 0) lines.push(['not refuted', kept.join(', ')]);
   if (not.length > 0) {
-    const told = new Set(refuted.map(mainName));
-    const rest = (names: readonly string[]): string[] => names.filter((name) => !told.has(name));
+    const alreadyListed = new Set(refuted.map(canonicalName));
+    const rest = (names: readonly string[]): string[] =>
+      names.filter((name) => !alreadyListed.has(name));
     const [weakest, between] = [rest(not), rest(alsoNot)];
     if (weakest.length > 0) lines.push(['weakest', weakest.join(', ')]);
     if (between.length > 0) lines.push(['also refuted', between.join(', ')]);
-    const holding = strongestKept(new Set([...not, ...alsoNot]), asked);
+    const holding = strongestSatisfied(new Set([...not, ...alsoNot]), asked);
     if (holding.length > 0) lines.push(['not refuted', holding.join(', ')]);
   }
-  const doubtful = incomplete.filter((name) => !refuted.includes(name));
-  if (doubtful.length > 0)
+  const unproved = incomplete.filter((name) => !refuted.includes(name));
+  if (unproved.length > 0)
     lines.push([
       'incomplete',
-      `${doubtful.join(', ')}: not refuted, but the checker cannot detect every violation`,
+      `${unproved.join(', ')}: not refuted, but the checker cannot detect every violation`,
     ]);
   return lines;
 }

@@ -9,6 +9,6 @@ const SIGNS = {
 } as const;
 
 /** `valid` is null for a run that was never checked. */
-export function signOf(valid: Verdict['valid'] | null): (typeof SIGNS)[keyof typeof SIGNS] {
+export function verdictSign(valid: Verdict['valid'] | null): (typeof SIGNS)[keyof typeof SIGNS] {
   return SIGNS[`${valid}`];
 }

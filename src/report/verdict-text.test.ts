@@ -2,11 +2,11 @@ import { wrap } from '../base/wrap.ts';
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { checkHistory } from '../checkers/check.ts';
-import { historyOf } from '../checkers/history.case.ts';
+import { parseTestHistory } from '../checkers/history.case.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import type { History, NemesisEvent } from '../history/event.ts';
 import { faultsNear } from './faults-near.ts';
-import { cut } from '../base/cut.ts';
+import { truncate } from '../base/cut.ts';
 import { labelled, wantsColor } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 
@@ -29,7 +29,7 @@ const textOf = (history: History, more: readonly (readonly [string, string])[] =
 describe('a failure', () => {
   test('is drawn and explained, with the nearby faults', () => {
     const history = {
-      ...historyOf(STALE),
+      ...parseTestHistory(STALE),
       nemesis: [
         nemesis('start partition', 1500, [
           ['n1', 'n2'],
@@ -62,7 +62,7 @@ describe('a failure', () => {
   });
 
   test('is listed if it has many processes, and indeterminate operations are dotted', () => {
-    const many = historyOf(`
+    const many = parseTestHistory(`
       0 invoke write 1
       0 ok write 1
       1 invoke write 2
@@ -94,7 +94,7 @@ describe('a failure', () => {
 
         help         hermes help linearizable"
     `);
-    const counters = historyOf(
+    const counters = parseTestHistory(
       [5, 6, 7, 8, 9].map((p) => `${p} invoke cas [${p},1]\n${p} ok cas [${p},1]`).join('\n'),
     );
     const all = { type: 'nonlinearizable', key: 1, why: 'All of it.', operations: [0, 2, 4, 6, 8] };
@@ -148,7 +148,7 @@ describe('a failure', () => {
         { type: 'G1a', why: 'Dirty.', operations: [] },
       ],
     };
-    expect(verdictText({ verdict, history: historyOf('') })).toMatchInlineSnapshot(`
+    expect(verdictText({ verdict, history: parseTestHistory('') })).toMatchInlineSnapshot(`
       "✘ invalid   key 3: the replicas differ after all faults were healed
 
         They differ.
@@ -170,12 +170,12 @@ describe('a failure', () => {
 });
 
 test('a valid verdict shows the checker and the self-check when verbose', () => {
-  const good = historyOf(STALE.replace('read 4', 'read 9'));
+  const good = parseTestHistory(STALE.replace('read 4', 'read 9'));
   expect(textOf(good)).toMatchInlineSnapshot(`"✔ valid   3 operations on 1 key are linearizable"`);
   expect(verdictText({ verdict: checkHistory(good), history: good, verbose: true })).toMatch(
     /checker +.*zones 1 key; linearization found and verified\n +self-check +2 of 2 artificial violations were detected$/,
   );
-  const weak = historyOf('0 invoke cas [null,1]\n0 ok cas [null,1]');
+  const weak = parseTestHistory('0 invoke cas [null,1]\n0 ok cas [null,1]');
   expect(textOf(weak)).toMatch(/weak {9}the history contains too little/);
   expect(verdictLine(checkHistory(weak))).toMatch(/\(weak\)$/);
   const replicas: Verdict = { valid: true, checker: 'divergent 2 keys', operations: 0, keys: 2 };
@@ -185,7 +185,7 @@ test('a valid verdict shows the checker and the self-check when verbose', () => 
 });
 
 test('an unknown verdict gives the reason and the number of decided keys', () => {
-  expect(textOf(historyOf(''))).toMatchInlineSnapshot(`
+  expect(textOf(parseTestHistory(''))).toMatchInlineSnapshot(`
     "? unknown   The history contains no operations.
       help         hermes help unknown · hermes help nothing-to-check"
   `);
@@ -198,7 +198,7 @@ test('an unknown verdict gives the reason and the number of decided keys', () =>
     why: 'Key 1: the search reached its limit of number of steps at the end of the read of event 1802, where 41 operations were open at once.',
     detail: { decided: 9 },
   };
-  expect(verdictText({ verdict, history: historyOf('') })).toMatchInlineSnapshot(`
+  expect(verdictText({ verdict, history: parseTestHistory('') })).toMatchInlineSnapshot(`
     "? unknown   Key 1: the search reached its limit of number of steps at the end of
                 the read of event 1802, where 41 operations were open at once.
       decided      9 of 10 keys
@@ -206,13 +206,13 @@ test('an unknown verdict gives the reason and the number of decided keys', () =>
   `);
   expect(verdictLine(verdict)).toMatch(/^\? unknown {3}budget: Key 1/);
   const { detail: _, ...whole } = { ...verdict, reason: 'fault-not-applied', checkMs: 14 } as const;
-  expect(verdictText({ verdict: whole, history: historyOf(''), verbose: true })).toContain(
+  expect(verdictText({ verdict: whole, history: parseTestHistory(''), verbose: true })).toContain(
     '  checker      14 ms, zones 9 keys; wgl 1 key\n',
   );
 });
 
 test('no line is wider than 80 columns, and colour does not change the text', () => {
-  const history = historyOf(STALE);
+  const history = parseTestHistory(STALE);
   const verdict = checkHistory(history);
   const plain = verdictText({ verdict, history });
   const painted = verdictText({ verdict, history, color: true });
@@ -223,7 +223,7 @@ test('no line is wider than 80 columns, and colour does not change the text', ()
 
 test('lists faults that overlap or nearly overlap an anomaly, nearest first', () => {
   const history = {
-    ...historyOf(''),
+    ...parseTestHistory(''),
     nemesis: [
       nemesis('start pause', 0),
       nemesis('stop pause', 1e9),
@@ -238,7 +238,7 @@ test('lists faults that overlap or nearly overlap an anomaly, nearest first', ()
 });
 
 test('uses the affected nodes that a fault reports only at its end', () => {
-  const told = (f: string, time: number, links: [string, string][]) => ({
+  const described = (f: string, time: number, links: [string, string][]) => ({
     ...nemesis(f, time, links),
     value: { id: 1, shape: 'leader', nodes: [], links },
   });
@@ -248,16 +248,16 @@ test('uses the affected nodes that a fault reports only at its end', () => {
     ['n2', 'n3'],
     ['n3', 'n2'],
   ];
-  const history = { ...historyOf(''), nemesis: [told('start partition', 1e9, [])] };
+  const history = { ...parseTestHistory(''), nemesis: [described('start partition', 1e9, [])] };
   expect(faultsNear(history, [1e9])).toEqual(['partition leader from 1000.000 on']);
-  history.nemesis.push(told('stop partition', 2e9, cut));
+  history.nemesis.push(described('stop partition', 2e9, cut));
   expect(faultsNear(history, [1e9])).toEqual([
     'partition leader {n1 n3 | n2} from 1000.000 to 2000.000',
   ]);
 });
 
 test('formats numbers and plurals', () => {
-  expect(cut('abcdef', 4)).toBe('abc…');
+  expect(truncate('abcdef', 4)).toBe('abc…');
   expect(wrap('a bb ccc', 4)).toEqual(['a bb', 'ccc']);
   expect(labelled(['a label that is long', 'x'])).toEqual(['  a label that is long x']);
   expect(wantsColor({ isTTY: true }, {})).toBe(true);

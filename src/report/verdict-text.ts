@@ -4,13 +4,20 @@ import { printable } from '../base/printable.ts';
 import { wordOf } from '../base/words.ts';
 import { wrap } from '../base/wrap.ts';
 import { callsByKey } from '../checkers/calls.ts';
-import type { Anomaly, Invalid, Judged, Unknown, Valid, Verdict } from '../checkers/verdict.ts';
+import type {
+  Anomaly,
+  Invalid,
+  VerdictBase,
+  Unknown,
+  Valid,
+  Verdict,
+} from '../checkers/verdict.ts';
 import type { History } from '../history/event.ts';
 import { faultsNear } from './faults-near.ts';
-import { propertiesPraise, propertyLines } from './property-text.ts';
-import { modelLines, transactionLines, transactionsPraise } from './transaction-text.ts';
+import { describeValidProperties, propertyLines } from './property-text.ts';
+import { modelLines, transactionLines, describeValidTransactions } from './transaction-text.ts';
 import { COLUMNS, type Line, type Style, labelled, painter, withText } from './text.ts';
-import { type Drawn, timeline } from './timeline.ts';
+import { type TimelineOperation, timeline } from './timeline.ts';
 
 export interface VerdictTextInput {
   readonly verdict: Verdict;
@@ -44,7 +51,7 @@ export function verdictText(input: VerdictTextInput): string {
 export function verdictLine(verdict: Verdict): string {
   switch (verdict.valid) {
     case true:
-      return `✔ valid   ${verdict.weak === true ? `${praise(verdict)} (weak)` : praise(verdict)}`;
+      return `✔ valid   ${verdict.weak === true ? `${describeValid(verdict)} (weak)` : describeValid(verdict)}`;
     case false: {
       const first = verdict.anomalies[0];
       const rest = verdict.anomalies.length - 1;
@@ -56,15 +63,15 @@ export function verdictLine(verdict: Verdict): string {
   }
 }
 
-type Praised = Pick<Judged, 'operations' | 'keys'> & {
-  readonly [K in 'consistency' | 'properties' | 'onlyProperties']?: Judged[K] | undefined;
+type ValidSummary = Pick<VerdictBase, 'operations' | 'keys'> & {
+  readonly [K in 'consistency' | 'properties' | 'onlyProperties']?: VerdictBase[K] | undefined;
 };
 
 /** Describes what a valid verdict establishes. */
-export function praise(judged: Praised): string {
-  const { operations, keys, consistency, properties = [], onlyProperties } = judged;
-  if (consistency !== undefined) return transactionsPraise(consistency, operations, keys);
-  if (onlyProperties === true) return propertiesPraise(properties, operations, keys);
+export function describeValid(summary: ValidSummary): string {
+  const { operations, keys, consistency, properties = [], onlyProperties } = summary;
+  if (consistency !== undefined) return describeValidTransactions(consistency, operations, keys);
+  if (onlyProperties === true) return describeValidProperties(properties, operations, keys);
   return operations === 0
     ? `the replicas agree on ${plural(keys, 'key')}`
     : `${plural(operations, 'operation')} on ${plural(keys, 'key')} are linearizable`;
@@ -77,7 +84,7 @@ function validLines(verdict: Valid, paint: Paint): string[] {
       'weak',
       'the history contains too little to reveal a violation, even an artificial one',
     ]);
-  return [`${paint('green', '✔ valid')}   ${praise(verdict)}`, ...lines.flatMap(labelled)];
+  return [`${paint('green', '✔ valid')}   ${describeValid(verdict)}`, ...lines.flatMap(labelled)];
 }
 
 function listInternals(verdict: Verdict): Line[] {
@@ -113,7 +120,7 @@ function unknownLines({ why, detail, keys, properties }: Unknown, paint: Paint):
 }
 
 /** The number of anomalies that are shown in full. The rest are only counted. */
-const SHOWN = 2;
+const MAX_SHOWN_ANOMALIES = 2;
 
 function invalidLines(
   { anomalies, consistency, properties }: Invalid,
@@ -121,9 +128,9 @@ function invalidLines(
   paint: Paint,
 ): string[] {
   const shown = anomalies
-    .slice(0, SHOWN)
+    .slice(0, MAX_SHOWN_ANOMALIES)
     .flatMap((anomaly) => anomalyLines(anomaly, history, paint));
-  const hidden = anomalies.length - SHOWN;
+  const hidden = anomalies.length - MAX_SHOWN_ANOMALIES;
   const lines: Line[] = [];
   if (hidden > 0)
     lines.push([
@@ -157,7 +164,7 @@ function anomalyLines(anomaly: Anomaly, history: History, paint: Paint): string[
   const lines = [`${paint('red', '✘ invalid')}   ${headline(anomaly)}`, ''];
   const txns = transactionLines(anomaly);
   if (txns.length > 0) return [...lines, ...txns, ''];
-  const operations = operationsOf(anomaly, history);
+  const operations = collectOperations(anomaly, history);
   if (operations.length > 0 && operations.length <= DRAWN_MAX)
     lines.push(...timeline(operations), '');
   if (operations.some((o) => o.optional) && operations.length <= DRAWN_MAX)
@@ -169,7 +176,7 @@ function anomalyLines(anomaly: Anomaly, history: History, paint: Paint): string[
   const logged = anomaly.detail?.['log'];
   if (Array.isArray(logged)) lines.push(...logged.slice(-5).map((line) => `    ${String(line)}`));
   const of = anomaly.detail?.['of'];
-  if (typeof of === 'number') lines.push(...indented(suffices(anomaly, of)));
+  if (typeof of === 'number') lines.push(...indented(describeEvidenceSize(anomaly, of)));
   const times = operations.flatMap(({ call }) => [
     call.invoke.time,
     call.end?.time ?? call.invoke.time,
@@ -183,14 +190,17 @@ function anomalyLines(anomaly: Anomaly, history: History, paint: Paint): string[
 const DRAWN_MAX = 12;
 
 /** Says how few of the key's `of` operations demonstrate the anomaly. */
-export function suffices({ operations, optional = [], detail }: Anomaly, of: number): string {
+export function describeEvidenceSize(
+  { operations, optional = [], detail }: Anomaly,
+  of: number,
+): string {
   const n = operations.length;
   const agrees = detail?.['confirmed'] === true ? ' (a second checker agrees)' : '';
   const open = optional.length === 0 ? '' : `, with ${count(optional.length)} indeterminate`;
   return `${count(n)} of ${plural(of, 'operation')} on this key ${n === 1 ? 'suffices' : 'suffice'} to show it${open}${agrees}.`;
 }
 
-function operationsOf(anomaly: Anomaly, history: History): Drawn[] {
+function collectOperations(anomaly: Anomaly, history: History): TimelineOperation[] {
   if (anomaly.operations.length === 0) return [];
   const strong = new Set(anomaly.operations);
   const optional = new Set(anomaly.optional);
@@ -213,13 +223,13 @@ function indented(text: string): string[] {
 
 /** Suggests help commands for the technical terms in the verdict. */
 function helpLine(verdict: Verdict): Line[] {
-  const said =
+  const terms =
     verdict.valid === false
       ? verdict.anomalies.map(({ type }) => (type === 'nonlinearizable' ? 'linearizable' : type))
       : verdict.valid === 'unknown'
         ? ['unknown', verdict.reason]
         : [];
-  const known = [...new Set(said)].filter((word) => wordOf(word) !== undefined);
+  const known = [...new Set(terms)].filter((word) => wordOf(word) !== undefined);
   return known.length === 0
     ? []
     : [['help', known.map((word) => `hermes help ${word}`).join(' · ')]];

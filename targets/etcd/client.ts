@@ -4,18 +4,18 @@ import { Definite, type NodeInfo, Unavailable, type Value } from '../../src/harn
 import { keyPrefix } from '../shared/key-prefix.ts';
 
 /** The fields of etcd's responses that the target uses. */
-export interface Json {
-  readonly kvs?: readonly Pair[] | undefined;
-  readonly prev_kv?: Pair;
+export interface EtcdResponse {
+  readonly kvs?: readonly KeyValue[] | undefined;
+  readonly prev_kv?: KeyValue;
   readonly succeeded?: boolean;
-  readonly responses?: readonly { readonly response_range?: Json }[];
+  readonly responses?: readonly { readonly response_range?: EtcdResponse }[];
   readonly leader?: string;
   readonly header?: { readonly member_id: string; readonly revision: string };
   readonly deleted?: string;
   readonly ID?: string;
 }
 
-interface Pair {
+interface KeyValue {
   readonly value: string;
   readonly mod_revision: string;
 }
@@ -47,9 +47,9 @@ export async function call(
   method: string,
   body: object,
   signal: AbortSignal,
-): Promise<Json> {
+): Promise<EtcdResponse> {
   const response = await post(node, method, body, signal);
-  return (await response.json().catch(rethrowNetworkError)) as Json;
+  return (await response.json().catch(rethrowNetworkError)) as EtcdResponse;
 }
 
 /** Resolves when the headers of a successful response have arrived. */
@@ -89,14 +89,14 @@ export function runRange(node: NodeInfo): { readonly key: string; readonly range
 }
 
 /** Decodes the value of the first key in a range response, or returns null if the range is empty. */
-export function valueOf({ kvs }: Json): Value {
+export function decodeValue({ kvs }: EtcdResponse): Value {
   const found = kvs?.[0];
   return found === undefined
     ? null
     : (JSON.parse(Buffer.from(found.value, 'base64').toString()) as Value);
 }
 
-export function encoded(value: Value): string {
+export function encodeValue(value: Value): string {
   return b64(JSON.stringify(value));
 }
 

@@ -1,9 +1,9 @@
 /** Locks on etcd: a lock is a key that is attached to the lease of its owner. */
 import { Definite, type NodeInfo, type Op } from '../../src/harness/target-api.ts';
-import { call, encoded, keyName, LEASE_NOT_FOUND } from './client.ts';
+import { call, encodeValue, keyName, LEASE_NOT_FOUND } from './client.ts';
 
 /** The lease TTL in seconds, which is the minimum under etcd's default election timeout. */
-const LEASE_S = 2;
+const LEASE_TTL_SECONDS = 2;
 
 /** Leases have no names, so teardown needs the IDs that were granted to each run. */
 const granted = new Map<string, string[]>();
@@ -22,7 +22,7 @@ export class LeaseLocks {
   async invoke({ f, key: lock }: Op, signal: AbortSignal): Promise<null> {
     const lease = (this.#lease ??= await this.#grant(signal));
     const key = keyName(this.#node, lock);
-    const owner = encoded(lease);
+    const owner = encodeValue(lease);
     const request =
       f === 'acquire'
         ? {
@@ -50,11 +50,11 @@ export class LeaseLocks {
   }
 
   async #grant(signal: AbortSignal): Promise<string> {
-    const { ID = '' } = await call(this.#node, 'lease/grant', { TTL: LEASE_S }, signal);
+    const { ID = '' } = await call(this.#node, 'lease/grant', { TTL: LEASE_TTL_SECONDS }, signal);
     granted.set(this.#node.run, [...(granted.get(this.#node.run) ?? []), ID]);
     const renew = (): void =>
       void call(this.#node, 'lease/keepalive', { ID }, AbortSignal.timeout(1_000)).catch(() => {});
-    this.#keepalive = setInterval(renew, (LEASE_S * 1_000) / 4);
+    this.#keepalive = setInterval(renew, (LEASE_TTL_SECONDS * 1_000) / 4);
     return ID;
   }
 }

@@ -3,8 +3,8 @@ import { Definite, type NodeInfo, Unavailable, type Value } from '../../src/harn
 import { post, runRange } from './client.ts';
 
 /** How long an operation waits for the first change, and then for further ones. */
-const FIRST_MS = 500;
-const MORE_MS = 50;
+const FIRST_CHANGE_TIMEOUT_MS = 500;
+const NEXT_CHANGE_TIMEOUT_MS = 50;
 
 interface WatchResponse {
   /** The gateway sends this in place of `result` when the gRPC stream fails. */
@@ -45,8 +45,8 @@ export class EtcdWatch {
   async take(from: number): Promise<readonly Change[]> {
     if (this.#stop === undefined || this.#ended !== undefined || this.#next !== from)
       await this.#open(from);
-    if (this.#changes.length === 0) await this.#arrival(FIRST_MS);
-    if (this.#changes.length > 0) await this.#arrival(MORE_MS);
+    if (this.#changes.length === 0) await this.#waitForData(FIRST_CHANGE_TIMEOUT_MS);
+    if (this.#changes.length > 0) await this.#waitForData(NEXT_CHANGE_TIMEOUT_MS);
     if (this.#changes.length === 0 && this.#ended !== undefined)
       throw this.#ended instanceof Definite
         ? this.#ended
@@ -90,7 +90,7 @@ export class EtcdWatch {
       rest = lines.pop() ?? '';
       for (const line of lines.filter(Boolean)) {
         if (this.#stop === stop)
-          this.#changes.push(...changesOf(JSON.parse(line) as WatchResponse));
+          this.#changes.push(...parseChanges(JSON.parse(line) as WatchResponse));
       }
       this.#wake();
     }
@@ -102,7 +102,7 @@ export class EtcdWatch {
     this.#wake();
   }
 
-  #arrival(ms: number): Promise<void> {
+  #waitForData(ms: number): Promise<void> {
     if (this.#ended !== undefined) return Promise.resolve();
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, ms);
@@ -115,22 +115,24 @@ export class EtcdWatch {
 }
 
 /** Throws if the response ends the stream. */
-function changesOf({ result, error }: WatchResponse): readonly Change[] {
+function parseChanges({ result, error }: WatchResponse): readonly Change[] {
   if (result === undefined) throw new Error(error?.message ?? 'a response has no result');
   const {
     header,
     created,
     canceled,
-    cancel_reason: why = 'canceled',
-    compact_revision: kept,
+    cancel_reason: reason = 'canceled',
+    compact_revision: compactRevision,
   } = result;
   if (canceled === true)
-    throw kept === undefined ? new Error(why) : new Definite('compacted', Number(kept));
-  if (result.events !== undefined) return result.events.map(changeOf);
+    throw compactRevision === undefined
+      ? new Error(reason)
+      : new Definite('compacted', Number(compactRevision));
+  if (result.events !== undefined) return result.events.map(parseChange);
   return created === true ? [] : [[Number(header?.revision)]];
 }
 
-function changeOf({ type, kv }: Event): Change {
+function parseChange({ type, kv }: Event): Change {
   const text = (field = ''): string => Buffer.from(field, 'base64').toString();
   const key = Number(text(kv.key).split('/').at(-1));
   const value = type === 'DELETE' ? null : (JSON.parse(text(kv.value)) as Value);

@@ -7,7 +7,7 @@ import { type Address, MessageClient } from '../shared/message-client.ts';
 
 const OP_MSG = 2013;
 /** The size of the message header (length, request id, response id and opcode), the flags and the section kind. */
-const HEAD = 21;
+const HEADER_BYTES = 21;
 
 /** Thrown when the server rejects a command. */
 export class MongoError extends Error {
@@ -41,12 +41,12 @@ export class ServerTimes {
     return this.#latest['$clusterTime'];
   }
 
-  learn(answer: Document): void {
-    if (numberOf(answer) > numberOf(this.#latest)) this.#latest = answer;
+  observe(response: Document): void {
+    if (operationTimestamp(response) > operationTimestamp(this.#latest)) this.#latest = response;
   }
 }
 
-function numberOf({ operationTime }: Document): bigint {
+function operationTimestamp({ operationTime }: Document): bigint {
   return operationTime instanceof Opaque ? operationTime.bytes.readBigUInt64LE(0) : 0n;
 }
 
@@ -73,8 +73,8 @@ export class MongoClient {
     signal: AbortSignal,
     times: ServerTimes = new ServerTimes(),
   ): Promise<MongoClient> {
-    return MessageClient.open(address, lengthOf, signal, async (messages) => {
-      const hello = await ask(messages, { hello: 1, helloOk: true, $db: 'admin' });
+    return MessageClient.open(address, messageLength, signal, async (messages) => {
+      const hello = await runCommand(messages, { hello: 1, helloOk: true, $db: 'admin' });
       return new MongoClient(messages, hello, times);
     });
   }
@@ -85,9 +85,14 @@ export class MongoClient {
    */
   async ask(command: Document, $db: string): Promise<Document> {
     const $clusterTime = this.times.cluster;
-    const answer = await ask(this.#messages, { ...command, lsid: this.lsid, $db, $clusterTime });
-    this.times.learn(answer);
-    return answer;
+    const response = await runCommand(this.#messages, {
+      ...command,
+      lsid: this.lsid,
+      $db,
+      $clusterTime,
+    });
+    this.times.observe(response);
+    return response;
   }
 
   nextTxnNumber(): bigint {
@@ -99,21 +104,21 @@ export class MongoClient {
   }
 }
 
-async function ask(messages: MessageClient, command: Document): Promise<Document> {
+async function runCommand(messages: MessageClient, command: Document): Promise<Document> {
   const body = encodeBson(command);
-  const head = Buffer.alloc(HEAD);
-  head.writeInt32LE(HEAD + body.length, 0);
+  const head = Buffer.alloc(HEADER_BYTES);
+  head.writeInt32LE(HEADER_BYTES + body.length, 0);
   head.writeInt32LE(OP_MSG, 12);
   messages.send(Buffer.concat([head, body]));
-  const answer = decodeBson((await messages.next()).subarray(HEAD));
+  const response = decodeBson((await messages.next()).subarray(HEADER_BYTES));
   // The command may have been applied without being replicated, whatever code this error or the response has.
-  const unreplicated = answer['writeConcernError'] as Document | undefined;
+  const unreplicated = response['writeConcernError'] as Document | undefined;
   if (unreplicated !== undefined)
     throw new Error(`write concern not satisfied: ${describeError(unreplicated)}`);
-  if (answer['ok'] !== 1) throw new MongoError(answer);
-  return answer;
+  if (response['ok'] !== 1) throw new MongoError(response);
+  return response;
 }
 
-function lengthOf(bytes: Buffer): number | undefined {
+function messageLength(bytes: Buffer): number | undefined {
   return bytes.length < 4 ? undefined : bytes.readInt32LE(0);
 }

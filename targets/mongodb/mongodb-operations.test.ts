@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { outcomeOfAnswer, outcomeOfThrown } from '../../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../../src/base/answer.ts';
 import type { Op, Outcome } from '../../src/base/operation.ts';
 import type { Document } from './bson.ts';
 import { MongoError, ServerTimes } from './mongodb-client.ts';
@@ -10,18 +10,18 @@ const CHANGED = { value: null, lastErrorObject: { n: 1 } };
 const TRANSIENT = ['TransientTransactionError'];
 
 /** A mock server that responds by command name and records the commands. */
-function server(answers: Readonly<Record<string, Document | Error>> = {}) {
-  const asked: Document[] = [];
+function server(responses: Readonly<Record<string, Document | Error>> = {}) {
+  const requests: Document[] = [];
   return {
-    asked,
+    asked: requests,
     closed: false,
     nextTxnNumber: () => 7n,
     times: new ServerTimes(),
     async ask(command: Document): Promise<Document> {
-      asked.push(command);
-      const answer = answers[Object.keys(command)[0] as string] ?? CHANGED;
-      if (answer instanceof Error) throw answer;
-      return answer;
+      requests.push(command);
+      const response = responses[Object.keys(command)[0] as string] ?? CHANGED;
+      if (response instanceof Error) throw response;
+      return response;
     },
     close() {
       this.closed = true;
@@ -35,8 +35,8 @@ function found(...firstBatch: Document[]): Document {
 
 function ask(client: ReturnType<typeof server>, op: Op, concerns = STRICT): Promise<Outcome> {
   return invokeMongo(client, concerns, op).then(
-    (value) => outcomeOfAnswer(op, value),
-    (error: unknown) => outcomeOfThrown(op, error),
+    (value) => outcomeFromResponse(op, value),
+    (error: unknown) => outcomeFromError(op, error),
   );
 }
 
@@ -152,8 +152,8 @@ describe('errors', () => {
       'info',
       `${atCommit} ${text}`,
     ],
-  ] as const)('%s', async (_, op, answers, type, error) => {
-    const client = server({ find: found(), ...answers });
+  ] as const)('%s', async (_, op, responses, type, error) => {
+    const client = server({ find: found(), ...responses });
     expect(await ask(client, op)).toEqual({ type, error });
     expect(client.closed).toBe(error === `NOTSERVING ${text}`);
   });

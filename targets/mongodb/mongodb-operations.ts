@@ -22,7 +22,7 @@ export interface Concerns extends MongoKeys {
   readonly write: 1 | 'majority';
 }
 
-type Micro = readonly [f: 'r' | 'w' | 'append', key: number, value: Value];
+type MicroOp = readonly [f: 'r' | 'w' | 'append', key: number, value: Value];
 type Connection = Pick<MongoClient, 'ask' | 'times' | 'nextTxnNumber' | 'close'>;
 
 const DUPLICATE_KEY = 11_000;
@@ -40,7 +40,7 @@ export async function invokeMongo(
 ): Promise<Outcome | Value> {
   const { read: level, write: w } = concerns;
   const { f, key, value } = op;
-  if (f === 'txn') return transact(client, concerns, value as readonly Micro[]);
+  if (f === 'txn') return transact(client, concerns, value as readonly MicroOp[]);
   try {
     if (f !== 'read') return await change(client, concerns, op, { writeConcern: { w } });
     const afterClusterTime = level === 'majority' ? client.times.operation : undefined;
@@ -96,13 +96,13 @@ async function change(
     new: f === 'add',
     ...options,
   };
-  const answer = await client.ask(command, database);
-  if ((answer['lastErrorObject'] as Document)['n'] === 0) throw new Definite('mismatch');
+  const response = await client.ask(command, database);
+  if ((response['lastErrorObject'] as Document)['n'] === 0) throw new Definite('mismatch');
   if (f !== 'getset' && f !== 'add') return { type: 'ok', value };
   return {
     type: 'ok',
     value,
-    result: ((answer['value'] as Document | null)?.['value'] ?? null) as Value,
+    result: ((response['value'] as Document | null)?.['value'] ?? null) as Value,
   };
 }
 
@@ -110,19 +110,19 @@ async function change(
 async function transact(
   client: Connection,
   concerns: Concerns,
-  micros: readonly Micro[],
+  microOps: readonly MicroOp[],
 ): Promise<Value> {
   const txn = { txnNumber: client.nextTxnNumber(), autocommit: false };
   const level = concerns.read === 'local' ? 'local' : 'snapshot';
-  const done: Micro[] = [];
+  const results: MicroOp[] = [];
   try {
-    for (const [i, [f, key, value]] of micros.entries()) {
+    for (const [i, [f, key, value]] of microOps.entries()) {
       const options = {
         ...txn,
         ...(i === 0 && { startTransaction: true, readConcern: { level } }),
       };
       if (f !== 'r') await change(client, concerns, { f, key, value }, options);
-      done.push([f, key, f === 'r' ? await findKey(client, concerns, key, options) : value]);
+      results.push([f, key, f === 'r' ? await findKey(client, concerns, key, options) : value]);
     }
   } catch (error) {
     client.ask({ abortTransaction: 1, ...txn }, 'admin').catch(() => {});
@@ -135,7 +135,7 @@ async function transact(
       throw aborted(error);
     throw new Error(`commitTransaction failed: ${error.message}`);
   });
-  return done;
+  return results;
 }
 
 const WRITE_CONFLICT = 112;

@@ -3,7 +3,7 @@
  * Protocol" in PostgreSQL's documentation.
  */
 import { type Address, MessageClient } from '../shared/message-client.ts';
-import { SqlError, type SqlAnswer, type SqlSession } from '../sql/operations.ts';
+import { SqlError, type SqlResult, type SqlSession } from '../sql/operations.ts';
 
 const VERSION = 196_608; // This is protocol version 3.0.
 
@@ -18,25 +18,25 @@ export class PostgresClient implements SqlSession {
 
   /** Connects as the user `postgres`. Rejects if the server requires a password or is not accepting connections yet. */
   static open(address: Address, signal: AbortSignal): Promise<PostgresClient> {
-    return MessageClient.open(address, lengthOf, signal, async (messages) => {
+    return MessageClient.open(address, messageLength, signal, async (messages) => {
       const client = new PostgresClient(messages);
       const names = Buffer.from('user\0postgres\0database\0postgres\0\0');
       const head = Buffer.alloc(8);
       head.writeInt32BE(8 + names.length, 0);
       head.writeInt32BE(VERSION, 4);
       messages.send(Buffer.concat([head, names]));
-      await client.#answer();
+      await client.#readResult();
       return client;
     });
   }
 
-  query(statement: string): Promise<SqlAnswer> {
+  query(statement: string): Promise<SqlResult> {
     const text = Buffer.from(`${statement}\0`);
     const head = Buffer.alloc(5);
     head.write('Q');
     head.writeInt32BE(4 + text.length, 1);
     this.#messages.send(Buffer.concat([head, text]));
-    return this.#answer();
+    return this.#readResult();
   }
 
   close(): void {
@@ -44,7 +44,7 @@ export class PostgresClient implements SqlSession {
   }
 
   /** Reads messages until the server is ready for the next query. */
-  async #answer(): Promise<SqlAnswer> {
+  async #readResult(): Promise<SqlResult> {
     const rows: (string | null)[][] = [];
     let changed = 0;
     let error: SqlError | undefined;
@@ -56,9 +56,9 @@ export class PostgresClient implements SqlSession {
       const body = message.subarray(5);
       if (type === 'R' && body.readInt32BE(0) !== 0)
         throw new SqlError('28000', 'the server requires a password');
-      if (type === 'D') rows.push(rowOf(body));
+      if (type === 'D') rows.push(parseRow(body));
       if (type === 'C') changed = Number(/(\d+)\0$/.exec(body.toString())?.[1] ?? 0);
-      if (type === 'E') error = errorOf(body);
+      if (type === 'E') error = parseError(body);
       if (type !== 'Z') continue;
       if (error !== undefined) throw error;
       return { rows, changed };
@@ -66,11 +66,11 @@ export class PostgresClient implements SqlSession {
   }
 }
 
-function lengthOf(bytes: Buffer): number | undefined {
+function messageLength(bytes: Buffer): number | undefined {
   return bytes.length < 5 ? undefined : 1 + bytes.readInt32BE(1);
 }
 
-function rowOf(body: Buffer): (string | null)[] {
+function parseRow(body: Buffer): (string | null)[] {
   let at = 2;
   return Array.from({ length: body.readInt16BE(0) }, () => {
     const length = body.readInt32BE(at);
@@ -82,9 +82,9 @@ function rowOf(body: Buffer): (string | null)[] {
 }
 
 /** Parses an ErrorResponse, in which field C is the SQLSTATE and M is the message. */
-function errorOf(body: Buffer): SqlError {
+function parseError(body: Buffer): SqlError {
   const fields = body.toString().split('\0');
-  const field = (letter: string): string =>
-    fields.find((each) => each.startsWith(letter))?.slice(1) ?? '';
+  const field = (tag: string): string =>
+    fields.find((each) => each.startsWith(tag))?.slice(1) ?? '';
   return new SqlError(field('C'), field('M'));
 }

@@ -44,7 +44,7 @@ export async function read(client: RespClient, key: string): Promise<Value> {
   const reply = await client.request(['GET', key]);
   const isList = reply.type === 'error' && reply.code === 'WRONGTYPE';
   return decode(
-    isList ? await request(client, ['LRANGE', key, '0', '-1']) : checked(client, reply),
+    isList ? await request(client, ['LRANGE', key, '0', '-1']) : throwIfError(client, reply),
   );
 }
 
@@ -64,7 +64,7 @@ async function compareAndSet(
   await request(client, ['SET', key, JSON.stringify(next)]);
   const replies = await request(client, ['EXEC']);
   if (replies.type !== 'array') throw new Definite('mismatch');
-  for (const reply of replies.items) checked(client, reply);
+  for (const reply of replies.items) throwIfError(client, reply);
 }
 
 /** Waits until a replica has the client's writes. The primary has applied them, so no error here is definite. */
@@ -79,18 +79,18 @@ export async function deleteMatching(client: RespClient, pattern: string): Promi
   let cursor = '0';
   do {
     const page = await request(client, ['SCAN', cursor, 'MATCH', pattern, 'COUNT', '1000']);
-    const [next = '0', ...keys] = wordsOf(page);
+    const [next = '0', ...keys] = flattenReply(page);
     if (keys.length > 0) await request(client, ['DEL', ...keys]);
     cursor = next;
   } while (cursor !== '0');
 }
 
 /** Sends a command. Rejects if the reply is an error, with `Definite` if the command certainly had no effect. */
-export async function request(client: RespClient, words: readonly string[]): Promise<RespReply> {
-  return checked(client, await client.request(words));
+export async function request(client: RespClient, args: readonly string[]): Promise<RespReply> {
+  return throwIfError(client, await client.request(args));
 }
 
-function checked(client: RespClient, reply: RespReply): RespReply {
+function throwIfError(client: RespClient, reply: RespReply): RespReply {
   if (reply.type !== 'error') return reply;
   // Closing discards an open transaction and makes the client look up the primary again.
   client.close();
@@ -100,14 +100,14 @@ function checked(client: RespClient, reply: RespReply): RespReply {
 }
 
 /** Flattens a reply into its strings and integers. */
-export function wordsOf(reply: RespReply): readonly string[] {
-  if (reply.type === 'array') return reply.items.flatMap(wordsOf);
+export function flattenReply(reply: RespReply): readonly string[] {
+  if (reply.type === 'array') return reply.items.flatMap(flattenReply);
   if (reply.type === 'integer') return [String(reply.value)];
   return reply.type === 'bulk' ? [Buffer.from(reply.value).toString()] : [];
 }
 
 function decode(reply: RespReply): Value {
   if (reply.type === 'array') return reply.items.map(decode);
-  const [text] = wordsOf(reply);
+  const [text] = flattenReply(reply);
   return text === undefined ? null : (JSON.parse(text) as Value);
 }

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Value } from '../../src/base/operation.ts';
 import type { Target } from '../../src/harness/target.ts';
-import { nodesAt } from '../../src/harness/cluster/open-at.ts';
+import { parseAddresses } from '../../src/harness/cluster/open-at.ts';
 import { awaitReplication } from './await-replication.ts';
 
-const nodes = nodesAt('a:1,b:2', 'r', {});
+const nodes = parseAddresses('a:1,b:2', 'r', {});
 
 /** Mocks a store in which `replicaRead` decides what n2 returns, given the latest value. */
 function store(replicaRead: (latest: Value) => Value): Target['connect'] {

@@ -7,7 +7,7 @@ const open: Server[] = [];
 afterEach(() => open.splice(0).forEach((server) => server.close()));
 
 /** Frames messages as a one-byte length followed by the payload. */
-const lengthOf = (bytes: Buffer): number | undefined =>
+const messageLength = (bytes: Buffer): number | undefined =>
   bytes.length === 0 ? undefined : 1 + (bytes[0] as number);
 
 async function connected(): Promise<[MessageClient, Socket]> {
@@ -18,7 +18,7 @@ async function connected(): Promise<[MessageClient, Socket]> {
   const accepted = once(server, 'connection');
   const client = await MessageClient.open(
     { host: '127.0.0.1', port },
-    lengthOf,
+    messageLength,
     AbortSignal.timeout(5_000),
     (messages) => Promise.resolve(messages),
   );

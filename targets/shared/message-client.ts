@@ -11,26 +11,26 @@ export interface Address {
 }
 
 /** Returns the length of the first message including its header, or undefined if the header is incomplete. */
-export type LengthOf = (bytes: Buffer) => number | undefined;
+export type MessageLength = (bytes: Buffer) => number | undefined;
 
 export class MessageClient {
   /** Resolves when the connection has closed. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
-  readonly #lengthOf: LengthOf;
+  readonly #messageLength: MessageLength;
   readonly #messages: Buffer[] = [];
   readonly #waiting: PromiseWithResolvers<Buffer>[] = [];
   #input: Buffer = Buffer.alloc(0);
-  #why = 'closed by the server';
+  #closeReason = 'closed by the server';
 
-  private constructor(socket: Socket, lengthOf: LengthOf) {
+  private constructor(socket: Socket, messageLength: MessageLength) {
     this.#socket = socket;
-    this.#lengthOf = lengthOf;
+    this.#messageLength = messageLength;
     socket.on('data', (chunk: Buffer) => this.#read(chunk));
-    socket.on('error', (error) => (this.#why = error.message));
+    socket.on('error', (error) => (this.#closeReason = error.message));
     this.closed = new Promise((resolve) => {
       socket.on('close', () => {
-        for (const { reject } of this.#waiting.splice(0)) reject(this.#lost());
+        for (const { reject } of this.#waiting.splice(0)) reject(this.#lostError());
         resolve();
       });
     });
@@ -42,13 +42,16 @@ export class MessageClient {
    */
   static async open<T>(
     address: Address,
-    lengthOf: LengthOf,
+    messageLength: MessageLength,
     signal: AbortSignal,
-    greet: (messages: MessageClient) => Promise<T>,
+    handshake: (messages: MessageClient) => Promise<T>,
   ): Promise<T> {
-    const tooLate = (): Error => new Unavailable('timed out while connecting');
-    const messages = new MessageClient(await openSocket(address, signal, tooLate), lengthOf);
-    return closeOnFailure(messages, signal, () => greet(messages));
+    const timeoutError = (): Error => new Unavailable('timed out while connecting');
+    const messages = new MessageClient(
+      await openSocket(address, signal, timeoutError),
+      messageLength,
+    );
+    return closeOnFailure(messages, signal, () => handshake(messages));
   }
 
   send(bytes: Uint8Array): void {
@@ -59,25 +62,25 @@ export class MessageClient {
   next(): Promise<Buffer> {
     const message = this.#messages.shift();
     if (message !== undefined) return Promise.resolve(message);
-    if (this.#socket.destroyed) return Promise.reject(this.#lost());
+    if (this.#socket.destroyed) return Promise.reject(this.#lostError());
     const waiting = Promise.withResolvers<Buffer>();
     this.#waiting.push(waiting);
     return waiting.promise;
   }
 
   close(): void {
-    if (!this.#socket.destroyed) this.#why = 'closed by the client';
+    if (!this.#socket.destroyed) this.#closeReason = 'closed by the client';
     this.#socket.destroy();
   }
 
-  #lost(): Error {
-    return new Error(`connection lost: ${this.#why}`);
+  #lostError(): Error {
+    return new Error(`connection lost: ${this.#closeReason}`);
   }
 
   #read(chunk: Buffer): void {
     this.#input = Buffer.concat([this.#input, chunk]);
     for (;;) {
-      const length = this.#lengthOf(this.#input);
+      const length = this.#messageLength(this.#input);
       if (length === undefined || this.#input.length < length) return;
       const message = this.#input.subarray(0, length);
       this.#input = this.#input.subarray(length);

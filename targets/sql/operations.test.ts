@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { outcomeOfAnswer, outcomeOfThrown } from '../../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../../src/base/answer.ts';
 import type { Op, Outcome } from '../../src/base/operation.ts';
-import { invokeSql, type SqlAnswer, SqlError, type SqlSession } from './operations.ts';
+import { invokeSql, type SqlResult, SqlError, type SqlSession } from './operations.ts';
 
 const DIALECT = {
   table: 't',
@@ -13,25 +13,25 @@ const DIALECT = {
 
 /** A mock session that responds by the first word of a statement and records the statements. */
 function session(
-  answers: Readonly<Record<string, Partial<SqlAnswer> | Error>>,
+  responses: Readonly<Record<string, Partial<SqlResult> | Error>>,
 ): SqlSession & { readonly said: string[] } {
-  const said: string[] = [];
+  const statements: string[] = [];
   return {
-    said,
-    close: () => void said.push('(closed)'),
+    said: statements,
+    close: () => void statements.push('(closed)'),
     async query(statement) {
-      said.push(statement);
-      const answer = answers[statement.split(' ', 1)[0] as string] ?? {};
-      if (answer instanceof Error) throw answer;
-      return { rows: [], changed: 1, ...answer };
+      statements.push(statement);
+      const response = responses[statement.split(' ', 1)[0] as string] ?? {};
+      if (response instanceof Error) throw response;
+      return { rows: [], changed: 1, ...response };
     },
   };
 }
 
 function ask(sql: SqlSession, op: Op): Promise<Outcome> {
   return invokeSql(sql, DIALECT, op).then(
-    (value) => outcomeOfAnswer(op, value),
-    (error: unknown) => outcomeOfThrown(op, error),
+    (value) => outcomeFromResponse(op, value),
+    (error: unknown) => outcomeFromError(op, error),
   );
 }
 

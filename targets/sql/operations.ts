@@ -22,7 +22,7 @@ export class SqlError extends Error {
 }
 
 /** The result of a statement. */
-export interface SqlAnswer {
+export interface SqlResult {
   readonly rows: readonly (readonly (string | null)[])[];
   /** The number of rows that the statement changed. */
   readonly changed: number;
@@ -30,7 +30,7 @@ export interface SqlAnswer {
 
 export interface SqlSession {
   /** Executes one statement. Rejects with an `SqlError` if the server returns an error. */
-  query(statement: string): Promise<SqlAnswer>;
+  query(statement: string): Promise<SqlResult>;
   close(): void;
 }
 
@@ -68,7 +68,7 @@ const CONFLICTS: ReadonlySet<string> = new Set(['40001', '40P01']);
 /** Connection exceptions and operator intervention, after which the client should back off. */
 const UNAVAILABLE = /^(08|57)/;
 
-type Micro = readonly [f: 'r' | 'w' | 'append', key: number, value: Value];
+type MicroOp = readonly [f: 'r' | 'w' | 'append', key: number, value: Value];
 
 /**
  * Executes an operation in a transaction of its own. It never uses autocommit, so that only COMMIT can have an
@@ -79,7 +79,7 @@ export async function invokeSql(
   dialect: Dialect,
   op: Op,
 ): Promise<Outcome | Value> {
-  const done = await beforeCommit(session, dialect, op);
+  const result = await beforeCommit(session, dialect, op);
   try {
     await session.query('COMMIT');
   } catch (error) {
@@ -89,7 +89,7 @@ export async function invokeSql(
     throw new Error(`COMMIT failed: ${(error as Error).message}`);
   }
   // A bare number would be taken for the length of the list, which the server does not return.
-  return op.f === 'append' ? { type: 'ok', value: op.value } : done;
+  return op.f === 'append' ? { type: 'ok', value: op.value } : result;
 }
 
 async function beforeCommit(session: SqlSession, dialect: Dialect, op: Op): Promise<Value> {
@@ -129,19 +129,20 @@ export async function selectKey(
   { table, run }: SqlKeys,
   key: number,
 ): Promise<Value> {
-  const { rows } = await session.query(`SELECT val FROM ${table} WHERE id = ${idOf(run, key)}`);
-  return valueOf(rows[0]?.[0]);
+  const { rows } = await session.query(`SELECT val FROM ${table} WHERE id = ${rowId(run, key)}`);
+  return decodeValue(rows[0]?.[0]);
 }
 
 async function perform(session: SqlSession, dialect: Dialect, op: Op): Promise<Value> {
   const { f, key, value } = op;
   if (f === 'cas') return compareAndSet(session, dialect, op);
-  if (f === 'read') return step(session, dialect, ['r', key, null]);
-  if (f !== 'txn') return step(session, dialect, [f === 'append' ? 'append' : 'w', key, value]);
-  const done: Micro[] = [];
-  for (const micro of value as readonly Micro[])
-    done.push([micro[0], micro[1], await step(session, dialect, micro)]);
-  return done;
+  if (f === 'read') return executeMicroOp(session, dialect, ['r', key, null]);
+  if (f !== 'txn')
+    return executeMicroOp(session, dialect, [f === 'append' ? 'append' : 'w', key, value]);
+  const result: MicroOp[] = [];
+  for (const micro of value as readonly MicroOp[])
+    result.push([micro[0], micro[1], await executeMicroOp(session, dialect, micro)]);
+  return result;
 }
 
 async function compareAndSet(
@@ -149,36 +150,40 @@ async function compareAndSet(
   { table, run, orNothing }: Dialect,
   { key, value }: Op,
 ): Promise<Value> {
-  const [expected, next] = (value as readonly [Value, Value]).map(textOf);
+  const [expected, next] = (value as readonly [Value, Value]).map(encodeValue);
   const { changed } = await session.query(
     expected === 'null'
-      ? `INSERT INTO ${table} (id, val) VALUES (${idOf(run, key)}, '${next}') ${orNothing}`
-      : `UPDATE ${table} SET val = '${next}' WHERE id = ${idOf(run, key)} AND val = '${expected}'`,
+      ? `INSERT INTO ${table} (id, val) VALUES (${rowId(run, key)}, '${next}') ${orNothing}`
+      : `UPDATE ${table} SET val = '${next}' WHERE id = ${rowId(run, key)} AND val = '${expected}'`,
   );
   if (changed === 0) throw new Definite('mismatch');
   return value;
 }
 
-async function step(session: SqlSession, dialect: Dialect, [f, key, value]: Micro): Promise<Value> {
+async function executeMicroOp(
+  session: SqlSession,
+  dialect: Dialect,
+  [f, key, value]: MicroOp,
+): Promise<Value> {
   if (f === 'r') return selectKey(session, dialect, key);
   const { table, run, orElse } = dialect;
-  const text = f === 'append' ? `${textOf(value)},` : textOf(value);
+  const text = f === 'append' ? `${encodeValue(value)},` : encodeValue(value);
   const next = f === 'append' ? `CONCAT(${table}.val, '${text}')` : `'${text}'`;
   await session.query(
-    `INSERT INTO ${table} (id, val) VALUES (${idOf(run, key)}, '${text}') ${orElse} val = ${next}`,
+    `INSERT INTO ${table} (id, val) VALUES (${rowId(run, key)}, '${text}') ${orElse} val = ${next}`,
   );
   return value;
 }
 
-function idOf(run: string, key: number): string {
+function rowId(run: string, key: number): string {
   return `'${run}:${key}'`;
 }
 
-function textOf(value: Value): string {
+function encodeValue(value: Value): string {
   return JSON.stringify(value);
 }
 
-function valueOf(text: string | null | undefined): Value {
+function decodeValue(text: string | null | undefined): Value {
   if (text === null || text === undefined) return null;
   return text.endsWith(',') ? text.slice(0, -1).split(',').map(Number) : Number(text);
 }

@@ -25,7 +25,10 @@ const INDETERMINATE = {
 } as const;
 
 /** Returns a rejection handler that calls `handle` for this error of the server and rethrows any other. */
-export function on<T>(name: keyof typeof REJECTED, handle: () => T): (error: Error) => T {
+export function onServerError<T>(
+  name: keyof typeof REJECTED,
+  handle: () => T,
+): (error: Error) => T {
   return (error) => {
     if (error.message === serverError(REJECTED[name]).message) return handle();
     throw error;
@@ -42,28 +45,28 @@ function serverError(code: number): Error {
 const TYPE = { create: 1, delete: 2, get: 4, set: 5, children: 8, sync: 9, ping: 11 } as const;
 const PING = -2;
 const SESSION_MS = 6_000;
-const PING_EVERY_MS = 1_000;
+const PING_INTERVAL_MS = 1_000;
 /** A response starts with its length, xid, zxid and error code. */
-const HEAD = 20;
+const HEADER_BYTES = 20;
 /** The offset of the version in a znode's `Stat`. */
-const VERSION_AT = 32;
+const VERSION_OFFSET = 32;
 
 type Field = number | bigint | boolean | string | Buffer;
 
 export class ZooKeeper {
   readonly closed: Promise<void>;
   readonly #messages: MessageClient;
-  #number = 0;
+  #xid = 0;
 
   private constructor(messages: MessageClient) {
     this.#messages = messages;
-    const ping = setInterval(() => this.#send([PING, TYPE.ping]), PING_EVERY_MS);
+    const ping = setInterval(() => this.#send([PING, TYPE.ping]), PING_INTERVAL_MS);
     this.closed = messages.closed.then(() => clearInterval(ping));
   }
 
   /** Rejects with `Unavailable` if the server is not part of a quorum, in which case it closes the connection. */
   static open(address: Address, signal: AbortSignal): Promise<ZooKeeper> {
-    return MessageClient.open(address, lengthOf, signal, async (messages) => {
+    return MessageClient.open(address, messageLength, signal, async (messages) => {
       const zk = new ZooKeeper(messages);
       zk.#send([0, 0n, SESSION_MS, 0n, Buffer.alloc(16), false]);
       await messages.next().catch(() => {
@@ -74,28 +77,28 @@ export class ZooKeeper {
   }
 
   async get(path: string): Promise<{ readonly data: string; readonly version: number }> {
-    const body = await this.#ask(TYPE.get, [path, false]);
+    const body = await this.#request(TYPE.get, [path, false]);
     const end = 4 + Math.max(0, body.readInt32BE(0));
-    return { data: body.toString('utf8', 4, end), version: body.readInt32BE(end + VERSION_AT) };
+    return { data: body.toString('utf8', 4, end), version: body.readInt32BE(end + VERSION_OFFSET) };
   }
 
   /** Fails with BadVersion unless the znode has this version; -1 matches any version. */
   async set(path: string, data: string, version = -1): Promise<void> {
-    await this.#ask(TYPE.set, [path, data, version]);
+    await this.#request(TYPE.set, [path, data, version]);
   }
 
   async create(path: string, data: string): Promise<void> {
     // The ACL has one entry, which grants all permissions to everyone.
-    await this.#ask(TYPE.create, [path, data, 1, 31, 'world', 'anyone', 0]);
+    await this.#request(TYPE.create, [path, data, 1, 31, 'world', 'anyone', 0]);
   }
 
   async delete(path: string): Promise<void> {
-    await this.#ask(TYPE.delete, [path, -1]);
+    await this.#request(TYPE.delete, [path, -1]);
   }
 
   /** Returns the names of the znode's children. */
   async children(path: string): Promise<readonly string[]> {
-    const body = await this.#ask(TYPE.children, [path, false]);
+    const body = await this.#request(TYPE.children, [path, false]);
     let end = 4;
     return Array.from({ length: body.readInt32BE(0) }, () => {
       const start = end + 4;
@@ -106,22 +109,22 @@ export class ZooKeeper {
 
   /** Waits until the server has caught up with its leader, which may have been deposed: no quorum is involved. */
   async sync(path: string): Promise<void> {
-    await this.#ask(TYPE.sync, [path]);
+    await this.#request(TYPE.sync, [path]);
   }
 
   close(): void {
     this.#messages.close();
   }
 
-  async #ask(type: number, fields: readonly Field[]): Promise<Buffer> {
-    const number = ++this.#number;
-    this.#send([number, type, ...fields]);
+  async #request(type: number, fields: readonly Field[]): Promise<Buffer> {
+    const xid = ++this.#xid;
+    this.#send([xid, type, ...fields]);
     for (;;) {
       const message = await this.#messages.next();
-      if (message.readInt32BE(4) !== number) continue; // Skip the response to a ping.
-      const code = message.readInt32BE(HEAD - 4);
+      if (message.readInt32BE(4) !== xid) continue; // Skip the response to a ping.
+      const code = message.readInt32BE(HEADER_BYTES - 4);
       if (code !== 0) throw serverError(code);
-      return message.subarray(HEAD);
+      return message.subarray(HEADER_BYTES);
     }
   }
 
@@ -130,7 +133,7 @@ export class ZooKeeper {
   }
 }
 
-function lengthOf(bytes: Buffer): number | undefined {
+function messageLength(bytes: Buffer): number | undefined {
   return bytes.length < 4 ? undefined : 4 + bytes.readInt32BE(0);
 }
 

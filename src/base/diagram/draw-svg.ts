@@ -5,7 +5,7 @@
 import { plural } from '../figures.ts';
 import type { TraceEvent } from '../trace-event.ts';
 import { wrap } from '../wrap.ts';
-import { xmlText } from '../xml-text.ts';
+import { escapeXml } from '../xml-text.ts';
 import {
   type Arrow,
   CLIENTS,
@@ -13,10 +13,16 @@ import {
   markBeside,
   type Row,
   type RowOptions,
-  rowsOf,
+  buildRows,
 } from './rows.ts';
 import { SVG_STYLE } from './svg-style.ts';
-import { type Clock, clockOf, type DrawOptions, openNote, notesOf } from './times.ts';
+import {
+  type TimeFormat,
+  createTimeFormat,
+  type DrawOptions,
+  openNote,
+  footerLines,
+} from './times.ts';
 
 export interface SvgOptions extends RowOptions, DrawOptions {}
 
@@ -27,39 +33,39 @@ const CLIENT_LANE = [190, 320] as const;
 const ROW = 26;
 const TOP = 58;
 /** The space to the right of the last replica, which holds its state labels. */
-const LAST = 200;
+const RIGHT_MARGIN = 200;
 const LINE = 18;
 
 /** Returns the SVG source. The output is deterministic. */
 export function drawSvg(events: readonly TraceEvent[], options: SvgOptions = {}): string {
-  const { lanes, rows, end, remarks } = rowsOf(events, options);
+  const { lanes, rows, end, remarks } = buildRows(events, options);
   const headroom = options.title === undefined ? 0 : 30;
-  const paper = new Paper(lanes, rows, clockOf(rows, options), headroom);
+  const canvas = new SvgCanvas(lanes, rows, createTimeFormat(rows, options), headroom);
   const finals = [...end].map(([key, states], i) =>
-    paper.states(end.size > 1 ? key : 'end', states, i),
+    canvas.states(end.size > 1 ? key : 'end', states, i),
   );
-  const columns = Math.floor((paper.width - 32) / NOTE_LETTER);
-  const notes = notesOf(remarks, options).flatMap((note) => wrap(note, columns));
-  const bottom = paper.bottom + finals.length * ROW;
+  const columns = Math.floor((canvas.width - 32) / NOTE_CHAR_WIDTH);
+  const notes = footerLines(remarks, options).flatMap((note) => wrap(note, columns));
+  const bottom = canvas.bottom + finals.length * ROW;
   const height = bottom + notes.length * LINE + 16;
   const title = options.title ?? 'Messages between replicas';
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${paper.width} ${height}" width="${paper.width}" height="${height}" role="img" aria-labelledby="title summary">`,
-    `<title id="title">${xmlText(title)}</title>`,
-    `<desc id="summary">${xmlText(summary(lanes, rows))}</desc>`,
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${canvas.width} ${height}" width="${canvas.width}" height="${height}" role="img" aria-labelledby="title summary">`,
+    `<title id="title">${escapeXml(title)}</title>`,
+    `<desc id="summary">${escapeXml(summary(lanes, rows))}</desc>`,
     `<style>${SVG_STYLE}</style>`,
     ARROW_HEADS,
-    `<rect class="page" width="${paper.width}" height="${height}"/>`,
+    `<rect class="page" width="${canvas.width}" height="${height}"/>`,
     ...(options.title === undefined
       ? []
-      : [`<text class="title" x="16" y="28">${xmlText(title)}</text>`]),
-    ...paper.lanes(),
-    ...paper.arrows(),
-    ...paper.marks(),
+      : [`<text class="title" x="16" y="28">${escapeXml(title)}</text>`]),
+    ...canvas.lanes(),
+    ...canvas.arrows(),
+    ...canvas.marks(),
     ...finals.flat(),
     ...notes.map(
       (note, i) =>
-        `<text class="note" x="16" y="${bottom + (i + 1) * LINE}">${xmlText(note)}</text>`,
+        `<text class="note" x="16" y="${bottom + (i + 1) * LINE}">${escapeXml(note)}</text>`,
     ),
     '</svg>',
     '',
@@ -88,28 +94,28 @@ const ARROW_HEADS = `<defs>${['message', 'request', 'reply', 'fail']
   .join('')}</defs>`;
 
 /** Lays out the columns and rows, and renders the SVG elements. */
-class Paper {
+class SvgCanvas {
   readonly width: number;
   readonly bottom: number;
   readonly #lanes: readonly string[];
   readonly #rows: readonly Row[];
-  readonly #clock: Clock;
+  readonly #clock: TimeFormat;
   readonly #x = new Map<string, number>();
   readonly #y: number[] = [];
   readonly #top: number;
 
-  constructor(lanes: readonly string[], rows: readonly Row[], clock: Clock, headroom: number) {
+  constructor(lanes: readonly string[], rows: readonly Row[], clock: TimeFormat, headroom: number) {
     this.#lanes = lanes;
     this.#rows = rows;
     this.#clock = clock;
     this.#top = headroom + 34;
-    const room = roomFor(rows);
+    const widths = columnWidths(rows);
     let x = LEFT;
     for (const lane of lanes) {
       this.#x.set(lane, x + (lane === CLIENTS ? 40 : 0));
-      x += lane === CLIENTS ? room.clients : room.lane;
+      x += lane === CLIENTS ? widths.clients : widths.lane;
     }
-    this.width = Math.max(x - room.lane, LEFT + room.lane) + LAST;
+    this.width = Math.max(x - widths.lane, LEFT + widths.lane) + RIGHT_MARGIN;
     let y = headroom + TOP;
     rows.forEach((row, i) => {
       if (i > 0 && !this.#isBeside(i)) y += ROW;
@@ -121,8 +127,8 @@ class Paper {
   lanes(): string[] {
     return this.#lanes.flatMap((lane) => {
       const x = this.#at(lane);
-      const name = `<text class="name" x="${x}" y="${this.#top - 12}">${xmlText(lane)}</text>`;
-      return [name, ...(lane === CLIENTS ? [] : this.#life(lane, x))];
+      const name = `<text class="name" x="${x}" y="${this.#top - 12}">${escapeXml(lane)}</text>`;
+      return [name, ...(lane === CLIENTS ? [] : this.#lifeline(lane, x))];
     });
   }
 
@@ -144,7 +150,7 @@ class Paper {
         text === last ? [] : [`<text class="time" x="${LEFT - 22}" y="${y + 4}">${text}</text>`];
       last = text;
       if (row.kind === 'gap')
-        return [`<text class="gap" x="${LEFT}" y="${y + 4}">⋮ ${xmlText(row.text)} ⋮</text>`];
+        return [`<text class="gap" x="${LEFT}" y="${y + 4}">⋮ ${escapeXml(row.text)} ⋮</text>`];
       return [...time, ...(row.kind === 'mark' ? this.#mark(row, y) : [])];
     });
   }
@@ -154,7 +160,7 @@ class Paper {
     const y = this.bottom + index * ROW;
     const known = [...states].filter(([node]) => this.#x.has(node));
     return [
-      `<text class="time" x="${LEFT - 22}" y="${y + 4}">${xmlText(label)}</text>`,
+      `<text class="time" x="${LEFT - 22}" y="${y + 4}">${escapeXml(label)}</text>`,
       ...known.flatMap(([node, text]) => pill(this.#at(node), y, 'end', text)),
     ];
   }
@@ -170,7 +176,7 @@ class Paper {
   }
 
   /** Renders a replica's lifeline, which is dotted while it is down. */
-  #life(lane: string, x: number): string[] {
+  #lifeline(lane: string, x: number): string[] {
     const parts: string[] = [];
     let from = this.#top;
     let down = false;
@@ -222,7 +228,7 @@ class Paper {
    * a response does not cross it. Labels of client requests and replies go above the left end.
    */
   #label(arrow: Arrow, begins: number, y: number): string {
-    const text = xmlText(labelOf(arrow));
+    const text = escapeXml(arrowLabel(arrow));
     if (arrow.kind !== 'message')
       return `<text class="label" x="${this.#at(CLIENTS) - 30}" y="${y - OVER_HEAD}">${text}</text>`;
     const [from, to] = [this.#at(arrow.from), this.#at(arrow.to)];
@@ -246,25 +252,25 @@ const UNDER_LINE = 13;
 const OVER_HEAD = 8;
 const BESIDE_HEAD = 16;
 
-function labelOf(arrow: Arrow): string {
+function arrowLabel(arrow: Arrow): string {
   const fate =
     arrow.fate === 'open' ? ` (${openNote(arrow)})` : arrow.fate === 'lost' ? ' (lost)' : '';
   return (arrow.labels[0] as string) + fate;
 }
 
 /** Computes the column widths from their labels. */
-function roomFor(rows: readonly Row[]): { readonly lane: number; readonly clients: number } {
+function columnWidths(rows: readonly Row[]): { readonly lane: number; readonly clients: number } {
   const widest = { mark: 0, message: 0, client: 0 };
   for (const row of rows) {
     if (row.kind === 'gap') continue;
     const of = row.kind === 'mark' || row.kind === 'message' ? row.kind : 'client';
-    const text = row.kind === 'mark' ? row.text : labelOf(row);
+    const text = row.kind === 'mark' ? row.text : arrowLabel(row);
     // Marks other than states, such as views, have a row of their own.
     if (row.kind !== 'mark' || row.tone === 'state')
-      widest[of] = Math.max(widest[of], Array.from(text).length * LETTER);
+      widest[of] = Math.max(widest[of], Array.from(text).length * CHAR_WIDTH);
   }
-  const within = ([least, most]: readonly [number, number], wanted: number): number =>
-    Math.round(Math.min(most, Math.max(least, wanted)));
+  const within = ([least, most]: readonly [number, number], width: number): number =>
+    Math.round(Math.min(most, Math.max(least, width)));
   return {
     lane: within(LANE, widest.mark + widest.message + 3 * BESIDE_HEAD),
     clients: within(CLIENT_LANE, widest.client + BESIDE_HEAD),
@@ -283,16 +289,16 @@ function isDown(row: Row, node: string): boolean | undefined {
 }
 
 /** The width of one character in a note. */
-const NOTE_LETTER = 7.3;
+const NOTE_CHAR_WIDTH = 7.3;
 
 /** The average character width, used to size the box behind a label. */
-const LETTER = 6.7;
+const CHAR_WIDTH = 6.7;
 
 function pill(x: number, y: number, tone: string, text: string): string[] {
-  const width = Math.round(Array.from(text).length * LETTER + 12);
+  const width = Math.round(Array.from(text).length * CHAR_WIDTH + 12);
   return [
     `<rect class="pill ${tone}" x="${x + 8}" y="${y - 9}" width="${width}" height="18" rx="5"/>`,
-    `<text class="said" x="${x + 14}" y="${y + 4}">${xmlText(text)}</text>`,
+    `<text class="said" x="${x + 14}" y="${y + 4}">${escapeXml(text)}</text>`,
   ];
 }
 

@@ -2,7 +2,7 @@
  * Renders a trace as a sequence diagram for a terminal. Time runs downward, each replica is a column, and each message
  * is an arrow drawn at its arrival time.
  */
-import { cut } from '../cut.ts';
+import { truncate } from '../cut.ts';
 import type { TraceEvent } from '../trace-event.ts';
 import { wrap } from '../wrap.ts';
 import {
@@ -13,9 +13,9 @@ import {
   type Row,
   markBeside,
   type RowOptions,
-  rowsOf,
+  buildRows,
 } from './rows.ts';
-import { clockOf, type DrawOptions, sentNote, notesOf } from './times.ts';
+import { createTimeFormat, type DrawOptions, sentNote, footerLines } from './times.ts';
 
 export interface TextOptions extends RowOptions, DrawOptions {
   /** The width in characters. Defaults to 100, or more if the replicas need it. */
@@ -23,15 +23,15 @@ export interface TextOptions extends RowOptions, DrawOptions {
 }
 
 const DEFAULT_COLUMNS = 100;
-const LEAST_LANE = 12;
-const MOST_LANE = 26;
+const MIN_LANE_WIDTH = 12;
+const MAX_LANE_WIDTH = 26;
 
 /** Returns the diagram as text with a trailing newline. The output is deterministic. */
 export function drawText(events: readonly TraceEvent[], options: TextOptions = {}): string {
-  const { lanes, rows, end, remarks } = rowsOf(events, options);
-  const clock = clockOf(rows, options);
-  const sheet = new Sheet(lanes, rows, clock.width, options.columns ?? DEFAULT_COLUMNS);
-  const lines = [sheet.names(clock.unit)];
+  const { lanes, rows, end, remarks } = buildRows(events, options);
+  const clock = createTimeFormat(rows, options);
+  const canvas = new TextCanvas(lanes, rows, clock.width, options.columns ?? DEFAULT_COLUMNS);
+  const lines = [canvas.names(clock.unit)];
   let last: string | undefined;
   const time = (at: number): string => {
     const text = clock.text(at);
@@ -41,24 +41,24 @@ export function drawText(events: readonly TraceEvent[], options: TextOptions = {
   };
   for (let i = 0; i < rows.length; i++) {
     const row = rows[i] as Row;
-    if (row.kind === 'gap') lines.push(sheet.gap(row));
-    else if (row.kind === 'mark') lines.push(sheet.mark(time(row.at), row));
+    if (row.kind === 'gap') lines.push(canvas.gap(row));
+    else if (row.kind === 'mark') lines.push(canvas.mark(time(row.at), row));
     else {
       const mark = markBeside(row, rows[i + 1], lanes);
       if (mark !== undefined) i++;
-      lines.push(sheet.arrow(time(row.at), row, mark, sentNote(rows, i - (mark ? 1 : 0), clock)));
+      lines.push(canvas.arrow(time(row.at), row, mark, sentNote(rows, i - (mark ? 1 : 0), clock)));
     }
   }
-  for (const [key, states] of end) lines.push(sheet.states(end.size > 1 ? key : 'end', states));
+  for (const [key, states] of end) lines.push(canvas.states(end.size > 1 ? key : 'end', states));
   const title = options.title === undefined ? [] : [options.title, ''];
   const columns = options.columns ?? DEFAULT_COLUMNS;
-  const notes = notesOf(remarks, options).flatMap((note) => wrap(note, columns));
+  const notes = footerLines(remarks, options).flatMap((note) => wrap(note, columns));
   const foot = notes.length === 0 ? [] : ['', ...notes];
   return [...title, ...lines, ...foot, ''].map((line) => line.trimEnd()).join('\n');
 }
 
 /** Lays out the columns and renders the lines. */
-class Sheet {
+class TextCanvas {
   readonly #x = new Map<string, number>();
   readonly #gutter: number;
   readonly #width: number;
@@ -72,7 +72,7 @@ class Sheet {
     const left = gutter + 2 + clients;
     // The last lane needs space on its right for states and notes.
     const wide = Math.floor((columns - left) / Math.max(1, nodes.length));
-    const lane = Math.max(LEAST_LANE, Math.min(MOST_LANE, wide));
+    const lane = Math.max(MIN_LANE_WIDTH, Math.min(MAX_LANE_WIDTH, wide));
     this.#lane = lane;
     if (clients > 0) this.#x.set(CLIENTS, gutter + 2);
     nodes.forEach((node, i) => this.#x.set(node, left + i * lane));
@@ -126,9 +126,9 @@ class Sheet {
     for (const [node, text] of states)
       if (this.#x.has(node)) {
         line[this.#at(node)] = '╧';
-        const room = this.#lane - 3;
+        const available = this.#lane - 3;
         const last = node === [...this.#x.keys()].at(-1);
-        put(line, this.#at(node) + 2, last ? text : cut(text, room));
+        put(line, this.#at(node) + 2, last ? text : truncate(text, available));
       }
     return line.join('');
   }
@@ -158,8 +158,8 @@ class Sheet {
     const crossed = line.findLastIndex((char, x) => char === '┼' && x < from);
     const next = head > from ? line.indexOf('┼', from) : crossed;
     const end = next > 0 && Math.abs(next - from) > full.length + 4 ? next : head;
-    const room = Math.abs(end - from) - 3;
-    const label = [full, ...shorter].find((text) => text.length <= room) ?? '';
+    const available = Math.abs(end - from) - 3;
+    const label = [full, ...shorter].find((text) => text.length <= available) ?? '';
     put(line, Math.ceil((from + end - label.length + 1) / 2), label);
     return label === full ? '' : full.slice(shorter[0]?.length ?? 0).trim();
   }
@@ -194,10 +194,10 @@ const SIGNS: Readonly<Record<Mark['tone'], string>> = {
 
 /** Returns the width of the clients' column, which holds the text of their requests. */
 function clientWidth(rows: readonly Row[]): number {
-  const said = rows.flatMap((row) =>
+  const lengths = rows.flatMap((row) =>
     row.kind === 'request' || row.kind === 'reply' ? [(row.labels[0] as string).length] : [],
   );
-  const longest = Math.max(...said);
+  const longest = Math.max(...lengths);
   return Math.min(28, Math.max(12, longest + 5));
 }
 

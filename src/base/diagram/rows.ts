@@ -77,23 +77,24 @@ export interface Rows {
 const DEFAULT_ROWS = 120;
 
 /** Builds the rows for a trace, skipping the recorded inputs and outputs of state machines. */
-export function rowsOf(events: readonly TraceEvent[], options: RowOptions = {}): Rows {
+export function buildRows(events: readonly TraceEvent[], options: RowOptions = {}): Rows {
   const limit = options.rows ?? DEFAULT_ROWS;
-  const asked = events.filter((event): event is ShownEvent => isChosen(event, options));
-  const chosen = options.keyless === true ? asked : withoutStart(asked);
+  const selected = events.filter((event): event is ShownEvent => isSelected(event, options));
+  const chosen = options.keyless === true ? selected : skipStartup(selected);
   const keys = new Set(chosen.map(keyOf).filter((key) => key !== undefined));
-  const whole = new Rower(chosen, keys.size > 1);
+  const whole = new RowBuilder(chosen, keys.size > 1);
   const keyed = chosen.filter((event) => !isKeyless(event));
   // In log-based protocols no message has a key, so omitting keyless messages would leave nothing.
   const isKeyed = keyed.some((event) => 'id' in event);
   const spare =
     isKeyed && !(options.keyless ?? (options.key === undefined && whole.rows.length <= limit));
-  const rower = spare && keyed.length < chosen.length ? new Rower(keyed, keys.size > 1) : whole;
-  const remarks = rower === whole ? [] : [leftOut(chosen.filter(isKeyless))];
+  const builder =
+    spare && keyed.length < chosen.length ? new RowBuilder(keyed, keys.size > 1) : whole;
+  const remarks = builder === whole ? [] : [describeOmitted(chosen.filter(isKeyless))];
   return {
-    lanes: lanesOf(rower.rows),
-    rows: elide(rower.rows, limit),
-    end: rower.end,
+    lanes: listLanes(builder.rows),
+    rows: elide(builder.rows, limit),
+    end: builder.end,
     remarks,
   };
 }
@@ -113,18 +114,18 @@ export function markBeside(
 }
 
 /** Omits the startup events (views, leases, timers and keyless messages), unless there are no others. */
-function withoutStart(events: readonly ShownEvent[]): readonly ShownEvent[] {
+function skipStartup(events: readonly ShownEvent[]): readonly ShownEvent[] {
   const first = events.findIndex((event) => !STARTING.has(event.type) && !isKeyless(event));
   return events.slice(Math.max(0, first));
 }
 
 const STARTING: ReadonlySet<string> = new Set(['view', 'lease', 'timer']);
 
-function isChosen(event: TraceEvent, { key, from, to }: RowOptions): event is ShownEvent {
+function isSelected(event: TraceEvent, { key, from, to }: RowOptions): event is ShownEvent {
   if (event.type === 'boot' || event.type === 'input' || event.type === 'output') return false;
   if (event.at < (from ?? -Infinity) || event.at > (to ?? Infinity)) return false;
-  const own = keyOf(event);
-  return key === undefined || own === undefined || own === key;
+  const eventKey = keyOf(event);
+  return key === undefined || eventKey === undefined || eventKey === key;
 }
 
 function keyOf(event: ShownEvent): string | undefined {
@@ -136,17 +137,17 @@ function isKeyless(event: ShownEvent): boolean {
   return 'id' in event && event.key === undefined;
 }
 
-function leftOut(events: readonly ShownEvent[]): string {
+function describeOmitted(events: readonly ShownEvent[]): string {
   const kinds = new Map<string, number>();
   for (const event of events)
     if (event.type === 'send') kinds.set(event.kind, (kinds.get(event.kind) ?? 0) + 1);
   const most = [...kinds].toSorted((a, b) => b[1] - a[1]);
-  const said = most.map(([kind, times]) => `${count(times)} ${kind}`);
-  return `omitted: messages without a key (${said.join(', ')})`;
+  const counts = most.map(([kind, times]) => `${count(times)} ${kind}`);
+  return `omitted: messages without a key (${counts.join(', ')})`;
 }
 
 /** Returns the column names: one for all clients, followed by the replicas in numeric order. */
-function lanesOf(rows: readonly Row[]): string[] {
+function listLanes(rows: readonly Row[]): string[] {
   const names = new Set<string>();
   for (const row of rows)
     if (row.kind === 'mark') names.add(row.node);
@@ -157,7 +158,7 @@ function lanesOf(rows: readonly Row[]): string[] {
 }
 
 /** Turns events into rows. */
-class Rower {
+class RowBuilder {
   readonly rows: Exclude<Row, Gap>[] = [];
   readonly end = new Map<string, Map<NodeName, string>>();
   readonly #manyKeys: boolean;
@@ -178,12 +179,12 @@ class Rower {
 
   #take(event: ShownEvent): void {
     if (event.type === 'timer') {
-      this.#timer = markOf(event, 'timer', `timer ${event.timer}`);
+      this.#timer = createMark(event, 'timer', `timer ${event.timer}`);
       return;
     }
-    if (this.#timer?.node === event.node && this.#timer.at === event.at && follows(event))
+    if (this.#timer?.node === event.node && this.#timer.at === event.at && isEffect(event))
       this.rows.push(this.#timer);
-    if (follows(event) || event.node === this.#timer?.node) this.#timer = undefined;
+    if (isEffect(event) || event.node === this.#timer?.node) this.#timer = undefined;
     if (event.type === 'request' || event.type === 'reply') this.#client(event);
     else if ('id' in event) this.#message(event);
     else this.#mark(event);
@@ -197,7 +198,7 @@ class Rower {
     }
     const sent = this.#sends.get(event.id) ?? { at: event.at, row: last };
     const received = event.type === 'receive';
-    const labels = labelsOf(event, this.#manyKeys);
+    const labels = messageLabels(event, this.#manyKeys);
     if (event.type === 'send' && this.#joins(event, labels[0])) return;
     this.rows.push({
       kind: 'message',
@@ -225,14 +226,14 @@ class Rower {
   #client(event: Extract<ShownEvent, { type: 'request' | 'reply' }>): void {
     const client = event.client ?? this.#clients.get(`${event.node} ${event.op}`);
     if (client === undefined) return;
-    const asks = event.type === 'request';
+    const isRequest = event.type === 'request';
     const key = this.#manyKeys && event.key !== undefined ? `${event.key} ` : '';
-    const text = `${client} ${asks ? key : ''}${event.text}`;
+    const text = `${client} ${isRequest ? key : ''}${event.text}`;
     this.rows.push({
       kind: event.type,
       at: event.at,
-      from: asks ? CLIENTS : event.node,
-      to: asks ? event.node : CLIENTS,
+      from: isRequest ? CLIENTS : event.node,
+      to: isRequest ? event.node : CLIENTS,
       labels: [text, client],
       others: [],
       key: event.key,
@@ -282,16 +283,16 @@ class Rower {
   }
 
   #push(event: ShownEvent, tone: Mark['tone'], text: string): void {
-    this.rows.push(markOf(event, tone, text));
+    this.rows.push(createMark(event, tone, text));
   }
 }
 
-function markOf({ at, node }: ShownEvent, tone: Mark['tone'], text: string): Mark {
+function createMark({ at, node }: ShownEvent, tone: Mark['tone'], text: string): Mark {
   return { kind: 'mark', at, node, tone, text };
 }
 
 /** Returns whether the event is an effect of an earlier event in the same step. */
-function follows(event: ShownEvent): boolean {
+function isEffect(event: ShownEvent): boolean {
   return event.type === 'send' || event.type === 'state' || event.type === 'reply';
 }
 
@@ -304,7 +305,7 @@ function namedClients(events: readonly ShownEvent[]): Map<string, string> {
   return names;
 }
 
-function labelsOf({ kind, key, ts, text }: TraceMessage, withKey: boolean): string[] {
+function messageLabels({ kind, key, ts, text }: TraceMessage, withKey: boolean): string[] {
   const head = [kind, withKey ? key : undefined, ts].filter((part) => part !== undefined);
   const short = head.join(' ');
   return [...(text === undefined ? [] : [`${short} ${text}`]), short, kind];
@@ -321,16 +322,16 @@ function elide(rows: readonly Exclude<Row, Gap>[], limit: number): Row[] {
   if (rows.length <= limit) return [...rows];
   const head = Math.max(1, Math.floor(limit / 3));
   const tail = Math.max(1, limit - head - 1);
-  const gone = rows.length - head - tail;
+  const omitted = rows.length - head - tail;
   const gap: Gap = {
     kind: 'gap',
     at: (rows[head] as Row).at,
-    text: `${plural(gone, 'row')} omitted`,
-    down: downAfter(rows.slice(0, head + gone)),
+    text: `${plural(omitted, 'row')} omitted`,
+    down: downAfter(rows.slice(0, head + omitted)),
   };
   const moved = rows.slice(-tail).map((row) => {
     if (row.kind === 'mark') return row;
-    return { ...row, sentRow: placeOf(row.sentRow, head, gone) };
+    return { ...row, sentRow: remapRow(row.sentRow, head, omitted) };
   });
   return [...rows.slice(0, head), gap, ...moved];
 }
@@ -346,7 +347,7 @@ function downAfter(rows: readonly Row[]): Set<NodeName> {
 }
 
 /** Returns a row's new index after the `omitted` rows that follow `head` are replaced by one gap. */
-function placeOf(row: number, head: number, gone: number): number {
+function remapRow(row: number, head: number, omitted: number): number {
   if (row < head) return row;
-  return row < head + gone ? head : row - gone + 1;
+  return row < head + omitted ? head : row - omitted + 1;
 }

@@ -14,19 +14,19 @@ export interface DrawOptions {
 }
 
 /** Returns the lines that go below the diagram. */
-export function notesOf(remarks: readonly string[], { notes = [] }: DrawOptions): string[] {
+export function footerLines(remarks: readonly string[], { notes = [] }: DrawOptions): string[] {
   return [...remarks, ...notes].flatMap((note) => note.split('\n'));
 }
 
 /** A formatter for event times. */
-export interface Clock {
+export interface TimeFormat {
   readonly unit: string;
   /** The width of the longest time, in characters. */
   readonly width: number;
   text(at: number): string;
 }
 
-export function clockOf(rows: readonly Row[], { clock }: DrawOptions): Clock {
+export function createTimeFormat(rows: readonly Row[], { clock }: DrawOptions): TimeFormat {
   const steps = clock === 'steps';
   const text = (at: number): string => (steps ? String(at) : (at / 1000).toFixed(3));
   const last = text(rows.at(-1)?.at ?? 0).length;
@@ -39,7 +39,7 @@ export function openNote({ to, others }: Arrow): string {
 }
 
 /** Returns a note on when a message was sent, or an empty string if nothing unrelated happened before it arrived. */
-export function sentNote(rows: readonly Row[], index: number, clock: Clock): string {
+export function sentNote(rows: readonly Row[], index: number, clock: TimeFormat): string {
   const row = rows[index] as Row;
   if (row.kind !== 'message') return '';
   if (row.fate === 'open') return openNote(row);
@@ -47,11 +47,11 @@ export function sentNote(rows: readonly Row[], index: number, clock: Clock): str
   const { sentRow, sentAt } = row;
   const between = rows.slice(sentRow + 1, index);
   const siblings = new Set<string>();
-  const foreign = between.some((other) => {
+  const hasUnrelated = between.some((other) => {
     if (other.kind === 'gap') return true;
     if (other.kind === 'mark') return !siblings.has(other.node) && other.node !== row.from;
     siblings.add(other.to);
     return other.sentRow !== sentRow || other.from !== row.from;
   });
-  return foreign ? `sent ${clock.text(sentAt)}` : '';
+  return hasUnrelated ? `sent ${clock.text(sentAt)}` : '';
 }

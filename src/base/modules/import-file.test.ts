@@ -2,10 +2,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { importFile } from './import-file.ts';
 
-const root = testFolder();
+const root = testDirectory();
 
 function write(path: string, text: string): string {
   const file = join(root, path);

@@ -10,11 +10,11 @@ import { types } from 'node:util';
 
 /** Returns the exports of the file at an absolute path. Throws any error that the file throws, or a SyntaxError. */
 export async function importFile(path: string): Promise<{ readonly default?: unknown }> {
-  if (await isForNode(path)) {
+  if (await isNativelyImportable(path)) {
     try {
       return (await import(pathToFileURL(path).href)) as { default?: unknown };
     } catch (error) {
-      if (!NOT_BEGUN.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
+      if (!LOAD_ERROR_CODES.has((error as NodeJS.ErrnoException).code ?? '')) throw error;
     }
   }
   const { createJiti } = await import('./jiti.ts');
@@ -27,7 +27,7 @@ export async function importFile(path: string): Promise<{ readonly default?: unk
 }
 
 /** The error codes with which Node rejects a file or one of its imports before running any of it. */
-const NOT_BEGUN = new Set([
+const LOAD_ERROR_CODES = new Set([
   'ERR_MODULE_NOT_FOUND',
   'ERR_UNKNOWN_FILE_EXTENSION',
   'ERR_UNSUPPORTED_DIR_IMPORT',
@@ -36,21 +36,21 @@ const NOT_BEGUN = new Set([
 ]);
 
 /** Returns whether Node can import the file natively without a warning. */
-async function isForNode(path: string): Promise<boolean> {
-  const ending = extname(path);
-  const typed = ending.endsWith('ts');
+async function isNativelyImportable(path: string): Promise<boolean> {
+  const extension = extname(path);
+  const typed = extension.endsWith('ts');
   if (typed && !process.features.typescript) return false;
-  if (ending.startsWith('.c')) return !typed;
-  return ending.startsWith('.m') || (await typeOfPackage(dirname(path))) === 'module';
+  if (extension.startsWith('.c')) return !typed;
+  return extension.startsWith('.m') || (await readPackageType(dirname(path))) === 'module';
 }
 
 /** Returns the "type" field of the nearest enclosing package.json. */
-async function typeOfPackage(folder: string): Promise<unknown> {
+async function readPackageType(directory: string): Promise<unknown> {
   try {
-    const text = await readFile(join(folder, 'package.json'), 'utf8');
+    const text = await readFile(join(directory, 'package.json'), 'utf8');
     return (JSON.parse(text) as { type?: unknown }).type;
   } catch {
-    const above = dirname(folder);
-    return above === folder ? undefined : typeOfPackage(above);
+    const parent = dirname(directory);
+    return parent === directory ? undefined : readPackageType(parent);
   }
 }

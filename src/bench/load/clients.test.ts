@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { Histogram } from '../../base/histogram.ts';
 import { RequestParser } from '../../kv/resp/resp-request.ts';
-import { USUAL } from '../mix.ts';
+import { DEFAULT_MIX } from '../mix.ts';
 import { Clients } from './clients.ts';
 import type { Address } from '../../harness/cluster/testbed/network.ts';
 import { type LoadOrder, type LoadReport, STEP_MS } from './order.ts';
@@ -11,19 +11,19 @@ import { drawRequests } from './requests.ts';
 
 const PAUSE_MS = 300;
 const MEASURE_MS = 1000;
-const mix = { ...USUAL, keys: 10 };
+const mix = { ...DEFAULT_MIX, keys: 10 };
 const closers: (() => void)[] = [];
 afterEach(() => {
   for (const close of closers.splice(0)) close();
 });
 
-interface Pausing extends Address {
+interface PausingServer extends Address {
   /** The time from the first request to the middle of the actual pause, in ms. */
   middleMs: number;
 }
 
 /** Starts a server that responds immediately, except during a pause that begins `atMs` after its first request. */
-async function pausing(atMs: number): Promise<Pausing> {
+async function startPausingServer(atMs: number): Promise<PausingServer> {
   let [began, silent] = [0, false];
   const address = { host: '127.0.0.1', port: 0, middleMs: 0 };
   const held: (() => void)[] = [];
@@ -35,7 +35,7 @@ async function pausing(atMs: number): Promise<Pausing> {
     }, atMs);
     setTimeout(() => {
       silent = false;
-      for (const answer of held.splice(0)) answer();
+      for (const respond of held.splice(0)) respond();
     }, atMs + PAUSE_MS);
   };
   const server = createServer((socket: Socket) => {
@@ -44,11 +44,11 @@ async function pausing(atMs: number): Promise<Pausing> {
     socket.on('data', (bytes) => {
       if (began === 0) begin();
       parser.push(bytes as Buffer);
-      let answers = '';
-      while (parser.next() !== undefined) answers += '+OK\r\n';
-      const answer = (): void => void socket.write(answers);
-      if (silent) held.push(answer);
-      else answer();
+      let responses = '';
+      while (parser.next() !== undefined) responses += '+OK\r\n';
+      const respond = (): void => void socket.write(responses);
+      if (silent) held.push(respond);
+      else respond();
     });
   }).listen(0, '127.0.0.1');
   closers.push(() => server.close());
@@ -57,7 +57,7 @@ async function pausing(atMs: number): Promise<Pausing> {
   return address;
 }
 
-async function asked(address: Address, order: Partial<LoadOrder>): Promise<LoadReport> {
+async function runClients(address: Address, order: Partial<LoadOrder>): Promise<LoadReport> {
   const clients = new Clients(
     {
       speech: { type: 'resp' },
@@ -85,7 +85,7 @@ function percentile(report: LoadReport, percent: number): number {
 }
 
 /** Computes the expected latencies directly: a request scheduled during the pause waits until it ends. */
-function slowTwin(rate: number, pauseAtMs: number): number[] {
+function expectedLatencies(rate: number, pauseAtMs: number): number[] {
   const all = Array.from({ length: (rate * MEASURE_MS) / 1000 }, (_, i) => (i * 1000) / rate);
   const end = pauseAtMs + PAUSE_MS;
   return all
@@ -95,8 +95,8 @@ function slowTwin(rate: number, pauseAtMs: number): number[] {
 
 test('open loop: measures latency from the scheduled time when the store stalls', async () => {
   const rate = 1000;
-  const report = await asked(await pausing(200), { rate });
-  const expected = slowTwin(rate, 200);
+  const report = await runClients(await startPausingServer(200), { rate });
+  const expected = expectedLatencies(rate, 200);
   // A slow machine can only add latency, so the lower bound allows only for histogram and timer resolution.
   for (const percent of [80, 90, 99]) {
     const exact = expected[Math.ceil((expected.length * percent) / 100) - 1] as number;
@@ -107,7 +107,7 @@ test('open loop: measures latency from the scheduled time when the store stalls'
 });
 
 test('closed loop: only the requests in flight observe the pause', async () => {
-  const report = await asked(await pausing(200), {});
+  const report = await runClients(await startPausingServer(200), {});
   const slow = report.latency.count * (1 - slowShare(report));
   expect(slow).toBeLessThanOrEqual(4.5);
   expect(report.latency.max / 1e6).toBeGreaterThan(PAUSE_MS * 0.9);
@@ -125,14 +125,14 @@ function slowShare(report: LoadReport): number {
 }
 
 test('counts a request without a response at its latency so far', async () => {
-  const report = await asked(await pausing(500), { rate: 100, depth: 1 });
+  const report = await runClients(await startPausingServer(500), { rate: 100, depth: 1 });
   expect(report.latency.count).toBeGreaterThanOrEqual(99);
   expect(report.answered).toBeLessThanOrEqual(100);
 });
 
 test('the response counts per interval add up to the total', async () => {
-  const server = await pausing(400);
-  const report = await asked(server, {});
+  const server = await startPausingServer(400);
+  const report = await runClients(server, {});
   const steps = [...report.steps];
   expect(steps).toHaveLength(100);
   expect(steps.reduce((sum, each) => sum + each, 0)).toBe(report.answered);

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { RequestParser } from '../../kv/resp/resp-request.ts';
-import { ConfirmedLine } from './confirmed-line.ts';
+import { WaitConnection } from './confirmed-line.ts';
 import { READ, WRITE } from './requests.ts';
 import { Values } from './values.ts';
 
@@ -16,31 +16,32 @@ test.each([
   [':2', undefined],
   [':1', 'only 1 replicas acknowledged the write in time'],
 ])('completes a batch of writes with the response to one WAIT: %s', async (copies, error) => {
-  const heard: string[] = [];
+  const received: string[] = [];
   let confirm = (): void => {};
   const server = createServer((socket) => {
     const parser = new RequestParser();
     socket.on('data', (bytes) => {
       parser.push(bytes as Buffer);
       for (let args = parser.next(); args !== undefined; args = parser.next()) {
-        heard.push(String(args[0]));
-        if (heard.length === 1) {
+        received.push(String(args[0]));
+        if (received.length === 1) {
           socket.write(':0\r\n'); // This is the response to the primary check.
           continue;
         }
-        socket.write(args.length === 2 ? '$-1\r\n' : heard.at(-1) === 'WAIT' ? '' : '+OK\r\n');
+        socket.write(args.length === 2 ? '$-1\r\n' : received.at(-1) === 'WAIT' ? '' : '+OK\r\n');
       }
     });
     confirm = () => void socket.write(`${copies}\r\n`);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  const told: (readonly [number, string | undefined])[] = [];
+  const reported: (readonly [number, string | undefined])[] = [];
   const listener = {
-    answered: (_: unknown, due: number, wrong: string | undefined) => void told.push([due, wrong]),
+    answered: (_: unknown, due: number, wrong: string | undefined) =>
+      void reported.push([due, wrong]),
     turned: () => {},
     lost: () => {},
   };
-  const line = new ConfirmedLine(
+  const line = new WaitConnection(
     { requests, listener, values: new Values(3, 'test'), depth: 4 },
     2,
   );
@@ -48,18 +49,18 @@ test.each([
   await new Promise<void>((up) => line.dial({ host: '127.0.0.1', port }, up));
   for (const i of [0, 1, 2]) line.ask(i, i);
   line.flush();
-  expect(line.open).toBe(3);
-  await expect.poll(() => told).toEqual([[0, undefined]]);
-  expect([...line.waiting()]).toEqual([1, 2]);
-  expect(line.open).toBe(2);
+  expect(line.inFlight).toBe(3);
+  await expect.poll(() => reported).toEqual([[0, undefined]]);
+  expect([...line.pendingTimes()]).toEqual([1, 2]);
+  expect(line.inFlight).toBe(2);
   confirm();
-  await expect.poll(() => told).toHaveLength(3);
-  expect(told.slice(1)).toEqual([
+  await expect.poll(() => reported).toHaveLength(3);
+  expect(reported.slice(1)).toEqual([
     [1, error],
     [2, error],
   ]);
-  expect(line.open).toBe(0);
-  expect(heard).toEqual(['WAIT', 'GET', 'SET', 'SET', 'WAIT']);
+  expect(line.inFlight).toBe(0);
+  expect(received).toEqual(['WAIT', 'GET', 'SET', 'SET', 'WAIT']);
   line.close();
   server.close();
 });

@@ -2,26 +2,26 @@
  * A Redis connection whose writes complete only once the replicas have them. It sends one WAIT per batch of writes, as
  * a pipelining client would.
  */
-import type { LineParts } from './line.ts';
+import type { ConnectionOptions } from './line.ts';
 import { READ } from './requests.ts';
-import { RespLine } from './resp-line.ts';
+import { RespConnection } from './resp-line.ts';
 
 /** The placeholder in the queue of scheduled times that marks a WAIT. */
-const WAITED = Number.NaN;
-const WITHIN_MS = 1000;
+const WAIT_MARKER = Number.NaN;
+const WAIT_TIMEOUT_MS = 1000;
 
-export class ConfirmedLine extends RespLine {
+export class WaitConnection extends RespConnection {
   readonly #copies: number;
   readonly #wait: Buffer;
   /** Whether any write has been buffered since the last WAIT. */
   #written = false;
   /** The scheduled times of writes that the primary has acknowledged but WAIT has not confirmed. */
-  #held: number[] = [];
+  #unconfirmed: number[] = [];
 
-  constructor(parts: LineParts, copies: number) {
+  constructor(parts: ConnectionOptions, copies: number) {
     super({ ...parts, depth: 2 * parts.depth }, true);
     this.#copies = copies;
-    const words = ['WAIT', String(copies), String(WITHIN_MS)];
+    const words = ['WAIT', String(copies), String(WAIT_TIMEOUT_MS)];
     this.#wait = Buffer.from(
       `*3\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`,
     );
@@ -37,10 +37,10 @@ export class ConfirmedLine extends RespLine {
   override flush(): void {
     if (this.#written) {
       this.#written = false;
-      this.room(this.#wait.length);
+      this.reserve(this.#wait.length);
       this.put(this.#wait);
-      this.asked(WAITED);
-      this.open--; // WAIT is not a client request.
+      this.asked(WAIT_MARKER);
+      this.inFlight--; // WAIT is not a client request.
     }
     super.flush();
   }
@@ -48,24 +48,24 @@ export class ConfirmedLine extends RespLine {
   protected override told(due: number, error: string | undefined, number: number): void {
     if (due >= 0) return super.told(due, error, number);
     if (due < 0 && error !== undefined) return super.told(-1 - due, error, number);
-    this.open++; // A write stays in flight until WAIT confirms it, and WAIT itself was never counted.
-    if (due < 0) return void this.#held.push(-1 - due);
-    const held = this.#held;
-    this.#held = [];
-    this.open -= held.length;
+    this.inFlight++; // A write stays in flight until WAIT confirms it, and WAIT itself was never counted.
+    if (due < 0) return void this.#unconfirmed.push(-1 - due);
+    const unconfirmed = this.#unconfirmed;
+    this.#unconfirmed = [];
+    this.inFlight -= unconfirmed.length;
     const missing =
       number < this.#copies ? `only ${number} replicas acknowledged the write in time` : undefined;
-    for (const each of held) super.told(each, error ?? missing, number);
+    for (const each of unconfirmed) super.told(each, error ?? missing, number);
   }
 
-  override *waiting(): Generator<number> {
-    yield* this.#held;
-    for (const due of super.waiting()) if (!Number.isNaN(due)) yield due < 0 ? -1 - due : due;
+  override *pendingTimes(): Generator<number> {
+    yield* this.#unconfirmed;
+    for (const due of super.pendingTimes()) if (!Number.isNaN(due)) yield due < 0 ? -1 - due : due;
   }
 
-  protected override forget(): void {
-    super.forget();
-    this.#held = [];
+  protected override reset(): void {
+    super.reset();
+    this.#unconfirmed = [];
     this.#written = false;
   }
 }

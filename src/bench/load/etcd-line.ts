@@ -3,29 +3,29 @@
  * request headers are constant bytes, and response headers are skipped because a response without a body indicates an
  * error.
  */
-import { Line, type LineParts } from './line.ts';
+import { Connection, type ConnectionOptions } from './line.ts';
 import { READ, RMW } from './requests.ts';
 
 const FRAME = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, away: 7, window: 8 } as const;
 const ACK = 1;
 const END_STREAM = 1;
 const END_HEADERS = 4;
-const FRAME_HEAD = 9;
-const LARGEST_WINDOW = 0x7fff_ffff;
+const FRAME_HEADER_BYTES = 9;
+const MAX_WINDOW = 0x7fff_ffff;
 /** The number of response bytes after which a WINDOW_UPDATE is sent. */
 const WINDOW_STEP = 1 << 20;
 /** The initial HTTP/2 flow-control window. */
-const FIRST_WINDOW = 65_535;
+const INITIAL_WINDOW = 65_535;
 /** The number of stream slots. It is a power of two that exceeds any client's requests in flight. */
 const STREAMS = 1 << 14;
 
-const HELLO = Buffer.concat([
+const PREFACE = Buffer.concat([
   Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'),
   frame(FRAME.settings, 0, Buffer.of(0, 2, 0, 0, 0, 0)), // Disable server push.
-  frame(FRAME.window, 0, long(LARGEST_WINDOW - FIRST_WINDOW)),
+  frame(FRAME.window, 0, uint32(MAX_WINDOW - INITIAL_WINDOW)),
 ]);
 
-export class EtcdLine extends Line {
+export class EtcdConnection extends Connection {
   /** The bytes that follow the key in a read request. */
   readonly #readEnd: Buffer;
   readonly #range: Buffer;
@@ -34,22 +34,22 @@ export class EtcdLine extends Line {
   readonly #due = new Float64Array(STREAMS).fill(Number.NaN);
   readonly #body = new Uint8Array(STREAMS);
   #stream = 1;
-  readonly #head = Buffer.alloc(FRAME_HEAD);
-  #have = 0;
-  #left = 0;
+  readonly #head = Buffer.alloc(FRAME_HEADER_BYTES);
+  #headerBytes = 0;
+  #remaining = 0;
   #ping: number[] = [];
-  #taken = 0;
+  #consumed = 0;
 
-  constructor(parts: LineParts, serializable: boolean) {
+  constructor(parts: ConnectionOptions, serializable: boolean) {
     super(parts);
     this.#readEnd = serializable ? Buffer.of(0x38, 1) : Buffer.alloc(0);
     this.#range = headers('/etcdserverpb.KV/Range');
     this.#put = headers('/etcdserverpb.KV/Put');
   }
 
-  protected override greet(done: () => void): void {
-    this.room(HELLO.length);
-    this.put(HELLO);
+  protected override handshake(done: () => void): void {
+    this.reserve(PREFACE.length);
+    this.put(PREFACE);
     this.flush();
     done();
   }
@@ -66,7 +66,7 @@ export class EtcdLine extends Line {
     const valueBytes = reads ? 0 : 1 + varintBytes(size) + size + (kind === RMW ? 2 : 0);
     const message =
       1 + varintBytes(to - from) + to - from + (reads ? this.#readEnd.length : valueBytes);
-    this.room(256 + message);
+    this.reserve(256 + message);
     const head = reads ? this.#range : this.#put;
     this.#frameHead(head.length, FRAME.headers, END_HEADERS);
     this.put(head);
@@ -85,7 +85,7 @@ export class EtcdLine extends Line {
     this.#due[(this.#stream >> 1) & (STREAMS - 1)] = due;
     this.#body[(this.#stream >> 1) & (STREAMS - 1)] = 0;
     this.#stream += 2;
-    this.open++;
+    this.inFlight++;
   }
 
   #frameHead(length: number, type: number, flags: number): void {
@@ -106,66 +106,67 @@ export class EtcdLine extends Line {
   protected read(bytes: Buffer, length: number): void {
     let at = 0;
     while (at < length) {
-      if (this.#have < FRAME_HEAD) {
-        this.#head[this.#have++] = bytes[at++] as number;
-        if (this.#have < FRAME_HEAD) continue;
-        this.#left = this.#head.readUIntBE(0, 3);
+      if (this.#headerBytes < FRAME_HEADER_BYTES) {
+        this.#head[this.#headerBytes++] = bytes[at++] as number;
+        if (this.#headerBytes < FRAME_HEADER_BYTES) continue;
+        this.#remaining = this.#head.readUIntBE(0, 3);
       } else {
-        const passed = Math.min(this.#left, length - at);
-        if (this.#head[3] === FRAME.ping) this.#ping.push(...bytes.subarray(at, at + passed));
-        at += passed;
-        this.#left -= passed;
+        const skipped = Math.min(this.#remaining, length - at);
+        if (this.#head[3] === FRAME.ping) this.#ping.push(...bytes.subarray(at, at + skipped));
+        at += skipped;
+        this.#remaining -= skipped;
       }
-      if (this.#left === 0) this.#frame();
+      if (this.#remaining === 0) this.#frame();
     }
   }
 
   #frame(): void {
-    this.#have = 0;
+    this.#headerBytes = 0;
     const [type, flags] = [this.#head[3], this.#head[4] as number];
     const stream = (this.#head.readUInt32BE(5) >> 1) & (STREAMS - 1);
     if (type === FRAME.data) {
       this.#body[stream] = 1;
-      this.#take(this.#head.readUIntBE(0, 3));
+      this.#consume(this.#head.readUIntBE(0, 3));
     }
-    const over = type === FRAME.data || type === FRAME.headers;
-    if (type === FRAME.reset) this.#answer(stream, 'etcd reset the stream');
-    else if (over && (flags & END_STREAM) !== 0)
-      this.#answer(stream, this.#body[stream] === 1 ? undefined : 'etcd returned an error');
-    else if (type === FRAME.settings && (flags & ACK) === 0) this.#say(FRAME.settings, ACK, []);
+    const canEndStream = type === FRAME.data || type === FRAME.headers;
+    if (type === FRAME.reset) this.#complete(stream, 'etcd reset the stream');
+    else if (canEndStream && (flags & END_STREAM) !== 0)
+      this.#complete(stream, this.#body[stream] === 1 ? undefined : 'etcd returned an error');
+    else if (type === FRAME.settings && (flags & ACK) === 0)
+      this.#sendFrame(FRAME.settings, ACK, []);
     else if (type === FRAME.ping) {
-      if ((flags & ACK) === 0) this.#say(FRAME.ping, ACK, this.#ping);
+      if ((flags & ACK) === 0) this.#sendFrame(FRAME.ping, ACK, this.#ping);
       this.#ping = [];
     }
   }
 
-  #take(bytes: number): void {
-    this.#taken += bytes;
-    if (this.#taken < WINDOW_STEP) return;
-    this.#say(FRAME.window, 0, [...long(this.#taken)]);
-    this.#taken = 0;
+  #consume(bytes: number): void {
+    this.#consumed += bytes;
+    if (this.#consumed < WINDOW_STEP) return;
+    this.#sendFrame(FRAME.window, 0, [...uint32(this.#consumed)]);
+    this.#consumed = 0;
   }
 
-  #say(type: number, flags: number, payload: readonly number[]): void {
-    this.room(FRAME_HEAD + payload.length);
+  #sendFrame(type: number, flags: number, payload: readonly number[]): void {
+    this.reserve(FRAME_HEADER_BYTES + payload.length);
     this.put(frame(type, flags, Buffer.from(payload)));
   }
 
-  #answer(stream: number, error: string | undefined): void {
+  #complete(stream: number, error: string | undefined): void {
     const due = this.#due[stream] as number;
     if (Number.isNaN(due)) return;
     this.#due[stream] = Number.NaN;
-    this.open--;
+    this.inFlight--;
     this.listener.answered(this, due, error);
   }
 
-  *waiting(): Generator<number> {
+  *pendingTimes(): Generator<number> {
     for (const due of this.#due) if (!Number.isNaN(due)) yield due;
   }
 
-  protected forget(): void {
+  protected reset(): void {
     this.#due.fill(Number.NaN);
-    this.#have = this.#left = this.#taken = 0;
+    this.#headerBytes = this.#remaining = this.#consumed = 0;
     this.#stream = 1;
     this.#ping = [];
   }
@@ -173,14 +174,14 @@ export class EtcdLine extends Line {
 
 /** Builds a complete connection-level frame. */
 function frame(type: number, flags: number, payload: Buffer): Buffer {
-  const head = Buffer.alloc(FRAME_HEAD);
+  const head = Buffer.alloc(FRAME_HEADER_BYTES);
   head.writeUIntBE(payload.length, 0, 3);
   head[3] = type;
   head[4] = flags;
   return Buffer.concat([head, payload]);
 }
 
-function long(x: number): Buffer {
+function uint32(x: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeUInt32BE(x);
   return bytes;

@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { RequestParser } from '../../kv/resp/resp-request.ts';
-import { USUAL } from '../mix.ts';
+import { DEFAULT_MIX } from '../mix.ts';
 import { fill } from './fill.ts';
-import { fillRequests, numbered } from './requests.ts';
+import { fillRequests, numberedKeys } from './requests.ts';
 
 test('retries rejected writes until every key is stored', async () => {
-  const refused = new Map<string, number>();
-  const held = new Set<string>();
+  const rejected = new Map<string, number>();
+  const stored = new Set<string>();
   const server = createServer((socket) => {
     const parser = new RequestParser();
     socket.on('error', () => {});
@@ -16,11 +16,11 @@ test('retries rejected writes until every key is stored', async () => {
       parser.push(bytes as Buffer);
       for (let args = parser.next(); args !== undefined; args = parser.next()) {
         const key = String(args[1]);
-        const times = refused.get(key) ?? 0;
-        const refuses = times < Number(key.at(-1)) % 3;
-        if (refuses) refused.set(key, times + 1);
-        else held.add(key);
-        socket.write(refuses ? '-NOTSERVING no lease\r\n' : '+OK\r\n');
+        const times = rejected.get(key) ?? 0;
+        const rejects = times < Number(key.at(-1)) % 3;
+        if (rejects) rejected.set(key, times + 1);
+        else stored.add(key);
+        socket.write(rejects ? '-NOTSERVING no lease\r\n' : '+OK\r\n');
       }
     });
   }).listen(0, '127.0.0.1');
@@ -29,7 +29,7 @@ test('retries rejected writes until every key is stored', async () => {
   const address = { host: '127.0.0.1', port };
   const order = {
     speech: { type: 'resp' },
-    mix: USUAL,
+    mix: DEFAULT_MIX,
     lines: [address, address],
     nodes: [address],
     depth: 1,
@@ -38,7 +38,7 @@ test('retries rejected writes until every key is stored', async () => {
     shares: 1,
     work: 'fill',
   } as const;
-  await fill(order, fillRequests(numbered(300), 0, 1));
-  expect(held.size).toBe(300);
+  await fill(order, fillRequests(numberedKeys(300), 0, 1));
+  expect(stored.size).toBe(300);
   server.close();
 });

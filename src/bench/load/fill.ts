@@ -1,14 +1,14 @@
 /** Writes every key once so that reads find a value. Rejected writes are retried. */
-import type { Line, Listener } from './line.ts';
-import { lineMaker } from './line-of.ts';
+import type { Connection, Listener } from './line.ts';
+import { connectionFactory } from './line-of.ts';
 import type { LoadOrder } from './order.ts';
 import type { Requests } from './requests.ts';
 
-const REST_MS = 20;
+const BACKOFF_MS = 20;
 /** A rejection is final if no write has succeeded for this long. */
 const GIVE_UP_MS = 20_000;
 /** The pipeline depth. It can exceed that of the measurement because latency does not matter here. */
-const OPEN = 64;
+const PIPELINE_DEPTH = 64;
 
 export function fill(order: LoadOrder, requests: Requests): Promise<void> {
   const total = requests.kinds.length;
@@ -16,26 +16,29 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
   let done = 0;
   let lastMs = performance.now();
   return new Promise((resolve, reject) => {
-    const lines: Line[] = [];
+    const connections: Connection[] = [];
     const end = (): void => {
-      for (const line of lines) line.close();
+      for (const connection of connections) connection.close();
     };
-    const ask = (line: Line): void => {
-      while (line.up && line.open < OPEN && next < total) line.ask(next, next++);
+    const sendMore = (connection: Connection): void => {
+      while (connection.up && connection.inFlight < PIPELINE_DEPTH && next < total)
+        connection.ask(next, next++);
     };
     /** Retries on the next connection, because this node may be temporarily out of the cluster. */
-    const again = (refused: Line, i: number): void => {
-      const line = lines[(lines.indexOf(refused) + 1) % lines.length] as Line;
-      if (!line.up) return void setTimeout(again, REST_MS, line, i);
-      line.ask(i, i);
-      line.flush();
+    const retry = (rejectedBy: Connection, i: number): void => {
+      const connection = connections[
+        (connections.indexOf(rejectedBy) + 1) % connections.length
+      ] as Connection;
+      if (!connection.up) return void setTimeout(retry, BACKOFF_MS, connection, i);
+      connection.ask(i, i);
+      connection.flush();
     };
     const listener: Listener = {
       // The request's index is passed in place of its scheduled time.
-      answered(line, i, error) {
+      answered(connection, i, error) {
         const now = performance.now();
         if (error !== undefined) {
-          if (now - lastMs < GIVE_UP_MS) return void setTimeout(again, REST_MS, line, i);
+          if (now - lastMs < GIVE_UP_MS) return void setTimeout(retry, BACKOFF_MS, connection, i);
           end();
           return reject(new Error(`Cannot load the keys: ${error}`));
         }
@@ -45,21 +48,21 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
           resolve();
         }
       },
-      turned(line) {
-        ask(line);
-        line.flush();
+      turned(connection) {
+        sendMore(connection);
+        connection.flush();
       },
-      lost(_, why) {
+      lost(_, reason) {
         end();
-        reject(new Error(`A connection was lost while loading the keys: ${why}`));
+        reject(new Error(`A connection was lost while loading the keys: ${reason}`));
       },
     };
     if (total === 0) return resolve();
-    const make = lineMaker({ ...order, depth: OPEN }, requests, listener);
+    const make = connectionFactory({ ...order, depth: PIPELINE_DEPTH }, requests, listener);
     for (const address of order.lines) {
-      const line = make();
-      lines.push(line);
-      line.dial(address, () => listener.turned(line));
+      const connection = make();
+      connections.push(connection);
+      connection.dial(address, () => listener.turned(connection));
     }
   });
 }

@@ -10,15 +10,15 @@ import type { Values } from './values.ts';
 /** Receives the events of a connection. */
 export interface Listener {
   /** Called for each response with the request's scheduled time and its error, if any. */
-  answered(line: Line, due: number, error: string | undefined): void;
+  answered(connection: Connection, due: number, error: string | undefined): void;
   /** Called after all responses in a chunk of input have been reported. */
-  turned(line: Line): void;
+  turned(connection: Connection): void;
   /** Called when the connection is lost, with the number of requests that were in flight. */
-  lost(line: Line, why: string, open: number): void;
+  lost(connection: Connection, reason: string, open: number): void;
 }
 
 /** The protocol-independent options of a connection. */
-export interface LineParts {
+export interface ConnectionOptions {
   readonly requests: Requests;
   /** The values to write. */
   readonly values: Values;
@@ -29,18 +29,18 @@ export interface LineParts {
 
 const READ_BYTES = 64 * 1024;
 
-export abstract class Line {
+export abstract class Connection {
   readonly listener: Listener;
   protected readonly requests: Requests;
   protected readonly values: Values;
   /** The number of requests in flight. */
-  open = 0;
+  inFlight = 0;
   up = false;
   protected out = Buffer.allocUnsafe(4096);
   protected end = 0;
   #socket: Socket | undefined;
 
-  constructor({ requests, values, listener }: LineParts) {
+  constructor({ requests, values, listener }: ConnectionOptions) {
     this.requests = requests;
     this.values = values;
     this.listener = listener;
@@ -51,14 +51,14 @@ export abstract class Line {
   protected abstract read(bytes: Buffer, length: number): void;
 
   /** Performs the protocol's handshake and then calls `done`. */
-  protected greet(done: () => void): void {
+  protected handshake(done: () => void): void {
     done();
   }
 
   /** Discards the state of the requests in flight. */
-  protected abstract forget(): void;
+  protected abstract reset(): void;
   /** Returns the scheduled times of the requests in flight. */
-  abstract waiting(): Iterable<number>;
+  abstract pendingTimes(): Iterable<number>;
 
   /** Connects to a node and calls `onUp` after the handshake. */
   dial({ host, port }: Address, onUp: () => void): void {
@@ -68,24 +68,24 @@ export abstract class Line {
       this.listener.turned(this);
       return true;
     };
-    let why = 'closed by the node';
+    let reason = 'closed by the node';
     const socket = connect({ host, port, noDelay: true, onread: { buffer, callback } });
     this.#socket = socket;
     socket.once('connect', () =>
-      this.greet(() => {
+      this.handshake(() => {
         this.up = true;
         onUp();
       }),
     );
-    socket.on('error', (error) => (why = error.message));
+    socket.on('error', (error) => (reason = error.message));
     socket.on('close', () => {
       if (this.#socket !== socket) return;
       this.#socket = undefined;
       this.up = false;
-      const { open } = this;
-      this.open = this.end = 0;
-      this.forget();
-      this.listener.lost(this, why, open);
+      const { inFlight: open } = this;
+      this.inFlight = this.end = 0;
+      this.reset();
+      this.listener.lost(this, reason, open);
     });
   }
 
@@ -96,7 +96,7 @@ export abstract class Line {
   }
 
   /** Drops the connection and reports it to the listener as lost. */
-  protected hangUp(): void {
+  protected drop(): void {
     this.#socket?.destroy();
   }
 
@@ -108,7 +108,7 @@ export abstract class Line {
   }
 
   /** Grows the output buffer to fit `bytes` more bytes. */
-  protected room(bytes: number): void {
+  protected reserve(bytes: number): void {
     if (this.end + bytes <= this.out.length) return;
     const larger = Buffer.allocUnsafe(2 * (this.end + bytes));
     this.out.copy(larger, 0, 0, this.end);

@@ -3,56 +3,65 @@ import { readTrace } from '../trace.ts';
 import { Clients } from './clients.ts';
 import { fill } from './fill.ts';
 import type { FromGenerator, LoadOrder, ToGenerator } from './order.ts';
-import { drawRequests, fillRequests, numbered, type Requests, shareOf } from './requests.ts';
+import {
+  drawRequests,
+  fillRequests,
+  numberedKeys,
+  type Requests,
+  selectShare,
+} from './requests.ts';
 
-let known: { readonly key: string; readonly requests: Requests } | undefined;
+let cached: { readonly key: string; readonly requests: Requests } | undefined;
 
 /** Returns the requests for an order. They are cached so that a mix is drawn, or a trace is read, only once. */
-async function requestsOf({ mix, share, shares }: LoadOrder): Promise<Requests> {
+async function loadRequests({ mix, share, shares }: LoadOrder): Promise<Requests> {
   const key = JSON.stringify([mix, share, shares]);
-  if (known?.key === key) return known.requests;
+  if (cached?.key === key) return cached.requests;
   const requests =
     mix.trace === undefined
       ? drawRequests(mix, `requests/${share}`)
-      : shareOf(await readTrace(mix.trace), share, shares);
-  known = { key, requests };
+      : selectShare(await readTrace(mix.trace), share, shares);
+  cached = { key, requests };
   return requests;
 }
 
-function tell(message: FromGenerator): void {
+function sendToParent(message: FromGenerator): void {
   process.send?.(message);
 }
 
 async function prepare(order: LoadOrder): Promise<(atNs: bigint) => Promise<void>> {
   const { work, mix, share, shares } = order;
   if (work === 'fill') {
-    const names = mix.trace === undefined ? numbered(mix.keys) : (await requestsOf(order)).names;
+    const names =
+      mix.trace === undefined ? numberedKeys(mix.keys) : (await loadRequests(order)).names;
     const requests = fillRequests(names, share, shares);
     return async () => {
       await fill(order, requests);
-      tell({ type: 'ready' });
+      sendToParent({ type: 'ready' });
     };
   }
-  const clients = new Clients(order, await requestsOf(order));
+  const clients = new Clients(order, await loadRequests(order));
   await clients.connect();
   return async (atNs) => {
     const waitMs = Math.max(0, Number(atNs - process.hrtime.bigint()) / 1e6);
     await new Promise((resolve) => setTimeout(resolve, waitMs));
     const report = await clients.run(work.warmMs, work.measureMs);
-    tell({ type: 'report', report });
+    sendToParent({ type: 'report', report });
   };
 }
 
-let go: ((atNs: bigint) => Promise<void>) | undefined;
+let start: ((atNs: bigint) => Promise<void>) | undefined;
 
-async function take(message: ToGenerator): Promise<void> {
-  if (message.type === 'go') return go?.(message.atNs);
-  go = await prepare(message.order);
-  tell({ type: 'ready' });
+async function handleMessage(message: ToGenerator): Promise<void> {
+  if (message.type === 'go') return start?.(message.atNs);
+  start = await prepare(message.order);
+  sendToParent({ type: 'ready' });
 }
 
 process.on('message', (message: ToGenerator) => {
-  take(message).catch((error: Error) => tell({ type: 'failed', message: error.message }));
+  handleMessage(message).catch((error: Error) =>
+    sendToParent({ type: 'failed', message: error.message }),
+  );
 });
 process.on('disconnect', () => process.exit());
 // Ctrl-C reaches every process in the terminal's foreground group, but the parent stops this one.

@@ -4,7 +4,7 @@ import type { Address } from '../../harness/cluster/testbed/network.ts';
 import type { Mix } from '../mix.ts';
 
 /** The wire protocol of a store. */
-export type Speech =
+export type WireProtocol =
   /**
    * RESP. With `primaryOnly`, requests go only to the Redis primary. `copies` is the number of replicas that WAIT
    * requires for each write.
@@ -16,7 +16,7 @@ export type Speech =
   | { readonly type: 'etcd'; readonly serializable: boolean };
 
 export interface LoadOrder {
-  readonly speech: Speech;
+  readonly speech: WireProtocol;
   readonly mix: Mix;
   /** The address for each connection. */
   readonly lines: readonly Address[];

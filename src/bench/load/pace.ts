@@ -10,7 +10,7 @@ import { Worker } from 'node:worker_threads';
 const TICK_MS = 0.5;
 
 /** The tick thread's parameters. Times come from `process.hrtime`, which threads share. */
-export interface Ticks {
+export interface TickOptions {
   readonly firstNs: bigint;
   readonly everyMs: number;
   /** Set to 1 while a tick message is pending. Sending more would keep a busy generator from reading responses. */
@@ -21,12 +21,12 @@ export interface Ticks {
 export type DueBy = (ms: number) => number;
 
 /** Returns an evenly spaced schedule of `rate` requests per second. */
-export function steady(rate: number): Pace {
+export function steadyPace(rate: number): Pace {
   return new Pace((ms) => Math.floor((ms * rate) / 1000 + 1e-6), 1000 / rate);
 }
 
 /** Returns a schedule that repeats the recorded timestamps. */
-export function recorded(times: Float64Array): Pace {
+export function recordedPace(times: Float64Array): Pace {
   const round = (times.at(-1) ?? 0) + TICK_MS;
   let [next, rounds] = [0, 0];
   return new Pace((ms) => {
@@ -48,13 +48,13 @@ export class Pace {
   #due: (ms: number) => void = () => {};
   #began = Number.POSITIVE_INFINITY;
   #ticks = 0;
-  #told = 0;
+  #dispatched = 0;
 
   constructor(dueBy: DueBy, everyMs = TICK_MS) {
     this.#dueBy = dueBy;
     this.#everyMs = Math.max(TICK_MS, everyMs);
     this.#firstMs = performance.now();
-    const ticks: Ticks = {
+    const ticks: TickOptions = {
       firstNs: process.hrtime.bigint(),
       everyMs: this.#everyMs,
       told: this.#pending,
@@ -68,32 +68,32 @@ export class Pace {
    * From the next tick on, calls `due` with each request's scheduled time on the `performance.now` clock, and calls
    * `onBatchEnd` after each batch.
    */
-  begin(due: (ms: number) => void, over: () => void): void {
+  begin(due: (ms: number) => void, onBatchEnd: () => void): void {
     const passed = Math.ceil((performance.now() - this.#firstMs) / this.#everyMs);
     this.#began = this.#firstMs + passed * this.#everyMs;
     this.#due = due;
     Atomics.store(this.#pending, 0, 0);
     this.#worker.on('message', () => {
       Atomics.store(this.#pending, 0, 0);
-      this.#tell();
-      over();
+      this.#dispatch();
+      onBatchEnd();
     });
   }
 
   /** Dispatches the requests that are already due and stops the thread. */
   stop(): void {
-    this.#tell();
+    this.#dispatch();
     void this.#worker.terminate();
   }
 
-  #tell(): void {
+  #dispatch(): void {
     const now = performance.now();
     for (;;) {
       const at = this.#began + this.#ticks * this.#everyMs;
       if (at > now) return;
       this.#ticks++;
       const total = this.#dueBy(this.#ticks * this.#everyMs);
-      for (; this.#told < total; this.#told++) this.#due(at);
+      for (; this.#dispatched < total; this.#dispatched++) this.#due(at);
     }
   }
 }

@@ -2,12 +2,12 @@
 import { Histogram } from '../../base/histogram.ts';
 import { type LoadReport, STEP_MS } from './order.ts';
 
-export class Record {
+export class LoadStats {
   readonly #latency = new Histogram();
   readonly #steps: Uint32Array;
   readonly #fromMs: number;
   readonly #toMs: number;
-  #answered = 0;
+  #responses = 0;
   #failed = 0;
   #error: string | undefined;
 
@@ -23,28 +23,28 @@ export class Record {
    * scheduled within it, however late they complete.
    */
   answered(due: number, now: number): void {
-    if (this.#holds(due)) this.#latency.add(Math.max(0, Math.round((now - due) * 1e6)));
-    if (!this.#holds(now)) return;
-    this.#answered++;
+    if (this.#isInPeriod(due)) this.#latency.add(Math.max(0, Math.round((now - due) * 1e6)));
+    if (!this.#isInPeriod(now)) return;
+    this.#responses++;
     // Rounding can put the last instant one interval too far.
     const step = Math.min(this.#steps.length - 1, Math.floor((now - this.#fromMs) / STEP_MS));
     this.#steps[step] = (this.#steps[step] as number) + 1;
   }
 
   /** Records a request that never got a response, using its latency so far as a lower bound. */
-  unanswered(due: number, now: number): void {
-    if (this.#holds(due)) this.#latency.add(Math.round((now - due) * 1e6));
+  recordPending(due: number, now: number): void {
+    if (this.#isInPeriod(due)) this.#latency.add(Math.round((now - due) * 1e6));
   }
 
   failed(error: string, now: number, requests = 1): void {
-    if (!this.#holds(now)) return;
+    if (!this.#isInPeriod(now)) return;
     this.#failed += requests;
     this.#error ??= error;
   }
 
   report(busy: number): LoadReport {
     return {
-      answered: this.#answered,
+      answered: this.#responses,
       failed: this.#failed,
       error: this.#error,
       latency: this.#latency,
@@ -53,7 +53,7 @@ export class Record {
     };
   }
 
-  #holds(ms: number): boolean {
+  #isInPeriod(ms: number): boolean {
     return ms >= this.#fromMs && ms < this.#toMs;
   }
 }

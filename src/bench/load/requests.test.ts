@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { USUAL } from '../mix.ts';
+import { DEFAULT_MIX } from '../mix.ts';
 import {
   drawRequests,
   fillRequests,
-  numbered,
+  numberedKeys,
   READ,
   type Requests,
   RMW,
@@ -17,7 +17,7 @@ function share({ kinds }: Requests, kind: number): number {
 }
 
 test('draws operations in the proportions of the mix, with uniform keys', () => {
-  const mix = { ...USUAL, keys: 10, writes: 20, rmws: 5 };
+  const mix = { ...DEFAULT_MIX, keys: 10, writes: 20, rmws: 5 };
   const requests = drawRequests(mix, 'a', COUNT);
   expect(share(requests, WRITE)).toBeCloseTo(0.2, 2);
   expect(share(requests, RMW)).toBeCloseTo(0.05, 2);
@@ -28,7 +28,7 @@ test('draws operations in the proportions of the mix, with uniform keys', () => 
 });
 
 test('draws Zipfian keys with the frequencies computed from their ranks', () => {
-  const requests = drawRequests({ ...USUAL, keys: 1000, chosen: 0.99 }, 'a', COUNT);
+  const requests = drawRequests({ ...DEFAULT_MIX, keys: 1000, chosen: 0.99 }, 'a', COUNT);
   const weights = Array.from({ length: 1000 }, (_, rank) => (rank + 1) ** -0.99);
   const total = weights.reduce((sum, weight) => sum + weight);
   for (const rank of [0, 1, 5, 50]) {
@@ -40,7 +40,7 @@ test('draws Zipfian keys with the frequencies computed from their ranks', () => 
 
 test('latest: writes add keys, and reads favour the newest', () => {
   const { kinds, keys, names } = drawRequests(
-    { ...USUAL, keys: 1000, writes: 5, chosen: 'latest' },
+    { ...DEFAULT_MIX, keys: 1000, writes: 5, chosen: 'latest' },
     'a',
     COUNT,
   );
@@ -58,8 +58,8 @@ test('latest: writes add keys, and reads favour the newest', () => {
 });
 
 test('the generators together write each key exactly once', () => {
-  const all = [0, 1, 2].flatMap((one) => [...fillRequests(numbered(100), one, 3).keys]);
+  const all = [0, 1, 2].flatMap((one) => [...fillRequests(numberedKeys(100), one, 3).keys]);
   expect(all.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 100 }, (_, i) => i));
-  const { names } = fillRequests(numbered(100), 0, 3);
+  const { names } = fillRequests(numberedKeys(100), 0, 3);
   expect(names.bytes.toString('latin1', names.starts[42], names.starts[43])).toBe('k0000042');
 });

@@ -36,48 +36,48 @@ const NAME_BYTES = 8;
 
 /** Draws `count` requests from a mix, deterministically for a given seed. */
 export function drawRequests(mix: Mix, seed: string, count = RING): Requests {
-  const draw = random(seed);
+  const rng = random(seed);
   const kinds = new Uint8Array(count);
   const keys = new Uint32Array(count);
   const rank =
     mix.chosen === 'uniform'
-      ? () => draw.below(mix.keys)
+      ? () => rng.below(mix.keys)
       : zipf(mix.keys, typeof mix.chosen === 'number' ? mix.chosen : 0.99);
   let added = 0;
   for (let i = 0; i < count; i++) {
-    const point = draw.below(1e6) / 1e4;
+    const point = rng.below(1e6) / 1e4;
     const kind = point < mix.writes ? WRITE : point < mix.writes + mix.rmws ? RMW : READ;
     kinds[i] = kind;
-    if (mix.chosen !== 'latest') keys[i] = rank(draw);
-    else keys[i] = kind === WRITE ? mix.keys + added++ : mix.keys + added - 1 - rank(draw);
+    if (mix.chosen !== 'latest') keys[i] = rank(rng);
+    else keys[i] = kind === WRITE ? mix.keys + added++ : mix.keys + added - 1 - rank(rng);
   }
-  return { kinds, keys, names: numbered(mix.keys + added) };
+  return { kinds, keys, names: numberedKeys(mix.keys + added) };
 }
 
 /** Returns one write for each key in this generator's share, to load the store before the measurement. */
 export function fillRequests(names: KeyNames, share: number, shares: number): Requests {
   const keys = names.starts.length - 1;
-  const own = Uint32Array.from(
+  const inShare = Uint32Array.from(
     { length: Math.ceil((keys - share) / shares) },
     (_, i) => share + i * shares,
   );
-  return { kinds: new Uint8Array(own.length).fill(ADD), keys: own, names };
+  return { kinds: new Uint8Array(inShare.length).fill(ADD), keys: inShare, names };
 }
 
 /** Returns one generator's share of a trace. */
-export function shareOf(all: Requests, share: number, shares: number): Requests {
-  const own = (_: unknown, i: number): boolean => i % shares === share;
+export function selectShare(all: Requests, share: number, shares: number): Requests {
+  const inShare = (_: unknown, i: number): boolean => i % shares === share;
   return {
-    kinds: all.kinds.filter(own),
-    keys: all.keys.filter(own),
+    kinds: all.kinds.filter(inShare),
+    keys: all.keys.filter(inShare),
     names: all.names,
-    ...(all.sizes !== undefined && { sizes: all.sizes.filter(own) }),
-    times: all.times?.filter(own),
+    ...(all.sizes !== undefined && { sizes: all.sizes.filter(inShare) }),
+    times: all.times?.filter(inShare),
   };
 }
 
 /** Returns the key names `k0000000`, `k0000001`, … */
-export function numbered(count: number): KeyNames {
+export function numberedKeys(count: number): KeyNames {
   const bytes = Buffer.alloc(count * NAME_BYTES);
   for (let i = 0; i < count; i++) {
     let rest = i;

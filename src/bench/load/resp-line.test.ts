@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { RequestParser } from '../../kv/resp/resp-request.ts';
-import type { Line, Listener } from './line.ts';
+import type { Connection, Listener } from './line.ts';
 import { READ, RMW, WRITE } from './requests.ts';
-import { RespLine } from './resp-line.ts';
+import { RespConnection } from './resp-line.ts';
 import { Values } from './values.ts';
 
 const names = { bytes: Buffer.from('abcde'), starts: Uint32Array.of(0, 1, 5) };
@@ -19,101 +19,104 @@ afterEach(() => {
 });
 
 /** Connects to a test server and collects the listener's events. */
-async function dialled(answer: (socket: Socket, args: string[]) => void, primaryOnly = false) {
+async function connectToServer(
+  respond: (socket: Socket, args: string[]) => void,
+  primaryOnly = false,
+) {
   const server = createServer((socket) => {
     const parser = new RequestParser();
     socket.on('error', () => {});
     socket.on('data', (bytes) => {
       parser.push(bytes as Buffer);
       for (let args = parser.next(); args !== undefined; args = parser.next())
-        answer(socket, args.map(String));
+        respond(socket, args.map(String));
     });
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   const address = { host: '127.0.0.1', port };
   const { promise: isUp, resolve: up } = Promise.withResolvers<void>();
-  const told: (readonly [due: number, error: string | undefined])[] = [];
+  const reported: (readonly [due: number, error: string | undefined])[] = [];
   const lost: string[] = [];
   const listener: Listener = {
-    answered: (_, due, error) => void told.push([due, error]),
+    answered: (_, due, error) => void reported.push([due, error]),
     turned: () => {},
     lost: (_, why) => {
       lost.push(why);
-      if (primaryOnly) line.dial(address, up);
+      if (primaryOnly) connection.dial(address, up);
     },
   };
-  const line = new RespLine(
+  const connection = new RespConnection(
     { requests, listener, values: new Values(3, 'test'), depth: 2 },
     primaryOnly,
   );
-  line.dial(address, up);
+  connection.dial(address, up);
   await isUp;
   closers.push(
-    () => line.close(),
+    () => connection.close(),
     () => server.close(),
   );
-  return { line, told, lost };
+  return { line: connection, told: reported, lost };
 }
 
-function askAll(line: Line): void {
-  for (let i = 0; i < 4; i++) line.ask(i, 10 + i);
-  line.flush();
+function sendAll(connection: Connection): void {
+  for (let i = 0; i < 4; i++) connection.ask(i, 10 + i);
+  connection.flush();
 }
 
 test('encodes requests that a server can parse, with keys and values of the right size', async () => {
-  const heard: string[][] = [];
-  const { line } = await dialled((_, args) => void heard.push(args));
-  askAll(line);
-  await expect.poll(() => heard.length).toBe(4);
+  const received: string[][] = [];
+  const { line: connection } = await connectToServer((_, args) => void received.push(args));
+  sendAll(connection);
+  await expect.poll(() => received.length).toBe(4);
   const value = expect.stringMatching(/^[a-z]{3}$/);
-  expect(heard).toEqual([
+  expect(received).toEqual([
     ['GET', 'a'],
     ['SET', 'bcde', value],
     ['SET', 'bcde', value, 'GET'],
     ['GET', 'bcde'],
   ]);
-  expect(line.open).toBe(4);
+  expect(connection.inFlight).toBe(4);
 });
 
 test('reports responses in order wherever the stream is split', async () => {
   const text = '$-1\r\n+OK\r\n$5\r\n\r\n$3\n\r\n-NOTSERVING it copies\r\n';
   for (let cut = 1; cut < text.length; cut++) {
-    let asked = 0;
-    const { line, told } = await dialled((socket) => {
-      if (++asked < 4) return;
+    let requestCount = 0;
+    const { line: connection, told: reported } = await connectToServer((socket) => {
+      if (++requestCount < 4) return;
       socket.setNoDelay(true);
       socket.write(text.slice(0, cut));
       setTimeout(() => socket.write(text.slice(cut)), 2);
     });
-    askAll(line);
-    await expect.poll(() => told).toHaveLength(4);
-    expect(told).toEqual([
+    sendAll(connection);
+    await expect.poll(() => reported).toHaveLength(4);
+    expect(reported).toEqual([
       [10, undefined],
       [11, undefined],
       [12, undefined],
       [13, 'NOTSERVING it copies'],
     ]);
-    expect(line.open).toBe(0);
+    expect(connection.inFlight).toBe(0);
   }
 });
 
 test('reports a lost connection once and leaves no request in flight', async () => {
-  const { line, lost } = await dialled((socket) => void socket.destroy());
-  askAll(line);
+  const { line: connection, lost } = await connectToServer((socket) => void socket.destroy());
+  sendAll(connection);
   await expect.poll(() => lost).toHaveLength(1);
-  expect(line.open).toBe(0);
+  expect(connection.inFlight).toBe(0);
 });
 
 test('drops the connection without sending requests if the server is not the primary', async () => {
-  const heard: string[] = [];
-  const answers = ['-ERR WAIT cannot be used with replica instances\r\n', ':0\r\n'];
-  const { line, lost } = await dialled((socket, [word = '']) => {
-    heard.push(word);
-    socket.write(word === 'WAIT' ? (answers.shift() as string) : '$-1\r\n');
+  const received: string[] = [];
+  const responses = ['-ERR WAIT cannot be used with replica instances\r\n', ':0\r\n'];
+  const { line: connection, lost } = await connectToServer((socket, [word = '']) => {
+    received.push(word);
+    socket.write(word === 'WAIT' ? (responses.shift() as string) : '$-1\r\n');
   }, true);
   expect(lost).toHaveLength(1);
-  line.ask(0, 1);
-  line.flush();
-  await expect.poll(() => heard).toEqual(['WAIT', 'WAIT', 'GET']);
+  connection.ask(0, 1);
+  connection.flush();
+  await expect.poll(() => received).toEqual(['WAIT', 'WAIT', 'GET']);
 });

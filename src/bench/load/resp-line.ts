@@ -1,5 +1,5 @@
 /** A RESP connection that uses GET, SET, and SET … GET for read-modify-writes. */
-import { DueTimes, Line, type LineParts } from './line.ts';
+import { DueTimes, Connection, type ConnectionOptions } from './line.ts';
 import { READ, RMW } from './requests.ts';
 
 const [LF, MINUS, DOLLAR, COLON, NINE, ZERO] = [10, 45, 36, 58, 57, 48];
@@ -13,7 +13,7 @@ const SET_GET = Buffer.from('*4\r\n$3\r\nSET\r\n$');
 /** A probe that only a Redis primary accepts. */
 const IS_PRIMARY = Buffer.from('*3\r\n$4\r\nWAIT\r\n$1\r\n0\r\n$1\r\n0\r\n');
 
-export class RespLine extends Line {
+export class RespConnection extends Connection {
   readonly #due: DueTimes;
   /** The remaining bytes of the current bulk string, including its CRLF. */
   #skip = 0;
@@ -24,17 +24,17 @@ export class RespLine extends Line {
   #error: number[] = [];
   readonly #primaryOnly: boolean;
   /** The pending handshake callback. The first response shows whether the server is the primary. */
-  #greeted: (() => void) | undefined;
+  #onHandshake: (() => void) | undefined;
 
-  constructor(parts: LineParts, primaryOnly = false) {
+  constructor(parts: ConnectionOptions, primaryOnly = false) {
     super(parts);
     this.#primaryOnly = primaryOnly;
     this.#due = new DueTimes(parts.depth);
   }
 
-  protected override greet(done: () => void): void {
+  protected override handshake(done: () => void): void {
     if (!this.#primaryOnly) return done();
-    this.#greeted = done;
+    this.#onHandshake = done;
     this.put(IS_PRIMARY);
     super.flush();
   }
@@ -46,7 +46,7 @@ export class RespLine extends Line {
     const from = names.starts[key] as number;
     const to = names.starts[key + 1] as number;
     const size = sizes?.[i] ?? this.values.size;
-    this.room(96 + to - from + size);
+    this.reserve(96 + to - from + size);
     this.put(kind === READ ? GET : kind === RMW ? SET_GET : SET);
     this.#putNumber(to - from);
     this.put(END);
@@ -72,15 +72,15 @@ export class RespLine extends Line {
     let at = 0;
     while (at < length) {
       if (this.#skip > 0) {
-        const passed = Math.min(this.#skip, length - at);
-        at += passed;
-        this.#skip -= passed;
-        if (this.#skip === 0) this.#answer(undefined);
+        const skipped = Math.min(this.#skip, length - at);
+        at += skipped;
+        this.#skip -= skipped;
+        if (this.#skip === 0) this.#complete(undefined);
         continue;
       }
       const byte = bytes[at++] as number;
       if (this.#type === 0) this.#type = byte;
-      else if (byte === LF) this.#lineOver();
+      else if (byte === LF) this.#endLine();
       else if (this.#type === DOLLAR || this.#type === COLON) this.#digit(byte);
       else if (this.#type === MINUS) this.#error.push(byte);
     }
@@ -91,27 +91,27 @@ export class RespLine extends Line {
     else if (byte >= ZERO && byte <= NINE) this.#number = this.#number * 10 + byte - ZERO;
   }
 
-  #lineOver(): void {
+  #endLine(): void {
     const type = this.#type;
     const [number, negative] = [this.#number, this.#negative];
     this.#type = this.#number = 0;
     this.#negative = false;
     if (type === DOLLAR && !negative) this.#skip = number + 2;
-    else if (type !== MINUS) this.#answer(undefined, number);
+    else if (type !== MINUS) this.#complete(undefined, number);
     else {
       const text = Buffer.from(this.#error).toString().trim();
       this.#error = [];
-      this.#answer(text);
+      this.#complete(text);
     }
   }
 
-  #answer(error: string | undefined, number = 0): void {
-    const greeted = this.#greeted;
-    if (greeted !== undefined) {
-      this.#greeted = undefined;
-      return error === undefined ? greeted() : this.hangUp();
+  #complete(error: string | undefined, number = 0): void {
+    const onHandshake = this.#onHandshake;
+    if (onHandshake !== undefined) {
+      this.#onHandshake = undefined;
+      return error === undefined ? onHandshake() : this.drop();
     }
-    this.open--;
+    this.inFlight--;
     this.told(this.#due.shift(), error, number);
   }
 
@@ -123,16 +123,16 @@ export class RespLine extends Line {
   /** Tracks a request that has already been written to `out`. */
   protected asked(due: number): void {
     this.#due.push(due);
-    this.open++;
+    this.inFlight++;
   }
 
-  waiting(): Iterable<number> {
+  pendingTimes(): Iterable<number> {
     return this.#due.values();
   }
 
-  protected forget(): void {
+  protected reset(): void {
     this.#due.clear();
-    this.#greeted = undefined;
+    this.#onHandshake = undefined;
     this.#skip = this.#type = this.#number = 0;
     this.#negative = false;
     this.#error = [];

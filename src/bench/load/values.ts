@@ -3,7 +3,7 @@
  */
 import { random } from '../../base/random.ts';
 
-const PLACES = 4096;
+const OFFSETS = 4096;
 
 export class Values {
   readonly size: number;
@@ -12,16 +12,16 @@ export class Values {
 
   /** `size` is the default value size, and `largest` is the maximum. */
   constructor(size: number, seed: string, largest = size) {
-    const draw = random(seed);
+    const rng = random(seed);
     this.size = size;
     this.block = Buffer.from(
-      Uint8Array.from({ length: largest + PLACES }, () => 97 + draw.below(26)),
+      Uint8Array.from({ length: largest + OFFSETS }, () => 97 + rng.below(26)),
     );
   }
 
   /** Returns the offset of the next value in the block. */
   next(): number {
-    this.#at = (this.#at + 37) % PLACES;
+    this.#at = (this.#at + 37) % OFFSETS;
     return this.#at;
   }
 }

@@ -1,5 +1,5 @@
 /** A pipelined ZooKeeper connection that uses getData and setData. */
-import { DueTimes, Line, type LineParts } from './line.ts';
+import { DueTimes, Connection, type ConnectionOptions } from './line.ts';
 import { ADD, READ } from './requests.ts';
 
 const CREATE = 1;
@@ -9,9 +9,9 @@ const SYNC = 9;
 const NODE_EXISTS = -110;
 const SESSION_MS = 10_000;
 /** The size of a reply header: length, xid, zxid and error code. */
-const HEAD_BYTES = 20;
+const HEADER_BYTES = 20;
 /** The placeholder in the queue of scheduled times that marks a sync. */
-const SYNCED = Number.NaN;
+const SYNC_MARKER = Number.NaN;
 
 /** An ACL with the single entry world:anyone, followed by empty create flags. */
 const OPEN_TO_ALL = Buffer.concat([
@@ -21,28 +21,28 @@ const OPEN_TO_ALL = Buffer.concat([
   Buffer.from('anyone'),
   ints(0),
 ]);
-const HELLO = Buffer.concat([ints(45, 0, 0, 0, SESSION_MS, 0, 0, 16), Buffer.alloc(17)]);
+const CONNECT_REQUEST = Buffer.concat([ints(45, 0, 0, 0, SESSION_MS, 0, 0, 16), Buffer.alloc(17)]);
 
-export class ZooKeeperLine extends Line {
+export class ZooKeeperConnection extends Connection {
   readonly #sync: boolean;
   readonly #due: DueTimes;
-  readonly #head = Buffer.alloc(HEAD_BYTES);
-  #have = 0;
+  readonly #head = Buffer.alloc(HEADER_BYTES);
+  #headerBytes = 0;
   /** The remaining bytes of the current message. */
   #skip = 0;
-  #number = 0;
-  #greeted: (() => void) | undefined;
+  #xid = 0;
+  #onHandshake: (() => void) | undefined;
 
-  constructor(parts: LineParts, sync: boolean) {
+  constructor(parts: ConnectionOptions, sync: boolean) {
     super(parts);
     this.#sync = sync;
     this.#due = new DueTimes(2 * parts.depth);
   }
 
-  protected override greet(done: () => void): void {
-    this.#greeted = done;
-    this.room(HELLO.length);
-    this.put(HELLO);
+  protected override handshake(done: () => void): void {
+    this.#onHandshake = done;
+    this.reserve(CONNECT_REQUEST.length);
+    this.put(CONNECT_REQUEST);
     this.flush();
   }
 
@@ -53,7 +53,7 @@ export class ZooKeeperLine extends Line {
     if (kind === READ) {
       if (this.#sync) {
         this.#begin(SYNC, key, 0);
-        this.#due.push(SYNCED);
+        this.#due.push(SYNC_MARKER);
       }
       this.#begin(GET, key, 1);
       this.out[this.end++] = 0; // Do not set a watch.
@@ -69,7 +69,7 @@ export class ZooKeeperLine extends Line {
       else this.#int(-1); // Match any version.
     }
     this.#due.push(due);
-    this.open++;
+    this.inFlight++;
   }
 
   /** Writes the length, xid, type and path of a request that has `more` bytes after the path. */
@@ -78,9 +78,9 @@ export class ZooKeeperLine extends Line {
     const from = starts[key] as number;
     const to = starts[key + 1] as number;
     const length = 4 + 4 + 4 + 1 + to - from + more;
-    this.room(4 + length);
+    this.reserve(4 + length);
     this.#int(length);
-    this.#int(++this.#number & 0x7fff_ffff);
+    this.#int(++this.#xid & 0x7fff_ffff);
     this.#int(type);
     this.#int(1 + to - from);
     this.out[this.end++] = 47; // The path starts with a slash.
@@ -94,43 +94,43 @@ export class ZooKeeperLine extends Line {
   protected read(bytes: Buffer, length: number): void {
     let at = 0;
     while (at < length) {
-      if (this.#have < HEAD_BYTES) {
-        const taken = Math.min(HEAD_BYTES - this.#have, length - at);
-        for (let i = 0; i < taken; i++) this.#head[this.#have++] = bytes[at++] as number;
-        if (this.#have < HEAD_BYTES) return;
-        this.#skip = 4 + this.#head.readInt32BE(0) - HEAD_BYTES;
+      if (this.#headerBytes < HEADER_BYTES) {
+        const taken = Math.min(HEADER_BYTES - this.#headerBytes, length - at);
+        for (let i = 0; i < taken; i++) this.#head[this.#headerBytes++] = bytes[at++] as number;
+        if (this.#headerBytes < HEADER_BYTES) return;
+        this.#skip = 4 + this.#head.readInt32BE(0) - HEADER_BYTES;
       } else {
-        const passed = Math.min(this.#skip, length - at);
-        at += passed;
-        this.#skip -= passed;
+        const skipped = Math.min(this.#skip, length - at);
+        at += skipped;
+        this.#skip -= skipped;
       }
       if (this.#skip === 0) this.#message();
     }
   }
 
   #message(): void {
-    this.#have = 0;
-    const greeted = this.#greeted;
-    if (greeted !== undefined) {
-      this.#greeted = undefined;
-      greeted();
+    this.#headerBytes = 0;
+    const onHandshake = this.#onHandshake;
+    if (onHandshake !== undefined) {
+      this.#onHandshake = undefined;
+      onHandshake();
       return;
     }
     const due = this.#due.shift();
     if (Number.isNaN(due)) return;
-    this.open--;
-    const code = this.#head.readInt32BE(HEAD_BYTES - 4);
-    const fine = code === 0 || code === NODE_EXISTS;
-    this.listener.answered(this, due, fine ? undefined : `ZooKeeper error ${code}`);
+    this.inFlight--;
+    const code = this.#head.readInt32BE(HEADER_BYTES - 4);
+    const ok = code === 0 || code === NODE_EXISTS;
+    this.listener.answered(this, due, ok ? undefined : `ZooKeeper error ${code}`);
   }
 
-  *waiting(): Generator<number> {
+  *pendingTimes(): Generator<number> {
     for (const due of this.#due.values()) if (!Number.isNaN(due)) yield due;
   }
 
-  protected forget(): void {
+  protected reset(): void {
     this.#due.clear();
-    this.#have = this.#skip = 0;
+    this.#headerBytes = this.#skip = 0;
   }
 }
 

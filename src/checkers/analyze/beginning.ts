@@ -4,12 +4,12 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
-import { EdnMap, ednValue, formAt } from '../../history/formats/edn.ts';
+import { EdnMap, ednValue, parseFormAt } from '../../history/formats/edn.ts';
 import { type Initials, keysOf } from '../../history/initial-writes.ts';
-import { asIn, holds } from '../../history/normalize/same-text.ts';
+import { converterFor, containsText } from '../../history/normalize/same-text.ts';
 import type { CheckJob } from './checked.ts';
 
-interface Beginning {
+interface InitialValues {
   /** The initial value of every key. */
   readonly initial?: Value | undefined;
   readonly initials?: Initials | undefined;
@@ -19,27 +19,27 @@ interface Beginning {
  * Resolves the initial values, converting numbers to strings if the history stores them as strings. `headed` marks a
  * native hermes history, which needs no such conversion.
  */
-export function beginningOf(
+export function resolveInitialValues(
   job: CheckJob,
   history: History,
   headed: boolean,
-): Beginning & { readonly notes: readonly string[] } {
+): InitialValues & { readonly notes: readonly string[] } {
   const typed = job.request.initial;
-  const other = otherReading(typed);
-  const isMeant =
-    other !== undefined && !holds(history, typed as string) && hasKeys(history, other);
-  const { initial, initials } = isMeant ? other : { initial: typed, initials: job.initials };
-  const notes = isMeant
+  const other = parseAlternativeSyntax(typed);
+  const useAlternative =
+    other !== undefined && !containsText(history, typed as string) && hasKeys(history, other);
+  const { initial, initials } = useAlternative ? other : { initial: typed, initials: job.initials };
+  const notes = useAlternative
     ? [
         `--init was parsed as ${JSON.stringify(initials ?? initial)} because the history does not contain it as a string`,
       ]
     : [];
   if (headed || (initial ?? initials) === undefined) return { initial, initials, notes };
-  const formed = asIn(history);
+  const coerce = converterFor(history);
   return {
-    initial: initial === undefined ? undefined : formed(initial),
+    initial: initial === undefined ? undefined : coerce(initial),
     initials:
-      initials && Object.fromEntries(Object.entries(initials).map(([key, x]) => [key, formed(x)])),
+      initials && Object.fromEntries(Object.entries(initials).map(([key, x]) => [key, coerce(x)])),
     notes,
   };
 }
@@ -48,19 +48,19 @@ export function beginningOf(
  * Parses the alternative syntaxes `x=1,y=2` and `{x: 1}`, and EDN such as `{:x 1}`, `[1 2]`, `:empty` or `nil`. Returns
  * undefined if none applies.
  */
-export function otherReading(text: Value | undefined): Beginning | undefined {
+export function parseAlternativeSyntax(text: Value | undefined): InitialValues | undefined {
   if (typeof text !== 'string' || !/^[[{:]|=|^nil$/.test(text)) return undefined;
   const edn = text.startsWith('{')
     ? text.replaceAll("'", '"').replaceAll(/(?<=[\w"])[:=]/g, ' ')
     : text.replace(/^.+=.+$/, (pairs) => `{${pairs.replaceAll('=', ' ')}}`);
-  const found = formAt(edn);
+  const found = parseFormAt(edn);
   if (found?.isLast !== true) return undefined;
   const value = ednValue(found.form);
   if (!(found.form instanceof EdnMap)) return { initial: value };
   return { initials: Object.fromEntries(value as readonly (readonly Value[])[]) as Initials };
 }
 
-function hasKeys(history: History, { initials }: Beginning): boolean {
+function hasKeys(history: History, { initials }: InitialValues): boolean {
   const keys = keysOf(history);
   return initials === undefined || Object.keys(initials).some((name) => keys.has(name));
 }

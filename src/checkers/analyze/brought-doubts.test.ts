@@ -1,11 +1,11 @@
 /** Tests ambiguous field names and values, none of which may decide a verdict on its own. */
 import { describe, expect, test } from 'vitest';
-import { events, judged, judgesBoth, operations, rows } from './brought.case.ts';
+import { events, checkText, testFormats, operations, rows } from './brought.case.ts';
 
 const table = (...lines: readonly string[]): string => lines.join('\n');
 
 describe('additional event fields', () => {
-  judgesBoth({
+  testFormats({
     'per-client sequence numbers': (read) => {
       const numbers = [1, 2, 3, 4, 1, 2];
       const cells = events(read).map((event, i) => [...event, numbers[i]].join(','));
@@ -99,34 +99,34 @@ describe('additional event fields', () => {
   });
 
   test('does not treat a field that changes during an operation as the key', async () => {
-    const told = (read: number): string =>
+    const toRows = (read: number): string =>
       rows(
         events(read).map(([process, type, f, value], i) => ({
           ...{ process, type, f, value, register: i % 3 },
         })),
       );
-    expect(await judged(told(1))).toMatch(/^false/);
-    expect(await judged(told(2))).toMatch(/^true/);
+    expect(await checkText(toRows(1))).toMatch(/^false/);
+    expect(await checkText(toRows(2))).toMatch(/^true/);
   });
 
   test('reads the key from the query string of a URL', async () => {
     const call = (method: string, url: string, value: number, start: number): object => ({
       ...{ client: start, method, url, value, start, end: start + 1 },
     });
-    const told = (read: number): string =>
+    const toRows = (read: number): string =>
       rows([
         call('PUT', 'http://n1/kv?key=a&value=1', 1, 1),
         call('PUT', 'http://n2/kv?key=b&value=2', 2, 3),
         call('GET', 'http://n2/kv?quorum=true&key=a', read, 5),
       ]);
-    const said = await judged(told(1));
-    expect(said).toMatch(/^true/);
-    expect(said).toContain('keys are the URLs with their key and no other parameters');
-    expect(await judged(told(2))).toMatch(/^false/);
+    const output = await checkText(toRows(1));
+    expect(output).toMatch(/^true/);
+    expect(output).toContain('keys are the URLs with their key and no other parameters');
+    expect(await checkText(toRows(2))).toMatch(/^false/);
   });
 
   test('uses the result field as the response even if it also holds the value', async () => {
-    const told = (...results: readonly number[]): string =>
+    const toRows = (...results: readonly number[]): string =>
       table(
         'client,op,value,result,start,end',
         '0,write,2,,1,2',
@@ -136,27 +136,27 @@ describe('additional event fields', () => {
       [2, 2, 99],
       [99, 98, 2],
     ])
-      expect(await judged(told(...results))).toMatch(
+      expect(await checkText(toRows(...results))).toMatch(
         /^false\n.*returned 99, but that value was never/,
       );
-    expect(await judged(told(7, 8, 9))).toMatch(/^true\n[^]*--map result=FIELD/);
+    expect(await checkText(toRows(7, 8, 9))).toMatch(/^true\n[^]*--map result=FIELD/);
   });
 
   test('treats addresses that are written and read as keys', async () => {
     const call = (method: string, path: string, value: number, start: number): object => ({
       ...{ client: start, method, path, value, start, end: start + 1 },
     });
-    const told = (read: number): string =>
+    const toRows = (read: number): string =>
       rows([call('PUT', '/x', 1, 1), call('PUT', '/y', 2, 3), call('GET', '/x', read, 5)]);
-    expect(await judged(told(1))).toMatch(/^true/);
-    expect(await judged(told(2))).toMatch(/^false/);
+    expect(await checkText(toRows(1))).toMatch(/^true/);
+    expect(await checkText(toRows(2))).toMatch(/^false/);
   });
 });
 
 describe('detecting failed writes', () => {
-  const judgedWith = (second: object, read: number): Promise<string> => {
+  const checkWith = (second: object, read: number): Promise<string> => {
     const [one, two, three] = operations(read);
-    return judged(rows([one, { ...two, ...second }, three].map((each) => ({ ...each }))));
+    return checkText(rows([one, { ...two, ...second }, three].map((each) => ({ ...each }))));
   };
 
   test.each([
@@ -164,13 +164,13 @@ describe('detecting failed writes', () => {
     ['status_code', 200, 500],
     ['result', 'stored', 'rpc error: code = Unavailable'],
   ])('uses the field %s with values %s and %s', async (name, good, bad) => {
-    const told = (second: unknown): readonly object[] =>
+    const toRows = (second: unknown): readonly object[] =>
       operations(1).map((one, i) => ({ ...one, [name]: i === 1 ? second : good }));
     const saved = (all: readonly object[]): string =>
       table(Object.keys(all[0] ?? {}).join(','), ...all.map((one) => Object.values(one).join(',')));
     for (const text of [rows, saved]) {
-      expect(await judged(text(told(bad)))).toMatch(/^true/);
-      expect(await judged(text(told(good)))).toMatch(/^false/);
+      expect(await checkText(text(toRows(bad)))).toMatch(/^true/);
+      expect(await checkText(text(toRows(good)))).toMatch(/^false/);
     }
   });
 
@@ -182,26 +182,26 @@ describe('detecting failed writes', () => {
     ['http_code', '200', '503'],
     ['status_code', 0, 14],
   ])('uses a non-success code: %s with values %s and %s', async (name, good, bad) => {
-    const told = (second: unknown): string =>
+    const toRows = (second: unknown): string =>
       rows(operations(1).map((one, i) => ({ ...one, [name]: i === 1 ? second : good })));
-    expect(await judged(told(bad))).toMatch(/^true/);
-    expect(await judged(told(good))).toMatch(/^false/);
+    expect(await checkText(toRows(bad))).toMatch(/^true/);
+    expect(await checkText(toRows(good))).toMatch(/^false/);
   });
 
   test('uses a type field in a row with start and end times', async () => {
     const kinds = (kind: string): string =>
       rows(operations(1).map((one, i) => ({ ...one, kind: i === 1 ? kind : 'ok' })));
-    expect(await judged(kinds('fail'))).toMatch(/^true/);
-    expect(await judged(kinds('ok'))).toMatch(/^false/);
+    expect(await checkText(kinds('fail'))).toMatch(/^true/);
+    expect(await checkText(kinds('ok'))).toMatch(/^false/);
   });
 
   test.each(['leader changed', 'EOF', '{"code":14,"detail":"x"}'])(
     'uses a message that other rows lack: %s',
     async (message) => {
-      const said = await judgedWith({ message }, 1);
-      expect(said).toMatch(/^true/);
-      expect(said).toContain('1 operation with a message that others lack');
-      expect(await judgedWith({ message }, 3)).toMatch(/^false/);
+      const output = await checkWith({ message }, 1);
+      expect(output).toMatch(/^true/);
+      expect(output).toContain('1 operation with a message that others lack');
+      expect(await checkWith({ message }, 3)).toMatch(/^false/);
     },
   );
 });
@@ -215,34 +215,34 @@ test.each([
   const write = { client: 0, op: 'put', key: 'x', value: 1, start: 1, end: 2 };
   const failed = { client: 1, op: 'get', key: 'x', start: 3, end: 4, error };
   const read = { client: 1, op: 'get', key: 'x', value: 1, start: 5, end: 6 };
-  expect(await judged(rows([write, failed, read]))).toMatch(/^true/);
+  expect(await checkText(rows([write, failed, read]))).toMatch(/^true/);
   const absent = { ...failed, error: 'get x: key not found' };
-  expect(await judged(rows([write, absent, read]))).toMatch(/^false/);
+  expect(await checkText(rows([write, absent, read]))).toMatch(/^false/);
   // An explicit failure status takes precedence.
-  expect(await judged(rows([write, { ...absent, status: 'fail' }, read]))).toMatch(/^true/);
+  expect(await checkText(rows([write, { ...absent, status: 'fail' }, read]))).toMatch(/^true/);
 });
 
 test.each([
   table('client,op,value,start,end,note', '0,write,1,1,2,', '1,read,1,3,4,', '1,,,5,6,reconnected'),
   rows([...operations(2), { client: 1, note: 'reconnected', start: 7, end: 8 }]),
 ])('does not fill in a missing operation name from the previous row', async (text) => {
-  expect(await judged(text)).toMatch(/^rejected: .*"f" is null/);
+  expect(await checkText(text)).toMatch(/^rejected: .*"f" is null/);
 });
 
 test('accepts completions that omit the operation name', async () => {
-  const told = (read: number): string =>
+  const toRows = (read: number): string =>
     `INFO starting\n${rows(
       events(read).map(([client, event, op, value]) => ({
         ...{ client, event, value },
         ...(event === 'invoke' && { op }),
       })),
     )}`;
-  expect(await judged(told(1))).toMatch(/^false\n.*returned 1/);
-  expect(await judged(told(2))).toMatch(/^true/);
+  expect(await checkText(toRows(1))).toMatch(/^false\n.*returned 1/);
+  expect(await checkText(toRows(2))).toMatch(/^true/);
 });
 
 test('does not infer a set from reads of single-element lists unless --model specifies it', async () => {
-  const told = (...seen: readonly (readonly number[])[]): string =>
+  const toRows = (...seen: readonly (readonly number[])[]): string =>
     rows([
       { process: 0, type: 'invoke', f: 'write', value: 1 },
       { process: 0, type: 'ok', f: 'write', value: 1 },
@@ -251,23 +251,25 @@ test('does not infer a set from reads of single-element lists unless --model spe
         { process: 1, type: 'ok', f: 'read', value },
       ]),
     ]);
-  const alone = await judged(told([1]));
+  const alone = await checkText(toRows([1]));
   expect(alone).toMatch(/^false\n.*returned \[1\], but that value was never written/);
   expect(alone).toContain('--model set');
-  expect(await judged(told([1]), { model: 'set' })).toMatch(/^true/);
-  expect(await judged(told([1, 2]), { model: 'register' })).toMatch(/^false\n.*returned \[1 2\]/);
+  expect(await checkText(toRows([1]), { model: 'set' })).toMatch(/^true/);
+  expect(await checkText(toRows([1, 2]), { model: 'register' })).toMatch(
+    /^false\n.*returned \[1 2\]/,
+  );
 });
 
 test('treats an empty list as a read of a set', async () => {
-  const told = (last: readonly number[]): string =>
+  const toRows = (last: readonly number[]): string =>
     table(
       'client,op,value,start,end',
       ...['1,get,[],1,2', '0,put,1,3,4', `1,get,${JSON.stringify(last)},5,6`],
     );
-  expect(await judged(told([1]))).toMatch(
+  expect(await checkText(toRows([1]))).toMatch(
     /^true\n[^]*write as add .*override with --model register/,
   );
-  expect(await judged(told([]))).toMatch(/^false/);
+  expect(await checkText(toRows([]))).toMatch(/^false/);
 });
 
 describe('two-element values', () => {
@@ -275,7 +277,7 @@ describe('two-element values', () => {
     ['write', 'read'],
     ['put', 'get'],
   ])('with parts %s and %s', (write, read) => {
-    const told = (...all: readonly (readonly [op: string, value: string])[]): string =>
+    const toRows = (...all: readonly (readonly [op: string, value: string])[]): string =>
       table(
         'client,op,value,start,end',
         ...all.map(([op, value], i) => `0,${op},"${value}",${2 * i},${2 * i + 1}`),
@@ -286,20 +288,20 @@ describe('two-element values', () => {
     ] as const;
 
     test('uses --independent to choose between a single value and a key-value tuple', async () => {
-      const text = told(...writes, [read, '[1, 5]']);
-      expect(await judged(text)).toMatch(
+      const text = toRows(...writes, [read, '[1, 5]']);
+      expect(await checkText(text)).toMatch(
         /^false\n[^]*--independent yes if the pairs are \[key value\]/,
       );
-      expect(await judged(text, { independent: 'no' })).toMatch(/^false(?![^]*--independent)/);
-      expect(await judged(text, { independent: 'yes' })).toMatch(/^true/);
-      const wrong = told(...writes, [read, '[1, 6]']);
-      expect(await judged(wrong, { independent: 'yes' })).toMatch(/^false\n.*returned 6/);
+      expect(await checkText(text, { independent: 'no' })).toMatch(/^false(?![^]*--independent)/);
+      expect(await checkText(text, { independent: 'yes' })).toMatch(/^true/);
+      const wrong = toRows(...writes, [read, '[1, 6]']);
+      expect(await checkText(wrong, { independent: 'yes' })).toMatch(/^false\n.*returned 6/);
     });
 
     test('treats them as key-value tuples if one has no value', async () => {
-      const text = (seen: string): string => told([read, '[1, null]'], ...writes, [read, seen]);
-      expect(await judged(text('[1, 5]'))).toMatch(/^true\n[^]*independent: yes/);
-      expect(await judged(text('[1, 6]'))).toMatch(/^false\n.*returned 6/);
+      const text = (seen: string): string => toRows([read, '[1, null]'], ...writes, [read, seen]);
+      expect(await checkText(text('[1, 5]'))).toMatch(/^true\n[^]*independent: yes/);
+      expect(await checkText(text('[1, 6]'))).toMatch(/^false\n.*returned 6/);
     });
   });
 
@@ -315,13 +317,13 @@ describe('two-element values', () => {
           { process: 0, type: 'ok', f, value },
         ]),
       );
-    expect(await judged(lines(5))).toMatch(/^true\n[^]*independent: yes/);
-    expect(await judged(lines(6))).toMatch(/^false\n.*returned 6/);
+    expect(await checkText(lines(5))).toMatch(/^true\n[^]*independent: yes/);
+    expect(await checkText(lines(6))).toMatch(/^false\n.*returned 6/);
   });
 });
 
 describe('a cas that expects nil', () => {
-  const told = (...all: readonly (readonly [number, string, string, string])[]): string =>
+  const toRows = (...all: readonly (readonly [number, string, string, string])[]): string =>
     all
       .map(([p, type, f, value]) => `{:process ${p}, :type :${type}, :f :${f}, :value ${value}}`)
       .join('\n');
@@ -330,7 +332,7 @@ describe('a cas that expects nil', () => {
     const both = ([0, 1] as const).flatMap((p) =>
       (['invoke', 'ok'] as const).map((type) => [p, type, 'cas', `[nil ${p + 1}]`] as const),
     );
-    expect(await judged(told(...both))).toMatch(/^false\n.*both replaced the value nil/);
+    expect(await checkText(toRows(...both))).toMatch(/^false\n.*both replaced the value nil/);
   });
 
   test('is equivalent to a read of nil if there are no other operations', async () => {
@@ -338,18 +340,20 @@ describe('a cas that expects nil', () => {
       [0, 'invoke', 'cas', '[nil 3]'],
       [0, 'ok', 'cas', '[nil 3]'],
     ] as const;
-    expect(await judged(told(...first))).toMatch(/^unknown\n.*observed anything but nil/);
-    expect(await judged(told(...first), { request: { nilRead: 'unset' } })).toMatch(/^true/);
+    expect(await checkText(toRows(...first))).toMatch(/^unknown\n.*observed anything but nil/);
+    expect(await checkText(toRows(...first), { request: { nilRead: 'unset' } })).toMatch(/^true/);
     const more = [
       [1, 'invoke', 'read', 'nil'],
       [1, 'ok', 'read', '3'],
     ] as const;
-    expect(await judged(told(...first, ...more))).toMatch(/^true/);
+    expect(await checkText(toRows(...first, ...more))).toMatch(/^true/);
   });
 
   test('cannot replace a non-nil value', async () => {
-    const text = told([0, 'invoke', 'cas', '[nil 3]'], [0, 'ok', 'cas', '[1 3]']);
-    expect(await judged(text)).toMatch(/^rejected: .* the written value must be the same in both/);
+    const text = toRows([0, 'invoke', 'cas', '[nil 3]'], [0, 'ok', 'cas', '[1 3]']);
+    expect(await checkText(text)).toMatch(
+      /^rejected: .* the written value must be the same in both/,
+    );
   });
 });
 
@@ -392,8 +396,8 @@ const FORMS: Readonly<Record<string, (twice: boolean) => string>> = {
 test.each(Object.entries(FORMS))(
   'treats two Unicode normalization forms as the same value: %s',
   async (_, form) => {
-    expect(await judged(form(false))).toMatch(/^true[^]*different Unicode normalization form/);
-    expect(await judged(form(true))).toMatch(
+    expect(await checkText(form(false))).toMatch(/^true[^]*different Unicode normalization form/);
+    expect(await checkText(form(true))).toMatch(
       /^false[^]*completed[^]*different Unicode normalization form/,
     );
   },

@@ -8,13 +8,13 @@ import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import { packBlocks } from '../../history/columnar/pack-text.case.ts';
-import { readPacked } from '../../history/columnar/read-packed.ts';
-import { dir, events, judged, rows } from './brought.case.ts';
+import { blocksToColumns } from '../../history/columnar/pack-text.case.ts';
+import { readColumnar } from '../../history/columnar/read-packed.ts';
+import { dir, events, checkText, rows } from './brought.case.ts';
 import { checkEvents } from './check-events.ts';
 import { checkJob } from './check-job.ts';
 import { RegisterCheck } from './check-registers.ts';
-import type { CheckJob, Checked } from './checked.ts';
+import type { CheckJob, CheckResult } from './checked.ts';
 
 interface Step {
   readonly client: number;
@@ -59,10 +59,10 @@ function run(r: Random, sound: boolean): Step[] {
 }
 
 const LONG = 1_766_000_000_000_000_000n;
-type Spelled = Readonly<Record<Exclude<keyof Step, 'isRead'> | 'f' | 'more', string>>;
+type EncodedFields = Readonly<Record<Exclude<keyof Step, 'isRead'> | 'f' | 'more', string>>;
 
 /** Returns a formatter with random conventions that encodes every field as JSON. */
-function habits(r: Random): (step: Step) => Spelled {
+function randomConventions(r: Random): (step: Step) => EncodedFields {
   const plain = (x: number): string => String(x);
   const long = (x: number): string => String(LONG + BigInt(x));
   const label = (x: number): string => `"k${x}"`;
@@ -106,28 +106,29 @@ function habits(r: Random): (step: Step) => Spelled {
   });
 }
 
-const ends = (all: readonly Spelled[]): Spelled[] => all.filter(({ type }) => type !== 'invoke');
-const lines = (all: readonly Spelled[], line: (s: Spelled) => string): string =>
+const ends = (all: readonly EncodedFields[]): EncodedFields[] =>
+  all.filter(({ type }) => type !== 'invoke');
+const lines = (all: readonly EncodedFields[], line: (s: EncodedFields) => string): string =>
   `${all.map(line).join('\n')}\n`;
 const edn = (text: string): string => text.replaceAll('null', 'nil');
 const bare = (text: string): string => text.replaceAll(/"|null/g, '');
-const told = (s: Spelled): string =>
+const encoded = (s: EncodedFields): string =>
   edn(`${bare(s.client)}\t:${s.type}\t:${s.f}\t[${s.key} ${s.value}]\t${bare(s.error)}`);
-const whole = (s: Spelled): string =>
+const whole = (s: EncodedFields): string =>
   `{"client":${s.client},"op":"${s.f}","key":${s.key},"value":${s.value},"start":${s.start},"end":${s.time},"status":"${s.type}","error":${s.error},"tag":${s.more}}`;
 
-const FORMATS: Readonly<Record<string, (all: readonly Spelled[]) => string>> = {
+const FORMATS: Readonly<Record<string, (all: readonly EncodedFields[]) => string>> = {
   EDN: (all) =>
     lines(all, (s) =>
       edn(
         `{:process ${s.client} :type :${s.type} :f :${s.f} :value [${s.key} ${s.value}] :time ${s.time} :error ${s.error} :tag ${s.more}}`,
       ),
     ),
-  'history.txt': (all) => lines(all, told),
+  'history.txt': (all) => lines(all, encoded),
   'jepsen.log': (all) =>
     lines(
       all,
-      (s) => `INFO [worker ${s.more}] jepsen.util: ${told(s)}\nWARN slow :n1 at=${s.time}`,
+      (s) => `INFO [worker ${s.more}] jepsen.util: ${encoded(s)}\nWARN slow :n1 at=${s.time}`,
     ),
   'JSON lines': (all) =>
     lines(
@@ -148,7 +149,7 @@ const FORMATS: Readonly<Record<string, (all: readonly Spelled[]) => string>> = {
     `client,op,key,value,start,end,status,error,tag\n${lines(ends(all), (s) => bare([s.client, s.f, s.key, s.value, s.start, s.time, s.type, s.error, s.more].join()))}`,
 };
 
-function gist({ verdict, notes }: Checked): unknown {
+function summarize({ verdict, notes }: CheckResult): unknown {
   const { valid, operations, keys } = verdict;
   const wrong = verdict.valid === false && verdict.anomalies.map(({ why }) => why).toSorted();
   return { valid, operations, keys, wrong, notes: notes.toSorted() };
@@ -166,15 +167,15 @@ test.each(Object.entries(FORMATS))('%s', async (name, format) => {
     const r = random(`forms/${name}/${i}`);
     const sound = r.chance(2, 3);
     const timedOut = r.pick(['unknown', 'unknown', 'failed'] as const);
-    const text = format(run(r, sound).map(habits(r)));
+    const text = format(run(r, sound).map(randomConventions(r)));
     writeFileSync(path, text);
     const job: CheckJob = { path, request: {}, timedOut };
-    const packed = await readPacked(path, { timedOut });
+    const columnar = await readColumnar(path, { timedOut });
     const which = `${i}: ${text.slice(0, 600)}`;
-    for (const each of [packed, packBlocks(blocks(r, text), { timedOut })]) {
+    for (const each of [columnar, blocksToColumns(blocks(r, text), { timedOut })]) {
       const fast = each && (await new RegisterCheck(job, () => {}, undefined).finish(each));
       expect(fast?.verdict.valid, which).toBe(sound && timedOut === 'unknown');
-      expect(fast && gist(fast), which).toEqual(gist(await checkEvents(job, () => {})));
+      expect(fast && summarize(fast), which).toEqual(summarize(await checkEvents(job, () => {})));
     }
   }
 });
@@ -190,7 +191,7 @@ test.each(Object.entries(FORMATS))(
       );
     for (let i = 0; i < cases(40); i++) {
       const r = random(`damaged/${name}/${i}`);
-      const text = format(run(r, true).map(habits(r)));
+      const text = format(run(r, true).map(randomConventions(r)));
       const at = r.below(text.length);
       const damaged =
         text.slice(0, at) +
@@ -211,44 +212,46 @@ describe('treats the first row of a headerless table as an operation', () => {
     ['without clients', 'write,7,1,2\nread,7,3,4', 'f=1,value=2,start=3,end=4'],
     ['shorter than the others', 'a,write,7,1\nb,read,7,3,4', 'process=1,f=2,value=3,start=4,end=5'],
   ])('%s', async (_, text, map) => {
-    expect(await judged(text, { map })).toMatch(/^true/);
+    expect(await checkText(text, { map })).toMatch(/^true/);
   });
 
   test('reports a first row that is not an operation', async () => {
-    const said = await judged('was,wert,von,bis\nwrite,7,1,2\nread,7,3,4', {
+    const output = await checkText('was,wert,von,bis\nwrite,7,1,2\nread,7,3,4', {
       map: 'f=1,value=2,start=3,end=4',
     });
-    expect(said).toMatch(/^true\n.*line 1 was read as the header/);
+    expect(output).toMatch(/^true\n.*line 1 was read as the header/);
   });
 });
 
 test('does not mistake the status of a get for its value', async () => {
   const text = 'client,op,value,result,start,end\n0,get,,ok,1,2\n0,put,1,ok,3,4\n0,get,1,ok,5,6';
   for (const request of [{}, { verify: true }])
-    expect(await judged(text, { request })).toMatch(/^true/);
+    expect(await checkText(text, { request })).toMatch(/^true/);
 });
 
 test('does not pass a set operation that returns a different value', async () => {
-  const told = events(2).map(([process, type, f, value], i) => ({
+  const encoded = events(2).map(([process, type, f, value], i) => ({
     process,
     type,
     f: f.replace('write', 'set'),
     value: i === 1 ? 9 : value,
   }));
-  expect(await judged(rows(told))).toMatch(/^unknown/);
+  expect(await checkText(rows(encoded))).toMatch(/^unknown/);
 });
 
 test('recognizes alternative key field names in EDN', async () => {
-  const told = events(2).map(
+  const encoded = events(2).map(
     ([process, type, f, value]) =>
       `{:process ${process} :type :${type} :f :${f} :k ${process} :value ${value ?? 'nil'}}`,
   );
-  expect(await judged(told.join('\n'))).toMatch(/^false\n.*returned 2/);
+  expect(await checkText(encoded.join('\n'))).toMatch(/^false\n.*returned 2/);
 });
 
 test('skips a summary row of times', async () => {
-  const said = await judged('client,op,value,start,end\n0,write,1,1,2\n0,read,1,3,4\nTotal,,,4,6');
-  expect(said).toMatch(/^true[^]*line 4 contains no operation/);
+  const output = await checkText(
+    'client,op,value,start,end\n0,write,1,1,2\n0,read,1,3,4\nTotal,,,4,6',
+  );
+  expect(output).toMatch(/^true[^]*line 4 contains no operation/);
 });
 
 describe('--init', () => {
@@ -267,15 +270,15 @@ describe('--init', () => {
   test.each(['x=1,y=2', '{:x 1 :y 2}', "{'x': 1, 'y': 2}", '{x:1,y:2}'])(
     'parses %s as per-key values',
     async (initial) => {
-      expect(await judged(reads(1, 2), { request: { initial } })).toMatch(
+      expect(await checkText(reads(1, 2), { request: { initial } })).toMatch(
         /^true[^]*parsed as \{"x":1,"y":2\}/,
       );
-      expect(await judged(reads(2, 1), { request: { initial } })).toMatch(/^false/);
+      expect(await checkText(reads(2, 1), { request: { initial } })).toMatch(/^false/);
     },
   );
 
   test('keeps the argument as a string if the history contains that string', async () => {
-    expect(await judged(reads('x=1', 'x=1'), { request: { initial: 'x=1' } })).toMatch(/^true/);
+    expect(await checkText(reads('x=1', 'x=1'), { request: { initial: 'x=1' } })).toMatch(/^true/);
   });
 
   test('matches 0 with a read of "0"', async () => {
@@ -289,8 +292,8 @@ describe('--init', () => {
       ],
     });
     for (const text of [reads('0', '0'), rows([txn('invoke', null), txn('ok', '0')])]) {
-      expect(await judged(text, { request: { initial: 0 } })).toMatch(/^true/);
-      expect(await judged(text, { request: { initial: 5 } })).toMatch(/^false/);
+      expect(await checkText(text, { request: { initial: 0 } })).toMatch(/^true/);
+      expect(await checkText(text, { request: { initial: 5 } })).toMatch(/^false/);
     }
   });
 });
@@ -308,7 +311,7 @@ test.each([
       { process: 1, type: 'ok', f: read, result },
     ]);
   for (const request of [{}, { verify: true }]) {
-    expect(await judged(text('b'), { request })).toMatch(/^true/);
-    expect(await judged(text('a'), { request })).toMatch(/^false\n.*returned "a"/);
+    expect(await checkText(text('b'), { request })).toMatch(/^true/);
+    expect(await checkText(text('a'), { request })).toMatch(/^false\n.*returned "a"/);
   }
 });

@@ -1,14 +1,14 @@
 /** Tests JSON produced by loggers, tracers, databases and harnesses in other languages. */
 import { describe, expect, test } from 'vitest';
-import { events, judged, judgesBoth, operations, rows } from './brought.case.ts';
+import { events, checkText, testFormats, operations, rows } from './brought.case.ts';
 
 describe('timestamps', () => {
-  const durations = (told: string) => (read: number) =>
+  const durations = (response: string) => (read: number) =>
     rows(
       operations(read).map(({ start, end: _, ...rest }) => ({
         ...rest,
         start: `2026-03-14T09:00:0${start}Z`,
-        duration: told,
+        duration: response,
       })),
     );
   const named = (begin: string, end: string) => (read: number) =>
@@ -19,7 +19,7 @@ describe('timestamps', () => {
         [end]: to,
       })),
     );
-  judgesBoth({
+  testFormats({
     'Go durations': durations('1.5ms'),
     'longer Go durations': durations('0h0m0.9s'),
     't0 and t1': named('t0', 't1'),
@@ -49,7 +49,7 @@ describe('timestamps', () => {
 });
 
 describe('nested objects in an event', () => {
-  judgesBoth({
+  testFormats({
     'fields that a logger nests': (read) =>
       rows(
         events(read).map(([client, message, op, value], i) => ({
@@ -98,16 +98,16 @@ describe('nested objects in an event', () => {
       form === 'JSON'
         ? `{"process":0,"type":"${type}","f":"${f}","value":${value}}`
         : `{:process 0, :type :${type}, :f :${f}, :value ${value}}`;
-    const asked = form === 'JSON' ? 'null' : 'nil';
-    const told = (read: string): string =>
+    const request = form === 'JSON' ? 'null' : 'nil';
+    const response = (read: string): string =>
       [
         event('invoke', 'write', one),
         event('ok', 'write', one),
-        event('invoke', 'read', asked),
+        event('invoke', 'read', request),
         event('ok', 'read', read),
       ].join('\n');
-    expect(await judged(told(other))).toMatch(/^true/);
-    expect(await judged(told(other.replace('2', '3')))).toMatch(/^false/);
+    expect(await checkText(response(other))).toMatch(/^true/);
+    expect(await checkText(response(other.replace('2', '3')))).toMatch(/^false/);
   });
 });
 
@@ -171,9 +171,9 @@ describe('language-specific operation names', () => {
       1,
       2,
     ],
-  ])('%s', async (_, told, right, wrong) => {
-    expect(await judged(told(right))).toMatch(/^true/);
-    expect(await judged(told(wrong))).toMatch(/^false/);
+  ])('%s', async (_, response, right, wrong) => {
+    expect(await checkText(response(right))).toMatch(/^true/);
+    expect(await checkText(response(wrong))).toMatch(/^false/);
   });
 
   test('recognizes a failed cas that is reported in a separate field', async () => {
@@ -183,8 +183,8 @@ describe('language-specific operation names', () => {
         { client: 1, op: 'cas', expect: 1, update: 2, swapped: true, start: 3, end: 4 },
         { client: 2, op: 'cas', expect: 1, update: 3, swapped, start: 5, end: 6 },
       ]);
-    expect(await judged(cas(false))).toMatch(/^true/);
-    expect(await judged(cas(true))).toMatch(/^false/);
+    expect(await checkText(cas(false))).toMatch(/^true/);
+    expect(await checkText(cas(true))).toMatch(/^false/);
   });
 
   test('keeps two locks separate', async () => {
@@ -193,8 +193,8 @@ describe('language-specific operation names', () => {
         { client: 'a', op: 'lock', lock: 'x', start: 1, end: 2 },
         { client: 'b', op: 'lock', lock: other, start: 3, end: 4 },
       ]);
-    expect(await judged(locks('y'))).toMatch(/^true/);
-    expect(await judged(locks('x'))).toMatch(/^false/);
+    expect(await checkText(locks('y'))).toMatch(/^true/);
+    expect(await checkText(locks('x'))).toMatch(/^false/);
   });
 });
 
@@ -202,5 +202,5 @@ test.each([
   '{"valid?":false,"linear":{"valid?":false,"op":{"process":1,"type":"ok","f":"read","value":3}}}',
   '{"valid":true,"anomalies":[],"evidence":[{"process":0,"type":"invoke","f":"read"}]}',
 ])('rejects a verdict document: %s', async (text) => {
-  expect(await judged(text)).toMatch(/^rejected: .*the output of a checker.*history\.edn/);
+  expect(await checkText(text)).toMatch(/^rejected: .*the output of a checker.*history\.edn/);
 });

@@ -1,15 +1,15 @@
 /** Tests files with several lists of operations, from one run or from several. */
 import { describe, expect, test } from 'vitest';
-import { judged, judgesBoth, operations, rows } from './brought.case.ts';
+import { checkText, testFormats, operations, rows } from './brought.case.ts';
 
 test('does not merge lists from several runs into one history', async () => {
   const run = (value: number): object[] => [
     { op: 'write', value, start: 1, end: 2 },
     { op: 'read', value, start: 3, end: 4 },
   ];
-  expect(await judged(JSON.stringify({ monday: run(1), tuesday: run(2) }))).toMatch(/^rejected/);
+  expect(await checkText(JSON.stringify({ monday: run(1), tuesday: run(2) }))).toMatch(/^rejected/);
   const runs = [1, 2].map((value) => ({ name: `run ${value}`, operations: run(value) }));
-  expect(await judged(JSON.stringify({ runs }))).toMatch(/^rejected/);
+  expect(await checkText(JSON.stringify({ runs }))).toMatch(/^rejected/);
 });
 
 describe('multiple lists', () => {
@@ -29,10 +29,10 @@ describe('multiple lists', () => {
     ['inferred from their names', rows(around(first, later).map((one, run) => ({ run, ...one })))],
     ['between other lines', `INFO\n${rows([{ runs: around(first, again) }, ...later])}`],
   ])('rejects lists from several runs: %s', async (_, text) => {
-    expect(await judged(text)).toMatch(/^rejected: .*save the operations of one run/);
+    expect(await checkText(text)).toMatch(/^rejected: .*save the operations of one run/);
   });
 
-  judgesBoth({
+  testFormats({
     'that are consecutive parts of one run': (read) => {
       const [one, ...others] = operations(read);
       return rows(around([one as object], others));

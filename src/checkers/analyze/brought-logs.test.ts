@@ -1,18 +1,18 @@
 /** Tests events embedded in other text, such as logs, emails, issues and web pages. */
 import { describe, expect, test } from 'vitest';
-import { type Told, events, judged, judgesBoth, operations } from './brought.case.ts';
+import { type EventTuple, events, checkText, testFormats, operations } from './brought.case.ts';
 
-const json = ([process, type, f, value]: Told): string =>
+const json = ([process, type, f, value]: EventTuple): string =>
   JSON.stringify({ process, type, f, value });
-const edn = ([process, type, f, value]: Told): string =>
+const edn = ([process, type, f, value]: EventTuple): string =>
   `{:process ${process}, :type :${type}, :f :${f}, :value ${value ?? 'nil'}}`;
-const told = ([process, type, f, value]: Told): string =>
+const encoded = ([process, type, f, value]: EventTuple): string =>
   `${process}\t:${type}\t:${f}\t${value ?? 'nil'}`;
-const lines = (read: number, line: (event: Told, i: number) => string): string =>
+const lines = (read: number, line: (event: EventTuple, i: number) => string): string =>
   events(read).map(line).join('\n');
 
 describe('JSON', () => {
-  judgesBoth({
+  testFormats({
     'after dates and between other lines': (read) =>
       `2026-03-14 09:00:00 INFO starting {n1}\n${lines(read, (e, i) => `2026-03-14 09:00:0${i} INFO history: ${json(e)}\n2026-03-14 09:00:0${i} DEBUG heartbeat {"term":3}`)}`,
     'after container names': (read) => lines(read, (e) => `client-1  | ${json(e)}`),
@@ -28,7 +28,7 @@ describe('JSON', () => {
 });
 
 describe('name-value pairs', () => {
-  judgesBoth({
+  testFormats({
     events: (read) =>
       lines(
         read,
@@ -48,12 +48,12 @@ describe('name-value pairs', () => {
 });
 
 describe('Jepsen output', () => {
-  judgesBoth({
-    'history.txt in a mail': (read) => `Look:\n\n${lines(read, (e) => `>> ${told(e)}`)}`,
+  testFormats({
+    'history.txt in a mail': (read) => `Look:\n\n${lines(read, (e) => `>> ${encoded(e)}`)}`,
     'history.txt with numbers and a mark': (read) =>
-      lines(read, (e, i) => `  ${i + 1}  ${told(e)}${i === 5 ? '      <-----' : ''}`),
+      lines(read, (e, i) => `  ${i + 1}  ${encoded(e)}${i === 5 ? '      <-----' : ''}`),
     'after truncated objects': (read) =>
-      `INFO db - {"cluster": {"name": "a"\nINFO db - config {\n${lines(read, (e) => `INFO util - ${told(e)}`)}`,
+      `INFO db - {"cluster": {"name": "a"\nINFO db - config {\n${lines(read, (e) => `INFO util - ${encoded(e)}`)}`,
     'in a web page': (read) => `<html><body><pre>${lines(read, edn)}</pre></body></html>`,
     'in Knossos function calls': (read) =>
       `(def h [${lines(read, ([p, type, f, value]) => `(${type}-op ${p} :${f} ${value ?? 'nil'})`)}])`,
@@ -61,13 +61,13 @@ describe('Jepsen output', () => {
 });
 
 test('reads a Jepsen log whose values are objects', async () => {
-  const map = ([process, type, f, value]: Told): string =>
+  const map = ([process, type, f, value]: EventTuple): string =>
     `INFO util - ${process}\t:${type}\t:${f}\t${value === null ? 'nil' : `{"a" ${value}}`}`;
-  expect(await judged(lines(1, map))).toMatch(/^false\n.*returned \[\["a" 1\]\]/);
-  expect(await judged(lines(2, map))).toMatch(/^true/);
+  expect(await checkText(lines(1, map))).toMatch(/^false\n.*returned \[\["a" 1\]\]/);
+  expect(await checkText(lines(2, map))).toMatch(/^true/);
 });
 
 test('rejects text that contains no events', async () => {
-  const said = await judged('2026-03-14 09:00:00 INFO a leader was elected {"term":3}\n');
-  expect(said).toContain('rejected: history, line 1: no events were found');
+  const output = await checkText('2026-03-14 09:00:00 INFO a leader was elected {"term":3}\n');
+  expect(output).toContain('rejected: history, line 1: no events were found');
 });

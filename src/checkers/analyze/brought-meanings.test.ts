@@ -2,14 +2,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { asMeant } from '../../history/normalize/as-meant.ts';
-import { writtenHistory } from '../../history/formats/write-history.ts';
+import { normalizeHistory } from '../../history/normalize/as-meant.ts';
+import { serializeHistory } from '../../history/formats/write-history.ts';
 import { parseHistory } from '../../history/read.ts';
-import { dir, events, judged, judgesBoth, operations, rows } from './brought.case.ts';
+import { dir, events, checkText, testFormats, operations, rows } from './brought.case.ts';
 
 /** Returns an EDN invocation and its completion. */
-function op(process: number, f: string, asked: unknown, said = asked): string {
-  return [asked, said]
+function op(process: number, f: string, request: unknown, response = request): string {
+  return [request, response]
     .map((value, i) => {
       const type = i === 0 ? 'invoke' : 'ok';
       return `{:process ${process} :type :${type} :f :${f} :value ${String(value)}}\n`;
@@ -23,15 +23,15 @@ function op(process: number, f: string, asked: unknown, said = asked): string {
  */
 function onTwoKeys(
   written: (key: string, value: number) => string,
-  asked: (key: string) => string,
-  said = written,
+  request: (key: string) => string,
+  response = written,
 ): (read: number) => string {
   return (read) =>
     op(0, 'write', written('a', 1)) +
     op(0, 'write', written('a', 2)) +
     op(0, 'write', written('b', 3)) +
-    op(1, 'read', asked('b'), said('b', 3)) +
-    op(1, 'read', asked('a'), said('a', read));
+    op(1, 'read', request('b'), response('b', 3)) +
+    op(1, 'read', request('a'), response('a', read));
 }
 
 const pair = (key: string, value: number): string => `["${key}" ${value}]`;
@@ -50,7 +50,7 @@ describe('keys embedded in values', () => {
       (key) => `{:key "${key}"}`,
     ),
   };
-  judgesBoth({
+  testFormats({
     ...forms,
     'the same in JSON': (read) =>
       rows(
@@ -63,31 +63,31 @@ describe('keys embedded in values', () => {
 
   test.each(Object.entries(forms))('%s: convert preserves the verdict', async (_, form) => {
     for (const read of [1, 2]) {
-      const { history } = asMeant(parseHistory(form(read), 'history.edn'));
-      const converted = [...writtenHistory(history, 'edn')].join('');
-      expect(await judged(converted)).toMatch(read === 1 ? /^false/ : /^true/);
+      const { history } = normalizeHistory(parseHistory(form(read), 'history.edn'));
+      const converted = [...serializeHistory(history, 'edn')].join('');
+      expect(await checkText(converted)).toMatch(read === 1 ? /^false/ : /^true/);
     }
   });
 
   test('accepts a cas with named key, old and new fields', async () => {
     const before = op(0, 'write', '{:key 7 :value 1}') + op(0, 'cas', '{:key 7 :from 1 :to 2}');
     const read = (value: number): string => op(1, 'read', '{:key 7}', `{:key 7 :value ${value}}`);
-    expect(await judged(before + read(2))).toMatch(/^true/);
-    expect(await judged(before + read(1))).toMatch(/^false/);
+    expect(await checkText(before + read(2))).toMatch(/^true/);
+    expect(await checkText(before + read(1))).toMatch(/^false/);
   });
 
   test('treats a map as one value if reads have no argument or --independent no is given', async () => {
     const [a, b] = ['{:key "a" :value 1}', '{:key "b" :value 2}'];
     const written = op(0, 'write', a) + op(0, 'write', b);
-    expect(await judged(written + op(1, 'read', 'nil', a))).toMatch(/^false/);
-    expect(await judged(onTwoKeys(pair, bare)(2), { independent: 'no' })).toMatch(/^false/);
+    expect(await checkText(written + op(1, 'read', 'nil', a))).toMatch(/^false/);
+    expect(await checkText(onTwoKeys(pair, bare)(2), { independent: 'no' })).toMatch(/^false/);
   });
 
   test('treats multi-key maps as transactions', async () => {
     const written = op(0, 'write', '{:x 1 :y 1}') + op(0, 'write', '{:x 2 :y 2}');
     const read = (y: number): string => op(1, 'read', '{:x nil :y nil}', `{:x 2 :y ${y}}`);
-    expect(await judged(written + read(2))).toMatch(/^true\n.*treated as a transaction/);
-    expect(await judged(written + read(1))).toMatch(/^false/);
+    expect(await checkText(written + read(2))).toMatch(/^true\n.*treated as a transaction/);
+    expect(await checkText(written + read(1))).toMatch(/^false/);
   });
 
   test.each([
@@ -98,9 +98,9 @@ describe('keys embedded in values', () => {
       op(0, writes, `[1 [[:${w} :x 1]]]`) +
       op(0, writes, `[2 [[:${w} :x 2]]]`) +
       op(1, reads, `[1 [[:${r} :x nil]]]`, `[1 [[:${r} :x ${read}]]]`);
-    for (const asked of [{}, { independent: 'yes' }, { model: 'multi-register' }] as const) {
-      expect(await judged(history(1), asked)).toMatch(/^true/);
-      expect(await judged(history(2), asked)).toMatch(/^false/);
+    for (const request of [{}, { independent: 'yes' }, { model: 'multi-register' }] as const) {
+      expect(await checkText(history(1), request)).toMatch(/^true/);
+      expect(await checkText(history(2), request)).toMatch(/^false/);
     }
   });
 });
@@ -114,41 +114,41 @@ describe('reads of an absent key', () => {
   test.each(['(nil)', '<nil>', 'undefined', 'NOT_FOUND', 'ErrNoKey', 'N/A', '-'])(
     'treats %s as nil',
     async (word) => {
-      expect(await judged(table(`read,${word}`, 'write,1', 'read,1'))).toMatch(
+      expect(await checkText(table(`read,${word}`, 'write,1', 'read,1'))).toMatch(
         /^true\n[^]*is treated as nil, because it was never written/,
       );
-      expect(await judged(table('write,1', `read,${word}`))).toMatch(/^false\n.*returned nil/);
+      expect(await checkText(table('write,1', `read,${word}`))).toMatch(/^false\n.*returned nil/);
     },
   );
 
   test('distinguishes an explicit not-found result from nil in a Jepsen history', async () => {
     const written = op(0, 'write', 1);
-    expect(await judged(written + op(1, 'read', 'nil', ':not-found'))).toMatch(/^false/);
+    expect(await checkText(written + op(1, 'read', 'nil', ':not-found'))).toMatch(/^false/);
   });
 
   test('keeps the marker as a value if it was written or is the initial value', async () => {
     const wrong = table('write,missing', 'read,missing', 'write,1', 'read,missing');
-    expect(await judged(wrong)).toMatch(/^false\n.*returned "missing"/);
+    expect(await checkText(wrong)).toMatch(/^false\n.*returned "missing"/);
     // A comment forces the general reader.
-    const asked = { request: { initial: 'missing' } };
+    const request = { request: { initial: 'missing' } };
     const found = op(0, 'read', 'nil', ':missing') + op(0, 'write', 1) + op(0, 'read', 'nil', 1);
     for (const text of [found, `${found}{:process 0 :type :info :f :done}`])
-      expect(await judged(text, asked)).toMatch(/^true(?![^]*treated as nil)/);
+      expect(await checkText(text, request)).toMatch(/^true(?![^]*treated as nil)/);
   });
 
   test('passes the marker unchanged to a custom checker', async () => {
     const path = join(dir, 'sees-word.mjs');
     const check = "(h) => h.events[1].value === 'missing' ? { valid: true } : undefined";
     writeFileSync(path, `export default { name: 'word', check: ${check} };`);
-    const asked = { ownCheckers: [path], request: { checkers: [] } };
-    expect(await judged(op(0, 'read', 'nil', ':missing'), asked)).toMatch(/^true/);
+    const request = { ownCheckers: [path], request: { checkers: [] } };
+    expect(await checkText(op(0, 'read', 'nil', ':missing'), request)).toMatch(/^true/);
   });
 
   test('accepts a not-found flag together with a Go zero value', async () => {
     const missed = { client: 1, op: 'read', value: 0, found: false };
     const all = operations(2);
-    expect(await judged(rows([{ ...missed, start: 0, end: 0.5 }, ...all]))).toMatch(/^true/);
-    expect(await judged(rows([...all, { ...missed, start: 7, end: 8 }]))).toMatch(
+    expect(await checkText(rows([{ ...missed, start: 0, end: 0.5 }, ...all]))).toMatch(/^true/);
+    expect(await checkText(rows([...all, { ...missed, start: 7, end: 8 }]))).toMatch(
       /^false\n.*returned nil/,
     );
   });
@@ -162,7 +162,7 @@ describe('events', () => {
         .map(([process, type, f, value]) => line(process, type, f, value ?? 'nil'))
         .join('\n');
   const vectors = lines((p, type, f, value) => `[${p}\t:${type} :${f} ${value}]`);
-  judgesBoth({
+  testFormats({
     'as vectors, as in old Knossos data': vectors,
     'all in one vector': (read) => `[${vectors(read).replaceAll('\n', ' ')}]`,
     'typed without colons': lines((...fields) => fields.join(' ')),
@@ -195,15 +195,15 @@ describe('events', () => {
 
   test('does not ignore an unmatched completion if other processes invoke that operation', async () => {
     const text = `${op(0, 'store', 1)}{:process 1 :type :info :f :store :value 2}`;
-    expect(await judged(text)).toMatch(/^rejected: .*line 3: an "info" for process 1/);
+    expect(await checkText(text)).toMatch(/^rejected: .*line 3: an "info" for process 1/);
   });
 
   test.each(['', 'INFO  jepsen.util - '])(
     'renames the operations of "%s0 :ok" with --map',
     async (head) => {
       const text = lines((p, type, f, v) => `${head}${p}\t:${type}\t:${f[0]}-it\t${v}`);
-      expect(await judged(text(1), { map: 'read=r-it,write=w-it' })).toMatch(/^false/);
-      expect(await judged(text(2), { map: 'read=r-it,write=w-it' })).toMatch(/^true/);
+      expect(await checkText(text(1), { map: 'read=r-it,write=w-it' })).toMatch(/^false/);
+      expect(await checkText(text(2), { map: 'read=r-it,write=w-it' })).toMatch(/^true/);
     },
   );
 
@@ -214,15 +214,15 @@ describe('events', () => {
   ])('accepts micro-operations named %s and %s', async (w, r) => {
     const history = (read: number): string =>
       op(0, 'txn', `[[:${w} :x 1]]`) + op(1, 'txn', `[[:${r} :x nil]]`, `[[:${r} :x ${read}]]`);
-    expect(await judged(history(1))).toMatch(/^true/);
-    expect(await judged(history(2))).toMatch(/^false\ngarbage-read/);
+    expect(await checkText(history(1))).toMatch(/^true/);
+    expect(await checkText(history(2))).toMatch(/^false\ngarbage-read/);
   });
 
   test('passes micro-operations to a custom model under their original names', async () => {
     const path = join(dir, 'puts.mjs');
     const step = "(s, op) => (op.value[0][0] === 'put' ? s : undefined)";
     writeFileSync(path, `export default { name: 'puts', init: 0, key: (s) => s, step: ${step} };`);
-    expect(await judged(op(0, 'txn', '[[:put :x 1]]'), { model: path })).toMatch(/^true/);
+    expect(await checkText(op(0, 'txn', '[[:put :x 1]]'), { model: path })).toMatch(/^true/);
   });
 
   test.each(['final-read', 'db/read'])(
@@ -231,13 +231,13 @@ describe('events', () => {
       const path = join(dir, `sees-${f.length}.mjs`);
       const check = `(h) => h.events[2].f === '${f}' ? { valid: true } : undefined`;
       writeFileSync(path, `export default { name: 'name', check: ${check} };`);
-      const asked = { ownCheckers: [path], request: { checkers: [] } };
-      expect(await judged(op(0, 'write', 1) + op(0, f, 'nil', 1), asked)).toMatch(/^true/);
+      const request = { ownCheckers: [path], request: { checkers: [] } };
+      expect(await checkText(op(0, 'write', 1) + op(0, f, 'nil', 1), request)).toMatch(/^true/);
     },
   );
 
   test('rejects checker output as a history', async () => {
-    expect(await judged('{:perf {:valid? true},\n :valid? false}')).toMatch(
+    expect(await checkText('{:perf {:valid? true},\n :valid? false}')).toMatch(
       /^rejected: .*pass that test's history.edn/,
     );
   });
@@ -249,7 +249,7 @@ describe('events', () => {
     const read = elements
       .slice(-150)
       .map((i) => `1,read,"[${elements.slice(0, i).join()}]",${2 * i - 1},${2 * i}`);
-    expect(await judged(['client,op,value,start,end', ...read, ...added].join('\n'))).toMatch(
+    expect(await checkText(['client,op,value,start,end', ...read, ...added].join('\n'))).toMatch(
       /^true/,
     );
   });
@@ -262,13 +262,13 @@ describe('EDN values and events', () => {
     ['{:k #{[1 2] [2 1] 3}}', '{:k #{3 [2 1] [1 2]}}', '{:k #{3 [2 1] [1 3]}}'],
   ])('treats the set %s as equal to %s and different from %s', async (written, same, other) => {
     const read = (value: string): string => op(0, 'write', written) + op(1, 'read', 'nil', value);
-    expect(await judged(read(same))).toMatch(/^true/);
-    expect(await judged(read(other))).toMatch(/^false/);
+    expect(await checkText(read(same))).toMatch(/^true/);
+    expect(await checkText(read(other))).toMatch(/^false/);
   });
 
   const plain = (read: number): string =>
     op(0, 'write', 1) + op(0, 'write', 2) + op(1, 'read', 'nil', read);
-  judgesBoth({
+  testFormats({
     'with strings as field names': (read) => plain(read).replaceAll(/:(\w+)/g, '"$1"'),
     'lines that only log or sleep': (read) =>
       `{:type :log :value "go"}\n${plain(read)}{:type :sleep :value 1 :process 0}\n`,
@@ -276,11 +276,11 @@ describe('EDN values and events', () => {
 
   test('does not mistake per-node sets for elements', async () => {
     const text = op(0, 'add', 1) + op(1, 'read', 'nil', '{"n1" #{1} "n2" #{1}}');
-    expect(await judged(text)).toMatch(/^rejected: the read at event 3 returned a map of sets/);
+    expect(await checkText(text)).toMatch(/^rejected: the read at event 3 returned a map of sets/);
   });
 
   test('does not treat a non-map response to a multi-key read as nil', async () => {
     const text = op(1, 'read', '{:x nil :y nil}', '7') + op(0, 'write', '{:x 1 :y 2}');
-    expect(await judged(text)).toMatch(/^false\n.*returned 7/);
+    expect(await checkText(text)).toMatch(/^false\n.*returned 7/);
   });
 });

@@ -1,9 +1,9 @@
 /** Tests histories logged by applications, each with its own names and conventions. */
 import { describe, expect, test } from 'vitest';
-import { events, judged, judgesBoth, operations, rows } from './brought.case.ts';
+import { events, checkText, testFormats, operations, rows } from './brought.case.ts';
 
 describe('alternative field names', () => {
-  judgesBoth({
+  testFormats({
     'a client with more than an id, a request and a response': (read) =>
       rows(
         operations(read).map(({ client, op, value, start, end }) => ({
@@ -47,7 +47,7 @@ describe('alternative field names', () => {
 });
 
 describe('vocabulary of other tools', () => {
-  judgesBoth({
+  testFormats({
     'a status result in addition to the value': (read) =>
       rows(operations(read).map((one) => ({ ...one, result: 'OK' }))),
     'comments and an empty list of errors': (read) =>
@@ -81,14 +81,16 @@ describe('vocabulary of other tools', () => {
     'does not treat status %s as a failure',
     async (status) => {
       const [first, second, read] = operations(1);
-      const told = [
+      const encoded = [
         { ...first, status: 'OK' },
         { ...second, status },
         { ...read, status: 'OK' },
       ];
       const later = { client: 1, op: 'read', value: 2, start: 7, end: 8, status: 'OK' };
-      expect(await judged(rows([...told, later]))).toMatch(/^true/);
-      expect(await judged(rows([...told, later]).replace(status, 'ABORTED'))).toMatch(/^false/);
+      expect(await checkText(rows([...encoded, later]))).toMatch(/^true/);
+      expect(await checkText(rows([...encoded, later]).replace(status, 'ABORTED'))).toMatch(
+        /^false/,
+      );
     },
   );
 
@@ -96,28 +98,28 @@ describe('vocabulary of other tools', () => {
     const event = (process: number, type: string, micro: object): object => ({
       ...{ process, type, f: 'txn', value: [micro] },
     });
-    const told = (read: readonly number[]): string =>
+    const encoded = (read: readonly number[]): string =>
       rows([
         event(0, 'invoke', { f: 'append', k: 'x', v: 1 }),
         event(0, 'ok', { f: 'append', k: 'x', v: 1 }),
         event(1, 'invoke', { f: 'r', k: 'x', v: null }),
         event(1, 'ok', { f: 'r', k: 'x', v: read }),
       ]);
-    expect(await judged(told([]))).toMatch(/^false\nG-single/);
-    expect(await judged(told([1]))).toMatch(/^true/);
+    expect(await checkText(encoded([]))).toMatch(/^false\nG-single/);
+    expect(await checkText(encoded([1]))).toMatch(/^true/);
   });
 });
 
 describe('content surrounding the events', () => {
   const table = (read: number): Record<string, unknown>[] =>
     events(read).map(([process, type, f, value]) => ({ process, type, f, value }));
-  const ofClient = (read: number, of: number): object[] =>
+  const clientEvents = (read: number, of: number): object[] =>
     operations(read)
       .filter(({ client }) => client === of)
       .map(({ client: _, ...rest }) => rest);
   const column = (read: number, name: string): unknown[] => table(read).map((row) => row[name]);
   const names = ['process', 'type', 'f', 'value'];
-  judgesBoth({
+  testFormats({
     'no line breaks': (read) => rows(table(read)).replaceAll('\n', ''),
     comments: (read) => `[\n${rows(table(read)).replaceAll('\n', ', // and\n')}\n]`,
     'a data frame by columns': (read) =>
@@ -134,14 +136,14 @@ describe('content surrounding the events', () => {
         data: table(read).map((row) => Object.values(row)),
       }),
     'a list for each client': (read) =>
-      JSON.stringify({ clients: [0, 1].map((id) => ({ id, ops: ofClient(read, id) })) }),
+      JSON.stringify({ clients: [0, 1].map((id) => ({ id, ops: clientEvents(read, id) })) }),
     'lists keyed by client name': (read) =>
-      JSON.stringify({ 'client-0': ofClient(read, 0), 'client-1': ofClient(read, 1) }),
+      JSON.stringify({ 'client-0': clientEvents(read, 0), 'client-1': clientEvents(read, 1) }),
   });
 });
 
 describe('operations written as function calls', () => {
-  const told =
+  const encoded =
     (write: (value: number) => unknown, read: unknown, answer: string): ((x: number) => string) =>
     (x) =>
       rows(
@@ -153,10 +155,10 @@ describe('operations written as function calls', () => {
           end,
         })),
       );
-  judgesBoth({
-    'with brackets': told((value) => `write(${value})`, 'read()', 'result'),
-    'as typed into redis-cli': told((value) => `SET x ${value}`, 'GET x', 'reply'),
-    'as lists': told((value) => ['write', 'x', value], ['read', 'x'], 'result'),
+  testFormats({
+    'with brackets': encoded((value) => `write(${value})`, 'read()', 'result'),
+    'as typed into redis-cli': encoded((value) => `SET x ${value}`, 'GET x', 'reply'),
+    'as lists': encoded((value) => ['write', 'x', value], ['read', 'x'], 'result'),
     'as a name and an argument list': (x) =>
       rows(
         operations(x).map(({ value, op, ...rest }) => ({
@@ -183,7 +185,7 @@ describe('Porcupine', () => {
     const data = JSON.stringify({ Partitions: partitions.map(history), Annotations: [] });
     return `<!doctype html>\n<script>\nfunction render(data) { return {a: "}"}; }\nconst data = ${data}\n</script>`;
   };
-  judgesBoth({
+  testFormats({
     'its HTML visualization': (read) =>
       drawn(['write(1)', 'write(2)', `read() -> ${read}`, 'cas(2, 3) -> true']),
     events: (read) =>
@@ -198,32 +200,32 @@ describe('Porcupine', () => {
   });
 
   test('treats each partition as a separate key regardless of its operations', async () => {
-    expect(await judged(drawn(['write(1)', 'read() -> 1'], ['write(2)', 'read() -> 2']))).toMatch(
-      /^true/,
-    );
-    expect(await judged(drawn(['write(1)', 'read() -> 2'], ['write(2)', 'read() -> 2']))).toMatch(
-      /^false/,
-    );
-    expect(await judged(drawn(["put('x', 'a')", "get('x') -> ''"]))).toMatch(/^false/);
     expect(
-      await judged(drawn(["put('x', 'a')", 'cas(1, 2) -> unknown', "get('y') -> ''"])),
+      await checkText(drawn(['write(1)', 'read() -> 1'], ['write(2)', 'read() -> 2'])),
+    ).toMatch(/^true/);
+    expect(
+      await checkText(drawn(['write(1)', 'read() -> 2'], ['write(2)', 'read() -> 2'])),
+    ).toMatch(/^false/);
+    expect(await checkText(drawn(["put('x', 'a')", "get('x') -> ''"]))).toMatch(/^false/);
+    expect(
+      await checkText(drawn(["put('x', 'a')", 'cas(1, 2) -> unknown', "get('y') -> ''"])),
     ).not.toMatch(/^false/);
   });
 });
 
 test('accepts transactions with a custom name and timestamps', async () => {
-  const told = (read: readonly number[]): string =>
+  const encoded = (read: readonly number[]): string =>
     rows([
       { client: 0, start: 1, end: 2, txn: [['append', 'x', 1]] },
       { client: 1, start: 3, end: 4, txn: [['r', 'x', read]] },
     ]);
-  expect(await judged(told([]))).toMatch(/^false\nG-single/);
-  expect(await judged(told([1]))).toMatch(/^true/);
+  expect(await checkText(encoded([]))).toMatch(/^false\nG-single/);
+  expect(await checkText(encoded([1]))).toMatch(/^true/);
 });
 
 describe('operation outcomes', () => {
-  const judgedWith = (second: object, ...reads: readonly unknown[]): Promise<string> =>
-    judged(
+  const checkWith = (second: object, ...reads: readonly unknown[]): Promise<string> =>
+    checkText(
       rows([
         { client: 0, op: 'write', value: 1, start: 10, end: 20 },
         { client: 1, op: 'write', value: 2, start: 30, end: 40, ...second },
@@ -238,61 +240,63 @@ describe('operation outcomes', () => {
     );
 
   test.each([0, -1, null])('treats an end time of %s as missing', async (end) => {
-    expect(await judgedWith({ end }, 1, 2)).toMatch(/^true/);
-    expect(await judgedWith({ end }, 2, 1)).toMatch(/^false/);
+    expect(await checkWith({ end }, 1, 2)).toMatch(/^true/);
+    expect(await checkWith({ end }, 2, 1)).toMatch(/^false/);
   });
 
   test.each(['err', 'exception', 'message'])('recognizes a timeout in "%s"', async (name) => {
-    expect(await judgedWith({ [name]: 'i/o timeout' }, 1, 2)).toMatch(/^true/);
-    expect(await judgedWith({ [name]: '' }, 1, 2)).toMatch(/^false/);
+    expect(await checkWith({ [name]: 'i/o timeout' }, 1, 2)).toMatch(/^true/);
+    expect(await checkWith({ [name]: '' }, 1, 2)).toMatch(/^false/);
   });
 
   test('treats a read without a result as absent if other reads have results', async () => {
-    const said = await judgedWith({}, 2, null);
-    expect(said).toMatch(/^false/);
-    expect(said).toContain(
+    const output = await checkWith({}, 2, null);
+    expect(output).toMatch(/^false/);
+    expect(output).toContain(
       'nil-read: unset (1 read without a result means that the key was absent)',
     );
-    expect(await judgedWith({}, null, null)).toMatch(/^unknown/);
+    expect(await checkWith({}, null, null)).toMatch(/^unknown/);
   });
 
   test.each([{ status: 404 }, { error: 'key not found' }, { error: 'ErrNoKey' }])(
     'interprets a read that returns %j',
-    async (told) => {
+    async (encoded) => {
       const read = (start: number): object => ({
         client: 1,
         op: 'get',
         key: 'x',
         start,
         end: start + 1,
-        ...told,
+        ...encoded,
       });
       const write = { client: 0, op: 'put', key: 'x', value: 1, start: 3, end: 4 };
-      expect(await judged(rows([read(1), write]))).toMatch(/^true/);
-      expect(await judged(rows([write, read(5)]))).toMatch(/^false/);
+      expect(await checkText(rows([read(1), write]))).toMatch(/^true/);
+      expect(await checkText(rows([write, read(5)]))).toMatch(/^false/);
     },
   );
 });
 
 test('reports writes without a value as ambiguous', async () => {
   const text = rows(operations(1).map(({ value: stored, ...rest }) => ({ ...rest, stored })));
-  expect(await judged(text)).toContain('no write has a value: specify the field with --map value=');
-  expect(await judged(text, { map: 'value=stored' })).toMatch(/^false\n.*returned 1/);
+  expect(await checkText(text)).toContain(
+    'no write has a value: specify the field with --map value=',
+  );
+  expect(await checkText(text, { map: 'value=stored' })).toMatch(/^false\n.*returned 1/);
 });
 
 test('treats put, get and delete as register operations', async () => {
-  const told = (read: string | null): string =>
+  const encoded = (read: string | null): string =>
     rows([
       { client: 0, op: 'put', key: 'x', value: 'a', start: 1, end: 2 },
       { client: 0, op: 'delete', key: 'x', start: 3, end: 4 },
       { client: 1, op: 'get', key: 'x', result: read, start: 5, end: 6 },
     ]);
-  expect(await judged(told('a'))).toMatch(/^false\n.*returned "a"/);
-  expect(await judged(told(null))).toMatch(/^true/);
+  expect(await checkText(encoded('a'))).toMatch(/^false\n.*returned "a"/);
+  expect(await checkText(encoded(null))).toMatch(/^true/);
 });
 
 test('infers a set from single-value writes and whole-collection reads', async () => {
-  const told = (read: readonly number[]): string =>
+  const encoded = (read: readonly number[]): string =>
     rows([
       ...events(1)
         .slice(0, 4)
@@ -300,12 +304,12 @@ test('infers a set from single-value writes and whole-collection reads', async (
       { process: 1, type: 'invoke', f: 'read', value: null },
       { process: 1, type: 'ok', f: 'read', value: read },
     ]);
-  expect(await judged(told([1, 2]))).toMatch(/^true/);
-  expect(await judged(told([2]))).toMatch(/^false/);
+  expect(await checkText(encoded([1, 2]))).toMatch(/^true/);
+  expect(await checkText(encoded([2]))).toMatch(/^false/);
   // The first reads alone must not determine the model.
   const early = [
     { process: 2, type: 'invoke', f: 'read', value: null },
     { process: 2, type: 'ok', f: 'read', value: [] },
   ];
-  expect(await judged(`${rows(early)}\n${told([1, 2])}`)).toMatch(/^true/);
+  expect(await checkText(`${rows(early)}\n${encoded([1, 2])}`)).toMatch(/^true/);
 });

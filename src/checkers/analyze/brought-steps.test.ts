@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { dir, judged, rows } from './brought.case.ts';
+import { dir, checkText, rows } from './brought.case.ts';
 
 /**
  * Parses sequential steps of the form `client transaction operation [key [value [status]]]`. A `-` marks an empty
@@ -69,21 +69,21 @@ describe.each(Object.entries(FORMS))('%s', (_, form) => {
       /^true/,
     ],
   ])('%s', async (_what, text, verdict) => {
-    expect(await judged(form(text))).toMatch(verdict);
+    expect(await checkText(form(text))).toMatch(verdict);
   });
 });
 
 test('ends a transaction at its commit', async () => {
   const stale = '0 1 write x 1, 0 1 commit, 1 2 read x, 1 2 commit';
-  expect(await judged(table(steps(stale)))).toMatch(/^false\nG-single-item-realtime/);
+  expect(await checkText(table(steps(stale)))).toMatch(/^false\nG-single-item-realtime/);
   const open = '0 1 write x 1, 1 2 read x, 1 2 commit, 0 1 commit';
-  expect(await judged(table(steps(open)))).toMatch(/^true/);
+  expect(await checkText(table(steps(open)))).toMatch(/^true/);
 });
 
 test('treats an uncommitted write as indeterminate and a write outside a transaction as committed', async () => {
   const after = (write: string): string => table(steps(`${write}, 1 2 read x, 1 2 commit`));
-  expect(await judged(after('0 1 write y 1, 0 1 commit, 0 2 write x 1'))).toMatch(/^true/);
-  expect(await judged(after('0 - write x 1'))).toMatch(/^false/);
+  expect(await checkText(after('0 1 write y 1, 0 1 commit, 0 2 write x 1'))).toMatch(/^true/);
+  expect(await checkText(after('0 - write x 1'))).toMatch(/^false/);
 });
 
 test.each([
@@ -91,21 +91,23 @@ test.each([
   ['rolled_back', /^false\nG1a/],
 ])('accepts the transaction status %s on every row', async (word, verdict) => {
   const text = `0 1 write x 1 ${word}, 0 1 write y 1 ${word}, 1 2 read x 1 committed`;
-  expect(await judged(table(steps(text)))).toMatch(verdict);
+  expect(await checkText(table(steps(text)))).toMatch(verdict);
 });
 
 test('leaves the rows ungrouped, with a note, if a model or checker is specified', async () => {
   const text = table(steps('0 1 read x, 1 1 write x 1, 1 1 read x 1, 0 1 read x'));
-  expect(await judged(text)).toMatch(/^true/);
-  expect(await judged(text, { model: 'register' })).toMatch(/^false\n[^]*checked separately/);
+  expect(await checkText(text)).toMatch(/^true/);
+  expect(await checkText(text, { model: 'register' })).toMatch(/^false\n[^]*checked separately/);
   const path = join(dir, 'counts.mjs');
   const check = '(h) => h.events.length === 8 ? { valid: true } : undefined';
   writeFileSync(path, `export default { name: 'count', check: ${check} };`);
-  expect(await judged(text, { ownCheckers: [path], request: { checkers: [] } })).toMatch(/^true/);
+  expect(await checkText(text, { ownCheckers: [path], request: { checkers: [] } })).toMatch(
+    /^true/,
+  );
 });
 
 test('does not mistake per-operation IDs for transaction IDs', async () => {
-  const said = await judged(table(steps('0 1 write x 1, 0 2 write x 2, 1 1 read x 1')));
-  expect(said).toMatch(/^false\n.*returned 1/);
-  expect(said).not.toContain('transaction');
+  const output = await checkText(table(steps('0 1 write x 1, 0 2 write x 2, 1 1 read x 1')));
+  expect(output).toMatch(/^false\n.*returned 1/);
+  expect(output).not.toContain('transaction');
 });

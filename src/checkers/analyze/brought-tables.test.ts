@@ -1,6 +1,6 @@
 /** Tests tables exported by spreadsheets, databases and test programs. */
 import { describe, expect, test } from 'vitest';
-import { judged, judgesBoth } from './brought.case.ts';
+import { checkText, testFormats } from './brought.case.ts';
 
 const table = (...lines: readonly string[]): string => lines.join('\n');
 
@@ -20,7 +20,7 @@ describe('row order', () => {
         .map((row, i) => `${times[i]},${row}`)
         .toReversed(),
     );
-  judgesBoth({
+  testFormats({
     'newest first': (read) => newest(read, ['1', '2', '3', '4', '5', '6']),
     'newest first, with a coarse clock': (read) =>
       newest(read, ['12:00:01', '12:00:01', '12:00:02', '12:00:02', '12:00:03', '12:00:03']),
@@ -43,10 +43,10 @@ describe('row order', () => {
   });
 
   test('reports a possible clock reset as ambiguous', async () => {
-    const said = await judged(
+    const output = await checkText(
       timed('start,end', 1, '12:59:57,12:59:58', '12:59:59,1:00:01', '1:00:02,1:00:03'),
     );
-    expect(said).toMatch(
+    expect(output).toMatch(
       /^rejected: .*line 3: the times jump backward, which may or may not be the next day/,
     );
   });
@@ -66,28 +66,28 @@ describe('multiple runs', () => {
     ['iteration', 0],
     ['seed', 0],
   ])('checks runs separately when identified by %s and offset by %d', async (name, later) => {
-    const said = await judged(runs(name, 2, later));
-    expect(said).toMatch(/^true/);
-    expect(said).toContain(`the column ${name} identifies several runs`);
-    expect(await judged(runs(name, 1, later))).toMatch(
+    const output = await checkText(runs(name, 2, later));
+    expect(output).toMatch(/^true/);
+    expect(output).toContain(`the column ${name} identifies several runs`);
+    expect(await checkText(runs(name, 1, later))).toMatch(
       /^false\n.*by process 1 of run 2 returned 1/,
     );
   });
 
   test('treats consecutive rounds as one history unless --map says otherwise', async () => {
     const text = runs('round', 2, 10).replace('2,0,write,2', '2,0,write,3');
-    const said = await judged(text.replace('read,2', 'read,1').replace('write,3', 'read,1'));
-    expect(said).toMatch(/^true/);
-    expect(said).toContain('--map run=round if each is a separate run');
+    const output = await checkText(text.replace('read,2', 'read,1').replace('write,3', 'read,1'));
+    expect(output).toMatch(/^true/);
+    expect(output).toContain('--map run=round if each is a separate run');
     const alone = text.replace('read,2', 'read,1').replace('write,3', 'read,1');
-    expect(await judged(alone, { map: 'run=round' })).toMatch(/^false\n.*was never written/);
+    expect(await checkText(alone, { map: 'run=round' })).toMatch(/^false\n.*was never written/);
   });
 
   test('detects a second run in the middle of a large table', async () => {
     const row = (run: number, i: number): string =>
       `${run},0,${i % 2 === 0 ? 'write' : 'read'},${i >> 1},${2 * i},${2 * i + 1}`;
     const all = Array.from({ length: 200 }, (_, i) => row(i < 100 ? 1000 : 1001, i % 100));
-    expect(await judged(table('run,client,op,value,start,end', ...all))).toMatch(
+    expect(await checkText(table('run,client,op,value,start,end', ...all))).toMatch(
       /^true\n[^]*identifies several runs/,
     );
   });
@@ -106,21 +106,21 @@ describe('detecting failed writes', () => {
     ['timeout', '0', '1'],
     ['err', '<nil>', 'EOF'],
   ])('uses the column %s with values "%s" and "%s"', async (name, good, bad) => {
-    const told = (second: string): string =>
+    const encoded = (second: string): string =>
       timed(`start,end,${name}`, 1, `1,2,${good}`, `3,4,${second}`, `5,6,${good}`);
-    expect(await judged(told(bad))).toMatch(/^true/);
-    expect(await judged(told(good))).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(encoded(bad))).toMatch(/^true/);
+    expect(await checkText(encoded(good))).toMatch(/^false\n.*returned 1/);
   });
 
   test('uses an error column next to the end time', async () => {
-    const told = (error: string): string =>
+    const encoded = (error: string): string =>
       table(
         'client,event,op,value,error',
         ...['0,call,write,1,', '0,return,write,1,', '0,call,write,2,', `0,return,write,2,${error}`],
         ...['1,call,read,,', '1,return,read,1,'],
       );
-    expect(await judged(told('timeout'))).toMatch(/^true/);
-    expect(await judged(told(''))).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(encoded('timeout'))).toMatch(/^true/);
+    expect(await checkText(encoded(''))).toMatch(/^false\n.*returned 1/);
   });
 });
 
@@ -131,13 +131,13 @@ describe('durations', () => {
     ['start,took', '09:00:01,PT0.5S', '09:00:02,PT0.5S', '09:00:03,PT0.5S', '09:00:02,PT1.5S'],
     ['start,took', '09:00:01,0:00:00.5', '09:00:02,0:00:00.5', '09:00:03,PT0.5S', '09:00:02,1m2s'],
   ])('%s: %s', async (names, one, two, three, long) => {
-    expect(await judged(timed(names, 1, one, two, three))).toMatch(/^false\n.*returned 1/);
-    expect(await judged(timed(names, 1, one, long, three))).toMatch(/^true/);
+    expect(await checkText(timed(names, 1, one, two, three))).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(timed(names, 1, one, long, three))).toMatch(/^true/);
   });
 
   test('reports durations with a unit as ambiguous if the timestamps have none', async () => {
-    const said = await judged(timed('start,latency_ms', 1, '1,5', '20,5', '30,5'));
-    expect(said).toContain(
+    const output = await checkText(timed('start,latency_ms', 1, '1,5', '20,5', '30,5'));
+    expect(output).toContain(
       'line 2: the start is 1, but its unit is unknown. Add the unit to the column name',
     );
   });

@@ -1,6 +1,6 @@
 /** Tests that queue, counter and lock workloads are inferred from their operation names. */
 import { describe, expect, test } from 'vitest';
-import { judged } from './brought.case.ts';
+import { checkText } from './brought.case.ts';
 
 type Event = readonly [number, string, string, string, string?];
 
@@ -13,9 +13,9 @@ const edn = (...events: readonly Event[]): string =>
     .join('\n');
 
 /** Returns the invocation and completion of an operation. */
-const done = (process: number, f: string, given: string, said = given): readonly Event[] => [
+const done = (process: number, f: string, given: string, result = given): readonly Event[] => [
   [process, 'invoke', f, given],
-  [process, 'ok', f, said],
+  [process, 'ok', f, result],
 ];
 
 describe('a queue with unspecified ordering', () => {
@@ -23,29 +23,31 @@ describe('a queue with unspecified ordering', () => {
   const take = (element: string): readonly Event[] => done(1, 'dequeue', 'nil', element);
 
   test('is valid if it is FIFO', async () => {
-    expect(await judged(edn(...put, ...take('1'), ...take('2')))).toMatch(/^true/);
+    expect(await checkText(edn(...put, ...take('1'), ...take('2')))).toMatch(/^true/);
   });
 
   test('is unknown, and is not described as FIFO, if the search stops early', async () => {
     const text = edn(...put, ...take('1'), ...take('2'));
-    const said = await judged(text, { request: { limits: { steps: 0 }, algorithm: 'wgl' } });
-    expect(said).toMatch(/^unknown/);
-    expect(said).toContain('model: queue (FIFO order is assumed');
+    const result = await checkText(text, { request: { limits: { steps: 0 }, algorithm: 'wgl' } });
+    expect(result).toMatch(/^unknown/);
+    expect(result).toContain('model: queue (FIFO order is assumed');
   });
 
   test('is invalid if an element is dequeued twice', async () => {
-    expect(await judged(edn(...put, ...take('1'), ...take('1')))).toMatch(/^false/);
+    expect(await checkText(edn(...put, ...take('1'), ...take('1')))).toMatch(/^false/);
   });
 
   test('requires --model if the verdict depends on the ordering', async () => {
-    const said = await judged(edn(...put, ...take('2'), ...take('1')));
-    expect(said).toContain('in a different order than they entered it');
-    expect(await judged(edn(...put, ...take('2')), { model: 'unordered-queue' })).toMatch(/^true/);
+    const result = await checkText(edn(...put, ...take('2'), ...take('1')));
+    expect(result).toContain('in a different order than they entered it');
+    expect(await checkText(edn(...put, ...take('2')), { model: 'unordered-queue' })).toMatch(
+      /^true/,
+    );
   });
 
   test('must return every element when drained', async () => {
-    expect(await judged(edn(...put, ...done(1, 'drain', 'nil', '[2 1]')))).toMatch(/^true/);
-    expect(await judged(edn(...put, ...done(1, 'drain', 'nil', '[2]')))).toMatch(/^false/);
+    expect(await checkText(edn(...put, ...done(1, 'drain', 'nil', '[2 1]')))).toMatch(/^true/);
+    expect(await checkText(edn(...put, ...done(1, 'drain', 'nil', '[2]')))).toMatch(/^false/);
   });
 });
 
@@ -57,44 +59,46 @@ describe('a counter', () => {
   ];
 
   test('increments and decrements by one by default', async () => {
-    expect(await judged(edn(...steps, ...done(1, 'read', 'nil', '3')))).toMatch(/^true/);
-    expect(await judged(edn(...steps, ...done(1, 'read', 'nil', '4')))).toMatch(
+    expect(await checkText(edn(...steps, ...done(1, 'read', 'nil', '3')))).toMatch(/^true/);
+    expect(await checkText(edn(...steps, ...done(1, 'read', 'nil', '4')))).toMatch(
       /^false\n.*no order in which it returned 4\. Every linearization up to that point leaves 3\./,
     );
   });
 
   test('may return its new value', async () => {
-    expect(await judged(edn(...steps, ...done(1, 'inc', 'nil', '4')))).toMatch(/^true/);
-    expect(await judged(edn(...steps, ...done(1, 'inc', 'nil', '5')))).toMatch(/^false/);
+    expect(await checkText(edn(...steps, ...done(1, 'inc', 'nil', '4')))).toMatch(/^true/);
+    expect(await checkText(edn(...steps, ...done(1, 'inc', 'nil', '5')))).toMatch(/^false/);
   });
 });
 
 test('detects a lock with two holders', async () => {
   const lock = (process: number): readonly Event[] => done(process, 'lock', 'nil');
-  expect(await judged(edn(...lock(0), ...lock(1)))).toMatch(
+  expect(await checkText(edn(...lock(0), ...lock(1)))).toMatch(
     /^false\n.*Every linearization up to that point leaves the lock held\./,
   );
-  expect(await judged(edn(...lock(0), ...done(0, 'unlock', 'nil'), ...lock(1)))).toMatch(/^true/);
+  expect(await checkText(edn(...lock(0), ...done(0, 'unlock', 'nil'), ...lock(1)))).toMatch(
+    /^true/,
+  );
 });
 
 test("checks that Maelstrom's echo response matches the request", async () => {
-  const told = (answer: string): string =>
+  const encoded = (answer: string): string =>
     edn(
       ...done(0, 'echo', '"Please echo 5"', `{:type "echo_ok", :echo "${answer}", :in_reply_to 1}`),
     );
-  expect(await judged(told('Please echo 5'))).toMatch(/^true/);
-  expect(await judged(told('Please echo 6'))).toMatch(
+  expect(await checkText(encoded('Please echo 5'))).toMatch(/^true/);
+  expect(await checkText(encoded('Please echo 6'))).toMatch(
     /^false\nwrong-echo echo "Please echo 5" .* returned "Please echo 6"/,
   );
 });
 
 test("accepts the versioned registers of Jepsen's etcd tests", async () => {
-  const told = (version: number, value: number): string =>
+  const encoded = (version: number, value: number): string =>
     edn(
       ...done(0, 'write', '[7 [nil 3]]', '[7 [1 3]]'),
       ...done(0, 'cas', '[7 [nil [3 4]]]', '[7 [2 [3 4]]]'),
       ...done(1, 'read', '[7 [nil nil]]', `[7 [${version} ${value}]]`),
     );
-  expect(await judged(told(2, 4))).toMatch(/^true/);
-  expect(await judged(told(1, 3))).toMatch(/^false\n.*returned 3/);
+  expect(await checkText(encoded(2, 4))).toMatch(/^true/);
+  expect(await checkText(encoded(1, 3))).toMatch(/^false\n.*returned 3/);
 });

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { columnMap } from '../../history/formats/fields.ts';
+import { parseColumnMap } from '../../history/formats/fields.ts';
 import type { CheckJob } from './checked.ts';
 import { checkJob } from './check-job.ts';
 
@@ -12,18 +12,23 @@ import { checkJob } from './check-job.ts';
 export const dir = mkdtempSync(join(tmpdir(), 'hermes-brought-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
-type Asked = Omit<Partial<CheckJob>, 'map'> & { readonly map?: string };
+type CheckTextOptions = Omit<Partial<CheckJob>, 'map'> & { readonly map?: string };
 
 /** Returns the verdict with its explanation and notes, or the error message if the file is rejected. */
-export async function judged(
+export async function checkText(
   text: string | Buffer,
-  asked: Asked = {},
+  asked: CheckTextOptions = {},
   name = 'history',
 ): Promise<string> {
   const path = join(dir, name);
   writeFileSync(path, text);
   const { map, ...rest } = asked;
-  const job = { path, request: {}, ...rest, ...(map !== undefined && { map: columnMap(map) }) };
+  const job = {
+    path,
+    request: {},
+    ...rest,
+    ...(map !== undefined && { map: parseColumnMap(map) }),
+  };
   try {
     const { verdict, notes } = await checkJob(job);
     const why =
@@ -40,10 +45,10 @@ export async function judged(
 }
 
 /** An event as a tuple of process, type, operation and value. */
-export type Told = readonly [number, string, string, number | null];
+export type EventTuple = readonly [number, string, string, number | null];
 
 /** Returns a history in which process 0 writes 1 and then 2, and process 1 then reads `read`. */
-export function events(read: number): readonly Told[] {
+export function events(read: number): readonly EventTuple[] {
   return [
     [0, 'invoke', 'write', 1],
     [0, 'ok', 'write', 1],
@@ -55,7 +60,7 @@ export function events(read: number): readonly Told[] {
 }
 
 /** An operation with its invocation and completion in one record. */
-export interface Whole {
+export interface OperationRecord {
   readonly client: number;
   readonly op: string;
   readonly value: number;
@@ -63,7 +68,7 @@ export interface Whole {
   readonly end: number;
 }
 
-export function operations(read: number): readonly Whole[] {
+export function operations(read: number): readonly OperationRecord[] {
   return [
     { client: 0, op: 'write', value: 1, start: 1, end: 2 },
     { client: 0, op: 'write', value: 2, start: 3, end: 4 },
@@ -77,9 +82,9 @@ export function rows(all: readonly object[]): string {
 }
 
 /** Asserts for each format that the history is invalid if the read returns 1 and valid if it returns 2. */
-export function judgesBoth(forms: Readonly<Record<string, (read: number) => string>>): void {
+export function testFormats(forms: Readonly<Record<string, (read: number) => string>>): void {
   test.each(Object.entries(forms))('%s', async (_, form) => {
-    expect(await judged(form(1))).toMatch(/^false\n.*returned "?1"?\b/);
-    expect(await judged(form(2))).toMatch(/^true/);
+    expect(await checkText(form(1))).toMatch(/^false\n.*returned "?1"?\b/);
+    expect(await checkText(form(2))).toMatch(/^true/);
   });
 }

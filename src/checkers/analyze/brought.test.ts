@@ -1,6 +1,6 @@
 /** Tests that external histories are interpreted as intended and that each inference is reported. */
 import { describe, expect, test } from 'vitest';
-import { judged } from './brought.case.ts';
+import { checkText } from './brought.case.ts';
 
 const STALE = [
   'who,op,key,value,from,to',
@@ -39,7 +39,7 @@ describe('finds a stale read in a table of any format', () => {
         .join('\n'),
     ],
   ])('%s', async (_, text, map = MAP) => {
-    expect(await judged(text, { map }, 'table.csv')).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(text, { map }, 'table.csv')).toMatch(/^false\n.*returned 1/);
   });
 
   test.each(['', '.0'])('preserves the order of 64-bit timestamps%s', async (point) => {
@@ -48,7 +48,7 @@ describe('finds a stale read in a table of any format', () => {
     const rows = STALE.map((row, i) =>
       i === 0 ? row : row.replace(/[\d.]+,[\d.]+$/, `${since1970(2 * i)},${since1970(2 * i + 1)}`),
     );
-    expect(await judged(rows.join('\n'), { map: MAP })).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(rows.join('\n'), { map: MAP })).toMatch(/^false\n.*returned 1/);
   });
 });
 
@@ -67,12 +67,12 @@ describe('dates with the year last', () => {
     ['with slashes, all on one day', () => '3/1/2026'],
     ['with slashes and an unambiguous month', (i: number) => `3/${14 + i}/2026`],
   ])('%s', async (_, day) => {
-    expect(await judged(dated(on(day)), { map: MAP })).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(dated(on(day)), { map: MAP })).toMatch(/^false\n.*returned 1/);
   });
 
   test('rejects dates with an ambiguous month', async () => {
-    const said = await judged(dated(on((i) => `3/${1 + i}/2026`)), { map: MAP });
-    expect(said).toContain('an earlier date is 3/1/2026, so the month is ambiguous');
+    const output = await checkText(dated(on((i) => `3/${1 + i}/2026`)), { map: MAP });
+    expect(output).toContain('an earlier date is 3/1/2026, so the month is ambiguous');
   });
 });
 
@@ -133,14 +133,14 @@ Operation { client: 1, op: Get { key: "x" }, start: 50, end: None, result: None 
       /returned 4/,
     ],
   ])('%s', async (_, text, says, map) => {
-    expect(await judged(text, map === undefined ? {} : { map })).toMatch(
+    expect(await checkText(text, map === undefined ? {} : { map })).toMatch(
       new RegExp(`^false\\n.*${says.source}`),
     );
   });
 
   test('rejects unrecognized syntax', async () => {
     for (const text of ['{a: [1, 2}', '{a: {b: 1}', "{'a' 1}", `{a: ${'['.repeat(20_000)}`])
-      expect(await judged(text)).toMatch(/^rejected|truncated/);
+      expect(await checkText(text)).toMatch(/^rejected|truncated/);
   });
 });
 
@@ -174,8 +174,8 @@ test.each<[string, string, string?]>([
     'dates as times, and a cas with named values',
     ['write 1', 'cas {"from":1,"to":2}', 'read null "z"']
       .flatMap((line, i) => {
-        const [f, asked, said = asked] = line.split(' ');
-        return [`"invoke","value":${asked}`, `"ok","value":${said}`].map(
+        const [f, asked, output = asked] = line.split(' ');
+        return [`"invoke","value":${asked}`, `"ok","value":${output}`].map(
           (type, j) =>
             `{"process":0,"f":"${f}","type":${type},"time":"2026-03-01T10:00:0${2 * i + j}Z"}`,
         );
@@ -183,7 +183,7 @@ test.each<[string, string, string?]>([
       .join('\n'),
   ],
 ])('reads events printed by %s', async (_, text, map) => {
-  expect(await judged(text, map === undefined ? {} : { map })).toMatch(/^false\n.*returned "z"/);
+  expect(await checkText(text, map === undefined ? {} : { map })).toMatch(/^false\n.*returned "z"/);
 });
 
 test.each([
@@ -198,18 +198,18 @@ test.each([
     .replace('value=5, start=1, end=2', 'value=4, start=3, end=4');
   const both = `${write}${between}${read}`;
   const text = between === ', ' ? `[${both}]` : both;
-  expect(await judged(text)).toMatch(/^false\n.*returned 4/);
+  expect(await checkText(text)).toMatch(/^false\n.*returned 4/);
 });
 
 test('accepts a response that contains both the outcome and the value read', async () => {
   const text = `{"thread":1,"op":"write","arg":5,"start":1,"end":2,"res":{"ok":true}}
 {"thread":2,"op":"read","start":3,"end":4,"res":{"ok":true,"value":4}}`;
-  expect(await judged(text)).toMatch(/^false\n.*returned 4/);
+  expect(await checkText(text)).toMatch(/^false\n.*returned 4/);
 });
 
 test('reports numeric operation codes as ambiguous', async () => {
   const rows = 'client,op,value,start,end\n0,1,5,1,2';
-  expect(await judged(rows)).toContain(
+  expect(await checkText(rows)).toContain(
     'the operation is 1: specify what it means, as in --map read=0',
   );
 });
@@ -233,40 +233,40 @@ describe('tables printed by programs', () => {
       [`+${rule}+`, ...columns.map((row) => `|${row.join('|')}|`), `+${rule}+`, '3 rows in set'],
     ],
   ])('%s', async (_, lines) => {
-    expect(await judged(lines.join('\n'))).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(lines.join('\n'))).toMatch(/^false\n.*returned 1/);
   });
 
   test('rejects a table with omitted rows', async () => {
-    const said = await judged('client op value start end\na write 1 1 2\nb read 5 6');
-    expect(said).toContain('line 3: the row has 4 cells but the header has 5');
+    const output = await checkText('client op value start end\na write 1 1 2\nb read 5 6');
+    expect(output).toContain('line 3: the row has 4 cells but the header has 5');
   });
 
   test('reads a table without a header', async () => {
     const rows = ['0,invoke,write,1', '0,ok,write,1', '1,invoke,read,', '1,ok,read,2'];
-    expect(await judged(rows.join('\n'))).toMatch(/^false\n.*returned 2/);
+    expect(await checkText(rows.join('\n'))).toMatch(/^false\n.*returned 2/);
     // Ambiguous column names are an error. A data row below them must not be used as the header instead.
-    expect(await judged(['client,worker,f,type', ...rows].join('\n'))).toMatch(/could both be/);
+    expect(await checkText(['client,worker,f,type', ...rows].join('\n'))).toMatch(/could both be/);
   });
 });
 
 describe('outcome columns with arbitrary names', () => {
-  const judgedWith = (name: string, write: string, read: string): Promise<string> =>
-    judged(
+  const checkWith = (name: string, write: string, read: string): Promise<string> =>
+    checkText(
       `client,op,value,start,end,${name}\n1,write,1,1,2,${write}\n1,write,2,3,4,${read}\n2,read,2,5,6,${write}`,
     );
   test.each([
     ['ok', 'true', 'false'],
     ['status', '200', '409'],
   ])('%s: %s or %s', async (name, good, bad) => {
-    expect(await judgedWith(name, good, good)).toMatch(/^true/);
-    expect(await judgedWith(name, good, bad)).toMatch(/^false\n.*returned 2/);
+    expect(await checkWith(name, good, good)).toMatch(/^true/);
+    expect(await checkWith(name, good, bad)).toMatch(/^false\n.*returned 2/);
   });
 
   test('recognizes a response that is an outcome', async () => {
     const rows = (became: string): string =>
       `client,op,value,start,end,result\n0,write,1,1,2,OK\n0,write,2,3,4,${became}\n1,read,,5,6,1`;
-    expect(await judged(rows('OK'))).toMatch(/^false\n.*returned 1/);
-    expect(await judged(rows('TIMEOUT'))).toMatch(/^true/);
+    expect(await checkText(rows('OK'))).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(rows('TIMEOUT'))).toMatch(/^true/);
   });
 });
 
@@ -277,39 +277,39 @@ test.each([
 ])('accepts operations named %s and %s', async (start, duration, half) => {
   const rows = (long: string): string =>
     `client,op,value,${start},${duration}\n0,write,1,1,${half}\n0,write,2,2,${long}\n1,read,1,3,${half}`;
-  expect(await judged(rows(half))).toMatch(/^false\n.*returned 1/);
-  expect(await judged(rows(`${Number(half) * 4}`))).toMatch(/^true/);
+  expect(await checkText(rows(half))).toMatch(/^false\n.*returned 1/);
+  expect(await checkText(rows(`${Number(half) * 4}`))).toMatch(/^true/);
 });
 
 test('accepts all arguments in one cell and two-word operation names', async () => {
   const rows = (stale: string): string =>
     `client,op,result,start,end\n0,SET x 1,OK,1,2\n0,SET x 2,OK,3,4\n1,GET x,${stale},5,6`;
-  const said = await judged(rows('1'));
-  expect(said).toMatch(/^false\n.*returned 1/);
-  expect(said).toContain('"SET x 1" was parsed as f=set,key=x,value=1');
-  expect(await judged(rows('2'))).toMatch(/^true/);
+  const output = await checkText(rows('1'));
+  expect(output).toMatch(/^false\n.*returned 1/);
+  expect(output).toContain('"SET x 1" was parsed as f=set,key=x,value=1');
+  expect(await checkText(rows('2'))).toMatch(/^true/);
   const named = 'client,op,value,start,end\n0,write it,1,1,2\n1,read it,2,3,4';
-  expect(await judged(named)).toMatch(
+  expect(await checkText(named)).toMatch(
     /^rejected: no built-in model supports the operation "write it"/,
   );
-  expect(await judged(named, { map: 'write=write it,read=read it' })).toMatch(/^false/);
+  expect(await checkText(named, { map: 'write=write it,read=read it' })).toMatch(/^false/);
 });
 
 test('reads JMeter samples', async () => {
   const rows = `timeStamp,elapsed,label,value,threadName,success
 1700000000000,5,write,1,t1,true\n1700000000010,5,write,2,t1,true\n1700000000020,5,read,1,t2,true`;
-  expect(await judged(rows, { map: 'f=label' })).toMatch(/^false\n.*returned 1/);
+  expect(await checkText(rows, { map: 'f=label' })).toMatch(/^false\n.*returned 1/);
 });
 
 test('reports a duration without a unit as ambiguous', async () => {
   const rows = 'client,op,value,start,latency\n0,write,1,2026-03-01 10:00:00.5,12';
-  expect(await judged(rows)).toContain('line 2: the duration is 12, but its unit is unknown');
+  expect(await checkText(rows)).toContain('line 2: the duration is 12, but its unit is unknown');
 });
 
 test('shows 64-bit values exactly as written', async () => {
   const rows =
     'client,op,value,start,end\n0,write,9007199254740993,1,2\n0,read,9007199254740992,3,4';
-  expect(await judged(rows)).toMatch(/^false\n.*returned 9007199254740992,/);
+  expect(await checkText(rows)).toMatch(/^false\n.*returned 9007199254740992,/);
 });
 
 test.each([
@@ -317,8 +317,10 @@ test.each([
   '[0,"invoke","write",1]\n[0,"ok","write",1]\n[1,"invoke","read",null]\n[1,"ok","read",2]\n',
   '[[0,"invoke","write","x",1],[0,"ok","write","x",1],[1,"invoke","read","x",null],[1,"ok","read","x",2]]',
 ])('reads events written as lists: %s', async (text) => {
-  expect(await judged(text)).toMatch(/^false\n.*returned 2/);
-  expect(await judged(text.replace('"ok"', '7').replace("'ok'", '7'))).toMatch(/expected an event/);
+  expect(await checkText(text)).toMatch(/^false\n.*returned 2/);
+  expect(await checkText(text.replace('"ok"', '7').replace("'ok'", '7'))).toMatch(
+    /expected an event/,
+  );
 });
 
 test('finds Jepsen events inside an issue report', async () => {
@@ -329,9 +331,9 @@ test('finds Jepsen events inside an issue report', async () => {
 => (def h [{:type :invoke, :f :read, :value nil, :process 5}
            {:type :ok, :f :read, :value 3, :process 5}])
 {:valid? false, :op {:type :ok, :f :read, :value 3, :process 5}}`;
-  const said = await judged(text, {}, 'issue.md');
-  expect(said).toMatch(/^false\n.*returned 3/);
-  expect(said).toContain('4 events were extracted from the surrounding text');
+  const output = await checkText(text, {}, 'issue.md');
+  expect(output).toMatch(/^false\n.*returned 3/);
+  expect(output).toContain('4 events were extracted from the surrounding text');
 });
 
 test.each([
@@ -349,8 +351,8 @@ test.each([
     ['client', 'op', 'value', 'start', 'end'],
     ['0', 'write', '1', other, one],
   ];
-  const said = await judged(rows.map((row) => row.join(separator)).join('\n'));
-  expect(said).toContain(`history, line 2: ${says}`);
+  const output = await checkText(rows.map((row) => row.join(separator)).join('\n'));
+  expect(output).toContain(`history, line 2: ${says}`);
 });
 
 test.each([
@@ -365,7 +367,7 @@ test.each([
     '{"process":0,"type":"ok","f":"read","value":2}',
   ];
   const text = around.join('\n').replace('@', events.join('\n'));
-  expect(await judged(text)).toMatch(/^false\n.*returned 2/);
+  expect(await checkText(text)).toMatch(/^false\n.*returned 2/);
 });
 
 test.each([
@@ -380,7 +382,7 @@ test.each([
     const at = (n: number): string => form.replace('@', `${n}`);
     return i === 0 ? row : row.replace(/[^,]+,[^,]+$/, `${at(2 * i)},${at(2 * i + 1)}`);
   });
-  expect(await judged(rows.join('\n'), { map: MAP })).toMatch(/^false\n.*returned 1/);
+  expect(await checkText(rows.join('\n'), { map: MAP })).toMatch(/^false\n.*returned 1/);
 });
 
 describe('alternative names', () => {
@@ -395,12 +397,12 @@ describe('alternative names', () => {
       events.map((event) => JSON.stringify(event)).join('\n'),
       JSON.stringify(events, null, 2),
     ]) {
-      const said = await judged(text);
-      expect(said).toMatch(/^true\n/);
-      expect(said).toContain('fields: process=p,type=type,f=f,key=k,time=t_ns');
-      expect(said).toContain('sorted by time');
-      expect(said).toContain('operations: get as read, set as write');
-      expect(said).toContain('"1" and 1 are treated as one value');
+      const output = await checkText(text);
+      expect(output).toMatch(/^true\n/);
+      expect(output).toContain('fields: process=p,type=type,f=f,key=k,time=t_ns');
+      expect(output).toContain('sorted by time');
+      expect(output).toContain('operations: get as read, set as write');
+      expect(output).toContain('"1" and 1 are treated as one value');
     }
   });
 
@@ -414,7 +416,7 @@ describe('alternative names', () => {
       .map((event) => JSON.stringify(event))
       .join('\n');
     const map = 'process=machine,f=what,type=kind,value=x';
-    expect(await judged(text, { map })).toMatch(/^false\n.*returned 2/);
+    expect(await checkText(text, { map })).toMatch(/^false\n.*returned 2/);
   });
 
   test('accepts separate end and outcome columns followed by a totals row', async () => {
@@ -426,10 +428,10 @@ describe('alternative names', () => {
       '1,GET,end,1,ok',
       'Total,,,2,',
     ];
-    const said = await judged(rows.join('\n'));
-    expect(said).toMatch(/^true\n/);
-    expect(said).toContain('line 6 contains no operation and was skipped');
-    expect(await judged(rows.join('\n').replace('error', 'aborted'))).toMatch(/^false\n/);
+    const output = await checkText(rows.join('\n'));
+    expect(output).toMatch(/^true\n/);
+    expect(output).toContain('line 6 contains no operation and was skipped');
+    expect(await checkText(rows.join('\n').replace('error', 'aborted'))).toMatch(/^false\n/);
   });
 
   test.each([
@@ -445,7 +447,7 @@ describe('alternative names', () => {
       `0,write,2,${at(3)},${at(4)}`,
       `1,read,1,${at(5)},${at(6)}`,
     ];
-    expect(await judged(rows.join('\n'))).toContain(`completed ${shown} before it began`);
+    expect(await checkText(rows.join('\n'))).toContain(`completed ${shown} before it began`);
   });
 
   test('accepts a cas written into a cell by Python', async () => {
@@ -455,25 +457,25 @@ describe('alternative names', () => {
       '1,cas,"(1, 2)",True,0.3,0.4',
       '2,read,None,1,0.5,0.6',
     ];
-    expect(await judged(rows.join('\n'))).toMatch(/^false\n.*returned 1/);
+    expect(await checkText(rows.join('\n'))).toMatch(/^false\n.*returned 1/);
   });
 
   test('rejects a history with start times but no end times', async () => {
-    const said = await judged('client,op,value,start\n0,write,1,100');
-    expect(said).toContain('no operation has an end');
+    const output = await checkText('client,op,value,start\n0,write,1,100');
+    expect(output).toContain('no operation has an end');
   });
 
   test('recognizes a field that only appears in later events', async () => {
     const text =
       '{"op":"write","thread":1,"arg":3,"t0":1,"t1":2}\n{"op":"read","thread":2,"got":4,"t0":3,"t1":4}';
     const map = 'start=t0,end=t1,result=got';
-    expect(await judged(text, { map })).toMatch(/^false\n.*returned 4/);
-    expect(await judged(text, { map: `${map}x` })).toContain('there is no field "gotx"');
+    expect(await checkText(text, { map })).toMatch(/^false\n.*returned 4/);
+    expect(await checkText(text, { map: `${map}x` })).toContain('there is no field "gotx"');
   });
 
   test('names an operation that no model supports', async () => {
     const rows = 'client,op,value,start,end\n0,frobnicate,1,1,2';
-    expect(await judged(rows)).toContain(
+    expect(await checkText(rows)).toContain(
       'rejected: no built-in model supports the operation "frob',
     );
   });

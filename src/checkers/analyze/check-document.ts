@@ -6,7 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../verdict.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import { type VerdictDocument, verdictPart } from './verdict-document.ts';
-import type { CheckJob, Checked } from './checked.ts';
+import type { CheckJob, CheckResult } from './checked.ts';
 
 export interface CheckDocument extends VerdictDocument {
   readonly file: string;
@@ -17,13 +17,17 @@ export interface CheckDocument extends VerdictDocument {
 }
 
 /** Throws a `UserError` if a flag does not apply to the history. `name` identifies the history in the message. */
-export function refuseIdle(job: CheckJob, checked: Checked, name: string): void {
-  refuseMisfit(job, checked, name);
-  refuseUnused(job, checked, name);
+export function rejectInapplicableFlags(job: CheckJob, checked: CheckResult, name: string): void {
+  rejectMismatchedModel(job, checked, name);
+  rejectUnusedTxnFlags(job, checked, name);
 }
 
 /** Throws if the specified model does not support the history's operations. */
-function refuseMisfit({ model, request }: CheckJob, { verdict }: Checked, name: string): void {
+function rejectMismatchedModel(
+  { model, request }: CheckJob,
+  { verdict }: CheckResult,
+  name: string,
+): void {
   if (model === undefined || verdict.valid !== 'unknown' || verdict.reason !== 'not-applicable')
     return;
   // If a checker or algorithm was specified, it may be the cause rather than the model.
@@ -35,7 +39,7 @@ function refuseMisfit({ model, request }: CheckJob, { verdict }: Checked, name: 
 }
 
 /** Throws if a transaction flag was given but no transactions were checked, because a pass would be misleading. */
-function refuseUnused({ request }: CheckJob, { verdict }: Checked, name: string): void {
+function rejectUnusedTxnFlags({ request }: CheckJob, { verdict }: CheckResult, name: string): void {
   if (verdict.valid === 'unknown' || verdict.consistency !== undefined) return;
   const { consistencyModels, keyAssumptions } = request;
   const flag = consistencyModels === undefined ? keyAssumptions?.[0] : 'consistency-models';
@@ -47,17 +51,17 @@ function refuseUnused({ request }: CheckJob, { verdict }: Checked, name: string)
 }
 
 /** Returns notes on the flags and defaults that affected how the history was interpreted. */
-export function choicesOf(
+export function describeChoices(
   { request, independent, initials }: CheckJob,
-  { verdict, shown }: Checked,
+  { verdict, shown }: CheckResult,
 ): string[] {
   const { initial, nilRead, failedCas } = request;
   const notes: string[] = [];
   if (initials !== undefined) notes.push(`initial values: ${JSON.stringify(initials)} (--init)`);
   else if (initial !== undefined) notes.push(`initial value: ${JSON.stringify(initial)} (--init)`);
   else if (
-    isUntold(shown.header) &&
-    (verdict.beganEmpty === true || blamesRegister(verdict, shown))
+    isInitialUnspecified(shown.header) &&
+    (verdict.beganEmpty === true || mayInvolveInitialValue(verdict, shown))
   )
     notes.push('initial value: absent; use --init VALUE if the keys had a different initial value');
   if (independent === 'no') notes.push('independent: no (values are not split into key and value)');
@@ -71,12 +75,12 @@ export function choicesOf(
 }
 
 /** Returns whether the initial value is unspecified. The keys of built-in workloads are known to start empty. */
-function isUntold({ initial, workload }: HistoryHeader): boolean {
+function isInitialUnspecified({ initial, workload }: HistoryHeader): boolean {
   return initial === undefined && workload === undefined;
 }
 
 /** Returns whether an anomaly involves a value that may have been the key's initial value. */
-function blamesRegister(verdict: Verdict, { events }: Checked['shown']): boolean {
+function mayInvolveInitialValue(verdict: Verdict, { events }: CheckResult['shown']): boolean {
   if (verdict.valid !== false) return false;
   if (verdict.anomalies.some(({ type }) => type === 'garbage-read')) return true;
   const unclear = ['phantom', 'exhausted', 'too-few', 'no-place'];
@@ -86,9 +90,9 @@ function blamesRegister(verdict: Verdict, { events }: Checked['shown']): boolean
 }
 
 /** `files` maps each kind of file to its path. */
-export function documentOf(
+export function buildDocument(
   file: string,
-  { verdict, notes, shown }: Checked,
+  { verdict, notes, shown }: CheckResult,
   choices: readonly string[],
   files: CheckDocument['files'],
 ): CheckDocument {

@@ -2,27 +2,27 @@
  * The general pipeline for checking a file. It represents events as objects and supports all checkers and models,
  * including custom ones.
  */
-import { checksOf } from '../check-names.ts';
+import { requestedCheckers } from '../check-names.ts';
 import { type CheckRequest, checkHistory, joinVerdicts } from '../check.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import { inferModel } from '../models/infer.ts';
 import { OPERATIONS } from '../models/models.ts';
-import { judgeByOwn } from '../own-code.ts';
+import { runCustomChecker } from '../own-code.ts';
 import type { Verdict } from '../verdict.ts';
-import type { Judgement } from '../walk-anomaly.ts';
+import type { CheckSettings } from '../walk-anomaly.ts';
 import { didYouMean } from '../../base/nearest.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-word.ts';
 import { UserError } from '../../base/user-error.ts';
-import { asMeant } from '../../history/normalize/as-meant.ts';
+import { normalizeHistory } from '../../history/normalize/as-meant.ts';
 import type { History, HistoryEvent, HistoryHeader } from '../../history/event.ts';
-import { withInitials } from '../../history/initial-writes.ts';
+import { withInitialWrites } from '../../history/initial-writes.ts';
 import { withAdditions, withKnownNames } from '../../history/normalize/known-names.ts';
 import { type ReadOptions, readHistory } from '../../history/read.ts';
-import { beginningOf } from './beginning.ts';
-import type { CheckJob, Checked } from './checked.ts';
-import { judgeNodeLogs } from './node-logs.ts';
-import { withStates } from './possible-states.ts';
-import { readingNotes, withoutOrder } from './reading-notes.ts';
+import { resolveInitialValues } from './beginning.ts';
+import type { CheckJob, CheckResult } from './checked.ts';
+import { checkNodeLogs } from './node-logs.ts';
+import { addPossibleStates } from './possible-states.ts';
+import { interpretationNotes, withoutOrder } from './reading-notes.ts';
 import { evidenceOf } from './verdict-document.ts';
 import { isPath, loadChecker, loadModel } from './user-modules.ts';
 
@@ -30,7 +30,7 @@ import { isPath, loadChecker, loadModel } from './user-modules.ts';
 export async function checkEvents(
   job: CheckJob,
   onProgress: (progress: CheckProgress) => void,
-): Promise<Checked> {
+): Promise<CheckResult> {
   const { request, verdictOnly } = job;
   const {
     history,
@@ -38,58 +38,71 @@ export async function checkEvents(
     judgement,
     initials,
     queueModel: found,
-  } = await readToJudge(job, (read, of) => onProgress({ done: 0, of: 0, read: read / of }));
-  const own = await Promise.all((job.ownCheckers ?? []).map(loadChecker));
-  const logs = await judgeNodeLogs(job.path, request.logPatterns);
+  } = await prepareHistory(job, (read, of) => onProgress({ done: 0, of: 0, read: read / of }));
+  const custom = await Promise.all((job.ownCheckers ?? []).map(loadChecker));
+  const logs = await checkNodeLogs(job.path, request.logPatterns);
   const began = performance.now();
-  const ask: CheckRequest = { ...request, ...judgement, initials, verdictOnly, onProgress };
-  const builtIn = request.checkers?.length === 0 ? [] : [checkHistory(history, ask)];
-  const judged = joinVerdicts([
+  const checkRequest: CheckRequest = {
+    ...request,
+    ...judgement,
+    initials,
+    verdictOnly,
+    onProgress,
+  };
+  const builtIn = request.checkers?.length === 0 ? [] : [checkHistory(history, checkRequest)];
+  const combined = joinVerdicts([
     ...builtIn,
-    ...own.map(({ value }) => judgeByOwn(value, history, request.limits)),
+    ...custom.map(({ value }) => runCustomChecker(value, history, request.limits)),
     ...logs,
   ]);
   const checkMs = performance.now() - began;
-  const verdict = verdictOnly === true ? judged : withStates(judged, history, judgement);
+  const verdict = verdictOnly === true ? combined : addPossibleStates(combined, history, judgement);
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
     notes,
     ...(found !== undefined && { queueModel: found }),
-    shown: shownOf(history, verdict),
+    shown: selectEvidence(history, verdict),
   };
 }
 
 /**
  * Reads and normalizes the history, and resolves the settings for the check. Throws a `UserError` for invalid input.
  */
-export async function readToJudge(
+export async function prepareHistory(
   job: CheckJob,
   onRead?: ReadOptions['onRead'],
 ): Promise<
-  Pick<Checked, 'notes' | 'queueModel'> &
-    Pick<CheckJob, 'initials'> & { history: History; judgement: Judgement }
+  Pick<CheckResult, 'notes' | 'queueModel'> &
+    Pick<CheckJob, 'initials'> & { history: History; judgement: CheckSettings }
 > {
   const { path, request, model, independent, map, timedOut } = job;
   const read = await readHistory(path, { map, timedOut, onRead });
-  const { headed, foreign } = read;
-  const isOwn = model !== undefined && isPath(model);
-  const own = isOwn ? 'model' : job.ownCheckers?.length ? 'checker' : undefined;
-  const meant = asMeant(read, {
+  const { headed, external: foreign } = read;
+  const isCustomModel = model !== undefined && isPath(model);
+  const custom = isCustomModel ? 'model' : job.ownCheckers?.length ? 'checker' : undefined;
+  const normalized = normalizeHistory(read, {
     independent,
     model,
-    own,
+    custom,
     initial: job.initials ?? request.initial,
   });
-  const { history: alike, split } = meant;
-  const { initial, initials, notes: taken } = beginningOf(job, alike, headed);
-  const begun = initials === undefined ? alike : withInitials(alike, initials, model);
+  const { history: normalizedHistory, split } = normalized;
+  const {
+    initial,
+    initials,
+    notes: initialNotes,
+  } = resolveInitialValues(job, normalizedHistory, headed);
+  const initialized =
+    initials === undefined
+      ? normalizedHistory
+      : withInitialWrites(normalizedHistory, initials, model);
   // A model given by flag overrides the checkers implied by an external tool's header.
-  const asked = model === undefined || headed ? begun : { ...begun, header: PLAIN };
-  const named = headed || isOwn ? undefined : inPlainWords(asked, model);
-  const history = named?.history ?? asked;
-  const nilRead = request.nilRead ?? meant.nilRead;
+  const selected = model === undefined || headed ? initialized : { ...initialized, header: PLAIN };
+  const named = headed || isCustomModel ? undefined : normalizeOperations(selected, model);
+  const history = named?.history ?? selected;
+  const nilRead = request.nilRead ?? normalized.nilRead;
   const chosenNil = foreign && request.nilRead === undefined;
-  const checkers = request.checkers ?? checksOf(history.header);
+  const checkers = request.checkers ?? requestedCheckers(history.header);
   const queue = queueModel(history, request, model ?? history.header.model, checkers);
   const chosen = queue ?? (await chooseModel(history, model, checkers));
   return {
@@ -98,10 +111,10 @@ export async function readToJudge(
     queueModel: queue?.model,
     notes: [
       ...read.notes,
-      ...meant.notes,
-      ...taken,
+      ...normalized.notes,
+      ...initialNotes,
       ...(named?.notes ?? []),
-      ...readingNotes(split, nilRead, silentReads(history.events), chosenNil),
+      ...interpretationNotes(split, nilRead, countNilReads(history.events), chosenNil),
       ...chosen.notes,
     ],
     judgement: {
@@ -114,11 +127,11 @@ export async function readToJudge(
 }
 
 /** Renames operations to the names that the models use, and returns notes about the changes. */
-export function inPlainWords(
+export function normalizeOperations(
   history: History,
   model?: string,
 ): { readonly history: History; readonly notes: readonly string[] } {
-  const known = knownNames(history, model);
+  const known = standardizeNames(history, model);
   const added = withAdditions(known?.history ?? history, model);
   return {
     history: added?.history ?? known?.history ?? history,
@@ -127,26 +140,29 @@ export function inPlainWords(
 }
 
 /** Returns undefined if all names are already standard or if some name is unrecognized. */
-function knownNames(history: History, model = 'append-kv'): ReturnType<typeof withKnownNames> {
+function standardizeNames(
+  history: History,
+  model = 'append-kv',
+): ReturnType<typeof withKnownNames> {
   const { events } = history;
   const isKnown = (f: string): boolean => KNOWN.has(f);
   // Put, get and append on strings have a dedicated model.
   const texts =
     model === 'append-kv' &&
     events.every(
-      ({ f, value }) => ON_TEXTS.has(f) && (value === null || typeof value === 'string'),
+      ({ f, value }) => STRING_OPERATIONS.has(f) && (value === null || typeof value === 'string'),
     );
   const fits = events.every(({ f }) => isKnown(f) && (texts || (f !== 'get' && f !== 'put')));
   return fits ? undefined : withKnownNames(history, isKnown);
 }
 
 const KNOWN = new Set(Object.values(OPERATIONS).flat());
-const ON_TEXTS = new Set(OPERATIONS.text);
+const STRING_OPERATIONS = new Set(OPERATIONS.text);
 
 const PLAIN: HistoryHeader = { hermes: 1 };
 
 /** Counts the successful reads of nil. */
-function silentReads(events: readonly HistoryEvent[]): number {
+function countNilReads(events: readonly HistoryEvent[]): number {
   return events.filter((e) => e.type === 'ok' && e.f === 'read' && e.value === null).length;
 }
 
@@ -157,19 +173,20 @@ function silentReads(events: readonly HistoryEvent[]): number {
 async function chooseModel(
   history: History,
   flag: string | undefined,
-  checkers: readonly string[] = BY_MODEL,
+  checkers: readonly string[] = MODEL_BASED_CHECKERS,
 ): Promise<{ model?: CheckRequest['model']; notes: readonly string[] }> {
   if (flag !== undefined && isPath(flag)) {
     const { value } = await loadModel(flag);
     return { model: value as CheckRequest['model'], notes: [] };
   }
   if (history.events.length === 0) return { notes: [] };
-  if (flag === undefined && !checkers.some((name) => BY_MODEL.includes(name))) return { notes: [] };
+  if (flag === undefined && !checkers.some((name) => MODEL_BASED_CHECKERS.includes(name)))
+    return { notes: [] };
   const inferred = inferModel(history.events, flag ?? history.header.model);
   if ('why' in inferred)
     throw new UserError(
       `${inferred.why}.`,
-      `${didYouMean(flag, inferred.candidates)}Choose a model with --model: ${inferred.candidates.join(', ')}, or a custom one such as --model ./mine.ts.${inferred.odd === undefined ? '' : ` Alternatively, map the operation to a known one, as in --map ${shellWord(`write=${inferred.odd}`)}.`}`,
+      `${didYouMean(flag, inferred.candidates)}Choose a model with --model: ${inferred.candidates.join(', ')}, or a custom one such as --model ./mine.ts.${inferred.odd === undefined ? '' : ` Alternatively, map the operation to a known one, as in --map ${shellQuote(`write=${inferred.odd}`)}.`}`,
     );
   const { model, how } = inferred;
   return { model, notes: how === 'named' ? [] : [`model: ${model} (${how})`] };
@@ -184,30 +201,30 @@ function queueModel(
   history: History,
   request: CheckRequest,
   named: string | undefined,
-  checkers: readonly string[] = BY_MODEL,
+  checkers: readonly string[] = MODEL_BASED_CHECKERS,
 ): { model: string; notes: readonly string[] } | undefined {
   const { events } = history;
   const isQueue = events.length > 0 && events.every(({ f }) => /^(?:enqueue|dequeue)$/.test(f));
   if (named !== undefined || !isQueue || !checkers.includes('linearizable')) return undefined;
-  const judgedAs = (model: string): Verdict['valid'] =>
+  const checkAs = (model: string): Verdict['valid'] =>
     checkHistory(history, { ...request, model, checkers: ['linearizable'], verdictOnly: true })
       .valid;
-  const inOrder = judgedAs('queue');
+  const inOrder = checkAs('queue');
   if (inOrder !== false) {
     const how =
       inOrder === true ? 'the history is FIFO, although no ordering was specified' : ORDER_UNKNOWN;
     return { model: 'queue', notes: [`model: queue (${how})`] };
   }
-  return judgedAs('unordered-queue') === false
+  return checkAs('unordered-queue') === false
     ? { model: 'unordered-queue', notes: ['model: unordered-queue (invalid in any order)'] }
     : undefined;
 }
 
 const ORDER_UNKNOWN = 'FIFO order is assumed; use --model unordered-queue otherwise';
-const BY_MODEL: readonly string[] = ['linearizable', 'elle'];
+const MODEL_BASED_CHECKERS: readonly string[] = ['linearizable', 'elle'];
 
 /** Returns the part of the history that a report shows: the faults and the operations that the verdict refers to. */
-function shownOf({ header, events, nemesis }: History, verdict: Verdict): History {
+function selectEvidence({ header, events, nemesis }: History, verdict: Verdict): History {
   const named = verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [];
   return { header, events: named, nemesis };
 }

@@ -10,10 +10,10 @@ import { plural } from '../../base/figures.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { Invalid, Unknown } from '../verdict.ts';
-import type { Checked, CheckJob } from './checked.ts';
+import type { CheckResult, CheckJob } from './checked.ts';
 import { KeyHelpers, withHeap } from './key-helpers.ts';
-import type { KeyShare } from './key-share.ts';
-import type { TeamNews } from './key-team.ts';
+import type { KeyQueue } from './key-share.ts';
+import type { HelperMessage } from './key-team.ts';
 import { isPath } from './user-modules.ts';
 
 export interface CheckLimits {
@@ -33,18 +33,18 @@ export interface CheckLimits {
 export type CheckTask =
   /** `helpers` is the number of additional threads available. */
   | { readonly type: 'check'; readonly job: CheckJob; readonly helpers: number }
-  | { readonly type: 'news'; readonly news: TeamNews };
+  | { readonly type: 'news'; readonly news: HelperMessage };
 
 /** A message from the worker. */
-export type CheckAnswer =
-  | ({ readonly type: 'checked' } & Checked)
+export type WorkerMessage =
+  | ({ readonly type: 'checked' } & CheckResult)
   | { readonly type: 'progress'; readonly progress: CheckProgress }
   /** Requests `count` helper threads to check the keys in `share`. */
-  | { readonly type: 'help'; readonly share: KeyShare; readonly count: number }
+  | { readonly type: 'help'; readonly share: KeyQueue; readonly count: number }
   | { readonly type: 'refused'; readonly message: string; readonly hint: string | undefined };
 
 /** Checks one file. A crashed check yields `unknown`, and an invalid file or model throws a `UserError`. */
-export async function checkFile(job: CheckJob, limits: CheckLimits): Promise<Checked> {
+export async function checkFile(job: CheckJob, limits: CheckLimits): Promise<CheckResult> {
   const checker = new FileChecker(limits);
   try {
     return await checker.check(job);
@@ -59,26 +59,27 @@ export async function checkFile(job: CheckJob, limits: CheckLimits): Promise<Che
  */
 export class FileChecker {
   readonly #limits: CheckLimits;
-  readonly #soon: boolean;
+  readonly #inlineSmallFiles: boolean;
   #worker: Worker | undefined;
   #helpers: KeyHelpers | undefined;
 
   constructor(limits: CheckLimits, { soon = true } = {}) {
     this.#limits = limits;
-    this.#soon = soon;
+    this.#inlineSmallFiles = soon;
   }
 
   /** Behaves like `checkFile`. Calls must not overlap. */
-  async check(job: CheckJob): Promise<Checked> {
-    const answer = this.#soon && isSmall(job) ? await checkHere(job) : undefined;
-    return answer ?? this.#checkThere(job);
+  async check(job: CheckJob): Promise<CheckResult> {
+    const result =
+      this.#inlineSmallFiles && canCheckInline(job) ? await checkInline(job) : undefined;
+    return result ?? this.#checkInWorker(job);
   }
 
-  async #checkThere(job: CheckJob): Promise<Checked> {
+  async #checkInWorker(job: CheckJob): Promise<CheckResult> {
     const worker = (this.#worker ??= startWorker(this.#limits));
     const { workers = availableParallelism(), onProgress } = this.#limits;
-    const timeLimitS = secondsFor(job.path, this.#limits);
-    const tell = (task: CheckTask): void => worker.postMessage(task);
+    const timeLimitS = timeLimitFor(job.path, this.#limits);
+    const send = (task: CheckTask): void => worker.postMessage(task);
     let timer: NodeJS.Timeout | undefined;
     let reported: CheckProgress | undefined;
     let found: Invalid | undefined;
@@ -87,12 +88,12 @@ export class FileChecker {
       return shared?.event === undefined ? (reported ?? shared) : shared;
     };
     let usable = false;
-    const late = new Promise<Checked>((resolve) => {
+    const timeout = new Promise<CheckResult>((resolve) => {
       if (timeLimitS === undefined) return;
-      timer = setTimeout(() => resolve(tooLate(timeLimitS, progress())), timeLimitS * 1000);
+      timer = setTimeout(() => resolve(timeoutResult(timeLimitS, progress())), timeLimitS * 1000);
     });
-    const answer = new Promise<Checked>((resolve, reject) => {
-      worker.on('message', (message: CheckAnswer) => {
+    const result = new Promise<CheckResult>((resolve, reject) => {
+      worker.on('message', (message: WorkerMessage) => {
         if (message.type === 'progress') {
           reported = message.progress;
           onProgress?.(reported);
@@ -101,7 +102,7 @@ export class FileChecker {
           // Each part of a large history requests its own helpers.
           void this.#endHelpers();
           this.#helpers = new KeyHelpers(message, this.#limits.memoryMb, (news) =>
-            tell({ type: 'news', news }),
+            send({ type: 'news', news }),
           );
         } else {
           usable = true;
@@ -109,20 +110,22 @@ export class FileChecker {
           else reject(new UserError(message.message, message.hint));
         }
       });
-      worker.once('error', (error: NodeJS.ErrnoException) => resolve(broken(error, progress())));
+      worker.once('error', (error: NodeJS.ErrnoException) =>
+        resolve(crashResult(error, progress())),
+      );
       worker.once('exit', (code) =>
         resolve(
-          undecided(
+          unknownResult(
             'crashed-check',
             `The checker exited with code ${code} without returning a verdict.`,
           ),
         ),
       );
     });
-    tell({ type: 'check', job, helpers: workers - 1 });
+    send({ type: 'check', job, helpers: workers - 1 });
     try {
-      const checked = await Promise.race([answer, late]);
-      return usable ? checked : cutShort(checked, found, 1 + (this.#helpers?.count ?? 0));
+      const checked = await Promise.race([result, timeout]);
+      return usable ? checked : terminatedResult(checked, found, 1 + (this.#helpers?.count ?? 0));
     } finally {
       clearTimeout(timer);
       for (const event of ['message', 'error', 'exit']) worker.removeAllListeners(event);
@@ -148,41 +151,41 @@ export class FileChecker {
 export const MEMORY_MB = Math.floor(totalmem() / 4 / 2 ** 20);
 
 /** Files up to this size, in bytes, are first checked without a worker. */
-const SMALL = 1 << 16;
+const INLINE_MAX_BYTES = 1 << 16;
 /** The approximate gzip compression ratio of a history. */
-const PACKED = 8;
+const GZIP_RATIO = 8;
 /** The step limit per key when checking without a worker. It corresponds to tens of milliseconds. */
-const FEW_STEPS = 30_000;
+const INLINE_MAX_STEPS = 30_000;
 
 /**
  * Only built-in code may run in the calling thread. It obeys a step limit, whereas custom code or a custom pattern may
  * never terminate.
  */
-function isSmall({ path, model, ownCheckers = [], request }: CheckJob): boolean {
+function canCheckInline({ path, model, ownCheckers = [], request }: CheckJob): boolean {
   if ((model !== undefined && isPath(model)) || ownCheckers.length > 0) return false;
   if (request.logPatterns !== undefined) return false;
-  return sizeOf(path) <= SMALL;
+  return estimateSize(path) <= INLINE_MAX_BYTES;
 }
 
 /** Estimates the uncompressed size of the file in bytes. */
-function sizeOf(path: string): number {
+function estimateSize(path: string): number {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-  return size * (path.endsWith('.gz') ? PACKED : 1);
+  return size * (path.endsWith('.gz') ? GZIP_RATIO : 1);
 }
 
 /** Returns the time limit for a file in seconds, or undefined if there is none. */
-export function secondsFor(
+export function timeLimitFor(
   path: string,
   { timeLimitS, secondsPerGb = 0 }: CheckLimits,
 ): number | undefined {
-  return timeLimitS && timeLimitS + Math.round((sizeOf(path) / 1e9) * secondsPerGb);
+  return timeLimitS && timeLimitS + Math.round((estimateSize(path) / 1e9) * secondsPerGb);
 }
 
 /** Checks the file in the calling thread under a low step limit. Returns undefined if a worker is needed. */
-async function checkHere(job: CheckJob): Promise<Checked | undefined> {
+async function checkInline(job: CheckJob): Promise<CheckResult | undefined> {
   const { checkJob } = await import('./check-job.ts');
   const { request } = job;
-  const steps = Math.min(FEW_STEPS, request.limits?.steps ?? FEW_STEPS);
+  const steps = Math.min(INLINE_MAX_STEPS, request.limits?.steps ?? INLINE_MAX_STEPS);
   const limits = { ...request.limits, steps };
   const checked = await checkJob({ ...job, request: { ...request, limits } });
   const { verdict } = checked;
@@ -201,44 +204,47 @@ function startWorker({ memoryMb }: CheckLimits): Worker {
   return new Worker(entry, withHeap(memoryMb));
 }
 
-function tooLate(timeLimitS: number, progress: CheckProgress | undefined): Checked {
-  return undecided(
+function timeoutResult(timeLimitS: number, progress: CheckProgress | undefined): CheckResult {
+  return unknownResult(
     'time',
-    `The check exceeded its time limit of ${timeLimitS} s.${placeText(progress)} Increase the limit, or run the test with fewer clients per key (--keys).`,
-    placeOf(progress),
+    `The check exceeded its time limit of ${timeLimitS} s.${describeProgress(progress)} Increase the limit, or run the test with fewer clients per key (--keys).`,
+    progressDetails(progress),
   );
 }
 
-function broken(error: NodeJS.ErrnoException, progress: CheckProgress | undefined): Checked {
+function crashResult(
+  error: NodeJS.ErrnoException,
+  progress: CheckProgress | undefined,
+): CheckResult {
   if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY')
-    return undecided('crashed-check', `The checker crashed: ${error.message}`);
-  const { read, oddLine } = progress ?? {};
+    return unknownResult('crashed-check', `The checker crashed: ${error.message}`);
+  const { read, unsupportedLine: oddLine } = progress ?? {};
   if (read !== undefined) {
     const cause =
       oddLine === undefined
         ? ''
         : ` Line ${oddLine} is corrupt or in an unusual format, so all events were kept in memory at about 1 KB each.`;
-    return undecided(
+    return unknownResult(
       'memory',
       `The check ran out of memory after reading ${Math.floor(100 * read)} % of the file.${cause}`,
     );
   }
-  return undecided(
+  return unknownResult(
     'memory',
-    `The check ran out of memory.${placeText(progress)} Increase the limit, or use fewer clients per key (--keys).`,
-    placeOf(progress),
+    `The check ran out of memory.${describeProgress(progress)} Increase the limit, or use fewer clients per key (--keys).`,
+    progressDetails(progress),
   );
 }
 
 /** Describes where the search was when it was terminated, as a sentence with a leading space. */
-function placeText(progress: CheckProgress | undefined): string {
+function describeProgress(progress: CheckProgress | undefined): string {
   if (progress?.event === undefined) return '';
   const { key, event, width = 0 } = progress;
   const where = key === undefined ? 'The' : `On key ${key}, the`;
   return ` ${where} search was stuck at event ${event}, with ${plural(width, 'concurrent operation')}.`;
 }
 
-function placeOf(progress: CheckProgress | undefined): Partial<Unknown> {
+function progressDetails(progress: CheckProgress | undefined): Partial<Unknown> {
   if (progress === undefined) return {};
   const { done, of, key, event, width } = progress;
   return {
@@ -252,17 +258,21 @@ function placeOf(progress: CheckProgress | undefined): Partial<Unknown> {
 }
 
 /** Builds the result of a terminated check. If an anomaly had already been found, the verdict is still invalid. */
-function cutShort(
-  { verdict, notes, shown }: Checked,
+function terminatedResult(
+  { verdict, notes, shown }: CheckResult,
   found: Invalid | undefined,
   workers: number,
-): Checked {
+): CheckResult {
   if (found === undefined) return { verdict: { ...verdict, workers }, notes, shown };
   const why = verdict.valid === 'unknown' ? [verdict.why] : [];
   return { verdict: { ...found, workers }, notes: [...notes, ...why], shown };
 }
 
-function undecided(reason: Unknown['reason'], why: string, more: Partial<Unknown> = {}): Checked {
+function unknownResult(
+  reason: Unknown['reason'],
+  why: string,
+  more: Partial<Unknown> = {},
+): CheckResult {
   return {
     verdict: { valid: 'unknown', reason, why, checker: 'none', operations: 0, keys: 0, ...more },
     notes: [],

@@ -24,7 +24,7 @@ async function checked(bytes: Buffer | string, request = {}) {
 }
 
 describe('input that is not a history', () => {
-  const BEGINNINGS = [
+  const PREFIXES = [
     '',
     '{"hermes":1}\n',
     '{"process":0,"type":"invoke","f":"read"}\n',
@@ -35,20 +35,20 @@ describe('input that is not a history', () => {
     '\u001f\u008b\u0008',
   ];
   test('is rejected with its file and line or reported as unknown, but is never valid', async () => {
-    let refused = 0;
+    let rejected = 0;
     for (let i = 0; i < 400; i++) {
       const r = random(`garbage/${i}`);
       const noise = Buffer.from(Array.from({ length: r.below(200) }, () => r.below(256)));
-      const bytes = Buffer.concat([Buffer.from(r.pick(BEGINNINGS), 'latin1'), noise]);
-      const answer = await checked(r.chance(1, 8) ? gzipSync(bytes) : bytes);
-      if (answer instanceof UserError) {
-        refused++;
-        expect(answer.message).toMatch(
+      const bytes = Buffer.concat([Buffer.from(r.pick(PREFIXES), 'latin1'), noise]);
+      const result = await checked(r.chance(1, 8) ? gzipSync(bytes) : bytes);
+      if (result instanceof UserError) {
+        rejected++;
+        expect(result.message).toMatch(
           /^history, line \d+: |is a binary file|cannot be read|transactions|model/,
         );
-      } else expect(answer.verdict.valid).not.toBe(true);
+      } else expect(result.verdict.valid).not.toBe(true);
     }
-    expect(refused).toBeGreaterThan(200);
+    expect(rejected).toBeGreaterThan(200);
   });
 });
 
@@ -71,10 +71,10 @@ describe('a history that is too large to load as objects', () => {
   };
 
   test('is explained by rereading only the relevant operations', async () => {
-    const answer = await checked(text(true));
-    if (answer instanceof UserError || answer.verdict.valid !== false)
+    const result = await checked(text(true));
+    if (result instanceof UserError || result.verdict.valid !== false)
       throw new Error('not invalid');
-    const { verdict, shown } = answer;
+    const { verdict, shown } = result;
     expect(verdict.operations).toBe(OPERATIONS);
     const [anomaly] = verdict.anomalies;
     expect(anomaly).toMatchObject({ type: 'nonlinearizable', key: 7 });
@@ -84,8 +84,8 @@ describe('a history that is too large to load as objects', () => {
   });
 
   test('passes without being reread', async () => {
-    const answer = await checked(text(false));
-    expect(answer).toMatchObject({ verdict: { valid: true, operations: OPERATIONS, keys: 1 } });
+    const result = await checked(text(false));
+    expect(result).toMatchObject({ verdict: { valid: true, operations: OPERATIONS, keys: 1 } });
   });
 });
 
@@ -96,11 +96,11 @@ test('checks transactions in columnar form and reports anomalies with their even
     { process: 0, type: 'fail', f: 'txn', value: [['append', 1, 1]] },
     { process: 1, type: 'ok', f: 'txn', value: [['r', 1, [1]]] },
   ];
-  const answer = await checked(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
-  if (answer instanceof UserError || answer.verdict.valid !== false) throw new Error('not invalid');
-  expect(answer.verdict.anomalies.map(({ type }) => type)).toContain('G1a');
-  expect(answer.shown.events).toHaveLength(4);
-  expect(answer.notes).toContain('model: list-append (inferred from the operations)');
+  const result = await checked(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  if (result instanceof UserError || result.verdict.valid !== false) throw new Error('not invalid');
+  expect(result.verdict.anomalies.map(({ type }) => type)).toContain('G1a');
+  expect(result.shown.events).toHaveLength(4);
+  expect(result.notes).toContain('model: list-append (inferred from the operations)');
 });
 
 test.each([

@@ -4,11 +4,11 @@
  */
 import { basename } from 'node:path';
 import type { CheckProgress } from '../linearizable.ts';
-import type { PackedHistory } from '../../history/columnar/packed-history.ts';
-import { readEvents, readPacked } from '../../history/columnar/read-packed.ts';
-import { asIn } from '../../history/normalize/same-text.ts';
-import { otherReading } from './beginning.ts';
-import type { CheckJob, Checked } from './checked.ts';
+import type { ColumnarHistory } from '../../history/columnar/packed-history.ts';
+import { readEvents, readColumnar } from '../../history/columnar/read-packed.ts';
+import { converterFor } from '../../history/normalize/same-text.ts';
+import { parseAlternativeSyntax } from './beginning.ts';
+import type { CheckJob, CheckResult } from './checked.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 import { RegisterCheck, modelNote } from './check-registers.ts';
 import type { Helpers } from './key-team.ts';
@@ -26,14 +26,16 @@ export async function checkJob(
   job: CheckJob,
   onProgress: OnProgress = () => {},
   helpers?: Helpers,
-): Promise<Checked> {
+): Promise<CheckResult> {
   let oddLine: number | undefined;
   try {
     return await checkFast(job, onProgress, helpers, (line) => (oddLine = line));
   } catch (error) {
     if (!(error instanceof Declined)) throw error;
     const { checkEvents } = await import('./check-events.ts');
-    const checked = await checkEvents(job, (progress) => onProgress({ ...progress, oddLine }));
+    const checked = await checkEvents(job, (progress) =>
+      onProgress({ ...progress, unsupportedLine: oddLine }),
+    );
     return { ...checked, declined: error.message };
   }
 }
@@ -44,16 +46,17 @@ async function checkFast(
   onProgress: OnProgress,
   helpers: Helpers | undefined,
   onUnsupportedLine: (line: number) => void,
-): Promise<Checked> {
+): Promise<CheckResult> {
   const { path, request, model, independent, ownCheckers = [] } = job;
   if (request.logPatterns !== undefined) decline('--log-pattern was given');
   if (ownCheckers.length > 0) decline('a custom checker was given');
   if (model !== undefined && isPath(model)) decline('a custom model was given');
   if (job.initials !== undefined) decline('--init has a value per key');
-  if (otherReading(request.initial) !== undefined) decline('the value of --init is ambiguous');
+  if (parseAlternativeSyntax(request.initial) !== undefined)
+    decline('the value of --init is ambiguous');
   let reason = 'the file needs the general reader';
   const registers = new RegisterCheck(job, onProgress, helpers);
-  const history = await readPacked(path, {
+  const history = await readColumnar(path, {
     independent,
     model,
     map: job.map,
@@ -72,28 +75,28 @@ async function checkFast(
 
 async function checkTransactions(
   { path, request, model, verdictOnly, timedOut }: CheckJob,
-  history: PackedHistory,
+  history: ColumnarHistory,
   txns: Txns,
-): Promise<Checked> {
+): Promise<CheckResult> {
   if (history.final.length > 0) decline('the transactions are followed by replica samples');
-  const { checkTxns } = await import('../elle/check-txns.ts');
+  const { checkColumnarTxns } = await import('../elle/check-txns.ts');
   const began = performance.now();
-  const verdict = checkTxns(txns, history.header, { ...request, verdictOnly });
+  const verdict = checkColumnarTxns(txns, history.header, { ...request, verdictOnly });
   const checkMs = performance.now() - began;
-  const named = verdict.valid === false ? verdict.anomalies : [];
-  const wanted = new Set(named.flatMap((a) => [...a.operations, ...(a.optional ?? [])]));
-  const events = wanted.size === 0 ? [] : await readEvents(path, wanted, { timedOut });
+  const anomalies = verdict.valid === false ? verdict.anomalies : [];
+  const eventIndices = new Set(anomalies.flatMap((a) => [...a.operations, ...(a.optional ?? [])]));
+  const events = eventIndices.size === 0 ? [] : await readEvents(path, eventIndices, { timedOut });
   // The history may represent the initial value with a different type.
   const shown = { header: history.header, events, nemesis: history.nemesis };
   const { initial } = request;
-  if (initial !== undefined && asIn(shown)(initial) !== initial)
+  if (initial !== undefined && converterFor(shown)(initial) !== initial)
     decline('--init differs in type from the values in the history');
-  const told = model ?? history.header.model;
+  const modelName = model ?? history.header.model;
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
     notes: [
       ...history.notes.map((note) => `${basename(path)}: ${note}`),
-      ...(told === undefined ? [modelNote(txns.kind)] : []),
+      ...(modelName === undefined ? [modelNote(txns.kind)] : []),
     ],
     shown,
   };

@@ -5,57 +5,57 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Random, random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { writtenHistory } from '../../history/formats/write-history.ts';
-import { readPacked } from '../../history/columnar/read-packed.ts';
-import type { CheckJob, Checked } from './checked.ts';
+import { serializeHistory } from '../../history/formats/write-history.ts';
+import { readColumnar } from '../../history/columnar/read-packed.ts';
+import type { CheckJob, CheckResult } from './checked.ts';
 import { checkJob } from './check-job.ts';
 import { RegisterCheck } from './check-registers.ts';
 
-type Told = Pick<HistoryEvent, 'type' | 'f' | 'value'> & { readonly client: number };
+type KeyEvent = Pick<HistoryEvent, 'type' | 'f' | 'value'> & { readonly client: number };
 
 /**
  * Generates about 30 pairs of an overlapping write and read. Unless `sound` is set, the last read returns a value that
  * was never written.
  */
-function story(r: Random, sound: boolean): Told[] {
+function keyEvents(r: Random, sound: boolean): KeyEvent[] {
   let now = 0;
-  const told: Told[] = [];
+  const entries: KeyEvent[] = [];
   const rounds = 10 + r.below(40);
   for (let round = 1; round <= rounds; round++) {
     const lost = r.below(20) === 0;
     const seen = lost || r.below(2) === 0 ? now : round;
     const read = sound || round < rounds ? seen : 1e6;
-    told.push({ client: lost ? 2 + round : 0, type: 'invoke', f: 'write', value: round });
-    told.push({ client: 1, type: 'invoke', f: 'read', value: null });
-    if (!lost) told.push({ client: 0, type: 'ok', f: 'write', value: round });
-    told.push({ client: 1, type: 'ok', f: 'read', value: read });
+    entries.push({ client: lost ? 2 + round : 0, type: 'invoke', f: 'write', value: round });
+    entries.push({ client: 1, type: 'invoke', f: 'read', value: null });
+    if (!lost) entries.push({ client: 0, type: 'ok', f: 'write', value: round });
+    entries.push({ client: 1, type: 'ok', f: 'read', value: read });
     if (!lost) now = round;
   }
-  return told;
+  return entries;
 }
 
 /** Generates short-lived keys, five at a time, plus one key whose only operation spans the whole history. */
-function comingAndGoing(r: Random, events: number, sound: boolean): HistoryEvent[] {
-  const made: HistoryEvent[] = [];
-  const add = ({ client, ...event }: Told, key: number): void => {
+function shortLivedKeys(r: Random, events: number, sound: boolean): HistoryEvent[] {
+  const generated: HistoryEvent[] = [];
+  const add = ({ client, ...event }: KeyEvent, key: number): void => {
     const process = client + 100 * key;
-    made.push({ ...event, key, process, index: made.length, time: made.length });
+    generated.push({ ...event, key, process, index: generated.length, time: generated.length });
   };
   const long = { client: 0, f: 'write', value: 5 } as const;
   add({ ...long, type: 'invoke' }, 0);
-  const lanes = Array.from({ length: 5 }, () => ({ key: 0, left: [] as Told[] }));
-  for (let key = 1; made.length < events;) {
+  const lanes = Array.from({ length: 5 }, () => ({ key: 0, left: [] as KeyEvent[] }));
+  for (let key = 1; generated.length < events;) {
     const lane = r.pick(lanes);
     const event = lane.left.shift();
     if (event !== undefined) add(event, lane.key);
     else {
       lane.key = key++;
-      lane.left = story(r, sound || lane.key % 100 !== 0);
+      lane.left = keyEvents(r, sound || lane.key % 100 !== 0);
     }
   }
   for (const { key, left } of lanes) for (const event of left) add(event, key);
   add({ ...long, type: 'ok' }, 0);
-  return made;
+  return generated;
 }
 
 let dir: string;
@@ -69,49 +69,51 @@ test.each([
   ['jsonl', false],
   ['edn', true],
 ] as const)('%s, sound: %s', async (format, sound) => {
-  const events = comingAndGoing(random(`parts/${format}/${sound}`), 60_000, sound);
+  const events = shortLivedKeys(random(`parts/${format}/${sound}`), 60_000, sound);
   const path = join(dir, `${sound}.${format}`);
   const header = { hermes: 1, initial: 0, model: 'cas-register' } as const;
-  await writeFile(path, [...writtenHistory({ header, events, nemesis: [] }, format)].join(''));
+  await writeFile(path, [...serializeHistory({ header, events, nemesis: [] }, format)].join(''));
   const job: CheckJob = { path, request: { initial: 0 }, model: 'cas-register' };
   const registers = new RegisterCheck(job, () => {}, undefined);
   const parts: number[] = [];
-  const rest = await readPacked(path, {
+  const rest = await readColumnar(path, {
     parts: {
-      knows: registers.knows,
-      room: 4000,
+      supports: registers.supports,
+      capacity: 4000,
       take: async (part) => {
         parts.push(part.n);
         return registers.take(part);
       },
     },
   });
-  const parted = rest && (await registers.finish(rest));
+  const inPartsResult = rest && (await registers.finish(rest));
   const whole = await checkJob(job);
   expect(parts.length).toBeGreaterThan(2);
   expect(Math.max(...parts)).toBeLessThan(events.length / 3);
   const { valid, keys, operations } = whole.verdict;
   expect(valid).toBe(sound);
-  expect(parted?.verdict).toMatchObject({ valid, keys, operations });
+  expect(inPartsResult?.verdict).toMatchObject({ valid, keys, operations });
   const wrong = ({ verdict }: typeof whole): unknown =>
     verdict.valid === false && new Set(verdict.anomalies.map(({ key }) => key));
-  expect(parted && wrong(parted)).toEqual(wrong(whole));
+  expect(inPartsResult && wrong(inPartsResult)).toEqual(wrong(whole));
 });
 
 /** Checks a table of events in parts. */
-async function inParts(name: string, rows: readonly string[]): Promise<Checked | undefined> {
+async function inParts(name: string, rows: readonly string[]): Promise<CheckResult | undefined> {
   const path = join(dir, name);
   await writeFile(path, ['process,event,op,key,value,index', ...rows].join('\n'));
   const registers = new RegisterCheck({ path, request: {} }, () => {}, undefined);
   const take = registers.take.bind(registers);
-  const rest = await readPacked(path, { parts: { knows: registers.knows, room: 100_000, take } });
+  const rest = await readColumnar(path, {
+    parts: { supports: registers.supports, capacity: 100_000, take },
+  });
   return rest && registers.finish(rest);
 }
 
 /**
  * Generates 400 keys with 1,000 operations each. The last operation on each key reads a value that was never written.
  */
-function allWrong(): string[] {
+function allKeysInvalid(): string[] {
   return Array.from({ length: 400_000 }, (_, i) => {
     const call = `${i < 399_600 ? 'write' : 'read'},${i % 400},${i}`;
     return `0,invoke,${call},\n0,ok,${call},`;
@@ -119,7 +121,7 @@ function allWrong(): string[] {
 }
 
 test('skips and counts the remaining keys once there are too many anomalies to explain', async () => {
-  const { verdict, notes } = (await inParts('wrong.csv', allWrong())) as Checked;
+  const { verdict, notes } = (await inParts('wrong.csv', allKeysInvalid())) as CheckResult;
   expect(verdict).toMatchObject({ valid: false, keys: 400, operations: 400_000 });
   const anomalies = verdict.valid === false ? verdict.anomalies : [];
   expect(anomalies[0]?.why).toMatch(/returned 399600/);
@@ -129,12 +131,12 @@ test('skips and counts the remaining keys once there are too many anomalies to e
 }, 120_000);
 
 test('rejects a history that exceeds the event limit', async () => {
-  const rows = [...allWrong(), `0,invoke,read,1,,${2 ** 31}`];
+  const rows = [...allKeysInvalid(), `0,invoke,read,1,,${2 ** 31}`];
   await expect(inParts('long.csv', rows)).rejects.toThrow(/above 2,147,483,647/);
 });
 
 /** Writes the keys in sequence. Some reads of the early keys have no result, whereas reads of the last keys do. */
-function answeredLate(): readonly (readonly [f: string, key: string, value: number | ''])[] {
+function lateResults(): readonly (readonly [f: string, key: string, value: number | ''])[] {
   return Array.from({ length: 20_000 }, (_, i) => {
     // Long key names make the file span several blocks.
     const key = `key-${i}`.padEnd(200, '-');
@@ -149,11 +151,11 @@ function answeredLate(): readonly (readonly [f: string, key: string, value: numb
 const TABLES = {
   operations: () => [
     'client,op,key,value,start,end',
-    ...answeredLate().map(([f, key, value], i) => `0,${f},${key},${value},${2 * i},${2 * i + 1}`),
+    ...lateResults().map(([f, key, value], i) => `0,${f},${key},${value},${2 * i},${2 * i + 1}`),
   ],
   events: () => [
     'process,event,op,key,value',
-    ...answeredLate().flatMap(([f, key, value]) => [
+    ...lateResults().flatMap(([f, key, value]) => [
       `0,invoke,${f},${key},${f === 'read' ? '' : value}`,
       `0,ok,${f},${key},${value}`,
     ]),
@@ -167,24 +169,24 @@ test.each(['operations', 'events'] as const)(
     await writeFile(path, TABLES[rows]().join('\n'));
     const job: CheckJob = { path, request: {} };
     const registers = new RegisterCheck(job, () => {}, undefined);
-    const said: string[] = [];
-    const rest = await readPacked(path, {
+    const output: string[] = [];
+    const rest = await readColumnar(path, {
       rows: 500,
       parts: {
-        knows: registers.knows,
-        room: 2000,
+        supports: registers.supports,
+        capacity: 2000,
         take: async (part) => {
-          said.push(part.nilRead);
+          output.push(part.nilRead);
           return registers.take(part);
         },
       },
     });
-    const parted = rest && (await registers.finish(rest));
-    const wrong = (checked: typeof parted): unknown =>
+    const inPartsResult = rest && (await registers.finish(rest));
+    const wrong = (checked: typeof inPartsResult): unknown =>
       checked?.verdict.valid === false && checked.verdict.anomalies.length;
-    expect(said.length).toBeGreaterThan(1);
-    expect(new Set(said)).toEqual(new Set(['unset']));
-    expect(wrong(parted)).toBe(16);
+    expect(output.length).toBeGreaterThan(1);
+    expect(new Set(output)).toEqual(new Set(['unset']));
+    expect(wrong(inPartsResult)).toBe(16);
     expect(wrong(await checkJob(job))).toBe(16);
   },
 );

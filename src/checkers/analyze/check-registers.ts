@@ -4,31 +4,43 @@
  */
 import { basename } from 'node:path';
 import { plural } from '../../base/figures.ts';
-import { packedCheck } from '../check-packed.ts';
-import { type KeySum, type Told, emptySum, sumOf, verdictOf } from '../key-sum.ts';
+import { prepareColumnarCheck } from '../check-packed.ts';
+import {
+  type KeySummary,
+  type VerdictContext,
+  emptySummary,
+  mergeSummaries,
+  buildVerdict,
+} from '../key-sum.ts';
 import type { CheckProgress } from '../linearizable.ts';
-import { nilReadIn } from '../../history/history-parser.ts';
-import type { PackedHistory } from '../../history/columnar/packed-history.ts';
-import type { Parts } from '../../history/columnar/read-packed.ts';
-import { inUsualForm, numbersNote } from '../../history/normalize/same-text.ts';
-import { asRegisters, isOfRegister, isOnTexts, modelOf, nameNotes } from './as-registers.ts';
-import type { CheckJob, Checked } from './checked.ts';
-import { explainable } from './explainable.ts';
-import { type Helpers, judgeKeys } from './key-team.ts';
-import { readingNotes } from './reading-notes.ts';
+import { headerNilRead } from '../../history/history-parser.ts';
+import type { ColumnarHistory } from '../../history/columnar/packed-history.ts';
+import type { PartConsumer } from '../../history/columnar/read-packed.ts';
+import { canonicalize, numbersNote } from '../../history/normalize/same-text.ts';
+import {
+  asRegisters,
+  isRegisterOperation,
+  isStringKv,
+  inferRegisterModel,
+  renameNotes,
+} from './as-registers.ts';
+import type { CheckJob, CheckResult } from './checked.ts';
+import { selectExplainable } from './explainable.ts';
+import { type Helpers, checkKeysInParallel } from './key-team.ts';
+import { interpretationNotes } from './reading-notes.ts';
 import { decline } from '../decline.ts';
 
-export class RegisterCheck implements Parts {
-  readonly knows = isOfRegister;
+export class RegisterCheck implements PartConsumer {
+  readonly supports = isRegisterOperation;
   readonly #job: CheckJob;
   readonly #onProgress: (progress: CheckProgress) => void;
   readonly #helpers: Helpers | undefined;
   /** The combined summary of the parts checked so far. */
-  #sum: KeySum | undefined;
+  #sum: KeySummary | undefined;
   #ms = 0;
   #workers = 1;
   /** The number of keys skipped because there are already too many anomalies to explain. */
-  #left = 0;
+  #skippedKeys = 0;
 
   constructor(
     job: CheckJob,
@@ -41,52 +53,65 @@ export class RegisterCheck implements Parts {
   }
 
   /** Checks the keys of one part. */
-  async take(part: PackedHistory): Promise<void> {
+  async take(part: ColumnarHistory): Promise<void> {
     const sum = this.#sum;
-    if (sum === undefined || explainable(sum.anomalies).length === sum.anomalies.length) {
-      await this.#judge(part, true);
+    if (sum === undefined || selectExplainable(sum.anomalies).length === sum.anomalies.length) {
+      await this.#checkPart(part, true);
       return;
     }
-    this.#left += part.keys.length;
-    this.#sum = sumOf(sum, emptySum(part.n, part.keys.length));
+    this.#skippedKeys += part.keys.length;
+    this.#sum = mergeSummaries(sum, emptySummary(part.n, part.keys.length));
   }
 
   /** Checks the remaining keys, or all keys if the history was not split. */
-  async finish(rest: PackedHistory): Promise<Checked> {
-    const judged = verdictOf(...(await this.#judge(rest, this.#sum !== undefined)));
+  async finish(rest: ColumnarHistory): Promise<CheckResult> {
+    const judged = buildVerdict(...(await this.#checkPart(rest, this.#sum !== undefined)));
     const verdict = { ...judged, checkMs: this.#ms, workers: this.#workers };
     const { header, headed, nemesis, split } = rest;
-    const answer = { verdict, notes: this.#notes(rest) };
-    if (verdict.valid !== false) return { ...answer, shown: { header, events: [], nemesis } };
+    const result = { verdict, notes: this.#notes(rest) };
+    if (verdict.valid !== false) return { ...result, shown: { header, events: [], nemesis } };
     const { explainSuspects } = await import('./explain-suspects.ts');
     const read = { header, headed, nemesis, split, n: rest.reordered ? 0 : verdict.operations };
-    const ask = {
-      ...(isOnTexts(rest, this.#job.model) && { model: 'append-kv' }),
-      ...this.#ask(rest),
+    const checkRequest = {
+      ...(isStringKv(rest, this.#job.model) && { model: 'append-kv' }),
+      ...this.#buildRequest(rest),
     };
-    const explained = await explainSuspects(this.#job, read, verdict, ask);
-    return { ...answer, ...explained };
+    const explained = await explainSuspects(this.#job, read, verdict, checkRequest);
+    return { ...result, ...explained };
   }
 
-  #notes(history: PackedHistory): string[] {
+  #notes(history: ColumnarHistory): string[] {
     const { path, model, request } = this.#job;
-    const { header, notes, split, nils, foreign, textsOnly, numbersAsText } = history;
-    const chosenNil = foreign && request.nilRead === undefined && !isOnTexts(history, model);
+    const {
+      header,
+      notes,
+      split,
+      nils,
+      external: foreign,
+      stringsOnly: textsOnly,
+      numbersAsText,
+    } = history;
+    const chosenNil = foreign && request.nilRead === undefined && !isStringKv(history, model);
     return [
       ...notes.map((note) => `${basename(path)}: ${note}`),
       ...(numbersAsText > 0 && !textsOnly ? [numbersNote(numbersAsText)] : []),
-      ...nameNotes(history, model),
-      ...readingNotes(split, this.#ask(history).nilRead, nils, chosenNil),
-      ...((model ?? header.model) === undefined ? [modelNote(modelOf(history))] : []),
-      ...(this.#left > 0
-        ? [`skipped ${plural(this.#left, 'key')} because too many anomalies had already been found`]
+      ...renameNotes(history, model),
+      ...interpretationNotes(split, this.#buildRequest(history).nilRead, nils, chosenNil),
+      ...((model ?? header.model) === undefined ? [modelNote(inferRegisterModel(history))] : []),
+      ...(this.#skippedKeys > 0
+        ? [
+            `skipped ${plural(this.#skippedKeys, 'key')} because too many anomalies had already been found`,
+          ]
         : []),
     ];
   }
 
-  /** Returns the arguments of `verdictOf` for all parts so far. */
-  async #judge(history: PackedHistory, partial: boolean): Promise<[KeySum, Told]> {
-    if (history.answersElsewhere) decline('the responses are in a separate field');
+  /** Returns the arguments of `buildVerdict` for all parts so far. */
+  async #checkPart(
+    history: ColumnarHistory,
+    partial: boolean,
+  ): Promise<[KeySummary, VerdictContext]> {
+    if (history.resultsElsewhere) decline('the responses are in a separate field');
     const began = performance.now();
     const judged = this.#sum?.keys ?? 0;
     const onProgress = ({ done, of, ...progress }: CheckProgress): void =>
@@ -95,26 +120,31 @@ export class RegisterCheck implements Parts {
         done: judged + done,
         of: Math.max(of, history.allKeys ?? 0),
       });
-    const ask = { ...this.#ask(history), onProgress, last: true, partial };
-    const check = packedCheck(asRegisters(history, this.#job.model), ask);
-    this.#workers = Math.max(this.#workers, await judgeKeys(check, this.#helpers));
+    const checkRequest = { ...this.#buildRequest(history), onProgress, last: true, partial };
+    const check = prepareColumnarCheck(asRegisters(history, this.#job.model), checkRequest);
+    this.#workers = Math.max(this.#workers, await checkKeysInParallel(check, this.#helpers));
     const sum = check.sum();
-    this.#sum = this.#sum === undefined ? sum : sumOf(this.#sum, sum);
+    this.#sum = this.#sum === undefined ? sum : mergeSummaries(this.#sum, sum);
     this.#ms += performance.now() - began;
     onProgress({ done: sum.keys, of: sum.keys });
-    return [this.#sum, check.told];
+    return [this.#sum, check.context];
   }
 
-  #ask(history: PackedHistory) {
+  #buildRequest(history: ColumnarHistory) {
     const { request, model, verdictOnly = false } = this.#job;
-    const onTexts = isOnTexts(history, model);
-    const nilRead = onTexts
+    const stringKv = isStringKv(history, model);
+    const nilRead = stringKv
       ? 'unset'
-      : (request.nilRead ?? nilReadIn(history.header) ?? history.nilRead);
-    const ask = { ...request, ...(model !== undefined && { model }), nilRead, verdictOnly };
+      : (request.nilRead ?? headerNilRead(history.header) ?? history.nilRead);
+    const checkRequest = {
+      ...request,
+      ...(model !== undefined && { model }),
+      nilRead,
+      verdictOnly,
+    };
     const { initial } = request;
-    if (history.headed || typeof initial !== 'string') return ask;
-    return { ...ask, initial: onTexts && initial === '' ? null : inUsualForm(initial) };
+    if (history.headed || typeof initial !== 'string') return checkRequest;
+    return { ...checkRequest, initial: stringKv && initial === '' ? null : canonicalize(initial) };
   }
 }
 

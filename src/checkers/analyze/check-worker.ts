@@ -5,25 +5,25 @@
 import { parentPort } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
 import type { CheckProgress } from '../linearizable.ts';
-import type { CheckAnswer, CheckTask } from './check-in-worker.ts';
+import type { WorkerMessage, CheckTask } from './check-in-worker.ts';
 import type { CheckJob } from './checked.ts';
 import { checkJob } from './check-job.ts';
-import type { Helpers, TeamNews } from './key-team.ts';
+import type { Helpers, HelperMessage } from './key-team.ts';
 
 const PROGRESS_MS = 100;
 
-const post = (answer: CheckAnswer): void => parentPort?.postMessage(answer);
+const post = (message: WorkerMessage): void => parentPort?.postMessage(message);
 /** The current handler for messages from helper threads. */
-let hear: (news: TeamNews) => void = () => {};
+let onHelperMessage: (news: HelperMessage) => void = () => {};
 parentPort?.on('message', (task: CheckTask) => {
-  if (task.type === 'news') hear(task.news);
-  else void answerTo(task.job, helpersOf(task.helpers));
+  if (task.type === 'news') onHelperMessage(task.news);
+  else void runJob(task.job, createHelpers(task.helpers));
 });
 
 /** Any error other than a `UserError` terminates the worker. */
-async function answerTo(job: CheckJob, helpers: Helpers): Promise<void> {
+async function runJob(job: CheckJob, helpers: Helpers): Promise<void> {
   try {
-    post({ type: 'checked', ...(await checkJob(job, reporter(), helpers)) });
+    post({ type: 'checked', ...(await checkJob(job, createReporter(), helpers)) });
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     post({ type: 'refused', message: error.message, hint: error.hint });
@@ -31,18 +31,18 @@ async function answerTo(job: CheckJob, helpers: Helpers): Promise<void> {
 }
 
 /** Returns a proxy for the helper threads. The parent thread starts and stops them and forwards their messages. */
-function helpersOf(count: number): Helpers {
+function createHelpers(count: number): Helpers {
   return {
     count,
-    start(share, wanted, onNews) {
-      hear = onNews;
-      post({ type: 'help', share, count: wanted });
+    start(share, requested, onNews) {
+      onHelperMessage = onNews;
+      post({ type: 'help', share, count: requested });
     },
   };
 }
 
 /** Throttles progress reports to ten per second, but reports an anomaly immediately. */
-function reporter(): (progress: CheckProgress) => void {
+function createReporter(): (progress: CheckProgress) => void {
   let last = 0;
   return (progress) => {
     if (progress.found === undefined && performance.now() - last < PROGRESS_MS) return;

@@ -5,7 +5,7 @@ import type { History } from '../../history/event.ts';
 import type { ColumnMap } from '../../history/formats/fields.ts';
 import type { Independent } from '../../history/independent.ts';
 import type { Initials } from '../../history/initial-writes.ts';
-import type { TimedOut } from '../../history/timed-out.ts';
+import type { TimeoutPolicy } from '../../history/timed-out.ts';
 
 export interface CheckJob {
   readonly path: string;
@@ -28,7 +28,7 @@ export interface CheckJob {
   /** The initial values of individual keys. */
   readonly initials?: Initials | undefined;
   /** How to interpret an operation that failed with a timeout. By default, it counts as failed. */
-  readonly timedOut?: TimedOut | undefined;
+  readonly timedOut?: TimeoutPolicy | undefined;
   /**
    * The name of a built-in model or the path of a custom one. Defaults to the model in the history's header, or else is
    * inferred from the operations.
@@ -36,7 +36,7 @@ export interface CheckJob {
   readonly model?: string | undefined;
 }
 
-export interface Checked {
+export interface CheckResult {
   readonly verdict: Verdict;
   /** Notes on how the file was read and how the model was chosen. */
   readonly notes: readonly string[];

@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { randomEvents, registerFamily } from '../random-history.case.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { writtenHistory } from '../../history/formats/write-history.ts';
+import { serializeHistory } from '../../history/formats/write-history.ts';
 import { checkEvents } from './check-events.ts';
 import { checkJob } from './check-job.ts';
 
@@ -14,7 +14,7 @@ const dir = mkdtempSync(join(tmpdir(), 'hermes-explain-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 /** Generates a history in which the operations on different keys are interleaved. */
-function eventsOf(seed: string, keys: number): HistoryEvent[] {
+function generateEvents(seed: string, keys: number): HistoryEvent[] {
   const r = random(seed);
   const waiting = Array.from({ length: keys }, (_, key) =>
     randomEvents(r, registerFamily(key % 2 === 0 ? 0 : 3)).map((event) => ({
@@ -36,9 +36,9 @@ test.each(['jsonl', 'edn'] as const)('%s', async (format) => {
   const seen = { invalid: 0, several: 0, packed: 0 };
   for (let i = 0; i < 150; i++) {
     const header = { hermes: 1 as const, initial: null, model: 'cas-register' };
-    const history = { header, events: eventsOf(`explain/${i}`, 1 + (i % 4)), nemesis: [] };
+    const history = { header, events: generateEvents(`explain/${i}`, 1 + (i % 4)), nemesis: [] };
     const path = join(dir, `history.${format}`);
-    writeFileSync(path, [...writtenHistory(history, format)].join(''));
+    writeFileSync(path, [...serializeHistory(history, format)].join(''));
     const job = { path, request: {} };
     const [fast, slow] = [await checkJob(job), await checkEvents(job, () => {})];
     if (slow.verdict.valid !== false || fast.verdict.valid !== false) {

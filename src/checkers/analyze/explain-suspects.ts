@@ -6,17 +6,17 @@
 import { type CheckRequest, checkHistory } from '../check.ts';
 import type { Anomaly, Invalid } from '../verdict.ts';
 import type { History } from '../../history/event.ts';
-import { showsLists, withKnownNames } from '../../history/normalize/known-names.ts';
+import { readsReturnLists, withKnownNames } from '../../history/normalize/known-names.ts';
 import { splitKeys, withoutVersions } from '../../history/independent.ts';
-import { withoutAbsenceWords } from '../../history/normalize/not-found.ts';
-import type { PackedHistory } from '../../history/columnar/packed-history.ts';
+import { withoutNilPlaceholders } from '../../history/normalize/not-found.ts';
+import type { ColumnarHistory } from '../../history/columnar/packed-history.ts';
 import { readOperations } from '../../history/read-operations.ts';
-import { asIn, hasOtherForm, inOneForm } from '../../history/normalize/same-text.ts';
+import { converterFor, hasOtherForm, unifyForms } from '../../history/normalize/same-text.ts';
 import { evidenceOf } from './verdict-document.ts';
-import { isOfRegister } from './as-registers.ts';
+import { isRegisterOperation } from './as-registers.ts';
 import type { CheckJob } from './checked.ts';
-import { explainable } from './explainable.ts';
-import { withStates } from './possible-states.ts';
+import { selectExplainable } from './explainable.ts';
+import { addPossibleStates } from './possible-states.ts';
 import { decline } from '../decline.ts';
 
 /**
@@ -25,45 +25,50 @@ import { decline } from '../decline.ts';
  */
 export async function explainSuspects(
   { path, map, timedOut }: Pick<CheckJob, 'path' | 'map' | 'timedOut'>,
-  packed: Pick<PackedHistory, 'header' | 'headed' | 'nemesis' | 'split' | 'n'>,
+  columnar: Pick<ColumnarHistory, 'header' | 'headed' | 'nemesis' | 'split' | 'n'>,
   verdict: Invalid,
   request: CheckRequest,
 ): Promise<{ readonly verdict: Invalid; readonly shown: History }> {
-  const { header, headed, nemesis } = packed;
-  const suspects = explainable(verdict.anomalies);
+  const { header, headed, nemesis } = columnar;
+  const suspects = selectExplainable(verdict.anomalies);
   const named = suspects.map(({ operations, optional = [] }) => [operations, optional]);
-  const events = await readOperations(path, new Set(named.flat(2)), packed.n, { map, timedOut });
+  const events = await readOperations(path, new Set(named.flat(2)), columnar.n, { map, timedOut });
   const read = { header, events, nemesis };
-  const keyed = splitKeys(read, packed.split ? 'yes' : 'no').history;
-  const history = headed ? keyed : asJudged(keyed, request);
+  const keyed = splitKeys(read, columnar.split ? 'yes' : 'no').history;
+  const history = headed ? keyed : normalizeLikeColumnar(keyed, request);
   const { initial } = request;
-  const ask =
-    headed || initial === undefined ? request : { ...request, initial: asIn(history)(initial) };
-  if (showsLists(history.events) || withoutVersions(history) !== undefined)
+  const checkRequest =
+    headed || initial === undefined
+      ? request
+      : { ...request, initial: converterFor(history)(initial) };
+  if (readsReturnLists(history.events) || withoutVersions(history) !== undefined)
     decline('the values may be lists or carry versions');
-  const judged = checkHistory(history, { ...ask, checkers: ['linearizable'] });
-  const again = withStates(judged, history, ask);
-  const explained = Map.groupBy(again.valid === false ? again.anomalies : [], ({ key }) => key);
-  const whyOf = ({ key }: Anomaly): Anomaly | undefined => explained.get(key)?.[0];
-  if (suspects.some((a) => a.detail?.['whole'] === true && whyOf(a) === undefined))
+  const rechecked = checkHistory(history, { ...checkRequest, checkers: ['linearizable'] });
+  const annotated = addPossibleStates(rechecked, history, checkRequest);
+  const explained = Map.groupBy(
+    annotated.valid === false ? annotated.anomalies : [],
+    ({ key }) => key,
+  );
+  const findExplanation = ({ key }: Anomaly): Anomaly | undefined => explained.get(key)?.[0];
+  if (suspects.some((a) => a.detail?.['whole'] === true && findExplanation(a) === undefined))
     decline('a second check did not confirm an anomaly');
   const anomalies = verdict.anomalies.map((anomaly) => {
-    const found = whyOf(anomaly);
+    const found = findExplanation(anomaly);
     if (found === undefined) return { ...anomaly, optional: [] };
     return { ...found, detail: { ...found.detail, of: anomaly.detail?.['of'] } };
   });
   const shown = { ...history, events: evidenceOf(anomalies, history.events) };
   if (shown.events.some(({ value }) => hasOtherForm(value)))
     decline('a string may also occur in another Unicode normalization form');
-  if (!headed && withoutAbsenceWords(history) !== undefined)
+  if (!headed && withoutNilPlaceholders(history) !== undefined)
     decline('a placeholder string may stand for nil');
   return { verdict: { ...verdict, anomalies }, shown };
 }
 
 /** Normalizes the values and operation names of external events in the same way as the columnar reader. */
-function asJudged(given: History, { model }: CheckRequest): History {
-  const { history } = inOneForm(given, false);
+function normalizeLikeColumnar(source: History, { model }: CheckRequest): History {
+  const { history } = unifyForms(source, false);
   return model === 'append-kv'
     ? history
-    : (withKnownNames(history, isOfRegister)?.history ?? history);
+    : (withKnownNames(history, isRegisterOperation)?.history ?? history);
 }

@@ -2,32 +2,32 @@
 import { extname } from 'node:path';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import type { CheckProgress } from '../linearizable.ts';
-import { type KeyShare, progressOf } from './key-share.ts';
-import type { TeamNews } from './key-team.ts';
+import { type KeyQueue, readProgress } from './key-share.ts';
+import type { HelperMessage } from './key-team.ts';
 import type { KeyWork } from './key-worker.ts';
 
 export class KeyHelpers {
-  readonly #share: KeyShare;
+  readonly #share: KeyQueue;
   readonly #workers: readonly Worker[];
 
   /** Starts `count` threads on the keys in `share` and passes their messages to `onMessage`. */
   constructor(
-    { share, count }: { readonly share: KeyShare; readonly count: number },
+    { share, count }: { readonly share: KeyQueue; readonly count: number },
     memoryMb: number | undefined,
-    onNews: (news: TeamNews) => void,
+    onMessage: (news: HelperMessage) => void,
   ) {
     const entry = new URL(`./key-worker${extname(import.meta.url)}`, import.meta.url);
     this.#share = share;
     this.#workers = Array.from({ length: count }, (_, i) => {
       const worker = new Worker(entry, withHeap(memoryMb));
       const thread = i + 1;
-      worker.on('message', onNews);
+      worker.on('message', onMessage);
       worker.once('error', (error: NodeJS.ErrnoException) => {
         worker.removeAllListeners();
-        onNews(lossOf(thread, error));
+        onMessage(toFailureMessage(thread, error));
       });
       worker.once('exit', (code) =>
-        onNews(lossOf(thread, new Error(`it exited with code ${code}`))),
+        onMessage(toFailureMessage(thread, new Error(`it exited with code ${code}`))),
       );
       worker.postMessage({ share, thread } satisfies KeyWork);
       return worker;
@@ -40,7 +40,7 @@ export class KeyHelpers {
 
   /** Returns the combined progress of all threads, including the worker. */
   progress(): CheckProgress {
-    return progressOf(this.#share);
+    return readProgress(this.#share);
   }
 
   async end(): Promise<void> {
@@ -54,7 +54,7 @@ export function withHeap(memoryMb: number | undefined): WorkerOptions {
   return memoryMb === undefined ? {} : { resourceLimits: { maxOldGenerationSizeMb: memoryMb } };
 }
 
-function lossOf(thread: number, error: NodeJS.ErrnoException): TeamNews {
+function toFailureMessage(thread: number, error: NodeJS.ErrnoException): HelperMessage {
   if (error.code === 'ERR_WORKER_OUT_OF_MEMORY')
     return { type: 'lost', thread, reason: 'memory', why: 'the search ran out of memory.' };
   const why = `the search thread crashed: ${error.message}.`;

@@ -9,20 +9,26 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Shape, writeHistory } from '../../../bench/check-histories.ts';
 import { type Random, random } from '../../base/random.ts';
 import { callsByKey } from '../calls.ts';
-import { checkPacked, packedCheck } from '../check-packed.ts';
-import { isUnfit, registerColumns } from '../columns.ts';
+import { checkColumnar, prepareColumnarCheck } from '../check-packed.ts';
+import { isInapplicable, registerColumns } from '../columns.ts';
 import { randomEvents, registerFamily } from '../random-history.case.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { packText } from '../../history/columnar/pack-text.case.ts';
-import type { PackedHistory } from '../../history/columnar/packed-history.ts';
+import { textToColumns } from '../../history/columnar/pack-text.case.ts';
+import type { ColumnarHistory } from '../../history/columnar/packed-history.ts';
 import { checkFile } from './check-in-worker.ts';
 import { KeyHelpers } from './key-helpers.ts';
-import { judgeShared } from './judge-shared.ts';
-import { type KeyShare, leaveWord, placeOf, progressOf, takeBatch } from './key-share.ts';
-import { type Helpers, type TeamNews, judgeKeys } from './key-team.ts';
+import { checkSharedKey } from './judge-shared.ts';
+import {
+  type KeyQueue,
+  publishPosition,
+  readPosition,
+  readProgress,
+  takeBatch,
+} from './key-share.ts';
+import { type Helpers, type HelperMessage, checkKeysInParallel } from './key-team.ts';
 
 /** Generates a history whose keys are used sequentially. Unless `sound` is set, the last ones may be invalid. */
-function packed(seed: string, keys: number, sound = true): PackedHistory {
+function columnarHistory(seed: string, keys: number, sound = true): ColumnarHistory {
   const r = random(seed);
   const events: HistoryEvent[] = [];
   for (let key = 0; key < keys; key++)
@@ -35,7 +41,7 @@ function packed(seed: string, keys: number, sound = true): PackedHistory {
         time: events.length,
       });
   const lines = [{ hermes: 1, initial: null }, ...events].map((line) => JSON.stringify(line));
-  const history = packText(`${lines.join('\n')}\n`);
+  const history = textToColumns(`${lines.join('\n')}\n`);
   if (history === undefined) throw new Error('the columnar reader declined');
   return history;
 }
@@ -45,28 +51,28 @@ function keyEvents(r: Random, sound: boolean): HistoryEvent[] {
   for (;;) {
     const events = randomEvents(r, registerFamily(3), { operationsMax: 12, sound });
     const [key] = callsByKey(events);
-    if (key !== undefined && !isUnfit(registerColumns(key.calls, null))) return events;
+    if (key !== undefined && !isInapplicable(registerColumns(key.calls, null))) return events;
   }
 }
 
 /** Simulates helpers in the current thread. They take batches in turn with the requesting thread. */
-function helpersHere(
+function inlineHelpers(
   count: number,
-  spoil?: (share: KeyShare, thread: number) => TeamNews,
+  spoil?: (share: KeyQueue, thread: number) => HelperMessage,
 ): Helpers {
   return {
     count,
     start(share, threads, onNews) {
       for (let thread = 1; thread <= threads; thread++)
         setImmediate(() => {
-          const spoiled = spoil?.(share, thread);
-          const tasks = spoiled === undefined ? takeBatch(share) : [];
+          const failing = spoil?.(share, thread);
+          const tasks = failing === undefined ? takeBatch(share) : [];
           const outcomes = tasks.map((task) => ({
             task,
-            outcome: judgeShared(share, task, thread),
+            outcome: checkSharedKey(share, task, thread),
           }));
           onNews({ type: 'outcomes', outcomes });
-          onNews(spoiled ?? { type: 'idle', thread });
+          onNews(failing ?? { type: 'idle', thread });
         });
     },
   };
@@ -75,12 +81,12 @@ function helpersHere(
 test('gives the same verdict and explanation with several threads as with one', async () => {
   const seen = { valid: 0, invalid: 0, shared: 0 };
   for (let i = 0; i < 300; i++) {
-    const history = packed(`team/${i}`, 2 + (i % 7), i % 2 === 0);
-    const alone = checkPacked(history, {});
-    const check = packedCheck(history, {});
+    const history = columnarHistory(`team/${i}`, 2 + (i % 7), i % 2 === 0);
+    const alone = checkColumnar(history, {});
+    const check = prepareColumnarCheck(history, {});
     if (check === undefined) throw new Error('not for columns');
     // The loop is sequential because one history's searches must finish before the next history starts.
-    const threads = await judgeKeys(check, helpersHere(3), 0);
+    const threads = await checkKeysInParallel(check, inlineHelpers(3), 0);
     expect(check.verdict()).toEqual(alone);
     if (threads > 1) seen.shared++;
     if (alone?.valid === true) seen.valid++;
@@ -92,7 +98,7 @@ test('gives the same verdict and explanation with several threads as with one', 
 });
 
 describe('a crashed helper thread', () => {
-  const lost = (thread: number): TeamNews => ({
+  const lost = (thread: number): HelperMessage => ({
     type: 'lost',
     thread,
     reason: 'memory',
@@ -101,32 +107,32 @@ describe('a crashed helper thread', () => {
 
   test('has no effect if it had not started a key', async () => {
     for (let i = 0; i < 40; i++) {
-      const history = packed(`lost/${i}`, 6);
-      const check = packedCheck(history, {});
-      const helpers = helpersHere(2, (_, thread) => lost(thread));
-      if (check !== undefined) await judgeKeys(check, helpers, 0);
-      expect(check?.verdict()).toEqual(checkPacked(history, {}));
+      const history = columnarHistory(`lost/${i}`, 6);
+      const check = prepareColumnarCheck(history, {});
+      const helpers = inlineHelpers(2, (_, thread) => lost(thread));
+      if (check !== undefined) await checkKeysInParallel(check, helpers, 0);
+      expect(check?.verdict()).toEqual(checkColumnar(history, {}));
     }
   });
 
   test('leaves its current key unknown and reports its position', async () => {
     let unknown = 0;
     for (let i = 0; i < 200; i++) {
-      const history = packed(`midst/${i}`, 6);
-      const check = packedCheck(history, {});
+      const history = columnarHistory(`midst/${i}`, 6);
+      const check = prepareColumnarCheck(history, {});
       if (check === undefined) continue;
       const names: unknown[] = [];
-      const helpers = helpersHere(1, (share, thread) => {
+      const helpers = inlineHelpers(1, (share, thread) => {
         const [task] = takeBatch(share);
         if (task === undefined) return { type: 'idle', thread };
         const row = share.row[task === 0 ? 0 : (share.ends[task - 1] as number)] as number;
-        leaveWord(share, thread, task, { at: row, width: 7 });
-        expect(placeOf(share, thread)).toEqual({ task, reached: { at: row, width: 7 } });
-        expect(progressOf(share)).toMatchObject({ key: share.keys[task], width: 7 });
+        publishPosition(share, thread, task, { at: row, width: 7 });
+        expect(readPosition(share, thread)).toEqual({ task, reached: { at: row, width: 7 } });
+        expect(readProgress(share)).toMatchObject({ key: share.keys[task], width: 7 });
         names.push(share.keys[task], check.event[row]);
         return lost(thread);
       });
-      await judgeKeys(check, helpers, 0);
+      await checkKeysInParallel(check, helpers, 0);
       const verdict = check.verdict();
       if (verdict?.valid !== 'unknown') continue;
       unknown++;
@@ -211,25 +217,25 @@ describe('real worker threads', () => {
   });
 
   test('lose only their current key when they crash, and the others finish the rest', async () => {
-    const history = packed('breaks', 6);
-    const check = packedCheck(history, { algorithm: 'frontier' });
+    const history = columnarHistory('breaks', 6);
+    const check = prepareColumnarCheck(history, { algorithm: 'frontier' });
     if (check === undefined) throw new Error('not for columns');
-    const news: TeamNews[] = [];
+    const messages: HelperMessage[] = [];
     let helpers: KeyHelpers | undefined;
     const start: Helpers['start'] = (share, count, onNews) => {
       // Give the helper malformed data so that it crashes.
-      const broken = { ...share, f: null } as unknown as KeyShare;
-      const hear = (each: TeamNews): void => {
-        news.push(each);
+      const broken = { ...share, f: null } as unknown as KeyQueue;
+      const onMessage = (each: HelperMessage): void => {
+        messages.push(each);
         onNews(each);
       };
-      helpers = new KeyHelpers({ share: broken, count }, undefined, hear);
+      helpers = new KeyHelpers({ share: broken, count }, undefined, onMessage);
       // Delay the requesting thread so that work remains for the helper.
       for (let i = 0; i < 1000 && share.places[3] === 0; i++) Atomics.wait(share.places, 3, 0, 10);
     };
-    await judgeKeys(check, { count: 1, start }, 0);
+    await checkKeysInParallel(check, { count: 1, start }, 0);
     await helpers?.end();
-    expect(news).toEqual([
+    expect(messages).toEqual([
       { type: 'lost', thread: 1, reason: 'crashed-check', why: expect.any(String) },
     ]);
     expect(check.verdict()).toMatchObject({

@@ -3,18 +3,18 @@
  * starts alone, and shares the remaining keys once both the elapsed and the estimated remaining time exceed a
  * threshold. Keys are checked independently, so the verdict does not depend on the number of threads.
  */
-import { capital } from '../../base/figures.ts';
+import { capitalize } from '../../base/figures.ts';
 import { setImmediate } from 'node:timers/promises';
-import type { PackedCheck } from '../check-packed.ts';
+import type { ColumnarCheck } from '../check-packed.ts';
 import type { KeyOutcome } from '../judge-columns.ts';
 import { DEFAULT_BYTES } from '../linearizability/wgl.ts';
-import type { PackedKey } from '../packed-columns.ts';
+import type { ColumnarKey } from '../packed-columns.ts';
 import { keyName } from '../undecided.ts';
-import { judgeShared } from './judge-shared.ts';
-import { type KeyShare, leaveWord, placeOf, shareKeys, takeBatch } from './key-share.ts';
+import { checkSharedKey } from './judge-shared.ts';
+import { type KeyQueue, publishPosition, readPosition, shareKeys, takeBatch } from './key-share.ts';
 
 /** A message from a helper thread. */
-export type TeamNews =
+export type HelperMessage =
   | {
       readonly type: 'outcomes';
       readonly outcomes: readonly { readonly task: number; readonly outcome: KeyOutcome }[];
@@ -33,86 +33,91 @@ export interface Helpers {
   /** The maximum number of threads that can be started. */
   readonly count: number;
   /** Starts `count` threads, numbered from 1. The last message from each is `idle` or `lost`. */
-  start(share: KeyShare, count: number, onNews: (news: TeamNews) => void): void;
+  start(share: KeyQueue, count: number, onMessage: (message: HelperMessage) => void): void;
 }
 
 /**
  * Keys are shared once the elapsed and the estimated remaining time both exceed this many milliseconds. Starting a
  * thread takes about 50 ms.
  */
-const WORTH_MS = 100;
+const SHARE_THRESHOLD_MS = 100;
 
 /** Checks all keys, using zones where they apply and a search otherwise. Returns the number of threads used. */
-export async function judgeKeys(
-  check: PackedCheck,
+export async function checkKeysInParallel(
+  check: ColumnarCheck,
   helpers?: Helpers,
-  worthMs = WORTH_MS,
+  thresholdMs = SHARE_THRESHOLD_MS,
 ): Promise<number> {
-  const size = (key: number): number => (check.keys[key] as PackedKey).columns.n;
-  const keys = check.searches().sort((x, y) => size(y) - size(x));
+  const size = (key: number): number => (check.keys[key] as ColumnarKey).columns.n;
+  const keys = check.checkZonesFirst().sort((x, y) => size(y) - size(x));
   if (helpers !== undefined && helpers.count > 0)
-    return new KeyTeam(check, keys, helpers, worthMs).judge();
-  for (const key of keys) check.take(key, check.search(key));
+    return new ParallelKeyCheck(check, keys, helpers, thresholdMs).run();
+  for (const key of keys) check.record(key, check.search(key));
   return 1;
 }
 
-class KeyTeam {
-  readonly #check: PackedCheck;
+class ParallelKeyCheck {
+  readonly #check: ColumnarCheck;
   /** The keys in descending order of size. Task 0 is the first key that was shared. */
   readonly #keys: readonly number[];
   readonly #helpers: Helpers;
-  readonly #worthMs: number;
+  readonly #thresholdMs: number;
   readonly #began = performance.now();
   /**
    * The number of keys started before sharing, followed by the operation counts of the started and the remaining keys.
    */
-  #begun = 0;
-  #behind = 0;
-  #before: number;
-  #share: KeyShare | undefined;
+  #startedKeys = 0;
+  #startedOperations = 0;
+  #remainingOperations: number;
+  #share: KeyQueue | undefined;
   readonly #missing = new Set<number>();
   readonly #working = new Set<number>();
   readonly #allIdle = Promise.withResolvers<void>();
 
-  constructor(check: PackedCheck, keys: readonly number[], helpers: Helpers, worthMs: number) {
-    this.#worthMs = worthMs;
+  constructor(
+    check: ColumnarCheck,
+    keys: readonly number[],
+    helpers: Helpers,
+    thresholdMs: number,
+  ) {
+    this.#thresholdMs = thresholdMs;
     this.#check = check;
     this.#keys = keys;
     this.#helpers = helpers;
-    this.#before = keys.reduce((sum, key) => sum + this.#key(key).columns.n, 0);
+    this.#remainingOperations = keys.reduce((sum, key) => sum + this.#key(key).columns.n, 0);
   }
 
-  async judge(): Promise<number> {
-    while (this.#share === undefined && this.#begun < this.#keys.length) {
-      const key = this.#keys[this.#begun++] as number;
+  async run(): Promise<number> {
+    while (this.#share === undefined && this.#startedKeys < this.#keys.length) {
+      const key = this.#keys[this.#startedKeys++] as number;
       const { n } = this.#key(key).columns;
-      this.#behind += n;
-      this.#before -= n;
-      this.#check.take(
+      this.#startedOperations += n;
+      this.#remainingOperations -= n;
+      this.#check.record(
         key,
         this.#check.search(key, () => this.#shareRest()),
       );
       this.#shareRest();
     }
-    return this.#share === undefined ? 1 : this.#judgeShared(this.#share);
+    return this.#share === undefined ? 1 : this.#checkShared(this.#share);
   }
 
   /** Shares the remaining keys if that is worthwhile. */
   #shareRest(): void {
     const took = performance.now() - this.#began;
-    const left = (took / this.#behind) * this.#before;
-    const rest = this.#keys.slice(this.#begun);
+    const left = (took / this.#startedOperations) * this.#remainingOperations;
+    const rest = this.#keys.slice(this.#startedKeys);
     if (this.#share !== undefined || rest.length === 0) return;
-    if (Math.min(took, left) < this.#worthMs) return;
+    if (Math.min(took, left) < this.#thresholdMs) return;
     const count = Math.min(this.#helpers.count, rest.length);
-    const ask = this.#check.asks(rest[0] as number);
-    const bytes = (ask.limits.bytes ?? DEFAULT_BYTES) / (count + 1);
+    const options = this.#check.optionsFor(rest[0] as number);
+    const bytes = (options.limits.bytes ?? DEFAULT_BYTES) / (count + 1);
     const share = shareKeys(
-      rest.map((key) => ({ ...this.#key(key), plant: this.#check.asks(key).plant })),
+      rest.map((key) => ({ ...this.#key(key), plant: this.#check.optionsFor(key).plant })),
       this.#check.event,
       count + 1,
       {
-        ask: { ...ask, limits: { ...ask.limits, bytes } },
+        ask: { ...options, limits: { ...options.limits, bytes } },
         of: this.#check.keys.length,
         done: this.#check.keys.length - rest.length,
       },
@@ -120,13 +125,13 @@ class KeyTeam {
     this.#share = share;
     for (const task of rest.keys()) this.#missing.add(task);
     for (let thread = 1; thread <= count; thread++) this.#working.add(thread);
-    this.#helpers.start(share, count, (news) => this.#hear(share, news));
+    this.#helpers.start(share, count, (message) => this.#onMessage(share, message));
   }
 
-  async #judgeShared(share: KeyShare): Promise<number> {
+  async #checkShared(share: KeyQueue): Promise<number> {
     const threads = 1 + this.#working.size;
     for (let tasks = takeBatch(share); tasks.length > 0; tasks = takeBatch(share)) {
-      for (const task of tasks) this.#take(share, task, judgeShared(share, task, 0));
+      for (const task of tasks) this.#record(share, task, checkSharedKey(share, task, 0));
       // Yield so that messages from the other threads are delivered.
       await setImmediate();
     }
@@ -134,49 +139,49 @@ class KeyTeam {
     // Retry the keys that a crashed thread had claimed but not started, and those that ran out of memory while the
     // limit was divided among threads.
     for (const task of this.#missing) {
-      const key = this.#keyOf(task);
-      this.#check.take(key, this.#check.search(key));
+      const key = this.#keyForTask(task);
+      this.#check.record(key, this.#check.search(key));
     }
     return threads;
   }
 
-  #hear(share: KeyShare, news: TeamNews): void {
-    if (news.type === 'outcomes') {
-      for (const { task, outcome } of news.outcomes) this.#take(share, task, outcome);
+  #onMessage(share: KeyQueue, message: HelperMessage): void {
+    if (message.type === 'outcomes') {
+      for (const { task, outcome } of message.outcomes) this.#record(share, task, outcome);
       return;
     }
-    if (news.type === 'lost') this.#lose(share, news);
-    this.#working.delete(news.thread);
+    if (message.type === 'lost') this.#onThreadLost(share, message);
+    this.#working.delete(message.thread);
     if (this.#working.size === 0) this.#allIdle.resolve();
   }
 
-  #take(share: KeyShare, task: number, outcome: KeyOutcome): void {
+  #record(share: KeyQueue, task: number, outcome: KeyOutcome): void {
     if (outcome.short === true) return;
     this.#missing.delete(task);
-    this.#check.take(this.#keyOf(task), outcome);
-    if (outcome.answer.type === 'invalid') share.plant.fill(0);
+    this.#check.record(this.#keyForTask(task), outcome);
+    if (outcome.result.type === 'invalid') share.plant.fill(0);
   }
 
   /** Records the key that a crashed thread was checking as unknown, without retrying it. */
-  #lose(share: KeyShare, lost: Extract<TeamNews, { readonly type: 'lost' }>): void {
-    const place = placeOf(share, lost.thread);
-    if (place === undefined) return;
-    const { task, reached } = place;
-    const { key } = this.#key(this.#keyOf(task));
-    const why = `${capital(keyName(key))}: ${lost.why}`;
+  #onThreadLost(share: KeyQueue, lost: Extract<HelperMessage, { readonly type: 'lost' }>): void {
+    const position = readPosition(share, lost.thread);
+    if (position === undefined) return;
+    const { task, reached } = position;
+    const { key } = this.#key(this.#keyForTask(task));
+    const why = `${capitalize(keyName(key))}: ${lost.why}`;
     const { reason } = lost;
-    leaveWord(share, lost.thread);
-    this.#take(share, task, {
+    publishPosition(share, lost.thread);
+    this.#record(share, task, {
       by: 'frontier',
-      answer: { type: 'lost', reason, why, ...(reached && { at: reached }) },
+      result: { type: 'lost', reason, why, ...(reached && { at: reached }) },
     });
   }
 
-  #keyOf(task: number): number {
-    return this.#keys[this.#begun + task] as number;
+  #keyForTask(task: number): number {
+    return this.#keys[this.#startedKeys + task] as number;
   }
 
-  #key(key: number): PackedKey {
-    return this.#check.keys[key] as PackedKey;
+  #key(key: number): ColumnarKey {
+    return this.#check.keys[key] as ColumnarKey;
   }
 }

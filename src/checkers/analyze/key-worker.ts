@@ -2,21 +2,21 @@
  * The entry point of a helper thread. It claims batches of keys until none remain, and posts the outcome for each key.
  */
 import { parentPort } from 'node:worker_threads';
-import { judgeShared } from './judge-shared.ts';
-import { type KeyShare, takeBatch } from './key-share.ts';
-import type { TeamNews } from './key-team.ts';
+import { checkSharedKey } from './judge-shared.ts';
+import { type KeyQueue, takeBatch } from './key-share.ts';
+import type { HelperMessage } from './key-team.ts';
 
 /** The message that starts a helper. `thread` is its thread number. */
 export interface KeyWork {
-  readonly share: KeyShare;
+  readonly share: KeyQueue;
   readonly thread: number;
 }
 
-const post = (news: TeamNews): void => parentPort?.postMessage(news);
+const post = (news: HelperMessage): void => parentPort?.postMessage(news);
 
 parentPort?.on('message', ({ share, thread }: KeyWork) => {
   for (let tasks = takeBatch(share); tasks.length > 0; tasks = takeBatch(share)) {
-    const outcomes = tasks.map((task) => ({ task, outcome: judgeShared(share, task, thread) }));
+    const outcomes = tasks.map((task) => ({ task, outcome: checkSharedKey(share, task, thread) }));
     post({ type: 'outcomes', outcomes });
   }
   post({ type: 'idle', thread });

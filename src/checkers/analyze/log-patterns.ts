@@ -1,10 +1,10 @@
 /** Implements `--log-pattern` for node logs. This module performs no I/O. */
 import { UserError } from '../../base/user-error.ts';
-import { type NodeLog, judgeLogs } from '../properties/log-patterns.ts';
+import { type NodeLog, checkLogs } from '../properties/log-patterns.ts';
 import type { Verdict } from '../verdict.ts';
 
 /** Compiles the `--log-pattern` arguments. Throws a `UserError` for an invalid regular expression. */
-export function patternsOf(texts: readonly string[] = [], flag = '--log-pattern'): RegExp[] {
+export function compilePatterns(texts: readonly string[] = [], flag = '--log-pattern'): RegExp[] {
   return texts.map((text) => {
     try {
       return new RegExp(text);
@@ -19,5 +19,5 @@ export function patternsOf(texts: readonly string[] = [], flag = '--log-pattern'
 
 /** Returns the verdict on the node logs, or an empty array if there are no patterns. */
 export function logVerdicts(logs: readonly NodeLog[], patterns: readonly RegExp[]): Verdict[] {
-  return patterns.length === 0 ? [] : [judgeLogs(logs, patterns)];
+  return patterns.length === 0 ? [] : [checkLogs(logs, patterns)];
 }

@@ -3,21 +3,21 @@ import { readFile, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { NodeLog } from '../properties/log-patterns.ts';
 import type { Verdict } from '../verdict.ts';
-import { runFolder } from '../../history/store.ts';
-import { logVerdicts, patternsOf } from './log-patterns.ts';
+import { runDirectory } from '../../history/store.ts';
+import { logVerdicts, compilePatterns } from './log-patterns.ts';
 
 /** Returns the verdict on the logs, or an empty array if there are no patterns. */
-export async function judgeNodeLogs(
+export async function checkNodeLogs(
   history: string,
   texts: readonly string[] | undefined,
 ): Promise<Verdict[]> {
-  const patterns = patternsOf(texts);
+  const patterns = compilePatterns(texts);
   return patterns.length === 0 ? [] : logVerdicts(await readNodeLogs(history), patterns);
 }
 
 /** Reads each `nodes/*.log` file next to the history. There are none outside a run directory. */
 async function readNodeLogs(history: string): Promise<NodeLog[]> {
-  const { nodes } = runFolder(dirname(history));
+  const { nodes } = runDirectory(dirname(history));
   const names = await readdir(nodes).catch(() => []);
   return Promise.all(
     names

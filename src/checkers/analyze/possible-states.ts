@@ -1,7 +1,7 @@
 /** Adds to an anomaly the states that the object could have been in when the offending operation ran. */
-import { callsOf } from '../properties/judge-property.ts';
+import { toCalls } from '../properties/judge-property.ts';
 import type { Anomaly, Verdict } from '../verdict.ts';
-import { type Judgement, walkAnomaly } from '../walk-anomaly.ts';
+import { type CheckSettings, walkAnomaly } from '../walk-anomaly.ts';
 import type { History } from '../../history/event.ts';
 
 /** Computing the states takes too long for histories with more events than this. */
@@ -9,25 +9,29 @@ const EVENTS_MAX = 5000;
 /** Listing more states than this does not help the reader. */
 const STATES_MAX = 4;
 
-export function withStates(verdict: Verdict, history: History, judgement: Judgement): Verdict {
+export function addPossibleStates(
+  verdict: Verdict,
+  history: History,
+  settings: CheckSettings,
+): Verdict {
   if (verdict.valid !== false || history.events.length > EVENTS_MAX) return verdict;
-  const { all } = callsOf(history);
+  const { all } = toCalls(history);
   const isLock = all.every(({ invoke: { f } }) => f === 'acquire' || f === 'release');
   const anomalies = verdict.anomalies.map((anomaly): Anomaly => {
     // The other explanations already name the conflicting operations.
     if (!anomaly.why.includes('but there is no order in which')) return anomaly;
-    const tried = walkAnomaly(anomaly, all, judgement)?.tried ?? [];
+    const tried = walkAnomaly(anomaly, all, settings)?.tried ?? [];
     const states = [...new Set(tried.map(({ state }) => state))];
     return states.length === 0 || states.length > STATES_MAX
       ? anomaly
       : {
           ...anomaly,
-          why: `${anomaly.why} Every linearization up to that point leaves ${shown(states, isLock)}.`,
+          why: `${anomaly.why} Every linearization up to that point leaves ${formatStates(states, isLock)}.`,
         };
   });
   return { ...verdict, anomalies };
 }
 
-function shown(states: readonly string[], isLock: boolean): string {
+function formatStates(states: readonly string[], isLock: boolean): string {
   return isLock ? `the lock ${states[0] === 'true' ? 'held' : 'free'}` : states.join(' or ');
 }

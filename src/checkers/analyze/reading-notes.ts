@@ -6,11 +6,11 @@ import type { Verdict } from '../verdict.ts';
  * Returns notes on the choices made in interpreting the history. `inferred` means that the nil-read mode was inferred
  * from the other reads.
  */
-export function readingNotes(
+export function interpretationNotes(
   split: boolean,
   nilRead: 'any' | 'unset',
   nils: number,
-  chosen = false,
+  inferred = false,
 ): string[] {
   const notes: string[] = [];
   if (split) notes.push('independent: yes (the values are [key value])');
@@ -19,7 +19,7 @@ export function readingNotes(
     notes.push(
       `nil-read: any (${plural(nils, 'read')} of nil ${many ? 'are' : 'is'} ignored); use --nil-read unset to treat nil as an absent key`,
     );
-  if (nilRead === 'unset' && chosen && nils > 0)
+  if (nilRead === 'unset' && inferred && nils > 0)
     notes.push(
       `nil-read: unset (${plural(nils, 'read')} without a result ${many ? 'mean' : 'means'} that the key was absent); use --nil-read any to ignore ${many ? 'them' : 'it'}`,
     );

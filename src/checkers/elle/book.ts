@@ -4,8 +4,8 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
-import { FAIL, OK, READ, type Txns, UNKNOWN, listOf } from '../../history/columnar/txns.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { FAIL, OK, READ, type Txns, UNKNOWN, observedList } from '../../history/columnar/txns.ts';
 
 export type Name = number | string;
 
@@ -17,7 +17,7 @@ export interface Micro {
   readonly value: Value;
 }
 
-export interface Recorded {
+export interface RecordedTxn {
   /** The event indices of the invocation and completion. `completed` is −1 if it never completed. */
   readonly invoked: number;
   readonly completed: number;
@@ -28,15 +28,15 @@ export interface Recorded {
 }
 
 /** Returns a canonical string for a value. */
-export function text(value: Value | undefined): string {
+export function valueKey(value: Value | undefined): string {
   return JSON.stringify(value ?? null);
 }
 
-export class Book {
+export class TxnIndex {
   readonly kind: Txns['kind'];
   readonly #txns: Txns;
-  readonly #known = new Map<number, Recorded>();
-  readonly #touching = new Map<Name, Recorded[]>();
+  readonly #known = new Map<number, RecordedTxn>();
+  readonly #touching = new Map<Name, RecordedTxn[]>();
   readonly #lists = new Map<Name, readonly (readonly Value[])[]>();
   readonly #longest = new Map<Name, readonly (readonly Value[])[]>();
 
@@ -44,35 +44,35 @@ export class Book {
   constructor(txns: Txns, keys: Iterable<Name>) {
     this.kind = txns.kind;
     this.#txns = txns;
-    const wanted = new Set(keys);
-    const touching = txns.keyNames.map((name) => (wanted.has(name) ? [] : undefined)) as (
-      | Recorded[]
+    const selectedKeys = new Set(keys);
+    const touching = txns.keyNames.map((name) => (selectedKeys.has(name) ? [] : undefined)) as (
+      | RecordedTxn[]
       | undefined
     )[];
     for (let m = 0; m < txns.f.length; m++) {
-      const those = touching[txns.key[m] as number];
-      const txn = those && this.#txn(txns.of[m] as number);
-      if (txn !== undefined && those?.at(-1) !== txn) those?.push(txn);
+      const txnsOfKey = touching[txns.key[m] as number];
+      const txn = txnsOfKey && this.#txn(txns.of[m] as number);
+      if (txn !== undefined && txnsOfKey?.at(-1) !== txn) txnsOfKey?.push(txn);
     }
-    for (const [k, those] of touching.entries())
-      if (those !== undefined) this.#touching.set(txns.keyNames[k] as Name, those);
+    for (const [k, txnsOfKey] of touching.entries())
+      if (txnsOfKey !== undefined) this.#touching.set(txns.keyNames[k] as Name, txnsOfKey);
   }
 
   /** Returns the transaction whose invocation has the given event index. */
-  at(event: number): Recorded | undefined {
+  at(event: number): RecordedTxn | undefined {
     const { invoked, n } = this.#txns;
     const t = firstWhere(n, (i) => (invoked[i] as number) >= event);
     return invoked[t] === event ? this.#txn(t) : undefined;
   }
 
   /** Returns all transactions that touched the key, in completion order. */
-  touching(key: Name): readonly Recorded[] {
+  touching(key: Name): readonly RecordedTxn[] {
     return this.#touching.get(key) ?? [];
   }
 
   /** Returns all reads of a list by committed transactions. */
   lists(key: Name): readonly (readonly Value[])[] {
-    return within(this.#lists, key, () =>
+    return getOrCreate(this.#lists, key, () =>
       this.touching(key).flatMap((txn) => reads(txn, key).map(elements)),
     );
   }
@@ -81,21 +81,21 @@ export class Book {
    * Returns the longest lists read from the key. There are several only if lists of equal length contradict each other.
    */
   longest(key: Name): readonly (readonly Value[])[] {
-    return within(this.#longest, key, () => {
+    return getOrCreate(this.#longest, key, () => {
       const lists = this.lists(key);
       const length = lists.reduce((most, list) => Math.max(most, list.length), 0);
       const longest = new Map(
-        lists.filter((list) => list.length === length).map((list) => [text(list), list]),
+        lists.filter((list) => list.length === length).map((list) => [valueKey(list), list]),
       );
       return [...longest.values()];
     });
   }
 
-  #txn(t: number): Recorded {
-    return within(this.#known, t, () => this.#decoded(t));
+  #txn(t: number): RecordedTxn {
+    return getOrCreate(this.#known, t, () => this.#decoded(t));
   }
 
-  #decoded(t: number): Recorded {
+  #decoded(t: number): RecordedTxn {
     const { type, invoked, completed, lane, first, end } = this.#txns;
     const micros: Micro[] = [];
     for (let m = first[t] as number; m < (end[t] as number); m++)
@@ -117,26 +117,26 @@ export class Book {
       read,
       key: txns.keyNames[txns.key[m] as number] as Name,
       value: list
-        ? Array.from(listOf(txns, m), (id) => txns.nameOf(id))
+        ? Array.from(observedList(txns, m), (id) => txns.nameOf(id))
         : txns.nameOf(txns.v[m] as number),
     };
   }
 }
 
 /** Returns the values that a committed transaction read from a key, in order. */
-export function reads({ end, micros }: Recorded, key: Name): Value[] {
+export function reads({ end, micros }: RecordedTxn, key: Name): Value[] {
   if (end !== 'ok') return [];
   return micros.filter((each) => each.read && each.key === key).map(({ value }) => value);
 }
 
 /** Returns the values that a transaction wrote or appended to a key, in order. */
-export function writes({ micros }: Recorded, key: Name): Value[] {
+export function writes({ micros }: RecordedTxn, key: Name): Value[] {
   return micros.filter((each) => !each.read && each.key === key).map(({ value }) => value);
 }
 
 /** Returns whether the transaction wrote the value to the key. */
-export function wrote(txn: Recorded, key: Name, value: Value | undefined): boolean {
-  return writes(txn, key).some((each) => text(each) === text(value));
+export function wrote(txn: RecordedTxn, key: Name, value: Value | undefined): boolean {
+  return writes(txn, key).some((each) => valueKey(each) === valueKey(value));
 }
 
 /** Returns the elements of a list that was read. */
@@ -145,11 +145,11 @@ export function elements(value: Value): readonly Value[] {
 }
 
 /** Returns the index of a value in a list, or −1. */
-export function placeOf(list: readonly Value[], value: Value | undefined): number {
-  return list.findIndex((each) => text(each) === text(value));
+export function indexOfValue(list: readonly Value[], value: Value | undefined): number {
+  return list.findIndex((each) => valueKey(each) === valueKey(value));
 }
 
 /** Returns whether `list` is a prefix of `of`. */
-export function begins(list: readonly Value[], of: readonly Value[]): boolean {
-  return list.length <= of.length && list.every((each, i) => text(each) === text(of[i]));
+export function isPrefix(list: readonly Value[], of: readonly Value[]): boolean {
+  return list.length <= of.length && list.every((each, i) => valueKey(each) === valueKey(of[i]));
 }

@@ -11,7 +11,7 @@ import { minusOnes } from '../../base/int-list.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 
 /** The edges of a graph, sorted by source node. */
-export interface Rows {
+export interface Adjacency {
   readonly nodes: number;
   /** The index of each node's first edge, followed by the total number of edges. */
   readonly start: Int32Array;
@@ -20,7 +20,7 @@ export interface Rows {
 }
 
 /** Sorts the edges by source with a counting sort. */
-export function rowsOf({ nodes, n, from, to, kind }: Edges): Rows {
+export function buildAdjacency({ nodes, n, from, to, kind }: Edges): Adjacency {
   const start = new Int32Array(nodes + 1);
   for (let e = 0; e < n; e++) (start[(from[e] as number) + 1] as number)++;
   for (let x = 0; x < nodes; x++) (start[x + 1] as number) += start[x] as number;
@@ -29,16 +29,16 @@ export function rowsOf({ nodes, n, from, to, kind }: Edges): Rows {
   const sortedKind = new Uint8Array(n);
   for (let e = 0; e < n; e++) {
     const x = from[e] as number;
-    const place = at[x] as number;
-    at[x] = place + 1;
-    sortedTo[place] = to[e] as number;
-    sortedKind[place] = kind[e] as number;
+    const slot = at[x] as number;
+    at[x] = slot + 1;
+    sortedTo[slot] = to[e] as number;
+    sortedKind[slot] = kind[e] as number;
   }
   return { nodes, start, to: sortedTo, kind: sortedKind };
 }
 
 /** The result of one traversal of the whole graph. Barriers are numbered after the hubs. */
-export interface Walked {
+export interface Traversal {
   /** The components with more than one node. */
   readonly large: readonly Int32Array[];
   /** All nodes, in topological order if the graph is acyclic. */
@@ -46,7 +46,7 @@ export interface Walked {
 }
 
 /** Returns the nontrivial components of the whole graph and an order of its nodes. */
-export function walkGraph(txns: Txns, rows: Rows): Walked {
+export function walkGraph(txns: Txns, rows: Adjacency): Traversal {
   const { n, barrierOf, barrierFirst } = txns;
   const { nodes, start, to } = rows;
   const barriers = barrierFirst.length;
@@ -97,8 +97,8 @@ export function walkGraph(txns: Txns, rows: Rows): Walked {
         } else if (seen > 0 && seen < (low[x] as number)) low[x] = seen;
         continue;
       }
-      const own = low[x] as number;
-      if (own === Math.abs(index[x] as number)) {
+      const lowLink = low[x] as number;
+      if (lowLink === Math.abs(index[x] as number)) {
         let from = stacked;
         do from--;
         while (stack[from] !== x);
@@ -112,7 +112,7 @@ export function walkGraph(txns: Txns, rows: Rows): Walked {
       }
       if (--depth >= 0) {
         const parent = path[depth] as number;
-        if (own < (low[parent] as number)) low[parent] = own;
+        if (lowLink < (low[parent] as number)) low[parent] = lowLink;
       }
     }
   }
@@ -129,7 +129,7 @@ export interface Components {
  * Finds the components of the subgraph with the edge kinds in `mask`. If the components for a wider mask are passed as
  * `within`, edges between them and singleton components are skipped.
  */
-export function components(rows: Rows, mask: number, within?: Components): Components {
+export function components(rows: Adjacency, mask: number, within?: Components): Components {
   const { nodes, start, to, kind } = rows;
   const outer = within?.of ?? new Int32Array(nodes);
   const sizes = new Int32Array(within?.count ?? 1);

@@ -10,15 +10,15 @@ import { describe, expect, test } from 'vitest';
 import { OK, READ, TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
 import { readHistory } from '../../history/read.ts';
 import { ASSUMPTION_DEVIATIONS, ELLE_DEVIATIONS } from './corpus-deviations.case.ts';
-import { anomaliesAgainst, judge } from './judge.ts';
-import { judgeTransactions, judgeTxns } from './judge-transactions.ts';
-import { columnsOf } from './txns.ts';
-import { mainName, refutedModels } from './models.ts';
+import { anomaliesAgainst, analyzeTxns } from './judge.ts';
+import { checkTxnHistory, checkTxnColumns } from './judge-transactions.ts';
+import { toTxnColumns } from './txns.ts';
+import { canonicalName, refutedModels } from './models.ts';
 import { NO_SERIAL_ORDER } from './no-serial-order.ts';
 import { type KeyAssumption, KEY_ASSUMPTIONS } from './version-order.ts';
 
-const beside = fileURLToPath(new URL('../../../../shared/corpus/checkers', import.meta.url));
-const corpus = process.env['HERMES_CORPUS'] ?? beside;
+const defaultCorpus = fileURLToPath(new URL('../../../../shared/corpus/checkers', import.meta.url));
+const corpus = process.env['HERMES_CORPUS'] ?? defaultCorpus;
 
 interface Entry {
   readonly file: string;
@@ -36,7 +36,7 @@ const ABOUT_SEARCH = /timeout|cycle-exists|empty-transaction-graph/;
 
 async function columns({ file, model }: Entry): Promise<Txns> {
   const { history } = await readHistory(join(corpus, file));
-  return columnsOf(history.events, model);
+  return toTxnColumns(history.events, model);
 }
 
 describe.skipIf(entries.length === 0)(
@@ -46,11 +46,11 @@ describe.skipIf(entries.length === 0)(
       const { history } = await readHistory(join(corpus, entry.file));
       const { file, model: kind } = entry;
       const deviation = ELLE_DEVIATIONS.find((each) => file.endsWith(each.file));
-      const { valid, consistency } = judgeTransactions(history, { kind });
+      const { valid, consistency } = checkTxnHistory(history, { kind });
       expect(valid).toBe(deviation?.valid ?? entry.valid);
-      const judged = judge(columnsOf(history.events, kind));
+      const result = analyzeTxns(toTxnColumns(history.events, kind));
       const types = [
-        ...new Set(anomaliesAgainst(['strict-serializable'], judged).map(({ type }) => type)),
+        ...new Set(anomaliesAgainst(['strict-serializable'], result).map(({ type }) => type)),
         ...Object.keys(consistency?.found ?? {}).filter((type) => type === NO_SERIAL_ORDER),
       ];
       const { missing = [], extra = [] } = deviation ?? {};
@@ -61,8 +61,8 @@ describe.skipIf(entries.length === 0)(
       const more = refutedModels(deviation?.valid === false ? extra : []);
       for (const [model, expected] of Object.entries(entry.byModel ?? {})) {
         if (model.includes(' + ') || expected.valid === 'unknown') continue;
-        const told = expected.valid && !more.has(mainName(model));
-        expect(anomaliesAgainst([model], judged).length === 0, model).toBe(told);
+        const reported = expected.valid && !more.has(canonicalName(model));
+        expect(anomaliesAgainst([model], result).length === 0, model).toBe(reported);
       }
     });
 
@@ -76,7 +76,7 @@ describe.skipIf(entries.length === 0)(
       async (_, file, { entry, name, listed }) => {
         const [model = '', assumption = ''] = name.split(' + ');
         expect(KEY_ASSUMPTIONS).toContain(assumption);
-        const verdict = judgeTxns(await columns(entry), {
+        const verdict = checkTxnColumns(await columns(entry), {
           consistencyModels: [model],
           keyAssumptions: [assumption as KeyAssumption],
         });

@@ -1,6 +1,6 @@
 /** Finds short cycles through given edges, for the few cycles that are reported. */
 import { HUB, RW } from './edges.ts';
-import type { SmallGraph } from './small-graph.ts';
+import type { ComponentGraph } from './small-graph.ts';
 
 /** One edge of a cycle between transactions. */
 export interface CycleEdge {
@@ -10,12 +10,12 @@ export interface CycleEdge {
 }
 
 export class CyclePaths {
-  readonly #g: SmallGraph;
+  readonly #g: ComponentGraph;
   readonly #seen: Int32Array;
   readonly #parent: Int32Array;
   #stamp = 0;
 
-  constructor(graph: SmallGraph) {
+  constructor(graph: ComponentGraph) {
     this.#g = graph;
     // Each node has two states, so that a search can remember whether it arrived by an rw edge.
     this.#seen = new Int32Array(2 * graph.rows.nodes);
@@ -36,7 +36,7 @@ export class CyclePaths {
       const limit = best.length === 0 ? Infinity : best.length - 1;
       const path = this.#path(u, v, kind, { mask, alternate, limit });
       if (path === undefined) continue;
-      const steps = this.#merged(path);
+      const steps = this.#collapseHubs(path);
       if (best.length === 0 || steps.length < best.length) best = steps;
       if (best.length === 2) break;
     }
@@ -97,7 +97,7 @@ export class CyclePaths {
   /**
    * Collapses each path through hubs into one edge between transactions, with the kind of the edge into the first hub.
    */
-  #merged(path: readonly { readonly node: number; readonly kind: number }[]): CycleEdge[] {
+  #collapseHubs(path: readonly { readonly node: number; readonly kind: number }[]): CycleEdge[] {
     const steps: CycleEdge[] = [];
     // The path is a cycle, so it can start at any transaction.
     const cycle = path.slice(1);

@@ -7,14 +7,14 @@
  * edges only, with process edges added, and with real-time edges added as well.
  */
 import { IntList } from '../../base/int-list.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
-import { type Components, type Rows, components, rowsOf } from './components.ts';
+import { type Components, type Adjacency, components, buildAdjacency } from './components.ts';
 import { CyclePaths, type CycleEdge } from './cycle-paths.ts';
 import { Findings } from './findings.ts';
 import { Edges, HUB, PROCESS, REALTIME, RW, WR, WW } from './edges.ts';
 import { reachesAny } from './reach.ts';
-import { type SmallGraph, smallGraph } from './small-graph.ts';
+import { type ComponentGraph, buildComponentGraph } from './small-graph.ts';
 
 export const CLASSES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'] as const;
 const EXTENSIONS = ['', '-process', '-realtime'] as const;
@@ -36,19 +36,23 @@ export interface Cycle {
 const TRIES = 50;
 
 /** Finds the cycles. For each component, it reports only the classes that no other reported class implies. */
-export function findCycles(txns: Txns, rows: Rows, large: readonly Int32Array[]): Findings<Cycle> {
+export function findCycles(
+  txns: Txns,
+  rows: Adjacency,
+  large: readonly Int32Array[],
+): Findings<Cycle> {
   if (large.length === 0) return new Findings();
-  return new CycleSearch(smallGraph(txns, rows, large)).report();
+  return new CycleSearch(buildComponentGraph(txns, rows, large)).report();
 }
 
 class CycleSearch {
-  readonly #g: SmallGraph;
+  readonly #g: ComponentGraph;
   /** For each nontrivial component (a group), one bit per class and extension that has been reported or is implied. */
   readonly #known: Int32Array;
   readonly #cycles = new Findings<Cycle>();
   readonly #paths: CyclePaths;
 
-  constructor(graph: SmallGraph) {
+  constructor(graph: ComponentGraph) {
     this.#g = graph;
     this.#known = new Int32Array(graph.groups);
     this.#paths = new CyclePaths(graph);
@@ -70,40 +74,46 @@ class CycleSearch {
       const extra = EXTRA[x] as number;
       const inside = dependent[x] as Components;
       const writes = WW | HUB | extra;
-      this.#inside(G0, x, WW, writes, components(rows, writes, inside));
-      this.#inside(G1C, x, WR, DEPENDENCIES | extra, inside);
-      this.#single(x, DEPENDENCIES | extra, inside);
-      this.#nonadjacent(x, DEPENDENCIES | extra);
-      this.#inside(G2, x, RW, DEPENDENCIES | extra | RW, anyOf[x] as Components);
+      this.#findWithinComponent(G0, x, WW, writes, components(rows, writes, inside));
+      this.#findWithinComponent(G1C, x, WR, DEPENDENCIES | extra, inside);
+      this.#findSingle(x, DEPENDENCIES | extra, inside);
+      this.#findNonadjacent(x, DEPENDENCIES | extra);
+      this.#findWithinComponent(G2, x, RW, DEPENDENCIES | extra | RW, anyOf[x] as Components);
     }
     return this.#cycles;
   }
 
-  #open(group: number, c: number, x: number): boolean {
+  #isUnreported(group: number, c: number, x: number): boolean {
     return (((this.#known[group] as number) >> (5 * x + c)) & 1) === 0;
   }
 
   /** Finds a class whose cycles have an edge of the given kind within one component of the mask. */
-  #inside(c: number, x: number, wanted: number, mask: number, { of }: Components): void {
+  #findWithinComponent(
+    c: number,
+    x: number,
+    edgeKind: number,
+    mask: number,
+    { of }: Components,
+  ): void {
     const candidates = new Map<number, number[]>();
-    this.#eachEdge(wanted, (e, u, v) => {
+    this.#eachEdge(edgeKind, (e, u, v) => {
       const group = this.#g.group[u] as number;
-      if (of[u] === of[v] && this.#open(group, c, x)) this.#candidate(candidates, group, e);
+      if (of[u] === of[v] && this.#isUnreported(group, c, x)) this.#candidate(candidates, group, e);
     });
     this.#report(candidates, c, x, mask);
   }
 
-  #single(x: number, mask: number, { of, count }: Components): void {
+  #findSingle(x: number, mask: number, { of, count }: Components): void {
     const { group, rows } = this.#g;
     const candidates = new Map<number, number[]>();
-    const asked: number[] = [];
+    const undecided: number[] = [];
     this.#eachEdge(RW, (e, u, v) => {
       const g = group[u] as number;
-      if (!this.#open(g, SINGLE, x)) return;
+      if (!this.#isUnreported(g, SINGLE, x)) return;
       if (of[u] === of[v]) this.#candidate(candidates, g, e);
-      else asked.push(e);
+      else undecided.push(e);
     });
-    const rest = asked.filter((e) => !candidates.has(group[rows.to[e] as number] as number));
+    const rest = undecided.filter((e) => !candidates.has(group[rows.to[e] as number] as number));
     if (rest.length > 0) {
       const sources = this.#paths.sources();
       const queries = rest.map((e) => ({
@@ -118,15 +128,15 @@ class CycleSearch {
     this.#report(candidates, SINGLE, x, mask);
   }
 
-  #nonadjacent(x: number, mask: number): void {
-    if (!this.#known.some((_, g) => this.#open(g, NONADJACENT, x))) return;
+  #findNonadjacent(x: number, mask: number): void {
+    if (!this.#known.some((_, g) => this.#isUnreported(g, NONADJACENT, x))) return;
     const doubled = this.#doubled(mask, x);
     const { of } = components(doubled, -1);
     const candidates = new Map<number, number[]>();
     const { nodes } = this.#g.rows;
     this.#eachEdge(RW, (e, u, v) => {
       const group = this.#g.group[u] as number;
-      if (of[u] === of[v + nodes] && this.#open(group, NONADJACENT, x))
+      if (of[u] === of[v + nodes] && this.#isUnreported(group, NONADJACENT, x))
         this.#candidate(candidates, group, e);
     });
     this.#report(candidates, NONADJACENT, x, mask | RW);
@@ -135,11 +145,11 @@ class CycleSearch {
   /**
    * Builds a graph with two copies of each node. The second copy is entered by an rw edge and has no outgoing rw edges.
    */
-  #doubled(mask: number, x: number): Rows {
+  #doubled(mask: number, x: number): Adjacency {
     const { nodes, start, to, kind } = this.#g.rows;
     const edges = new Edges(2 * nodes, 2 * to.length);
     for (let u = 0; u < nodes; u++) {
-      if (!this.#open(this.#g.group[u] as number, NONADJACENT, x)) continue;
+      if (!this.#isUnreported(this.#g.group[u] as number, NONADJACENT, x)) continue;
       for (let e = start[u] as number; e < (start[u + 1] as number); e++) {
         const v = to[e] as number;
         const k = kind[e] as number;
@@ -150,12 +160,12 @@ class CycleSearch {
         }
       }
     }
-    return rowsOf(edges);
+    return buildAdjacency(edges);
   }
 
   #candidate(candidates: Map<number, number[]>, group: number, e: number): void {
-    const those = within(candidates, group, () => []);
-    if (those.length < TRIES) those.push(e);
+    const list = getOrCreate(candidates, group, () => []);
+    if (list.length < TRIES) list.push(e);
   }
 
   /** Reports a class for each group that has candidate edges, with the shortest cycle through one of them. */
@@ -177,13 +187,13 @@ class CycleSearch {
 
   readonly #byKind = new Map<number, Int32Array>();
 
-  #eachEdge(wanted: number, take: (e: number, u: number, v: number) => void): void {
+  #eachEdge(edgeKind: number, take: (e: number, u: number, v: number) => void): void {
     const { to, kind } = this.#g.rows;
-    let edges = this.#byKind.get(wanted);
+    let edges = this.#byKind.get(edgeKind);
     if (edges === undefined) {
-      const those = new IntList();
-      for (let e = 0; e < kind.length; e++) if (kind[e] === wanted) those.push(e);
-      this.#byKind.set(wanted, (edges = those.view()));
+      const list = new IntList();
+      for (let e = 0; e < kind.length; e++) if (kind[e] === edgeKind) list.push(e);
+      this.#byKind.set(edgeKind, (edges = list.view()));
     }
     const sources = this.#paths.sources();
     for (const e of edges) take(e, sources[e] as number, to[e] as number);

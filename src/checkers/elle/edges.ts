@@ -45,8 +45,12 @@ export class Edges {
   }
 
   #grow(): void {
-    const room = 2 * this.n + 1024;
-    const [from, to, kind] = [new Int32Array(room), new Int32Array(room), new Uint8Array(room)];
+    const capacity = 2 * this.n + 1024;
+    const [from, to, kind] = [
+      new Int32Array(capacity),
+      new Int32Array(capacity),
+      new Uint8Array(capacity),
+    ];
     from.set(this.from);
     to.set(this.to);
     kind.set(this.kind);
@@ -65,13 +69,13 @@ const PLAIN_MAX = 4;
  * direct edges if there are few of them. Otherwise they point into two chains of hubs, one reaching all later targets
  * and the other all earlier ones. `targets` must be strictly ascending.
  */
-export function fan(
+export function connectAll(
   edges: Edges,
   kind: number,
-  entrants: ArrayLike<number>,
+  sources: ArrayLike<number>,
   targets: ArrayLike<number>,
 ): void {
-  const [inside, outside] = parted(entrants, targets);
+  const [inside, outside] = partitionSources(sources, targets);
   const m = targets.length;
   if (outside.length * m <= outside.length + m)
     for (const t of outside) for (let i = 0; i < m; i++) edges.add(t, targets[i] as number, kind);
@@ -81,27 +85,27 @@ export function fan(
     for (let i = 0; i < m; i++) edges.add(hub, targets[i] as number, HUB);
   }
   if (inside.length <= PLAIN_MAX)
-    for (const place of inside)
-      for (let i = 0; i < m; i++) edges.add(targets[place] as number, targets[i] as number, kind);
-  else chains(edges, kind, inside, targets);
+    for (const index of inside)
+      for (let i = 0; i < m; i++) edges.add(targets[index] as number, targets[i] as number, kind);
+  else addHubChains(edges, kind, inside, targets);
 }
 
 /** Partitions the sources into those that are also targets, given as indices into `targets`, and the rest. */
-function parted(
-  entrants: ArrayLike<number>,
+function partitionSources(
+  sources: ArrayLike<number>,
   targets: ArrayLike<number>,
 ): readonly [inside: number[], outside: number[]] {
   const [inside, outside]: [number[], number[]] = [[], []];
-  for (let e = 0; e < entrants.length; e++) {
-    const t = entrants[e] as number;
-    const place = firstWhere(targets.length, (i) => (targets[i] as number) >= t);
-    if (targets[place] === t) inside.push(place);
+  for (let e = 0; e < sources.length; e++) {
+    const t = sources[e] as number;
+    const index = firstWhere(targets.length, (i) => (targets[i] as number) >= t);
+    if (targets[index] === t) inside.push(index);
     else outside.push(t);
   }
   return [inside, outside];
 }
 
-function chains(
+function addHubChains(
   edges: Edges,
   kind: number,
   inside: readonly number[],
@@ -117,9 +121,9 @@ function chains(
     if (i + 1 < m) edges.add(up + i, up + i + 1, HUB);
     if (i > 0) edges.add(down + i, down + i - 1, HUB);
   }
-  for (const place of inside) {
-    const t = targets[place] as number;
-    if (place + 1 < m) edges.add(t, up + place + 1, kind);
-    if (place > 0) edges.add(t, down + place - 1, kind);
+  for (const index of inside) {
+    const t = targets[index] as number;
+    if (index + 1 < m) edges.add(t, up + index + 1, kind);
+    if (index > 0) edges.add(t, down + index - 1, kind);
   }
 }

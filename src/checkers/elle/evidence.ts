@@ -2,16 +2,16 @@
  * Builds the anomalies that a verdict reports, with the transactions involved, each edge of a cycle, and an
  * explanation.
  */
-import { capital } from '../../base/figures.ts';
+import { capitalize } from '../../base/figures.ts';
 import type { Anomaly } from '../verdict.ts';
 import type { Cycle } from './cycles.ts';
 import type { Finding } from './findings.ts';
 import type { Inference } from './inference.ts';
-import { partsOf } from './models.ts';
+import { splitAnomalyName } from './models.ts';
 import { explainStep } from './steps.ts';
-import { NIL, OK, READ, type Txns, longestOf } from '../../history/columnar/txns.ts';
-import { listText, plain, readText, shownTxns, valueText } from './txn-text.ts';
-import { type KeyAssumption, type VersionStep, shownBefore } from './version-order.ts';
+import { NIL, OK, READ, type Txns, longestList } from '../../history/columnar/txns.ts';
+import { listText, formatTxnValue, readText, describeTxns, valueText } from './txn-text.ts';
+import { type KeyAssumption, type VersionStep, findWitnesses } from './version-order.ts';
 
 /** Builds the anomaly for a cycle, with its transactions and a sentence for each edge. */
 export function cycleAnomaly(inference: Inference, cycle: Cycle, type: string): Anomaly {
@@ -23,13 +23,13 @@ export function cycleAnomaly(inference: Inference, cycle: Cycle, type: string): 
   );
   return {
     type,
-    why: `${MEANS[partsOf(type)[0]] ?? ''}${steps.map(({ why }) => why).join(' ')} Each transaction would therefore have to precede itself.`,
+    why: `${CYCLE_SUMMARIES[splitAnomalyName(type)[0]] ?? ''}${steps.map(({ why }) => why).join(' ')} Each transaction would therefore have to precede itself.`,
     operations: ts.map((t) => txns.invoked[t] as number),
-    detail: { cycle: steps, transactions: shownTxns(txns, ts) },
+    detail: { cycle: steps, transactions: describeTxns(txns, ts) },
   };
 }
 
-const MEANS: Readonly<Record<string, string>> = {
+const CYCLE_SUMMARIES: Readonly<Record<string, string>> = {
   G0: 'A cycle of write-write dependencies (write cycle). ',
   G1c: 'A cycle of write-write and write-read dependencies (circular information flow). ',
   'G-single-item': 'A cycle with exactly one read-write anti-dependency (read skew). ',
@@ -43,14 +43,14 @@ export function findingAnomaly(inference: Inference, finding: Finding): Anomaly 
   if (finding.versions !== undefined) return versionsAnomaly(inference, finding);
   const { txns } = inference;
   const key = txns.keyNames[finding.key] as number | string;
-  const shown = shownBy(txns, finding);
+  const shown = involvedTxns(txns, finding);
   const value = finding.value === NIL ? null : txns.nameOf(finding.value);
   return {
     type: finding.type,
     key,
-    why: findingText(txns, { ...finding, txns: shown }, key, plain(value)),
+    why: explainFinding(txns, { ...finding, txns: shown }, key, formatTxnValue(value)),
     operations: shown.map((t) => txns.invoked[t] as number),
-    detail: { value, transactions: shownTxns(txns, shown) },
+    detail: { value, transactions: describeTxns(txns, shown) },
   };
 }
 
@@ -58,17 +58,17 @@ export function findingAnomaly(inference: Inference, finding: Finding): Anomaly 
  * Returns the transactions that exhibit the finding. For `incompatible-order`, this includes a reader of the longest
  * list.
  */
-function shownBy(txns: Txns, { type, key, txns: those }: Finding): readonly number[] {
-  if (type !== 'incompatible-order') return those;
+function involvedTxns(txns: Txns, { type, key, txns: found }: Finding): readonly number[] {
+  if (type !== 'incompatible-order') return found;
   const { f, v, of, type: end } = txns;
-  const { length } = longestOf(txns, key);
+  const { length } = longestList(txns, key);
   const reader = of.find(
     (t, m) => f[m] === READ && txns.key[m] === key && v[m] === length && end[t] === OK,
   );
-  return reader === undefined || those.includes(reader) ? those : [reader, ...those];
+  return reader === undefined || found.includes(reader) ? found : [reader, ...found];
 }
 
-function findingText(
+function explainFinding(
   txns: Txns,
   { type, key: k, txns: ts, micro, other }: Finding,
   key: number | string,
@@ -80,33 +80,33 @@ function findingText(
   const lists = txns.kind === 'list-append';
   switch (type) {
     case 'internal':
-      return `${capital(last)} is internally inconsistent on key ${key}: ${microText(txns, other)}, then ${microText(txns, micro)}.`;
+      return `${capitalize(last)} is internally inconsistent on key ${key}: ${describeMicro(txns, other)}, then ${describeMicro(txns, micro)}.`;
     case 'G1a':
-      return `${capital(last)} read ${value} from key ${key}, which was ${lists ? 'appended' : 'written'} by ${first}, but that transaction aborted.`;
+      return `${capitalize(last)} read ${value} from key ${key}, which was ${lists ? 'appended' : 'written'} by ${first}, but that transaction aborted.`;
     case 'G1b':
-      return `${capital(last)} read an intermediate state of key ${key}: ${value} was not the final value that ${first} ${lists ? 'appended' : 'wrote'} to it.`;
+      return `${capitalize(last)} read an intermediate state of key ${key}: ${value} was not the final value that ${first} ${lists ? 'appended' : 'wrote'} to it.`;
     case 'dirty-update':
-      return `${capital(last)} appended ${value} to key ${key} after an element from ${first}, which aborted.`;
+      return `${capitalize(last)} appended ${value} to key ${key} after an element from ${first}, which aborted.`;
     case 'lost-update':
-      return `${capital(first)} and ${last} read the same version of key ${key} and both wrote to it, so one of the updates was lost.`;
+      return `${capitalize(first)} and ${last} read the same version of key ${key} and both wrote to it, so one of the updates was lost.`;
     case 'duplicate-elements':
-      return `${capital(last)} observed ${value} twice in key ${key}: ${microText(txns, micro)}.`;
+      return `${capitalize(last)} observed ${value} twice in key ${key}: ${describeMicro(txns, micro)}.`;
     case 'incompatible-order': {
-      const longest = `${listText(txns, longestOf(txns, k))}, read by ${first === last ? 'the same transaction' : first}`;
+      const longest = `${listText(txns, longestList(txns, k))}, read by ${first === last ? 'the same transaction' : first}`;
       if (txns.f[micro] !== READ)
-        return `${capital(last)} appended ${valueText(txns, other)} to key ${key} before ${value}, but the longest read of that key contains ${value} without the earlier element before it: ${longest}.`;
-      return `${capital(last)} read key ${key} as ${readText(txns, micro)}, which is not a prefix of the longest read of that key: ${longest}.`;
+        return `${capitalize(last)} appended ${valueText(txns, other)} to key ${key} before ${value}, but the longest read of that key contains ${value} without the earlier element before it: ${longest}.`;
+      return `${capitalize(last)} read key ${key} as ${readText(txns, micro)}, which is not a prefix of the longest read of that key: ${longest}.`;
     }
     case 'garbage-read':
-      return `${capital(last)} read ${value} from key ${key}, but no transaction attempted to write that value.`;
+      return `${capitalize(last)} read ${value} from key ${key}, but no transaction attempted to write that value.`;
     case 'future-read':
-      return `${capital(last)} read ${value} from key ${key} before writing that value itself.`;
+      return `${capitalize(last)} read ${value} from key ${key} before writing that value itself.`;
     default:
-      return `${capital(last)} exhibits ${type} on key ${key}.`;
+      return `${capitalize(last)} exhibits ${type} on key ${key}.`;
   }
 }
 
-function microText(txns: Txns, m: number): string {
+function describeMicro(txns: Txns, m: number): string {
   if (m < 0) return 'nothing';
   const key = txns.keyNames[txns.key[m] as number];
   return txns.f[m] === READ
@@ -116,7 +116,7 @@ function microText(txns: Txns, m: number): string {
 
 /** Builds the anomaly for a cycle in a key's version order, with the transactions that establish each step. */
 function versionsAnomaly(
-  { txns, happened, versions: order }: Inference,
+  { txns, committed: happened, versions: order }: Inference,
   { type, key: k, versions = [] }: Finding,
 ): Anomaly {
   const key = txns.keyNames[k] as number | string;
@@ -129,14 +129,21 @@ function versionsAnomaly(
     if (u === NIL)
       return {
         ...ends,
-        why: `Nothing was ${lists ? 'appended' : 'written'} before ${named(txns, v)}.`,
+        why: `Nothing was ${lists ? 'appended' : 'written'} before ${versionName(txns, v)}.`,
       };
-    const shown = shownBefore(txns, happened, order?.assumed ?? [], { key: k, u, v });
+    const shown = findWitnesses(txns, happened, order?.assumed ?? [], { key: k, u, v });
     // For a list, the first step comes from the list itself, and the other step contradicts it.
     if (shown === undefined || (lists && i === 0))
-      return { ...ends, why: `${named(txns, u)} precedes ${named(txns, v)} in the list.` };
+      return {
+        ...ends,
+        why: `${versionName(txns, u)} precedes ${versionName(txns, v)} in the list.`,
+      };
     const [a, b, by] = shown;
-    const why = versionText(by, [named(txns, u), named(txns, v)], [nameOf(a), nameOf(b)]);
+    const why = explainVersionStep(
+      by,
+      [versionName(txns, u), versionName(txns, v)],
+      [nameOf(a), nameOf(b)],
+    );
     return { ...ends, why, by, events: [txns.invoked[a] as number, txns.invoked[b] as number] };
   });
   return {
@@ -147,12 +154,12 @@ function versionsAnomaly(
     detail: {
       value: txns.nameOf(versions[0] as number),
       versions: steps,
-      transactions: shownTxns(txns, ts),
+      transactions: describeTxns(txns, ts),
     },
   };
 }
 
-function versionText(
+function explainVersionStep(
   by: KeyAssumption,
   [u, v]: readonly [string, string],
   [a, b]: readonly [string, string],
@@ -163,8 +170,8 @@ function versionText(
   return `${a}, which read or wrote ${u}, completed before ${b}, which read or wrote ${v}, was invoked.`;
 }
 
-function named(txns: Txns, version: number): string {
-  if (version !== NIL) return plain(txns.nameOf(version));
+function versionName(txns: Txns, version: number): string {
+  if (version !== NIL) return formatTxnValue(txns.nameOf(version));
   return txns.kind === 'list-append'
     ? 'nothing'
     : txns.seen === undefined

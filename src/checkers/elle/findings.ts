@@ -15,7 +15,7 @@ export interface Finding {
 }
 
 /** The maximum number of anomalies of each type to keep. */
-const KEPT = 8;
+const MAX_PER_TYPE = 8;
 
 /** Collects anomalies, counting all of them but keeping only the first few of each type. */
 export class Findings<T> {
@@ -23,9 +23,9 @@ export class Findings<T> {
   readonly counts = new Map<string, number>();
 
   /** `create` is called only if the anomaly is kept. */
-  add(type: string, make: () => T): void {
+  add(type: string, create: () => T): void {
     const count = (this.counts.get(type) ?? 0) + 1;
     this.counts.set(type, count);
-    if (count <= KEPT) this.kept.push(make());
+    if (count <= MAX_PER_TYPE) this.kept.push(create());
   }
 }

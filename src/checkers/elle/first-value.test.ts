@@ -2,10 +2,10 @@ import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Verdict } from '../verdict.ts';
-import { judgeTransactions } from './judge-transactions.ts';
+import { checkTxnHistory } from './judge-transactions.ts';
 
 /** Builds a history of sequential, non-overlapping transactions. */
-function inTurn(...values: Value[]): HistoryEvent[] {
+function sequential(...values: Value[]): HistoryEvent[] {
   return values.flatMap((value, i) =>
     (['invoke', 'ok'] as const).map((type, at): HistoryEvent => ({
       index: 2 * i + at,
@@ -20,21 +20,21 @@ function inTurn(...values: Value[]): HistoryEvent[] {
 
 function verdict(events: HistoryEvent[], initial: Value, model = 'strict-serializable'): Verdict {
   const header = { hermes: 1, initial } as const;
-  return judgeTransactions({ header, events, nemesis: [] }, { consistencyModels: [model] });
+  return checkTxnHistory({ header, events, nemesis: [] }, { consistencyModels: [model] });
 }
 
 describe('registers with an initial value', () => {
   test.each<[Value]>([[0], ['empty'], [-1], [[1, 2]]])('%j', (first) => {
-    const events = inTurn([['r', 'x', first]], [['w', 'x', 5]], [['r', 'x', 5]]);
+    const events = sequential([['r', 'x', first]], [['w', 'x', 5]], [['r', 'x', 5]]);
     expect(verdict(events, first)).toMatchObject({ valid: true });
     expect(verdict(events, 7)).toMatchObject({ valid: false });
   });
 
   test('treats the initial value as the oldest version, so a later read of it is stale', () => {
-    const events = inTurn([['w', 'x', 5]], [['r', 'x', 0]]);
-    const judged = verdict(events, 0);
-    expect(judged).toMatchObject({ valid: false, anomalies: [{ type: 'G-single-item-realtime' }] });
-    const shown = JSON.stringify(judged);
+    const events = sequential([['w', 'x', 5]], [['r', 'x', 0]]);
+    const result = verdict(events, 0);
+    expect(result).toMatchObject({ valid: false, anomalies: [{ type: 'G-single-item-realtime' }] });
+    const shown = JSON.stringify(result);
     expect(shown).toContain('[r x 0]');
     expect(shown).toContain('in its initial state');
     expect(verdict(events, 0, 'serializable')).toMatchObject({ valid: true });
@@ -43,17 +43,17 @@ describe('registers with an initial value', () => {
   test('prefers the flag to the header', () => {
     const history = {
       header: { hermes: 1, initial: 3 },
-      events: inTurn([['r', 'x', 0]], [['w', 'x', 1]]),
+      events: sequential([['r', 'x', 0]], [['w', 'x', 1]]),
       nemesis: [],
     } as const;
-    expect(judgeTransactions(history).valid).toBe(false);
-    expect(judgeTransactions(history, { initial: 0 }).valid).toBe(true);
+    expect(checkTxnHistory(history).valid).toBe(false);
+    expect(checkTxnHistory(history, { initial: 0 }).valid).toBe(true);
   });
 
   test('returns unknown if the initial value is both rewritten and read', () => {
-    const again = inTurn([['w', 'x', 0]], [['r', 'x', 0]]);
+    const again = sequential([['w', 'x', 0]], [['r', 'x', 0]]);
     expect(verdict(again, 0)).toMatchObject({ valid: 'unknown', reason: 'not-applicable' });
-    const unread = inTurn([['w', 'x', 0]], [['w', 'x', 1]], [['r', 'x', 1]]);
+    const unread = sequential([['w', 'x', 0]], [['w', 'x', 1]], [['r', 'x', 1]]);
     expect(verdict(unread, 0)).toMatchObject({ valid: true });
   });
 });
@@ -63,12 +63,12 @@ test('checks a single transaction for internal consistency', () => {
     ['append', 'x', 1],
     ['r', 'x', [1]],
   ];
-  expect(verdict(inTurn(own), null)).toMatchObject({ valid: true });
+  expect(verdict(sequential(own), null)).toMatchObject({ valid: true });
   const wrong: Value = [
     ['append', 'x', 1],
     ['r', 'x', []],
   ];
-  expect(verdict(inTurn(wrong), null)).toMatchObject({
+  expect(verdict(sequential(wrong), null)).toMatchObject({
     valid: false,
     anomalies: [{ type: 'internal' }],
   });

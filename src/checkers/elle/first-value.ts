@@ -3,45 +3,45 @@
  * `seen` keeps the original value for messages.
  */
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { FAIL, NIL, READ, type Txns, WRITE } from '../../history/columnar/txns.ts';
 import { isEmptyList } from '../models/append-list.ts';
-import { text } from './book.ts';
+import { valueKey } from './book.ts';
 
 /**
  * Rewrites the history so that all keys start empty, or returns a sentence that explains why it cannot be checked.
  * `initial` applies to every key, and `perKey` overrides it by key name.
  */
-export function fromFirstValue(
+export function applyInitialValues(
   txns: Txns,
-  first: Value,
-  own?: Readonly<Record<string, Value>>,
+  initial: Value,
+  perKey?: Readonly<Record<string, Value>>,
 ): Txns | string {
   const { kind, keyNames } = txns;
-  if (keyNames.length === 0 || (isEmptyList(first) && own === undefined)) return txns;
+  if (keyNames.length === 0 || (isEmptyList(initial) && perKey === undefined)) return txns;
   if (kind === 'rw-register')
-    return registers(
+    return rewriteRegisterReads(
       txns,
-      keyNames.map((key) => own?.[key] ?? first),
+      keyNames.map((key) => perKey?.[key] ?? initial),
     );
-  return isEmptyList(first)
+  return isEmptyList(initial)
     ? txns
-    : `Key ${keyNames[0]} has the initial value ${text(first)}, but list-append requires lists that start empty.`;
+    : `Key ${keyNames[0]} has the initial value ${valueKey(initial)}, but list-append requires lists that start empty.`;
 }
 
 /** `initials` is indexed by key ID. */
-function registers(txns: Txns, firsts: readonly Value[]): Txns | string {
+function rewriteRegisterReads(txns: Txns, initials: readonly Value[]): Txns | string {
   const { f, key, v, of, type, keyNames } = txns;
   const names = new Map<number, string>();
-  const texts = firsts.map((first) => (first === null ? undefined : text(first)));
-  const isFirst = (m: number): boolean => {
+  const texts = initials.map((initial) => (initial === null ? undefined : valueKey(initial)));
+  const isInitial = (m: number): boolean => {
     const [id, at] = [v[m] as number, key[m] as number];
-    if (id >= 0) return id === firsts[at];
-    return within(names, id, () => text(txns.nameOf(id))) === texts[at];
+    if (id >= 0) return id === initials[at];
+    return getOrCreate(names, id, () => valueKey(txns.nameOf(id))) === texts[at];
   };
   const read = new Uint8Array(keyNames.length);
   const now = v.map((id, m) => {
-    if (f[m] !== READ || !isFirst(m)) return id;
+    if (f[m] !== READ || !isInitial(m)) return id;
     read[key[m] as number] = 1;
     return NIL;
   });
@@ -50,7 +50,7 @@ function registers(txns: Txns, firsts: readonly Value[]): Txns | string {
       each === WRITE &&
       read[key[m] as number] === 1 &&
       type[of[m] as number] !== FAIL &&
-      isFirst(m),
+      isInitial(m),
   );
   if (again < 0) return { ...txns, v: now, seen: v };
   const event = txns.invoked[of[again] as number];

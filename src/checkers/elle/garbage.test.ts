@@ -5,9 +5,9 @@ import { type Random, random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { TXN_KINDS, type TxnKind } from '../../history/columnar/txns.ts';
 import { checkHistory } from '../check.ts';
-import { Book } from './book.ts';
+import { TxnIndex } from './book.ts';
 import { runStore } from './store.case.ts';
-import { type MicroOp, columnsOf } from './txns.ts';
+import { type MicroOp, toTxnColumns } from './txns.ts';
 
 function store(seed: string, kind: TxnKind, txns = 12): HistoryEvent[] {
   const shape = { clients: 3, keys: 2, microsMax: 3, crashed: 5, aborted: 5 };
@@ -119,18 +119,18 @@ describe.each(TXN_KINDS)('%s', (kind) => {
         const seen = Array.isArray(v) ? (v as readonly Value[]).map(other) : other(v);
         return [f, names === undefined ? k : (names[Number(k) % 4] as Value), seen];
       });
-      const txns = columnsOf(events, kind);
-      const book = new Book(txns, txns.keyNames);
+      const txns = toTxnColumns(events, kind);
+      const index = new TxnIndex(txns, txns.keyNames);
       const ends = new Map<unknown, HistoryEvent>();
       for (const event of events.toReversed()) {
         if (event.type !== 'invoke') ends.set(event.process, event);
         else {
           const known = ends.get(event.process)?.type === 'ok';
-          const told = ((known ? ends.get(event.process) : event) as HistoryEvent).value;
-          const wanted = (told as unknown as MicroOp[])
+          const decoded = ((known ? ends.get(event.process) : event) as HistoryEvent).value;
+          const expected = (decoded as unknown as MicroOp[])
             .filter(([f]) => known || f !== 'r')
             .map(([f, key, value]) => ({ read: f === 'r', key, value }));
-          expect(book.at(event.index)?.micros).toEqual(wanted);
+          expect(index.at(event.index)?.micros).toEqual(expected);
           ends.delete(event.process);
         }
       }

@@ -11,11 +11,11 @@ import {
   type Txns,
   UNKNOWN,
   WRITE,
-  listOf,
-  longestOf,
+  observedList,
+  longestList,
 } from '../../history/columnar/txns.ts';
-import { RW, WR, WW, fan } from './edges.ts';
-import { type Inference, KeyPairs, beginInference, find, readBefore } from './inference.ts';
+import { RW, WR, WW, connectAll } from './edges.ts';
+import { type Inference, KeyPairs, beginInference, addFinding, readBefore } from './inference.ts';
 import { type ListOrder, orderLists } from './list-order.ts';
 import { addListVersions } from './list-versions.ts';
 import type { KeyAssumption } from './version-order.ts';
@@ -39,7 +39,7 @@ class AppendReads {
    * For each version (an element of a longest list, or the empty list), the first append by a transaction that read it.
    */
   readonly #updater: Int32Array;
-  readonly #oddUpdater = new Map<string, number>();
+  readonly #divergentUpdater = new Map<string, number>();
   /** The latest read and append of each key. They belong to the current transaction if they fall within its range. */
   readonly #lastRead: Int32Array;
   readonly #lastAppend: Int32Array;
@@ -66,10 +66,14 @@ class AppendReads {
         if (f[m] === WRITE) this.#append(t, m);
         else if (v[m] !== UNKNOWN) this.#read(t, m);
     }
-    this.#lateFollow();
+    this.#orderUnobservedAppends();
     for (const [k, is] of this.#order.suspicious.entries())
       if (is === 1 && (this.#longestRead[k] as number) >= 0)
-        this.#garbage(k, longestOf(this.#inference.txns, k), this.#longestRead[k] as number);
+        this.#findInvalidElements(
+          k,
+          longestList(this.#inference.txns, k),
+          this.#longestRead[k] as number,
+        );
   }
 
   #append(t: number, m: number): void {
@@ -79,7 +83,7 @@ class AppendReads {
     const read = this.#lastRead[k] as number;
     if (read < (first[t] as number)) return;
     if (this.#sees(read, m))
-      find(this.#inference, 'future-read', k, [t], [read, m, v[m] as number]);
+      addFinding(this.#inference, 'future-read', k, [t], [read, m, v[m] as number]);
     const begin = readBefore(this.#inference, m);
     if (begin >= 0) this.#update(t, m, begin);
   }
@@ -87,7 +91,7 @@ class AppendReads {
   #sees(read: number, append: number): boolean {
     const { txns, position } = this.#inference;
     const v = txns.v[read] as number;
-    if (v < 0) return listOf(txns, read).includes(txns.v[append] as number);
+    if (v < 0) return observedList(txns, read).includes(txns.v[append] as number);
     const place = position[append] as number;
     return place > 0 && place <= v;
   }
@@ -103,13 +107,13 @@ class AppendReads {
       other = this.#updater[at] as number;
       if (other < 0) this.#updater[at] = m;
     } else {
-      const version = `${k}:${listOf(txns, read).join()}`;
-      other = this.#oddUpdater.get(version) ?? -1;
-      if (other < 0) this.#oddUpdater.set(version, m);
+      const version = `${k}:${observedList(txns, read).join()}`;
+      other = this.#divergentUpdater.get(version) ?? -1;
+      if (other < 0) this.#divergentUpdater.set(version, m);
     }
     if (other < 0) return;
     const both = [txns.of[other] as number, t];
-    find(this.#inference, 'lost-update', k, both, [read, other, txns.v[m] as number]);
+    addFinding(this.#inference, 'lost-update', k, both, [read, other, txns.v[m] as number]);
   }
 
   #read(t: number, m: number): void {
@@ -117,19 +121,19 @@ class AppendReads {
     const { key, v, of, type, listStart } = txns;
     const { chain, firstFailed, isLate } = this.#order;
     const k = key[m] as number;
-    const own = before[m] as number;
-    if (own >= 0 && !this.#asExpected(m, own))
-      find(this.#inference, 'internal', k, [t], [m, own, 0]);
+    const previous = before[m] as number;
+    if (previous >= 0 && !this.#isInternallyConsistent(m, previous))
+      addFinding(this.#inference, 'internal', k, [t], [m, previous, 0]);
     this.#lastRead[k] = m;
     const length = v[m] as number;
-    if (length < 0) return this.#oddRead(t, m);
+    if (length < 0) return this.#divergentRead(t, m);
     const start = listStart[k] as number;
     const end = listStart[k + 1] as number;
     if (length >= (firstFailed[k] as number)) {
       const w = chain[start + (firstFailed[k] as number) - 1] as number;
-      find(this.#inference, 'G1a', k, [of[w] as number, t], [m, w, v[w] as number]);
+      addFinding(this.#inference, 'G1a', k, [of[w] as number, t], [m, w, v[w] as number]);
     }
-    if (start + length === end) this.#whole(t, m, k, isLate[k] === 1);
+    if (start + length === end) this.#recordLongestRead(t, m, k, isLate[k] === 1);
     let at = start + length - 1;
     if (at >= start) {
       const last = chain[at] as number;
@@ -145,7 +149,7 @@ class AppendReads {
   }
 
   /** Records a read of the key's longest list. */
-  #whole(t: number, m: number, k: number, late: boolean): void {
+  #recordLongestRead(t: number, m: number, k: number, late: boolean): void {
     if ((this.#longestRead[k] as number) < 0) this.#longestRead[k] = m;
     const { first } = this.#inference.txns;
     if (late && (this.#lastAppend[k] as number) < (first[t] as number)) this.#early.add(k, t);
@@ -155,24 +159,24 @@ class AppendReads {
     const { of, key, v } = this.#inference.txns;
     const writer = of[w] as number;
     if (writer !== t)
-      find(this.#inference, 'G1b', key[m] as number, [writer, t], [m, w, v[w] as number]);
+      addFinding(this.#inference, 'G1b', key[m] as number, [writer, t], [m, w, v[w] as number]);
   }
 
   /** Handles a read that is not a prefix of the longest list. Only its elements are used, not their order. */
-  #oddRead(t: number, m: number): void {
+  #divergentRead(t: number, m: number): void {
     const { txns, writers, edges, position, intermediate } = this.#inference;
     const { of, type, key, v } = txns;
     const k = key[m] as number;
-    const list = listOf(txns, m);
-    find(this.#inference, 'incompatible-order', k, [t], [m, -1, 0]);
-    this.#garbage(k, list, m);
+    const list = observedList(txns, m);
+    addFinding(this.#inference, 'incompatible-order', k, [t], [m, -1, 0]);
+    this.#findInvalidElements(k, list, m);
     const failed = list.find((value) => {
       const w = writers.of(k, value);
       return w >= 0 && type[of[w] as number] === FAIL;
     });
     if (failed !== undefined) {
       const w = writers.of(k, failed);
-      find(this.#inference, 'G1a', k, [of[w] as number, t], [m, w, failed]);
+      addFinding(this.#inference, 'G1a', k, [of[w] as number, t], [m, w, failed]);
     }
     const last = list.length === 0 ? -1 : writers.of(k, list.at(-1) as number);
     if (last < 0) return;
@@ -198,31 +202,31 @@ class AppendReads {
   /**
    * Returns whether the read is consistent with its transaction's previous read of the key and its appends since then.
    */
-  #asExpected(m: number, own: number): boolean {
+  #isInternallyConsistent(m: number, previous: number): boolean {
     const { txns, before } = this.#inference;
     const { f, v } = txns;
-    if (f[own] === READ && (v[own] as number) >= 0) return v[own] === v[m];
-    const seen = listOf(txns, m);
+    if (f[previous] === READ && (v[previous] as number) >= 0) return v[previous] === v[m];
+    const seen = observedList(txns, m);
     let i = seen.length;
-    let p = own;
+    let p = previous;
     for (; p >= 0 && f[p] === WRITE; p = before[p] as number)
       if (--i < 0 || seen[i] !== v[p]) return false;
     if (p < 0) return true;
     if ((v[p] as number) >= 0 && (v[m] as number) >= 0) return v[p] === i;
-    const earlier = listOf(txns, p);
+    const earlier = observedList(txns, p);
     return earlier.length === i && earlier.every((value, at) => seen[at] === value);
   }
 
   /** Adds edges to unobserved appends, which follow the last observed append and all reads of the longest list. */
-  #lateFollow(): void {
+  #orderUnobservedAppends(): void {
     const { edges, txns } = this.#inference;
     const { isLate, late } = this.#order;
     const early = this.#early.byKey(txns.keyNames.length);
     for (let k = 0; k < isLate.length; k++) {
       if (isLate[k] === 0) continue;
       const last = this.#lastWriter(k);
-      if (last >= 0) fan(edges, WW, [last], late(k));
-      fan(edges, RW, early(k), late(k));
+      if (last >= 0) connectAll(edges, WW, [last], late(k));
+      connectAll(edges, RW, early(k), late(k));
     }
   }
 
@@ -236,18 +240,18 @@ class AppendReads {
   }
 
   /** Finds duplicate elements and elements that were never appended in a list that was read. */
-  #garbage(k: number, list: Int32Array, m: number): void {
+  #findInvalidElements(k: number, list: Int32Array, m: number): void {
     const t = this.#inference.txns.of[m] as number;
     const seen = new Set<number>();
     let twice = false;
     for (const value of list) {
       if (seen.has(value) && !twice) {
         twice = true;
-        find(this.#inference, 'duplicate-elements', k, [t], [m, -1, value]);
+        addFinding(this.#inference, 'duplicate-elements', k, [t], [m, -1, value]);
       }
       seen.add(value);
       if (this.#inference.writers.of(k, value) < 0)
-        find(this.#inference, 'garbage-read', k, [t], [m, -1, value]);
+        addFinding(this.#inference, 'garbage-read', k, [t], [m, -1, value]);
     }
   }
 }

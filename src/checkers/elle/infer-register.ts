@@ -5,8 +5,8 @@
  */
 import { minusOnes } from '../../base/int-list.ts';
 import { FAIL, NIL, OK, type Txns, UNKNOWN, WRITE } from '../../history/columnar/txns.ts';
-import { RW, WR, fan } from './edges.ts';
-import { type Inference, KeyPairs, beginInference, find, readBefore } from './inference.ts';
+import { RW, WR, connectAll } from './edges.ts';
+import { type Inference, KeyPairs, beginInference, addFinding, readBefore } from './inference.ts';
 import { addVersionOrder } from './version-edges.ts';
 import type { KeyAssumption } from './version-order.ts';
 
@@ -40,7 +40,7 @@ class RegisterReads {
   infer(): void {
     const { n, type } = this.#inference.txns;
     for (let t = 0; t < n; t++) if (type[t] === OK) this.#take(t);
-    this.#nilFirst();
+    this.#orderNilReads();
   }
 
   /** This is a separate function because V8 deoptimizes at the end of a loop that is nested in a long-running loop. */
@@ -52,32 +52,41 @@ class RegisterReads {
   }
 
   #read(t: number, m: number): void {
-    const { txns, before, writers, source, happened, intermediate, edges } = this.#inference;
+    const {
+      txns,
+      before,
+      writers,
+      source,
+      committed: happened,
+      intermediate,
+      edges,
+    } = this.#inference;
     const { key, v, of, type } = txns;
     const value = v[m] as number;
     const k = key[m] as number;
-    const own = before[m] as number;
-    if (own >= 0) {
-      if (v[own] === value) return;
-      find(this.#inference, 'internal', k, [t], [m, own, value]);
+    const previous = before[m] as number;
+    if (previous >= 0) {
+      if (v[previous] === value) return;
+      addFinding(this.#inference, 'internal', k, [t], [m, previous, value]);
     }
     if (value === NIL) {
-      if (own >= 0) return;
+      if (previous >= 0) return;
       this.#isNil[k] = 1;
       this.#nil.add(k, t);
       return;
     }
     const w = writers.of(k, value);
-    if (own < 0) source[m] = w;
-    if (w < 0) return find(this.#inference, 'garbage-read', k, [t], [m, -1, value]);
+    if (previous < 0) source[m] = w;
+    if (w < 0) return addFinding(this.#inference, 'garbage-read', k, [t], [m, -1, value]);
     const writer = of[w] as number;
     if (writer === t) {
-      if (w > m) find(this.#inference, 'future-read', k, [t], [m, w, value]);
+      if (w > m) addFinding(this.#inference, 'future-read', k, [t], [m, w, value]);
       return;
     }
-    if (type[writer] === FAIL) return find(this.#inference, 'G1a', k, [writer, t], [m, w, value]);
+    if (type[writer] === FAIL)
+      return addFinding(this.#inference, 'G1a', k, [writer, t], [m, w, value]);
     happened[writer] = 1;
-    if (intermediate[w] === 1) find(this.#inference, 'G1b', k, [writer, t], [m, w, value]);
+    if (intermediate[w] === 1) addFinding(this.#inference, 'G1b', k, [writer, t], [m, w, value]);
     edges.add(writer, t, WR);
   }
 
@@ -94,13 +103,14 @@ class RegisterReads {
     const table = value === NIL ? this.#nilUpdater : this.#updater;
     const other = table[w] as number;
     if (other < 0) table[w] = m;
-    else find(this.#inference, 'lost-update', k, [of[other] as number, t], [read, other, value]);
+    else
+      addFinding(this.#inference, 'lost-update', k, [of[other] as number, t], [read, other, value]);
   }
 
   /** Adds edges from transactions that read nil to all other writers of the key that are known to have committed. */
-  #nilFirst(): void {
+  #orderNilReads(): void {
     if (!this.#isNil.includes(1)) return;
-    const { txns, happened, edges } = this.#inference;
+    const { txns, committed: happened, edges } = this.#inference;
     const { n, first, end, f, key, keyNames } = txns;
     const written = new KeyPairs();
     for (let t = 0; t < n; t++) {
@@ -111,6 +121,6 @@ class RegisterReads {
     const readers = this.#nil.byKey(keyNames.length);
     const writers = written.byKey(keyNames.length);
     for (let k = 0; k < keyNames.length; k++)
-      if (this.#isNil[k] === 1) fan(edges, RW, readers(k), writers(k));
+      if (this.#isNil[k] === 1) connectAll(edges, RW, readers(k), writers(k));
   }
 }

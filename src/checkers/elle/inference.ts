@@ -21,7 +21,7 @@ export interface Inference {
   /**
    * Whether each transaction is known to have committed, either from its outcome or because its writes were observed.
    */
-  readonly happened: Uint8Array;
+  readonly committed: Uint8Array;
   /**
    * For each register read of another transaction's value, the micro-operation that wrote it, or −1. It is empty for
    * lists.
@@ -51,11 +51,11 @@ export function beginInference(txns: Txns): Inference {
     edges: new Edges(n, 2 * f.length + 1024),
     findings: new Findings(),
     ...linkMicros(txns),
-    happened,
+    committed: happened,
     source: minusOnes(txns.kind === 'rw-register' ? f.length : 0),
     position: new Int32Array(txns.kind === 'list-append' ? f.length : 0),
     contradicted: new Uint8Array(txns.keyNames.length),
-    observed: looks(txns),
+    observed: hasKnownRead(txns),
   };
 }
 
@@ -85,7 +85,7 @@ function linkMicros({
   return { before, intermediate };
 }
 
-function looks({ f, v, of, type }: Txns): boolean {
+function hasKnownRead({ f, v, of, type }: Txns): boolean {
   for (let m = 0; m < f.length; m++)
     if (f[m] === READ && v[m] !== UNKNOWN && type[of[m] as number] === OK) return true;
   return false;
@@ -112,7 +112,7 @@ export function readBefore({ txns: { f }, before }: Inference, write: number): n
 }
 
 /** Adds a finding. The compact signature keeps call sites on one line. */
-export function find(
+export function addFinding(
   { findings }: Inference,
   type: string,
   key: number,
@@ -123,7 +123,7 @@ export function find(
 }
 
 /** Stores the version order and adds a finding for each cycle in it. */
-export function takeVersions(inference: Inference, order: VersionOrder): void {
+export function setVersionOrder(inference: Inference, order: VersionOrder): void {
   inference.versions = order;
   const type = 'cyclic-versions';
   const none = { type, txns: [], micro: -1, other: -1 };
@@ -132,7 +132,7 @@ export function takeVersions(inference: Inference, order: VersionOrder): void {
 }
 
 /** Returns the transactions for a key, in insertion order. */
-export type OfKey = (key: number) => Int32Array;
+export type TxnsByKey = (key: number) => Int32Array;
 
 /** A list of (key, transaction) pairs. */
 export class KeyPairs {
@@ -145,7 +145,7 @@ export class KeyPairs {
   }
 
   /** Groups the pairs by key, dropping adjacent duplicates. `keys` is the number of keys. */
-  byKey(keys: number): OfKey {
+  byKey(keys: number): TxnsByKey {
     const start = new Int32Array(keys + 1);
     const ts = this.#ts.view();
     const keyOf = this.#keys.a;
@@ -155,10 +155,10 @@ export class KeyPairs {
     const at = start.slice(0, keys);
     for (let i = 0; i < ts.length; i++) {
       const k = keyOf[i] as number;
-      const place = at[k] as number;
-      if (place > (start[k] as number) && sorted[place - 1] === ts[i]) continue;
-      sorted[place] = ts[i] as number;
-      at[k] = place + 1;
+      const slot = at[k] as number;
+      if (slot > (start[k] as number) && sorted[slot - 1] === ts[i]) continue;
+      sorted[slot] = ts[i] as number;
+      at[k] = slot + 1;
     }
     return (k) => sorted.subarray(start[k] as number, at[k] as number);
   }

@@ -2,18 +2,24 @@
  * Checks a transactional history and reports which of the requested consistency models are violated, and by which
  * anomalies. A valid verdict is backed by a replayed serial order and by the self-check.
  */
-import { capital, plural } from '../../base/figures.ts';
+import { capitalize, plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
 import { NIL, OK, type TxnKind, type Txns, WRITE } from '../../history/columnar/txns.ts';
-import { notJudged } from '../undecided.ts';
-import type { Judged as JudgedPart, Verdict } from '../verdict.ts';
-import { type Judged, anomaliesAgainst, judge } from './judge.ts';
-import { DEFAULT_MODEL, MODEL_NAMES, consistencyOf, modelsAsked, refusal } from './models.ts';
-import { fromFirstValue } from './first-value.ts';
-import { measurePower } from './power.ts';
-import { broken, isStrict, provedPass } from './proved-pass.ts';
-import { columnsOf, txnKind } from './txns.ts';
+import { unknownVerdict } from '../undecided.ts';
+import type { VerdictBase as JudgedPart, Verdict } from '../verdict.ts';
+import { type TxnAnalysis, anomaliesAgainst, analyzeTxns } from './judge.ts';
+import {
+  DEFAULT_MODEL,
+  MODEL_NAMES,
+  summarizeConsistency,
+  requestedModels,
+  explainUnsupportedModel,
+} from './models.ts';
+import { applyInitialValues } from './first-value.ts';
+import { runTxnSelfCheck } from './power.ts';
+import { checkerBugVerdict, isStrict, provePass } from './proved-pass.ts';
+import { toTxnColumns, inferKind } from './txns.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';
 import type { KeyAssumption } from './version-order.ts';
 
@@ -33,60 +39,76 @@ export interface TransactionsRequest {
 }
 
 /** Checks a history. Throws `MalformedHistory` only for histories that a reader would have rejected. */
-export function judgeTransactions(history: History, request: TransactionsRequest = {}): Verdict {
-  const refused = refusedOf(request);
-  if (refused !== undefined) return refused;
-  const kind = request.kind ?? txnKind(history.events);
+export function checkTxnHistory(history: History, request: TransactionsRequest = {}): Verdict {
+  const rejection = rejectUnsupportedModels(request);
+  if (rejection !== undefined) return rejection;
+  const kind = request.kind ?? inferKind(history.events);
   if (kind === undefined)
-    return notJudged(
+    return unknownVerdict(
       'nothing-to-check',
       'The history contains no list-append or rw-register transactions.',
     );
   const { initial = history.header.initial } = request;
-  const { consistencyModels = modelsAsked(history.header) } = request;
-  return judgeTxns(columnsOf(history.events, kind), { ...request, initial, consistencyModels });
+  const { consistencyModels = requestedModels(history.header) } = request;
+  return checkTxnColumns(toTxnColumns(history.events, kind), {
+    ...request,
+    initial,
+    consistencyModels,
+  });
 }
 
 /** Returns `unknown` if a requested model has no rule, because it could never be violated. */
-function refusedOf({ consistencyModels = [] }: TransactionsRequest): Verdict | undefined {
-  const why = consistencyModels.map(refusal).find((each) => each !== undefined);
+function rejectUnsupportedModels({
+  consistencyModels = [],
+}: TransactionsRequest): Verdict | undefined {
+  const why = consistencyModels.map(explainUnsupportedModel).find((each) => each !== undefined);
   if (why === undefined) return undefined;
   const names = MODEL_NAMES.join(', ');
-  return notJudged('not-applicable', `${capital(why)} The supported models are ${names}.`);
+  return unknownVerdict('not-applicable', `${capitalize(why)} The supported models are ${names}.`);
 }
 
 /** Like `checkTxnHistory`, but for a history in columnar form. */
-export function judgeTxns(recorded: Txns, request: TransactionsRequest = {}): Verdict {
-  const refused = refusedOf(request);
-  if (refused !== undefined) return refused;
-  const { consistencyModels: asked = [DEFAULT_MODEL], keyAssumptions = [], initial } = request;
-  const txns = fromFirstValue(recorded, initial ?? null, request.initials);
-  if (typeof txns === 'string') return notJudged('not-applicable', txns);
-  const judged = judge(txns, keyAssumptions, request.verdictOnly !== true || isStrict(asked));
-  const { inference, found } = judged;
+export function checkTxnColumns(recorded: Txns, request: TransactionsRequest = {}): Verdict {
+  const rejection = rejectUnsupportedModels(request);
+  if (rejection !== undefined) return rejection;
+  const { consistencyModels: requested = [DEFAULT_MODEL], keyAssumptions = [], initial } = request;
+  const txns = applyInitialValues(recorded, initial ?? null, request.initials);
+  if (typeof txns === 'string') return unknownVerdict('not-applicable', txns);
+  const analysis = analyzeTxns(
+    txns,
+    keyAssumptions,
+    request.verdictOnly !== true || isStrict(requested),
+  );
+  const { inference, found } = analysis;
   const part: JudgedPart = {
     checker: `${txns.kind}: ${plural(txns.n, 'transaction')}, ${plural(inference.edges.n, 'edge')}`,
     operations: txns.n,
     keys: txns.keyNames.length,
-    consistency: consistencyOf(asked, Object.fromEntries(found), keyAssumptions),
+    consistency: summarizeConsistency(requested, Object.fromEntries(found), keyAssumptions),
   };
-  const { twice } = inference.writers;
+  const { duplicate: twice } = inference.writers;
   if (twice !== undefined)
-    return { ...part, valid: 'unknown', reason: 'not-applicable', why: ambiguous(txns, twice) };
-  const anomalies = anomaliesAgainst(asked, judged);
+    return {
+      ...part,
+      valid: 'unknown',
+      reason: 'not-applicable',
+      why: explainDuplicateWrite(txns, twice),
+    };
+  const anomalies = anomaliesAgainst(requested, analysis);
   if (anomalies.length > 0) {
-    const wrong = verifyAnomalies(txns, anomalies, keyAssumptions);
-    if (wrong !== undefined) return broken(part, `The evidence failed verification: ${wrong}.`);
+    const problem = verifyAnomalies(txns, anomalies, keyAssumptions);
+    if (problem !== undefined)
+      return checkerBugVerdict(part, `The evidence failed verification: ${problem}.`);
     return { ...part, valid: false, anomalies };
   }
-  const vacuous = vacuousBy(judged, asked, keyAssumptions);
+  const vacuous = explainVacuous(analysis, requested, keyAssumptions);
   return vacuous === undefined
-    ? provedPass(judged, asked, request, part)
+    ? provePass(analysis, requested, request, part)
     : { ...part, valid: 'unknown', reason: 'nothing-to-check', why: vacuous };
 }
 
 /** Explains that two micro-operations wrote the same value. */
-function ambiguous(txns: Txns, [a, b]: readonly [number, number]): string {
+function explainDuplicateWrite(txns: Txns, [a, b]: readonly [number, number]): string {
   const events = [a, b].map((m) => txns.invoked[txns.of[m] as number]);
   const value = JSON.stringify(txns.nameOf(txns.v[a] as number));
   const all =
@@ -97,24 +119,24 @@ function ambiguous(txns: Txns, [a, b]: readonly [number, number]): string {
 }
 
 /** Explains why the history could not have exhibited an anomaly, or returns undefined if it could have. */
-function vacuousBy(
-  { inference: { txns, observed, edges } }: Judged,
-  asked: readonly string[],
+function explainVacuous(
+  { inference: { txns, observed, edges } }: TxnAnalysis,
+  requested: readonly string[],
   keyAssumptions: readonly KeyAssumption[],
 ): string | undefined {
   const none = `None of the ${txns.n} transactions`;
   if (!observed)
     return `${none} returned the result of a read, so no anomaly could have been detected.`;
   if (edges.n > 0) return undefined;
-  if (!isAnythingThere(txns))
+  if (!hasNonEmptyValue(txns))
     return `${none} wrote or read a non-empty value, so no anomaly could have been detected.`;
   // A transaction with no dependencies can still be internally inconsistent or read a value that was never written.
-  if (measurePower(txns, asked, keyAssumptions).planted > 0) return undefined;
-  return `${none} read or overwrote another's writes, so no anomaly that ${asked.join(', ')} ${asked.length === 1 ? 'forbids' : 'forbid'} could have been detected.`;
+  if (runTxnSelfCheck(txns, requested, keyAssumptions).planted > 0) return undefined;
+  return `${none} read or overwrote another's writes, so no anomaly that ${requested.join(', ')} ${requested.length === 1 ? 'forbids' : 'forbid'} could have been detected.`;
 }
 
 /** Returns whether any committed transaction wrote or read a non-empty value. */
-function isAnythingThere({ f, v, of, type, kind }: Txns): boolean {
+function hasNonEmptyValue({ f, v, of, type, kind }: Txns): boolean {
   const empty = kind === 'list-append' ? 0 : NIL;
   return f.some((each, m) => type[of[m] as number] === OK && (each === WRITE || v[m] !== empty));
 }

@@ -4,18 +4,18 @@
  */
 import type { Anomaly } from '../verdict.ts';
 import { type Cycle, findCycles } from './cycles.ts';
-import { rowsOf, walkGraph } from './components.ts';
+import { buildAdjacency, walkGraph } from './components.ts';
 import { cycleAnomaly, findingAnomaly } from './evidence.ts';
 import { Findings } from './findings.ts';
 import { inferAppend } from './infer-append.ts';
 import { inferRegister } from './infer-register.ts';
 import type { Inference } from './inference.ts';
-import { extensionsOf, forbiddenBy, partsOf, refutes } from './models.ts';
+import { requiredExtensions, forbiddenBy, splitAnomalyName, refutes } from './models.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 import { type SerialOrder, quickOrder } from './serial-order.ts';
 import type { KeyAssumption } from './version-order.ts';
 
-export interface Judged {
+export interface TxnAnalysis {
   readonly inference: Inference;
   /** All nodes of the graph, in topological order if it is acyclic. */
   readonly order: Int32Array;
@@ -27,21 +27,21 @@ export interface Judged {
 }
 
 /** Finds all anomalies. Set `orderFirst` if a serial order is needed anyway, because finding one rules out cycles. */
-export function judge(
+export function analyzeTxns(
   txns: Txns,
   assume: readonly KeyAssumption[] = [],
   orderFirst = false,
-): Judged {
+): TxnAnalysis {
   const inference = (txns.kind === 'list-append' ? inferAppend : inferRegister)(txns, assume);
   const { findings, writers } = inference;
-  const hopeful = orderFirst && findings.counts.size === 0 && writers.twice === undefined;
+  const mayBeSerial = orderFirst && findings.counts.size === 0 && writers.duplicate === undefined;
   const quick =
-    hopeful && txns.kind === 'rw-register' && assume.length === 0
+    mayBeSerial && txns.kind === 'rw-register' && assume.length === 0
       ? quickOrder(inference)
       : undefined;
   if (quick !== undefined && 'found' in quick)
     return { inference, order: quick.found, cycles: new Findings(), found: new Map(), quick };
-  const rows = rowsOf(inference.edges);
+  const rows = buildAdjacency(inference.edges);
   const { large, order } = walkGraph(txns, rows);
   const cycles = findCycles(txns, rows, large);
   const found = new Map([...inference.findings.counts, ...cycles.counts]);
@@ -51,14 +51,14 @@ export function judge(
 /** Returns the anomalies that the given models forbid, with their evidence. */
 export function anomaliesAgainst(
   models: readonly string[],
-  { inference, cycles }: Judged,
+  { inference, cycles }: TxnAnalysis,
 ): readonly Anomaly[] {
   const forbidden = forbiddenBy(models);
-  const { session, realtime } = extensionsOf(models);
+  const { session, realtime } = requiredExtensions(models);
   // If only a real-time model was requested, report a process cycle as a real-time cycle.
   const nameOf = (type: string): string =>
     realtime && !session ? type.replace(/-process$/, '-realtime') : type;
-  return mostTellingFirst([
+  return sortBySeverity([
     ...inference.findings.kept
       .filter(({ type }) => refutes(type, forbidden))
       .map((finding) => findingAnomaly(inference, finding)),
@@ -89,13 +89,13 @@ export const SEVERITY: readonly string[] = [
 ];
 
 /** Interleaves the anomalies by type in order of severity, because a report shows only the first few. */
-function mostTellingFirst(anomalies: readonly Anomaly[]): readonly Anomaly[] {
-  const met = new Map<string, number>();
+function sortBySeverity(anomalies: readonly Anomaly[]): readonly Anomaly[] {
+  const counts = new Map<string, number>();
   return anomalies
     .map((anomaly) => {
-      const turn = met.get(anomaly.type) ?? 0;
-      met.set(anomaly.type, turn + 1);
-      const [base, extension] = partsOf(anomaly.type);
+      const turn = counts.get(anomaly.type) ?? 0;
+      counts.set(anomaly.type, turn + 1);
+      const [base, extension] = splitAnomalyName(anomaly.type);
       return { anomaly, turn, rank: SEVERITY.indexOf(base) + (extension === '' ? 0 : 100) };
     })
     .toSorted((a, b) => a.turn - b.turn || a.rank - b.rank)

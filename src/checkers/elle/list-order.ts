@@ -3,9 +3,9 @@
  * ww edges. Committed appends that no read observed are called *late*: lists only grow, so they follow everything that
  * was read.
  */
-import { FAIL, OK, READ, UNKNOWN, WRITE, listOf } from '../../history/columnar/txns.ts';
+import { FAIL, OK, READ, UNKNOWN, WRITE, observedList } from '../../history/columnar/txns.ts';
 import { WW } from './edges.ts';
-import { type Inference, KeyPairs, type OfKey, find, lastBefore } from './inference.ts';
+import { type Inference, KeyPairs, type TxnsByKey, addFinding, lastBefore } from './inference.ts';
 
 export interface ListOrder {
   /** The micro-operation that appended each element of `listItems`, or −1 if there is none. */
@@ -16,7 +16,7 @@ export interface ListOrder {
   readonly suspicious: Uint8Array;
   /** Whether each key has late appends, and their transactions. Keys with contradictory reads have none. */
   readonly isLate: Uint8Array;
-  readonly late: OfKey;
+  readonly late: TxnsByKey;
 }
 
 /** Makes one pass over the lists and one over the appends. It adds edges and fills in `position` and `committed`. */
@@ -28,7 +28,7 @@ export function orderLists(inference: Inference): ListOrder {
     suspicious: new Uint8Array(keyNames.length),
   };
   for (let k = 0; k < keyNames.length; k++) orderList(inference, order, k);
-  seeContradictions(inference);
+  markDivergentReads(inference);
   return { ...order, ...lateAppends(inference) };
 }
 
@@ -37,7 +37,7 @@ function orderList(
   { chain, firstFailed, suspicious }: Pick<ListOrder, 'chain' | 'firstFailed' | 'suspicious'>,
   k: number,
 ): void {
-  const { writers, edges, happened, position } = inference;
+  const { writers, edges, committed: happened, position } = inference;
   const { listStart, listItems, of, type } = inference.txns;
   const begin = listStart[k] as number;
   const end = listStart[k + 1] as number;
@@ -64,7 +64,7 @@ function orderList(
     if (failed >= 0 && !dirty && type[t] === OK) {
       dirty = true;
       const txns = [of[failed] as number, t];
-      find(inference, 'dirty-update', k, txns, [w, failed, listItems[at] as number]);
+      addFinding(inference, 'dirty-update', k, txns, [w, failed, listItems[at] as number]);
     }
     if (previous >= 0) edges.add(previous, t, WW);
     previous = t;
@@ -75,13 +75,13 @@ function orderList(
  * Reads that are not a prefix of the longest list say nothing about the order, but still show which transactions
  * committed.
  */
-function seeContradictions({ txns, writers, happened, contradicted }: Inference): void {
+function markDivergentReads({ txns, writers, committed: happened, contradicted }: Inference): void {
   const { f, key, v, of, type, odd } = txns;
   for (let m = 0; odd.length > 0 && m < f.length; m++) {
     if (f[m] !== READ || (v[m] as number) >= 0 || v[m] === UNKNOWN) continue;
     contradicted[key[m] as number] = 1;
     if (type[of[m] as number] !== OK) continue;
-    for (const value of listOf(txns, m)) {
+    for (const value of observedList(txns, m)) {
       const w = writers.of(key[m] as number, value);
       if (w >= 0 && type[of[w] as number] !== FAIL) happened[of[w] as number] = 1;
     }
@@ -90,7 +90,7 @@ function seeContradictions({ txns, writers, happened, contradicted }: Inference)
 
 /** Collects the late appends of committed transactions, and checks that their other appends appear in program order. */
 function lateAppends(inference: Inference): Pick<ListOrder, 'isLate' | 'late'> {
-  const { txns, happened, position, contradicted } = inference;
+  const { txns, committed: happened, position, contradicted } = inference;
   const { n, first, end, f, key, v, keyNames } = txns;
   const isLate = new Uint8Array(keyNames.length);
   const late = new KeyPairs();
@@ -99,8 +99,8 @@ function lateAppends(inference: Inference): Pick<ListOrder, 'isLate' | 'late'> {
     for (let m = first[t] as number; m < (end[t] as number); m++) {
       if (f[m] !== WRITE) continue;
       const k = key[m] as number;
-      const place = position[m] as number;
-      if (place === 0) {
+      const listPosition = position[m] as number;
+      if (listPosition === 0) {
         if (contradicted[k] === 1) continue;
         isLate[k] = 1;
         late.add(k, t);
@@ -108,8 +108,8 @@ function lateAppends(inference: Inference): Pick<ListOrder, 'isLate' | 'late'> {
       }
       const p = lastBefore(inference, m, WRITE);
       const earlier = p < 0 ? 1 : (position[p] as number);
-      if (p >= 0 && (earlier === 0 || earlier >= place))
-        find(inference, 'incompatible-order', k, [t], [m, p, v[m] as number]);
+      if (p >= 0 && (earlier === 0 || earlier >= listPosition))
+        addFinding(inference, 'incompatible-order', k, [t], [m, p, v[m] as number]);
     }
   }
   return { isLate, late: late.byKey(keyNames.length) };

@@ -6,19 +6,19 @@
 import { firstWhere } from '../../base/first-where.ts';
 import { NIL, OK } from '../../history/columnar/txns.ts';
 import { WW } from './edges.ts';
-import { type Inference, takeVersions } from './inference.ts';
+import { type Inference, setVersionOrder } from './inference.ts';
 import type { ListOrder } from './list-order.ts';
 import {
   type KeyAssumption,
   type Span,
-  type Touch,
-  spansOf,
-  touchesByKey,
-  versionsOf,
+  type KeyAccess,
+  versionSpans,
+  accessesByKey,
+  accessedVersions,
 } from './version-order.ts';
 
 /** An older version that was read or written after a newer one. */
-type Back = readonly [older: number, newer: number];
+type Regression = readonly [older: number, newer: number];
 
 /** Adds an anomaly for each key whose versions regress, and edges between unobserved appends. */
 export function addListVersions(
@@ -26,28 +26,30 @@ export function addListVersions(
   { isLate, late }: Pick<ListOrder, 'isLate' | 'late'>,
   assumed: readonly KeyAssumption[],
 ): void {
-  const { txns, happened, contradicted } = inference;
+  const { txns, committed: happened, contradicted } = inference;
   const linearizable = assumed.includes('linearizable-keys');
-  const cyclic: { key: number; cycle: Back }[] = [];
-  for (const [key, touches] of touchesByKey(txns, happened)) {
+  const cyclic: { key: number; cycle: Regression }[] = [];
+  for (const [key, touches] of accessesByKey(txns, happened)) {
     // The key's reads contradict each other, which has already been reported.
     if (contradicted[key] === 1) continue;
-    const place = placesOf(inference, key);
+    const positionOf = positionLookup(inference, key);
     const cycle =
       (assumed.includes('sequential-keys')
-        ? backInProcess(inference, touches, place)
-        : undefined) ?? (linearizable ? backInTime(inference, touches, place) : undefined);
+        ? findProcessRegression(inference, touches, positionOf)
+        : undefined) ??
+      (linearizable ? findRealtimeRegression(inference, touches, positionOf) : undefined);
     if (cycle !== undefined) cyclic.push({ key, cycle });
   }
-  takeVersions(inference, { assumed, edges: [], cyclic });
+  setVersionOrder(inference, { assumed, edges: [], cyclic });
   if (linearizable)
-    for (const [key, is] of isLate.entries()) if (is === 1) unreadInTime(inference, late(key));
+    for (const [key, is] of isLate.entries())
+      if (is === 1) orderUnobservedByRealtime(inference, late(key));
 }
 
 /** Returns a version's position in the list, or undefined if it was never appended. */
-type Place = (version: number) => number | undefined;
+type PositionLookup = (version: number) => number | undefined;
 
-function placesOf({ writers, position }: Inference, key: number): Place {
+function positionLookup({ writers, position }: Inference, key: number): PositionLookup {
   return (version) => {
     if (version === NIL) return 0;
     const w = writers.of(key, version);
@@ -56,16 +58,16 @@ function placesOf({ writers, position }: Inference, key: number): Place {
 }
 
 /** Finds a process that read or wrote a version and later an older one. */
-function backInProcess(
+function findProcessRegression(
   { txns: { lane } }: Inference,
-  touches: readonly Touch[],
-  place: Place,
-): Back | undefined {
+  touches: readonly KeyAccess[],
+  positionOf: PositionLookup,
+): Regression | undefined {
   const newest = new Map<number, { at: number; version: number }>();
   for (const touch of touches) {
     const before = newest.get(lane[touch.t] as number);
-    for (const version of versionsOf(touch)) {
-      const at = place(version);
+    for (const version of accessedVersions(touch)) {
+      const at = positionOf(version);
       if (at === undefined) continue;
       if (before !== undefined && at < before.at) return [version, before.version];
       if (at >= (newest.get(lane[touch.t] as number)?.at ?? 0))
@@ -76,12 +78,14 @@ function backInProcess(
 }
 
 /** Finds a transaction that completed before one with an older version was invoked. */
-function backInTime(
+function findRealtimeRegression(
   { txns }: Inference,
-  touches: readonly Touch[],
-  place: Place,
-): Back | undefined {
-  const newestFirst = [...Map.groupBy(spansOf(touches, txns).values(), (s) => place(s.version))]
+  touches: readonly KeyAccess[],
+  positionOf: PositionLookup,
+): Regression | undefined {
+  const newestFirst = [
+    ...Map.groupBy(versionSpans(touches, txns).values(), (s) => positionOf(s.version)),
+  ]
     .filter((each): each is [number, Span[]] => each[0] !== undefined)
     .toSorted(([x], [y]) => y - x);
   // Track the newer version whose transaction completed earliest.
@@ -95,7 +99,7 @@ function backInTime(
 }
 
 /** Orders unobserved appends by real time. */
-function unreadInTime({ txns, edges }: Inference, late: Int32Array): void {
+function orderUnobservedByRealtime({ txns, edges }: Inference, late: Int32Array): void {
   const { type, completed, invoked } = txns;
   for (const a of late) {
     if (type[a] !== OK) continue;

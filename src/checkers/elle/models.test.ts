@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { TXN_KINDS } from '../../history/columnar/txns.ts';
-import { anomaliesAgainst, judge } from './judge.ts';
-import { judgeTxns } from './judge-transactions.ts';
+import { anomaliesAgainst, analyzeTxns } from './judge.ts';
+import { checkTxnColumns } from './judge-transactions.ts';
 import {
   MODEL_NAMES,
-  judgeModels,
-  mainName,
-  refusal,
+  summarizeRefuted,
+  canonicalName,
+  explainUnsupportedModel,
   refutedModels,
-  strongestKept,
+  strongestSatisfied,
 } from './models.ts';
 import { LEVELS, runStore } from './store.case.ts';
-import { columnsOf } from './txns.ts';
+import { toTxnColumns } from './txns.ts';
 
 const BAD = ['G0', 'G1a', 'G1c', 'lost-update', 'internal', 'G-single-item', 'G2-item'].flatMap(
   (a) => (a.startsWith('G') ? [a, `${a}-process`, `${a}-realtime`] : [a]),
@@ -20,15 +20,15 @@ const BAD = ['G0', 'G1a', 'G1c', 'lost-update', 'internal', 'G-single-item', 'G2
 
 describe('consistency models', () => {
   test.each(MODEL_NAMES)('%s can be violated by a detectable anomaly', (name) => {
-    expect(refusal(name)).toBeUndefined();
-    expect(BAD.some((anomaly) => refutedModels([anomaly]).has(mainName(name)))).toBe(true);
+    expect(explainUnsupportedModel(name)).toBeUndefined();
+    expect(BAD.some((anomaly) => refutedModels([anomaly]).has(canonicalName(name)))).toBe(true);
   });
 
   test.each(BAD)(
     'a model that survives %s is not stronger than one that it violates',
     (anomaly) => {
       const refuted = refutedModels([anomaly]);
-      const kept = strongestKept(refuted, ['strict-serializable']);
+      const kept = strongestSatisfied(refuted, ['strict-serializable']);
       expect(kept.filter((name) => refuted.has(name))).toEqual([]);
       expect(kept.length > 0 || anomaly === 'G0').toBe(true);
     },
@@ -36,11 +36,12 @@ describe('consistency models', () => {
 
   test.each(['linearizable', 'sequential', 'causal', 'PRAM', 'monotonic-reads'])(
     'rejects %j, which has no rule, and suggests an alternative',
-    (name) => expect(refusal(name)).toMatch(/cannot be checked for transactions: use \S/),
+    (name) =>
+      expect(explainUnsupportedModel(name)).toMatch(/cannot be checked for transactions: use \S/),
   );
 
   test.each(['serialisable', 'toString', ''])('rejects the unknown model %j', (name) =>
-    expect(refusal(name)).toContain('unknown consistency model'),
+    expect(explainUnsupportedModel(name)).toContain('unknown consistency model'),
   );
 
   test.each([
@@ -52,24 +53,24 @@ describe('consistency models', () => {
     ['G-single-item-realtime', ['strong-snapshot-isolation']],
     ['internal', ['read-atomic']],
   ])('the weakest models that %s violates are %j', (anomaly, not) => {
-    expect(judgeModels([anomaly]).not).toEqual(not);
+    expect(summarizeRefuted([anomaly]).not).toEqual(not);
   });
 
   describe('every model is violated by some history', () => {
-    const judged = LEVELS.flatMap((level) =>
+    const result = LEVELS.flatMap((level) =>
       TXN_KINDS.flatMap((kind) =>
         [1, 2, 3].map((seed) => {
           const shape = { clients: 4, keys: 2, microsMax: 4, crashed: 0, aborted: 20 };
           const r = random(`models/${seed}`);
-          return judge(columnsOf(runStore(r, { kind, level, txns: 60, ...shape }), kind));
+          return analyzeTxns(toTxnColumns(runStore(r, { kind, level, txns: 60, ...shape }), kind));
         }),
       ),
     );
 
     test.each(MODEL_NAMES)('%s', (name) => {
-      const bad = judged.find((each) => anomaliesAgainst([name], each).length > 0);
+      const bad = result.find((each) => anomaliesAgainst([name], each).length > 0);
       if (bad === undefined) throw new Error('no history refutes it');
-      const verdict = judgeTxns(bad.inference.txns, { consistencyModels: [name] });
+      const verdict = checkTxnColumns(bad.inference.txns, { consistencyModels: [name] });
       expect(verdict.valid).toBe(false);
       expect(verdict.consistency?.refuted).toEqual([name]);
     });

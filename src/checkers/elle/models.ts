@@ -72,7 +72,7 @@ const STRONG = {
 } as const;
 
 /** The aliases of each model. */
-const ALSO = {
+const ALIASES = {
   'read-uncommitted': ['PL-1'],
   'read-committed': ['PL-2'],
   'cursor-stability': ['PL-CS'],
@@ -97,7 +97,7 @@ const ALSO = {
 /** A consistency model that a transactional history can be checked against, named as in Elle. */
 export type ConsistencyModel =
   | (typeof PLAIN)[number]['name']
-  | (typeof ALSO)[keyof typeof ALSO][number]
+  | (typeof ALIASES)[keyof typeof ALIASES][number]
   | `strong-${'' | 'session-'}${keyof typeof STRONG}`;
 
 /** `strong-session-X` additionally respects process order, and `strong-X` respects real-time order. */
@@ -119,8 +119,8 @@ function strongModels(): ModelRule[] {
 /** The rules, with weaker models before stronger ones. */
 const RULES: readonly ModelRule[] = [...PLAIN, ...strongModels()];
 const BY_NAME = new Map(RULES.map((rule) => [rule.name, rule]));
-for (const [name, also] of Object.entries(ALSO))
-  for (const each of also) BY_NAME.set(each, BY_NAME.get(name) as ModelRule);
+for (const [name, aliases] of Object.entries(ALIASES))
+  for (const each of aliases) BY_NAME.set(each, BY_NAME.get(name) as ModelRule);
 
 /** The anomalies that each anomaly implies, ignoring extensions. */
 const IMPLIES: Readonly<Record<string, readonly string[]>> = {
@@ -151,7 +151,9 @@ export function isConsistencyModel(name: string): boolean {
 }
 
 /** Returns the models that a history's header requests, if any. */
-export function modelsAsked({ consistencyModels }: HistoryHeader): readonly string[] | undefined {
+export function requestedModels({
+  consistencyModels,
+}: HistoryHeader): readonly string[] | undefined {
   if (!Array.isArray(consistencyModels)) return undefined;
   const known = (consistencyModels as readonly unknown[]).filter(
     (name): name is string => typeof name === 'string' && isConsistencyModel(name),
@@ -160,7 +162,7 @@ export function modelsAsked({ consistencyModels }: HistoryHeader): readonly stri
 }
 
 /** Single-object models that Elle knows but never refutes, each with the alternative to suggest. */
-const ELSEWHERE: ReadonlyMap<string, string> = new Map([
+const SINGLE_OBJECT_MODELS: ReadonlyMap<string, string> = new Map([
   ['linearizable', 'use strict-serializable, or serializable with --linearizable-keys'],
   ['sequential', 'use strong-session-serializable'],
   ['causal', 'use causal-cerone, or --checker causal for single operations'],
@@ -170,16 +172,16 @@ const ELSEWHERE: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Explains why a model name is rejected, or returns undefined if it is accepted. */
-export function refusal(name: string): string | undefined {
+export function explainUnsupportedModel(name: string): string | undefined {
   if (BY_NAME.has(name)) return undefined;
-  const elsewhere = ELSEWHERE.get(name);
-  return elsewhere === undefined
+  const alternative = SINGLE_OBJECT_MODELS.get(name);
+  return alternative === undefined
     ? `unknown consistency model "${name}".`
-    : `the consistency model "${name}" cannot be checked for transactions: ${elsewhere}.`;
+    : `the consistency model "${name}" cannot be checked for transactions: ${alternative}.`;
 }
 
 /** Splits an anomaly name into its class and its extension, which is `-process`, `-realtime` or empty. */
-export function partsOf(anomaly: string): readonly [base: string, extension: string] {
+export function splitAnomalyName(anomaly: string): readonly [base: string, extension: string] {
   const [, base = anomaly, extension = ''] = /^(.*?)(-process|-realtime)?$/.exec(anomaly) ?? [];
   return [base, extension];
 }
@@ -194,7 +196,7 @@ export function impliedBy(anomalies: Iterable<string>): Set<string> {
   for (let name = open.pop(); name !== undefined; name = open.pop()) {
     if (closed.has(name)) continue;
     closed.add(name);
-    const [base, extension] = partsOf(name);
+    const [base, extension] = splitAnomalyName(name);
     for (const implied of IMPLIES[base] ?? []) open.push(`${implied}${extension}`);
     if (!CYCLE.test(base)) continue;
     if (extension === '') open.push(`${base}-process`);
@@ -213,7 +215,9 @@ export function refutedModels(anomalies: Iterable<string>): Set<string> {
   return refuted;
 }
 
-export function judgeModels(anomalies: Iterable<string>): Pick<Consistency, 'not' | 'alsoNot'> {
+export function summarizeRefuted(
+  anomalies: Iterable<string>,
+): Pick<Consistency, 'not' | 'alsoNot'> {
   const refuted = refutedModels(anomalies);
   const weakest = RULES.filter(
     ({ name, over }) => refuted.has(name) && !over.some((each) => refuted.has(each)),
@@ -225,7 +229,7 @@ export function judgeModels(anomalies: Iterable<string>): Pick<Consistency, 'not
 }
 
 /** Summarizes what the anomalies imply for the requested models. `found` holds the count of each anomaly type. */
-export function consistencyOf(
+export function summarizeConsistency(
   asked: readonly string[],
   found: Consistency['found'],
   keyAssumptions: readonly string[] = [],
@@ -233,8 +237,8 @@ export function consistencyOf(
   const refuted = refutedModels(Object.keys(found));
   return {
     asked,
-    refuted: asked.filter((name) => refuted.has(mainName(name))),
-    ...judgeModels(Object.keys(found)),
+    refuted: asked.filter((name) => refuted.has(canonicalName(name))),
+    ...summarizeRefuted(Object.keys(found)),
     incomplete: asked.filter((name) => BY_NAME.get(name)?.incomplete === true),
     found,
     ...(keyAssumptions.length > 0 && { keyAssumptions }),
@@ -245,27 +249,30 @@ export function consistencyOf(
  * Returns the strongest models that are not violated. Session and real-time models count only if one was requested,
  * because their anomalies are not searched for otherwise.
  */
-export function strongestKept(refuted: ReadonlySet<string>, asked: readonly string[]): string[] {
-  const { session, realtime } = extensionsOf(asked);
-  const looked = (name: string): boolean =>
+export function strongestSatisfied(
+  refuted: ReadonlySet<string>,
+  asked: readonly string[],
+): string[] {
+  const { session, realtime } = requiredExtensions(asked);
+  const wasSearched = (name: string): boolean =>
     !name.startsWith('strong-') ||
     (name.startsWith('strong-session-') ? session || realtime : realtime);
-  const kept = RULES.filter(({ name }) => looked(name) && !refuted.has(name));
+  const kept = RULES.filter(({ name }) => wasSearched(name) && !refuted.has(name));
   const weaker = new Set(kept.flatMap(({ over }) => over));
   return kept.map(({ name }) => name).filter((name) => !weaker.has(name));
 }
 
-export function mainName(name: string): string {
+export function canonicalName(name: string): string {
   return BY_NAME.get(name)?.name ?? name;
 }
 
 /** Returns all anomalies that any of the models forbids, including implied ones. */
 export function forbiddenBy(models: readonly string[]): Set<string> {
-  const wanted = new Set(models.map(mainName));
+  const included = new Set(models.map(canonicalName));
   const forbidden = new Set<string>();
   for (const { name, over, forbids = [] } of RULES.toReversed()) {
-    if (!wanted.has(name)) continue;
-    for (const weaker of over) wanted.add(weaker);
+    if (!included.has(name)) continue;
+    for (const weaker of over) included.add(weaker);
     for (const anomaly of forbids) forbidden.add(anomaly);
   }
   return forbidden;
@@ -278,8 +285,11 @@ export function refutes(anomaly: string, forbidden: ReadonlySet<string>): boolea
 }
 
 /** Returns whether any of the models constrains process order or real-time order. */
-export function extensionsOf(models: readonly string[]): { session: boolean; realtime: boolean } {
-  const names = models.map(mainName);
+export function requiredExtensions(models: readonly string[]): {
+  session: boolean;
+  realtime: boolean;
+} {
+  const names = models.map(canonicalName);
   return {
     session: names.some((name) => name.startsWith('strong-session-')),
     realtime: names.some((name) => /^strong-(?!session)/.test(name)),

@@ -8,18 +8,18 @@
  */
 import { NIL, OK, READ, type Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Judged, judge } from './judge.ts';
+import { type TxnAnalysis, analyzeTxns } from './judge.ts';
 import { serialOrder } from './serial-order.ts';
-import { keeping } from './sub-history.ts';
-import type { ShownStep } from './steps.ts';
-import { plain, shownTxns, unwritten } from './txn-text.ts';
+import { filterMicros } from './sub-history.ts';
+import type { ExplainedEdge } from './steps.ts';
+import { formatTxnValue, describeTxns, unwritten } from './txn-text.ts';
 import { Writers } from './writers.ts';
 
 /** The anomaly type for a history that is not strictly serializable but has no known cycle. */
 export const NO_SERIAL_ORDER = 'no-serial-order';
 
 /** The reason why one transaction must precede another. */
-type Reason = Pick<ShownStep, 'from' | 'to' | 'kind' | 'key' | 'why'>;
+type Reason = Pick<ExplainedEdge, 'from' | 'to' | 'kind' | 'key' | 'why'>;
 
 /** The initial number of transactions to try on each side of the conflict. */
 const NEAR = 32;
@@ -28,16 +28,16 @@ const TRIALS = 600;
 
 /** Builds the evidence. `near` is a transaction at which the conflict was found. */
 export function noSerialOrder(txns: Txns, near: number): Anomaly {
-  const core = smallest(around(txns, near));
+  const core = shrinkTxns(smallestWindow(txns, near));
   const operations = [...core.invoked];
-  const steps = reasons(core);
+  const steps = listConstraints(core);
   return {
     type: NO_SERIAL_ORDER,
     why: `No serial order of these ${core.n} transactions explains their reads while respecting real-time order. ${steps.map(({ why }) => why).join(' ')}`,
     operations,
     detail: {
       steps,
-      transactions: shownTxns(
+      transactions: describeTxns(
         txns,
         operations.map((event) => txns.invoked.indexOf(event)),
       ),
@@ -46,16 +46,16 @@ export function noSerialOrder(txns: Txns, near: number): Anomaly {
 }
 
 /** Returns whether there is definitely no serial order. The dependency graph must be free of anomalies. */
-export function hasNone({ inference, order: walked }: Judged): boolean {
+export function hasNoSerialOrder({ inference, order: walked }: TxnAnalysis): boolean {
   const order = serialOrder(inference, walked);
   return 'missing' in order && order.missing === 'none';
 }
 
 /** Keeps only the selected transactions, dropping their reads of the others' writes. */
-function only(txns: Txns, keeps: (t: number) => boolean): Txns {
+function restrictTo(txns: Txns, keeps: (t: number) => boolean): Txns {
   const { f, v, of, key } = txns;
   const writers = new Writers(txns);
-  return keeping(txns, (m) => {
+  return filterMicros(txns, (m) => {
     if (!keeps(of[m] as number)) return false;
     if (f[m] !== READ || v[m] === NIL) return true;
     const w = writers.of(key[m] as number, v[m] as number);
@@ -67,7 +67,7 @@ function only(txns: Txns, keeps: (t: number) => boolean): Txns {
  * Returns the narrowest window around `near` that has no serial order, including the writers of the values that it
  * reads.
  */
-function around(txns: Txns, near: number): Txns {
+function smallestWindow(txns: Txns, near: number): Txns {
   const { n, f, v, of, key } = txns;
   const writers = new Writers(txns);
   for (let width = NEAR; width < n; width *= 4) {
@@ -78,8 +78,8 @@ function around(txns: Txns, near: number): Txns {
       const w = writers.of(key[m] as number, v[m] as number);
       if (w >= 0) kept[of[w] as number] = 1;
     }
-    const part = only(txns, (t) => kept[t] === 1);
-    if (hasNone(judge(part))) return part;
+    const part = restrictTo(txns, (t) => kept[t] === 1);
+    if (hasNoSerialOrder(analyzeTxns(part))) return part;
   }
   return txns;
 }
@@ -87,33 +87,33 @@ function around(txns: Txns, near: number): Txns {
 /**
  * Removes transactions in chunks of halving size, and then single micro-operations, as long as no serial order exists.
  */
-function smallest(from: Txns): Txns {
+function shrinkTxns(from: Txns): Txns {
   let now = from;
   let trials = 0;
   for (let chunk = now.n >> 1; chunk >= 1; chunk >>= 1)
     for (let begin = 0; begin < now.n && trials < TRIALS; trials++) {
-      const less = only(now, (t) => t < begin || t >= begin + chunk);
-      if (hasNone(judge(less))) now = less;
+      const less = restrictTo(now, (t) => t < begin || t >= begin + chunk);
+      if (hasNoSerialOrder(analyzeTxns(less))) now = less;
       else begin += chunk;
     }
   for (let m = now.f.length - 1; m >= 0 && trials < TRIALS; m--, trials++) {
     const less = withoutMicro(now, m);
-    if (less !== undefined && hasNone(judge(less))) now = less;
+    if (less !== undefined && hasNoSerialOrder(analyzeTxns(less))) now = less;
   }
   return now;
 }
 
 /** Removes one micro-operation. Returns undefined if it is a write that some transaction read. */
-function withoutMicro(txns: Txns, gone: number): Txns | undefined {
+function withoutMicro(txns: Txns, removed: number): Txns | undefined {
   const { f, v, key } = txns;
   const isReader = (m: number): boolean =>
-    f[m] === READ && key[m] === key[gone] && v[m] === v[gone];
-  if (f[gone] !== READ && f.some((_, m) => isReader(m))) return undefined;
-  return keeping(txns, (m) => m !== gone);
+    f[m] === READ && key[m] === key[removed] && v[m] === v[removed];
+  if (f[removed] !== READ && f.some((_, m) => isReader(m))) return undefined;
+  return filterMicros(txns, (m) => m !== removed);
 }
 
 /** Returns all constraints that a serial order would have to satisfy. */
-function reasons(txns: Txns): Reason[] {
+function listConstraints(txns: Txns): Reason[] {
   const { n, type, invoked, completed } = txns;
   const isBefore = (a: number, b: number): boolean =>
     type[a] === OK && (completed[a] as number) < (invoked[b] as number);
@@ -128,13 +128,13 @@ function reasons(txns: Txns): Reason[] {
         why: `${name(a)} completed before ${name(b)} was invoked.`,
       })),
   );
-  return [...all.flatMap((t) => readings(txns, t)), ...inTime];
+  return [...all.flatMap((t) => readConstraints(txns, t)), ...inTime];
 }
 
 /** Returns the constraints that a transaction's reads impose on the other writers of the same keys. */
-function readings(txns: Txns, t: number): Reason[] {
+function readConstraints(txns: Txns, t: number): Reason[] {
   const { first, end, f, v, key, of, invoked, keyNames } = txns;
-  const said: Reason[] = [];
+  const constraints: Reason[] = [];
   for (let m = first[t] as number; m < (end[t] as number); m++) {
     if (f[m] !== READ) continue;
     const writes = [...f.keys()].filter((w) => f[w] !== READ && key[w] === key[m] && of[w] !== t);
@@ -144,16 +144,16 @@ function readings(txns: Txns, t: number): Reason[] {
     const writer = of[writes.find((w) => v[w] === v[m]) ?? -1];
     const me = invoked[t] as number;
     if (writer !== undefined)
-      said.push({
+      constraints.push({
         from: invoked[writer] as number,
         to: me,
         kind: 'wr',
         key: on,
-        why: `${name(t)} read ${plain(txns.nameOf(v[m] as number))} from key ${on}, which ${name(writer)} wrote${who === '' ? '' : `, so ${who}, which also wrote that key, cannot come between them`}.`,
+        why: `${name(t)} read ${formatTxnValue(txns.nameOf(v[m] as number))} from key ${on}, which ${name(writer)} wrote${who === '' ? '' : `, so ${who}, which also wrote that key, cannot come between them`}.`,
       });
     else if (v[m] === NIL)
       for (const other of others)
-        said.push({
+        constraints.push({
           from: me,
           to: invoked[other] as number,
           kind: 'rw',
@@ -161,7 +161,7 @@ function readings(txns: Txns, t: number): Reason[] {
           why: `${name(t)} read key ${on} ${unwritten(txns)}, so it precedes ${name(other)}, which wrote that key.`,
         });
   }
-  return said;
+  return constraints;
 }
 
 function name(t: number): string {

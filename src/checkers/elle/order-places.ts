@@ -1,36 +1,36 @@
 /** Sorts ranges of an index array by integer keys, without allocating an array per range. */
 
 /** Up to this many entries, insertion sort is faster. */
-const FEW = 150;
+const INSERTION_SORT_MAX = 150;
 /** Longer ranges use an LSD radix sort, with wider digits above this length. */
-const MANY = 1 << 16;
+const WIDE_DIGIT_MIN = 1 << 16;
 
 /** Fills `order[begin..end)` with the indices in that range, stably sorted by their non-negative keys in `by`. */
-export function orderPlaces(order: Int32Array, by: Int32Array, begin: number, end: number): void {
-  if (end - begin > FEW) return orderMany(order, by, begin, end);
+export function sortIndices(order: Int32Array, by: Int32Array, begin: number, end: number): void {
+  if (end - begin > INSERTION_SORT_MAX) return radixSort(order, by, begin, end);
   for (let i = begin; i < end; i++) {
-    const mine = by[i] as number;
+    const key = by[i] as number;
     let at = i;
-    for (; at > begin && (by[order[at - 1] as number] as number) > mine; at--)
+    for (; at > begin && (by[order[at - 1] as number] as number) > key; at--)
       order[at] = order[at - 1] as number;
     order[at] = i;
   }
 }
 
-function orderMany(order: Int32Array, by: Int32Array, begin: number, end: number): void {
+function radixSort(order: Int32Array, by: Int32Array, begin: number, end: number): void {
   const part = order.subarray(begin, end);
-  const bits = part.length > MANY ? 16 : 11;
+  const bits = part.length > WIDE_DIGIT_MIN ? 16 : 11;
   let [from, to]: readonly [Int32Array, Int32Array] = [new Int32Array(part.length), part];
   for (let i = 0; i < from.length; i++) from[i] = begin + i;
   for (let shift = 0; shift < 31; shift += bits) {
-    orderByBits(to, from, by, shift, bits);
+    radixPass(to, from, by, shift, bits);
     [from, to] = [to, from];
   }
   if (from !== part) part.set(from);
 }
 
 /** Performs one stable radix sort pass from `from` to `to`. */
-function orderByBits(
+function radixPass(
   to: Int32Array,
   from: Int32Array,
   by: Int32Array,

@@ -18,13 +18,13 @@ import {
   type Txns,
   UNKNOWN,
   WRITE,
-  listOf,
-  longestOf,
+  observedList,
+  longestList,
 } from '../../history/columnar/txns.ts';
 import type { Writers } from './writers.ts';
 
 /** The location at which to inject a violation. */
-export interface Spot {
+export interface MutationSite {
   readonly writers: Writers;
   /**
    * The relative position in the history, from 0 to 1, at which the search for a location starts. The search wraps
@@ -33,44 +33,44 @@ export interface Spot {
   readonly place: number;
 }
 
-export interface Plant {
+export interface TxnMutation {
   readonly name: string;
   /** The anomaly that the mutation is guaranteed to cause. */
   readonly causes: string;
   /** Restricts the mutation to one kind of history. */
   readonly kind?: TxnKind;
   /** Returns a copy with the violation, or undefined if the history has no suitable location. */
-  plant(txns: Txns, spot: Spot): Txns | undefined;
+  apply(txns: Txns, site: MutationSite): Txns | undefined;
 }
 
-const PLANTS: readonly Plant[] = [
-  { name: 'aborted read', causes: 'G1a', plant: abortedRead },
-  { name: 'phantom', causes: 'G1a', plant: phantom },
-  { name: 'stale read', causes: 'G-single-realtime', plant: staleRead },
-  { name: 'lost update', causes: 'lost-update', plant: lostUpdate },
-  { name: 'torn read', causes: 'internal', plant: tornRead },
+const MUTATIONS: readonly TxnMutation[] = [
+  { name: 'aborted read', causes: 'G1a', apply: abortedRead },
+  { name: 'phantom', causes: 'G1a', apply: phantom },
+  { name: 'stale read', causes: 'G-single-realtime', apply: staleRead },
+  { name: 'lost update', causes: 'lost-update', apply: lostUpdate },
+  { name: 'torn read', causes: 'internal', apply: tornRead },
   {
     name: 'overwritten read',
     causes: 'no-serial-order',
     kind: 'rw-register',
-    plant: overwrittenRead,
+    apply: overwrittenRead,
   },
   {
     name: 'repeated element',
     causes: 'duplicate-elements',
     kind: 'list-append',
-    plant: repeatedElement,
+    apply: repeatedElement,
   },
 ];
 
 /** Returns the mutations that apply to a kind of history. */
-export function plantsOf(kind: TxnKind): readonly Plant[] {
-  return PLANTS.filter((plant) => (plant.kind ?? kind) === kind);
+export function mutationsFor(kind: TxnKind): readonly TxnMutation[] {
+  return MUTATIONS.filter((mutation) => (mutation.kind ?? kind) === kind);
 }
 
 /** Yields the committed transactions, starting at a relative position and wrapping around. */
-function* committed({ n, type }: Txns, place: number): Generator<number> {
-  const begin = Math.floor(place * n);
+function* committed({ n, type }: Txns, position: number): Generator<number> {
+  const begin = Math.floor(position * n);
   for (let i = 0; i < n; i++) {
     const t = (i + begin) % n;
     if (type[t] === OK) yield t;
@@ -78,9 +78,9 @@ function* committed({ n, type }: Txns, place: number): Generator<number> {
 }
 
 /** Yields the reads of committed transactions. */
-function* reads(txns: Txns, place: number): Generator<{ t: number; m: number }> {
+function* reads(txns: Txns, position: number): Generator<{ t: number; m: number }> {
   const { first, end, f, v } = txns;
-  for (const t of committed(txns, place)) {
+  for (const t of committed(txns, position)) {
     for (let m = first[t] as number; m < (end[t] as number); m++)
       if (f[m] === READ && v[m] !== UNKNOWN && (v[m] as number) > -2) yield { t, m };
   }
@@ -91,15 +91,15 @@ function source(txns: Txns, writers: Writers, m: number): number {
   const v = txns.v[m] as number;
   const key = txns.key[m] as number;
   if (txns.kind === 'rw-register') return v === NIL ? -1 : writers.of(key, v);
-  return v <= 0 ? -1 : writers.of(key, longestOf(txns, key)[v - 1] as number);
+  return v <= 0 ? -1 : writers.of(key, longestList(txns, key)[v - 1] as number);
 }
 
 /** Yields the reads that observed another transaction's write, together with that write. */
 function* readsOfOthers(
   txns: Txns,
-  { writers, place }: Spot,
+  { writers, place: position }: MutationSite,
 ): Generator<{ t: number; m: number; w: number; writer: number }> {
-  for (const { t, m } of reads(txns, place)) {
+  for (const { t, m } of reads(txns, position)) {
     const w = source(txns, writers, m);
     const writer = w < 0 ? t : (txns.of[w] as number);
     if (writer !== t) yield { t, m, w, writer };
@@ -119,12 +119,12 @@ function withV(txns: Txns, m: number, value: number): Txns {
 
 /** Appends an element to the list that a read observed. */
 function withElement(txns: Txns, m: number, element: number): Txns {
-  const odd = [...txns.odd, Int32Array.from([...listOf(txns, m), element])];
+  const odd = [...txns.odd, Int32Array.from([...observedList(txns, m), element])];
   return { ...withV(txns, m, -odd.length), odd };
 }
 
-function abortedRead(txns: Txns, spot: Spot): Txns | undefined {
-  for (const { writer } of readsOfOthers(txns, spot)) {
+function abortedRead(txns: Txns, site: MutationSite): Txns | undefined {
+  for (const { writer } of readsOfOthers(txns, site)) {
     const type = txns.type.slice();
     type[writer] = FAIL;
     const barrierOf = txns.barrierOf.slice();
@@ -134,41 +134,41 @@ function abortedRead(txns: Txns, spot: Spot): Txns | undefined {
   return undefined;
 }
 
-function phantom(txns: Txns, { place }: Spot): Txns | undefined {
+function phantom(txns: Txns, { place: position }: MutationSite): Txns | undefined {
   let greatest = 0;
   for (const value of txns.v) greatest = Math.max(greatest, value);
   for (const value of txns.listItems) greatest = Math.max(greatest, value);
   if (greatest >= 0x7fff_fff0) return undefined;
-  for (const { m } of reads(txns, place))
+  for (const { m } of reads(txns, position))
     return (txns.kind === 'rw-register' ? withV : withElement)(txns, m, greatest + 1);
   return undefined;
 }
 
-function repeatedElement(txns: Txns, { place }: Spot): Txns | undefined {
-  for (const { m } of reads(txns, place)) {
-    const last = listOf(txns, m).at(-1);
+function repeatedElement(txns: Txns, { place: position }: MutationSite): Txns | undefined {
+  for (const { m } of reads(txns, position)) {
+    const last = observedList(txns, m).at(-1);
     if (last !== undefined) return withElement(txns, m, last);
   }
   return undefined;
 }
 
 /** Makes a read miss a write that completed before it was invoked, by returning nil or dropping the last element. */
-function staleRead(txns: Txns, spot: Spot): Txns | undefined {
-  for (const { t, m, writer } of readsOfOthers(txns, spot))
+function staleRead(txns: Txns, site: MutationSite): Txns | undefined {
+  for (const { t, m, writer } of readsOfOthers(txns, site))
     if (isBefore(txns, writer, t))
       return withV(txns, m, txns.kind === 'rw-register' ? NIL : (txns.v[m] as number) - 1);
   return undefined;
 }
 
 /** The number of preceding micro-operations to search for an older write of the key. */
-const BACK = 2000;
+const LOOKBACK = 2000;
 
 /** Makes a read return an older value that was overwritten before the read was invoked. */
-function overwrittenRead(txns: Txns, spot: Spot): Txns | undefined {
+function overwrittenRead(txns: Txns, site: MutationSite): Txns | undefined {
   const { of, key, f } = txns;
-  for (const { t, m, w, writer } of readsOfOthers(txns, spot)) {
+  for (const { t, m, w, writer } of readsOfOthers(txns, site)) {
     if (!isBefore(txns, writer, t)) continue;
-    for (let old = w - 1; old >= Math.max(0, w - BACK); old--)
+    for (let old = w - 1; old >= Math.max(0, w - LOOKBACK); old--)
       if (
         f[old] === WRITE &&
         key[old] === key[m] &&
@@ -181,10 +181,10 @@ function overwrittenRead(txns: Txns, spot: Spot): Txns | undefined {
 }
 
 /** Makes two transactions that read and then write a key read the same version. */
-function lostUpdate(txns: Txns, { writers, place }: Spot): Txns | undefined {
+function lostUpdate(txns: Txns, { writers, place: position }: MutationSite): Txns | undefined {
   const { first, end, f, key, v } = txns;
   const updates = new Map<number, number>();
-  for (const t of committed(txns, place)) {
+  for (const t of committed(txns, position)) {
     const touched = new Map<number, number>();
     for (let m = first[t] as number; m < (end[t] as number); m++) {
       const k = key[m] as number;
@@ -204,8 +204,8 @@ function lostUpdate(txns: Txns, { writers, place }: Spot): Txns | undefined {
 }
 
 /** Changes the second of two reads of a key in one transaction. */
-function tornRead(txns: Txns, { place }: Spot): Txns | undefined {
-  for (const { t, m } of reads(txns, place))
+function tornRead(txns: Txns, { place: position }: MutationSite): Txns | undefined {
+  for (const { t, m } of reads(txns, position))
     for (let p = txns.first[t] as number; p < m; p++)
       if (txns.key[p] === txns.key[m] && lastOnKey(txns, p, m)) {
         if (txns.kind === 'rw-register') return withV(txns, m, txns.v[m] === NIL ? 0 : NIL);

@@ -2,36 +2,40 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { OK, TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
-import { judge } from './judge.ts';
+import { analyzeTxns } from './judge.ts';
 import { forbiddenBy, refutedModels, refutes } from './models.ts';
-import { hasNone } from './no-serial-order.ts';
-import { plantsOf } from './plants.ts';
-import { measurePower } from './power.ts';
+import { hasNoSerialOrder } from './no-serial-order.ts';
+import { mutationsFor } from './plants.ts';
+import { runTxnSelfCheck } from './power.ts';
 import { runStore } from './store.case.ts';
-import { projected } from './sub-history.ts';
-import { columnsOf } from './txns.ts';
+import { projectKeys } from './sub-history.ts';
+import { toTxnColumns } from './txns.ts';
 import { Writers } from './writers.ts';
 
 function serial(kind: TxnKind, txns: number, seed = 1): Txns {
   const shape = { clients: 6, keys: 5, microsMax: 4, crashed: 1, aborted: 2, writesPerKey: 12 };
   const events = runStore(random(`power/${seed}`), { kind, level: 'serial', txns, ...shape });
-  return columnsOf(events, kind);
+  return toTxnColumns(events, kind);
 }
 
 describe.each(TXN_KINDS)('%s', (kind) => {
-  const plants = plantsOf(kind);
+  const mutations = mutationsFor(kind);
 
   test.each([100, 4000])(
     'with %i transactions, injects and detects every kind of violation at three positions',
     (n) => {
-      const power = measurePower(serial(kind, n), ['strict-serializable']);
-      expect(power).toEqual({ planted: 3 * plants.length, found: 3 * plants.length, missed: [] });
+      const power = runTxnSelfCheck(serial(kind, n), ['strict-serializable']);
+      expect(power).toEqual({
+        planted: 3 * mutations.length,
+        found: 3 * mutations.length,
+        missed: [],
+      });
     },
   );
 
-  test.each(plants.map((plant) => [plant.name, plant] as const))(
+  test.each(mutations.map((plant) => [plant.name, plant] as const))(
     'injects %s near the requested position and causes the declared anomaly',
-    (_, { plant, causes }) => {
+    (_, { apply: plant, causes }) => {
       const txns = serial(kind, 2000);
       const writers = new Writers(txns);
       for (const place of [0.1, 0.5, 0.9]) {
@@ -39,10 +43,11 @@ describe.each(TXN_KINDS)('%s', (kind) => {
         if (copy === undefined) throw new Error('no place for it');
         const changed = firstChange(txns, copy) / txns.n;
         expect(Math.abs(changed - place), `at ${changed}`).toBeLessThan(0.1);
-        const judged = judge(copy);
+        const analysis = analyzeTxns(copy);
         const forbidden = forbiddenBy(['strict-serializable']);
         expect(
-          [...judged.found.keys()].some((type) => refutes(type, forbidden)) || hasNone(judged),
+          [...analysis.found.keys()].some((type) => refutes(type, forbidden)) ||
+            hasNoSerialOrder(analysis),
           causes,
         ).toBe(true);
       }
@@ -50,11 +55,11 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   );
 
   test('injects only violations that the models forbid', () => {
-    const weak = measurePower(serial(kind, 500), ['read-uncommitted']);
+    const weak = runTxnSelfCheck(serial(kind, 500), ['read-uncommitted']);
     // Of the injected violations, this model forbids only a duplicate list element.
     const repeated = kind === 'list-append' ? 3 : 0;
     expect(weak.planted).toBe(repeated);
-    const committed = measurePower(serial(kind, 500), ['read-committed']);
+    const committed = runTxnSelfCheck(serial(kind, 500), ['read-committed']);
     expect(committed.planted).toBe(6 + repeated);
   });
 
@@ -67,8 +72,8 @@ describe.each(TXN_KINDS)('%s', (kind) => {
       [keys >> 1, (keys >> 1) + 3],
       [keys - 2, keys],
     ] as const) {
-      const part = projected(txns, from, to);
-      expect(refutedModels(judge(part).found.keys()).size).toBe(0);
+      const part = projectKeys(txns, from, to);
+      expect(refutedModels(analyzeTxns(part).found.keys()).size).toBe(0);
       expect(part.f.length).toBe(txns.key.filter((k) => k >= from && k < to).length);
       expect([...part.invoked]).toEqual([...part.invoked].toSorted((a, b) => a - b));
       // The barriers must encode the real-time order exactly.
@@ -76,9 +81,9 @@ describe.each(TXN_KINDS)('%s', (kind) => {
       for (let a = 0; a < part.n; a++)
         for (let b = 0; b < part.n; b++) {
           const by = part.barrierOf[a] as number;
-          const told = by >= 0 && (part.barrierFirst[by] as number) <= b;
+          const encoded = by >= 0 && (part.barrierFirst[by] as number) <= b;
           const ended = part.type[a] === OK && (part.completed[a] as number);
-          if (told !== (ended !== false && ended < (part.invoked[b] as number))) wrong++;
+          if (encoded !== (ended !== false && ended < (part.invoked[b] as number))) wrong++;
         }
       expect(wrong).toBe(0);
     }

@@ -5,15 +5,15 @@
  */
 import { minusOnes } from '../../base/int-list.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
-import { judge } from './judge.ts';
+import { analyzeTxns } from './judge.ts';
 import { forbiddenBy, refutes } from './models.ts';
-import { NO_SERIAL_ORDER, hasNone } from './no-serial-order.ts';
-import { type Spot, plantsOf } from './plants.ts';
-import { projected } from './sub-history.ts';
+import { NO_SERIAL_ORDER, hasNoSerialOrder } from './no-serial-order.ts';
+import { type MutationSite, mutationsFor } from './plants.ts';
+import { projectKeys } from './sub-history.ts';
 import type { KeyAssumption } from './version-order.ts';
 import { Writers } from './writers.ts';
 
-export interface Power {
+export interface TxnSelfCheck {
   readonly planted: number;
   readonly found: number;
   /** The names of the violations that were not detected. */
@@ -21,34 +21,34 @@ export interface Power {
 }
 
 /** The relative positions in the history at which violations are injected. */
-const PLACES = [0.1, 0.5, 0.9] as const;
+const POSITIONS = [0.1, 0.5, 0.9] as const;
 /** The target number of micro-operations in a copy. Smaller histories are copied whole. */
-const SMALL = 2000;
+const TRIAL_SIZE = 2000;
 
 /** A part of the history to inject violations into. */
-interface Trial extends Spot {
+interface Trial extends MutationSite {
   readonly txns: Txns;
 }
 
 /** Injects every kind of violation that the models forbid, wherever the history has a suitable location. */
-export function measurePower(
+export function runTxnSelfCheck(
   txns: Txns,
   models: readonly string[],
   assume: readonly KeyAssumption[] = [],
-): Power {
+): TxnSelfCheck {
   const forbidden = forbiddenBy(models);
-  const uses = isLong(txns) ? usesOf(txns) : undefined;
-  const trials = PLACES.map((place) => trialAt(txns, uses, place));
+  const uses = isLong(txns) ? measureKeyUsage(txns) : undefined;
+  const trials = POSITIONS.map((place) => trialAt(txns, uses, place));
   const missed: string[] = [];
   let planted = 0;
   const attempt = (name: string, copy: Txns): void => {
     planted++;
-    const judged = judge(copy, assume);
-    const seen = [...judged.found.keys()].some((type) => refutes(type, forbidden));
+    const analysis = analyzeTxns(copy, assume);
+    const seen = [...analysis.found.keys()].some((type) => refutes(type, forbidden));
     const decides = copy.kind === 'rw-register' && refutes(NO_SERIAL_ORDER, forbidden);
-    if (!seen && !(decides && hasNone(judged))) missed.push(name);
+    if (!seen && !(decides && hasNoSerialOrder(analysis))) missed.push(name);
   };
-  for (const [i, { name, causes, plant }] of plantsOf(txns.kind).entries()) {
+  for (const [i, { name, causes, apply: plant }] of mutationsFor(txns.kind).entries()) {
     if (!refutes(causes, forbidden)) continue;
     const before = planted;
     for (const [j, trial] of trials.entries()) {
@@ -66,17 +66,17 @@ export function measurePower(
 }
 
 function isLong({ f }: Txns): boolean {
-  return f.length > SMALL;
+  return f.length > TRIAL_SIZE;
 }
 
 /** For each key, the number of its micro-operations and the indices of the first and last. */
-interface Uses {
+interface KeyUsage {
   readonly count: Int32Array;
   readonly first: Int32Array;
   readonly last: Int32Array;
 }
 
-function usesOf({ key, keyNames }: Txns): Uses {
+function measureKeyUsage({ key, keyNames }: Txns): KeyUsage {
   const keys = keyNames.length;
   const [count, first, last] = [new Int32Array(keys), minusOnes(keys), new Int32Array(keys)];
   for (let m = 0; m < key.length; m++) {
@@ -89,17 +89,17 @@ function usesOf({ key, keyNames }: Txns): Uses {
 }
 
 /** Builds a copy with enough of the keys that were first used around a relative position. */
-function trialAt(txns: Txns, uses: Uses | undefined, place: number): Trial {
+function trialAt(txns: Txns, uses: KeyUsage | undefined, place: number): Trial {
   if (uses === undefined) return { txns, place, writers: new Writers(txns) };
   const keys = txns.keyNames.length;
   let from = Math.min(keys - 1, Math.floor(place * keys));
   let to = from;
   let got = 0;
-  while (got < SMALL && to < keys) got += uses.count[to++] as number;
-  while (got < SMALL && from > 0) got += uses.count[--from] as number;
+  while (got < TRIAL_SIZE && to < keys) got += uses.count[to++] as number;
+  while (got < TRIAL_SIZE && from > 0) got += uses.count[--from] as number;
   const [first, last] = [uses.first.subarray(from, to), uses.last.subarray(from, to)];
   const begin = first.reduce((least, m) => Math.min(least, m), txns.f.length);
   const end = last.reduce((most, m) => Math.max(most, m + 1), 0);
-  const part = projected(txns, from, to, [Math.max(0, begin), end]);
+  const part = projectKeys(txns, from, to, [Math.max(0, begin), end]);
   return { txns: part, place, writers: new Writers(part) };
 }

@@ -38,7 +38,7 @@ export class Precedence {
   readonly #lowered = new IntList();
   /** The undo log of bounds. Each entry is the node (complemented for a late bound) followed by the previous value. */
   readonly #trail = new IntList();
-  #trying = false;
+  #logsChanges = false;
   readonly #seen: Int32Array;
   #stamp = 0;
   readonly #reached = new IntList();
@@ -54,24 +54,24 @@ export class Precedence {
     this.#out = minusOnes(nodes);
     this.#in = minusOnes(nodes);
     this.#seen = new Int32Array(nodes);
-    const room = 2 * edges.n + 16;
-    this.#from = new IntList(room);
-    this.#to = new IntList(room);
-    this.#nextOut = new IntList(room);
-    this.#nextIn = new IntList(room);
+    const capacity = 2 * edges.n + 16;
+    this.#from = new IntList(capacity);
+    this.#to = new IntList(capacity);
+    this.#nextOut = new IntList(capacity);
+    this.#nextIn = new IntList(capacity);
     for (let e = 0; e < edges.n; e++) {
       const [x, y] = [edges.from[e] as number, edges.to[e] as number];
-      if (!this.#isSure(x, y)) this.#link(x, y);
+      if (!this.#isImplied(x, y)) this.#link(x, y);
     }
-    this.#settle();
+    this.#propagate();
     this.moved.n = 0;
   }
 
   /** Adds the constraint that x precedes y. */
   add(x: number, y: number): void {
-    if (this.#isSure(x, y) || this.#has(x, y)) return;
+    if (this.#isImplied(x, y) || this.#has(x, y)) return;
     this.fresh.push(this.#link(x, y));
-    this.#settle();
+    this.#propagate();
   }
 
   sourceOf(edge: number): number {
@@ -102,7 +102,7 @@ export class Precedence {
    * For an edge from `node` to `other`, returns `node` and all its ancestors except those that end before `other`
    * begins. Reaching `other` means that there is a cycle, which is recorded as a contradiction.
    */
-  beforeOf(node: number, other: number): IntList {
+  ancestors(node: number, other: number): IntList {
     const { late } = this;
     const horizon = this.early[other] as number;
     const [next, from] = [this.#nextIn.a, this.#from.a];
@@ -118,7 +118,7 @@ export class Precedence {
 
   /** Enables undo logging and returns a checkpoint for `undo`. */
   mark(): Mark {
-    this.#trying = true;
+    this.#logsChanges = true;
     return this.#trail.n * EDGES + this.#to.n;
   }
 
@@ -151,7 +151,7 @@ export class Precedence {
   }
 
   /** Returns whether the bounds alone imply that x precedes y. */
-  #isSure(x: number, y: number): boolean {
+  #isImplied(x: number, y: number): boolean {
     return (this.late[x] as number) < (this.early[y] as number);
   }
 
@@ -191,13 +191,13 @@ export class Precedence {
 
   #change(node: number, isLate: 0 | 1, before: number): void {
     this.moved.push(node);
-    if (!this.#trying) return;
+    if (!this.#logsChanges) return;
     this.#trail.push(isLate === 1 ? ~node : node);
     this.#trail.push(before);
   }
 
   /** Propagates bounds along the edges until they reach a fixed point or become empty for some node. */
-  #settle(): void {
+  #propagate(): void {
     while (this.#raised.n > 0 && !this.contradicted) {
       const x = this.#raised.a[--this.#raised.n] as number;
       const event = this.early[x] as number;

@@ -3,14 +3,14 @@
  * model, and a register history without one is not strictly serializable. The self-check must also pass.
  */
 import type { Txns } from '../../history/columnar/txns.ts';
-import type { Judged as JudgedPart, Verdict } from '../verdict.ts';
-import { type Judged, judge } from './judge.ts';
-import { consistencyOf, mainName, refutedModels } from './models.ts';
+import type { VerdictBase as JudgedPart, Verdict } from '../verdict.ts';
+import { type TxnAnalysis, analyzeTxns } from './judge.ts';
+import { summarizeConsistency, canonicalName, refutedModels } from './models.ts';
 import { NO_SERIAL_ORDER, noSerialOrder } from './no-serial-order.ts';
-import { measurePower } from './power.ts';
+import { runTxnSelfCheck } from './power.ts';
 import { type SerialOrder, serialOrder } from './serial-order.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';
-import { MOST } from './verify-no-serial-order.ts';
+import { MAX_EXHAUSTIVE_TXNS } from './verify-no-serial-order.ts';
 import { verifySerialOrder } from './verify-serial-order.ts';
 import type { KeyAssumption } from './version-order.ts';
 
@@ -18,14 +18,14 @@ import type { KeyAssumption } from './version-order.ts';
 const STRICT = 'strong-serializable';
 
 /** Returns whether strict serializability was requested under any of its names. */
-export function isStrict(asked: readonly string[]): boolean {
-  return asked.some((name) => mainName(name) === STRICT);
+export function isStrict(requested: readonly string[]): boolean {
+  return requested.some((name) => canonicalName(name) === STRICT);
 }
 
 /** Completes the check of a history with no forbidden anomalies by searching for a serial order. */
-export function provedPass(
-  judged: Judged,
-  asked: readonly string[],
+export function provePass(
+  analysis: TxnAnalysis,
+  requested: readonly string[],
   {
     keyAssumptions = [],
     verdictOnly = false,
@@ -35,23 +35,23 @@ export function provedPass(
   },
   part: JudgedPart,
 ): Verdict {
-  const { txns } = judged.inference;
+  const { txns } = analysis.inference;
   // For lists, the absence of anomalies proves strict serializability. For registers, only a serial order does.
-  const decides = isStrict(asked) && txns.kind === 'rw-register';
-  const possible = !refutedModels(judged.found.keys()).has(STRICT);
-  const wanted = possible && (decides || !verdictOnly);
+  const decides = isStrict(requested) && txns.kind === 'rw-register';
+  const possible = !refutedModels(analysis.found.keys()).has(STRICT);
+  const needsOrder = possible && (decides || !verdictOnly);
   // Edges derived from key assumptions are not facts, so search for the order without them.
-  const facts = wanted && keyAssumptions.length > 0 ? judge(txns) : judged;
-  const order = wanted ? serialOrder(facts.inference, facts.order, facts.quick) : undefined;
+  const facts = needsOrder && keyAssumptions.length > 0 ? analyzeTxns(txns) : analysis;
+  const order = needsOrder ? serialOrder(facts.inference, facts.order, facts.quick) : undefined;
   if (decides && order !== undefined && 'missing' in order && order.missing === 'none')
-    return withoutOrder(txns, asked, order.near, part);
+    return noSerialOrderVerdict(txns, requested, order.near, part);
   if (verdictOnly) return { ...part, valid: true };
-  const proof = proofOf(txns, order);
-  if (proof.wrong !== undefined)
-    return broken(part, `The serial order failed verification: ${proof.wrong}.`);
-  const power = measurePower(txns, asked, keyAssumptions);
+  const proof = buildProof(txns, order);
+  if (proof.problem !== undefined)
+    return checkerBugVerdict(part, `The serial order failed verification: ${proof.problem}.`);
+  const power = runTxnSelfCheck(txns, requested, keyAssumptions);
   if (power.found < power.planted)
-    return broken(
+    return checkerBugVerdict(
       part,
       `The self-check detected only ${power.found} of the ${power.planted} violations injected into copies of the history (missed: ${power.missed.join(', ')}).`,
     );
@@ -68,11 +68,11 @@ export function provedPass(
 interface Proof {
   readonly text: string;
   readonly events?: Int32Array;
-  readonly wrong?: string | undefined;
+  readonly problem?: string | undefined;
 }
 
 /** Describes what the serial order proves. An order that replays correctly proves every model. */
-function proofOf(txns: Txns, order: SerialOrder | undefined): Proof {
+function buildProof(txns: Txns, order: SerialOrder | undefined): Proof {
   if (order === undefined || 'missing' in order) {
     const tried = order?.missing === 'unknown' ? 'was found' : 'respects real time';
     return { text: `no serial order ${tried}: neither refuted nor proved` };
@@ -81,37 +81,38 @@ function proofOf(txns: Txns, order: SerialOrder | undefined): Proof {
   const events = new Int32Array(found.length);
   for (let i = 0; i < found.length; i++) events[i] = txns.invoked[found[i] as number] as number;
   return {
-    wrong: verifySerialOrder(txns, found),
+    problem: verifySerialOrder(txns, found),
     text: `serial order found and replayed: ${STRICT} is proved`,
     events,
   };
 }
 
 /** Builds the verdict for a register history that has no serial order but none of Elle's anomalies. */
-function withoutOrder(
+function noSerialOrderVerdict(
   txns: Txns,
-  asked: readonly string[],
+  requested: readonly string[],
   near: number,
   part: JudgedPart,
 ): Verdict {
   const anomaly = noSerialOrder(txns, near);
   const { length } = anomaly.operations;
-  if (length > MOST)
+  if (length > MAX_EXHAUSTIVE_TXNS)
     return {
       ...part,
       valid: 'unknown',
       reason: 'budget',
-      why: `The constraints from reads and real time admit no serial order, but the smallest counterexample has ${length} transactions, and at most ${MOST} can be verified exhaustively.`,
+      why: `The constraints from reads and real time admit no serial order, but the smallest counterexample has ${length} transactions, and at most ${MAX_EXHAUSTIVE_TXNS} can be verified exhaustively.`,
     };
-  const wrong = verifyAnomalies(txns, [anomaly]);
-  if (wrong !== undefined) return broken(part, `The evidence failed verification: ${wrong}.`);
+  const problem = verifyAnomalies(txns, [anomaly]);
+  if (problem !== undefined)
+    return checkerBugVerdict(part, `The evidence failed verification: ${problem}.`);
   const found = { ...part.consistency?.found, [NO_SERIAL_ORDER]: 1 };
-  const consistency = consistencyOf(asked, found, part.consistency?.keyAssumptions);
+  const consistency = summarizeConsistency(requested, found, part.consistency?.keyAssumptions);
   return { ...part, valid: false, anomalies: [anomaly], consistency };
 }
 
 /** Builds the unknown verdict for evidence that fails verification, which indicates a bug in the checker. */
-export function broken(part: JudgedPart, why: string): Verdict {
+export function checkerBugVerdict(part: JudgedPart, why: string): Verdict {
   return {
     ...part,
     valid: 'unknown',

@@ -3,7 +3,7 @@
  * topological order close to time order. Edges rarely span a long time, so only a short range of that order is visited.
  */
 import { IntList, minusOnes } from '../../base/int-list.ts';
-import { type Rows, rowsOf } from './components.ts';
+import { type Adjacency, buildAdjacency } from './components.ts';
 import { Edges } from './edges.ts';
 import { Heap } from '../../base/heap.ts';
 
@@ -24,58 +24,58 @@ export interface ReachNodes {
 
 /** Returns the queries whose target is reachable. One batch may yield several for the same group. */
 export function reachesAny(
-  rows: Rows,
+  rows: Adjacency,
   mask: number,
   { of, count }: { readonly of: Int32Array; readonly count: number },
   queries: readonly ReachQuery[],
   { txn, group }: ReachNodes,
 ): ReachQuery[] {
-  const asked = new Set(queries.map((query) => query.group));
+  const queriedGroups = new Set(queries.map((query) => query.group));
   const nodes = new IntList(1024);
-  for (let x = 0; x < group.length; x++) if (asked.has(group[x] as number)) nodes.push(x);
+  for (let x = 0; x < group.length; x++) if (queriedGroups.has(group[x] as number)) nodes.push(x);
   const dag = condense(rows, mask, { of, count }, nodes.view());
   const { place, node } = timeOrder(dag, of, txn, nodes.view());
   const at = (x: number): number => place[of[x] as number] as number;
   const open = queries
     .filter(({ from, to }) => at(from) < at(to))
     .toSorted((x, y) => at(x.from) - at(y.from));
-  const answered = new Set<number>();
-  const yes: ReachQuery[] = [];
+  const resolved = new Set<number>();
+  const reachable: ReachQuery[] = [];
   const bits = new Int32Array(count);
   for (let i = 0; i < open.length;) {
     const batch: ReachQuery[] = [];
     for (; i < open.length && batch.length < 32; i++)
-      if (!answered.has((open[i] as ReachQuery).group)) batch.push(open[i] as ReachQuery);
+      if (!resolved.has((open[i] as ReachQuery).group)) batch.push(open[i] as ReachQuery);
     if (batch.length === 0) break;
     for (const [b, { from }] of batch.entries()) (bits[at(from)] as number) |= 1 << b;
     const begin = at((batch[0] as ReachQuery).from);
     const end = batch.reduce((last, { to }) => Math.max(last, at(to)), begin);
     for (let p = begin; p < end; p++) {
-      const mine = bits[p] as number;
-      if (mine === 0) continue;
+      const mask32 = bits[p] as number;
+      if (mask32 === 0) continue;
       const c = node[p] as number;
       for (let e = dag.start[c] as number; e < (dag.start[c + 1] as number); e++) {
         const q = place[dag.to[e] as number] as number;
-        if (q <= end) (bits[q] as number) |= mine;
+        if (q <= end) (bits[q] as number) |= mask32;
       }
     }
     for (const [b, query] of batch.entries())
       if ((((bits[at(query.to)] as number) >>> b) & 1) === 1) {
-        yes.push(query);
-        answered.add(query.group);
+        reachable.push(query);
+        resolved.add(query.group);
       }
     bits.fill(0, begin, end + 1);
   }
-  return yes;
+  return reachable;
 }
 
 /** Builds the condensation graph from the edges of the given nodes. */
 function condense(
-  rows: Rows,
+  rows: Adjacency,
   mask: number,
   { of, count }: { readonly of: Int32Array; readonly count: number },
   nodes: Int32Array,
-): Rows {
+): Adjacency {
   const edges = new Edges(count);
   for (const x of nodes)
     for (let e = rows.start[x] as number; e < (rows.start[x + 1] as number); e++) {
@@ -83,7 +83,7 @@ function condense(
       const y = rows.to[e] as number;
       edges.add(of[x] as number, of[y] as number, 0);
     }
-  return rowsOf(edges);
+  return buildAdjacency(edges);
 }
 
 /**
@@ -91,7 +91,7 @@ function condense(
  * with a heap). `node` maps positions to components, and `place` is its inverse.
  */
 function timeOrder(
-  dag: Rows,
+  dag: Adjacency,
   of: Int32Array,
   time: Int32Array,
   nodes: Int32Array,
@@ -102,14 +102,14 @@ function timeOrder(
     const c = of[x] as number;
     if ((time[x] as number) < (earliest[c] as number)) earliest[c] = time[x] as number;
   }
-  const waits = new Int32Array(count);
-  for (const c of dag.to) (waits[c] as number)++;
+  const inDegree = new Int32Array(count);
+  for (const c of dag.to) (inDegree[c] as number)++;
   const heap = new Heap(earliest);
   const place = minusOnes(count);
   const begun = new Uint8Array(count);
   for (const x of nodes) {
     const c = of[x] as number;
-    if (waits[c] !== 0 || begun[c] === 1) continue;
+    if (inDegree[c] !== 0 || begun[c] === 1) continue;
     begun[c] = 1;
     heap.push(c);
   }
@@ -119,8 +119,8 @@ function timeOrder(
     place[c] = node.push(c);
     for (let e = dag.start[c] as number; e < (dag.start[c + 1] as number); e++) {
       const d = dag.to[e] as number;
-      waits[d] = (waits[d] as number) - 1;
-      if (waits[d] === 0) heap.push(d);
+      inDegree[d] = (inDegree[d] as number) - 1;
+      if (inDegree[d] === 0) heap.push(d);
     }
   }
   return { place, node: node.view() };

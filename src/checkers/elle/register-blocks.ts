@@ -54,7 +54,7 @@ export class RegisterBlocks {
   }
 
   #versionAt(m: number): number {
-    const { txns, source, intermediate, happened } = this.#inference;
+    const { txns, source, intermediate, committed: happened } = this.#inference;
     if (txns.f[m] === READ) return source[m] as number;
     return intermediate[m] === 0 && happened[txns.of[m] as number] === 1 ? m : -1;
   }
@@ -69,14 +69,14 @@ export class RegisterBlocks {
   }
 
   /** Returns the earliest event after which the block can start. */
-  begins(version: number): number {
+  earliestStart(version: number): number {
     return this.#graph.early[this.writer(version)] as number;
   }
 
   /** Returns the earliest event after which the block can end. */
   last(version: number): number {
     const { early } = this.#graph;
-    let last = this.begins(version);
+    let last = this.earliestStart(version);
     for (let i = this.firstReader[version] as number; i < this.#end(version); i++)
       last = Math.max(last, early[this.readers[i] as number] as number);
     return last;

@@ -5,19 +5,19 @@
  * restarts before that point with full propagation.
  */
 import { IntList } from '../../base/int-list.ts';
-import { orderPlaces } from './order-places.ts';
+import { sortIndices } from './order-places.ts';
 import type { Mark } from './precedence.ts';
 import type { RegisterBlocks } from './register-blocks.ts';
 import type { RegisterOrder } from './register-order.ts';
 
 /** The limits on how long the search persists when it is stuck. */
-export interface Patience {
+export interface SearchLimits {
   /** The number of backtracks after which the search switches to full propagation. */
-  readonly closer: number;
+  readonly propagateAfter: number;
   /** The number of versions on each side of the stuck point that full propagation covers. */
-  readonly near: number;
+  readonly radius: number;
   /** The search gives up after this many backtracks at one point, or in total after this many plus one per version. */
-  readonly givesUp: number;
+  readonly maxBacktracks: number;
 }
 
 /**
@@ -28,60 +28,60 @@ export function chooseOrder(
   order: RegisterOrder,
   blocks: RegisterBlocks,
   key: Int32Array,
-  { closer, near, givesUp }: Patience,
+  { propagateAfter: closer, radius: near, maxBacktracks: givesUp }: SearchLimits,
 ): 'found' | 'none' | 'unknown' {
   order.arrange();
   const { versions, start, place: placeOf } = blocks;
-  const turns = inTime(blocks);
-  const made = new Choices();
+  const turns = sortByStart(blocks);
+  const choices = new Choices();
   let [turn, place] = [0, placeOf[turns[0] as number] as number];
   /** The furthest step at which the search backtracked, and the number of backtracks since then. */
-  let [stuck, takenBack] = [-1, 0];
+  let [stuck, backtracks] = [-1, 0];
   let left = givesUp + turns.length;
   /** Full propagation stays enabled up to this step. */
-  let closeUntil = -1;
+  let propagateUntil = -1;
   const put = (turned: boolean): boolean => {
     const [version, before] = [turns[turn] as number, versions[place - 1] as number];
     const mark = turned ? order.attempt(version, before) : order.attempt(before, version);
     if (mark === undefined) return false;
-    if (turned || !order.isAsAt(mark)) made.push(turn, place, turned, mark);
+    if (turned || !order.isUnchangedSince(mark)) choices.push(turn, place, turned, mark);
     if (turned) order.swap(--place);
     return true;
   };
-  const takeBack = (): boolean => {
-    if (!made.pop()) return false;
-    order.undo(made.mark);
-    if (made.turned) order.swap(made.place - 1);
-    ({ turn, place } = made);
+  const backtrack = (): boolean => {
+    if (!choices.pop()) return false;
+    order.undo(choices.mark);
+    if (choices.swapped) order.swap(choices.place - 1);
+    ({ turn, place } = choices);
     return true;
   };
   /** Restarts some steps earlier with full propagation, going further back if that yields a contradiction. */
-  const lookCloser = (): boolean => {
-    closeUntil = stuck + near;
-    const around = turns.subarray(Math.max(0, stuck - 2 * near), closeUntil);
+  const restartWithPropagation = (): boolean => {
+    propagateUntil = stuck + near;
+    const around = turns.subarray(Math.max(0, stuck - 2 * near), propagateUntil);
     for (let back = near; ; back *= 8) {
       let any = true;
-      while (turn > stuck - back && any) any = takeBack();
-      if (order.followUp(around)) return true;
-      if (!takeBack()) return false;
+      while (turn > stuck - back && any) any = backtrack();
+      if (order.propagateFully(around)) return true;
+      if (!backtrack()) return false;
     }
   };
   while (turn < turns.length) {
     const first = start[key[turns[turn] as number] as number] as number;
     if (place === first || put(false)) {
-      if (turn++ === closeUntil) order.stopFollowing();
+      if (turn++ === propagateUntil) order.stopPropagating();
       place = placeOf[turns[turn] as number] as number;
       continue;
     }
     while (!put(true)) {
-      if (turn > stuck) [stuck, takenBack] = [turn, 0];
-      if (++takenBack > givesUp || --left < 0) return 'unknown';
-      if (takenBack === closer) {
-        if (!lookCloser()) return 'none';
+      if (turn > stuck) [stuck, backtracks] = [turn, 0];
+      if (++backtracks > givesUp || --left < 0) return 'unknown';
+      if (backtracks === closer) {
+        if (!restartWithPropagation()) return 'none';
         break;
       }
-      do if (!takeBack()) return 'none';
-      while (made.turned);
+      do if (!backtrack()) return 'none';
+      while (choices.swapped);
     }
   }
   return 'found';
@@ -95,7 +95,7 @@ class Choices {
   /** The choice that was popped last. `turn` is −1 if the stack was empty. */
   turn = -1;
   place = 0;
-  turned = false;
+  swapped = false;
   mark: Mark = 0;
   readonly #turns = new IntList(1024);
   /** The position of each choice, complemented if it was swapped. */
@@ -118,25 +118,25 @@ class Choices {
     const at = this.#turns.n - 1;
     if (at < 0) {
       this.turn = -1;
-      this.turned = false;
+      this.swapped = false;
       return false;
     }
     this.#turns.n = this.#places.n = at;
     const place = this.#places.a[at] as number;
     this.turn = this.#turns.a[at] as number;
-    this.turned = place < 0;
-    this.place = this.turned ? ~place : place;
+    this.swapped = place < 0;
+    this.place = this.swapped ? ~place : place;
     this.mark = this.#marks[at] as number;
     return true;
   }
 }
 
 /** Returns all versions, sorted by the start of their blocks. */
-function inTime(blocks: RegisterBlocks): Int32Array {
+function sortByStart(blocks: RegisterBlocks): Int32Array {
   const { versions } = blocks;
   const [first, order] = [new Int32Array(versions.length), new Int32Array(versions.length)];
   for (let p = 0; p < versions.length; p++) first[p] = blocks.first(versions[p] as number);
-  orderPlaces(order, first, 0, versions.length);
+  sortIndices(order, first, 0, versions.length);
   for (let p = 0; p < order.length; p++) order[p] = versions[order[p] as number] as number;
   return order;
 }

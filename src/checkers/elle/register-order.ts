@@ -10,7 +10,7 @@ import { IntList } from '../../base/int-list.ts';
 import type { Inference } from './inference.ts';
 import { type Mark, NEVER, type Precedence } from './precedence.ts';
 import type { RegisterBlocks } from './register-blocks.ts';
-import { orderPlaces } from './order-places.ts';
+import { sortIndices } from './order-places.ts';
 
 export class RegisterOrder {
   readonly #inference: Inference;
@@ -20,8 +20,8 @@ export class RegisterOrder {
    * For each index in `versions`, the latest end among the key's versions up to it, and the earliest start among those
    * from it on.
    */
-  readonly #over: Int32Array;
-  readonly #begins: Int32Array;
+  readonly #latestEnd: Int32Array;
+  readonly #earliestStart: Int32Array;
   /** Scratch space for sorting one key: the start of each block, its version, and the sorted indices. */
   readonly #first: Int32Array;
   readonly #unsorted: Int32Array;
@@ -35,8 +35,8 @@ export class RegisterOrder {
    * The version of each key that the current transaction wrote. An entry is valid only if `#writtenBy` names that
    * transaction.
    */
-  readonly #own: Int32Array;
-  readonly #ownOf: Int32Array;
+  readonly #written: Int32Array;
+  readonly #writtenBy: Int32Array;
   readonly #reached = new IntList();
   /** Whether each version may have a sibling whose relative order does not follow from the bounds. */
   readonly #isOpen: Uint8Array;
@@ -51,26 +51,26 @@ export class RegisterOrder {
     this.#graph = graph;
     this.#blocks = blocks;
     this.#thorough = this.#always = thorough;
-    this.#over = new Int32Array(blocks.versions.length);
-    this.#begins = new Int32Array(blocks.versions.length);
+    this.#latestEnd = new Int32Array(blocks.versions.length);
+    this.#earliestStart = new Int32Array(blocks.versions.length);
     this.#first = new Int32Array(blocks.versions.length);
     this.#unsorted = new Int32Array(blocks.versions.length);
     this.#byFirst = new Int32Array(blocks.versions.length);
     this.#isWaiting = new Uint8Array(f.length);
     this.#isSource = new Uint8Array(n);
     this.#isOpen = new Uint8Array(f.length);
-    this.#own = new Int32Array(keyNames.length);
-    this.#ownOf = new Int32Array(keyNames.length).fill(-1);
+    this.#written = new Int32Array(keyNames.length);
+    this.#writtenBy = new Int32Array(keyNames.length).fill(-1);
   }
 
   /** Propagates the initial constraints. Returns false on a contradiction, which means that no serial order exists. */
   begin(): boolean {
     const { versions } = this.#blocks;
-    if (!this.#thorough) return this.#settle();
+    if (!this.#thorough) return this.#propagate();
     for (let k = 0; k < this.#inference.txns.keyNames.length; k++) this.#arrange(k);
-    for (let p = versions.length - 1; p >= 0; p--) this.#wait(versions[p] as number);
-    for (let t = this.#inference.txns.n - 1; t >= 0; t--) this.#ask(t);
-    return this.#settle();
+    for (let p = versions.length - 1; p >= 0; p--) this.#enqueueVersion(versions[p] as number);
+    for (let t = this.#inference.txns.n - 1; t >= 0; t--) this.#enqueueTxn(t);
+    return this.#propagate();
   }
 
   /** Sorts the versions of every key by start time. Changes can be undone from this point on. */
@@ -83,16 +83,16 @@ export class RegisterOrder {
    * Fully propagates the constraints on these versions, last one first, and stays thorough until `stopPropagating`.
    * Returns false on a contradiction.
    */
-  followUp(versions: Int32Array): boolean {
+  propagateFully(versions: Int32Array): boolean {
     this.#thorough = true;
     for (const version of versions) {
-      this.#wait(version);
-      this.#ask(this.#blocks.writer(version));
+      this.#enqueueVersion(version);
+      this.#enqueueTxn(this.#blocks.writer(version));
     }
-    return this.#settle();
+    return this.#propagate();
   }
 
-  stopFollowing(): void {
+  stopPropagating(): void {
     this.#thorough = this.#always;
   }
 
@@ -100,13 +100,13 @@ export class RegisterOrder {
   attempt(before: number, after: number): Mark | undefined {
     const mark = this.#graph.mark();
     this.#order(before, after);
-    if (this.#settle()) return mark;
+    if (this.#propagate()) return mark;
     this.undo(mark);
     return undefined;
   }
 
   /** Returns whether nothing has changed since the checkpoint. */
-  isAsAt(mark: Mark): boolean {
+  isUnchangedSince(mark: Mark): boolean {
     return this.#graph.mark() === mark;
   }
 
@@ -126,14 +126,14 @@ export class RegisterOrder {
       before[p] = versions[p] as number;
       first[p] = this.#blocks.first(versions[p] as number);
     }
-    orderPlaces(order, first, begin, end);
+    sortIndices(order, first, begin, end);
     for (let p = begin; p < end; p++) {
       const version = before[order[p] as number] as number;
       versions[p] = version;
       place[version] = p;
-      this.#overAt(p, begin);
+      this.#updateLatestEnd(p, begin);
     }
-    for (let p = end - 1; p >= begin; p--) this.#beginsAt(p, end);
+    for (let p = end - 1; p >= begin; p--) this.#updateEarliestStart(p, end);
   }
 
   /** Swaps the version at index `p` with the next one. */
@@ -143,42 +143,45 @@ export class RegisterOrder {
     [versions[p], versions[p + 1]] = [b, a];
     [place[b], place[a]] = [p, p + 1];
     const k = this.#inference.txns.key[a] as number;
-    this.#overAt(p, start[k] as number);
-    this.#beginsAt(p + 1, start[k + 1] as number);
+    this.#updateLatestEnd(p, start[k] as number);
+    this.#updateEarliestStart(p + 1, start[k + 1] as number);
   }
 
-  #overAt(p: number, begin: number): void {
-    const before = p === begin ? -1 : (this.#over[p - 1] as number);
-    this.#over[p] = Math.max(before, this.#blocks.over(this.#blocks.versions[p] as number));
+  #updateLatestEnd(p: number, begin: number): void {
+    const before = p === begin ? -1 : (this.#latestEnd[p - 1] as number);
+    this.#latestEnd[p] = Math.max(before, this.#blocks.over(this.#blocks.versions[p] as number));
   }
 
-  #beginsAt(p: number, end: number): void {
-    const after = p + 1 === end ? NEVER : (this.#begins[p + 1] as number);
-    this.#begins[p] = Math.min(after, this.#blocks.begins(this.#blocks.versions[p] as number));
+  #updateEarliestStart(p: number, end: number): void {
+    const after = p + 1 === end ? NEVER : (this.#earliestStart[p + 1] as number);
+    this.#earliestStart[p] = Math.min(
+      after,
+      this.#blocks.earliestStart(this.#blocks.versions[p] as number),
+    );
   }
 
-  #wait(version: number): void {
+  #enqueueVersion(version: number): void {
     if (this.#isWaiting[version] === 1) return;
     this.#isWaiting[version] = 1;
     this.#versions.push(version);
   }
 
-  #ask(t: number): void {
+  #enqueueTxn(t: number): void {
     if (this.#isSource[t] === 1) return;
     this.#isSource[t] = 1;
     this.#sources.push(t);
   }
 
   /** Propagates all pending changes. Returns false on a contradiction. */
-  #settle(): boolean {
+  #propagate(): boolean {
     const graph = this.#graph;
     const { moved, fresh } = graph;
     while (!graph.contradicted) {
-      if (fresh.n > 0) this.#joined(fresh.a[--fresh.n] as number);
+      if (fresh.n > 0) this.#onEdgeAdded(fresh.a[--fresh.n] as number);
       else if (!this.#thorough) {
         moved.n = 0;
         return true;
-      } else if (moved.n > 0) this.#moved(moved.a[--moved.n] as number);
+      } else if (moved.n > 0) this.#onBoundsChanged(moved.a[--moved.n] as number);
       else if (this.#versions.n > 0) {
         const version = this.#versions.a[--this.#versions.n] as number;
         this.#isWaiting[version] = 0;
@@ -193,25 +196,25 @@ export class RegisterOrder {
   }
 
   /** Handles a node whose bounds changed. */
-  #moved(t: number): void {
+  #onBoundsChanged(t: number): void {
     const { first, end, n } = this.#inference.txns;
     if (t >= n) return;
     for (let m = first[t] as number; m < (end[t] as number); m++) {
       const version = this.#blocks.versionOf[m] as number;
-      if (version >= 0) this.#wait(version);
+      if (version >= 0) this.#enqueueVersion(version);
     }
   }
 
   /** Handles a new edge. */
-  #joined(e: number): void {
+  #onEdgeAdded(e: number): void {
     const [source, target] = [this.#graph.sourceOf(e), this.#graph.targetOf(e)];
     const { early, late } = this.#graph;
     // Bounds propagate along edges, so all nodes on a cycle have the same bounds.
     const mayClose = early[source] === early[target] && late[source] === late[target];
     if (!this.#thorough && !mayClose) return;
-    const before = this.#graph.beforeOf(source, target);
+    const before = this.#graph.ancestors(source, target);
     for (let i = 0; this.#thorough && i < before.n; i++)
-      if ((before.a[i] as number) < this.#isSource.length) this.#ask(before.a[i] as number);
+      if ((before.a[i] as number) < this.#isSource.length) this.#enqueueTxn(before.a[i] as number);
   }
 
   /** Orders this version relative to the key's other versions, as far as their bounds require. */
@@ -219,13 +222,17 @@ export class RegisterOrder {
     const { versions, start, place } = this.#blocks;
     const k = this.#inference.txns.key[version] as number;
     const p = place[version] as number;
-    const begins = this.#blocks.begins(version);
+    const begins = this.#blocks.earliestStart(version);
     // While choices can be undone, a version may become unordered again.
     if (!this.#choosing) this.#isOpen[version] = 0;
-    for (let q = p - 1; q >= (start[k] as number) && (this.#over[q] as number) >= begins; q--)
+    for (let q = p - 1; q >= (start[k] as number) && (this.#latestEnd[q] as number) >= begins; q--)
       this.#compare(versions[q] as number, version);
     const over = this.#blocks.over(version);
-    for (let q = p + 1; q < (start[k + 1] as number) && (this.#begins[q] as number) <= over; q++)
+    for (
+      let q = p + 1;
+      q < (start[k + 1] as number) && (this.#earliestStart[q] as number) <= over;
+      q++
+    )
       this.#compare(version, versions[q] as number);
   }
 
@@ -252,8 +259,8 @@ export class RegisterOrder {
       for (let m = first[y] as number; m < (end[y] as number); m++) {
         const k = key[m] as number;
         const version = this.#blocks.versionOf[m] as number;
-        if (version >= 0 && this.#ownOf[k] === t && this.#own[k] !== version)
-          this.#order(this.#own[k] as number, version);
+        if (version >= 0 && this.#writtenBy[k] === t && this.#written[k] !== version)
+          this.#order(this.#written[k] as number, version);
       }
     }
   }
@@ -265,8 +272,8 @@ export class RegisterOrder {
     for (let m = first[t] as number; m < (end[t] as number); m++) {
       if (this.#blocks.versionOf[m] !== m || this.#isOpen[m] === 0) continue;
       any = true;
-      this.#own[key[m] as number] = m;
-      this.#ownOf[key[m] as number] = t;
+      this.#written[key[m] as number] = m;
+      this.#writtenBy[key[m] as number] = t;
     }
     return any;
   }

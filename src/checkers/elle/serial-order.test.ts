@@ -4,14 +4,14 @@ import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { TXN_KINDS, type TxnKind } from '../../history/columnar/txns.ts';
-import { judge } from './judge.ts';
-import { judgeTxns } from './judge-transactions.ts';
+import { analyzeTxns } from './judge.ts';
+import { checkTxnColumns } from './judge-transactions.ts';
 import { refutedModels } from './models.ts';
 import { NO_SERIAL_ORDER } from './no-serial-order.ts';
 import { quickOrder, serialOrder } from './serial-order.ts';
 import { LEVELS, type Level, corrupt, runStore } from './store.case.ts';
 import { bruteSerial } from './twin.case.ts';
-import { columnsOf } from './txns.ts';
+import { toTxnColumns } from './txns.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';
 import { verifySerialOrder } from './verify-serial-order.ts';
 
@@ -38,18 +38,18 @@ describe.each(TXN_KINDS)('%s', (kind) => {
     const met = { found: 0, none: 0 };
     for (let i = 0; i < CASES; i++) {
       const events = small(i, kind);
-      const txns = columnsOf(events, kind);
-      const { inference, order: walked, found } = judge(txns);
+      const txns = toTxnColumns(events, kind);
+      const { inference, order: walked, found } = analyzeTxns(txns);
       if (refutedModels(found.keys()).has('strong-serializable')) continue;
       const order = serialOrder(inference, walked);
-      const said = `case ${i}: ${JSON.stringify(events)}`;
-      expect('found' in order, said).toBe(bruteSerial(events, kind, true));
+      const verdicts = `case ${i}: ${JSON.stringify(events)}`;
+      expect('found' in order, verdicts).toBe(bruteSerial(events, kind, true));
       if ('found' in order) {
         met.found++;
-        expect(verifySerialOrder(txns, order.found), said).toBeUndefined();
+        expect(verifySerialOrder(txns, order.found), verdicts).toBeUndefined();
       } else {
         met.none++;
-        expect(order.missing, said).toBe('none');
+        expect(order.missing, verdicts).toBe('none');
       }
     }
     expect(met.found).toBeGreaterThan(CASES / 10);
@@ -66,7 +66,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
   ])('proves the history of a serial store valid: %s', (_, shape) => {
     const options = { kind, level: 'serial', crashed: 0.5, aborted: 2, txns: 4000 } as const;
     const events = runStore(random('serial-order/large'), { ...options, ...shape });
-    const verdict = judgeTxns(columnsOf(events, kind));
+    const verdict = checkTxnColumns(toTxnColumns(events, kind));
     expect(verdict.valid).toBe(true);
     expect(verdict.checker).toContain('strong-serializable is proved');
   });
@@ -82,15 +82,15 @@ test('finds a small counterexample for a store with stale reads that Elle misses
         random(`old/${i}`),
         runStore(random(`old/${i}`), { ...shape, ...more }),
       );
-      const columns = columnsOf(events, 'rw-register');
-      const verdict = judgeTxns(columns);
+      const columns = toTxnColumns(events, 'rw-register');
+      const verdict = checkTxnColumns(columns);
       if (verdict.valid !== false || verdict.anomalies[0]?.type !== NO_SERIAL_ORDER) continue;
       shown++;
       const [anomaly] = verdict.anomalies;
       expect(verdict.consistency).toMatchObject({ not: ['strong-serializable'], alsoNot: [] });
       expect(anomaly.operations.length).toBeLessThan(8);
-      expect(judgeTxns(columns, { verdictOnly: true }).valid).toBe(false);
-      expect(judgeTxns(columns, { consistencyModels: ['serializable'] }).valid).toBe(true);
+      expect(checkTxnColumns(columns, { verdictOnly: true }).valid).toBe(false);
+      expect(checkTxnColumns(columns, { consistencyModels: ['serializable'] }).valid).toBe(true);
       // Removing any one transaction makes the rest serializable.
       const { operations } = anomaly;
       for (const gone of operations)
@@ -110,16 +110,24 @@ test('finds the same orders with and without immediate full propagation', () => 
     const shape = { txns: 20 + r.below(60), clients: 4 + r.below(8), keys: 2 + r.below(4) };
     const more = { microsMax: 4, crashed: r.below(2) * 5, aborted: 2 };
     const events = runStore(r, { kind: 'rw-register', level: 'serial', ...shape, ...more });
-    const txns = columnsOf(r.below(2) === 0 ? corrupt(r, events) : events, 'rw-register');
-    const { inference, found } = judge(txns);
+    const txns = toTxnColumns(r.below(2) === 0 ? corrupt(r, events) : events, 'rw-register');
+    const { inference, found } = analyzeTxns(txns);
     if (refutedModels(found.keys()).has('strong-serializable')) continue;
-    const never = quickOrder(inference, { closer: Infinity, near: 0, givesUp: 1e5 });
-    const atOnce = quickOrder(inference, { closer: 1, near: 1 + r.below(4), givesUp: 1e5 });
+    const never = quickOrder(inference, {
+      propagateAfter: Infinity,
+      radius: 0,
+      maxBacktracks: 1e5,
+    });
+    const atOnce = quickOrder(inference, {
+      propagateAfter: 1,
+      radius: 1 + r.below(4),
+      maxBacktracks: 1e5,
+    });
     if ('found' in atOnce) expect(verifySerialOrder(txns, atOnce.found), `${i}`).toBeUndefined();
     if ('missing' in never && never.missing === 'unknown') continue;
-    const answer = 'found' in never ? 'found' : 'none';
-    expect('found' in atOnce ? 'found' : atOnce.missing, `case ${i}`).toBe(answer);
-    met[answer]++;
+    const result = 'found' in never ? 'found' : 'none';
+    expect('found' in atOnce ? 'found' : atOnce.missing, `case ${i}`).toBe(result);
+    met[result]++;
   }
   expect(met.found).toBeGreaterThan(CASES / 4);
   expect(met.none).toBeGreaterThan(CASES / 40);

@@ -4,10 +4,10 @@
  */
 import { IntList } from '../../base/int-list.ts';
 import type { Inference } from './inference.ts';
-import { orderPlaces } from './order-places.ts';
+import { sortIndices } from './order-places.ts';
 import { Precedence } from './precedence.ts';
 import { RegisterBlocks } from './register-blocks.ts';
-import { type Patience, chooseOrder } from './register-choice.ts';
+import { type SearchLimits, chooseOrder } from './register-choice.ts';
 import { RegisterOrder } from './register-order.ts';
 
 /**
@@ -18,7 +18,7 @@ export type SerialOrder =
   | { readonly found: Int32Array }
   | { readonly missing: 'none' | 'unknown'; readonly near: number };
 
-const PATIENCE: Patience = { closer: 100, near: 20, givesUp: 10_000 };
+const DEFAULT_LIMITS: SearchLimits = { propagateAfter: 100, radius: 20, maxBacktracks: 10_000 };
 
 /**
  * Finds a serial order of an acyclic graph. For lists this takes linear time, because reads reveal all versions and the
@@ -30,15 +30,15 @@ export function serialOrder(
   walked: Int32Array,
   quick?: SerialOrder,
 ): SerialOrder {
-  if (inference.txns.kind === 'list-append') return { found: those(inference, walked) };
+  if (inference.txns.kind === 'list-append') return { found: committedOnly(inference, walked) };
   const first = quick ?? quickOrder(inference);
   return 'missing' in first && first.missing === 'unknown'
-    ? chosenOrder(inference, true, PATIENCE)
+    ? searchOrder(inference, true, DEFAULT_LIMITS)
     : first;
 }
 
 /** Filters an order of nodes down to the committed transactions. */
-function those({ txns, happened }: Inference, order: Int32Array): Int32Array {
+function committedOnly({ txns, committed: happened }: Inference, order: Int32Array): Int32Array {
   const found = new Int32Array(txns.n);
   let n = 0;
   for (let i = 0; i < order.length; i++) {
@@ -52,22 +52,22 @@ function those({ txns, happened }: Inference, order: Int32Array): Int32Array {
  * Searches for an order of a register history, using full propagation only where it gets stuck. This suffices for most
  * histories, and success implies that the graph is acyclic.
  */
-export function quickOrder(inference: Inference, patience = PATIENCE): SerialOrder {
-  return chosenOrder(inference, false, patience);
+export function quickOrder(inference: Inference, limits = DEFAULT_LIMITS): SerialOrder {
+  return searchOrder(inference, false, limits);
 }
 
-function chosenOrder(inference: Inference, thorough: boolean, patience: Patience): SerialOrder {
+function searchOrder(inference: Inference, thorough: boolean, limits: SearchLimits): SerialOrder {
   const graph = new Precedence(inference);
   const blocks = new RegisterBlocks(inference, graph);
   const order = new RegisterOrder(inference, graph, blocks, thorough);
-  const chosen = order.begin() ? chooseOrder(order, blocks, inference.txns.key, patience) : 'none';
+  const chosen = order.begin() ? chooseOrder(order, blocks, inference.txns.key, limits) : 'none';
   const all = chosen === 'found' ? topological(graph) : undefined;
   return all === undefined
     ? {
         missing: chosen === 'none' ? 'none' : 'unknown',
         near: Math.min(graph.conflict, inference.txns.n - 1),
       }
-    : { found: those(inference, all) };
+    : { found: committedOnly(inference, all) };
 }
 
 /**
@@ -77,16 +77,16 @@ function chosenOrder(inference: Inference, thorough: boolean, patience: Patience
 function topological(graph: Precedence): Int32Array | undefined {
   const { late } = graph;
   const byTime = new Int32Array(late.length);
-  orderPlaces(byTime, late, 0, late.length);
-  const placing = new Placing(graph);
-  for (let i = 0; i < byTime.length; i++) if (!placing.place(byTime[i] as number)) return undefined;
-  return placing.order.view();
+  sortIndices(byTime, late, 0, late.length);
+  const sorter = new TopologicalSorter(graph);
+  for (let i = 0; i < byTime.length; i++) if (!sorter.place(byTime[i] as number)) return undefined;
+  return sorter.order.view();
 }
 
 const [PENDING, PLACED] = [1, 2];
 
 /** Builds a topological order one node at a time. */
-class Placing {
+class TopologicalSorter {
   readonly order: IntList;
   readonly #graph: Precedence;
   /** The state of each node: 0, `PENDING` while its predecessors are being placed, or `PLACED`. */

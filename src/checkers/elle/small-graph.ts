@@ -1,11 +1,11 @@
 /** The nontrivial components as a separate graph, in which real-time and process edges are stored explicitly. */
 import { minusOnes } from '../../base/int-list.ts';
 import { OK, type Txns } from '../../history/columnar/txns.ts';
-import { type Rows, rowsOf } from './components.ts';
+import { type Adjacency, buildAdjacency } from './components.ts';
 import { Edges, HUB, PROCESS, REALTIME } from './edges.ts';
 
-export interface SmallGraph {
-  readonly rows: Rows;
+export interface ComponentGraph {
+  readonly rows: Adjacency;
   /** The transaction of each node, or −1 for a hub or barrier. */
   readonly txn: Int32Array;
   /** The index of the component that contains each node. */
@@ -13,7 +13,11 @@ export interface SmallGraph {
   readonly groups: number;
 }
 
-export function smallGraph(txns: Txns, rows: Rows, large: readonly Int32Array[]): SmallGraph {
+export function buildComponentGraph(
+  txns: Txns,
+  rows: Adjacency,
+  large: readonly Int32Array[],
+): ComponentGraph {
   const { n, barrierOf, barrierFirst, lane: lanes, type } = txns;
   const nodes = large.reduce((sum, each) => sum + each.length, 0);
   const local = minusOnes(rows.nodes + barrierFirst.length);
@@ -54,5 +58,5 @@ export function smallGraph(txns: Txns, rows: Rows, large: readonly Int32Array[])
     if (before !== undefined && type[txn[before] as number] === OK) add(before, x, PROCESS);
     last.set(lane, x);
   }
-  return { rows: rowsOf(edges), txn, group, groups: large.length };
+  return { rows: buildAdjacency(edges), txn, group, groups: large.length };
 }

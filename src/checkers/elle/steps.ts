@@ -6,13 +6,21 @@ import type { Value } from '../../base/operation.ts';
 import type { CycleEdge } from './cycle-paths.ts';
 import { PROCESS, REALTIME, RW, WR, WW } from './edges.ts';
 import type { Inference } from './inference.ts';
-import { FAIL, NIL, OK, READ, type Txns, WRITE, listOf } from '../../history/columnar/txns.ts';
+import {
+  FAIL,
+  NIL,
+  OK,
+  READ,
+  type Txns,
+  WRITE,
+  observedList,
+} from '../../history/columnar/txns.ts';
 import { unwritten } from './txn-text.ts';
 
 export type StepKind = 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
 
 /** An edge with its explanation, in terms of the history's keys and values. */
-export interface ShownStep {
+export interface ExplainedEdge {
   /** The event indices of the two invocations. */
   readonly from: number;
   readonly to: number;
@@ -43,7 +51,7 @@ export function explainStep(
   { from, to, kind }: CycleEdge,
   a: string,
   b: string,
-): ShownStep {
+): ExplainedEdge {
   const { txns } = inference;
   const ends = { from: txns.invoked[from] as number, to: txns.invoked[to] as number };
   if (kind === PROCESS)
@@ -55,7 +63,7 @@ export function explainStep(
       why: `${a} completed (event ${txns.completed[from]}) before ${b} was invoked (event ${txns.invoked[to]}).`,
     };
   const word = kind === WW ? 'ww' : kind === WR ? 'wr' : 'rw';
-  const reason = reasonOf(inference, from, to, kind);
+  const reason = findReason(inference, from, to, kind);
   if (reason === undefined)
     return {
       ...ends,
@@ -70,19 +78,19 @@ export function explainStep(
     ...(unread && { unread }),
     ...(neither && { neither }),
   };
-  return { ...ends, kind: word, ...named, why: sentence(txns, word, named, a, b) };
+  return { ...ends, kind: word, ...named, why: describeEdge(txns, word, named, a, b) };
 }
 
-function sentence(
+function describeEdge(
   txns: Txns,
   word: 'ww' | 'wr' | 'rw',
-  { key, value, next, unread, neither }: Omit<ShownStep, 'from' | 'to' | 'kind' | 'why'>,
+  { key, value, next, unread, neither }: Omit<ExplainedEdge, 'from' | 'to' | 'kind' | 'why'>,
   a: string,
   b: string,
 ): string {
   const [seen, written] = [text(value), text(next)];
   const lists = txns.kind === 'list-append';
-  const nobody = `${b} appended ${written}, which no read observed, so it follows everything that was read`;
+  const unobserved = `${b} appended ${written}, which no read observed, so it follows everything that was read`;
   switch (word) {
     case 'wr':
       return lists
@@ -91,13 +99,13 @@ function sentence(
     case 'ww':
       if (neither)
         return `${a} completed its append of ${seen} to key ${key} before ${b} appended ${written}; no read observed either.`;
-      if (unread) return `${a} appended ${seen} to key ${key}; ${nobody}.`;
+      if (unread) return `${a} appended ${seen} to key ${key}; ${unobserved}.`;
       return lists
         ? `${b} appended ${written} to key ${key} after ${a}'s ${seen}.`
         : `${b} wrote ${written} to key ${key} after ${a}'s ${seen}.`;
     case 'rw': {
       const saw = value === null ? 'as empty' : `up to ${seen}`;
-      if (unread) return `${a} read key ${key} ${saw}; ${nobody}.`;
+      if (unread) return `${a} read key ${key} ${saw}; ${unobserved}.`;
       return lists
         ? `${a} read key ${key} ${saw}; ${b} appended ${written} after that.`
         : `${a} read ${value === null ? `key ${key} ${unwritten(txns)}` : `${seen} from key ${key}`}; ${b} wrote ${written} to it afterwards.`;
@@ -109,7 +117,7 @@ function text(value: Value | undefined): string {
   return typeof value === 'string' ? value : JSON.stringify(value ?? null);
 }
 
-function reasonOf(
+function findReason(
   inference: Inference,
   from: number,
   to: number,
@@ -132,7 +140,7 @@ function readFrom({ txns, writers }: Inference, from: number, to: number): Reaso
   for (const m of micros(txns, to, READ)) {
     const key = txns.key[m] as number;
     const saw = txns.v[m] as number;
-    const list = txns.kind === 'list-append' ? listOf(txns, m) : saw === NIL ? [] : [saw];
+    const list = txns.kind === 'list-append' ? observedList(txns, m) : saw === NIL ? [] : [saw];
     for (let i = list.length - 1; i >= 0; i--) {
       const value = list[i] as number;
       const w = writers.of(key, value);
@@ -159,14 +167,19 @@ function listWrites(inference: Inference, from: number, to: number): Reason | un
         best = { key, value, next, gap: q - p };
       else if (p > 0 && q === 0 && isUnread(inference, b))
         best ??= { key, value, next, unread: true, gap: Infinity };
-      else if (p === 0 && q === 0 && isUnread(inference, b) && areInTime(inference, from, to))
+      else if (
+        p === 0 &&
+        q === 0 &&
+        isUnread(inference, b) &&
+        areRealtimeOrdered(inference, from, to)
+      )
         best ??= { key, value, next, unread: true, neither: true, gap: Infinity };
     }
   return best;
 }
 
 /** Returns whether the two are ordered by real time under the linearizable-keys assumption. */
-function areInTime({ txns, versions }: Inference, from: number, to: number): boolean {
+function areRealtimeOrdered({ txns, versions }: Inference, from: number, to: number): boolean {
   return (
     versions?.assumed.includes('linearizable-keys') === true &&
     txns.type[from] === OK &&
@@ -176,7 +189,7 @@ function areInTime({ txns, versions }: Inference, from: number, to: number): boo
 
 /** Returns whether the append committed but was never observed. */
 function isUnread(
-  { txns: { of, key }, position, happened, contradicted }: Inference,
+  { txns: { of, key }, position, committed: happened, contradicted }: Inference,
   append: number,
 ): boolean {
   return (
@@ -192,9 +205,9 @@ function listOverwritten(inference: Inference, from: number, to: number): Reason
   let best: (Reason & { gap: number }) | undefined;
   for (const m of micros(txns, from, READ)) {
     const key = txns.key[m] as number;
-    const list = listOf(txns, m);
+    const list = observedList(txns, m);
     const value = list.length === 0 ? NIL : (list.at(-1) as number);
-    const seen = (txns.v[m] as number) >= 0 ? list.length : lastPlace(inference, key, value);
+    const seen = (txns.v[m] as number) >= 0 ? list.length : lastPosition(inference, key, value);
     if (seen < 0) continue;
     for (const b of micros(txns, to, WRITE)) {
       if (txns.key[b] !== key || writers.of(key, txns.v[b] as number) !== b) continue;
@@ -209,7 +222,7 @@ function listOverwritten(inference: Inference, from: number, to: number): Reason
   return best;
 }
 
-function lastPlace({ position, writers }: Inference, key: number, value: number): number {
+function lastPosition({ position, writers }: Inference, key: number, value: number): number {
   const w = value === NIL ? -1 : writers.of(key, value);
   return w < 0 || position[w] === 0 ? -1 : (position[w] as number);
 }

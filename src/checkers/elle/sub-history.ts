@@ -3,33 +3,37 @@ import { IntList, minusOnes } from '../../base/int-list.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 
 /** A half-open range of micro-operation indices. */
-export type Stretch = readonly [from: number, to: number];
+export type MicroRange = readonly [from: number, to: number];
 
 /**
  * Projects the history onto the keys with IDs from `from` up to `to`, dropping transactions that become empty. `within`
  * must cover all micro-operations on those keys, and is scanned once.
  */
-export function projected(
+export function projectKeys(
   txns: Txns,
   from: number,
   to: number,
-  within: Stretch = [0, txns.f.length],
+  within: MicroRange = [0, txns.f.length],
 ): Txns {
   const { key } = txns;
-  const part = keeping(txns, (m) => (key[m] as number) >= from && (key[m] as number) < to, within);
+  const part = filterMicros(
+    txns,
+    (m) => (key[m] as number) >= from && (key[m] as number) < to,
+    within,
+  );
   return {
     ...part,
     key: part.key.map((k) => k - from),
-    ...listsOf(txns, from, to),
+    ...sliceLists(txns, from, to),
     keyNames: txns.keyNames.slice(from, to),
   };
 }
 
 /** Keeps only the micro-operations for which `keeps` returns true. */
-export function keeping(
+export function filterMicros(
   txns: Txns,
   keeps: (m: number) => boolean,
-  within: Stretch = [0, txns.f.length],
+  within: MicroRange = [0, txns.f.length],
 ): Txns {
   const { key, of, f, v, seen } = txns;
   const micros = new IntList();
@@ -73,11 +77,11 @@ export function keeping(
     key: ms.map((m) => key[m] as number),
     v: ms.map((m) => v[m] as number),
     ...(seen !== undefined && { seen: ms.map((m) => seen[m] as number) }),
-    ...barriersOf(txns, old, (t) => number[Math.min(Math.max(0, t - begin), count)] as number),
+    ...remapBarriers(txns, old, (t) => number[Math.min(Math.max(0, t - begin), count)] as number),
   };
 }
 
-function listsOf(
+function sliceLists(
   { listStart, listItems }: Txns,
   from: number,
   to: number,
@@ -90,7 +94,7 @@ function listsOf(
 }
 
 /** Keeps the barriers that still separate transactions, merging those that precede the same one. */
-function barriersOf(
+function remapBarriers(
   { barrierOf, barrierFirst }: Txns,
   ts: Int32Array,
   number: (t: number) => number,
@@ -98,8 +102,8 @@ function barriersOf(
   const barriers = new IntList();
   const renamed = new Map<number, number>();
   // Sort the barriers, because several transactions can share one.
-  const met = ts.map((t) => barrierOf[t] as number).toSorted();
-  for (const barrier of met) {
+  const usedBarriers = ts.map((t) => barrierOf[t] as number).toSorted();
+  for (const barrier of usedBarriers) {
     if (barrier < 0 || renamed.has(barrier)) continue;
     const first = number(barrierFirst[barrier] as number);
     const last = barriers.n - 1;

@@ -6,13 +6,13 @@ import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { packBlocks } from '../../history/columnar/pack-text.case.ts';
+import { blocksToColumns } from '../../history/columnar/pack-text.case.ts';
 import { TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
 import { parseHistory } from '../../history/read.ts';
-import { judge } from './judge.ts';
-import { judgeTransactions } from './judge-transactions.ts';
+import { analyzeTxns } from './judge.ts';
+import { checkTxnHistory } from './judge-transactions.ts';
 import { LEVELS, type Level, runStore } from './store.case.ts';
-import { type MicroOp, columnsOf } from './txns.ts';
+import { type MicroOp, toTxnColumns } from './txns.ts';
 
 function store(seed: number, kind: TxnKind): HistoryEvent[] {
   const r = random(`traps/${seed}`);
@@ -22,7 +22,7 @@ function store(seed: number, kind: TxnKind): HistoryEvent[] {
 }
 
 function verdictOn(events: readonly HistoryEvent[], kind: TxnKind) {
-  return judgeTransactions({ header: { hermes: 1 }, events, nemesis: [] }, { kind });
+  return checkTxnHistory({ header: { hermes: 1 }, events, nemesis: [] }, { kind });
 }
 
 function changed(
@@ -35,7 +35,7 @@ function changed(
   }));
 }
 
-const found = (txns: Txns): Record<string, number> => Object.fromEntries(judge(txns).found);
+const found = (txns: Txns): Record<string, number> => Object.fromEntries(analyzeTxns(txns).found);
 
 test('treats a nil list as empty', () => {
   let bad = 0;
@@ -46,8 +46,8 @@ test('treats a nil list as empty', () => {
       k,
       Array.isArray(v) && v.length === 0 ? null : v,
     ]);
-    const expected = found(columnsOf(events, 'list-append'));
-    expect(found(columnsOf(nil, 'list-append'))).toEqual(expected);
+    const expected = found(toTxnColumns(events, 'list-append'));
+    expect(found(toTxnColumns(nil, 'list-append'))).toEqual(expected);
     if (Object.keys(expected).length > 0) bad++;
   }
   expect(bad).toBeGreaterThan(10);
@@ -63,7 +63,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
         changes++;
         return [f, k, kind === 'list-append' ? [99, 98] : 99];
       });
-      expect(found(columnsOf(lying, kind))).toEqual(found(columnsOf(events, kind)));
+      expect(found(toTxnColumns(lying, kind))).toEqual(found(toTxnColumns(events, kind)));
     }
     expect(changes).toBeGreaterThan(50);
   });
@@ -84,7 +84,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
       const events = store(seed, kind);
       const other = changed(events, ([f, k, v]) => [f, k, rename(v)]);
       expect(verdictOn(other, kind).valid).toBe(verdictOn(events, kind).valid);
-      expect(found(columnsOf(other, kind))).toEqual(found(columnsOf(events, kind)));
+      expect(found(toTxnColumns(other, kind))).toEqual(found(toTxnColumns(events, kind)));
     }
   });
 
@@ -92,11 +92,11 @@ describe.each(TXN_KINDS)('%s', (kind) => {
     let fasts = 0;
     for (let seed = 0; seed < 40; seed++) {
       const events = store(seed, kind);
-      const edn = ednOf(events);
+      const edn = jsonToEdn(events);
       const { history } = parseHistory(edn, 'history.edn');
-      const slow = columnsOf(history.events, kind);
-      expect(found(slow)).toEqual(found(columnsOf(events, kind)));
-      const fast = packBlocks([Buffer.from(edn)], { model: kind })?.txns;
+      const slow = toTxnColumns(history.events, kind);
+      expect(found(slow)).toEqual(found(toTxnColumns(events, kind)));
+      const fast = blocksToColumns([Buffer.from(edn)], { model: kind })?.txns;
       if (fast === undefined) continue;
       fasts++;
       expect(found(fast)).toEqual(found(slow));
@@ -125,7 +125,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
 });
 
 /** Formats the history as Jepsen EDN, using a keyword for every key and value. */
-function ednOf(events: readonly HistoryEvent[]): string {
+function jsonToEdn(events: readonly HistoryEvent[]): string {
   const word = (v: Value): string =>
     v === null
       ? 'nil'

@@ -166,7 +166,7 @@ function longestOf(readers: readonly { t: Txn; value: Value }[]): readonly Value
 }
 
 /** Returns the classes of all cycles, by enumerating every simple cycle with every choice of edges. */
-export function twinCycles(events: readonly HistoryEvent[], kind: TxnKind): Set<string> {
+export function referenceCycles(events: readonly HistoryEvent[], kind: TxnKind): Set<string> {
   const txns = txnsOf(events).filter(({ type }) => type !== 'fail');
   const edges = edgesOf(txnsOf(events), kind);
   const found = new Set<string>();
@@ -210,12 +210,12 @@ export function bruteSerial(
 ): boolean {
   const txns = txnsOf(events).filter(({ type }) => type !== 'fail');
   // Without real-time constraints, any order is allowed, as if all transactions were concurrent.
-  const judged = realtime ? events : atOnce(events);
+  const input = realtime ? events : allConcurrent(events);
   const index = new Map(txns.map((t, i) => [t, realtime ? t.index : i]));
   const attempt = (order: Txn[]): boolean => {
     const missing = txns.filter((t) => t.type === 'ok' && !order.includes(t));
-    const verdict = playOrder(
-      judged,
+    const verdict = replayOrder(
+      input,
       order.map((t) => index.get(t) as number),
       kind,
     );
@@ -228,7 +228,7 @@ export function bruteSerial(
 }
 
 /** Reorders the events so that all invocations precede all completions. */
-function atOnce(events: readonly HistoryEvent[]): HistoryEvent[] {
+function allConcurrent(events: readonly HistoryEvent[]): HistoryEvent[] {
   const txns = txnsOf(events).filter(({ type }) => type !== 'fail');
   const invokes = txns.map((t, i): HistoryEvent => ({
     ...(events.find((e) => e.index === t.index) as HistoryEvent),
@@ -248,7 +248,7 @@ interface Recorded {
 }
 
 /** Replays an order of invocation indices and describes the first problem, if any. */
-function playOrder(
+function replayOrder(
   events: readonly HistoryEvent[],
   order: readonly number[],
   kind: 'list-append' | 'rw-register',
@@ -267,8 +267,8 @@ function playOrder(
     if (end?.type === 'ok' && end.index < latestInvocation)
       return `the transaction at event ${index} completed before a preceding one was invoked`;
     latestInvocation = Math.max(latestInvocation, index);
-    const wrong = play(txn, state, kind);
-    if (wrong !== undefined) return `the transaction at event ${index} ${wrong}`;
+    const problem = play(txn, state, kind);
+    if (problem !== undefined) return `the transaction at event ${index} ${problem}`;
   }
   for (const [index, { end }] of recorded)
     if (end?.type === 'ok' && !placed.has(index))

@@ -3,14 +3,14 @@ import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { anomaliesAgainst, judge } from './judge.ts';
-import { judgeTransactions } from './judge-transactions.ts';
+import { anomaliesAgainst, analyzeTxns } from './judge.ts';
+import { checkTxnHistory } from './judge-transactions.ts';
 import { impliedBy, refutedModels } from './models.ts';
 import { LEVELS, type Level, corrupt, runStore } from './store.case.ts';
-import { bruteSerial, twinCycles } from './twin.case.ts';
+import { bruteSerial, referenceCycles } from './twin.case.ts';
 import { type TxnKind, type Txns, TXN_KINDS } from '../../history/columnar/txns.ts';
-import { projected } from './sub-history.ts';
-import { columnsOf } from './txns.ts';
+import { projectKeys } from './sub-history.ts';
+import { toTxnColumns } from './txns.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';
 import type { KeyAssumption } from './version-order.ts';
 
@@ -54,8 +54,8 @@ describe('small random histories', () => {
     const met = new Map<string, number>();
     for (let i = 0; i < CASES; i++) {
       const { kind, events } = makeCase(i);
-      const found = cyclesAmong(judge(columnsOf(events, kind)).found.keys());
-      const slow = cyclesAmong(twinCycles(events, kind));
+      const found = cyclesAmong(analyzeTxns(toTxnColumns(events, kind)).found.keys());
+      const slow = cyclesAmong(referenceCycles(events, kind));
       expect(found, `case ${i}: ${JSON.stringify(events)}`).toEqual(slow);
       for (const name of slow) met.set(name, (met.get(name) ?? 0) + 1);
     }
@@ -69,7 +69,7 @@ describe('small random histories', () => {
     let broken = 0;
     for (let i = 0; i < CASES; i++) {
       const { kind, events } = makeCase(i, 5);
-      const { found } = judge(columnsOf(events, kind));
+      const { found } = analyzeTxns(toTxnColumns(events, kind));
       const refuted = refutedModels(found.keys());
       for (const realtime of [true, false]) {
         const model = realtime ? 'strong-serializable' : 'serializable';
@@ -97,7 +97,7 @@ describe('small random histories', () => {
       if (kind === 'list-append' && level === 'rc') continue;
       const promised = damaged ? undefined : promises[level];
       if (promised === undefined) continue;
-      const { found } = judge(columnsOf(events, kind));
+      const { found } = analyzeTxns(toTxnColumns(events, kind));
       expect(refutedModels(found.keys()).has(promised), `case ${i}: ${[...found.keys()]}`).toBe(
         false,
       );
@@ -111,12 +111,12 @@ describe('small random histories', () => {
       for (let i = 0; i < CASES / 2; i++) {
         const { kind, level, damaged, events } = makeCase(i, 25);
         const history = { header: { hermes: 1 as const }, events, nemesis: [] };
-        const verdict = judgeTransactions(history, { kind, keyAssumptions: assumed });
+        const verdict = checkTxnHistory(history, { kind, keyAssumptions: assumed });
         verdicts.set(String(verdict.valid), (verdicts.get(String(verdict.valid)) ?? 0) + 1);
-        const said = `case ${i}: ${'why' in verdict ? verdict.why : ''} ${JSON.stringify(events)}}`;
-        if (level === 'serial' && !damaged) expect(verdict.valid, said).not.toBe(false);
-        if (verdict.valid === 'unknown') expect(verdict.reason, said).toBe('nothing-to-check');
-        if (verdict.valid === true) expect(verdict.weak ?? verdict.power, said).toBeTruthy();
+        const results = `case ${i}: ${'why' in verdict ? verdict.why : ''} ${JSON.stringify(events)}}`;
+        if (level === 'serial' && !damaged) expect(verdict.valid, results).not.toBe(false);
+        if (verdict.valid === 'unknown') expect(verdict.reason, results).toBe('nothing-to-check');
+        if (verdict.valid === true) expect(verdict.weak ?? verdict.power, results).toBeTruthy();
       }
       expect(Math.min(verdicts.get('true') ?? 0, verdicts.get('false') ?? 0)).toBeGreaterThan(
         CASES / 50,
@@ -129,16 +129,16 @@ describe('small random histories', () => {
     for (let i = 0; i < CASES; i += 2) {
       const { kind, events } = makeCase(i, 8);
       expect(kind).toBe('list-append');
-      const txns = columnsOf(events, kind);
+      const txns = toTxnColumns(events, kind);
       const isRefuted = (part: Txns, model: string, assumed: readonly KeyAssumption[]): boolean =>
-        refutedModels(judge(part, assumed).found.keys()).has(model);
+        refutedModels(analyzeTxns(part, assumed).found.keys()).has(model);
       const isBroken = txns.keyNames.some((_, k) =>
-        isRefuted(projected(txns, k, k + 1), 'strong-serializable', []),
+        isRefuted(projectKeys(txns, k, k + 1), 'strong-serializable', []),
       );
-      const said = `case ${i}: ${JSON.stringify(events)}`;
+      const results = `case ${i}: ${JSON.stringify(events)}`;
       const refuted = isRefuted(txns, 'serializable', ['linearizable-keys']);
-      if (isBroken) expect(refuted, said).toBe(true);
-      else if (!isRefuted(txns, 'strong-serializable', [])) expect(refuted, said).toBe(false);
+      if (isBroken) expect(refuted, results).toBe(true);
+      else if (!isRefuted(txns, 'strong-serializable', [])) expect(refuted, results).toBe(false);
       met[isBroken ? 'broken' : 'fine']++;
     }
     expect(Math.min(met.broken, met.fine)).toBeGreaterThan(CASES / 20);
@@ -148,8 +148,8 @@ describe('small random histories', () => {
     let tampered = 0;
     for (let i = 0; i < CASES / 4; i++) {
       const { kind, events } = makeCase(i, 15);
-      const txns = columnsOf(events, kind);
-      const anomalies = anomaliesAgainst(['strict-serializable'], judge(txns));
+      const txns = toTxnColumns(events, kind);
+      const anomalies = anomaliesAgainst(['strict-serializable'], analyzeTxns(txns));
       for (const anomaly of anomalies) {
         expect(
           verifyAnomalies(txns, [anomaly]),

@@ -1,6 +1,6 @@
 /** Formats transactions for display. */
 import type { Value } from '../../base/operation.ts';
-import { FAIL, OK, READ, type Txns, UNKNOWN, listOf } from '../../history/columnar/txns.ts';
+import { FAIL, OK, READ, type Txns, UNKNOWN, observedList } from '../../history/columnar/txns.ts';
 
 /** A transaction involved in an anomaly, in terms of the history's keys and values. */
 export interface ShownTxn {
@@ -15,7 +15,7 @@ export interface ShownTxn {
 }
 
 /** Describes the transactions of an anomaly, naming them T1, T2 and so on. */
-export function shownTxns(txns: Txns, ts: readonly number[]): ShownTxn[] {
+export function describeTxns(txns: Txns, ts: readonly number[]): ShownTxn[] {
   const { invoked, completed, type, lane, processes } = txns;
   return ts.map((t, i) => {
     const micros = microTexts(txns, t);
@@ -43,28 +43,30 @@ function microTexts(txns: Txns, t: number): string[] {
 
 /** Formats the value of a write or a register read. */
 export function valueText({ seen, v, nameOf }: Txns, m: number): string {
-  return plain(nameOf((seen ?? v)[m] as number));
+  return formatTxnValue(nameOf((seen ?? v)[m] as number));
 }
 
 /** Formats a value, without quotes for strings. */
-export function plain(value: Value): string {
+export function formatTxnValue(value: Value): string {
   return value === null ? 'nil' : typeof value === 'string' ? value : JSON.stringify(value);
 }
 
 /** The maximum number of list elements to show. */
-const SHOWN = 8;
+const MAX_SHOWN_ELEMENTS = 8;
 
 /** Formats the result of a read, showing only the end of a long list. */
 export function readText(txns: Txns, m: number): string {
   if (txns.v[m] === UNKNOWN) return '?';
   if (txns.kind === 'rw-register') return valueText(txns, m);
-  return listText(txns, listOf(txns, m));
+  return listText(txns, observedList(txns, m));
 }
 
 /** Formats a list, showing only the end of a long one. */
 export function listText(txns: Txns, list: Int32Array): string {
-  const shown = Array.from(list.slice(-SHOWN), (value) => plain(txns.nameOf(value)));
-  return `[${list.length > SHOWN ? `…${list.length - SHOWN} more, ` : ''}${shown.join(' ')}]`;
+  const shown = Array.from(list.slice(-MAX_SHOWN_ELEMENTS), (value) =>
+    formatTxnValue(txns.nameOf(value)),
+  );
+  return `[${list.length > MAX_SHOWN_ELEMENTS ? `…${list.length - MAX_SHOWN_ELEMENTS} more, ` : ''}${shown.join(' ')}]`;
 }
 
 /** Returns the phrase for a register that has not been written yet. */

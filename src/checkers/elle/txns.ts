@@ -19,7 +19,7 @@ import { MalformedHistory, malformed } from '../calls.ts';
 export type MicroOp = readonly [f: string, key: Value, value: Value];
 
 /** Infers the transaction kind from the micro-operations, or returns undefined if they match neither kind. */
-export function txnKind(events: readonly HistoryEvent[]): TxnKind | undefined {
+export function inferKind(events: readonly HistoryEvent[]): TxnKind | undefined {
   let reads: TxnKind | undefined;
   for (const { type, f, value } of events) {
     if (f !== 'txn' || !Array.isArray(value)) continue;
@@ -38,7 +38,7 @@ export function txnKind(events: readonly HistoryEvent[]): TxnKind | undefined {
  * Converts a history to columns. A single-key `append`, `write` or `read` counts as a transaction with one
  * micro-operation. Throws `MalformedHistory` if the events are not a valid transactional history.
  */
-export function columnsOf(events: Iterable<HistoryEvent>, kind: TxnKind): Txns {
+export function toTxnColumns(events: Iterable<HistoryEvent>, kind: TxnKind): Txns {
   const builder = new TxnBuilder(kind);
   const open = new Map<number | string, { t: number; invoke: HistoryEvent }>();
   let last = -1;
@@ -51,7 +51,7 @@ export function columnsOf(events: Iterable<HistoryEvent>, kind: TxnKind): Txns {
     const of = open.get(event.process);
     if (event.type === 'invoke') {
       if (of !== undefined) throw malformed(event, 'already has an open transaction');
-      const t = builder.invoke(event.process, event.index, microsOf(builder, event, event));
+      const t = builder.invoke(event.process, event.index, parseMicros(builder, event, event));
       open.set(event.process, { t, invoke: event });
       continue;
     }
@@ -59,9 +59,9 @@ export function columnsOf(events: Iterable<HistoryEvent>, kind: TxnKind): Txns {
     open.delete(event.process);
     const type = ENDS[event.type];
     if (type === undefined) throw malformed(event, 'cannot complete with this type');
-    const said = type === OK ? microsOf(builder, event, of.invoke) : undefined;
-    const asked = type !== OK || !contradicts(of.invoke.f, of.invoke.value, event.value);
-    if (!asked || !builder.complete(of.t, type, event.index, said))
+    const reported = type === OK ? parseMicros(builder, event, of.invoke) : undefined;
+    const matches = type !== OK || !contradicts(of.invoke.f, of.invoke.value, event.value);
+    if (!matches || !builder.complete(of.t, type, event.index, reported))
       throw malformed(event, 'invoked different micro-operations');
   }
   for (const { t } of open.values()) builder.complete(t, INFO, -1);
@@ -71,7 +71,7 @@ export function columnsOf(events: Iterable<HistoryEvent>, kind: TxnKind): Txns {
 const ENDS: Readonly<Record<string, number>> = { ok: OK, fail: FAIL, info: INFO };
 
 /** Returns the micro-operations of an event with IDs for keys and values, or undefined if the event omits them. */
-function microsOf(
+function parseMicros(
   builder: TxnBuilder,
   event: HistoryEvent,
   invoke: HistoryEvent,
@@ -80,14 +80,14 @@ function microsOf(
   const micros = new Micros();
   if (invoke.f !== 'txn') {
     const f = PLAIN[invoke.f];
-    if (f === undefined) throw noTransaction(invoke);
+    if (f === undefined) throw notATransactionError(invoke);
     add(micros, builder, [f, invoke.key ?? 0, f === 'r' ? value : invoke.value], event);
     return micros;
   }
   if (value === null) return undefined;
-  if (!Array.isArray(value)) throw noTransaction(event);
+  if (!Array.isArray(value)) throw notATransactionError(event);
   for (const micro of value as readonly MicroOp[]) {
-    if (!Array.isArray(micro)) throw noTransaction(event);
+    if (!Array.isArray(micro)) throw notATransactionError(event);
     add(micros, builder, micro, event);
   }
   return micros;
@@ -95,7 +95,7 @@ function microsOf(
 
 const PLAIN: Readonly<Record<string, string>> = { read: 'r', append: 'append', write: 'w' };
 
-function noTransaction(event: HistoryEvent): MalformedHistory {
+function notATransactionError(event: HistoryEvent): MalformedHistory {
   return new MalformedHistory(
     `event ${event.index}: "${event.f}" of ${JSON.stringify(event.value)?.slice(0, 60)} is not a transaction; expected "txn" with a list of micro-operations like ["r", key, null], ["append", key, element] or ["w", key, value].`,
   );

@@ -5,9 +5,9 @@ import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
-import { anomaliesAgainst, judge } from './judge.ts';
+import { anomaliesAgainst, analyzeTxns } from './judge.ts';
 import { LEVELS, type Level, corrupt, runStore } from './store.case.ts';
-import { columnsOf } from './txns.ts';
+import { toTxnColumns } from './txns.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';
 import { type KeyAssumption, KEY_ASSUMPTIONS } from './version-order.ts';
 
@@ -18,7 +18,7 @@ interface Case {
 }
 
 function casesOf(txns: Txns, assumed: readonly KeyAssumption[] = []): Case[] {
-  const anomalies = anomaliesAgainst(['strict-serializable'], judge(txns, assumed));
+  const anomalies = anomaliesAgainst(['strict-serializable'], analyzeTxns(txns, assumed));
   return anomalies.map((anomaly) => ({ txns, assumed, anomaly }));
 }
 
@@ -30,7 +30,7 @@ function fromStores(count: number): Case[] {
     const shape = { clients: 4, keys: 3, microsMax: 4, crashed: 5, aborted: 15 };
     const events = runStore(r, { kind, level, txns: 30, ...shape });
     const assumed = [KEY_ASSUMPTIONS[(i >> 1) % 3] as KeyAssumption];
-    return casesOf(columnsOf(r.below(2) === 0 ? corrupt(r, events) : events, kind), assumed);
+    return casesOf(toTxnColumns(r.below(2) === 0 ? corrupt(r, events) : events, kind), assumed);
   }).flat();
 }
 
@@ -50,9 +50,9 @@ function serial(...txns: readonly (readonly Value[])[]): HistoryEvent[] {
 
 const CASES = [
   ...fromStores(150),
-  ...casesOf(columnsOf(serial([['append', 1, 5]], [['r', 1, [5, 5]]]), 'list-append')),
+  ...casesOf(toTxnColumns(serial([['append', 1, 5]], [['r', 1, [5, 5]]]), 'list-append')),
   ...casesOf(
-    columnsOf(
+    toTxnColumns(
       serial(
         [['w', 1, 2]],
         [
@@ -64,7 +64,7 @@ const CASES = [
     ),
   ),
   ...casesOf(
-    columnsOf(
+    toTxnColumns(
       serial(
         [['append', 1, 2]],
         [
@@ -75,9 +75,9 @@ const CASES = [
       'list-append',
     ),
   ),
-  ...casesOf(columnsOf(serial([['append', 1, 2]], [['r', 1, [2, 9]]]), 'list-append')),
+  ...casesOf(toTxnColumns(serial([['append', 1, 2]], [['r', 1, [2, 9]]]), 'list-append')),
   ...casesOf(
-    columnsOf(
+    toTxnColumns(
       serial(
         [
           ['r', 1, 2],
@@ -128,7 +128,7 @@ describe.each(TYPES)('%s', (type) => {
       const { anomaly, txns } = each;
       if (anomaly.detail?.['cycle'] !== undefined) continue;
       if (type !== 'cyclic-versions') {
-        const other = strangers(txns, anomaly.key);
+        const other = unrelatedTxns(txns, anomaly.key);
         if (other.length > 1)
           expect(verified(each, { ...anomaly, operations: other })).toBeDefined();
       }
@@ -195,7 +195,7 @@ test('verifies each step of a version cycle, and only under its key assumption',
 });
 
 /** Returns the invocations of transactions that did not touch the key. */
-function strangers(txns: Txns, key: Anomaly['key']): number[] {
+function unrelatedTxns(txns: Txns, key: Anomaly['key']): number[] {
   const touched = new Set<number>();
   for (let m = 0; m < txns.key.length; m++)
     if (txns.keyNames[txns.key[m] as number] === key) touched.add(txns.of[m] as number);

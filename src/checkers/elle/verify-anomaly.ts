@@ -7,18 +7,18 @@ import type { Value } from '../../base/operation.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
-  Book,
+  TxnIndex,
   type Name,
-  type Recorded,
-  begins,
+  type RecordedTxn,
+  isPrefix,
   elements,
-  placeOf,
+  indexOfValue,
   reads,
-  text,
+  valueKey,
   wrote,
 } from './book.ts';
-import { partsOf } from './models.ts';
-import type { ShownStep } from './steps.ts';
+import { splitAnomalyName } from './models.ts';
+import type { ExplainedEdge } from './steps.ts';
 import { NO_SERIAL_ORDER } from './no-serial-order.ts';
 import { assumedBefore, verifyFinding } from './verify-finding.ts';
 import { verifyNoSerialOrder } from './verify-no-serial-order.ts';
@@ -31,32 +31,36 @@ export function verifyAnomalies(
 ): string | undefined {
   const keys = anomalies.flatMap((anomaly) => [
     ...(anomaly.key === undefined ? [] : [anomaly.key]),
-    ...stepsOf(anomaly).flatMap(({ key }) => key ?? []),
+    ...cycleSteps(anomaly).flatMap(({ key }) => key ?? []),
   ]);
-  const book = new Book(txns, keys);
+  const index = new TxnIndex(txns, keys);
   for (const anomaly of anomalies) {
-    const wrong =
+    const problem =
       anomaly.detail?.['cycle'] === undefined
         ? anomaly.type === NO_SERIAL_ORDER
-          ? verifyNoSerialOrder(book, anomaly)
-          : verifyFinding(book, anomaly, assumed)
-        : verifyCycle(book, anomaly, assumed);
-    if (wrong !== undefined) return `${anomaly.type}: ${wrong}`;
+          ? verifyNoSerialOrder(index, anomaly)
+          : verifyFinding(index, anomaly, assumed)
+        : verifyCycle(index, anomaly, assumed);
+    if (problem !== undefined) return `${anomaly.type}: ${problem}`;
   }
   return undefined;
 }
 
-function stepsOf({ detail }: Anomaly): readonly ShownStep[] {
-  return (detail?.['cycle'] ?? []) as readonly ShownStep[];
+function cycleSteps({ detail }: Anomaly): readonly ExplainedEdge[] {
+  return (detail?.['cycle'] ?? []) as readonly ExplainedEdge[];
 }
 
-function verifyCycle(book: Book, anomaly: Anomaly, assumed: readonly string[]): string | undefined {
-  const steps = stepsOf(anomaly);
+function verifyCycle(
+  index: TxnIndex,
+  anomaly: Anomaly,
+  assumed: readonly string[],
+): string | undefined {
+  const steps = cycleSteps(anomaly);
   const open = steps.findIndex((step, i) => step.to !== steps[(i + 1) % steps.length]?.from);
   if (steps.length < 2 || open >= 0) return 'the edges do not form a cycle';
-  const wrong = misnamed(anomaly.type, steps);
-  if (wrong !== undefined) return wrong;
-  const broken = steps.find((step) => !holds(book, step, assumed));
+  const problem = findTypeMismatch(anomaly.type, steps);
+  if (problem !== undefined) return problem;
+  const broken = steps.find((step) => !holds(index, step, assumed));
   return (
     broken &&
     `the ${broken.kind} edge from event ${broken.from} to ${broken.to} is not in the history`
@@ -64,9 +68,9 @@ function verifyCycle(book: Book, anomaly: Anomaly, assumed: readonly string[]): 
 }
 
 /** Describes any mismatch between the edge kinds and the cycle's type. */
-function misnamed(type: string, steps: readonly ShownStep[]): string | undefined {
+function findTypeMismatch(type: string, steps: readonly ExplainedEdge[]): string | undefined {
   const count = (kind: string): number => steps.filter((step) => step.kind === kind).length;
-  const [name, extension] = partsOf(type);
+  const [name, extension] = splitAnomalyName(type);
   const rw = steps.map(({ kind }) => kind === 'rw');
   const fits: Record<string, boolean> = {
     G0: count('rw') === 0 && count('wr') === 0 && count('ww') > 0,
@@ -83,8 +87,8 @@ function misnamed(type: string, steps: readonly ShownStep[]): string | undefined
   return undefined;
 }
 
-function holds(book: Book, step: ShownStep, assumed: readonly string[]): boolean {
-  const [a, b] = [book.at(step.from), book.at(step.to)];
+function holds(index: TxnIndex, step: ExplainedEdge, assumed: readonly string[]): boolean {
+  const [a, b] = [index.at(step.from), index.at(step.to)];
   if (a === undefined || b === undefined || a === b) return false;
   if (a.end === 'fail' || b.end === 'fail') return false;
   const { kind, key = '', value, next } = step;
@@ -95,25 +99,26 @@ function holds(book: Book, step: ShownStep, assumed: readonly string[]): boolean
       return a.end === 'ok' && a.completed < b.invoked;
     case 'wr':
       return (
-        wrote(a, key, value) && reads(b, key).some((read) => showsLast(book, b, read, key, value))
+        wrote(a, key, value) &&
+        reads(b, key).some((read) => observesLast(index, b, read, key, value))
       );
     case 'ww':
       return (
         wrote(a, key, value) &&
         wrote(b, key, next) &&
-        (book.kind === 'list-append'
-          ? comesAfter(book, key, value, next, b) ||
+        (index.kind === 'list-append'
+          ? comesAfter(index, key, value, next, b) ||
             (assumed.includes('linearizable-keys') &&
               a.end === 'ok' &&
               a.completed < b.invoked &&
-              isLate(book, key, value, a) &&
-              isLate(book, key, next, b))
-          : assumedBefore(book, assumed, { key, u: value, v: next }))
+              isUnobserved(index, key, value, a) &&
+              isUnobserved(index, key, next, b))
+          : assumedBefore(index, assumed, { key, u: value, v: next }))
       );
     case 'rw':
       return (
         wrote(b, key, next) &&
-        reads(a, key).some((read) => overwritten(book, read, b, step, assumed))
+        reads(a, key).some((read) => overwritten(index, read, b, step, assumed))
       );
   }
 }
@@ -122,50 +127,50 @@ function holds(book: Book, step: ShownStep, assumed: readonly string[]): boolean
  * Returns whether the read observed `value`. For a list, it must be the last element that the reader did not append
  * itself.
  */
-function showsLast(
-  { kind }: Book,
-  reader: Recorded,
+function observesLast(
+  { kind }: TxnIndex,
+  reader: RecordedTxn,
   read: Value,
   key: Name,
   value: Value | undefined,
 ): boolean {
-  if (kind === 'rw-register') return text(read) === text(value);
+  if (kind === 'rw-register') return valueKey(read) === valueKey(value);
   const others = elements(read).filter((each) => !wrote(reader, key, each));
-  return others.length > 0 && text(others.at(-1)) === text(value);
+  return others.length > 0 && valueKey(others.at(-1)) === valueKey(value);
 }
 
 /** Returns whether the write of `b` follows the version that was read. */
 function overwritten(
-  book: Book,
+  index: TxnIndex,
   read: Value,
-  b: Recorded,
-  { key = '', value, next }: ShownStep,
+  b: RecordedTxn,
+  { key = '', value, next }: ExplainedEdge,
   assumed: readonly string[],
 ): boolean {
-  if (book.kind === 'rw-register')
+  if (index.kind === 'rw-register')
     return (
-      text(read) === text(value) &&
-      (read === null || assumedBefore(book, assumed, { key, u: value, v: next }))
+      valueKey(read) === valueKey(value) &&
+      (read === null || assumedBefore(index, assumed, { key, u: value, v: next }))
     );
   const list = elements(read);
-  if (text(list.at(-1)) !== text(value) || placeOf(list, next) >= 0) return false;
+  if (valueKey(list.at(-1)) !== valueKey(value) || indexOfValue(list, next) >= 0) return false;
   return list.length > 0
-    ? comesAfter(book, key, value, next, b)
-    : book.longest(key).some((longest) => placeOf(longest, next) >= 0) ||
-        isLate(book, key, next, b);
+    ? comesAfter(index, key, value, next, b)
+    : index.longest(key).some((longest) => indexOfValue(longest, next) >= 0) ||
+        isUnobserved(index, key, next, b);
 }
 
 /** Returns whether `next` follows `value` in the longest read, or committed without being observed. */
 function comesAfter(
-  book: Book,
+  index: TxnIndex,
   key: Name,
   value: Value | undefined,
   next: Value | undefined,
-  writer: Recorded,
+  writer: RecordedTxn,
 ): boolean {
-  return book.longest(key).some((list) => {
-    const [at, after] = [placeOf(list, value), placeOf(list, next)];
-    return at >= 0 && (after > at || (after < 0 && isLate(book, key, next, writer)));
+  return index.longest(key).some((list) => {
+    const [at, after] = [indexOfValue(list, value), indexOfValue(list, next)];
+    return at >= 0 && (after > at || (after < 0 && isUnobserved(index, key, next, writer)));
   });
 }
 
@@ -173,12 +178,17 @@ function comesAfter(
  * Returns whether the append committed without being observed. This is known only if no two reads contradict each
  * other.
  */
-function isLate(book: Book, key: Name, value: Value | undefined, writer: Recorded): boolean {
-  const [longest, ...more] = book.longest(key);
+function isUnobserved(
+  index: TxnIndex,
+  key: Name,
+  value: Value | undefined,
+  writer: RecordedTxn,
+): boolean {
+  const [longest, ...more] = index.longest(key);
   if (longest === undefined || more.length > 0) return false;
-  if (book.lists(key).some((list) => placeOf(list, value) >= 0 || !begins(list, longest)))
+  if (index.lists(key).some((list) => indexOfValue(list, value) >= 0 || !isPrefix(list, longest)))
     return false;
   const isSeen = (by: Name, element: Value): boolean =>
-    book.lists(by).some((list) => placeOf(list, element) >= 0);
+    index.lists(by).some((list) => indexOfValue(list, element) >= 0);
   return writer.end === 'ok' || writer.micros.some((m) => !m.read && isSeen(m.key, m.value));
 }

@@ -2,15 +2,15 @@
 import type { Value } from '../../base/operation.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
-  type Book,
+  type TxnIndex,
   type Micro,
   type Name,
-  type Recorded,
-  begins,
+  type RecordedTxn,
+  isPrefix,
   elements,
-  placeOf,
+  indexOfValue,
   reads,
-  text,
+  valueKey,
   writes,
   wrote,
 } from './book.ts';
@@ -18,73 +18,83 @@ import type { VersionStep } from './version-order.ts';
 
 /** Describes the problem, or returns undefined if the evidence holds. */
 export function verifyFinding(
-  book: Book,
+  index: TxnIndex,
   { type, key = '', operations, detail }: Anomaly,
   assumed: readonly string[],
 ): string | undefined {
-  const [first, last] = [operations[0], operations.at(-1)].map((event) => book.at(event ?? -1));
+  const [first, last] = [operations[0], operations.at(-1)].map((event) => index.at(event ?? -1));
   if (first === undefined || last === undefined) return 'it refers to no transaction';
   const value = (detail?.['value'] ?? null) as Value;
-  const lists = book.kind === 'list-append';
+  const lists = index.kind === 'list-append';
   const seen = reads(last, key).map((read) => (lists ? elements(read) : [read]));
-  const saw = seen.some((each) => placeOf(each, value) >= 0);
-  const right: Record<string, () => boolean> = {
-    internal: () => last.end === 'ok' && contradictsItself(last, key, book.kind),
+  const saw = seen.some((each) => indexOfValue(each, value) >= 0);
+  const verifiers: Record<string, () => boolean> = {
+    internal: () => last.end === 'ok' && contradictsItself(last, key, index.kind),
     G1a: () => saw && first.end === 'fail' && wrote(first, key, value),
     G1b: () =>
       first !== last &&
-      seen.some((each) => text(each.at(-1)) === text(value)) &&
+      seen.some((each) => valueKey(each.at(-1)) === valueKey(value)) &&
       wrote(first, key, value) &&
-      text(writes(first, key).at(-1)) !== text(value),
+      valueKey(writes(first, key).at(-1)) !== valueKey(value),
     'dirty-update': () =>
-      first.end === 'fail' && last.end === 'ok' && onTopOf(book, key, first, value, last),
+      first.end === 'fail' &&
+      last.end === 'ok' &&
+      followsAbortedWrite(index, key, first, value, last),
     'lost-update': () => first !== last && sameUpdate(first, last, key),
     'duplicate-elements': () =>
-      seen.some((each) => placeOf(each.slice(placeOf(each, value) + 1), value) >= 0),
+      seen.some((each) => indexOfValue(each.slice(indexOfValue(each, value) + 1), value) >= 0),
     'incompatible-order': () =>
-      book
+      index
         .longest(key)
         .some(
           (list) =>
             ownOutOfOrder(writes(last, key), list) ||
-            reads(last, key).some((read) => !begins(elements(read), list)),
+            reads(last, key).some((read) => !isPrefix(elements(read), list)),
         ),
-    'garbage-read': () => saw && !book.touching(key).some((txn) => wrote(txn, key, value)),
+    'garbage-read': () => saw && !index.touching(key).some((txn) => wrote(txn, key, value)),
     'future-read': () => seesFuture(last.micros, { key, value, lists }),
     'cyclic-versions': () =>
-      isVersionCycle(book, key, detail?.['versions'] as readonly VersionStep[], assumed),
+      isVersionCycle(index, key, detail?.['versions'] as readonly VersionStep[], assumed),
   };
-  return right[type]?.() === true ? undefined : 'the history does not exhibit it';
+  return verifiers[type]?.() === true ? undefined : 'the history does not exhibit it';
 }
 
 /** Returns whether an element from the aborted transaction precedes the value in the list. */
-function onTopOf(book: Book, key: Name, failed: Recorded, value: Value, writer: Recorded): boolean {
+function followsAbortedWrite(
+  index: TxnIndex,
+  key: Name,
+  failed: RecordedTxn,
+  value: Value,
+  writer: RecordedTxn,
+): boolean {
   return (
     wrote(writer, key, value) &&
-    book
+    index
       .longest(key)
       .some((list) =>
-        list.slice(0, Math.max(0, placeOf(list, value))).some((each) => wrote(failed, key, each)),
+        list
+          .slice(0, Math.max(0, indexOfValue(list, value)))
+          .some((each) => wrote(failed, key, each)),
       )
   );
 }
 
 /** Returns whether both transactions committed and read the same version of the key before writing it. */
-function sameUpdate(a: Recorded, b: Recorded, key: Name): boolean {
+function sameUpdate(a: RecordedTxn, b: RecordedTxn, key: Name): boolean {
   const [first, last] = [a, b].map((txn) => {
-    const own = txn.micros.filter((each) => each.key === key);
-    const updates = txn.end === 'ok' && own[0]?.read === true && own.some(({ read }) => !read);
-    return updates ? text(own[0]?.value) : undefined;
+    const local = txn.micros.filter((each) => each.key === key);
+    const updates = txn.end === 'ok' && local[0]?.read === true && local.some(({ read }) => !read);
+    return updates ? valueKey(local[0]?.value) : undefined;
   });
   return first !== undefined && first === last;
 }
 
 /** Returns whether the list has a transaction's appends out of order, or lacks an earlier one. */
 function ownOutOfOrder(appended: readonly Value[], longest: readonly Value[]): boolean {
-  const places = appended.map((value) => placeOf(longest, value));
-  return places.some((place, i) => {
-    const earlier = places[i - 1];
-    return earlier !== undefined && place >= 0 && (earlier < 0 || earlier >= place);
+  const positions = appended.map((value) => indexOfValue(longest, value));
+  return positions.some((position, i) => {
+    const earlier = positions[i - 1];
+    return earlier !== undefined && position >= 0 && (earlier < 0 || earlier >= position);
   });
 }
 
@@ -94,33 +104,35 @@ function seesFuture(
   { key, value, lists }: { key: Name; value: Value; lists: boolean },
 ): boolean {
   const writing = micros.findIndex(
-    (m) => !m.read && m.key === key && text(m.value) === text(value),
+    (m) => !m.read && m.key === key && valueKey(m.value) === valueKey(value),
   );
   return micros.slice(0, Math.max(0, writing)).some((m) => {
     if (!m.read || m.key !== key) return false;
-    return lists ? placeOf(elements(m.value), value) >= 0 : text(m.value) === text(value);
+    return lists
+      ? indexOfValue(elements(m.value), value) >= 0
+      : valueKey(m.value) === valueKey(value);
   });
 }
 
 /** Replays one transaction's micro-operations on a key and returns whether they are inconsistent. */
-function contradictsItself({ micros }: Recorded, key: Name, kind: Book['kind']): boolean {
+function contradictsItself({ micros }: RecordedTxn, key: Name, kind: TxnIndex['kind']): boolean {
   let known: Value | undefined;
-  let own: Value[] = [];
+  let local: Value[] = [];
   for (const { read, key: at, value } of micros) {
     if (at !== key) continue;
     if (!read && kind === 'rw-register') known = value;
-    else if (!read) own.push(value);
+    else if (!read) local.push(value);
     else {
       const list = elements(value);
       const wrong =
         kind === 'rw-register'
-          ? known !== undefined && text(known) !== text(value)
+          ? known !== undefined && valueKey(known) !== valueKey(value)
           : known === undefined
-            ? text(list.slice(Math.max(0, list.length - own.length))) !== text(own)
-            : text([...elements(known), ...own]) !== text(list);
+            ? valueKey(list.slice(Math.max(0, list.length - local.length))) !== valueKey(local)
+            : valueKey([...elements(known), ...local]) !== valueKey(list);
       if (wrong) return true;
       known = value;
-      own = [];
+      local = [];
     }
   }
   return false;
@@ -128,7 +140,7 @@ function contradictsItself({ micros }: Recorded, key: Name, kind: Book['kind']):
 
 /** Returns whether the steps form a cycle in which each version precedes the next under some assumption. */
 function isVersionCycle(
-  book: Book,
+  index: TxnIndex,
   key: Name,
   steps: readonly VersionStep[] | undefined,
   assumed: readonly string[],
@@ -136,37 +148,43 @@ function isVersionCycle(
   if (steps === undefined || steps.length < 2) return false;
   return steps.every(
     ({ from, to }, i) =>
-      text(to) === text(steps[(i + 1) % steps.length]?.from) &&
-      text(from) !== text(to) &&
+      valueKey(to) === valueKey(steps[(i + 1) % steps.length]?.from) &&
+      valueKey(from) !== valueKey(to) &&
       (from === null ||
-        assumedBefore(book, assumed, { key, u: from, v: to }) ||
-        standsBefore(book, key, from, to)),
+        assumedBefore(index, assumed, { key, u: from, v: to }) ||
+        precedesInList(index, key, from, to)),
   );
 }
 
 /** Returns whether `from` precedes `to` in the longest read. Unobserved elements come last. */
-function standsBefore(book: Book, key: Name, from: Value, to: Value): boolean {
-  if (book.kind === 'rw-register') return false;
-  const [list, ...more] = book.longest(key);
+function precedesInList(index: TxnIndex, key: Name, from: Value, to: Value): boolean {
+  if (index.kind === 'rw-register') return false;
+  const [list, ...more] = index.longest(key);
   if (list === undefined || more.length > 0) return false;
-  const [at, after] = [placeOf(list, from), placeOf(list, to)];
-  const isAppended = (): boolean => book.touching(key).some((txn) => wrote(txn, key, to));
+  const [at, after] = [indexOfValue(list, from), indexOfValue(list, to)];
+  const isAppended = (): boolean => index.touching(key).some((txn) => wrote(txn, key, to));
   return at >= 0 && (after > at || (after < 0 && isAppended()));
 }
 
 /** Returns whether u precedes v under a key assumption, given the transactions that read or wrote them. */
 export function assumedBefore(
-  book: Book,
+  index: TxnIndex,
   assumed: readonly string[],
   { key, u, v }: { key: Name; u: Value | undefined; v: Value | undefined },
 ): boolean {
-  const all = book.touching(key).filter(({ end }) => end !== 'fail');
+  const all = index.touching(key).filter(({ end }) => end !== 'fail');
   const [before, after] = [u, v].map((value) =>
-    all.filter((txn) => touches(txn, key, book.kind).some((each) => text(each) === text(value))),
-  ) as [Recorded[], Recorded[]];
-  if (assumed.includes('wfr-keys') && all.some((txn) => readThenWrote(txn, key, book.kind, [u, v])))
+    all.filter((txn) =>
+      touches(txn, key, index.kind).some((each) => valueKey(each) === valueKey(value)),
+    ),
+  ) as [RecordedTxn[], RecordedTxn[]];
+  if (
+    assumed.includes('wfr-keys') &&
+    all.some((txn) => readThenWrote(txn, key, index.kind, [u, v]))
+  )
     return true;
-  const inTime = (a: Recorded, b: Recorded): boolean => a.end === 'ok' && a.completed < b.invoked;
+  const inTime = (a: RecordedTxn, b: RecordedTxn): boolean =>
+    a.end === 'ok' && a.completed < b.invoked;
   if (assumed.includes('linearizable-keys'))
     return before.some((a) => after.some((b) => inTime(a, b)));
   return (
@@ -179,7 +197,7 @@ export function assumedBefore(
  * Returns the version of the key that the transaction read and the one that it wrote. A list is identified by its last
  * element.
  */
-function touches(txn: Recorded, key: Name, kind: Book['kind']): Value[] {
+function touches(txn: RecordedTxn, key: Name, kind: TxnIndex['kind']): Value[] {
   const first = txn.micros.find((each) => each.key === key);
   const left = writes(txn, key).at(-1);
   const saw =
@@ -191,18 +209,18 @@ function touches(txn: Recorded, key: Name, kind: Book['kind']): Value[] {
 }
 
 function readThenWrote(
-  txn: Recorded,
+  txn: RecordedTxn,
   key: Name,
-  kind: Book['kind'],
+  kind: TxnIndex['kind'],
   [u, v]: readonly [Value | undefined, Value | undefined],
 ): boolean {
   const [saw, left, ...more] = touches(txn, key, kind);
-  const own = txn.micros.find((each) => each.key === key);
+  const local = txn.micros.find((each) => each.key === key);
   return (
-    own?.read === true &&
+    local?.read === true &&
     more.length === 0 &&
     left !== undefined &&
-    text(saw) === text(u) &&
-    text(left) === text(v)
+    valueKey(saw) === valueKey(u) &&
+    valueKey(left) === valueKey(v)
   );
 }

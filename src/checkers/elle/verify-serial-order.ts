@@ -8,21 +8,21 @@ import { FAIL, NIL, OK, READ, type Txns, UNKNOWN } from '../../history/columnar/
 /** Describes what is wrong with an order of transaction indices, or returns undefined if it is valid. */
 export function verifySerialOrder(txns: Txns, order: Int32Array): string | undefined {
   const { n, type, invoked, completed } = txns;
-  const play = txns.kind === 'list-append' ? lists(txns) : registers(txns);
+  const replay = txns.kind === 'list-append' ? replayLists(txns) : replayRegisters(txns);
   const placed = new Uint8Array(n);
   let latest = -1;
   for (let i = 0; i < order.length; i++) {
     const t = order[i] as number;
     if (!(t >= 0 && t < n)) return `there is no transaction ${t}`;
-    if (placed[t] === 1) return `${named(txns, t)} appears twice`;
+    if (placed[t] === 1) return `${describeTxn(txns, t)} appears twice`;
     placed[t] = 1;
-    if (type[t] === FAIL) return `${named(txns, t)} failed`;
+    if (type[t] === FAIL) return `${describeTxn(txns, t)} failed`;
     if (type[t] === OK && (completed[t] as number) < latest)
-      return `${named(txns, t)} completed before a preceding one was invoked`;
+      return `${describeTxn(txns, t)} completed before a preceding one was invoked`;
     latest = Math.max(latest, invoked[t] as number);
     for (let m = txns.first[t] as number; m < (txns.end[t] as number); m++)
-      if (!play(m))
-        return `${named(txns, t)} reads a value from key ${txns.keyNames[txns.key[m] as number]} that does not match the preceding writes`;
+      if (!replay(m))
+        return `${describeTxn(txns, t)} reads a value from key ${txns.keyNames[txns.key[m] as number]} that does not match the preceding writes`;
   }
   const missing = type.findIndex((end, t) => end === OK && placed[t] === 0);
   return missing < 0
@@ -30,34 +30,34 @@ export function verifySerialOrder(txns: Txns, order: Int32Array): string | undef
     : `the committed transaction at event ${invoked[missing]} is missing`;
 }
 
-function named({ invoked }: Txns, t: number): string {
+function describeTxn({ invoked }: Txns, t: number): string {
   return `the transaction at event ${invoked[t]}`;
 }
 
 /** Replays a micro-operation, and returns false if it is a read that does not match the current state. */
-type Play = (m: number) => boolean;
+type ReplayStep = (m: number) => boolean;
 
-function registers({ f, key, v, keyNames }: Txns): Play {
-  const there = new Int32Array(keyNames.length).fill(NIL);
+function replayRegisters({ f, key, v, keyNames }: Txns): ReplayStep {
+  const current = new Int32Array(keyNames.length).fill(NIL);
   return (m) => {
     const k = key[m] as number;
-    if (f[m] === READ) return v[m] === UNKNOWN || v[m] === there[k];
-    there[k] = v[m] as number;
+    if (f[m] === READ) return v[m] === UNKNOWN || v[m] === current[k];
+    current[k] = v[m] as number;
     return true;
   };
 }
 
 /** The state of a list is just its length, as long as it is a prefix of the longest read. */
-function lists({ f, key, v, keyNames, listStart, listItems }: Txns): Play {
+function replayLists({ f, key, v, keyNames, listStart, listItems }: Txns): ReplayStep {
   const lengths = new Int32Array(keyNames.length);
   /** Whether each list has diverged from the longest read, after which no read can match. */
-  const strayed = new Uint8Array(keyNames.length);
+  const diverged = new Uint8Array(keyNames.length);
   return (m) => {
     const k = key[m] as number;
     const length = lengths[k] as number;
-    if (f[m] === READ) return v[m] === UNKNOWN || (v[m] === length && strayed[k] === 0);
+    if (f[m] === READ) return v[m] === UNKNOWN || (v[m] === length && diverged[k] === 0);
     const at = (listStart[k] as number) + length;
-    if (at >= (listStart[k + 1] as number) || listItems[at] !== v[m]) strayed[k] = 1;
+    if (at >= (listStart[k + 1] as number) || listItems[at] !== v[m]) diverged[k] = 1;
     lengths[k] = length + 1;
     return true;
   };

@@ -1,16 +1,16 @@
 /** Adds the edges that follow from an assumed version order of registers. Keys with a version cycle get none. */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { FAIL, NIL, OK, READ } from '../../history/columnar/txns.ts';
 import { RW, WW } from './edges.ts';
-import { type Inference, takeVersions } from './inference.ts';
+import { type Inference, setVersionOrder } from './inference.ts';
 import { type KeyAssumption, orderVersions } from './version-order.ts';
 
 /** Adds ww and rw edges, and an anomaly for each version cycle. */
 export function addVersionOrder(inference: Inference, assume: readonly KeyAssumption[]): void {
-  const { txns, happened, writers, edges } = inference;
+  const { txns, committed: happened, writers, edges } = inference;
   const { of, type } = txns;
   const order = orderVersions(txns, happened, assume);
-  takeVersions(inference, order);
+  setVersionOrder(inference, order);
   const readers = readersByVersion(inference);
   for (const { key, from, to } of order.edges) {
     const next = to === NIL ? -1 : writers.of(key, to);
@@ -34,7 +34,7 @@ function readersByVersion({ txns, writers, before }: Inference): Map<number, num
       if (f[m] !== READ || (v[m] as number) === NIL || before[m] !== -1) continue;
       const w = writers.of(key[m] as number, v[m] as number);
       if (w < 0) continue;
-      within(readers, w, () => []).push(t);
+      getOrCreate(readers, w, () => []).push(t);
     }
   }
   return readers;

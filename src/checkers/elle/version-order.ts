@@ -9,8 +9,16 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
-import { FAIL, NIL, OK, type Txns, UNKNOWN, WRITE, listOf } from '../../history/columnar/txns.ts';
+import { getOrCreate } from '../../base/within.ts';
+import {
+  FAIL,
+  NIL,
+  OK,
+  type Txns,
+  UNKNOWN,
+  WRITE,
+  observedList,
+} from '../../history/columnar/txns.ts';
 
 export const KEY_ASSUMPTIONS = ['wfr-keys', 'sequential-keys', 'linearizable-keys'] as const;
 export type KeyAssumption = (typeof KEY_ASSUMPTIONS)[number];
@@ -32,7 +40,7 @@ export interface VersionOrder {
  * A transaction's access to one key: the version that it read from others and the one that it wrote. A version is
  * identified by the last value written or appended.
  */
-export interface Touch {
+export interface KeyAccess {
   readonly t: number;
   readonly read: number | undefined;
   readonly wrote: number | undefined;
@@ -53,17 +61,17 @@ export interface VersionStep {
  * Returns two transactions (possibly the same one) that establish that u precedes v, and the assumption used. Returns
  * undefined if there are none.
  */
-export function shownBefore(
+export function findWitnesses(
   txns: Txns,
-  happened: Uint8Array,
+  committed: Uint8Array,
   assume: readonly KeyAssumption[],
   { key, u, v }: { key: number; u: number; v: number },
 ): readonly [a: number, b: number, by: KeyAssumption] | undefined {
-  const touches = touchesByKey(txns, happened, key).get(key) ?? [];
-  const own = touches.find(({ read, wrote }) => read === u && wrote === v);
+  const accesses = accessesByKey(txns, committed, key).get(key) ?? [];
+  const own = accesses.find(({ read, wrote }) => read === u && wrote === v);
   if (own !== undefined && assume.includes('wfr-keys')) return [own.t, own.t, 'wfr-keys'];
   for (const by of ['sequential-keys', 'linearizable-keys'] as const) {
-    const pair = assume.includes(by) ? laterBy(by, txns, touches, [u, v]) : undefined;
+    const pair = assume.includes(by) ? findOrderedPair(by, txns, accesses, [u, v]) : undefined;
     if (pair !== undefined) return [...pair, by];
   }
   return undefined;
@@ -73,24 +81,24 @@ export function shownBefore(
  * Finds a transaction on u that completed before one on v was invoked. Under `sequential-keys`, both must belong to the
  * same process.
  */
-function laterBy(
+function findOrderedPair(
   by: KeyAssumption,
   { type, lane, completed, invoked }: Txns,
-  touches: readonly Touch[],
+  accesses: readonly KeyAccess[],
   [u, v]: readonly [number, number],
 ): readonly [a: number, b: number] | undefined {
-  const place = (t: number): number => (by === 'sequential-keys' ? (lane[t] as number) : 0);
+  const scope = (t: number): number => (by === 'sequential-keys' ? (lane[t] as number) : 0);
   const first = new Map<number, number>();
-  for (const touch of touches) {
-    if (type[touch.t] !== OK || !versionsOf(touch).includes(u)) continue;
-    const a = first.get(place(touch.t));
-    if (a === undefined || (completed[touch.t] as number) < (completed[a] as number))
-      first.set(place(touch.t), touch.t);
+  for (const access of accesses) {
+    if (type[access.t] !== OK || !accessedVersions(access).includes(u)) continue;
+    const a = first.get(scope(access.t));
+    if (a === undefined || (completed[access.t] as number) < (completed[a] as number))
+      first.set(scope(access.t), access.t);
   }
-  for (const touch of touches) {
-    const a = versionsOf(touch).includes(v) ? first.get(place(touch.t)) : undefined;
-    if (a !== undefined && (completed[a] as number) < (invoked[touch.t] as number))
-      return [a, touch.t];
+  for (const access of accesses) {
+    const a = accessedVersions(access).includes(v) ? first.get(scope(access.t)) : undefined;
+    if (a !== undefined && (completed[a] as number) < (invoked[access.t] as number))
+      return [a, access.t];
   }
   return undefined;
 }
@@ -98,16 +106,16 @@ function laterBy(
 /** Orders the versions of every key, in time proportional to the history's length times its concurrency. */
 export function orderVersions(
   txns: Txns,
-  happened: Uint8Array,
+  committed: Uint8Array,
   assume: readonly KeyAssumption[],
 ): VersionOrder {
   const edges: VersionEdge[] = [];
   const cyclic: { key: number; cycle: readonly number[] }[] = [];
-  for (const [key, touches] of touchesByKey(txns, happened)) {
+  for (const [key, accesses] of accessesByKey(txns, committed)) {
     const graph = new KeyVersions();
-    if (assume.includes('wfr-keys')) addWritesFollowReads(graph, touches);
-    if (assume.includes('sequential-keys')) addSequential(graph, touches, txns.lane);
-    if (assume.includes('linearizable-keys')) addLinearizable(graph, touches, txns);
+    if (assume.includes('wfr-keys')) addWritesFollowReads(graph, accesses);
+    if (assume.includes('sequential-keys')) addSequential(graph, accesses, txns.lane);
+    if (assume.includes('linearizable-keys')) addLinearizable(graph, accesses, txns);
     const cycle = graph.cycle();
     if (cycle !== undefined) cyclic.push({ key, cycle });
     else for (const [from, to] of graph.edges()) edges.push({ key, from, to });
@@ -116,46 +124,52 @@ export function orderVersions(
 }
 
 /** Groups the accesses of all transactions by key. `only` restricts the result to one key. */
-export function touchesByKey(txns: Txns, happened: Uint8Array, only = -1): Map<number, Touch[]> {
-  const byKey = new Map<number, Touch[]>();
+export function accessesByKey(
+  txns: Txns,
+  committed: Uint8Array,
+  only = -1,
+): Map<number, KeyAccess[]> {
+  const byKey = new Map<number, KeyAccess[]>();
   const { n, type, first, end, f, key, v } = txns;
   for (let t = 0; t < n; t++) {
-    if (type[t] === FAIL || happened[t] === 0) continue;
-    const own = new Map<number, { -readonly [K in keyof Touch]: Touch[K] }>();
+    if (type[t] === FAIL || committed[t] === 0) continue;
+    const own = new Map<number, { -readonly [K in keyof KeyAccess]: KeyAccess[K] }>();
     for (let m = first[t] as number; m < (end[t] as number); m++) {
       const k = key[m] as number;
       if ((only >= 0 && k !== only) || v[m] === UNKNOWN) continue;
       const read = f[m] === WRITE || own.has(k) ? undefined : versionRead(txns, m);
-      const touch = within(own, k, () => ({ t, read, wrote: undefined }));
-      if (f[m] === WRITE) touch.wrote = v[m];
+      const access = getOrCreate(own, k, () => ({ t, read, wrote: undefined }));
+      if (f[m] === WRITE) access.wrote = v[m];
     }
-    for (const [k, touch] of own) within(byKey, k, () => []).push(touch);
+    for (const [k, access] of own) getOrCreate(byKey, k, () => []).push(access);
   }
   return byKey;
 }
 
 /** Returns the version that a read observed, which for a list is its last element. */
 function versionRead(txns: Txns, m: number): number {
-  return txns.kind === 'list-append' ? (listOf(txns, m).at(-1) ?? NIL) : (txns.v[m] as number);
+  return txns.kind === 'list-append'
+    ? (observedList(txns, m).at(-1) ?? NIL)
+    : (txns.v[m] as number);
 }
 
-export function versionsOf({ read, wrote }: Touch): number[] {
+export function accessedVersions({ read, wrote }: KeyAccess): number[] {
   return [read, wrote].filter((version) => version !== undefined);
 }
 
-function addWritesFollowReads(graph: KeyVersions, touches: readonly Touch[]): void {
-  for (const { read, wrote } of touches)
+function addWritesFollowReads(graph: KeyVersions, accesses: readonly KeyAccess[]): void {
+  for (const { read, wrote } of accesses)
     if (read !== undefined && wrote !== undefined) graph.add(read, wrote);
 }
 
-function addSequential(graph: KeyVersions, touches: readonly Touch[], lane: Int32Array): void {
-  const last = new Map<number, Touch>();
-  for (const touch of touches) {
-    const before = last.get(lane[touch.t] as number);
+function addSequential(graph: KeyVersions, accesses: readonly KeyAccess[], lane: Int32Array): void {
+  const last = new Map<number, KeyAccess>();
+  for (const access of accesses) {
+    const before = last.get(lane[access.t] as number);
     if (before !== undefined)
-      for (const from of versionsOf(before))
-        for (const to of versionsOf(touch)) graph.add(from, to);
-    last.set(lane[touch.t] as number, touch);
+      for (const from of accessedVersions(before))
+        for (const to of accessedVersions(access)) graph.add(from, to);
+    last.set(lane[access.t] as number, access);
   }
 }
 
@@ -172,8 +186,8 @@ export interface Span {
  * Two versions that precede each other form a cycle. Without such a pair the relation is an interval order (by the same
  * lemma as for zones), so little more than its covering pairs needs to be stored.
  */
-function addLinearizable(graph: KeyVersions, touches: readonly Touch[], txns: Txns): void {
-  const spans = [...spansOf(touches, txns).values()].toSorted((x, y) => x.last - y.last);
+function addLinearizable(graph: KeyVersions, accesses: readonly KeyAccess[], txns: Txns): void {
+  const spans = [...versionSpans(accesses, txns).values()].toSorted((x, y) => x.last - y.last);
   for (const { version, done } of spans) {
     let bound = Infinity;
     const next = firstWhere(spans.length, (v) => (spans[v] as Span).last > done);
@@ -187,14 +201,14 @@ function addLinearizable(graph: KeyVersions, touches: readonly Touch[], txns: Tx
   }
 }
 
-export function spansOf(touches: readonly Touch[], txns: Txns): Map<number, Span> {
+export function versionSpans(accesses: readonly KeyAccess[], txns: Txns): Map<number, Span> {
   const spans = new Map<number, Span>();
-  for (const touch of touches)
-    for (const version of versionsOf(touch)) {
-      const span = within(spans, version, () => ({ version, done: Infinity, last: -1 }));
-      span.last = Math.max(span.last, txns.invoked[touch.t] as number);
-      if (txns.type[touch.t] === OK)
-        span.done = Math.min(span.done, txns.completed[touch.t] as number);
+  for (const access of accesses)
+    for (const version of accessedVersions(access)) {
+      const span = getOrCreate(spans, version, () => ({ version, done: Infinity, last: -1 }));
+      span.last = Math.max(span.last, txns.invoked[access.t] as number);
+      if (txns.type[access.t] === OK)
+        span.done = Math.min(span.done, txns.completed[access.t] as number);
     }
   return spans;
 }
@@ -205,7 +219,7 @@ class KeyVersions {
 
   add(from: number, to: number): void {
     if (from === to) return;
-    within(this.#next, from, () => new Set<number>()).add(to);
+    getOrCreate(this.#next, from, () => new Set<number>()).add(to);
   }
 
   *edges(): Generator<[number, number]> {

@@ -10,7 +10,7 @@ export class Writers {
   /** Two integers per slot: the value, and the micro-operation's index plus one (0 for an empty slot). */
   readonly #slots: Int32Array;
   /** Two writes of the same value that may both have committed, which makes inference impossible. */
-  readonly twice: readonly [number, number] | undefined;
+  readonly duplicate: readonly [number, number] | undefined;
 
   constructor({ f, key, v, type, of, keyNames }: Txns) {
     this.#start = tableStarts(f, key, keyNames.length);
@@ -19,9 +19,9 @@ export class Writers {
     for (let m = 0; m < f.length; m++) {
       if (f[m] !== WRITE) continue;
       const slot = this.#slot(key[m] as number, v[m] as number);
-      const there = (slots[slot + 1] as number) - 1;
-      if (there >= 0 && type[of[there] as number] !== FAIL) {
-        if (type[of[m] as number] !== FAIL) this.twice ??= [there, m];
+      const existing = (slots[slot + 1] as number) - 1;
+      if (existing >= 0 && type[of[existing] as number] !== FAIL) {
+        if (type[of[m] as number] !== FAIL) this.duplicate ??= [existing, m];
         continue;
       }
       slots[slot] = v[m] as number;
@@ -54,8 +54,8 @@ function tableStarts(f: Uint8Array, key: Int32Array, keys: number): Int32Array {
     if (f[m] === WRITE) (start[(key[m] as number) + 1] as number)++;
   for (let k = 0; k < keys; k++) {
     const writes = start[k + 1] as number;
-    const room = writes === 0 ? 0 : 1 << (32 - Math.clz32(2 * writes - 1));
-    start[k + 1] = (start[k] as number) + room;
+    const capacity = writes === 0 ? 0 : 1 << (32 - Math.clz32(2 * writes - 1));
+    start[k + 1] = (start[k] as number) + capacity;
   }
   return start;
 }

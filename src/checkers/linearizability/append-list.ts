@@ -6,26 +6,34 @@
  * checked as a chain (`chain.ts`).
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, isCertain, isUnknown } from '../calls.ts';
-import { Interner, type Unfit } from '../columns.ts';
+import { type Call, isDefinite, isIndeterminate } from '../calls.ts';
+import { Interner, type Inapplicable } from '../columns.ts';
 import { asList, isEmptyList } from '../models/append-list.ts';
-import { LATER, MADE, type Places, SAW, SILENT, emptyPlaces, pushPlace } from './chain.ts';
+import {
+  TRAILING,
+  PLACED,
+  type Positions,
+  OBSERVED,
+  UNPLACED,
+  emptyPositions,
+  pushPosition,
+} from './chain.ts';
 import type { Conflict } from './conflict.ts';
 
 /**
  * Returns the positions of a list's operations, a conflict between their results, or the reason why this algorithm does
  * not apply.
  */
-export function listPlaces(
+export function listPositions(
   calls: readonly Call[],
   initial: Value,
-): Places | { readonly conflict: Conflict } | Unfit {
+): Positions | { readonly conflict: Conflict } | Inapplicable {
   if (!isEmptyList(initial)) return { unfit: 'the list is not initially empty' };
-  const lists = new Lists(calls);
-  return lists.unfit() ?? lists.readAll() ?? lists.answers() ?? lists.places();
+  const lists = new ListAnalysis(calls);
+  return lists.checkApplicable() ?? lists.checkReads() ?? lists.checkResults() ?? lists.places();
 }
 
-class Lists {
+class ListAnalysis {
   readonly #calls: readonly Call[];
   readonly #ids = new Interner();
   /** The row of the append for each element ID. */
@@ -34,7 +42,7 @@ class Lists {
   #order: readonly number[] = [];
   #longest = -1;
   /** The position of each element ID in the longest read. */
-  readonly #place = new Map<number, number>();
+  readonly #position = new Map<number, number>();
   /** The largest length that an append returned. */
   #top = 0;
 
@@ -42,7 +50,7 @@ class Lists {
     this.#calls = calls;
   }
 
-  unfit(): Unfit | undefined {
+  checkApplicable(): Inapplicable | undefined {
     for (const [row, { invoke, end }] of this.#calls.entries()) {
       if (invoke.f === 'read' || end?.type === 'fail') continue;
       if (invoke.f !== 'append') return { unfit: `"${invoke.f}" is mixed with appends` };
@@ -57,9 +65,9 @@ class Lists {
    * Checks that every read is a prefix of the longest one, and that the longest one contains only appended elements and
    * no duplicates.
    */
-  readAll(): { conflict: Conflict } | undefined {
+  checkReads(): { conflict: Conflict } | undefined {
     for (const [row, call] of this.#calls.entries()) {
-      const list = listSeen(call);
+      const list = observedList(call);
       if (list === undefined) continue;
       if (typeof list === 'string') return { conflict: { kind: 'no-place', op: row } };
       if (this.#longest !== -1 && list.length <= this.#order.length) continue;
@@ -68,16 +76,16 @@ class Lists {
     }
     for (let j = 0; j < this.#order.length; j++) {
       const id = this.#order[j] as number;
-      if (this.#appended[id] === undefined || this.#place.has(id))
+      if (this.#appended[id] === undefined || this.#position.has(id))
         return { conflict: { kind: 'phantom', op: this.#longest } };
-      this.#place.set(id, j + 1);
+      this.#position.set(id, j + 1);
     }
-    return this.#beginnings();
+    return this.#checkPrefixes();
   }
 
-  #beginnings(): { conflict: Conflict } | undefined {
+  #checkPrefixes(): { conflict: Conflict } | undefined {
     for (const [row, call] of this.#calls.entries()) {
-      const list = listSeen(call);
+      const list = observedList(call);
       if (!Array.isArray(list)) continue;
       for (let j = 0; j < list.length; j++) {
         const id = this.#ids.id(list[j] as Value);
@@ -94,15 +102,15 @@ class Lists {
   }
 
   /** Checks that each append appears in the longest read at the position that it returned. */
-  answers(): { conflict: Conflict } | Unfit | undefined {
+  checkResults(): { conflict: Conflict } | Inapplicable | undefined {
     for (let row = 0; row < this.#calls.length; row++) {
-      const answer = this.#answer(row);
-      if (answer === undefined) continue;
-      if (typeof answer !== 'number' || !Number.isSafeInteger(answer) || answer < 1)
+      const result = this.#result(row);
+      if (result === undefined) continue;
+      if (typeof result !== 'number' || !Number.isSafeInteger(result) || result < 1)
         return { conflict: { kind: 'no-place', op: row } };
-      this.#top = Math.max(this.#top, answer);
-      const place = this.#placeOf(row);
-      if (place === undefined ? answer > this.#order.length : place === answer) continue;
+      this.#top = Math.max(this.#top, result);
+      const position = this.#positionOf(row);
+      if (position === undefined ? result > this.#order.length : position === result) continue;
       return { conflict: { kind: 'wrong-answer', op: row, read: this.#longest } };
     }
     if (this.#top <= this.#order.length) return undefined;
@@ -111,33 +119,33 @@ class Lists {
         call.invoke.f === 'append' &&
         call.end?.type === 'ok' &&
         call.end.result === undefined &&
-        this.#placeOf(row) === undefined,
+        this.#positionOf(row) === undefined,
     );
     return silent
       ? { unfit: 'an append returned no position and is not observed by any read' }
       : undefined;
   }
 
-  places(): Places {
-    const places = emptyPlaces(this.#calls.length);
+  places(): Positions {
+    const positions = emptyPositions(this.#calls.length);
     for (const [row, call] of this.#calls.entries()) {
-      const list = listSeen(call);
-      if (Array.isArray(list)) pushPlace(places, call, row, SAW, list.length);
+      const list = observedList(call);
+      if (Array.isArray(list)) pushPosition(positions, call, row, OBSERVED, list.length);
       if (call.invoke.f !== 'append' || call.end?.type === 'fail') continue;
-      const place = this.#placeOf(row) ?? (this.#answer(row) as number | undefined);
-      if (place !== undefined) pushPlace(places, call, row, MADE, place);
-      else pushPlace(places, call, row, isUnknown(call) ? SILENT : LATER);
+      const position = this.#positionOf(row) ?? (this.#result(row) as number | undefined);
+      if (position !== undefined) pushPosition(positions, call, row, PLACED, position);
+      else pushPosition(positions, call, row, isIndeterminate(call) ? UNPLACED : TRAILING);
     }
-    return places;
+    return positions;
   }
 
-  #answer(row: number): Value | undefined {
+  #result(row: number): Value | undefined {
     const { invoke, end } = this.#calls[row] as Call;
     return invoke.f === 'append' && end?.type === 'ok' ? end.result : undefined;
   }
 
-  #placeOf(row: number): number | undefined {
-    return this.#place.get(this.#ids.id((this.#calls[row] as Call).invoke.value));
+  #positionOf(row: number): number | undefined {
+    return this.#position.get(this.#ids.id((this.#calls[row] as Call).invoke.value));
   }
 }
 
@@ -145,7 +153,7 @@ class Lists {
  * Returns the list that an operation observed, a marker string if its result is not a list, or undefined if it observed
  * nothing.
  */
-function listSeen(call: Call): readonly Value[] | 'no list' | undefined {
-  if (!isCertain(call) || (call.end?.type === 'ok' && call.invoke.f !== 'read')) return undefined;
+function observedList(call: Call): readonly Value[] | 'no list' | undefined {
+  if (!isDefinite(call) || (call.end?.type === 'ok' && call.invoke.f !== 'read')) return undefined;
   return asList(call.end?.type === 'fail' ? call.end.observed : call.end?.value) ?? 'no list';
 }

@@ -9,7 +9,7 @@ import { type Random, random } from '../../base/random.ts';
 
 import { type Call, callsByKey } from '../calls.ts';
 import type { Model } from '../checker.ts';
-import { isUnfit, registerColumns, seesAdd } from '../columns.ts';
+import { isInapplicable, registerColumns, containsAdd } from '../columns.ts';
 import { appendListModel } from '../models/append-list.ts';
 import { registerModel } from '../models/register.ts';
 import {
@@ -27,70 +27,70 @@ import {
   textFamily,
 } from '../random-history.case.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
-import { listPlaces } from './append-list.ts';
+import { listPositions } from './append-list.ts';
 import { bruteForce } from './brute-force.ts';
-import { type Places, judgeChain } from './chain.ts';
-import type { Answer } from './conflict.ts';
-import { counterPlaces } from './counter.ts';
-import { judgeFrontier } from './frontier/judge.ts';
+import { type Positions, checkChain } from './chain.ts';
+import type { SearchResult } from './conflict.ts';
+import { counterPositions } from './counter.ts';
+import { checkFrontier } from './frontier/judge.ts';
 import { modelTask } from './frontier/model-task.ts';
 import { registerTask } from './frontier/register-task.ts';
-import { judgeKey } from './judge-key.ts';
+import { checkKey } from './judge-key.ts';
 import { verifyLinearization } from './verify.ts';
-import { judgeWgl } from './wgl.ts';
-import { judgeZones } from './zones.ts';
+import { checkWgl } from './wgl.ts';
+import { checkZones } from './zones.ts';
 
 const FIXED = cases(1_000);
 const NEW = cases(100);
 
 interface Path {
   readonly family: Family;
-  judge(calls: readonly Call[], initial: Value): Answer;
+  judge(calls: readonly Call[], initial: Value): SearchResult;
   model(calls: readonly Call[], initial: Value): Model<unknown>;
 }
 
 const zones: Pick<Path, 'judge' | 'model'> = {
   judge(calls, initial) {
     const columns = registerColumns(calls, initial);
-    return isUnfit(columns)
+    return isInapplicable(columns)
       ? { type: 'not-applicable', why: columns.unfit }
-      : judgeZones(columns, true);
+      : checkZones(columns, true);
   },
   model: (calls, initial) =>
-    registerModel({ initial, nullIsZero: seesAdd(calls) }) as Model<unknown>,
+    registerModel({ initial, nullIsZero: containsAdd(calls) }) as Model<unknown>,
 };
 
-function chain(places: ReturnType<typeof counterPlaces>): Answer {
-  if (isUnfit(places)) return { type: 'not-applicable', why: places.unfit };
-  if ('conflict' in places) return { type: 'invalid', conflict: places.conflict };
-  return judgeChain(places, true);
+function chain(positions: ReturnType<typeof counterPositions>): SearchResult {
+  if (isInapplicable(positions)) return { type: 'not-applicable', why: positions.unfit };
+  if ('conflict' in positions) return { type: 'invalid', conflict: positions.conflict };
+  return checkChain(positions, true);
 }
 
 const counter: Pick<Path, 'judge' | 'model'> = {
-  judge: (calls, initial) => chain(counterPlaces(calls, initial)),
+  judge: (calls, initial) => chain(counterPositions(calls, initial)),
   model: zones.model,
 };
 
 const list: Pick<Path, 'judge' | 'model'> = {
-  judge: (calls, initial) => chain(listPlaces(calls, initial)),
+  judge: (calls, initial) => chain(listPositions(calls, initial)),
   model: (_, initial) => appendListModel(initial) as Model<unknown>,
 };
 
 const wgl: Pick<Path, 'judge' | 'model'> = {
-  judge: (calls, initial) => judgeWgl(calls, zones.model(calls, initial), {}, true),
+  judge: (calls, initial) => checkWgl(calls, zones.model(calls, initial), {}, true),
   model: zones.model,
 };
 
 const wglList: Pick<Path, 'judge' | 'model'> = {
-  judge: (calls, initial) => judgeWgl(calls, list.model(calls, initial), {}, true),
+  judge: (calls, initial) => checkWgl(calls, list.model(calls, initial), {}, true),
   model: list.model,
 };
 
 const frontier: Pick<Path, 'judge' | 'model'> = {
   judge(calls, initial) {
     const columns = registerColumns(calls, initial);
-    if (isUnfit(columns)) return { type: 'not-applicable', why: columns.unfit };
-    return judgeFrontier(registerTask(columns), { wantOrder: true }).answer;
+    if (isInapplicable(columns)) return { type: 'not-applicable', why: columns.unfit };
+    return checkFrontier(registerTask(columns), { wantOrder: true }).answer;
   },
   model: zones.model,
 };
@@ -98,7 +98,7 @@ const frontier: Pick<Path, 'judge' | 'model'> = {
 /** The frontier search with only the model's step function. */
 const byModel = (model: Path['model']): Pick<Path, 'judge' | 'model'> => ({
   judge: (calls, initial) =>
-    judgeFrontier(modelTask(calls, model(calls, initial)), { wantOrder: true }).answer,
+    checkFrontier(modelTask(calls, model(calls, initial)), { wantOrder: true }).answer,
   model,
 });
 
@@ -111,7 +111,7 @@ const builtIn =
 const rule = (kind: ObjectKind): Pick<Path, 'judge' | 'model'> => ({
   judge: (calls, initial) => {
     const model = builtInModel(kind, calls, initial);
-    return judgeKey({ calls, kind, initial, model, algorithm: 'auto', limits: {} }).answer;
+    return checkKey({ calls, kind, initial, model, algorithm: 'auto', limits: {} }).answer;
   },
   // Build the oracle's model without lookahead, so that the lookahead is tested too.
   model: (_, initial) => builtInModel(kind, [], initial),
@@ -164,23 +164,23 @@ const PATHS: readonly Path[] = [
 ];
 
 /** Counts the results by type. Throws with the history on the first disagreement. */
-function compare(path: Path, seeds: Iterable<string>): Record<Answer['type'], number> {
+function compare(path: Path, seeds: Iterable<string>): Record<SearchResult['type'], number> {
   const counts = { valid: 0, invalid: 0, 'not-applicable': 0, undecided: 0 };
   for (const seed of seeds) {
     const events = randomEvents(random(seed), path.family);
     const { calls } = callsByKey(events)[0] ?? { calls: [] };
-    const answer = path.judge(calls, path.family.initial);
-    counts[answer.type]++;
-    if (answer.type === 'not-applicable') continue;
+    const result = path.judge(calls, path.family.initial);
+    counts[result.type]++;
+    if (result.type === 'not-applicable') continue;
     const model = path.model(calls, path.family.initial);
-    const right = bruteForce(calls, model);
+    const expected = bruteForce(calls, model);
     const wrong =
-      answer.type === 'valid'
-        ? right
-          ? verifyLinearization(calls, answer.order, model)
+      result.type === 'valid'
+        ? expected
+          ? verifyLinearization(calls, result.order, model)
           : 'it says valid'
-        : right
-          ? `it says ${JSON.stringify(answer)}`
+        : expected
+          ? `it says ${JSON.stringify(result)}`
           : undefined;
     if (wrong !== undefined)
       throw new Error(`seed ${seed}: ${wrong}\n${events.map((e) => JSON.stringify(e)).join('\n')}`);
@@ -215,29 +215,29 @@ type Mistake =
   | 'only gaps that were read'
   | 'gaps not filled at all';
 
-function plainChain(places: Places, mistake: Mistake): boolean {
-  const all = Array.from({ length: places.n }, (_, i) => ({
-    kind: places.kind[i] as number,
-    place: places.place[i] as number,
-    call: places.call[i] as number,
-    ret: places.ret[i] as number,
+function naiveChain(positions: Positions, mistake: Mistake): boolean {
+  const all = Array.from({ length: positions.n }, (_, i) => ({
+    kind: positions.kind[i] as number,
+    place: positions.place[i] as number,
+    call: positions.call[i] as number,
+    ret: positions.ret[i] as number,
   }));
   const lost = all.filter((o) => o.kind === 2);
   if (mistake === 'indeterminate adds from the latest call') lost.reverse();
-  const made = all.filter((o) => o.kind === 1);
+  const adds = all.filter((o) => o.kind === 1);
   const reads = all.filter((o) => o.kind === 0);
-  const top = Math.max(0, ...made.map((o) => o.place), ...reads.map((o) => o.place));
-  if (top > made.length + lost.length) return false;
-  if (new Set(made.map((o) => o.place)).size < made.length) return false;
+  const top = Math.max(0, ...adds.map((o) => o.place), ...reads.map((o) => o.place));
+  if (top > adds.length + lost.length) return false;
+  if (new Set(adds.map((o) => o.place)).size < adds.length) return false;
   const gaps = [];
-  for (let q = 1; q <= top; q++) if (!made.some((o) => o.place === q)) gaps.push(q);
+  for (let q = 1; q <= top; q++) if (!adds.some((o) => o.place === q)) gaps.push(q);
   if (mistake === 'every lost add made to happen' && gaps.length < lost.length) return false;
   if (mistake === 'lost adds from the end of the chain') gaps.reverse();
   const filled = new Map(gaps.map((q, i) => [q, lost[i]]));
   let latest = -1;
   for (let q = 0; q <= top; q++) {
     const seen = reads.filter((o) => o.place === q);
-    const own = made.find((o) => o.place === q);
+    const own = adds.find((o) => o.place === q);
     const fill = q > 0 && own === undefined;
     if (fill && mistake === 'gaps not filled at all') return false;
     if (fill && mistake === 'only gaps that were read' && seen.length === 0) return false;
@@ -254,21 +254,24 @@ function plainChain(places: Places, mistake: Mistake): boolean {
 }
 
 /** Generates counter histories as positions. */
-function* randomPlaces(label: string, count: number): Iterable<{ places: Places; right: boolean }> {
+function* randomPositions(
+  label: string,
+  count: number,
+): Iterable<{ places: Positions; right: boolean }> {
   const r: Random = random(label);
   for (let i = 0; i < count; i++) {
     const family = counterFamily(r.pick([1, 5, -2]), r.pick([0, 7]));
     const { calls } = callsByKey(randomEvents(r, family))[0] ?? { calls: [] };
-    const places = counterPlaces(calls, family.initial);
-    if (isUnfit(places) || 'conflict' in places) continue;
-    yield { places, right: judgeChain(places).type === 'valid' };
+    const positions = counterPositions(calls, family.initial);
+    if (isInapplicable(positions) || 'conflict' in positions) continue;
+    yield { places: positions, right: checkChain(positions).type === 'valid' };
   }
 }
 
 describe('the chain rule', () => {
   test('agrees with a naive implementation', () => {
-    for (const { places, right } of randomPlaces('plain', cases(4_000)))
-      expect(plainChain(places, 'none')).toBe(right);
+    for (const { places: positions, right: expected } of randomPositions('plain', cases(4_000)))
+      expect(naiveChain(positions, 'none')).toBe(expected);
   });
 
   test.each([
@@ -281,8 +284,8 @@ describe('the chain rule', () => {
     'gaps not filled at all',
   ] satisfies Mistake[])('gives wrong results with the mistake %s', (mistake) => {
     let caught = 0;
-    for (const { places, right } of randomPlaces('mistakes', cases(4_000)))
-      if (plainChain(places, mistake) !== right) caught++;
+    for (const { places: positions, right: expected } of randomPositions('mistakes', cases(4_000)))
+      if (naiveChain(positions, mistake) !== expected) caught++;
     expect(caught).toBeGreaterThan(3);
   });
 });

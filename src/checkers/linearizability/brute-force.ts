@@ -6,7 +6,7 @@
  * accepts at most 30.
  */
 import type { Model } from '../checker.ts';
-import { type Call, isCertain, isUnknown, opOf, outcomeOf } from '../calls.ts';
+import { type Call, isDefinite, isIndeterminate, toOp, toOutcome } from '../calls.ts';
 
 /** Larger histories are rejected with a `RangeError`. */
 const OPERATIONS_MAX = 30;
@@ -15,23 +15,23 @@ const OPERATIONS_MAX = 30;
  * Returns whether some order of all completed operations and any subset of the indeterminate ones explains the results.
  */
 export function bruteForce<S>(calls: readonly Call[], model: Model<S>): boolean {
-  const kept = calls.filter((call) => isCertain(call) || isUnknown(call));
+  const kept = calls.filter((call) => isDefinite(call) || isIndeterminate(call));
   if (kept.length > OPERATIONS_MAX)
     throw new RangeError(`${kept.length} operations exceed the limit of the brute-force checker`);
-  const must = kept.reduce((set, call, i) => (isCertain(call) ? set | (1 << i) : set), 0);
-  const hopeless = new Set<string>();
+  const required = kept.reduce((set, call, i) => (isDefinite(call) ? set | (1 << i) : set), 0);
+  const deadEnds = new Set<string>();
   const explains = (done: number, state: S): boolean => {
-    if ((done & must) === must) return true;
-    const known = `${done} ${model.key(state)}`;
-    if (hopeless.has(known)) return false;
+    if ((done & required) === required) return true;
+    const memoKey = `${done} ${model.key(state)}`;
+    if (deadEnds.has(memoKey)) return false;
     for (const [i, call] of kept.entries()) {
       if ((done & (1 << i)) !== 0) continue;
       // An operation that completed before this one was invoked must be linearized first.
       if (kept.some((other, j) => (done & (1 << j)) === 0 && other.ret < call.call)) continue;
-      const after = model.step(state, opOf(call), outcomeOf(call));
+      const after = model.step(state, toOp(call), toOutcome(call));
       if (after !== undefined && explains(done | (1 << i), after)) return true;
     }
-    hopeless.add(known);
+    deadEnds.add(memoKey);
     return false;
   };
   return explains(0, model.init);

@@ -7,23 +7,23 @@
  * each return with the running maximum of the invocation times. The cost is O(n), or O(n log n) with gaps.
  */
 import { NEVER } from '../calls.ts';
-import type { Answer, Conflict } from './conflict.ts';
+import type { SearchResult, Conflict } from './conflict.ts';
 import { Gaps } from './gaps.ts';
 
 /** An operation that observed as many adds as its position. */
-export const SAW = 0;
+export const OBSERVED = 0;
 /** The add that occupies its position. */
-export const MADE = 1;
+export const PLACED = 1;
 /** An add that returned no position or is indeterminate. */
-export const SILENT = 2;
+export const UNPLACED = 2;
 /**
  * An add that returned no position and took effect after all known positions. This occurs for lists whose appends
  * return nothing.
  */
-export const LATER = 3;
+export const TRAILING = 3;
 
 /** The operations on one key and their positions, in invocation order. */
-export interface Places {
+export interface Positions {
   n: number;
   /** One of `OBSERVED`, `PLACED`, `UNPLACED` or `TRAILING`. */
   readonly kind: Uint8Array;
@@ -35,7 +35,7 @@ export interface Places {
 }
 
 /** Allocates empty columns for `size` operations. */
-export function emptyPlaces(size: number): Places {
+export function emptyPositions(size: number): Positions {
   return {
     n: 0,
     kind: new Uint8Array(size),
@@ -46,53 +46,53 @@ export function emptyPlaces(size: number): Places {
   };
 }
 
-export function pushPlace(
-  places: Places,
+export function pushPosition(
+  positions: Positions,
   at: { readonly call: number; readonly ret: number },
   row: number,
   kind: number,
   place = 0,
 ): void {
-  const i = places.n++;
-  places.kind[i] = kind;
-  places.place[i] = place;
-  places.call[i] = at.call;
-  places.ret[i] = at.ret;
-  places.row[i] = row;
+  const i = positions.n++;
+  positions.kind[i] = kind;
+  positions.place[i] = place;
+  positions.call[i] = at.call;
+  positions.ret[i] = at.ret;
+  positions.row[i] = row;
 }
 
 /** Checks one key, and also builds a linearization if `wantOrder` is set. */
-export function judgeChain(places: Places, wantOrder = false): Answer {
-  const chain = new Chain(places);
-  const conflict = chain.count() ?? chain.seat() ?? chain.walk();
+export function checkChain(positions: Positions, wantOrder = false): SearchResult {
+  const chain = new Chain(positions);
+  const conflict = chain.count() ?? chain.assignPositions() ?? chain.walk();
   if (conflict !== undefined) return { type: 'invalid', conflict };
   return { type: 'valid', order: wantOrder ? chain.order() : [] };
 }
 
 class Chain {
-  readonly #p: Places;
+  readonly #positions: Positions;
   /** The highest known position and the operation that reveals it. */
   #top = 0;
   #topAt = -1;
   /** The adds without a position, in invocation order. */
-  readonly #silent: number[] = [];
+  readonly #unplaced: number[] = [];
   #gaps: Gaps | undefined;
   /** For each position, the add that occupies it, and the earliest return and latest invocation of its reads. */
   #add = EMPTY;
   #minRet = EMPTY;
   #maxCall = EMPTY;
 
-  constructor(places: Places) {
-    this.#p = places;
+  constructor(positions: Positions) {
+    this.#positions = positions;
   }
 
   /** Checks that there are enough adds for the highest position. This runs before arrays of that size are allocated. */
   count(): Conflict | undefined {
-    const { n, kind, place, row } = this.#p;
+    const { n, kind, place, row } = this.#positions;
     let called = 0;
     for (let i = 0; i < n; i++) {
-      if (kind[i] === SILENT) this.#silent.push(i);
-      if (kind[i] === SILENT || kind[i] === MADE) called++;
+      if (kind[i] === UNPLACED) this.#unplaced.push(i);
+      if (kind[i] === UNPLACED || kind[i] === PLACED) called++;
       if ((place[i] as number) > this.#top) {
         this.#top = place[i] as number;
         this.#topAt = i;
@@ -102,19 +102,19 @@ class Chain {
     return { kind: 'too-few', op: row[this.#topAt] as number, needed: this.#top, called };
   }
 
-  seat(): Conflict | undefined {
-    const { n, kind, place, call, ret, row } = this.#p;
+  assignPositions(): Conflict | undefined {
+    const { n, kind, place, call, ret, row } = this.#positions;
     this.#add = new Int32Array(this.#top + 1).fill(-1);
     this.#minRet = new Int32Array(this.#top + 1).fill(NEVER);
     this.#maxCall = new Int32Array(this.#top + 1).fill(-1);
     for (let i = 0; i < n; i++) {
       const q = place[i] as number;
-      if (kind[i] === MADE) {
+      if (kind[i] === PLACED) {
         const other = this.#add[q] as number;
         if (other !== -1)
           return { kind: 'same-answer', first: row[other] as number, second: row[i] as number };
         this.#add[q] = i;
-      } else if (kind[i] === SAW) {
+      } else if (kind[i] === OBSERVED) {
         this.#minRet[q] = Math.min(this.#minRet[q] as number, ret[i] as number);
         this.#maxCall[q] = Math.max(this.#maxCall[q] as number, call[i] as number);
       }
@@ -123,13 +123,13 @@ class Chain {
   }
 
   walk(): Conflict | undefined {
-    const { call, ret } = this.#p;
+    const { call, ret } = this.#positions;
     let latest = -1;
     for (let q = 0; q <= this.#top; q++) {
       if (q > 0) {
         let w = this.#add[q] as number;
         if (w === -1) {
-          this.#gaps ??= new Gaps(this.#silent, call, ret, this.#returnsAfter());
+          this.#gaps ??= new Gaps(this.#unplaced, call, ret, this.#returnsAfter());
           w = this.#add[q] = this.#gaps.take(q);
         }
         if (latest > (ret[w] as number)) return this.#conflict(latest, w, q);
@@ -150,19 +150,19 @@ class Chain {
       first = Math.min(first, this.#minRet[q] as number);
       until[q] = first;
       const add = this.#add[q] as number;
-      if (add !== -1) first = Math.min(first, this.#p.ret[add] as number);
+      if (add !== -1) first = Math.min(first, this.#positions.ret[add] as number);
     }
     return until;
   }
 
   /** Returns the unobserved adds. They follow all observed operations, in any order. */
   #unseen(): number[] {
-    const { n, kind, ret } = this.#p;
+    const { n, kind, ret } = this.#positions;
     const unseen: number[] = [];
     for (let i = 0; i < n; i++)
       if (
-        kind[i] === LATER ||
-        (kind[i] === SILENT && ret[i] !== NEVER && this.#gaps?.filling.has(i) !== true)
+        kind[i] === TRAILING ||
+        (kind[i] === UNPLACED && ret[i] !== NEVER && this.#gaps?.filling.has(i) !== true)
       )
         unseen.push(i);
     return unseen;
@@ -170,11 +170,11 @@ class Chain {
 
   /** Builds the linearization: the adds in position order, each followed by its reads in invocation order. */
   order(): Int32Array {
-    const { n, kind, place, row } = this.#p;
+    const { n, kind, place, row } = this.#positions;
     const head = new Int32Array(this.#top + 1).fill(-1);
     const next = new Int32Array(n);
     for (let i = n - 1; i >= 0; i--) {
-      if (kind[i] !== SAW) continue;
+      if (kind[i] !== OBSERVED) continue;
       const q = place[i] as number;
       next[i] = head[q] as number;
       head[q] = i;
@@ -191,9 +191,9 @@ class Chain {
   }
 
   #readAt(q: number): number {
-    const { n, kind, place, ret } = this.#p;
+    const { n, kind, place, ret } = this.#positions;
     for (let i = 0; i < n; i++)
-      if (kind[i] === SAW && place[i] === q && ret[i] === this.#minRet[q]) return i;
+      if (kind[i] === OBSERVED && place[i] === q && ret[i] === this.#minRet[q]) return i;
     return -1;
   }
 
@@ -202,11 +202,11 @@ class Chain {
    * invoked at `latest`.
    */
   #conflict(latest: number, after: number, q: number): Conflict {
-    const { n, kind, place, call, ret, row } = this.#p;
+    const { n, kind, place, call, ret, row } = this.#positions;
     const before = call.subarray(0, n).indexOf(latest);
-    if (kind[before] !== SILENT && kind[after] === SILENT)
+    if (kind[before] !== UNPLACED && kind[after] === UNPLACED)
       return { kind: 'no-room', op: row[before] as number, add: row[after] as number };
-    if (kind[before] !== SILENT)
+    if (kind[before] !== UNPLACED)
       return {
         kind: 'inverted',
         before: row[before] as number,
@@ -219,7 +219,7 @@ class Chain {
     let called = 0;
     for (let i = 0; i < n; i++) {
       if ((call[i] as number) > end) continue;
-      if (kind[i] === SILENT || (kind[i] === MADE && (place[i] as number) <= q)) called++;
+      if (kind[i] === UNPLACED || (kind[i] === PLACED && (place[i] as number) <= q)) called++;
     }
     return { kind: 'too-few', op: row[after] as number, needed: q, called };
   }

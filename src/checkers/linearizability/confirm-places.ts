@@ -7,39 +7,39 @@ import type { Call } from '../calls.ts';
 import type { Conflict } from './conflict.ts';
 
 /** Returns whether the conflict follows from the events. `start` is the counter's initial value; lists start empty. */
-export function confirmPlaces(
+export function confirmPositions(
   calls: readonly Call[],
   conflict: Conflict,
   start: Value,
   kind: 'counter' | 'list',
 ): boolean {
-  const it = kind === 'list' ? new ListFacts(calls) : new CounterFacts(calls, start);
+  const facts = kind === 'list' ? new ListFacts(calls) : new CounterFacts(calls, start);
   const call = (row: number): Call => calls[row] as Call;
   switch (conflict.kind) {
     case 'no-place':
-      return it.impossible(call(conflict.op));
+      return facts.impossible(call(conflict.op));
     case 'same-answer': {
       const [x, y] = [call(conflict.first), call(conflict.second)];
-      return x !== y && it.adds(x) && it.adds(y) && it.place(x) === it.place(y);
+      return x !== y && facts.adds(x) && facts.adds(y) && facts.place(x) === facts.place(y);
     }
     case 'inverted': {
       const [before, after] = [call(conflict.before), call(conflict.after)];
-      const [p, q] = [it.place(before), it.place(after)];
-      const first = p < q || (p === q && it.adds(before) && !it.adds(after));
+      const [p, q] = [facts.place(before), facts.place(after)];
+      const first = p < q || (p === q && facts.adds(before) && !facts.adds(after));
       return first && before.call > after.ret;
     }
     case 'too-few': {
       const op = call(conflict.op);
-      const q = it.place(op);
+      const q = facts.place(op);
       const before = calls.filter(
-        (c) => it.adds(c) && c.call < op.ret && !(it.place(c) > q) && c.end?.type !== 'fail',
+        (c) => facts.adds(c) && c.call < op.ret && !(facts.place(c) > q) && c.end?.type !== 'fail',
       );
       return before.length < q;
     }
     case 'phantom':
     case 'forked':
     case 'wrong-answer':
-      return it instanceof ListFacts && it.contradicts(conflict, call);
+      return facts instanceof ListFacts && facts.contradicts(conflict, call);
     default:
       return false;
   }
@@ -64,14 +64,14 @@ class CounterFacts {
   }
 
   place(call: Call): number {
-    const told = answer(call);
-    if (told === undefined) return Number.NaN;
-    return (Number(told ?? 0) - this.#start) / this.#step;
+    const result = resultOf(call);
+    if (result === undefined) return Number.NaN;
+    return (Number(result ?? 0) - this.#start) / this.#step;
   }
 
   impossible(call: Call): boolean {
-    const told = answer(call);
-    if (told !== null && typeof told !== 'number') return true;
+    const result = resultOf(call);
+    if (result !== null && typeof result !== 'number') return true;
     const place = this.place(call);
     return !Number.isInteger(place) || place < 0 || (this.adds(call) && place < 1);
   }
@@ -100,8 +100,8 @@ class ListFacts {
   place(call: Call): number {
     const list = this.#list(call);
     if (list !== undefined) return list.length;
-    const told = answer(call);
-    if (typeof told === 'number') return told;
+    const result = resultOf(call);
+    if (typeof result === 'number') return result;
     const at = this.#longest.findIndex((e) => same(e, call.invoke.value));
     if (at !== -1) return at + 1;
     return call.end?.type === 'ok' ? this.#longest.length + 1 : Number.NaN;
@@ -109,8 +109,8 @@ class ListFacts {
 
   impossible(call: Call): boolean {
     if (call.invoke.f !== 'append') return this.#list(call) === undefined;
-    const told = answer(call);
-    return told !== undefined && !(Number.isInteger(told) && (told as number) >= 1);
+    const result = resultOf(call);
+    return result !== undefined && !(Number.isInteger(result) && (result as number) >= 1);
   }
 
   contradicts(conflict: Conflict, call: (row: number) => Call): boolean {
@@ -128,9 +128,9 @@ class ListFacts {
     }
     if (conflict.kind !== 'wrong-answer') return false;
     const list = this.#list(call(conflict.read)) ?? [];
-    const told = answer(call(conflict.op)) as number;
+    const result = resultOf(call(conflict.op)) as number;
     const at = list.findIndex((e) => same(e, call(conflict.op).invoke.value));
-    return at === -1 ? told <= list.length : at + 1 !== told;
+    return at === -1 ? result <= list.length : at + 1 !== result;
   }
 
   #list(call: Call): readonly Value[] | undefined {
@@ -141,7 +141,7 @@ class ListFacts {
 }
 
 /** Returns the value or result that the operation returned, if any. */
-function answer({ invoke, end }: Call): Value | undefined {
+function resultOf({ invoke, end }: Call): Value | undefined {
   if (end?.type === 'fail') return end.observed;
   if (end?.type !== 'ok') return undefined;
   return invoke.f === 'read' ? end.value : end.result;

@@ -10,7 +10,7 @@ import type { Call } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { bruteForce } from './brute-force.ts';
 import type { Weakened } from './weaken.ts';
-import { judgeWgl } from './wgl.ts';
+import { checkWgl } from './wgl.ts';
 
 /** The maximum number of operations for brute force. */
 const BRUTE_MAX = 12;
@@ -29,52 +29,57 @@ export function confirmReason(
   searched = false,
 ): boolean {
   const kept = new Map(small.rows.map((row, i) => [row, small.calls[i] as Call]));
-  return unfounded(calls, kept) === undefined && refutedAgain(small.calls, models, searched);
+  return (
+    findUnsoundReduction(calls, kept) === undefined && confirmInvalid(small.calls, models, searched)
+  );
 }
 
 /**
  * Returns whether a second checker also finds no linearization. If `searched` is set, the WGL search found the
  * conflict, so only brute force counts as independent.
  */
-export function refutedAgain(
+export function confirmInvalid(
   calls: readonly Call[],
   models: readonly Model<unknown>[],
   searched: boolean,
   steps = STEPS,
 ): boolean {
   if (calls.length <= BRUTE_MAX) return models.every((model) => !bruteForce(calls, model));
-  return !searched && models.every((model) => judgeWgl(calls, model, { steps }).type === 'invalid');
+  return !searched && models.every((model) => checkWgl(calls, model, { steps }).type === 'invalid');
 }
 
 /**
  * Explains why the retained operations, keyed by row, do not follow from the recorded ones. Returns undefined if they
  * do.
  */
-export function unfounded(
+export function findUnsoundReduction(
   calls: readonly Call[],
   kept: ReadonlyMap<number, Call>,
 ): string | undefined {
-  const looked = new Set<string>();
+  const observed = new Set<string>();
   for (const [row, call] of kept) {
-    const was = calls[row] as Call;
-    const wants = precondition(call);
-    if (call !== was) {
+    const recorded = calls[row] as Call;
+    const required = precondition(call);
+    if (call !== recorded) {
       const closed = call.end?.type === 'ok' || call.end?.type === 'fail';
-      if (closed || call.call !== was.call) return `operation ${row} was moved`;
-      if (JSON.stringify(effect(call)) !== JSON.stringify(effect(was)))
+      if (closed || call.call !== recorded.call) return `operation ${row} was moved`;
+      if (JSON.stringify(effect(call)) !== JSON.stringify(effect(recorded)))
         return `operation ${row} writes a different value`;
-      if (wants !== undefined && JSON.stringify(wants) !== JSON.stringify(precondition(was)))
+      if (
+        required !== undefined &&
+        JSON.stringify(required) !== JSON.stringify(precondition(recorded))
+      )
         return `operation ${row} replaces a different value`;
     }
-    if (wants !== undefined) looked.add(JSON.stringify(wants));
+    if (required !== undefined) observed.add(JSON.stringify(required));
   }
   for (const [row, call] of calls.entries()) {
     if (kept.has(row) || call.end?.type === 'fail') continue;
-    const made = effect(call);
-    if (made === undefined) continue;
-    if (looked.has(JSON.stringify(made)))
+    const written = effect(call);
+    if (written === undefined) continue;
+    if (observed.has(JSON.stringify(written)))
       return `the value of omitted operation ${row} could have been observed`;
-    if (looked.has(ANY))
+    if (observed.has(ANY))
       return `omitted operation ${row} could have affected an operation that accepts any value`;
   }
   return undefined;

@@ -7,13 +7,13 @@ import type { Call } from '../calls.ts';
 /** Two values, or chains of values, each of which must have been overwritten before the other was written. */
 export interface Interleaved {
   readonly kind: 'interleaved';
-  readonly first: Ends;
-  readonly second: Ends;
+  readonly first: ValueSpan;
+  readonly second: ValueSpan;
   readonly links: readonly number[];
 }
 
 /** An undefined `early` stands for the initial value. */
-export interface Ends {
+export interface ValueSpan {
   readonly early: number | undefined;
   readonly late: number;
 }
@@ -77,7 +77,7 @@ export type Conflict =
   /** The search found a linearization of the history up to the return of `op`, but none that includes it. */
   | { readonly kind: 'exhausted'; readonly op: number };
 
-export type Answer =
+export type SearchResult =
   /** `order` lists the rows in linearization order. It is empty unless a linearization was requested. */
   | { readonly type: 'valid'; readonly order: readonly number[] | Int32Array }
   | { readonly type: 'invalid'; readonly conflict: Conflict }
@@ -90,12 +90,12 @@ export type Answer =
       readonly width: number;
     };
 
-export function notApplicable(why: string): Answer {
+export function notApplicable(why: string): SearchResult {
   return { type: 'not-applicable', why };
 }
 
 /** Returns the rows that a conflict refers to, with the most significant one last. */
-export function rowsOf(conflict: Conflict): number[] {
+export function conflictRows(conflict: Conflict): number[] {
   switch (conflict.kind) {
     case 'phantom':
     case 'no-place':
@@ -132,7 +132,7 @@ export function rowsOf(conflict: Conflict): number[] {
 }
 
 /** Returns the row of the operation that cannot be linearized, which the user should look at first. */
-export function culpritOf(calls: readonly Call[], conflict: Conflict): number {
+export function findCulprit(calls: readonly Call[], conflict: Conflict): number {
   if (conflict.kind === 'inverted' && isObservation(calls[conflict.before] as Call))
     return conflict.before;
   if (conflict.kind === 'interleaved' && conflict.second.early === conflict.second.late)
@@ -142,7 +142,7 @@ export function culpritOf(calls: readonly Call[], conflict: Conflict): number {
 
 /** Approximates `findCulprit` when the calls are not available. */
 export function culpritRow(conflict: Conflict): number {
-  return rowsOf(conflict).at(-1) as number;
+  return conflictRows(conflict).at(-1) as number;
 }
 
 /** Returns whether the operation observed a value without changing it, as a read or a failed cas does. */

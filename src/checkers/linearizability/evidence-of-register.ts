@@ -4,111 +4,124 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
-import { type Columns, isUnfit, registerColumns, seesAdd } from '../columns.ts';
+import { type Columns, isInapplicable, registerColumns, containsAdd } from '../columns.ts';
 import { builtInModel } from '../models/models.ts';
 import { confirmReason } from './confirm.ts';
-import { type Answer, notApplicable } from './conflict.ts';
-import { type Evidence, evidenceAlone, judgeFromAll, stretchesBefore } from './evidence-parts.ts';
-import { judgeFrontier } from './frontier/judge.ts';
+import { type SearchResult, notApplicable } from './conflict.ts';
+import {
+  type Evidence,
+  standaloneEvidence,
+  checkFromAllStates,
+  windowsBefore,
+} from './evidence-parts.ts';
+import { checkFrontier } from './frontier/judge.ts';
 import { registerTask } from './frontier/register-task.ts';
-import type { KeyQuestion } from './judge-key.ts';
+import type { KeyTask } from './judge-key.ts';
 import { shrink } from './shrink.ts';
-import { inRowsOf } from './weaken.ts';
-import { judgeWgl } from './wgl.ts';
-import { judgeZones } from './zones.ts';
+import { translateRows } from './weaken.ts';
+import { checkWgl } from './wgl.ts';
+import { checkZones } from './zones.ts';
 
 /**
  * Checks a subset of a key's operations in columnar form. `hasAdd` means that the key has an add, so an absent value is
  * equivalent to 0.
  */
-function byColumns(
+function checkAsColumns(
   calls: readonly Call[],
   initial: Value,
-  sees: boolean,
-  judge: (columns: Columns) => Answer,
-): Answer {
-  const columns = registerColumns(calls, initial, sees);
-  return isUnfit(columns) ? notApplicable(columns.unfit) : judge(columns);
+  hasAdd: boolean,
+  check: (columns: Columns) => SearchResult,
+): SearchResult {
+  const columns = registerColumns(calls, initial, hasAdd);
+  return isInapplicable(columns) ? notApplicable(columns.unfit) : check(columns);
 }
 
-export function zones(calls: readonly Call[], { initial, calls: all }: KeyQuestion): Answer {
-  return byColumns(calls, initial, seesAdd(all), (columns) => judgeZones(columns));
+export function checkByZones(
+  calls: readonly Call[],
+  { initial, calls: all }: KeyTask,
+): SearchResult {
+  return checkAsColumns(calls, initial, containsAdd(all), (columns) => checkZones(columns));
 }
 
 /**
  * Shrinks a history by weakening it, or returns undefined if the violation cannot be reproduced. `first` lists the rows
  * to try first. `searched` means that the WGL search found the conflict and therefore cannot confirm it.
  */
-export function fromShrinking(
-  question: KeyQuestion,
+export function evidenceFromShrinking(
+  task: KeyTask,
   first: readonly number[],
-  judge: (calls: readonly Call[]) => Answer,
+  check: (calls: readonly Call[]) => SearchResult,
   { searched = false, trials = 400 } = {},
 ): Evidence | undefined {
-  const { calls, model } = question;
-  const small = shrink(calls, first, judge, trials);
+  const { calls, model } = task;
+  const small = shrink(calls, first, check, trials);
   if (small === undefined) return undefined;
   const models = [model];
   const confirmed = confirmReason(calls, small, models, searched);
-  return evidenceAlone(question, { ...small, models }, confirmed);
+  return standaloneEvidence(task, { ...small, models }, confirmed);
 }
 
 /** The total step budget for shrinking a history with a search. */
 const SHRINK_STEPS = 8_000_000;
 
 /** Shrinks the prefix of the history that ends at the offending return. */
-export function fromWhole(
-  question: KeyQuestion,
+export function evidenceFromPrefix(
+  task: KeyTask,
   prefix: readonly number[],
   by: 'frontier' | 'wgl',
 ): Evidence | undefined {
-  const { calls, model, initial } = question;
+  const { calls, model, initial } = task;
   const steps = Math.max(20_000, 3 * calls.length);
-  const sees = seesAdd(calls);
+  const hasAdd = containsAdd(calls);
   const searched = by === 'wgl';
-  const judge = (some: readonly Call[]): Answer =>
-    searched ? judgeWgl(some, model, { steps }) : refute(some, initial, sees, steps);
+  const check = (some: readonly Call[]): SearchResult =>
+    searched ? checkWgl(some, model, { steps }) : refute(some, initial, hasAdd, steps);
   const trials = Math.ceil(SHRINK_STEPS / steps);
-  return fromShrinking(question, prefix, judge, { searched, trials });
+  return evidenceFromShrinking(task, prefix, check, { searched, trials });
 }
 
 /** The step limit for searching a window, and the number of trials for shrinking it. */
-const STRETCH_STEPS = 50_000;
-const STRETCH_TRIALS = 200;
+const WINDOW_STEPS = 50_000;
+const WINDOW_TRIALS = 200;
 
 /** Finds a window of the history that is not linearizable from any initial value, if there is one. */
-export function fromStretch(question: KeyQuestion, culprit: number): Evidence | undefined {
-  const { calls, initial, model } = question;
-  const sees = seesAdd(calls);
-  for (const { rows, stretch, whole } of stretchesBefore(calls, culprit)) {
-    const starts = whole ? [initial] : startsOf(stretch, initial);
-    const judge = (some: readonly Call[]): Answer =>
-      judgeFromAll(starts, (start) => refute(some, start, sees, STRETCH_STEPS));
-    if (judge(stretch).type !== 'invalid') continue;
-    const small = shrink(stretch, [...stretch.keys()], judge, STRETCH_TRIALS);
+export function evidenceFromWindow(task: KeyTask, culprit: number): Evidence | undefined {
+  const { calls, initial, model } = task;
+  const hasAdd = containsAdd(calls);
+  for (const { rows, window: stretch, whole } of windowsBefore(calls, culprit)) {
+    const starts = whole ? [initial] : possibleInitialValues(stretch, initial);
+    const check = (some: readonly Call[]): SearchResult =>
+      checkFromAllStates(starts, (start) => refute(some, start, hasAdd, WINDOW_STEPS));
+    if (check(stretch).type !== 'invalid') continue;
+    const small = shrink(stretch, [...stretch.keys()], check, WINDOW_TRIALS);
     if (small === undefined) return undefined;
     const models = starts.map((start) =>
       start === initial ? model : builtInModel('register', stretch, start),
     );
     const confirmed = confirmReason(stretch, small, models);
-    return evidenceAlone(question, { ...inRowsOf(rows, small), models }, confirmed);
+    return standaloneEvidence(task, { ...translateRows(rows, small), models }, confirmed);
   }
   return undefined;
 }
 
 /** Returns the possible initial values of a window: every value that occurs in it, plus one that does not. */
-function startsOf(stretch: readonly Call[], initial: Value): Value[] {
+function possibleInitialValues(stretch: readonly Call[], initial: Value): Value[] {
   const columns = registerColumns(stretch, initial);
-  return isUnfit(columns) ? [] : [...columns.values, [['any other']]];
+  return isInapplicable(columns) ? [] : [...columns.values, [['any other']]];
 }
 
 /** Runs the frontier search only to prove that no linearization exists. */
-function refute(calls: readonly Call[], initial: Value, sees: boolean, steps: number): Answer {
+function refute(
+  calls: readonly Call[],
+  initial: Value,
+  hasAdd: boolean,
+  steps: number,
+): SearchResult {
   const options = { limits: { steps }, onlyInvalid: true };
-  return byColumns(
+  return checkAsColumns(
     calls,
     initial,
-    sees,
-    (columns) => judgeFrontier(registerTask(columns), options).answer,
+    hasAdd,
+    (columns) => checkFrontier(registerTask(columns), options).answer,
   );
 }

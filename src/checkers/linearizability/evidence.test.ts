@@ -4,8 +4,8 @@ import { random } from '../../base/random.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { type Call, callsByKey } from '../calls.ts';
 import type { Model } from '../checker.ts';
-import { judgeLinearizable } from '../linearizable.ts';
-import { historyOf } from '../history.case.ts';
+import { checkLinearizability } from '../linearizable.ts';
+import { parseTestHistory } from '../history.case.ts';
 import { mutexModel } from '../models/mutex.ts';
 import { registerModel } from '../models/register.ts';
 import type { Anomaly } from '../verdict.ts';
@@ -23,8 +23,8 @@ import {
   stackFamily,
   textFamily,
 } from '../random-history.case.ts';
-import { confirmPlaces } from './confirm-places.ts';
-import { confirmReason, unfounded } from './confirm.ts';
+import { confirmPositions } from './confirm-places.ts';
+import { confirmReason, findUnsoundReduction } from './confirm.ts';
 
 const history = (events: readonly HistoryEvent[], family: Family): History => ({
   header: { hermes: 1, initial: family.initial },
@@ -33,7 +33,7 @@ const history = (events: readonly HistoryEvent[], family: Family): History => ({
 });
 
 /** Builds the retained operations from rows that are kept as recorded and rows that are weakened. */
-function keeping(
+function retain(
   calls: readonly Call[],
   strong: readonly number[],
   optional: ReadonlyMap<number, Call> = new Map(),
@@ -57,7 +57,7 @@ function* anomalies(
 ): Iterable<{ anomaly: Anomaly; events: HistoryEvent[]; calls: readonly Call[] }> {
   for (let i = 0; i < count; i++) {
     const events = randomEvents(random(`evidence/${i}`), family, { operationsMax: longest });
-    const verdict = judgeLinearizable(history(events, family));
+    const verdict = checkLinearizability(history(events, family));
     if (verdict.valid !== false) continue;
     const [first] = callsByKey(events);
     yield { anomaly: verdict.anomalies[0] as Anomaly, events, calls: first?.calls ?? [] };
@@ -115,7 +115,7 @@ describe('every failure comes with evidence that a second checker accepts', () =
         const call = calls[row] as Call;
         if (call.invoke.f === 'write')
           optional.set(row, { ...call, end: undefined, ret: 0x7fff_ffff });
-        expect(confirms(calls, keeping(calls, fewer, optional), model)).toBe(false);
+        expect(confirms(calls, retain(calls, fewer, optional), model)).toBe(false);
         optional.delete(row);
       }
     }
@@ -141,7 +141,7 @@ test('blames the offending response in a window that fails from every initial st
   add(2, 'invoke', 'read', null);
   add(1, 'ok', 'read', 0);
   add(2, 'ok', 'read', 3);
-  const verdict = judgeLinearizable({ header: { hermes: 1 }, events, nemesis: [] });
+  const verdict = checkLinearizability({ header: { hermes: 1 }, events, nemesis: [] });
   const [anomaly] = verdict.valid === false ? verdict.anomalies : [];
   expect(anomaly?.operations.at(-1)).toBe(803);
   expect(anomaly?.why).toMatch(/^read by process 2 returned 3\. Whatever the key held at /);
@@ -166,7 +166,7 @@ describe('evidence for any model', () => {
     for (let i = 0; i < 100; i++) {
       const events = randomEvents(random(`any/${i}`), family, { operationsMax: longest });
       const header = { hermes: 1 as const, initial: family.initial, model };
-      const verdict = judgeLinearizable({ header, events, nemesis: [] });
+      const verdict = checkLinearizability({ header, events, nemesis: [] });
       if (verdict.valid !== false) continue;
       const [anomaly] = verdict.anomalies as readonly [Anomaly];
       const lines = events.map((e) => JSON.stringify(e)).join('\n');
@@ -186,7 +186,10 @@ describe('evidence for any model', () => {
     let failures = 0;
     for (let i = 0; i < 20; i++) {
       const events = randomEvents(random(`mine/${i}`), mutexFamily(), { operationsMax: 30 });
-      const verdict = judgeLinearizable({ header: { hermes: 1 }, events, nemesis: [] }, { model });
+      const verdict = checkLinearizability(
+        { header: { hermes: 1 }, events, nemesis: [] },
+        { model },
+      );
       if (verdict.valid !== false) continue;
       failures++;
       expect(verdict.anomalies[0]?.detail).toMatchObject({ confirmed: true });
@@ -212,8 +215,8 @@ describe('independent confirmation', () => {
   const model = registerModel({ initial: null, nullIsZero: false }) as Model;
 
   test('rejects evidence that omits an observed write', () => {
-    const read = keeping(calls, [1]);
-    expect(unfounded(calls, read)).toBe(
+    const read = retain(calls, [1]);
+    expect(findUnsoundReduction(calls, read)).toBe(
       'the value of omitted operation 0 could have been observed',
     );
     expect(confirms(calls, read, model)).toBe(false);
@@ -222,7 +225,8 @@ describe('independent confirmation', () => {
   test('rejects evidence that moves an operation or changes its values', () => {
     const write = calls[0] as Call;
     const open = { ...write, end: undefined, ret: 0x7fff_ffff };
-    const weak = (call: Call) => unfounded(calls, keeping(calls, [1], new Map([[0, call]])));
+    const weak = (call: Call) =>
+      findUnsoundReduction(calls, retain(calls, [1], new Map([[0, call]])));
     expect(weak(open)).toBeUndefined();
     expect(weak({ ...write })).toBe('operation 0 was moved');
     expect(weak({ ...open, call: 5 })).toBe('operation 0 was moved');
@@ -235,7 +239,7 @@ describe('independent confirmation', () => {
   });
 
   test('rejects evidence that is linearizable', () => {
-    expect(confirms(calls, keeping(calls, [0, 1]), model)).toBe(false);
+    expect(confirms(calls, retain(calls, [0, 1]), model)).toBe(false);
   });
 
   test('rejects register evidence that omits an add with an unknown sum', () => {
@@ -246,10 +250,10 @@ describe('independent confirmation', () => {
       event(3, 1, 'invoke', 'delete'),
       event(4, 1, 'ok', 'delete', { result: 1 }),
     ])[0]?.calls as readonly Call[];
-    expect(unfounded(adds, keeping(adds, [2]))).toBe(
+    expect(findUnsoundReduction(adds, retain(adds, [2]))).toBe(
       'the value of omitted operation 0 could have been observed',
     );
-    expect(unfounded(adds, keeping(adds, [0, 1]))).toBe(
+    expect(findUnsoundReduction(adds, retain(adds, [0, 1]))).toBe(
       'omitted operation 2 could have affected an operation that accepts any value',
     );
   });
@@ -263,7 +267,7 @@ describe('independent confirmation', () => {
       event(4, 1, 'invoke', 'read'),
       event(5, 1, 'ok', 'read', { value: 2 }),
     ])[0]?.calls as readonly Call[];
-    const refused = [
+    const rejected = [
       { kind: 'same-answer', first: 0, second: 1 },
       { kind: 'same-answer', first: 0, second: 0 },
       { kind: 'inverted', before: 0, after: 1, links: [] },
@@ -272,7 +276,7 @@ describe('independent confirmation', () => {
       { kind: 'phantom', op: 2 },
       { kind: 'exhausted', op: 2 },
     ] as const;
-    for (const claim of refused) expect(confirmPlaces(adds, claim, 0, 'counter')).toBe(false);
+    for (const claim of rejected) expect(confirmPositions(adds, claim, 0, 'counter')).toBe(false);
     const lists = callsByKey([
       event(0, 0, 'invoke', 'append', { value: 'a' }),
       event(1, 0, 'ok', 'append', { value: 'a', result: 1 }),
@@ -287,7 +291,7 @@ describe('independent confirmation', () => {
       { kind: 'no-place', op: 1 },
       { kind: 'cycle', ops: [0] },
     ] as const)
-      expect(confirmPlaces(lists, claim, null, 'list')).toBe(false);
+      expect(confirmPositions(lists, claim, null, 'list')).toBe(false);
   });
 });
 
@@ -296,7 +300,9 @@ test('shortens a long chain of replacements that is concurrent with an observed 
   for (let i = 1; i <= 3000; i++)
     text.push(`${i % 3} invoke getset ${i}`, `${i % 3} ok getset ${i} result=${i - 1}`);
   text.push('8 invoke read', '8 ok read -7');
-  const verdict = judgeLinearizable(historyOf(text.join('\n'), { initial: 0, model: 'register' }));
+  const verdict = checkLinearizability(
+    parseTestHistory(text.join('\n'), { initial: 0, model: 'register' }),
+  );
   const [anomaly] = verdict.valid === false ? verdict.anomalies : [];
   expect(anomaly?.detail).toMatchObject({ algorithm: 'zones', confirmed: true, of: 3002 });
   expect([...(anomaly?.operations ?? []), ...(anomaly?.optional ?? [])].length).toBeLessThan(6);

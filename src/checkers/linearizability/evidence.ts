@@ -2,31 +2,36 @@
  * Turns a conflict into an anomaly that a person can verify: a few operations, an explanation, and whether a second
  * checker confirmed it.
  */
-import { type Call, type KeyName, isCertain, isUnknown } from '../calls.ts';
+import { type Call, type KeyName, isDefinite, isIndeterminate } from '../calls.ts';
 import { builtInModel } from '../models/models.ts';
 import type { Anomaly } from '../verdict.ts';
-import { confirmPlaces } from './confirm-places.ts';
-import { refutedAgain } from './confirm.ts';
-import { type Conflict, culpritOf, rowsOf } from './conflict.ts';
-import { fromAnyStart, fromModel } from './evidence-by-model.ts';
-import { fromShrinking, fromStretch, fromWhole, zones } from './evidence-of-register.ts';
+import { confirmPositions } from './confirm-places.ts';
+import { confirmInvalid } from './confirm.ts';
+import { type Conflict, findCulprit, conflictRows } from './conflict.ts';
+import { evidenceFromAnyState, evidenceFromModel } from './evidence-by-model.ts';
+import {
+  evidenceFromShrinking,
+  evidenceFromWindow,
+  evidenceFromPrefix,
+  checkByZones,
+} from './evidence-of-register.ts';
 import { culpritAmong, withCulprit } from './culprit.ts';
-import { type Evidence, byCall, culpritLast, plain } from './evidence-parts.ts';
-import { type KeyAnswer, type KeyQuestion, judgeKey } from './judge-key.ts';
-import { sentence } from './sentences.ts';
-import { partsOfObject } from './split.ts';
-import { tightened } from './tighten.ts';
-import { inRowsOf } from './weaken.ts';
+import { type Evidence, sortByInvocation, culpritLast, plainEvidence } from './evidence-parts.ts';
+import { type KeyResult, type KeyTask, checkKey } from './judge-key.ts';
+import { explainConflict } from './sentences.ts';
+import { splitObject } from './split.ts';
+import { tightenConflict } from './tighten.ts';
+import { translateRows } from './weaken.ts';
 
-export function anomalyOf(
+export function buildAnomaly(
   key: KeyName,
-  question: KeyQuestion,
-  judged: KeyAnswer,
+  task: KeyTask,
+  keyResult: KeyResult,
   conflict: Conflict,
 ): Anomaly {
-  const { calls } = question;
-  const found = evidenceOf(question, judged, conflict);
-  const evidence = question.verdictOnly === true ? found : withCulprit(question, found);
+  const { calls } = task;
+  const found = findEvidence(task, keyResult, conflict);
+  const evidence = task.verdictOnly === true ? found : withCulprit(task, found);
   const index = (row: number): number => (calls[row] as Call).invoke.index;
   return {
     type: 'nonlinearizable',
@@ -35,72 +40,76 @@ export function anomalyOf(
     operations: evidence.strong.map(index),
     optional: evidence.optional.map(index),
     detail: {
-      algorithm: judged.by,
+      algorithm: keyResult.by,
       conflict: conflict.kind,
       confirmed: evidence.confirmed,
       of: calls.length,
-      ...(judged.states !== undefined && { states: judged.states }),
+      ...(keyResult.states !== undefined && { states: keyResult.states }),
     },
   };
 }
 
-function evidenceOf(question: KeyQuestion, judged: KeyAnswer, conflict: Conflict): Evidence {
-  if (question.verdictOnly === true) return plain(question, conflict);
-  switch (judged.by) {
+function findEvidence(task: KeyTask, keyResult: KeyResult, conflict: Conflict): Evidence {
+  if (task.verdictOnly === true) return plainEvidence(task, conflict);
+  switch (keyResult.by) {
     case 'zones': {
       const near =
-        conflict.kind === 'interleaved' && judged.columns !== undefined
-          ? tightened(judged.columns, conflict)
+        conflict.kind === 'interleaved' && keyResult.columns !== undefined
+          ? tightenConflict(keyResult.columns, conflict)
           : conflict;
       return (
-        fromShrinking(question, rowsOf(near), (calls) => zones(calls, question)) ??
-        plain(question, near)
+        evidenceFromShrinking(task, conflictRows(near), (calls) => checkByZones(calls, task)) ??
+        plainEvidence(task, near)
       );
     }
     case 'chain':
     case 'append-list':
-      return fromPlaces(question, judged.by === 'chain' ? 'counter' : 'list', conflict);
+      return evidenceFromPositions(task, keyResult.by === 'chain' ? 'counter' : 'list', conflict);
     case 'queue':
     case 'inclusion':
-      return fromRule(question, judged, conflict);
+      return evidenceFromRule(task, keyResult, conflict);
     case 'parts':
-      return fromPart(question, conflict) ?? fromSearch(question, judged, conflict);
+      return evidenceFromPart(task, conflict) ?? evidenceFromSearch(task, keyResult, conflict);
     case 'matching':
     case 'frontier':
     case 'wgl':
-      return fromSearch(question, judged, conflict);
+      return evidenceFromSearch(task, keyResult, conflict);
   }
 }
 
 /** Returns evidence from a part of the object that is not linearizable on its own. */
-function fromPart(question: KeyQuestion, conflict: Conflict): Evidence | undefined {
-  const { calls, kind, initial } = question;
-  const culprit = culpritOf(calls, conflict);
-  const parts = kind && partsOfObject(kind, calls, initial);
+function evidenceFromPart(task: KeyTask, conflict: Conflict): Evidence | undefined {
+  const { calls, kind, initial } = task;
+  const culprit = findCulprit(calls, conflict);
+  const parts = kind && splitObject(kind, calls, initial);
   const part = parts?.find(({ rows }) => rows.includes(culprit));
   if (part === undefined) return undefined;
   const model = builtInModel(part.kind, part.calls, part.initial);
-  const alone = { ...question, ...part, model, algorithm: 'frontier' as const };
-  const judged = judgeKey(alone);
-  if (judged.answer.type !== 'invalid') return undefined;
-  const found = evidenceOf(alone, judged, judged.answer.conflict);
+  const partTask = { ...task, ...part, model, algorithm: 'frontier' as const };
+  const keyResult = checkKey(partTask);
+  if (keyResult.answer.type !== 'invalid') return undefined;
+  const found = findEvidence(partTask, keyResult, keyResult.answer.conflict);
   const out = (rows: readonly number[]): number[] => rows.map((row) => part.rows[row] as number);
   return {
     ...found,
     strong: out(found.strong),
     optional: out(found.optional),
-    why: sentence(calls, conflict),
-    alone: found.alone && inRowsOf(part.rows, found.alone),
+    why: explainConflict(calls, conflict),
+    alone: found.alone && translateRows(part.rows, found.alone),
   };
 }
 
-function fromPlaces(question: KeyQuestion, kind: 'counter' | 'list', conflict: Conflict): Evidence {
-  const { calls, initial } = question;
-  const rule = plain(question, conflict);
+function evidenceFromPositions(
+  task: KeyTask,
+  kind: 'counter' | 'list',
+  conflict: Conflict,
+): Evidence {
+  const { calls, initial } = task;
+  const rule = plainEvidence(task, conflict);
   return {
     ...rule,
-    strong: culpritLast(rule.strong, culpritAmong(question, rule.strong)),
-    confirmed: confirmPlaces(calls, conflict, initial, kind),
+    strong: culpritLast(rule.strong, culpritAmong(task, rule.strong)),
+    confirmed: confirmPositions(calls, conflict, initial, kind),
   };
 }
 
@@ -108,47 +117,48 @@ function fromPlaces(question: KeyQuestion, kind: 'counter' | 'list', conflict: C
  * The search yields the first return that cannot be passed. Operations invoked after it matter only if their writes
  * were observed. A short window before that return is usually enough, regardless of the value at its start.
  */
-function fromSearch(question: KeyQuestion, judged: KeyAnswer, conflict: Conflict): Evidence {
-  const { calls, model, kind } = question;
-  const by = judged.by === 'wgl' ? 'wgl' : 'frontier';
-  const culprit = culpritOf(calls, conflict);
+function evidenceFromSearch(task: KeyTask, keyResult: KeyResult, conflict: Conflict): Evidence {
+  const { calls, model, kind } = task;
+  const by = keyResult.by === 'wgl' ? 'wgl' : 'frontier';
+  const culprit = findCulprit(calls, conflict);
   const end = (calls[culprit] as Call).ret;
   const prefix = calls.flatMap((call, row) => (call.call < end ? [row] : []));
   const shrunk =
     kind === 'register'
-      ? (fromStretch(question, culprit) ?? fromWhole(question, prefix, by))
+      ? (evidenceFromWindow(task, culprit) ?? evidenceFromPrefix(task, prefix, by))
       : undefined;
-  const found = shrunk ?? fromAnyStart(question, culprit) ?? fromModel(question, judged, conflict);
+  const found =
+    shrunk ?? evidenceFromAnyState(task, culprit) ?? evidenceFromModel(task, keyResult, conflict);
   // If optional operations allow too many orders to confirm the reduced history, confirm the whole history instead.
-  const happened = calls.filter((call) => isCertain(call) || isUnknown(call));
-  const whole = (): boolean => refutedAgain(happened, [model], by === 'wgl');
+  const happened = calls.filter((call) => isDefinite(call) || isIndeterminate(call));
+  const whole = (): boolean => confirmInvalid(happened, [model], by === 'wgl');
   if (found !== undefined) return { ...found, confirmed: found.confirmed || whole() };
-  const strong = prefix.filter((row) => isCertain(calls[row] as Call));
-  const optional = prefix.filter((row) => isUnknown(calls[row] as Call));
+  const strong = prefix.filter((row) => isDefinite(calls[row] as Call));
+  const optional = prefix.filter((row) => isIndeterminate(calls[row] as Call));
   return {
-    strong: culpritLast(strong.slice(-WINDOW), culprit),
-    optional: optional.slice(-WINDOW),
-    why: sentence(calls, conflict),
+    strong: culpritLast(strong.slice(-MAX_UNSHRUNK_OPERATIONS), culprit),
+    optional: optional.slice(-MAX_UNSHRUNK_OPERATIONS),
+    why: explainConflict(calls, conflict),
     confirmed: whole(),
   };
 }
 
 /** The number of trailing operations to report if the evidence cannot be shrunk. */
-const WINDOW = 60;
+const MAX_UNSHRUNK_OPERATIONS = 60;
 
 /**
  * For queues and sets, the rule identifies the operations, and a second checker confirms the conflict on the affected
  * elements.
  */
-function fromRule(question: KeyQuestion, judged: KeyAnswer, conflict: Conflict): Evidence {
-  const rule = plain(question, conflict);
-  const small = fromModel(question, judged, conflict);
+function evidenceFromRule(task: KeyTask, keyResult: KeyResult, conflict: Conflict): Evidence {
+  const rule = plainEvidence(task, conflict);
+  const small = evidenceFromModel(task, keyResult, conflict);
   if (small === undefined) return rule;
   const { strong, optional } = small;
   return {
     ...small,
     ...rule,
-    strong: culpritLast(byCall([...rule.strong, ...strong]), rule.strong.at(-1)),
+    strong: culpritLast(sortByInvocation([...rule.strong, ...strong]), rule.strong.at(-1)),
     optional: optional.filter((row) => !rule.strong.includes(row)),
     confirmed: small.confirmed,
   };

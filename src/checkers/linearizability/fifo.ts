@@ -9,16 +9,21 @@
  * Earlier elements have left by then, and later ones have not yet entered.
  */
 import { firstWhere } from '../../base/first-where.ts';
-import { type Answer, type Conflict, notApplicable } from './conflict.ts';
-import { type Item, type Items, emptyAfter, handToLost } from './queue-items.ts';
+import { type SearchResult, type Conflict, notApplicable } from './conflict.ts';
+import {
+  type QueueItem,
+  type QueueItems,
+  emptyAfter,
+  assignToIndeterminate,
+} from './queue-items.ts';
 
-export function judgeFifo(items: Items): Answer {
-  const conflict = handOver(items) ?? overtaken(items.elements);
+export function checkFifo(items: QueueItems): SearchResult {
+  const conflict = assignOvertaken(items) ?? findOvertaken(items.elements);
   if (conflict !== undefined) return { type: 'invalid', conflict };
   const all = [...items.elements, ...items.empties];
   const rows = all.reduce((n, { put, take }) => Math.max(n, put + 1, take + 1), 0);
-  const line = lineUp(all, rows);
-  const order = line && weave(line, rows);
+  const ordering = orderItems(all, rows);
+  const order = ordering && interleave(ordering, rows);
   return order
     ? { type: 'valid', order }
     : notApplicable('the queue rule found no order for the elements');
@@ -28,12 +33,12 @@ export function judgeFifo(items: Items): Answer {
  * Assigns to indeterminate dequeues the elements that were overtaken, or that were enqueued before the queue was
  * observed to be empty.
  */
-function handOver(items: Items): Conflict | undefined {
+function assignOvertaken(items: QueueItems): Conflict | undefined {
   const { elements, lost } = items;
   if (lost.length === 0) return undefined;
-  const overtakes = overtakers(elements);
+  const overtakes = indexOvertakers(elements);
   const empty = emptyAfter(items.empties);
-  const stuck = handToLost(items, (item) =>
+  const stuck = assignToIndeterminate(items, (item) =>
     Math.min(overtakes(item)?.takeRet ?? Infinity, empty(item)),
   );
   if (stuck === undefined) return undefined;
@@ -42,26 +47,28 @@ function handOver(items: Items): Conflict | undefined {
 }
 
 /** Returns a function that maps an element to the earliest dequeued element among those enqueued after it. */
-function overtakers(elements: readonly Item[]): (item: Item) => Item | undefined {
+function indexOvertakers(
+  elements: readonly QueueItem[],
+): (item: QueueItem) => QueueItem | undefined {
   const taken = elements.filter(({ take }) => take !== -1);
   const byPut = sortedBy(taken, ({ putCall }) => -putCall);
-  const best: Item[] = [];
+  const best: QueueItem[] = [];
   for (const item of byPut) {
     const before = best.at(-1);
     best.push(before !== undefined && before.takeRet < item.takeRet ? before : item);
   }
   return ({ putRet }) =>
-    best[firstWhere(byPut.length, (i) => (byPut[i] as Item).putCall <= putRet) - 1];
+    best[firstWhere(byPut.length, (i) => (byPut[i] as QueueItem).putCall <= putRet) - 1];
 }
 
 /** Finds x and y such that x was enqueued before y, but y was dequeued before the dequeue of x was invoked. */
-function overtaken(elements: readonly Item[]): Conflict | undefined {
+function findOvertaken(elements: readonly QueueItem[]): Conflict | undefined {
   const byRet = sortedBy(elements, ({ putRet }) => putRet);
-  let late: Item | undefined;
+  let late: QueueItem | undefined;
   let p = 0;
   for (const y of sortedBy(elements, ({ putCall }) => putCall)) {
     for (; p < byRet.length; p++) {
-      const x = byRet[p] as Item;
+      const x = byRet[p] as QueueItem;
       if (x.putRet > y.putCall) break;
       if (late === undefined || x.takeCall > late.takeCall) late = x;
     }
@@ -72,26 +79,26 @@ function overtaken(elements: readonly Item[]): Conflict | undefined {
 }
 
 /** Sorts the items in an order that respects the precedence relation, or returns undefined if none exists. */
-function lineUp(items: readonly Item[], rows: number): Item[] | undefined {
+function orderItems(items: readonly QueueItem[], rows: number): QueueItem[] | undefined {
   const putCall = new Sweep(items, (item) => item.putCall);
   const takeCall = new Sweep(items, (item) => item.takeCall);
   const putRets = sortedBy(items, (item) => item.putRet);
   const takeRets = sortedBy(items, (item) => item.takeRet);
   // For each enqueue row, track whether it has been ordered and how many of the two sweeps have passed it.
-  const [gone, passed] = [new Uint8Array(rows), new Uint8Array(rows)];
-  const ready: Item[] = [];
-  const pass = (item: Item): void => {
+  const [ordered, passed] = [new Uint8Array(rows), new Uint8Array(rows)];
+  const ready: QueueItem[] = [];
+  const pass = (item: QueueItem): void => {
     if ((passed[item.put] as number)++ === 1) ready.push(item);
   };
   let [p, t] = [0, 0];
   for (let at = 0; at < items.length; at++) {
-    while (gone[(putRets[p] as Item).put] === 1) p++;
-    while (gone[(takeRets[t] as Item).put] === 1) t++;
-    putCall.until((putRets[p] as Item).putRet, pass);
-    takeCall.until((takeRets[t] as Item).takeRet, pass);
+    while (ordered[(putRets[p] as QueueItem).put] === 1) p++;
+    while (ordered[(takeRets[t] as QueueItem).put] === 1) t++;
+    putCall.until((putRets[p] as QueueItem).putRet, pass);
+    takeCall.until((takeRets[t] as QueueItem).takeRet, pass);
     const next = ready[at];
     if (next === undefined) return undefined;
-    gone[next.put] = 1;
+    ordered[next.put] = 1;
   }
   return ready;
 }
@@ -100,9 +107,9 @@ function lineUp(items: readonly Item[], rows: number): Item[] | undefined {
  * Interleaves the enqueues and dequeues, each in item order, so that real-time order is preserved. Returns undefined if
  * that is impossible.
  */
-function weave(line: readonly Item[], rows: number): number[] | undefined {
-  const takes = line.filter(({ take }) => take !== -1);
-  const putRets = sortedBy(line, (item) => item.putRet);
+function interleave(ordering: readonly QueueItem[], rows: number): number[] | undefined {
+  const takes = ordering.filter(({ take }) => take !== -1);
+  const putRets = sortedBy(ordering, (item) => item.putRet);
   const takeRets = sortedBy(takes, (item) => item.takeRet);
   const placed = new Uint8Array(rows);
   const order: number[] = [];
@@ -111,7 +118,7 @@ function weave(line: readonly Item[], rows: number): number[] | undefined {
     order.push(row);
   };
   let [p, t, putAt, takeAt] = [0, 0, 0, 0];
-  while (p < line.length || t < takes.length) {
+  while (p < ordering.length || t < takes.length) {
     while (placed[putRets[putAt]?.put ?? -1] === 1) putAt++;
     while (placed[takeRets[takeAt]?.take ?? -1] === 1) takeAt++;
     const before = Math.min(
@@ -119,7 +126,7 @@ function weave(line: readonly Item[], rows: number): number[] | undefined {
       takeRets[takeAt]?.takeRet ?? Infinity,
     );
     const take = takes[t];
-    const put = line[p];
+    const put = ordering[p];
     if (take !== undefined && placed[take.put] === 1 && take.takeCall <= before) {
       place(take.take);
       t++;
@@ -137,25 +144,25 @@ function weave(line: readonly Item[], rows: number): number[] | undefined {
   return order;
 }
 
-function sortedBy(items: readonly Item[], rank: (item: Item) => number): Item[] {
+function sortedBy(items: readonly QueueItem[], rank: (item: QueueItem) => number): QueueItem[] {
   // Compare for equality first, because Infinity - Infinity is NaN.
   return items.toSorted((x, y) => (rank(x) === rank(y) ? 0 : rank(x) - rank(y)));
 }
 
 /** Visits each item once, in rank order, as the limit increases. */
 class Sweep {
-  readonly #sorted: readonly Item[];
-  readonly #rank: (item: Item) => number;
+  readonly #sorted: readonly QueueItem[];
+  readonly #rank: (item: QueueItem) => number;
   #at = 0;
 
-  constructor(items: readonly Item[], rank: (item: Item) => number) {
+  constructor(items: readonly QueueItem[], rank: (item: QueueItem) => number) {
     this.#sorted = sortedBy(items, rank);
     this.#rank = rank;
   }
 
-  until(limit: number, pass: (item: Item) => void): void {
+  until(limit: number, pass: (item: QueueItem) => void): void {
     for (; this.#at < this.#sorted.length; this.#at++) {
-      const next = this.#sorted[this.#at] as Item;
+      const next = this.#sorted[this.#at] as QueueItem;
       if (this.#rank(next) > limit) return;
       pass(next);
     }

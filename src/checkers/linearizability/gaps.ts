@@ -13,7 +13,7 @@ export class Gaps {
   readonly #adds: readonly number[];
   readonly #call: Int32Array;
   readonly #until: Int32Array;
-  readonly #begun: Heap;
+  readonly #candidates: Heap;
   #next = 0;
 
   /**
@@ -24,20 +24,21 @@ export class Gaps {
     this.#adds = adds;
     this.#call = call;
     this.#until = until;
-    this.#begun = new Heap(ret.map((r, i) => (r === NEVER ? NEVER - ret.length + i : r)));
+    this.#candidates = new Heap(ret.map((r, i) => (r === NEVER ? NEVER - ret.length + i : r)));
   }
 
   /**
    * Returns the add that fills a gap. If none was invoked early enough, it returns the next one, and the chain check
    * then fails.
    */
-  take(place: number): number {
+  take(position: number): number {
     for (; this.#next < this.#adds.length; this.#next++) {
       const add = this.#adds[this.#next] as number;
-      if ((this.#call[add] as number) > (this.#until[place] as number)) break;
-      this.#begun.push(add);
+      if ((this.#call[add] as number) > (this.#until[position] as number)) break;
+      this.#candidates.push(add);
     }
-    const add = this.#begun.size > 0 ? this.#begun.pop() : (this.#adds[this.#next++] as number);
+    const add =
+      this.#candidates.size > 0 ? this.#candidates.pop() : (this.#adds[this.#next++] as number);
     this.filling.add(add);
     return add;
   }

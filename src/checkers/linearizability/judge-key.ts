@@ -2,21 +2,21 @@
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
 import type { Model } from '../checker.ts';
-import { type Columns, isUnfit, registerColumns, seesAdd } from '../columns.ts';
+import { type Columns, isInapplicable, registerColumns, containsAdd } from '../columns.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
 import type { Limits } from '../verdict.ts';
-import { listPlaces } from './append-list.ts';
-import { type Places, judgeChain } from './chain.ts';
-import { type Answer, culpritOf, notApplicable } from './conflict.ts';
-import { counterPlaces, isSilent } from './counter.ts';
-import { judgeFrontier } from './frontier/judge.ts';
+import { listPositions } from './append-list.ts';
+import { type Positions, checkChain } from './chain.ts';
+import { type SearchResult, findCulprit, notApplicable } from './conflict.ts';
+import { counterPositions, isAddWithoutResult } from './counter.ts';
+import { checkFrontier } from './frontier/judge.ts';
 import { modelTask } from './frontier/model-task.ts';
 import { registerTask } from './frontier/register-task.ts';
-import { judgeQueue } from './queues.ts';
-import { judgeWholeSet } from './whole-set.ts';
-import { type ObjectPart, partsOfObject, woven } from './split.ts';
-import { type Reached, judgeWgl } from './wgl.ts';
-import { judgeZones } from './zones.ts';
+import { checkQueue } from './queues.ts';
+import { checkWholeSet } from './whole-set.ts';
+import { type ObjectPart, splitObject, mergeOrders } from './split.ts';
+import { type SearchPosition, checkWgl } from './wgl.ts';
+import { checkZones } from './zones.ts';
 
 /**
  * `auto` uses the cheapest applicable algorithm, and `zones` uses only the fast rules. `frontier` and `wgl` force that
@@ -28,7 +28,7 @@ export type Algorithm = 'auto' | 'zones' | 'frontier' | 'wgl';
  * The algorithm that checked a key. `parts` means that the key was split and each part was checked by the cheapest
  * applicable algorithm.
  */
-export type JudgedBy =
+export type AlgorithmUsed =
   | 'zones'
   | 'chain'
   | 'append-list'
@@ -39,18 +39,18 @@ export type JudgedBy =
   | 'frontier'
   | 'wgl';
 
-export interface KeyAnswer {
-  readonly by: JudgedBy;
-  readonly answer: Answer;
+export interface KeyResult {
+  readonly by: AlgorithmUsed;
+  readonly answer: SearchResult;
   /** The input that zones, the chain rule or the frontier search checked. The self-check mutates copies of it. */
   readonly columns?: Columns;
-  readonly places?: Places;
+  readonly places?: Positions;
   /** The calls, if they were checked directly against a built-in model. Only then can the self-check mutate them. */
   readonly searched?: {
     readonly calls: readonly Call[];
     readonly kind: ObjectKind;
     /** Runs the same algorithm on other calls. */
-    judge(calls: readonly Call[], limits: Limits): Answer;
+    judge(calls: readonly Call[], limits: Limits): SearchResult;
   };
   /**
    * The peak number of configurations in the frontier search and, if it failed, the states that were still possible.
@@ -59,7 +59,7 @@ export interface KeyAnswer {
   readonly states?: readonly Value[];
 }
 
-export interface KeyQuestion {
+export interface KeyTask {
   readonly calls: readonly Call[];
   /** This is undefined for a custom model, which only a search can check. */
   readonly kind: ObjectKind | undefined;
@@ -70,44 +70,44 @@ export interface KeyQuestion {
   /** Whether to skip building a linearization and any evidence beyond the conflict. */
   readonly verdictOnly?: boolean | undefined;
   /** Called periodically with the position of the search. */
-  readonly onReached?: ((reached: Reached) => void) | undefined;
+  readonly onReached?: ((reached: SearchPosition) => void) | undefined;
 }
 
 /** Checks one key. A valid result includes a linearization if one was requested. */
-export function judgeKey(question: KeyQuestion): KeyAnswer {
-  const { calls, algorithm, model, limits, onReached, verdictOnly } = question;
+export function checkKey(task: KeyTask): KeyResult {
+  const { calls, algorithm, model, limits, onReached, verdictOnly } = task;
   const wantOrder = verdictOnly !== true;
-  const fast = algorithm === 'auto' || algorithm === 'zones' ? judgeFast(question) : undefined;
+  const fast = algorithm === 'auto' || algorithm === 'zones' ? checkByFastRules(task) : undefined;
   if (fast !== undefined && (algorithm === 'zones' || fast.answer.type !== 'not-applicable'))
-    return { ...fast, ...again(question, (other) => judgeFast(other)?.answer) };
+    return { ...fast, ...rerunHandle(task, (other) => checkByFastRules(other)?.answer) };
   if (algorithm !== 'wgl') {
-    const found = frontierAnswer(question, { limits, wantOrder, onReached });
-    const final = algorithm === 'frontier' || question.kind === 'register';
+    const found = runFrontier(task, { limits, wantOrder, onReached });
+    const final = algorithm === 'frontier' || task.kind === 'register';
     if (final || found.answer.type !== 'undecided')
-      return { ...found, ...again(question, refutedOrSearched) };
+      return { ...found, ...rerunHandle(task, refuteOrSearch) };
   }
   return {
     by: 'wgl',
-    answer: judgeWgl(calls, model, limits, wantOrder, onReached),
-    ...again(question, (other) => judgeWgl(other.calls, other.model, other.limits)),
+    answer: checkWgl(calls, model, limits, wantOrder, onReached),
+    ...rerunHandle(task, (other) => checkWgl(other.calls, other.model, other.limits)),
   };
 }
 
 /** Tries to refute the history with the fast rules, and falls back to the search. */
-function refutedOrSearched(question: KeyQuestion): Answer {
-  const fast = question.algorithm === 'auto' ? judgeFast(question)?.answer : undefined;
-  return fast?.type === 'invalid' ? fast : frontierAnswer(question, question).answer;
+function refuteOrSearch(task: KeyTask): SearchResult {
+  const fast = task.algorithm === 'auto' ? checkByFastRules(task)?.answer : undefined;
+  return fast?.type === 'invalid' ? fast : runFrontier(task, task).answer;
 }
 
 /** Returns a handle that reruns the same algorithm on other calls for this key. */
-function again(
-  { calls, kind, initial, algorithm }: KeyQuestion,
-  ask: (other: KeyQuestion) => Answer | undefined,
-): Pick<KeyAnswer, 'searched'> {
+function rerunHandle(
+  { calls, kind, initial, algorithm }: KeyTask,
+  run: (other: KeyTask) => SearchResult | undefined,
+): Pick<KeyResult, 'searched'> {
   if (kind === undefined) return {};
-  const judge = (other: readonly Call[], limits: Limits): Answer => {
+  const judge = (other: readonly Call[], limits: Limits): SearchResult => {
     const model = builtInModel(kind, other, initial);
-    const answer = ask({ calls: other, kind, initial, model, algorithm, limits });
+    const answer = run({ calls: other, kind, initial, model, algorithm, limits });
     return answer ?? notApplicable('the algorithm does not apply to these calls');
   };
   return { searched: { calls, kind, judge } };
@@ -116,82 +116,86 @@ function again(
 const STATES_SHOWN = 10;
 
 /** Runs the frontier search, on columns if the key is a register that fits them, and on the model otherwise. */
-function frontierAnswer(
-  { calls, kind, initial, model }: KeyQuestion,
-  options: Parameters<typeof judgeFrontier>[1],
-): KeyAnswer {
+function runFrontier(
+  { calls, kind, initial, model }: KeyTask,
+  options: Parameters<typeof checkFrontier>[1],
+): KeyResult {
   const columns = kind === 'register' ? registerColumns(calls, initial) : undefined;
-  if (columns === undefined || isUnfit(columns)) {
-    const { answer, widest } = judgeFrontier(modelTask(calls, model), options);
+  if (columns === undefined || isInapplicable(columns)) {
+    const { answer, widest } = checkFrontier(modelTask(calls, model), options);
     return { by: 'frontier', answer, widest };
   }
-  const { answer, widest, states } = judgeFrontier(registerTask(columns), options);
+  const { answer, widest, states } = checkFrontier(registerTask(columns), options);
   const values = states?.flatMap((id) => columns.values[id] ?? []).slice(0, STATES_SHOWN);
   return { by: 'frontier', answer, widest, columns, ...(values && { states: values }) };
 }
 
-function judgeFast(question: KeyQuestion): KeyAnswer | undefined {
-  const { calls, kind, initial } = question;
-  const parts = kind && partsOfObject(kind, calls, initial);
-  if (parts !== undefined) return judgeParts(question, parts);
+function checkByFastRules(task: KeyTask): KeyResult | undefined {
+  const { calls, kind, initial } = task;
+  const parts = kind && splitObject(kind, calls, initial);
+  if (parts !== undefined) return checkParts(task, parts);
   switch (kind) {
     case 'register':
-      return judgeRegister(question);
+      return checkRegister(task);
     case 'list':
-      return judgePlaces('append-list', listPlaces(calls, initial));
+      return checkPositions('append-list', listPositions(calls, initial));
     case 'queue':
     case 'bag':
     case 'stack':
-      return { by: 'queue', answer: judgeQueue(calls, initial, kind) };
+      return { by: 'queue', answer: checkQueue(calls, initial, kind) };
     case 'set':
-      return { by: 'inclusion', answer: judgeWholeSet(calls, initial) };
+      return { by: 'inclusion', answer: checkWholeSet(calls, initial) };
     default:
       return undefined;
   }
 }
 
-function judgeRegister({ calls, initial, verdictOnly }: KeyQuestion): KeyAnswer {
-  if (seesAdd(calls)) {
-    const by = calls.some(isSilent) ? 'matching' : 'chain';
-    const counter = judgePlaces(by, counterPlaces(calls, initial));
+function checkRegister({ calls, initial, verdictOnly }: KeyTask): KeyResult {
+  if (containsAdd(calls)) {
+    const by = calls.some(isAddWithoutResult) ? 'matching' : 'chain';
+    const counter = checkPositions(by, counterPositions(calls, initial));
     if (counter.answer.type !== 'not-applicable') return counter;
   }
   const columns = registerColumns(calls, initial);
-  if (isUnfit(columns)) return { by: 'zones', answer: notApplicable(columns.unfit) };
-  return { by: 'zones', answer: judgeZones(columns, verdictOnly !== true), columns };
+  if (isInapplicable(columns)) return { by: 'zones', answer: notApplicable(columns.unfit) };
+  return { by: 'zones', answer: checkZones(columns, verdictOnly !== true), columns };
 }
 
 /** The key is valid if every part is. Otherwise, this reports the earliest return at which a part fails. */
-function judgeParts(question: KeyQuestion, parts: readonly ObjectPart[]): KeyAnswer {
-  const { calls } = question;
+function checkParts(task: KeyTask, parts: readonly ObjectPart[]): KeyResult {
+  const { calls } = task;
   const orders: number[][] = [];
-  let [failed, undecided, widest]: [number, Answer | undefined, number] = [-1, undefined, 0];
+  let [failed, undecided, widest]: [number, SearchResult | undefined, number] = [-1, undefined, 0];
   for (const { kind, initial, calls: some, rows } of parts) {
     const model = builtInModel(kind, some, initial);
-    const part = { ...question, kind, initial, calls: some, model, onReached: undefined };
-    const judged = judgeKey(part);
-    widest = Math.max(widest, judged.widest ?? 0);
-    const { answer } = judged;
+    const part = { ...task, kind, initial, calls: some, model, onReached: undefined };
+    const partResult = checkKey(part);
+    widest = Math.max(widest, partResult.widest ?? 0);
+    const { answer } = partResult;
     if (answer.type === 'valid')
       orders.push(Array.from(answer.order, (row) => rows[row] as number));
     else if (answer.type === 'invalid') {
-      const { answer: exact } = frontierAnswer(part, { limits: question.limits });
+      const { answer: exact } = runFrontier(part, { limits: task.limits });
       const { conflict } = exact.type === 'invalid' ? exact : answer;
-      const at = rows[culpritOf(some, conflict)] as number;
+      const at = rows[findCulprit(some, conflict)] as number;
       if (failed === -1 || (calls[at] as Call).ret < (calls[failed] as Call).ret) failed = at;
     } else
       undecided ??=
         answer.type === 'undecided' ? { ...answer, at: rows[answer.at] as number } : answer;
   }
-  const answer: Answer =
+  const answer: SearchResult =
     failed !== -1
       ? { type: 'invalid', conflict: { kind: 'exhausted', op: failed } }
-      : (undecided ?? { type: 'valid', order: woven(calls, orders) });
+      : (undecided ?? { type: 'valid', order: mergeOrders(calls, orders) });
   return { by: 'parts', answer, widest };
 }
 
-export function judgePlaces(by: JudgedBy, places: ReturnType<typeof counterPlaces>): KeyAnswer {
-  if (isUnfit(places)) return { by, answer: notApplicable(places.unfit) };
-  if ('conflict' in places) return { by, answer: { type: 'invalid', conflict: places.conflict } };
-  return { by, answer: judgeChain(places, true), places };
+export function checkPositions(
+  by: AlgorithmUsed,
+  positions: ReturnType<typeof counterPositions>,
+): KeyResult {
+  if (isInapplicable(positions)) return { by, answer: notApplicable(positions.unfit) };
+  if ('conflict' in positions)
+    return { by, answer: { type: 'invalid', conflict: positions.conflict } };
+  return { by, answer: checkChain(positions, true), places: positions };
 }

@@ -4,12 +4,12 @@
  * proves that the whole is not linearizable.
  */
 import type { Value } from '../../base/operation.ts';
-import { microsOf } from '../models/multi-register.ts';
+import { microOps } from '../models/multi-register.ts';
 import { type Call, isTake } from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
 
 /** Returns the serialized parts that an operation touches, or undefined if this kind of object has no parts. */
-export function partsNamed(kind: ObjectKind | undefined, call: Call): string[] | undefined {
+export function partsTouched(kind: ObjectKind | undefined, call: Call): string[] | undefined {
   switch (kind) {
     case 'queue':
     case 'bag':
@@ -25,7 +25,7 @@ export function partsNamed(kind: ObjectKind | undefined, call: Call): string[] |
 }
 
 /** Projects the operation onto the given parts, or returns undefined if it touches none of them. */
-export function seenThrough(
+export function projectCall(
   kind: ObjectKind | undefined,
   call: Call,
   parts: ReadonlySet<string>,
@@ -63,6 +63,6 @@ function elements(call: Call): readonly Value[] {
 }
 
 function micros({ invoke, end }: Call): readonly (readonly Value[])[] {
-  const said = end?.type === 'ok' && Array.isArray(end.value) ? end.value : invoke.value;
-  return microsOf(said);
+  const value = end?.type === 'ok' && Array.isArray(end.value) ? end.value : invoke.value;
+  return microOps(value);
 }

@@ -1,13 +1,13 @@
 /** Defines the violations that the self-check injects into copies of a history, and how their locations are chosen. */
 
-export const PLANTS = ['stale read', 'lost update', 'phantom', 'reordered pair'] as const;
-export type Plant = (typeof PLANTS)[number];
+export const MUTATIONS = ['stale read', 'lost update', 'phantom', 'reordered pair'] as const;
+export type Mutation = (typeof MUTATIONS)[number];
 
 /**
  * The maximum number of candidate locations for a violation, and the total number of operations examined to find one.
  */
 const TRIES = 40;
-const LOOKS = 4_000_000;
+const MAX_EXAMINED = 4_000_000;
 
 export function rowsWhere(n: number, is: (i: number) => boolean): number[] {
   const rows: number[] = [];
@@ -20,8 +20,8 @@ export function middle<T>(rows: readonly T[]): T | undefined {
 }
 
 /** Samples rows evenly from a history of `n` operations, starting in the middle. */
-export function fromMiddle<T>(rows: readonly T[], n: number): T[] {
-  const tries = Math.max(2, Math.min(TRIES, Math.floor(LOOKS / (n + 1))));
+export function sampleFromMiddle<T>(rows: readonly T[], n: number): T[] {
+  const tries = Math.max(2, Math.min(TRIES, Math.floor(MAX_EXAMINED / (n + 1))));
   const step = Math.max(1, Math.floor(rows.length / tries));
   const some = rows.filter((_, k) => k % step === 0).slice(0, tries);
   return [...some.slice(some.length >> 1), ...some.slice(0, some.length >> 1)];

@@ -9,53 +9,64 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { type Call, type Id, idOf, isFailed, isOk, isPut, isTake, isUnknown } from '../calls.ts';
+import {
+  type Call,
+  type Id,
+  valueId,
+  isFailed,
+  isOk,
+  isPut,
+  isTake,
+  isIndeterminate,
+} from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
-import { fromMiddle, middle, type Plant } from './plant.ts';
+import { sampleFromMiddle, middle, type Mutation } from './plant.ts';
 
 /** Returns a copy of the calls with the violation, or undefined if the history has no suitable location. */
-export function plantInCalls(
+export function mutateCalls(
   calls: readonly Call[],
   kind: ObjectKind,
-  plant: Plant,
+  mutation: Mutation,
 ): Call[] | undefined {
-  if (plant === 'phantom') return phantom(calls);
+  if (mutation === 'phantom') return phantom(calls);
   switch (kind) {
     case 'mutex':
-      return plant === 'lost update' ? twoHolders(calls) : undefined;
+      return mutation === 'lost update' ? twoHolders(calls) : undefined;
     case 'queue':
     case 'bag':
     case 'stack':
-      if (plant === 'lost update') return takenTwice(calls);
-      return plant === 'reordered pair' && kind === 'queue' ? overtaken(calls) : undefined;
+      if (mutation === 'lost update') return takenTwice(calls);
+      return mutation === 'reordered pair' && kind === 'queue' ? overtaken(calls) : undefined;
     case 'set':
-      if (plant === 'stale read') return lacking(calls, plant) ?? denied(calls);
-      return plant === 'reordered pair' ? exchangedReads(calls) : lacking(calls, plant);
+      if (mutation === 'stale read') return omitElement(calls, mutation) ?? denyMembership(calls);
+      return mutation === 'reordered pair' ? swapReads(calls) : omitElement(calls, mutation);
     case 'list':
-      return plant === 'reordered pair' ? exchangedReads(calls) : lacking(calls, plant);
+      return mutation === 'reordered pair' ? swapReads(calls) : omitElement(calls, mutation);
     default:
       return undefined;
   }
 }
 
-const NOBODY: Value = [['never written']];
+const UNWRITTEN_VALUE: Value = [['never written']];
 
 function phantom(calls: readonly Call[]): Call[] | undefined {
-  const seen = calls.filter((call) => isOk(call) && phantomAnswer(call) !== undefined);
+  const seen = calls.filter((call) => isOk(call) && phantomResult(call) !== undefined);
   const call = middle(seen);
-  return call && answering(calls, new Map([[call, { value: phantomAnswer(call) as Value }]]));
+  return call && withResults(calls, new Map([[call, { value: phantomResult(call) as Value }]]));
 }
 
 /** Returns the operation's result with a value that was never written, or undefined if the result carries no value. */
-function phantomAnswer({ invoke: { f }, end }: Call): Value | undefined {
-  if (['read', 'get', 'dequeue', 'pop'].includes(f)) return NOBODY;
+function phantomResult({ invoke: { f }, end }: Call): Value | undefined {
+  if (['read', 'get', 'dequeue', 'pop'].includes(f)) return UNWRITTEN_VALUE;
   const micros = end?.value;
   if (f !== 'txn' || !Array.isArray(micros)) return undefined;
   const reads = (micro: Value): boolean =>
     Array.isArray(micro) && (micro[0] === 'r' || micro[0] === 'read') && micro[2] !== null;
   const at = (micros as readonly Value[]).findIndex(reads);
   if (at === -1) return undefined;
-  return micros.map((micro, i) => (i === at ? [micro[0], micro[1], NOBODY] : micro)) as Value;
+  return micros.map((micro, i) =>
+    i === at ? [micro[0], micro[1], UNWRITTEN_VALUE] : micro,
+  ) as Value;
 }
 
 /** Turns enough releases into acquires that one of the acquires must find the lock held. */
@@ -75,24 +86,24 @@ const FLIPS_MAX = 3;
 
 /** Makes a dequeue or pop return an element that was inserted once and that another operation already removed. */
 function takenTwice(calls: readonly Call[]): Call[] | undefined {
-  const takes = [...takesOfOne(calls).keys()];
+  const takes = [...matchUniqueTakes(calls).keys()];
   const [first, second] = [middle(takes), takes.at(-1)];
   if (first === undefined || second === undefined || first === second) return undefined;
-  return answering(calls, new Map([[second, { value: first.end?.value as Value }]]));
+  return withResults(calls, new Map([[second, { value: first.end?.value as Value }]]));
 }
 
 /** Swaps the results of two dequeues of unique elements so that they violate FIFO order. */
 function overtaken(calls: readonly Call[]): Call[] | undefined {
-  const takes = [...takesOfOne(calls)];
-  for (const [x, put] of fromMiddle(takes, calls.length)) {
-    const found = takes.find(([later, own]) => later.call > x.ret && own.call > put.ret);
-    if (found !== undefined) return answersExchanged(calls, x, found[0]);
+  const takes = [...matchUniqueTakes(calls)];
+  for (const [x, put] of sampleFromMiddle(takes, calls.length)) {
+    const found = takes.find(([later, laterPut]) => later.call > x.ret && laterPut.call > put.ret);
+    if (found !== undefined) return swapResults(calls, x, found[0]);
   }
   return undefined;
 }
 
-function answersExchanged(calls: readonly Call[], x: Call, y: Call): Call[] {
-  return answering(
+function swapResults(calls: readonly Call[], x: Call, y: Call): Call[] {
+  return withResults(
     calls,
     new Map([
       [x, { value: y.end?.value as Value }],
@@ -102,47 +113,51 @@ function answersExchanged(calls: readonly Call[], x: Call, y: Call): Call[] {
 }
 
 /** Removes a definitely added element from one later read, or from all later reads. */
-function lacking(calls: readonly Call[], plant: Plant): Call[] | undefined {
+function omitElement(calls: readonly Call[], mutation: Mutation): Call[] | undefined {
   const adds = onlyAdded(calls);
   const reads = calls.filter(isListRead);
-  for (const read of fromMiddle(reads, calls.length)) {
+  for (const read of sampleFromMiddle(reads, calls.length)) {
     const element = elementsOf(read).find((e) => (adds.get(e)?.ret ?? Infinity) < read.call);
     if (element === undefined) continue;
     const ended = (adds.get(element) as Call).ret;
-    const late = plant === 'stale read' ? [read] : reads.filter(({ call }) => call > ended);
-    return answering(calls, new Map(late.map((each) => [each, { value: without(each, element) }])));
+    const late = mutation === 'stale read' ? [read] : reads.filter(({ call }) => call > ended);
+    return withResults(
+      calls,
+      new Map(late.map((each) => [each, { value: without(each, element) }])),
+    );
   }
   return undefined;
 }
 
 /** Makes a `contains` return false for an element that was definitely added and not removed. */
-function denied(calls: readonly Call[]): Call[] | undefined {
+function denyMembership(calls: readonly Call[]): Call[] | undefined {
   const adds = onlyAdded(calls);
-  const asked = calls.filter((call) => call.invoke.f === 'contains' && isOk(call));
+  const query = calls.filter((call) => call.invoke.f === 'contains' && isOk(call));
   // If elements can be removed, look for one whose last update is an add that overlaps no other update.
-  const late = asked.find(
+  const late = query.find(
     (call) => (adds.get(elementOf(call))?.ret ?? Infinity) < call.call && isIn(call),
   );
   const call =
-    late ?? fromMiddle(asked.filter(isIn), calls.length).find((each) => untouched(calls, each));
-  return call && answering(calls, new Map([[call, { result: 0 }]]));
+    late ??
+    sampleFromMiddle(query.filter(isIn), calls.length).find((each) => isStablyPresent(calls, each));
+  return call && withResults(calls, new Map([[call, { result: 0 }]]));
 }
 
 /** Returns whether the element's last update is an add that overlaps no other update of it. */
-function untouched(calls: readonly Call[], asked: Call): boolean {
-  const element = elementOf(asked);
+function isStablyPresent(calls: readonly Call[], query: Call): boolean {
+  const element = elementOf(query);
   const writes = calls.filter(
     (call) =>
       ['add', 'remove'].includes(call.invoke.f) &&
       !isFailed(call) &&
-      call.call < asked.ret &&
+      call.call < query.ret &&
       elementOf(call) === element,
   );
   const last = writes.at(-1);
   return (
     last !== undefined &&
     last.invoke.f === 'add' &&
-    last.ret < asked.call &&
+    last.ret < query.call &&
     writes.every((call) => call === last || call.ret < last.call)
   );
 }
@@ -152,15 +167,15 @@ function isIn({ end }: Call): boolean {
 }
 
 /** Swaps two reads, where the later one contains an element whose add was invoked after the earlier one returned. */
-function exchangedReads(calls: readonly Call[]): Call[] | undefined {
+function swapReads(calls: readonly Call[]): Call[] | undefined {
   const adds = onlyAdded(calls);
   const reads = calls.filter(isListRead);
-  for (const x of fromMiddle(reads, calls.length)) {
+  for (const x of sampleFromMiddle(reads, calls.length)) {
     const y = reads.find(
       (later) =>
         later.call > x.ret && elementsOf(later).some((e) => (adds.get(e)?.call ?? -1) > x.ret),
     );
-    if (y !== undefined) return answersExchanged(calls, x, y);
+    if (y !== undefined) return swapResults(calls, x, y);
   }
   return undefined;
 }
@@ -173,7 +188,7 @@ function onlyAdded(calls: readonly Call[]): ReadonlyMap<Id, Call> {
     const { f } = call.invoke;
     if (isFailed(call) || !['add', 'append', 'remove'].includes(f)) continue;
     const element = elementOf(call);
-    if (f === 'remove' || isUnknown(call) || adds.has(element)) unsure.add(element);
+    if (f === 'remove' || isIndeterminate(call) || adds.has(element)) unsure.add(element);
     else adds.set(element, call);
   }
   for (const element of unsure) adds.delete(element);
@@ -181,7 +196,7 @@ function onlyAdded(calls: readonly Call[]): ReadonlyMap<Id, Call> {
 }
 
 /** Maps each dequeue of a uniquely enqueued element to the corresponding enqueue. */
-function takesOfOne(calls: readonly Call[]): ReadonlyMap<Call, Call> {
+function matchUniqueTakes(calls: readonly Call[]): ReadonlyMap<Call, Call> {
   const puts = Map.groupBy(
     calls.filter((call) => isPut(call) && !isFailed(call)),
     elementOf,
@@ -201,15 +216,15 @@ function isListRead(call: Call): boolean {
 
 /** Returns the element that an operation inserts or removes. */
 function elementOf(call: Call): Id {
-  return idOf(isTake(call) ? call.end?.value : call.invoke.value);
+  return valueId(isTake(call) ? call.end?.value : call.invoke.value);
 }
 
 function elementsOf(read: Call): Id[] {
-  return listOf(read).map(idOf);
+  return listOf(read).map(valueId);
 }
 
 function without(read: Call, element: Id): Value {
-  return listOf(read).filter((e) => idOf(e) !== element) as Value;
+  return listOf(read).filter((e) => valueId(e) !== element) as Value;
 }
 
 function listOf({ end }: Call): readonly Value[] {
@@ -217,12 +232,12 @@ function listOf({ end }: Call): readonly Value[] {
 }
 
 /** Returns a copy of the calls with the given completions overridden. */
-function answering(
+function withResults(
   calls: readonly Call[],
-  answers: ReadonlyMap<Call, Partial<HistoryEvent>>,
+  results: ReadonlyMap<Call, Partial<HistoryEvent>>,
 ): Call[] {
   return calls.map((call) => {
-    const answer = answers.get(call);
-    return answer ? { ...call, end: { ...(call.end as HistoryEvent), ...answer } } : call;
+    const result = results.get(call);
+    return result ? { ...call, end: { ...(call.end as HistoryEvent), ...result } } : call;
   });
 }

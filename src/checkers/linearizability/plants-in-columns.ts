@@ -10,40 +10,40 @@
  *   earlier read returned.
  */
 import { NEVER } from '../calls.ts';
-import { CAS, type Columns, NOT, READ, changed } from '../columns.ts';
-import { fromMiddle, middle, type Plant, rowsWhere } from './plant.ts';
+import { CAS, type Columns, NOT, READ, withColumns } from '../columns.ts';
+import { sampleFromMiddle, middle, type Mutation, rowsWhere } from './plant.ts';
 
 /** Returns a copy of the columns with the violation, or undefined if the history has no suitable location. */
-export function plantInColumns(c: Columns, plant: Plant): Columns | undefined {
+export function mutateColumns(c: Columns, mutation: Mutation): Columns | undefined {
   const reads = rowsWhere(c.n, (i) => c.f[i] === READ);
-  switch (plant) {
+  switch (mutation) {
     case 'phantom': {
       const i = middle(reads);
       return i === undefined ? undefined : withA(c, [[i, c.size]], c.size + 1);
     }
     case 'stale read':
-      return withGone(c, reads);
+      return withStaleValue(c, reads);
     case 'lost update':
-      return withGone(
+      return withStaleValue(
         c,
         rowsWhere(c.n, (i) => c.f[i] === CAS && c.ret[i] !== NEVER),
       );
     case 'reordered pair':
-      return withExchanged(c, reads);
+      return swapReads(c, reads);
   }
 }
 
 /** Gives one of the operations a value that had been overwritten before it was invoked. */
-function withGone(c: Columns, rows: readonly number[]): Columns | undefined {
-  for (const i of fromMiddle(rows, c.n)) {
-    const value = goneBefore(c, i);
+function withStaleValue(c: Columns, rows: readonly number[]): Columns | undefined {
+  for (const i of sampleFromMiddle(rows, c.n)) {
+    const value = findOverwrittenValue(c, i);
     if (value !== undefined) return withA(c, [[i, value]]);
   }
   return undefined;
 }
 
 /** Returns the most recently overwritten value that the register cannot have held at any time during operation `i`. */
-function goneBefore(c: Columns, i: number): number | undefined {
+function findOverwrittenValue(c: Columns, i: number): number | undefined {
   const [begin, end] = [c.call[i] as number, c.ret[i] as number];
   /** Among the operations that completed before `i`, the last one invoked and the last one with a different value. */
   let [last, other] = [-1, -1];
@@ -53,40 +53,40 @@ function goneBefore(c: Columns, i: number): number | undefined {
   for (let j = 0; j < c.n; j++) {
     const f = c.f[j] as number;
     if (f === NOT || j === i) continue;
-    const value = told(c, j);
+    const value = valueAfter(c, j);
     if (f !== READ && (c.call[j] as number) < end)
       until[value] = Math.max(until[value] as number, c.ret[j] as number);
     if ((c.ret[j] as number) >= begin) continue;
     if (last === -1 || (c.call[j] as number) > (c.call[last] as number)) {
-      if (last !== -1 && told(c, last) !== value) other = last;
+      if (last !== -1 && valueAfter(c, last) !== value) other = last;
       last = j;
     } else if (
-      told(c, last) !== value &&
+      valueAfter(c, last) !== value &&
       (other === -1 || (c.call[j] as number) > (c.call[other] as number))
     )
       other = j;
   }
   let best: number | undefined;
   for (let value = 0; value < c.size && last !== -1; value++) {
-    const went = until[value] as number;
-    const over = told(c, last) === value ? other : last;
-    if (went === -2 || over === -1 || went >= (c.call[over] as number)) continue;
+    const lastWritten = until[value] as number;
+    const over = valueAfter(c, last) === value ? other : last;
+    if (lastWritten === -2 || over === -1 || lastWritten >= (c.call[over] as number)) continue;
     if (c.f[i] === CAS && value === c.b[i]) continue;
-    if (best === undefined || went > (until[best] as number)) best = value;
+    if (best === undefined || lastWritten > (until[best] as number)) best = value;
   }
   return best;
 }
 
-function withExchanged(c: Columns, reads: readonly number[]): Columns | undefined {
+function swapReads(c: Columns, reads: readonly number[]): Columns | undefined {
   /** The invocation of each value's first writer. */
   const written = new Int32Array(c.size).fill(NEVER);
   written[0] = -1;
   for (let j = 0; j < c.n; j++) {
     if (c.f[j] === READ || c.f[j] === NOT) continue;
-    const value = told(c, j);
+    const value = valueAfter(c, j);
     if ((c.call[j] as number) < (written[value] as number)) written[value] = c.call[j] as number;
   }
-  for (const x of [...fromMiddle(reads, c.n), ...reads.slice(0, 4)]) {
+  for (const x of [...sampleFromMiddle(reads, c.n), ...reads.slice(0, 4)]) {
     const ended = c.ret[x] as number;
     const y = reads.find(
       (later) =>
@@ -102,7 +102,7 @@ function withExchanged(c: Columns, reads: readonly number[]): Columns | undefine
 }
 
 /** Returns the value that an operation observed or wrote. */
-function told(c: Columns, i: number): number {
+function valueAfter(c: Columns, i: number): number {
   return (c.f[i] === CAS ? c.b[i] : c.a[i]) as number;
 }
 
@@ -113,5 +113,5 @@ function withA(
 ): Columns {
   const a = c.a.slice();
   for (const [i, value] of changes) a[i] = value;
-  return changed(c, { a, size });
+  return withColumns(c, { a, size });
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { type Call, callsByKey } from '../calls.ts';
-import { CAS, type Columns, READ, isUnfit, registerColumns } from '../columns.ts';
+import { CAS, type Columns, READ, isInapplicable, registerColumns } from '../columns.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
 import { registerModel } from '../models/register.ts';
 import {
@@ -17,17 +17,17 @@ import {
   stackFamily,
   textFamily,
 } from '../random-history.case.ts';
-import { listPlaces } from './append-list.ts';
+import { listPositions } from './append-list.ts';
 import { bruteForce } from './brute-force.ts';
-import { judgeChain } from './chain.ts';
-import { counterPlaces } from './counter.ts';
-import { judgeKey } from './judge-key.ts';
-import { PLANTS, type Plant } from './plant.ts';
-import { plantInCalls } from './plants-in-calls.ts';
-import { plantInColumns } from './plants-in-columns.ts';
-import { plantInPlaces } from './plants-in-places.ts';
-import { measurePower } from './power.ts';
-import { judgeZones } from './zones.ts';
+import { checkChain } from './chain.ts';
+import { counterPositions } from './counter.ts';
+import { checkKey } from './judge-key.ts';
+import { MUTATIONS, type Mutation } from './plant.ts';
+import { mutateCalls } from './plants-in-calls.ts';
+import { mutateColumns } from './plants-in-columns.ts';
+import { mutatePositions } from './plants-in-places.ts';
+import { runSelfCheck } from './power.ts';
+import { checkZones } from './zones.ts';
 
 /** Converts columns back to operations, using value IDs as the values. */
 function asCalls(c: Columns): Call[] {
@@ -45,94 +45,94 @@ function asCalls(c: Columns): Call[] {
   });
 }
 
-const none = (): Map<Plant, number> => new Map(PLANTS.map((plant) => [plant, 0]));
-const count = (planted: Map<Plant, number>, plant: Plant): unknown =>
-  planted.set(plant, (planted.get(plant) ?? 0) + 1);
+const none = (): Map<Mutation, number> => new Map(MUTATIONS.map((mutation) => [mutation, 0]));
+const count = (injected: Map<Mutation, number>, mutation: Mutation): unknown =>
+  injected.set(mutation, (injected.get(mutation) ?? 0) + 1);
 
 test.each([registerFamily(0), registerFamily(2), registerFamily(4, 2)])(
   'every mutation of a %o is a real violation',
   (family) => {
-    const planted = none();
+    const injected = none();
     for (let i = 0; i < 1500; i++) {
       const shape = { operationsMax: 14, sound: true };
       const events = randomEvents(random(`power/${i}`), family, shape);
       const columns = registerColumns(callsByKey(events)[0]?.calls ?? [], family.initial);
-      if (isUnfit(columns)) continue;
-      for (const plant of PLANTS) {
-        const changed = plantInColumns(columns, plant);
+      if (isInapplicable(columns)) continue;
+      for (const mutation of MUTATIONS) {
+        const changed = mutateColumns(columns, mutation);
         if (changed === undefined) continue;
-        count(planted, plant);
-        const zones = judgeZones(changed).type;
-        if (zones !== 'not-applicable') expect(zones, `${plant} in ${i}`).toBe('invalid');
+        count(injected, mutation);
+        const zones = checkZones(changed).type;
+        if (zones !== 'not-applicable') expect(zones, `${mutation} in ${i}`).toBe('invalid');
         const model = registerModel({ initial: 0, nullIsZero: false });
-        expect(bruteForce(asCalls(changed), model), `${plant} in ${i}`).toBe(false);
+        expect(bruteForce(asCalls(changed), model), `${mutation} in ${i}`).toBe(false);
       }
     }
-    for (const plant of PLANTS) expect(planted.get(plant), plant).toBeGreaterThan(40);
+    for (const mutation of MUTATIONS) expect(injected.get(mutation), mutation).toBeGreaterThan(40);
   },
 );
 
 test.each([
-  [counterFamily(1, 0), counterPlaces],
-  [listFamily(10), listPlaces],
+  [counterFamily(1, 0), counterPositions],
+  [listFamily(10), listPositions],
 ] as const)('every mutation of a %o is detected', (family, placesOf) => {
-  const planted = none();
+  const injected = none();
   for (let i = 0; i < 500; i++) {
     const events = randomEvents(random(`power/${i}`), family, { operationsMax: 30, sound: true });
-    const places = placesOf(callsByKey(events)[0]?.calls ?? [], family.initial);
-    if (isUnfit(places) || 'conflict' in places) continue;
-    for (const plant of PLANTS) {
-      const changed = plantInPlaces(places, plant);
+    const positions = placesOf(callsByKey(events)[0]?.calls ?? [], family.initial);
+    if (isInapplicable(positions) || 'conflict' in positions) continue;
+    for (const mutation of MUTATIONS) {
+      const changed = mutatePositions(positions, mutation);
       if (changed === undefined) continue;
-      count(planted, plant);
-      expect(judgeChain(changed).type, `${plant} in ${i}`).toBe('invalid');
+      count(injected, mutation);
+      expect(checkChain(changed).type, `${mutation} in ${i}`).toBe('invalid');
     }
   }
-  for (const plant of PLANTS) expect(planted.get(plant), plant).toBeGreaterThan(50);
+  for (const mutation of MUTATIONS) expect(injected.get(mutation), mutation).toBeGreaterThan(50);
 });
 
 /** The mutations available for objects that have neither columns nor positions. */
-const IN_CALLS: readonly (readonly [ObjectKind, Family, readonly Plant[]])[] = [
+const IN_CALLS: readonly (readonly [ObjectKind, Family, readonly Mutation[]])[] = [
   ['mutex', mutexFamily(), ['lost update']],
   ['queue', queueFamily(true, 0), ['phantom', 'lost update', 'reordered pair']],
   ['bag', queueFamily(false, 0), ['phantom', 'lost update']],
   ['stack', stackFamily(0), ['phantom', 'lost update']],
-  ['set', setFamily(false), PLANTS],
-  ['list', listFamily(5), PLANTS],
+  ['set', setFamily(false), MUTATIONS],
+  ['list', listFamily(5), MUTATIONS],
   ['multi-register', multiRegisterFamily(), ['phantom']],
   ['text', textFamily(), ['phantom']],
 ];
 
 describe.each(IN_CALLS)('%s', (kind, family, possible) => {
   test('injects real violations that the original algorithm detects', () => {
-    const planted = none();
+    const injected = none();
     for (let i = 0; i < 600; i++) {
       const shape = { operationsMax: 11, sound: true };
       const events = randomEvents(random(`power/${i}`), family, shape);
       const { calls } = callsByKey(events)[0] ?? { calls: [] };
       const { initial } = family;
       const model = builtInModel(kind, calls, initial);
-      const judged = judgeKey({ calls, kind, initial, model, algorithm: 'auto', limits: {} });
-      expect(judged.answer.type).toBe('valid');
-      for (const plant of PLANTS) {
-        const changed = plantInCalls(calls, kind, plant);
+      const keyResult = checkKey({ calls, kind, initial, model, algorithm: 'auto', limits: {} });
+      expect(keyResult.answer.type).toBe('valid');
+      for (const mutation of MUTATIONS) {
+        const changed = mutateCalls(calls, kind, mutation);
         if (changed === undefined) continue;
-        count(planted, plant);
+        count(injected, mutation);
         const plain = builtInModel(kind, [], initial);
-        expect(bruteForce(changed, plain), `${plant} in ${i}`).toBe(false);
+        expect(bruteForce(changed, plain), `${mutation} in ${i}`).toBe(false);
       }
-      const { planted: tried, found } = measurePower([judged]);
+      const { planted: tried, found } = runSelfCheck([keyResult]);
       expect(found).toBe(tried);
     }
-    for (const plant of PLANTS)
-      if (possible.includes(plant)) expect(planted.get(plant), plant).toBeGreaterThan(20);
-      else expect(planted.get(plant), plant).toBe(0);
+    for (const mutation of MUTATIONS)
+      if (possible.includes(mutation)) expect(injected.get(mutation), mutation).toBeGreaterThan(20);
+      else expect(injected.get(mutation), mutation).toBe(0);
   });
 });
 
 test('injects nothing if no key was checked', () => {
-  expect(measurePower([])).toEqual({ planted: 0, found: 0 });
-  expect(measurePower([{ by: 'wgl', answer: { type: 'valid', order: [] } }]).planted).toBe(0);
+  expect(runSelfCheck([])).toEqual({ planted: 0, found: 0 });
+  expect(runSelfCheck([{ by: 'wgl', answer: { type: 'valid', order: [] } }]).planted).toBe(0);
 });
 
 test('fails the self-check for a checker that detects nothing', () => {
@@ -144,7 +144,7 @@ test('fails the self-check for a checker that detects nothing', () => {
     kind: 'register' as const,
     judge: () => ({ type: 'valid' as const, order: [] }),
   };
-  const power = measurePower([
+  const power = runSelfCheck([
     { by: 'wgl', answer: { type: 'valid', order: [] }, searched: blind },
   ]);
   expect(power).toMatchObject({ planted: 1, found: 0 });

@@ -3,17 +3,17 @@
  * order makes definite into copies of the checked data (`mutate-columns.ts`, `mutate-positions.ts`, `mutate-calls.ts`)
  * and runs the same algorithm on them. If the algorithm misses one, its `valid` verdict cannot be trusted.
  */
-import { type Call, asUnknown } from '../calls.ts';
-import { type Columns, firstOf } from '../columns.ts';
-import { judgeChain } from './chain.ts';
-import { judgeFrontier } from './frontier/judge.ts';
+import { type Call, asIndeterminate } from '../calls.ts';
+import { type Columns, prefixColumns } from '../columns.ts';
+import { checkChain } from './chain.ts';
+import { checkFrontier } from './frontier/judge.ts';
 import { registerTask } from './frontier/register-task.ts';
-import type { KeyAnswer } from './judge-key.ts';
-import { PLANTS, type Plant, stepsToRefute } from './plant.ts';
-import { plantInCalls } from './plants-in-calls.ts';
-import { plantInColumns } from './plants-in-columns.ts';
-import { plantInPlaces } from './plants-in-places.ts';
-import { judgeZones } from './zones.ts';
+import type { KeyResult } from './judge-key.ts';
+import { MUTATIONS, type Mutation, stepsToRefute } from './plant.ts';
+import { mutateCalls } from './plants-in-calls.ts';
+import { mutateColumns } from './plants-in-columns.ts';
+import { mutatePositions } from './plants-in-places.ts';
+import { checkZones } from './zones.ts';
 
 /** The number of violations that the self-check injected, and the number that the checker detected. */
 export interface Power {
@@ -27,14 +27,16 @@ const ROWS_MAX = 500_000;
  * Only this many operations of a longer key are used, because a non-linearizable prefix makes the whole history
  * non-linearizable.
  */
-const BEGINNING = 50_000;
+const MAX_PREFIX = 50_000;
 
 /** Injects each kind of violation once per key, largest keys first, until `ROWS_MAX` is reached. */
-export function measurePower(keys: readonly KeyAnswer[]): Power {
-  return plantInOrder(plantingOrder(keys.map(sizeOf)), (key) => plantInto(keys[key] as KeyAnswer));
+export function runSelfCheck(keys: readonly KeyResult[]): Power {
+  return mutateInOrder(planMutations(keys.map(sizeOf)), (key) =>
+    selfCheckKey(keys[key] as KeyResult),
+  );
 }
 
-function sizeOf(key: KeyAnswer): number {
+function sizeOf(key: KeyResult): number {
   return (key.columns ?? key.places)?.n ?? key.searched?.calls.length ?? 0;
 }
 
@@ -42,16 +44,16 @@ function sizeOf(key: KeyAnswer): number {
  * The order in which keys are mutated. Keys in `required` are always mutated, and the others only until one violation
  * has been injected.
  */
-export interface Planting {
+export interface MutationPlan {
   readonly order: readonly number[];
-  readonly sure: ReadonlySet<number>;
+  readonly required: ReadonlySet<number>;
 }
 
 /**
  * Orders the keys from largest to smallest. `sizes` holds their operation counts, and `share` is the fraction of all
  * keys that they represent.
  */
-export function plantingOrder(sizes: readonly number[], share = 1): Planting {
+export function planMutations(sizes: readonly number[], share = 1): MutationPlan {
   const size = (key: number): number => sizes[key] as number;
   const order = [...sizes.keys()].sort((x, y) => size(y) - size(x));
   const sure = new Set<number>();
@@ -59,17 +61,20 @@ export function plantingOrder(sizes: readonly number[], share = 1): Planting {
   for (const key of order) {
     if (rows < 0) break;
     sure.add(key);
-    rows -= PLANTS.length * Math.min(BEGINNING, size(key));
+    rows -= MUTATIONS.length * Math.min(MAX_PREFIX, size(key));
   }
-  return { order, sure };
+  return { order, required: sure };
 }
 
 /** Applies `mutate` to the keys in order and sums the results. */
-export function plantInOrder({ order, sure }: Planting, plant: (key: number) => Power): Power {
+export function mutateInOrder(
+  { order, required: sure }: MutationPlan,
+  mutate: (key: number) => Power,
+): Power {
   let [planted, found] = [0, 0];
   for (const key of order) {
     if (planted > 0 && !sure.has(key)) break;
-    const tried = plant(key);
+    const tried = mutate(key);
     planted += tried.planted;
     found += tried.found;
   }
@@ -77,73 +82,75 @@ export function plantInOrder({ order, sure }: Planting, plant: (key: number) => 
 }
 
 /** Injects each kind of violation once into a key, where the key has a suitable location. */
-export function plantInto(key: KeyAnswer): Power {
-  const caught = PLANTS.map((plant) => tryPlant(key, plant)).filter((found) => found !== undefined);
+export function selfCheckKey(key: KeyResult): Power {
+  const caught = MUTATIONS.map((mutate) => tryMutation(key, mutate)).filter(
+    (found) => found !== undefined,
+  );
   return { planted: caught.length, found: caught.filter(Boolean).length };
 }
 
 /**
  * Returns whether the injected violation was detected, or undefined if it could not be injected or a limit was reached.
  */
-function tryPlant(key: KeyAnswer, plant: Plant): boolean | undefined {
+function tryMutation(key: KeyResult, mutate: Mutation): boolean | undefined {
   if (key.columns !== undefined)
-    return tryInColumns(key.columns, plant, key.by === 'zones' ? refutedByZones : refuted);
+    return tryInColumns(key.columns, mutate, key.by === 'zones' ? refutedByZones : refuted);
   if (key.places !== undefined) {
-    const changed = plantInPlaces(key.places, plant);
-    return changed && judgeChain(changed).type === 'invalid';
+    const changed = mutatePositions(key.places, mutate);
+    return changed && checkChain(changed).type === 'invalid';
   }
   if (key.searched === undefined) return undefined;
   const { calls } = key.searched;
   let caught =
-    calls.length > BEGINNING
-      ? tryInCalls(key.searched, beginning(calls, BEGINNING), plant)
+    calls.length > MAX_PREFIX
+      ? tryInCalls(key.searched, prefixCalls(calls, MAX_PREFIX), mutate)
       : undefined;
-  caught ??= tryInCalls(key.searched, calls, plant);
+  caught ??= tryInCalls(key.searched, calls, mutate);
   // Too many indeterminate operations may precede the violation. A short prefix has fewer of them.
-  for (const length of BEGINNINGS)
+  for (const length of SHORT_PREFIXES)
     if (caught === undefined && calls.length > length)
-      caught = tryInCalls(key.searched, beginning(calls, length), plant);
+      caught = tryInCalls(key.searched, prefixCalls(calls, length), mutate);
   return caught;
 }
 
 /** Mutates a prefix of long columns, and falls back to the whole if the prefix has no suitable location. */
 function tryInColumns(
   columns: Columns,
-  plant: Plant,
+  mutate: Mutation,
   found: (changed: Columns) => boolean | undefined,
 ): boolean | undefined {
   const tryIn = (c: Columns): boolean | undefined => {
-    const changed = plantInColumns(c, plant);
+    const changed = mutateColumns(c, mutate);
     return changed && found(changed);
   };
-  const short = columns.n > BEGINNING ? tryIn(firstOf(columns, BEGINNING)) : undefined;
+  const short = columns.n > MAX_PREFIX ? tryIn(prefixColumns(columns, MAX_PREFIX)) : undefined;
   return short ?? tryIn(columns);
 }
 
-const BEGINNINGS = [200, 40, 10];
+const SHORT_PREFIXES = [200, 40, 10];
 
 /** Returns a prefix of the calls. Operations that are still open at its end become indeterminate. */
-function beginning(calls: readonly Call[], length: number): Call[] {
+function prefixCalls(calls: readonly Call[], length: number): Call[] {
   const end = (calls[length] as Call).call;
-  return calls.slice(0, length).map((call) => (call.ret > end ? asUnknown(call) : call));
+  return calls.slice(0, length).map((call) => (call.ret > end ? asIndeterminate(call) : call));
 }
 
 function tryInCalls(
-  { kind, judge }: NonNullable<KeyAnswer['searched']>,
+  { kind, judge }: NonNullable<KeyResult['searched']>,
   calls: readonly Call[],
-  plant: Plant,
+  mutate: Mutation,
 ): boolean | undefined {
-  const changed = plantInCalls(calls, kind, plant);
+  const changed = mutateCalls(calls, kind, mutate);
   const answer = changed && judge(changed, { steps: stepsToRefute(calls.length) });
   return answer?.type === 'invalid' ? true : answer?.type === 'valid' ? false : undefined;
 }
 
 function refutedByZones(columns: Columns): boolean {
-  return judgeZones(columns).type === 'invalid';
+  return checkZones(columns).type === 'invalid';
 }
 
 function refuted(columns: Columns): boolean | undefined {
-  const { answer } = judgeFrontier(registerTask(columns), {
+  const { answer } = checkFrontier(registerTask(columns), {
     limits: { steps: stepsToRefute(columns.n) },
     onlyInvalid: true,
   });

@@ -11,11 +11,11 @@
  * does every other.
  */
 import { firstWhere } from '../../base/first-where.ts';
-import { type Call, type Id, NEVER, idOf, isPut, isTake, isUnknown } from '../calls.ts';
+import { type Call, type Id, NEVER, valueId, isPut, isTake, isIndeterminate } from '../calls.ts';
 import type { Conflict } from './conflict.ts';
 
 /** An element, or an empty dequeue treated as an element that is inserted and removed at the same instant. */
-export interface Item {
+export interface QueueItem {
   /** The rows of the enqueue and the dequeue. `take` is -1 if the element was never dequeued. */
   readonly put: number;
   take: number;
@@ -29,10 +29,10 @@ export interface Item {
   takeRet: number;
 }
 
-export interface Items {
+export interface QueueItems {
   /** The elements that were definitely enqueued or dequeued. */
-  readonly elements: readonly Item[];
-  readonly empties: readonly Item[];
+  readonly elements: readonly QueueItem[];
+  readonly empties: readonly QueueItem[];
   /** The indeterminate dequeues, in invocation order. */
   readonly lost: readonly { readonly row: number; readonly call: number }[];
 }
@@ -40,20 +40,20 @@ export interface Items {
 /** Returns the items, a conflict that holds for any element order, or the reason why the queue rules do not apply. */
 export function queueItems(
   calls: readonly Call[],
-): Items | { readonly conflict: Conflict } | { readonly unfit: string } {
-  const reader = new Reader(calls);
+): QueueItems | { readonly conflict: Conflict } | { readonly unfit: string } {
+  const reader = new QueueAnalysis(calls);
   const unfit = reader.collect();
   if (unfit !== undefined) return { unfit };
   const conflict = reader.takeOut() ?? reader.findEmpty();
   return conflict === undefined ? reader.items() : { conflict };
 }
 
-class Reader {
+class QueueAnalysis {
   readonly #calls: readonly Call[];
-  readonly #elements = new Map<Id, Item>();
-  readonly #looks: number[] = [];
-  readonly #lost: { row: number; call: number }[] = [];
-  readonly #empties: Item[] = [];
+  readonly #elements = new Map<Id, QueueItem>();
+  readonly #emptyDequeues: number[] = [];
+  readonly #indeterminate: { row: number; call: number }[] = [];
+  readonly #empties: QueueItem[] = [];
 
   constructor(calls: readonly Call[]) {
     this.#calls = calls;
@@ -64,7 +64,7 @@ class Reader {
       const { invoke, end } = call;
       if (end?.type === 'fail') continue;
       if (isPut(call)) {
-        const name = idOf(invoke.value);
+        const name = valueId(invoke.value);
         if (this.#elements.has(name)) return 'an element is inserted twice';
         this.#elements.set(name, {
           put: row,
@@ -74,8 +74,8 @@ class Reader {
           takeCall: Infinity,
           takeRet: Infinity,
         });
-      } else if (isUnknown(call)) this.#lost.push({ row, call: call.call });
-      else if (end?.value === null) this.#looks.push(row);
+      } else if (isIndeterminate(call)) this.#indeterminate.push({ row, call: call.call });
+      else if (end?.value === null) this.#emptyDequeues.push(row);
     }
     return undefined;
   }
@@ -85,11 +85,11 @@ class Reader {
     for (const [row, each] of this.#calls.entries()) {
       const { end, call, ret } = each;
       if (!isTake(each) || end?.type !== 'ok' || end.value === null) continue;
-      const item = this.#elements.get(idOf(end.value));
+      const item = this.#elements.get(valueId(end.value));
       if (item === undefined) return { kind: 'phantom', op: row };
       if (item.take !== -1) return { kind: 'taken-twice', first: item.take, second: row };
       if (ret < item.putCall) return { kind: 'inverted', before: item.put, after: row, links: [] };
-      takenBy(item, row, call, ret);
+      recordTake(item, row, call, ret);
     }
     return undefined;
   }
@@ -99,9 +99,9 @@ class Reader {
    * the indeterminate dequeues.
    */
   findEmpty(): Conflict | undefined {
-    if (this.#looks.length === 0) return undefined;
+    if (this.#emptyDequeues.length === 0) return undefined;
     const next = this.#emptyMoments();
-    for (const row of this.#looks) {
+    for (const row of this.#emptyDequeues) {
       const { call, ret } = this.#calls[row] as Call;
       const at = next[call] as number;
       if (at >= ret) return { kind: 'not-empty', op: row, held: this.#held(call, ret) };
@@ -118,12 +118,12 @@ class Reader {
     return undefined;
   }
 
-  items(): Items {
+  items(): QueueItems {
     const all = [...this.#elements.values()];
     return {
       elements: all.filter(({ take, putRet }) => take !== -1 || putRet !== NEVER),
       empties: this.#empties,
-      lost: this.#lost,
+      lost: this.#indeterminate,
     };
   }
 
@@ -148,7 +148,7 @@ class Reader {
         add(inside, takeCall, -1);
       }
     }
-    for (const { call } of this.#lost) add(left, call, -1);
+    for (const { call } of this.#indeterminate) add(left, call, -1);
     for (let rank = 1; rank < ranks; rank++) {
       add(inside, rank, inside[rank - 1] as number);
       add(left, rank, left[rank - 1] as number);
@@ -167,12 +167,12 @@ class Reader {
       .filter(({ putRet, takeCall }) => putRet < takeCall && putRet < to && takeCall > from)
       .toSorted((x, y) => x.putRet - y.putRet);
     for (let [at, i] = [from, 0]; at < to;) {
-      let best: Item | undefined;
-      for (; i < inside.length && (inside[i] as Item).putRet <= at; i++)
-        if ((inside[i] as Item).takeCall > (best?.takeCall ?? at)) best = inside[i];
+      let best: QueueItem | undefined;
+      for (; i < inside.length && (inside[i] as QueueItem).putRet <= at; i++)
+        if ((inside[i] as QueueItem).takeCall > (best?.takeCall ?? at)) best = inside[i];
       // If indeterminate dequeues may have removed some elements, only the full set proves that the queue was
       // non-empty.
-      if (best === undefined || (best.take === -1 && this.#lost.length > 0))
+      if (best === undefined || (best.take === -1 && this.#indeterminate.length > 0))
         return inside.flatMap(rowsOfItem);
       held.push(...rowsOfItem(best));
       at = best.takeCall;
@@ -182,14 +182,14 @@ class Reader {
 }
 
 /** Records the dequeue of an element. The enqueue must have come first, which tightens the bounds of both. */
-function takenBy(item: Item, row: number, call: number, ret: number): void {
+function recordTake(item: QueueItem, row: number, call: number, ret: number): void {
   item.take = row;
   item.takeCall = Math.max(call, item.putCall);
   item.takeRet = ret;
   item.putRet = Math.min(item.putRet, ret);
 }
 
-function rowsOfItem({ put, take }: Item): number[] {
+function rowsOfItem({ put, take }: QueueItem): number[] {
   return take === -1 || take === put ? [put] : [put, take];
 }
 
@@ -197,10 +197,10 @@ function rowsOfItem({ put, take }: Item): number[] {
  * Assigns elements that must have been removed to indeterminate dequeues. `deadline` gives the time by which an element
  * must be gone, or `Infinity`. Returns the first element for which no dequeue remains.
  */
-export function handToLost(
-  { elements, lost }: Items,
-  deadline: (item: Item) => number,
-): Item | undefined {
+export function assignToIndeterminate(
+  { elements, lost }: QueueItems,
+  deadline: (item: QueueItem) => number,
+): QueueItem | undefined {
   const urgent = elements
     .filter(({ take }) => take === -1)
     .map((item) => ({ item, by: deadline(item) }))
@@ -209,7 +209,7 @@ export function handToLost(
   for (const [i, { item, by }] of urgent.entries()) {
     const taker = lost[i];
     if (taker === undefined || taker.call > by) return item;
-    takenBy(item, taker.row, taker.call, NEVER);
+    recordTake(item, taker.row, taker.call, NEVER);
   }
   return undefined;
 }
@@ -217,7 +217,7 @@ export function handToLost(
 /**
  * Returns a function that gives the first time after an element's enqueue at which the queue was observed to be empty.
  */
-export function emptyAfter(empties: readonly Item[]): (item: Item) => number {
+export function emptyAfter(empties: readonly QueueItem[]): (item: QueueItem) => number {
   const moments = empties.map(({ putCall }) => putCall).toSorted((x, y) => x - y);
   return ({ putRet }) =>
     moments[firstWhere(moments.length, (i) => (moments[i] as number) > putRet)] ?? Infinity;

@@ -7,32 +7,32 @@
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
 import { isEmptyList } from '../models/append-list.ts';
-import { type Answer, notApplicable } from './conflict.ts';
-import { judgeFifo } from './fifo.ts';
-import { type Items, emptyAfter, handToLost, queueItems } from './queue-items.ts';
+import { type SearchResult, notApplicable } from './conflict.ts';
+import { checkFifo } from './fifo.ts';
+import { type QueueItems, emptyAfter, assignToIndeterminate, queueItems } from './queue-items.ts';
 
 /**
  * Checks an initially empty queue or stack and builds a linearization. `bag` is an unordered queue. For stacks, this
  * only finds conflicts that hold for any element order, and otherwise defers to the search.
  */
-export function judgeQueue(
+export function checkQueue(
   calls: readonly Call[],
   initial: Value,
   kind: 'queue' | 'bag' | 'stack',
-): Answer {
+): SearchResult {
   const object = kind === 'stack' ? 'a stack' : 'a queue';
   if (!isEmptyList(initial)) return notApplicable(`${object} that is not initially empty`);
   const items = queueItems(calls);
   if ('unfit' in items) return notApplicable(items.unfit);
   if ('conflict' in items) return { type: 'invalid', conflict: items.conflict };
   if (kind === 'stack') return notApplicable('LIFO order requires a search');
-  return kind === 'queue' ? judgeFifo(items) : judgeBag(items);
+  return kind === 'queue' ? checkFifo(items) : checkBag(items);
 }
 
 /** Linearizes each enqueue as late as possible and each dequeue as early as possible. */
-function judgeBag(items: Items): Answer {
+function checkBag(items: QueueItems): SearchResult {
   const { elements, empties } = items;
-  const stuck = handToLost(items, emptyAfter(empties));
+  const stuck = assignToIndeterminate(items, emptyAfter(empties));
   if (stuck !== undefined) return notApplicable('the queue rule found no order for the elements');
   const points = elements.flatMap((item) => {
     const { put, putRet, take, takeCall } = item;

@@ -1,7 +1,7 @@
 /** Tests the verdict, the algorithm and the explanation for queues, sets, mutexes and strings. */
 import { expect, test } from 'vitest';
 import { checkHistory } from '../check.ts';
-import { historyOf } from '../history.case.ts';
+import { parseTestHistory } from '../history.case.ts';
 import type { Invalid } from '../verdict.ts';
 
 const QUEUE = `
@@ -28,7 +28,9 @@ test.each([
     'frontier 1 key, widest 1',
   ],
 ])('%s: %j is checked by %s', (model, text, checker) => {
-  const verdict = checkHistory(historyOf(text.trim(), { model }), { checkers: ['linearizable'] });
+  const verdict = checkHistory(parseTestHistory(text.trim(), { model }), {
+    checkers: ['linearizable'],
+  });
   expect(verdict.checker).toBe(checker);
   expect(verdict.valid === false).toBe(false);
 });
@@ -75,7 +77,9 @@ test.each([
     'but there is no order in which',
   ],
 ])('%s: %j is invalid: %s', (model, text, why) => {
-  const verdict = checkHistory(historyOf(text.trim(), { model }), { checkers: ['linearizable'] });
+  const verdict = checkHistory(parseTestHistory(text.trim(), { model }), {
+    checkers: ['linearizable'],
+  });
   expect(verdict.valid).toBe(false);
   expect((verdict as Invalid).anomalies[0]?.why).toContain(why);
 });
@@ -85,7 +89,7 @@ test.each([
   ['0 invoke cas [0,2]\n0 fail cas [0,2]', 'observed', false],
   ['0 invoke cas [1,2]\n0 fail cas [1,2]', 'observed', true],
 ] as const)('a failed cas %j, %s: %s', (text, failedCas, valid) => {
-  const verdict = checkHistory(historyOf(text, { initial: 0, model: 'cas-register' }), {
+  const verdict = checkHistory(parseTestHistory(text, { initial: 0, model: 'cas-register' }), {
     failedCas,
   });
   expect(verdict.valid).toBe(valid);
@@ -103,7 +107,7 @@ test('explains a long invalid history with few values by a window that fails fro
     );
   }
   lines.push('0 invoke read', '0 ok read 0');
-  const verdict = checkHistory(historyOf(lines.join('\n'), { initial: 0 }));
+  const verdict = checkHistory(parseTestHistory(lines.join('\n'), { initial: 0 }));
   expect(verdict.valid).toBe(false);
   const [anomaly] = (verdict as Invalid).anomalies;
   expect(anomaly?.operations.length).toBeLessThan(4);
@@ -111,14 +115,14 @@ test('explains a long invalid history with few values by a window that fails fro
 });
 
 test('gives the same verdict without a linearization, self-check or shrinking when verdictOnly is set', () => {
-  const good = historyOf('0 invoke write 1\n0 ok write 1\n0 invoke read\n0 ok read 1', {
+  const good = parseTestHistory('0 invoke write 1\n0 ok write 1\n0 invoke read\n0 ok read 1', {
     initial: 0,
   });
   const verdict = checkHistory(good, { verdictOnly: true });
   expect(verdict).toMatchObject({ valid: true, checker: 'zones 1 key' });
   expect(verdict).not.toHaveProperty('power');
   expect(verdict).not.toHaveProperty('linearization');
-  const bad = historyOf('0 invoke write 1\n0 ok write 1\n0 invoke read\n0 ok read 2', {
+  const bad = parseTestHistory('0 invoke write 1\n0 ok write 1\n0 invoke read\n0 ok read 2', {
     initial: 0,
   });
   expect(checkHistory(bad, { verdictOnly: true })).toMatchObject({

@@ -1,13 +1,13 @@
 /** Tests the explanation of each kind of conflict, starting from a history that contains it. */
 import { describe, expect, test } from 'vitest';
 import { checkHistory } from '../check.ts';
-import { historyOf } from '../history.case.ts';
-import { naming, show, subject, told } from './sentences.ts';
-import { culpritOf, rowsOf } from './conflict.ts';
+import { parseTestHistory } from '../history.case.ts';
+import { describeOperation, formatValue, describeCall, describeOutcome } from './sentences.ts';
+import { findCulprit, conflictRows } from './conflict.ts';
 
 /** Returns the conflict kind and the explanation of the first anomaly. */
 function reason(text: string, initial: number | null = null): [unknown, string] {
-  const verdict = checkHistory(historyOf(text, { initial }), { verify: true });
+  const verdict = checkHistory(parseTestHistory(text, { initial }), { verify: true });
   if (verdict.valid !== false) throw new Error(String(verdict.valid));
   const [anomaly] = verdict.anomalies;
   expect(anomaly?.detail?.['confirmed']).toBe(true);
@@ -236,13 +236,13 @@ test('formats operations and values concisely', () => {
     call: 0,
     ret: 0,
   });
-  expect(naming(call('delete', null))).toBe('delete');
-  expect(naming(call('cas', 3))).toBe('cas 3');
-  expect(subject(call('write', 1, 'n2'))).toBe('write 1 by process 1 on n2');
-  expect(told(call('write', 1))).toBe('took effect');
-  expect(show('x'.repeat(40))).toBe(`"${'x'.repeat(19)}…"`);
-  expect(show({ b64: 'AA==' })).toBe('{"b64":"AA=="}');
-  expect(show(Array.from({ length: 20 }, (_, i) => i))).toBe(
+  expect(describeOperation(call('delete', null))).toBe('delete');
+  expect(describeOperation(call('cas', 3))).toBe('cas 3');
+  expect(describeCall(call('write', 1, 'n2'))).toBe('write 1 by process 1 on n2');
+  expect(describeOutcome(call('write', 1))).toBe('took effect');
+  expect(formatValue('x'.repeat(40))).toBe(`"${'x'.repeat(19)}…"`);
+  expect(formatValue({ b64: 'AA==' })).toBe('{"b64":"AA=="}');
+  expect(formatValue(Array.from({ length: 20 }, (_, i) => i))).toBe(
     '[… 9 10 11 12 13 14 15 16 17 18 19] (20 elements)',
   );
 });
@@ -255,9 +255,9 @@ test('lists the rows of a conflict and identifies the culprit', () => {
     second: { early: undefined, late: 3 },
     links: [4],
   } as const;
-  expect(rowsOf(conflict)).toEqual([4, 1, 2, 3]);
-  expect(culpritOf([], conflict)).toBe(3);
-  expect(culpritOf([], { ...conflict, second: { early: 3, late: 3 } })).toBe(2);
-  expect(rowsOf({ kind: 'cycle', ops: [5, 6] })).toEqual([5, 6]);
-  expect(rowsOf({ kind: 'wrong-answer', op: 1, read: 2 })).toEqual([2, 1]);
+  expect(conflictRows(conflict)).toEqual([4, 1, 2, 3]);
+  expect(findCulprit([], conflict)).toBe(3);
+  expect(findCulprit([], { ...conflict, second: { early: 3, late: 3 } })).toBe(2);
+  expect(conflictRows({ kind: 'cycle', ops: [5, 6] })).toEqual([5, 6]);
+  expect(conflictRows({ kind: 'wrong-answer', op: 1, read: 2 })).toEqual([2, 1]);
 });

@@ -3,21 +3,21 @@
  * everything after the conflict, then drops parts of the object (`parts.ts`), and then weakens operations one by one.
  * Each step preserves linearizability, so a violation that remains is real.
  */
-import { type Call, asUnknown, isPut, isUnknown, opOf, outcomeOf } from '../calls.ts';
+import { type Call, asIndeterminate, isPut, isIndeterminate, toOp, toOutcome } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import type { ObjectKind } from '../models/models.ts';
-import type { Answer } from './conflict.ts';
-import { partsNamed, seenThrough } from './parts.ts';
-import { type Small, shrink } from './shrink.ts';
-import { type Level, type Weakening, inRowsOf } from './weaken.ts';
+import type { SearchResult } from './conflict.ts';
+import { partsTouched, projectCall } from './parts.ts';
+import { type ShrunkHistory, shrink } from './shrink.ts';
+import { type WeakeningLevel, type Weakening, translateRows } from './weaken.ts';
 
-export interface ByModel {
+export interface ModelShrinkOptions {
   readonly kind: ObjectKind | undefined;
   readonly model: Model<unknown>;
   /** The parts that the object contained initially. They are always kept. */
   readonly always: readonly string[];
   /** Checks a candidate history. An invalid result must be sound. */
-  judge(calls: readonly Call[]): Answer;
+  judge(calls: readonly Call[]): SearchResult;
   /** The maximum number of candidate histories to check. */
   readonly trials: number;
 }
@@ -29,50 +29,52 @@ export interface ByModel {
 export function shrinkByModel(
   calls: readonly Call[],
   culprits: readonly number[],
-  by: ByModel,
-): Small | undefined {
-  const shrinker = new Shrinker(calls, by);
+  options: ModelShrinkOptions,
+): ShrunkHistory | undefined {
+  const shrinker = new Shrinker(calls, options);
   // Project onto parts first, because an operation that is still open when the culprits return reveals its parts only
   // through its later result.
   shrinker.keepParts(culprits);
-  shrinker.forgetFuture(culprits);
-  shrinker.forgetParts();
+  shrinker.dropSuffix(culprits);
+  shrinker.dropParts();
   return shrinker.weaken(culprits);
 }
 
 class Shrinker {
-  readonly #by: ByModel;
+  readonly #options: ModelShrinkOptions;
   #rows: readonly number[];
   #calls: readonly Call[];
   #trials: number;
 
-  constructor(calls: readonly Call[], by: ByModel) {
-    this.#by = by;
+  constructor(calls: readonly Call[], options: ModelShrinkOptions) {
+    this.#options = options;
     this.#calls = calls;
     this.#rows = calls.map((_, row) => row);
-    this.#trials = by.trials;
+    this.#trials = options.trials;
   }
 
   /**
    * Drops the operations invoked after the last culprit returned. Operations open at that point become indeterminate.
    */
-  forgetFuture(culprits: readonly number[]): void {
+  dropSuffix(culprits: readonly number[]): void {
     const ended = this.#calls.filter((_, i) => culprits.includes(this.#rows[i] as number));
     const end = Math.max(...ended.map(({ ret }) => ret));
-    this.#accept((call) => (call.call > end ? undefined : call.ret > end ? asUnknown(call) : call));
+    this.#accept((call) =>
+      call.call > end ? undefined : call.ret > end ? asIndeterminate(call) : call,
+    );
   }
 
   /** Keeps only the parts that the culprits touch, if the violation survives. */
   keepParts(culprits: readonly number[]): void {
     const parts = this.#named();
     const wanted = this.#calls.filter((_, i) => culprits.includes(this.#rows[i] as number));
-    const few = new Set([...this.#named(wanted), ...this.#by.always]);
+    const few = new Set([...this.#named(wanted), ...this.#options.always]);
     if (few.size < parts.size) this.#keep(few);
   }
 
   /** Drops the parts in chunks of halving size. */
-  forgetParts(): void {
-    const { always } = this.#by;
+  dropParts(): void {
+    const { always } = this.#options;
     let parts = [...this.#named()];
     for (let size = parts.length >> 1; size >= 1; size = size === 1 ? 0 : size >> 1)
       for (let at = 0; at < parts.length && this.#trials > 0;) {
@@ -84,19 +86,19 @@ class Shrinker {
   }
 
   #named(calls: readonly Call[] = this.#calls): Set<string> {
-    return new Set(calls.flatMap((call) => partsNamed(this.#by.kind, call) ?? []));
+    return new Set(calls.flatMap((call) => partsTouched(this.#options.kind, call) ?? []));
   }
 
   #keep(parts: ReadonlySet<string>): boolean {
-    return this.#accept((call) => seenThrough(this.#by.kind, call, parts));
+    return this.#accept((call) => projectCall(this.#options.kind, call, parts));
   }
 
-  weaken(culprits: readonly number[]): Small | undefined {
+  weaken(culprits: readonly number[]): ShrunkHistory | undefined {
     const first = this.#rows.flatMap((row, i) => (culprits.includes(row) ? [i] : []));
-    const judge = (calls: readonly Call[]): Answer => this.#by.judge(calls);
+    const judge = (calls: readonly Call[]): SearchResult => this.#options.judge(calls);
     const trials = Math.max(2, this.#trials);
-    const small = shrink(this.#calls, first, judge, trials, weakeningOf(this.#by));
-    return small && inRowsOf(this.#rows, small);
+    const small = shrink(this.#calls, first, judge, trials, weakeningRules(this.#options));
+    return small && translateRows(this.#rows, small);
   }
 
   /** Changes or drops each call, and keeps the result if it is still not linearizable. */
@@ -110,7 +112,7 @@ class Shrinker {
       rows.push(this.#rows[i] as number);
       calls.push(changed);
     }
-    if (this.#by.judge(calls).type !== 'invalid') return false;
+    if (this.#options.judge(calls).type !== 'invalid') return false;
     this.#rows = rows;
     this.#calls = calls;
     return true;
@@ -121,14 +123,15 @@ class Shrinker {
  * Returns the weakening rules for a model. Operations without an effect may be dropped, and the others may be made
  * optional.
  */
-export function weakeningOf({
+export function weakeningRules({
   kind,
   model,
   always = [],
-}: Pick<ByModel, 'kind' | 'model'> & Partial<Pick<ByModel, 'always'>>): Weakening {
-  const weakest = (call: Call): Level => {
+}: Pick<ModelShrinkOptions, 'kind' | 'model'> &
+  Partial<Pick<ModelShrinkOptions, 'always'>>): Weakening {
+  const weakest = (call: Call): WeakeningLevel => {
     if (call.end?.type === 'fail' && call.end.observed === undefined) return 'out';
-    const { pure = false } = model.traits?.(opOf(call), outcomeOf(call)) ?? {};
+    const { pure = false } = model.traits?.(toOp(call), toOutcome(call)) ?? {};
     if (pure || call.invoke.f === 'read') return 'out';
     return 'optional';
   };
@@ -140,19 +143,19 @@ export function weakeningOf({
  * Prunes an initially empty queue by dropping optional enqueues that no known dequeue returns. If every other element
  * is returned by a known dequeue, it also drops the optional dequeues.
  */
-function pruneQueue(calls: readonly Call[], levels: Level[]): void {
+function pruneQueue(calls: readonly Call[], levels: WeakeningLevel[]): void {
   const rows = calls.flatMap((_, row) => (levels[row] === 'out' ? [] : [row]));
   const name = (row: number): string => {
     const call = calls[row] as Call;
     return JSON.stringify(isPut(call) ? call.invoke.value : call.end?.value);
   };
   const puts = rows.filter((row) => isPut(calls[row] as Call));
-  const isSure = (row: number): boolean =>
-    levels[row] === 'strong' && !isUnknown(calls[row] as Call);
+  const isDefinite = (row: number): boolean =>
+    levels[row] === 'strong' && !isIndeterminate(calls[row] as Call);
   const takes = rows.filter((row) => !isPut(calls[row] as Call));
-  const taken = new Set(takes.filter(isSure).map(name));
+  const taken = new Set(takes.filter(isDefinite).map(name));
   if (new Set(puts.map(name)).size < puts.length) return;
-  for (const row of puts) if (!taken.has(name(row)) && !isSure(row)) levels[row] = 'out';
+  for (const row of puts) if (!taken.has(name(row)) && !isDefinite(row)) levels[row] = 'out';
   if (puts.some((row) => levels[row] !== 'out' && !taken.has(name(row)))) return;
-  for (const row of takes) if (!isSure(row)) levels[row] = 'out';
+  for (const row of takes) if (!isDefinite(row)) levels[row] = 'out';
 }

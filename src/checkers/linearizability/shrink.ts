@@ -3,19 +3,19 @@
  * (`weaken.ts`).
  */
 import type { Call } from '../calls.ts';
-import type { Answer, Conflict } from './conflict.ts';
+import type { SearchResult, Conflict } from './conflict.ts';
 import {
-  type Level,
+  type WeakeningLevel,
   REGISTER_WEAKENING,
   type Weakened,
   type Weakening,
-  inRowsOf,
-  replaced,
-  weakened,
+  translateRows,
+  replacedValues,
+  applyLevels,
 } from './weaken.ts';
 
 /** The operations that remain after shrinking, in the weakened form in which they are checked. */
-export interface Small extends Weakened {
+export interface ShrunkHistory extends Weakened {
   /** The conflict, in terms of rows of `calls`. */
   readonly conflict: Conflict;
 }
@@ -27,11 +27,11 @@ export interface Small extends Weakened {
 export function shrink(
   calls: readonly Call[],
   first: readonly number[],
-  judge: (calls: readonly Call[]) => Answer,
+  check: (calls: readonly Call[]) => SearchResult,
   trials: number,
   weakening: Weakening = REGISTER_WEAKENING,
-): Small | undefined {
-  const shrinker = new Shrinker(calls, judge, trials, weakening);
+): ShrunkHistory | undefined {
+  const shrinker = new Shrinker(calls, check, trials, weakening);
   if (!shrinker.begin(first)) return undefined;
   shrinker.weakenWriters();
   shrinker.blindReplacements();
@@ -39,23 +39,23 @@ export function shrink(
 }
 
 class Shrinker {
-  readonly #judge: (calls: readonly Call[]) => Answer;
+  readonly #check: (calls: readonly Call[]) => SearchResult;
   readonly #weakening: Weakening;
   /** The operations that are still kept, with their rows and weakening levels. */
   #calls: readonly Call[];
   #rows: readonly number[];
-  #levels: Level[] = [];
+  #levels: WeakeningLevel[] = [];
   #trials: number;
 
   constructor(
     calls: readonly Call[],
-    judge: (calls: readonly Call[]) => Answer,
+    check: (calls: readonly Call[]) => SearchResult,
     trials: number,
     weakening: Weakening,
   ) {
     this.#calls = calls;
     this.#rows = calls.map((_, row) => row);
-    this.#judge = judge;
+    this.#check = check;
     this.#trials = trials;
     this.#weakening = weakening;
   }
@@ -66,14 +66,14 @@ class Shrinker {
    */
   begin(first: readonly number[]): boolean {
     const few = this.#calls.map((call) => this.#weakening.weakest(call));
-    const blind = few.map((level, row): Level => {
-      const cut = level === 'optional' && replaced(this.#calls[row] as Call) !== undefined;
+    const blind = few.map((level, row): WeakeningLevel => {
+      const cut = level === 'optional' && replacedValues(this.#calls[row] as Call) !== undefined;
       return cut ? 'blind' : level;
     });
     for (const levels of [blind, few]) {
       for (const row of first) levels[row] = 'strong';
       if (!this.#accept(levels)) continue;
-      this.#leaveOut();
+      this.#compact();
       return true;
     }
     return this.#accept(this.#calls.map(() => 'strong'));
@@ -97,7 +97,10 @@ class Shrinker {
   /** Turns optional replacements into blind writes, which makes the chains that lead up to them unnecessary. */
   blindReplacements(): void {
     for (let row = this.#levels.length - 1; row >= 0 && this.#trials > 0; row--) {
-      if (this.#levels[row] !== 'optional' || replaced(this.#calls[row] as Call) === undefined)
+      if (
+        this.#levels[row] !== 'optional' ||
+        replacedValues(this.#calls[row] as Call) === undefined
+      )
         continue;
       const levels = [...this.#levels];
       levels[row] = 'blind';
@@ -106,25 +109,25 @@ class Shrinker {
   }
 
   /** Returns the remaining operations with their rows in the full history. */
-  result(): Small | undefined {
-    const small = weakened(this.#calls, this.#levels);
-    const answer = this.#judge(small.calls);
-    if (answer.type !== 'invalid') return undefined;
-    return inRowsOf(this.#rows, { ...small, conflict: answer.conflict });
+  result(): ShrunkHistory | undefined {
+    const small = applyLevels(this.#calls, this.#levels);
+    const result = this.#check(small.calls);
+    if (result.type !== 'invalid') return undefined;
+    return translateRows(this.#rows, { ...small, conflict: result.conflict });
   }
 
   /** Removes the dropped operations so that they no longer slow down the checks. */
-  #leaveOut(): void {
+  #compact(): void {
     const kept = this.#levels.flatMap((level, i) => (level === 'out' ? [] : [i]));
     this.#calls = kept.map((i) => this.#calls[i] as Call);
     this.#rows = kept.map((i) => this.#rows[i] as number);
-    this.#levels = kept.map((i) => this.#levels[i] as Level);
+    this.#levels = kept.map((i) => this.#levels[i] as WeakeningLevel);
   }
 
-  #accept(levels: Level[]): boolean {
+  #accept(levels: WeakeningLevel[]): boolean {
     this.#trials--;
     this.#weakening.prune(this.#calls, levels);
-    if (this.#judge(weakened(this.#calls, levels).calls).type !== 'invalid') return false;
+    if (this.#check(applyLevels(this.#calls, levels).calls).type !== 'invalid') return false;
     this.#levels = levels;
     return true;
   }

@@ -5,10 +5,10 @@
  * only if each part is, and the linearizations of the parts can be merged.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, isUnknown } from '../calls.ts';
+import { type Call, isIndeterminate } from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
-import { isRead, microsOf } from '../models/multi-register.ts';
-import { elementsOf } from '../models/set.ts';
+import { isRead, microOps } from '../models/multi-register.ts';
+import { setElements } from '../models/set.ts';
 
 /** An independent part of an object, with its operations and their rows in the full history. */
 export interface ObjectPart {
@@ -19,21 +19,21 @@ export interface ObjectPart {
 }
 
 /** Returns the parts of an object if they are simpler to check than the whole. */
-export function partsOfObject(
+export function splitObject(
   kind: ObjectKind,
   calls: readonly Call[],
   initial: Value,
 ): readonly ObjectPart[] | undefined {
   // The parts cannot represent a failure that reports the value it observed.
   if (calls.some(({ end }) => end?.observed !== undefined)) return undefined;
-  if (kind === 'set') return elements(calls, initial);
-  if (kind === 'multi-register' && initial === null) return registers(calls);
+  if (kind === 'set') return splitSet(calls, initial);
+  if (kind === 'multi-register' && initial === null) return splitRegisters(calls);
   return undefined;
 }
 
 /** Splits a set into one register per element, which holds 1 if the element is present and 0 otherwise. */
-function elements(calls: readonly Call[], initial: Value): readonly ObjectPart[] | undefined {
-  const known = elementsOf(initial);
+function splitSet(calls: readonly Call[], initial: Value): readonly ObjectPart[] | undefined {
+  const known = setElements(initial);
   if (known === undefined || calls.some(({ invoke }) => invoke.f === 'read')) return undefined;
   const inside = new Set(known);
   const nameOf = (row: number): string => JSON.stringify((calls[row] as Call).invoke.value);
@@ -49,35 +49,35 @@ function elements(calls: readonly Call[], initial: Value): readonly ObjectPart[]
 function asFlag(call: Call): Call {
   const { invoke, end } = call;
   if (invoke.f !== 'contains')
-    return asked(call, 'write', invoke.f === 'add' ? 1 : 0, invoke.f === 'add' ? 1 : 0);
-  return asked(call, 'read', null, end?.result === 1 || end?.result === 'true' ? 1 : 0);
+    return rewriteCall(call, 'write', invoke.f === 'add' ? 1 : 0, invoke.f === 'add' ? 1 : 0);
+  return rewriteCall(call, 'read', null, end?.result === 1 || end?.result === 'true' ? 1 : 0);
 }
 
 /**
  * Groups registers that are accessed together. A group whose operations always access all of its registers becomes a
  * single register.
  */
-function registers(calls: readonly Call[]): readonly ObjectPart[] | undefined {
-  const leader = new Map<string, string>();
-  const leaderOf = (name: string): string => {
+function splitRegisters(calls: readonly Call[]): readonly ObjectPart[] | undefined {
+  const parent = new Map<string, string>();
+  const findRoot = (name: string): string => {
     let at = name;
-    for (let up = leader.get(at); up !== undefined && up !== at; up = leader.get(at)) at = up;
+    for (let up = parent.get(at); up !== undefined && up !== at; up = parent.get(at)) at = up;
     return at;
   };
   for (const call of calls) {
-    const names = namesOf(call);
+    const names = registerNames(call);
     const [first] = names;
     if (first === undefined) return undefined;
-    for (const name of names) leader.set(leaderOf(name), leaderOf(first));
+    for (const name of names) parent.set(findRoot(name), findRoot(first));
   }
   const groups = Map.groupBy(calls.keys(), (row) =>
-    leaderOf(namesOf(calls[row] as Call)[0] as string),
+    findRoot(registerNames(calls[row] as Call)[0] as string),
   );
   const parts = [...groups.values()].map((rows): ObjectPart => {
-    const own = rows.map((row) => calls[row] as Call);
-    const whole = wholes(own);
+    const groupCalls = rows.map((row) => calls[row] as Call);
+    const whole = asSingleRegister(groupCalls);
     return whole === undefined
-      ? { kind: 'multi-register', initial: null, calls: own, rows }
+      ? { kind: 'multi-register', initial: null, calls: groupCalls, rows }
       : { kind: 'register', initial: [], calls: whole, rows };
   });
   return parts.length > 1 || parts[0]?.kind === 'register' ? parts : undefined;
@@ -87,45 +87,47 @@ function registers(calls: readonly Call[]): readonly ObjectPart[] | undefined {
  * Rewrites the operations for a single register that holds all the values. Returns undefined if any operation accesses
  * only some of them.
  */
-function wholes(calls: readonly Call[]): Call[] | undefined {
-  const all = new Set(calls.flatMap(namesOf));
+function asSingleRegister(calls: readonly Call[]): Call[] | undefined {
+  const all = new Set(calls.flatMap(registerNames));
   const whole: Call[] = [];
   for (const call of calls) {
     const { invoke, end } = call;
     if (end?.type === 'fail') {
-      whole.push(asked(call, 'write', null, null));
+      whole.push(rewriteCall(call, 'write', null, null));
       continue;
     }
-    const micros = microsOf(end?.type === 'ok' ? end.value : invoke.value);
+    const micros = microOps(end?.type === 'ok' ? end.value : invoke.value);
     const reads = micros.filter(([f]) => isRead(f)).length;
-    if (new Set(namesOf(call)).size < all.size || micros.length > all.size) return undefined;
+    if (new Set(registerNames(call)).size < all.size || micros.length > all.size) return undefined;
     if (reads !== 0 && reads !== micros.length) return undefined;
     const value = micros
       .map(([, key, v]): Value => [key ?? null, v ?? null])
       .toSorted((x, y) => (JSON.stringify(x) < JSON.stringify(y) ? -1 : 1));
     // A nil does not reveal the register's value.
     const nil = micros.some(([, , v]) => (v ?? null) === null);
-    if (nil && !(reads > 0 && isUnknown(call))) return undefined;
-    whole.push(reads > 0 ? asked(call, 'read', null, value) : asked(call, 'write', value, value));
+    if (nil && !(reads > 0 && isIndeterminate(call))) return undefined;
+    whole.push(
+      reads > 0 ? rewriteCall(call, 'read', null, value) : rewriteCall(call, 'write', value, value),
+    );
   }
   return whole;
 }
 
-function asked(call: Call, f: string, value: Value, answer: Value): Call {
+function rewriteCall(call: Call, f: string, value: Value, result: Value): Call {
   const { invoke, end } = call;
   return {
     ...call,
     invoke: { ...invoke, f, value },
-    end: end && { ...end, value: end.type === 'ok' ? answer : value },
+    end: end && { ...end, value: end.type === 'ok' ? result : value },
   };
 }
 
-function namesOf({ invoke }: Call): string[] {
-  return microsOf(invoke.value).map((micro) => JSON.stringify(micro[1] ?? null));
+function registerNames({ invoke }: Call): string[] {
+  return microOps(invoke.value).map((micro) => JSON.stringify(micro[1] ?? null));
 }
 
 /** Merges the linearizations of the parts, placing each operation as early as its part and real time allow. */
-export function woven(
+export function mergeOrders(
   calls: readonly Call[],
   orders: readonly (readonly number[] | Int32Array)[],
 ): number[] {

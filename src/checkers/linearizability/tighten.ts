@@ -4,13 +4,13 @@
  */
 import { NEVER } from '../calls.ts';
 import { CAS, type Columns, READ } from '../columns.ts';
-import type { Ends, Interleaved } from './conflict.ts';
+import type { ValueSpan, Interleaved } from './conflict.ts';
 
 /**
  * An element of a block, with its position in the chain, its invocation and its return. The initial value has no
  * operation.
  */
-interface Part {
+interface BlockElement {
   readonly i: number | undefined;
   readonly place: number;
   readonly call: number;
@@ -20,23 +20,23 @@ interface Part {
 /**
  * Returns the same conflict between elements that are closer together in their blocks. Rows refer to the key's calls.
  */
-export function tightened(columns: Columns, conflict: Interleaved): Interleaved {
+export function tightenConflict(columns: Columns, conflict: Interleaved): Interleaved {
   const { row } = columns;
   const at = new Map(Array.from({ length: columns.n }, (_, i) => [row[i] as number, i]));
   const chains = new Chains(columns);
   const [p, q] = [conflict.first, conflict.second].map(({ late }) =>
-    chains.partsAround(at.get(late) as number),
-  ) as [Part[], Part[]];
-  const ends = (of: Ends, parts: readonly Part[]): [Part, Part] =>
+    chains.elementsOfBlock(at.get(late) as number),
+  ) as [BlockElement[], BlockElement[]];
+  const ends = (of: ValueSpan, parts: readonly BlockElement[]): [BlockElement, BlockElement] =>
     [of.early, of.late].map((end) =>
       parts.find(({ i }) => (i === undefined ? end === undefined : row[i] === end)),
-    ) as [Part, Part];
+    ) as [BlockElement, BlockElement];
   // The early element of each block completed before the late element of the other was invoked.
   let [qEarly, qLate] = ends(conflict.second, q);
   const [pEarly, pLate] = nearest(p, qLate.call, qEarly.ret);
   [qEarly, qLate] = nearest(q, pLate.call, pEarly.ret);
   const links = [...chains.between(pEarly, pLate), ...chains.between(qEarly, qLate)];
-  const end = ({ i }: Part): number | undefined => (i === undefined ? undefined : row[i]);
+  const end = ({ i }: BlockElement): number | undefined => (i === undefined ? undefined : row[i]);
   const named = new Set([pEarly, pLate, qEarly, qLate].map(end));
   return {
     kind: 'interleaved',
@@ -50,21 +50,26 @@ export function tightened(columns: Columns, conflict: Interleaved): Interleaved 
  * Returns the closest pair in the chain such that one completed before `endedBefore` and the other was invoked after
  * `begunAfter`.
  */
-function nearest(parts: readonly Part[], overBefore: number, begunAfter: number): [Part, Part] {
-  let best: [Part, Part] | undefined;
-  let [early, late]: [Part | undefined, Part | undefined] = [undefined, undefined];
-  const valueOf = ({ place }: Part): number => Math.floor(place);
-  const distance = ([x, y]: readonly [Part, Part]): number => Math.abs(valueOf(x) - valueOf(y));
+function nearest(
+  parts: readonly BlockElement[],
+  endedBefore: number,
+  begunAfter: number,
+): [BlockElement, BlockElement] {
+  let best: [BlockElement, BlockElement] | undefined;
+  let [early, late]: [BlockElement | undefined, BlockElement | undefined] = [undefined, undefined];
+  const valueOf = ({ place: position }: BlockElement): number => Math.floor(position);
+  const distance = ([x, y]: readonly [BlockElement, BlockElement]): number =>
+    Math.abs(valueOf(x) - valueOf(y));
   for (const part of parts) {
     // Prefer the writer of a value to its reads, because a read needs its writer in the evidence too.
-    if (part.ret < overBefore && (early === undefined || valueOf(early) < valueOf(part)))
+    if (part.ret < endedBefore && (early === undefined || valueOf(early) < valueOf(part)))
       early = part;
     // The initial value has no invocation, so it cannot be the late element.
     if (part.call > begunAfter && part.i !== undefined) late = part;
     if (early === undefined || late === undefined) continue;
     if (best === undefined || distance([early, late]) < distance(best)) best = [early, late];
   }
-  return best as [Part, Part];
+  return best as [BlockElement, BlockElement];
 }
 
 class Chains {
@@ -83,11 +88,11 @@ class Chains {
     for (let i = 0; i < n; i++) {
       if (f[i] === CAS && columns.ret[i] !== NEVER) this.#next[a[i] as number] = i;
       // The value was observed, so its writer took effect, as did every replacement that led to it.
-      if (f[i] === READ || columns.ret[i] !== NEVER) this.#happened(a[i] as number);
+      if (f[i] === READ || columns.ret[i] !== NEVER) this.#markApplied(a[i] as number);
     }
   }
 
-  #happened(value: number): void {
+  #markApplied(value: number): void {
     const { f, a } = this.#c;
     for (let w = this.#writer[value] as number; w !== -1 && f[w] === CAS;) {
       const from = a[w] as number;
@@ -98,22 +103,22 @@ class Chains {
   }
 
   /** Returns all elements of the block that contains the operation, in chain order. */
-  partsAround(i: number): Part[] {
+  elementsOfBlock(i: number): BlockElement[] {
     const { n, f, a, b, call, ret } = this.#c;
-    const place = new Map<number, number>();
+    const position = new Map<number, number>();
     let root = (f[i] === CAS ? b[i] : a[i]) as number;
     for (let w = this.#writer[root] as number; w !== -1 && f[w] === CAS;) {
       root = a[w] as number;
       w = this.#writer[root] as number;
     }
-    for (let v = root; v !== -1 && !place.has(v);) {
-      place.set(v, place.size);
+    for (let v = root; v !== -1 && !position.has(v);) {
+      position.set(v, position.size);
       const m = this.#next[v] as number;
       v = m === -1 ? -1 : (b[m] as number);
     }
-    const parts: Part[] = root === 0 ? [{ i: undefined, place: 0, call: -1, ret: -1 }] : [];
+    const parts: BlockElement[] = root === 0 ? [{ i: undefined, place: 0, call: -1, ret: -1 }] : [];
     for (let j = 0; j < n; j++) {
-      const at = place.get((f[j] === CAS ? b[j] : a[j]) as number);
+      const at = position.get((f[j] === CAS ? b[j] : a[j]) as number);
       if (at === undefined) continue;
       const within = f[j] === READ ? 0.5 : 0;
       parts.push({ i: j, place: at + within, call: call[j] as number, ret: ret[j] as number });
@@ -122,7 +127,7 @@ class Chains {
   }
 
   /** Returns the writers that lead from the value of one element to that of the other, inclusive. */
-  between(x: Part, y: Part): number[] {
+  between(x: BlockElement, y: BlockElement): number[] {
     const [low, high] = x.place < y.place ? [x, y] : [y, x];
     const writers: number[] = [];
     for (
@@ -136,7 +141,7 @@ class Chains {
     }
   }
 
-  #valueOf({ i }: Part): number {
+  #valueOf({ i }: BlockElement): number {
     if (i === undefined) return 0;
     return (this.#c.f[i] === CAS ? this.#c.b[i] : this.#c.a[i]) as number;
   }

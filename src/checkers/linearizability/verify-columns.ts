@@ -10,7 +10,7 @@ import { CAS, type Columns, READ, WRITE } from '../columns.ts';
  * Describes what is wrong with `order`, a list of `row` values, or returns undefined if it is a valid linearization.
  */
 export function verifyColumns(c: Columns, order: ArrayLike<number>): string | undefined {
-  const at = placesOf(c.row);
+  const at = indexRows(c.row);
   const placed = new Uint8Array(c.n);
   let value = 0;
   let latest = -1;
@@ -41,13 +41,13 @@ export function verifyColumns(c: Columns, order: ArrayLike<number>): string | un
 let table = new Int32Array(0);
 
 /** Returns a function that maps a row to its index, or to -1 if it is absent. The rows must be ascending. */
-function placesOf(row: Int32Array): (wanted: number) => number {
+function indexRows(row: Int32Array): (target: number) => number {
   const last = row.at(-1) ?? -1;
   if (last >= table.length) table = new Int32Array(Math.max(last + 1, 2 * table.length));
-  const places = table;
-  for (let i = 0; i < row.length; i++) places[row[i] as number] = i;
-  return (wanted) => {
-    const place = places[wanted] ?? -1;
-    return row[place] === wanted ? place : -1;
+  const indices = table;
+  for (let i = 0; i < row.length; i++) indices[row[i] as number] = i;
+  return (target) => {
+    const index = indices[target] ?? -1;
+    return row[index] === target ? index : -1;
   };
 }

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { callsByKey } from '../calls.ts';
-import { eventsOf } from '../history.case.ts';
+import { parseEvents } from '../history.case.ts';
 import { registerModel } from '../models/register.ts';
 import { verifyLinearization } from './verify.ts';
 
 const calls =
   callsByKey(
-    eventsOf(`
+    parseEvents(`
       0 invoke write 1
       1 invoke write 2
       0 ok write 1

@@ -22,18 +22,18 @@ export function verifyLinearization<S>(
     const row = order[at] as number;
     const call = calls[row];
     if (call === undefined) return `there is no operation ${row}`;
-    if (placed[row] === 1) return `${named(call)} appears twice`;
+    if (placed[row] === 1) return `${describe(call)} appears twice`;
     placed[row] = 1;
     const { end } = call;
     if (end?.type === 'fail' && end.observed === undefined)
-      return `${named(call)} failed but appears in the order`;
+      return `${describe(call)} failed but appears in the order`;
     const returned = end === undefined || end.type === 'info' ? Infinity : call.ret;
     if (returned < latestCall)
-      return `${named(call)} completed before a preceding operation was invoked`;
+      return `${describe(call)} completed before a preceding operation was invoked`;
     latestCall = Math.max(latestCall, call.call);
-    const after = model.step(state, asked(call), became(call));
+    const after = model.step(state, toOp(call), toOutcome(call));
     if (after === undefined)
-      return `${named(call)} could not have returned its result at that position`;
+      return `${describe(call)} could not have returned its result at that position`;
     state = after;
   }
   const missing = calls.findIndex(
@@ -44,15 +44,15 @@ export function verifyLinearization<S>(
   return missing === -1 ? undefined : `operation ${missing} is missing`;
 }
 
-function named({ invoke }: Call): string {
+function describe({ invoke }: Call): string {
   return `${invoke.f} (event ${invoke.index})`;
 }
 
-function asked({ invoke }: Call): Op {
+function toOp({ invoke }: Call): Op {
   return { f: invoke.f, key: invoke.key as number, value: invoke.value };
 }
 
-function became({ end }: Call): Outcome {
+function toOutcome({ end }: Call): Outcome {
   if (end === undefined || end.type === 'info') return { type: 'info', error: '' };
   if (end.type === 'fail') return { type: 'fail', error: '', observed: end.observed ?? null };
   return { type: 'ok', value: end.value, ...(end.result !== undefined && { result: end.result }) };

@@ -9,13 +9,13 @@
  *   writer would remove possible orders and prove nothing.
  */
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
-import { type Call, asUnknown, isCertain, isUnknown } from '../calls.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { type Call, asIndeterminate, isDefinite, isIndeterminate } from '../calls.ts';
 
 /** Stands for several possible values, or an unknown one. */
 const ANY = Symbol('any');
 
-export type Level = 'strong' | 'optional' | 'blind' | 'out';
+export type WeakeningLevel = 'strong' | 'optional' | 'blind' | 'out';
 
 /** The calls of a weakened history and their rows in the original. */
 export interface Weakened {
@@ -24,27 +24,27 @@ export interface Weakened {
 }
 
 /** Translates the rows of a weakened history to those of an enclosing history. `rows` is the mapping. */
-export function inRowsOf<T extends Weakened>(rows: readonly number[], small: T): T {
+export function translateRows<T extends Weakened>(rows: readonly number[], small: T): T {
   return { ...small, rows: small.rows.map((i) => rows[i] as number) };
 }
 
 /** The rules for weakening the operations of an object. */
 export interface Weakening {
   /** Returns the weakest level that is allowed for an operation in isolation. */
-  weakest(call: Call): Level;
+  weakest(call: Call): WeakeningLevel;
   /** Drops the operations that cannot affect the verdict. */
-  prune(calls: readonly Call[], levels: Level[]): void;
+  prune(calls: readonly Call[], levels: WeakeningLevel[]): void;
 }
 
-export const REGISTER_WEAKENING: Weakening = { weakest, prune: dropUnseen };
+export const REGISTER_WEAKENING: Weakening = { weakest, prune: dropUnobserved };
 
 /** Reads and failures may be dropped, and writers may be made optional. */
-export function weakest({ invoke: { f }, end }: Call): Level {
+export function weakest({ invoke: { f }, end }: Call): WeakeningLevel {
   return f === 'read' || f === 'not' || end?.type === 'fail' ? 'out' : 'optional';
 }
 
 /** Builds the history in which each operation is weakened to its level. */
-export function weakened(calls: readonly Call[], levels: readonly Level[]): Weakened {
+export function applyLevels(calls: readonly Call[], levels: readonly WeakeningLevel[]): Weakened {
   const kept: Call[] = [];
   const rows: number[] = [];
   for (let row = 0; row < calls.length; row++) {
@@ -52,29 +52,29 @@ export function weakened(calls: readonly Call[], levels: readonly Level[]): Weak
     const level = levels[row];
     if (level === 'out') continue;
     rows.push(row);
-    kept.push(level === 'strong' ? call : level === 'blind' ? blind(call) : optionalOf(call));
+    kept.push(level === 'strong' ? call : level === 'blind' ? makeBlind(call) : makeOptional(call));
   }
   return { calls: kept, rows };
 }
 
 /** Returns the operation as an indeterminate one. A replacement keeps its old and new values if they are known. */
-export function optionalOf(call: Call): Call {
+export function makeOptional(call: Call): Call {
   const { invoke, end } = call;
-  const known = replaced(call);
-  if (known === undefined || end?.type !== 'ok') return asUnknown(call);
-  return asUnknown({ ...call, invoke: { ...invoke, f: 'cas', value: known } });
+  const known = replacedValues(call);
+  if (known === undefined || end?.type !== 'ok') return asIndeterminate(call);
+  return asIndeterminate({ ...call, invoke: { ...invoke, f: 'cas', value: known } });
 }
 
 /** Returns the operation as an indeterminate one, turning a replacement into an unconditional write. */
-export function blind(call: Call): Call {
-  const to = replaced(call)?.[1];
-  return asUnknown(
+export function makeBlind(call: Call): Call {
+  const to = replacedValues(call)?.[1];
+  return asIndeterminate(
     to === undefined ? call : { ...call, invoke: { ...call.invoke, f: 'write', value: to } },
   );
 }
 
 /** Returns the old and new values of an operation that is known to have replaced one with the other. */
-export function replaced({ invoke, end }: Call): readonly [Value, Value] | undefined {
+export function replacedValues({ invoke, end }: Call): readonly [Value, Value] | undefined {
   const result = end?.type === 'ok' ? end.result : undefined;
   if (invoke.f === 'cas') return invoke.value as unknown as readonly [Value, Value];
   if (invoke.f === 'getset' && result !== undefined) return [result, invoke.value];
@@ -84,55 +84,56 @@ export function replaced({ invoke, end }: Call): readonly [Value, Value] | undef
 }
 
 /** Repeatedly drops optional writers whose values no remaining operation observes. Runs in linear time. */
-function dropUnseen(calls: readonly Call[], levels: Level[]): void {
-  const lookers = new Map<string, number>();
-  const makers = new Map<string, number[]>();
+function dropUnobserved(calls: readonly Call[], levels: WeakeningLevel[]): void {
+  const observers = new Map<string, number>();
+  const writers = new Map<string, number[]>();
   for (let row = 0; row < calls.length; row++) {
-    const level = levels[row] as Level;
+    const level = levels[row] as WeakeningLevel;
     if (level === 'out') continue;
     const call = calls[row] as Call;
-    const looked = lookedAt(call, level);
-    if (looked === ANY) return;
-    if (looked !== undefined) lookers.set(text(looked), (lookers.get(text(looked)) ?? 0) + 1);
-    const made = level === 'strong' ? ANY : makes(call);
-    if (made === ANY) continue;
-    within(makers, text(made), () => []).push(row);
+    const required = requiredValue(call, level);
+    if (required === ANY) return;
+    if (required !== undefined)
+      observers.set(valueKey(required), (observers.get(valueKey(required)) ?? 0) + 1);
+    const written = level === 'strong' ? ANY : writtenValue(call);
+    if (written === ANY) continue;
+    getOrCreate(writers, valueKey(written), () => []).push(row);
   }
-  const unseen = [...makers.keys()].filter((value) => !lookers.has(value));
+  const unseen = [...writers.keys()].filter((value) => !observers.has(value));
   for (let value = unseen.pop(); value !== undefined; value = unseen.pop())
-    for (const row of makers.get(value) ?? []) {
-      const looked = lookedAt(calls[row] as Call, levels[row] as Level);
+    for (const row of writers.get(value) ?? []) {
+      const required = requiredValue(calls[row] as Call, levels[row] as WeakeningLevel);
       levels[row] = 'out';
-      if (looked === undefined || looked === ANY) continue;
-      const left = (lookers.get(text(looked)) ?? 0) - 1;
-      lookers.set(text(looked), left);
-      if (left === 0) unseen.push(text(looked));
+      if (required === undefined || required === ANY) continue;
+      const left = (observers.get(valueKey(required)) ?? 0) - 1;
+      observers.set(valueKey(required), left);
+      if (left === 0) unseen.push(valueKey(required));
     }
 }
 
 /** Returns the value that the operation requires, or `ANY` if several values or an unknown one would do. */
-function lookedAt(call: Call, level: Level): Value | typeof ANY | undefined {
+function requiredValue(call: Call, level: WeakeningLevel): Value | typeof ANY | undefined {
   if (level === 'out') return undefined;
-  if (level === 'blind' && replaced(call) !== undefined) return undefined;
+  if (level === 'blind' && replacedValues(call) !== undefined) return undefined;
   const { invoke, end } = call;
   if (invoke.f === 'not') return ANY;
-  if (end?.type === 'fail') return isCertain(call) ? (end.observed as Value) : undefined;
-  if (invoke.f === 'read') return isUnknown(call) ? undefined : (end?.value as Value);
-  const from = replaced(call)?.[0];
+  if (end?.type === 'fail') return isDefinite(call) ? (end.observed as Value) : undefined;
+  if (invoke.f === 'read') return isIndeterminate(call) ? undefined : (end?.value as Value);
+  const from = replacedValues(call)?.[0];
   if (from !== undefined) return from;
   const removed = invoke.f === 'delete' && end?.type === 'ok' ? end.result : undefined;
   if (removed === 0) return null;
   return removed === 1 || invoke.f === 'add' ? ANY : undefined;
 }
 
-function makes(call: Call): Value | typeof ANY {
-  const to = replaced(call)?.[1];
+function writtenValue(call: Call): Value | typeof ANY {
+  const to = replacedValues(call)?.[1];
   if (to !== undefined) return to;
   if (call.invoke.f === 'delete') return null;
   return call.invoke.f === 'add' ? ANY : call.invoke.value;
 }
 
 /** Returns a canonical string for a value. Absent and 0 are treated as equal, as on keys with `add`. */
-function text(value: Value): string {
+function valueKey(value: Value): string {
   return value === null ? '0' : JSON.stringify(value);
 }

@@ -11,9 +11,9 @@
  * only the earliest one is tried.
  */
 import type { Model } from '../checker.ts';
-import { type Call, NEVER, isCertain, isUnknown, opOf, outcomeOf } from '../calls.ts';
+import { type Call, NEVER, isDefinite, isIndeterminate, toOp, toOutcome } from '../calls.ts';
 import type { Limits } from '../verdict.ts';
-import type { Answer } from './conflict.ts';
+import type { SearchResult } from './conflict.ts';
 import { DoneSet } from './done-set.ts';
 
 /** Returns the default step limit. Real histories need 0.5 to 6 steps per operation. */
@@ -28,7 +28,7 @@ export const DEFAULT_BYTES = 1 << 30;
  * The position of a search: the row of the first return that it has not passed, and the number of concurrent operations
  * there.
  */
-export interface Reached {
+export interface SearchPosition {
   readonly at: number;
   readonly width: number;
 }
@@ -37,13 +37,13 @@ export interface Reached {
 const REPORT_EVERY = 1 << 16;
 
 /** Checks one key or part against `model`. Errors thrown by the model propagate. */
-export function judgeWgl<S>(
+export function checkWgl<S>(
   calls: readonly Call[],
   model: Model<S>,
   limits: Limits = {},
   wantOrder = false,
-  onReached?: (reached: Reached) => void,
-): Answer {
+  onReached?: (reached: SearchPosition) => void,
+): SearchResult {
   return new Search(calls, model, limits).run(wantOrder, onReached);
 }
 
@@ -62,7 +62,7 @@ class Search<S> {
   readonly #next: Int32Array;
   readonly #prev: Int32Array;
   /** For each indeterminate operation, the previous one of the same kind, or -1. */
-  readonly #twin: Int32Array;
+  readonly #previousOfKind: Int32Array;
   readonly #doneCertain: DoneSet;
   readonly #doneUnknown: DoneSet;
   readonly #tried = new Set<string>();
@@ -73,35 +73,38 @@ class Search<S> {
     this.#model = model;
     const rowsWhere = (is: (call: Call) => boolean): number[] =>
       [...calls.keys()].filter((row) => is(calls[row] as Call));
-    const certain = rowsWhere(isCertain);
-    this.#rows = [...certain, ...rowsWhere((c) => isUnknown(c) && c.invoke.f !== 'read')];
+    const certain = rowsWhere(isDefinite);
+    this.#rows = [...certain, ...rowsWhere((c) => isIndeterminate(c) && c.invoke.f !== 'read')];
     this.#certain = certain.length;
     const n = this.#rows.length;
     this.#steps = limits.steps ?? defaultSteps(n);
     this.#bytes = limits.bytes ?? DEFAULT_BYTES;
     this.#next = new Int32Array(2 * n + 1);
     this.#prev = new Int32Array(2 * n + 1);
-    this.#twin = new Int32Array(n).fill(-1);
+    this.#previousOfKind = new Int32Array(n).fill(-1);
     this.#doneCertain = new DoneSet(certain.length);
     this.#doneUnknown = new DoneSet(n - certain.length);
     this.#linkEvents();
-    this.#findTwins();
+    this.#linkSameKind();
   }
 
   /** Runs the algorithm as a single loop, as in the paper. */
-  run(wantOrder: boolean, onReached: ((reached: Reached) => void) | undefined): Answer {
+  run(
+    wantOrder: boolean,
+    onReached: ((reached: SearchPosition) => void) | undefined,
+  ): SearchResult {
     const end = 2 * this.#rows.length;
     const stack: { i: number; state: S }[] = [];
     let state = this.#model.init;
-    let owing = this.#certain;
+    let remaining = this.#certain;
     let steps = 0;
     /** The latest return at which the search had to backtrack. No configuration has passed it. */
     let blocked = -1;
     let event = this.#next[end] as number;
-    while (owing > 0) {
+    while (remaining > 0) {
       const i = event >> 1;
       if ((event & 1) === 0) {
-        const after = this.#mayGo(i) ? this.#take(i, state) : undefined;
+        const after = this.#isEligible(i) ? this.#take(i, state) : undefined;
         if (++steps > this.#steps) return this.#undecided('budget', blocked);
         if (this.#used > this.#bytes) return this.#undecided('memory', blocked);
         if (steps % REPORT_EVERY === 0) onReached?.(this.#reached(blocked));
@@ -112,7 +115,7 @@ class Search<S> {
         stack.push({ i, state });
         state = after;
         this.#unlink(i);
-        if (i < this.#certain) owing--;
+        if (i < this.#certain) remaining--;
         event = this.#next[end] as number;
         continue;
       }
@@ -125,7 +128,7 @@ class Search<S> {
         };
       state = last.state;
       this.#relink(last.i);
-      if (last.i < this.#certain) owing++;
+      if (last.i < this.#certain) remaining++;
       event = this.#next[2 * last.i] as number;
     }
     return {
@@ -138,15 +141,15 @@ class Search<S> {
     return this.#calls[this.#rows[i] as number] as Call;
   }
 
-  #mayGo(i: number): boolean {
-    const twin = this.#twin[i] as number;
-    return twin === -1 || this.#doneUnknown.has(twin - this.#certain);
+  #isEligible(i: number): boolean {
+    const previous = this.#previousOfKind[i] as number;
+    return previous === -1 || this.#doneUnknown.has(previous - this.#certain);
   }
 
   /** Returns the state after operation `i`, or undefined if the step is illegal, redundant or already memoized. */
   #take(i: number, state: S): S | undefined {
     const call = this.#call(i);
-    const after = this.#model.step(state, opOf(call), outcomeOf(call));
+    const after = this.#model.step(state, toOp(call), toOutcome(call));
     if (after === undefined) return undefined;
     const key = this.#model.key(after);
     if (i >= this.#certain && key === this.#model.key(state)) return undefined;
@@ -176,8 +179,8 @@ class Search<S> {
 
   #relink(i: number): void {
     this.#mark(i, false);
-    if (i < this.#certain) this.#mend(2 * i + 1);
-    this.#mend(2 * i);
+    if (i < this.#certain) this.#reinsert(2 * i + 1);
+    this.#reinsert(2 * i);
   }
 
   #cut(e: number): void {
@@ -185,7 +188,7 @@ class Search<S> {
     this.#prev[this.#next[e] as number] = this.#prev[e] as number;
   }
 
-  #mend(e: number): void {
+  #reinsert(e: number): void {
     this.#next[this.#prev[e] as number] = e;
     this.#prev[this.#next[e] as number] = e;
   }
@@ -206,21 +209,21 @@ class Search<S> {
     }
   }
 
-  #findTwins(): void {
+  #linkSameKind(): void {
     const latest = new Map<string, number>();
     for (let i = this.#certain; i < this.#rows.length; i++) {
       const { invoke } = this.#call(i);
       const kind = JSON.stringify([invoke.f, invoke.key ?? null, invoke.value]);
-      this.#twin[i] = latest.get(kind) ?? -1;
+      this.#previousOfKind[i] = latest.get(kind) ?? -1;
       latest.set(kind, i);
     }
   }
 
-  #undecided(reason: 'budget' | 'memory', blocked: number): Answer {
+  #undecided(reason: 'budget' | 'memory', blocked: number): SearchResult {
     return { type: 'undecided', reason, ...this.#reached(blocked) };
   }
 
-  #reached(blocked: number): Reached {
+  #reached(blocked: number): SearchPosition {
     const at = blocked === -1 ? 0 : blocked;
     const { ret } = this.#call(at);
     let width = 0;

@@ -6,12 +6,12 @@
  * check real-time order: no operation may return before a preceding one is invoked.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, type Id, NEVER, idOf, isCertain, isUnknown } from '../calls.ts';
+import { type Call, type Id, NEVER, valueId, isDefinite, isIndeterminate } from '../calls.ts';
 import { asList, isEmptyList } from '../models/append-list.ts';
-import { type Answer, type Conflict, notApplicable } from './conflict.ts';
+import { type SearchResult, type Conflict, notApplicable } from './conflict.ts';
 
 /** Checks an initially empty set and builds a linearization. */
-export function judgeWholeSet(calls: readonly Call[], initial: Value): Answer {
+export function checkWholeSet(calls: readonly Call[], initial: Value): SearchResult {
   if (!isEmptyList(initial)) return notApplicable('the set is not initially empty');
   if (calls.some(({ invoke: { f } }) => f !== 'add' && f !== 'read'))
     return notApplicable('the set has operations other than add and read');
@@ -23,35 +23,35 @@ class WholeSet {
   /** The rows and contents of the reads, smallest first. */
   readonly #reads: { readonly row: number; readonly saw: readonly Id[] }[] = [];
   /** The index of the first read that contains each element. */
-  readonly #shown = new Map<Id, number>();
+  readonly #firstRead = new Map<Id, number>();
 
   constructor(calls: readonly Call[]) {
     this.#calls = calls;
   }
 
-  judge(): Answer {
-    const conflict = this.#readAll() ?? this.#nest();
+  judge(): SearchResult {
+    const conflict = this.#readAll() ?? this.#checkNesting();
     if (conflict !== undefined) return { type: 'invalid', conflict };
     const adds = new Map<Id, number>();
     for (const [row, { invoke, end }] of this.#calls.entries()) {
       if (invoke.f !== 'add' || end?.type === 'fail') continue;
-      const name = idOf(invoke.value);
+      const name = valueId(invoke.value);
       if (adds.has(name)) return notApplicable('an element is added twice');
       adds.set(name, row);
     }
-    for (const [name, read] of this.#shown)
+    for (const [name, read] of this.#firstRead)
       if (!adds.has(name))
         return { type: 'invalid', conflict: { kind: 'phantom', op: this.#reads[read]?.row ?? 0 } };
-    return this.#place(adds);
+    return this.#linearize(adds);
   }
 
   #readAll(): Conflict | undefined {
     for (const [row, call] of this.#calls.entries()) {
-      if (call.invoke.f !== 'read' || !isCertain(call)) continue;
+      if (call.invoke.f !== 'read' || !isDefinite(call)) continue;
       const { end } = call;
       const saw = asList((end?.type === 'fail' ? end.observed : end?.value) ?? null);
       if (saw === undefined) return { kind: 'no-place', op: row };
-      this.#reads.push({ row, saw: [...new Set(saw.map(idOf))] });
+      this.#reads.push({ row, saw: [...new Set(saw.map(valueId))] });
     }
     this.#reads.sort(
       (x, y) => x.saw.length - y.saw.length || this.#call(x.row).call - this.#call(y.row).call,
@@ -59,13 +59,13 @@ class WholeSet {
     return undefined;
   }
 
-  #nest(): Conflict | undefined {
+  #checkNesting(): Conflict | undefined {
     for (const [i, { row, saw }] of this.#reads.entries()) {
-      const known = saw.filter((name) => this.#shown.has(name)).length;
+      const known = saw.filter((name) => this.#firstRead.has(name)).length;
       const before = this.#reads[i - 1];
       if (before !== undefined && known !== before.saw.length)
         return { kind: 'forked', first: before.row, second: row };
-      for (const name of saw) if (!this.#shown.has(name)) this.#shown.set(name, i);
+      for (const name of saw) if (!this.#firstRead.has(name)) this.#firstRead.set(name, i);
     }
     return undefined;
   }
@@ -74,28 +74,28 @@ class WholeSet {
    * Sorts the operations by position, with each add just before its first read and ties broken by invocation. Then
    * checks real-time order.
    */
-  #place(adds: ReadonlyMap<Id, number>): Answer {
+  #linearize(adds: ReadonlyMap<Id, number>): SearchResult {
     const placed = this.#reads.map(({ row }, i) => ({ row, place: 2 * this.#sizeClass(i) + 1 }));
     for (const [name, row] of adds) {
-      const read = this.#shown.get(name);
+      const read = this.#firstRead.get(name);
       if (read !== undefined) placed.push({ row, place: 2 * this.#sizeClass(read) });
-      else if (!isUnknown(this.#call(row))) placed.push({ row, place: NEVER });
+      else if (!isIndeterminate(this.#call(row))) placed.push({ row, place: NEVER });
     }
     placed.sort((x, y) => x.place - y.place || this.#call(x.row).call - this.#call(y.row).call);
     let latest = -1;
-    let holder = -1;
+    let latestRow = -1;
     let [inPlace, inPlaceRow] = [-1, -1];
-    let place = -1;
+    let position = -1;
     for (const each of placed) {
-      if (each.place !== place) {
-        if (inPlace > latest) [latest, holder] = [inPlace, inPlaceRow];
-        place = each.place;
+      if (each.place !== position) {
+        if (inPlace > latest) [latest, latestRow] = [inPlace, inPlaceRow];
+        position = each.place;
       }
       const { call, ret } = this.#call(each.row);
       if (ret < latest)
         return {
           type: 'invalid',
-          conflict: { kind: 'inverted', before: holder, after: each.row, links: [] },
+          conflict: { kind: 'inverted', before: latestRow, after: each.row, links: [] },
         };
       if (call > inPlace) [inPlace, inPlaceRow] = [call, each.row];
     }

@@ -20,13 +20,13 @@
  */
 import { NEVER } from '../calls.ts';
 import { CAS, type Columns, NOT, READ, WRITE } from '../columns.ts';
-import { type Answer, type Conflict, type Ends, notApplicable } from './conflict.ts';
+import { type SearchResult, type Conflict, type ValueSpan, notApplicable } from './conflict.ts';
 
 /**
  * Checks one key, and also builds a linearization if `wantOrder` is set. It takes linear time and about 30 bytes per
  * operation.
  */
-export function judgeZones(columns: Columns, wantOrder = false): Answer {
+export function checkZones(columns: Columns, wantOrder = false): SearchResult {
   if (columns.f.includes(NOT))
     return notApplicable('a failed cas only reveals which value was not present');
   const t = new Tables(columns);
@@ -38,12 +38,12 @@ export function judgeZones(columns: Columns, wantOrder = false): Answer {
 }
 
 /** Tables for small keys are reused, which avoids allocating them thousands of times. */
-const SMALL = 1 << 12;
-const SPARE = Array.from({ length: 8 }, () => new Int32Array(SMALL));
+const SCRATCH_SIZE = 1 << 12;
+const SCRATCH = Array.from({ length: 8 }, () => new Int32Array(SCRATCH_SIZE));
 
 /** Returns scratch table `i` with capacity for `length` entries. It may contain stale data. */
-function room(i: number, length: number): Int32Array {
-  return length <= SMALL ? (SPARE[i] as Int32Array) : new Int32Array(length);
+function scratchTable(i: number, length: number): Int32Array {
+  return length <= SCRATCH_SIZE ? (SCRATCH[i] as Int32Array) : new Int32Array(length);
 }
 
 class Tables {
@@ -70,10 +70,10 @@ class Tables {
   constructor(columns: Columns) {
     const { size } = columns;
     this.#c = columns;
-    this.#writer = room(0, size).fill(-1, 0, size);
-    this.#minRet = room(1, size).fill(NEVER, 0, size);
-    this.#maxCall = room(2, size).fill(-1, 0, size);
-    this.#rmw = room(3, size).fill(-1, 0, size);
+    this.#writer = scratchTable(0, size).fill(-1, 0, size);
+    this.#minRet = scratchTable(1, size).fill(NEVER, 0, size);
+    this.#maxCall = scratchTable(2, size).fill(-1, 0, size);
+    this.#rmw = scratchTable(3, size).fill(-1, 0, size);
   }
 
   /** Passes 1 and 2 fill the tables. Returns a reason if the values are not unique. */
@@ -101,9 +101,9 @@ class Tables {
       if (r === NEVER) unknown = true;
     }
     this.#events = events;
-    this.#root = room(4, roots);
-    this.#first = room(5, roots);
-    this.#last = room(6, roots);
+    this.#root = scratchTable(4, roots);
+    this.#first = scratchTable(5, roots);
+    this.#last = scratchTable(6, roots);
     if (unknown) this.#include();
     return undefined;
   }
@@ -151,7 +151,7 @@ class Tables {
   /** Pass 4 checks that each block respects real-time order internally. */
   walkBlocks(): Conflict | undefined {
     const { n, f, a } = this.#c;
-    this.#at = room(7, this.#events + 2).fill(-1, 0, this.#events + 2);
+    this.#at = scratchTable(7, this.#events + 2).fill(-1, 0, this.#events + 2);
     let seen = this.#walk(0, -1);
     for (let i = 0; i < n && typeof seen === 'number'; i++) {
       if (f[i] !== WRITE || !this.#happened(i)) continue;
@@ -197,16 +197,16 @@ class Tables {
   /** Pass 5 scans for two blocks that must each precede the other. */
   scanBlocks(): Conflict | undefined {
     let latest = -2;
-    let holder = -1;
+    let latestBlock = -1;
     const at = this.#at;
     for (let e = 0; e < this.#events + 2; e++) {
       const k = at[e] as number;
       if (k === -1) continue;
-      if ((this.#first[k] as number) < latest) return this.#interleaved(holder, k);
+      if ((this.#first[k] as number) < latest) return this.#interleaved(latestBlock, k);
       const last = this.#last[k] as number;
       if (last > latest) {
         latest = last;
-        holder = k;
+        latestBlock = k;
       }
     }
     return undefined;
@@ -278,7 +278,7 @@ class Tables {
     let inside = false;
     for (let v = root; ;) {
       const w = this.#writer[v] as number;
-      inside ||= parts.some((i) => i === w || this.#saw(i) === v);
+      inside ||= parts.some((i) => i === w || this.#observedValue(i) === v);
       if (inside && w !== -1) writers.push(w);
       const m = this.#rmw[v] as number;
       if (v === last || m === -1) return writers;
@@ -287,7 +287,7 @@ class Tables {
   }
 
   /** Returns the value that a READ observed, or -1 for any other operation. */
-  #saw(i: number): number {
+  #observedValue(i: number): number {
     return this.#c.f[i] === READ ? (this.#c.a[i] as number) : -1;
   }
 
@@ -305,7 +305,7 @@ class Tables {
         early: early === -1 ? undefined : (row[early] as number),
         late: row[late] as number,
       };
-    }) as [Ends, Ends];
+    }) as [ValueSpan, ValueSpan];
     return { kind: 'interleaved', first: ends[0], second: ends[1], links };
   }
 

@@ -8,7 +8,7 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
-import { type Call, isCertain } from '../calls.ts';
+import { type Call, isDefinite } from '../calls.ts';
 import type { Model } from '../checker.ts';
 
 const DEAD = null;
@@ -23,14 +23,14 @@ export function appendKvModel(
 ): Model<string | typeof DEAD> {
   const read = [...new Set(calls.flatMap(textRead))].toSorted();
   const puts = [
-    ...new Set(calls.flatMap(({ invoke: { f, value } }) => (f === 'put' ? textOf(value) : []))),
+    ...new Set(calls.flatMap(({ invoke: { f, value } }) => (f === 'put' ? asString(value) : []))),
   ];
   const blind = calls.length === 0;
   const alive = (text: string): string | typeof DEAD =>
-    blind || beginsOne(read, text) ? text : DEAD;
+    blind || isPrefixOfAny(read, text) ? text : DEAD;
   return {
     name: 'append-kv',
-    init: textOf(initial),
+    init: asString(initial),
     key: (s) => (s === DEAD ? 0 : `"${s}`),
     traits(op) {
       if (op.f === 'get') return { pure: true };
@@ -38,18 +38,18 @@ export function appendKvModel(
     },
     viable(s, op, result) {
       if (blind || op.f !== 'get' || result.type !== 'ok') return true;
-      const wanted = textOf(result.value);
-      return (s !== DEAD && wanted.startsWith(s)) || puts.some((put) => wanted.startsWith(put));
+      const expected = asString(result.value);
+      return (s !== DEAD && expected.startsWith(s)) || puts.some((put) => expected.startsWith(put));
     },
     step(s, op, result) {
       switch (op.f) {
         case 'get':
           if (result.type !== 'ok') return s;
-          return s === textOf(result.value) ? s : undefined;
+          return s === asString(result.value) ? s : undefined;
         case 'put':
-          return alive(textOf(op.value));
+          return alive(asString(op.value));
         case 'append':
-          return s === DEAD ? DEAD : alive(s + textOf(op.value));
+          return s === DEAD ? DEAD : alive(s + asString(op.value));
         default:
           throw new TypeError(`the append-kv model does not support the operation "${op.f}"`);
       }
@@ -58,16 +58,16 @@ export function appendKvModel(
 }
 
 function textRead(call: Call): string[] {
-  return call.invoke.f === 'get' && isCertain(call) ? [textOf(call.end?.value ?? null)] : [];
+  return call.invoke.f === 'get' && isDefinite(call) ? [asString(call.end?.value ?? null)] : [];
 }
 
-function textOf(value: Value): string {
+function asString(value: Value): string {
   if (value === null) return '';
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
 /** Returns whether any of the sorted strings starts with `text`. */
-function beginsOne(sorted: readonly string[], text: string): boolean {
+function isPrefixOfAny(sorted: readonly string[], text: string): boolean {
   const first = firstWhere(sorted.length, (i) => (sorted[i] as string) >= text);
   return sorted[first]?.startsWith(text) === true;
 }

@@ -21,8 +21,8 @@ export function appendListModel(initial: Value): Model<readonly Value[]> {
       if (op.f !== 'append')
         throw new TypeError(`the list model does not support the operation "${op.f}"`);
       const after = [...s, op.value];
-      const answer = result.type === 'ok' ? result.result : undefined;
-      return answer === undefined || answer === after.length ? after : undefined;
+      const length = result.type === 'ok' ? result.result : undefined;
+      return length === undefined || length === after.length ? after : undefined;
     },
   };
 }

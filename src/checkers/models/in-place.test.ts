@@ -6,8 +6,8 @@ import { type Random, random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { callsByKey } from '../calls.ts';
 import { verifyLinearization } from '../linearizability/verify.ts';
-import { judgeLinearizable } from '../linearizable.ts';
-import { type InPlace, inPlace } from './in-place.ts';
+import { checkLinearizability } from '../linearizable.ts';
+import { type MutableModel, createMutableModel } from './in-place.ts';
 import { OPERATIONS, builtInModel } from './models.ts';
 
 type Done = Pick<HistoryEvent, 'f' | 'type' | 'value' | 'result'>;
@@ -50,7 +50,11 @@ test.each(['set', 'list', 'queue', 'bag'] as const)(
       const calls = callsByKey(eventsOf(all))[0]?.calls ?? [];
       const order = [...calls.keys()];
       const slow = verifyLinearization(calls, order, builtInModel(kind, calls, null)) === undefined;
-      const quick = verifyLinearization(calls, order, inPlace(kind, calls, null) as InPlace);
+      const quick = verifyLinearization(
+        calls,
+        order,
+        createMutableModel(kind, calls, null) as MutableModel,
+      );
       expect(quick === undefined, JSON.stringify(all)).toBe(slow);
       met[slow ? 'right' : 'wrong']++;
     }
@@ -59,8 +63,8 @@ test.each(['set', 'list', 'queue', 'bag'] as const)(
 );
 
 test('leaves a collection that is not initially empty to the model', () => {
-  expect(inPlace('set', [], [1])).toBeUndefined();
-  expect(inPlace('register', [], null)).toBeUndefined();
+  expect(createMutableModel('set', [], [1])).toBeUndefined();
+  expect(createMutableModel('register', [], null)).toBeUndefined();
 });
 
 // These would take minutes if every step copied the state.
@@ -79,7 +83,7 @@ test.each([
       value,
     })),
   ]);
-  const verdict = judgeLinearizable({ header: { hermes: 1 }, events, nemesis: [] }, { model });
+  const verdict = checkLinearizability({ header: { hermes: 1 }, events, nemesis: [] }, { model });
   expect(verdict).toMatchObject({ valid: true, power: { planted: expect.any(Number) } });
   expect(verdict).not.toHaveProperty('weak');
 });

@@ -1,16 +1,19 @@
 /** Infers the model for a history when neither the user nor the header specifies one. */
 import type { HistoryEvent } from '../../history/event.ts';
 import { TXN_KINDS, isTxnKind } from '../../history/columnar/txns.ts';
-import { txnKind } from '../elle/txns.ts';
+import { inferKind } from '../elle/txns.ts';
 import { MODEL_NAMES, OPERATIONS, isModelName } from './models.ts';
 
-export type Inferred =
+export type InferredModel =
   | { readonly model: string; readonly how: 'named' | 'inferred from the operations' }
   /** No model applies. `candidates` lists the plausible ones, and `odd` is an operation that no model supports. */
   | { readonly why: string; readonly candidates: readonly string[]; readonly odd?: string };
 
 /** Returns the named model if it is built in. Without a name, infers a model from the operations. */
-export function inferModel(events: readonly HistoryEvent[], named: string | undefined): Inferred {
+export function inferModel(
+  events: readonly HistoryEvent[],
+  named: string | undefined,
+): InferredModel {
   if (named !== undefined)
     return isModelName(named) || isTxnKind(named)
       ? { model: named, how: 'named' }
@@ -22,7 +25,7 @@ export function inferModel(events: readonly HistoryEvent[], named: string | unde
   for (const event of events) seen.add(event.f);
   const fs = [...seen].filter((f) => f !== 'read');
   if (fs.includes('txn')) {
-    const kind = txnKind(events);
+    const kind = inferKind(events);
     return kind !== undefined
       ? { model: kind, how: 'inferred from the operations' }
       : {
@@ -49,8 +52,10 @@ export function inferModel(events: readonly HistoryEvent[], named: string | unde
       why: 'elements leave this queue in a different order than they entered it, and the history does not say whether that is allowed',
       candidates: ['queue', 'unordered-queue'],
     };
-  const wholes = events.some((e) => e.f === 'read' && e.type === 'ok' && Array.isArray(e.value));
-  if (only('add', 'remove', 'contains') && (wholes || fs.some((f) => f !== 'add')))
+  const readsLists = events.some(
+    (e) => e.f === 'read' && e.type === 'ok' && Array.isArray(e.value),
+  );
+  if (only('add', 'remove', 'contains') && (readsLists || fs.some((f) => f !== 'add')))
     return { model: 'set', how: by };
   const appends = fs.includes('append');
   if (appends && fs.length > 1)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Outcome, Value } from '../../base/operation.ts';
-import { eventsOf } from '../history.case.ts';
+import { parseEvents } from '../history.case.ts';
 import { appendListModel } from './append-list.ts';
 import { inferModel } from './infer.ts';
 import { registerModel } from './register.ts';
@@ -101,5 +101,5 @@ test.each([
   ['0 invoke add 1\n0 ok add 1\n0 invoke read\n0 ok read [1]', undefined, { model: 'set' }],
   ['0 invoke add 1\n1 invoke remove 1', undefined, { model: 'set' }],
 ])('the model for %j, given the name %s, is %j', (text, named, expected) => {
-  expect(inferModel(eventsOf(text), named)).toMatchObject(expected);
+  expect(inferModel(parseEvents(text), named)).toMatchObject(expected);
 });

@@ -2,10 +2,10 @@
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { isWriting } from '../../history/written.ts';
-import { type Call, isCertain, isOk } from '../calls.ts';
+import { type Call, isDefinite, isOk } from '../calls.ts';
 import type { Model } from '../checker.ts';
-import { seesAdd } from '../columns.ts';
-import type { Reading } from '../reading.ts';
+import { containsAdd } from '../columns.ts';
+import type { Interpretation } from '../reading.ts';
 import { appendKvModel } from './append-kv.ts';
 import { appendListModel } from './append-list.ts';
 import { multiRegisterModel } from './multi-register.ts';
@@ -60,15 +60,16 @@ export function objectKind(
   name: ModelName | undefined,
 ): { readonly kind: ObjectKind } | { readonly unfit: string } {
   const kind = name === undefined ? kindByCalls(calls) : kindOfModel(name);
-  const odd = calls.find((call) => !OPERATIONS[kind].includes(call.invoke.f));
-  if (odd === undefined) return kind === 'register' ? wellAsked(calls) : { kind };
+  const unsupported = calls.find((call) => !OPERATIONS[kind].includes(call.invoke.f));
+  if (unsupported === undefined)
+    return kind === 'register' ? validateRegisterArguments(calls) : { kind };
   return {
-    unfit: `the ${name ?? kind} model does not support the operation "${odd.invoke.f}" (event ${odd.invoke.index}); it supports ${OPERATIONS[kind].join(', ')}`,
+    unfit: `the ${name ?? kind} model does not support the operation "${unsupported.invoke.f}" (event ${unsupported.invoke.index}); it supports ${OPERATIONS[kind].join(', ')}`,
   };
 }
 
 /** Validates the arguments of register operations: a cas needs two values and an add needs a number. */
-function wellAsked(calls: readonly Call[]): ReturnType<typeof objectKind> {
+function validateRegisterArguments(calls: readonly Call[]): ReturnType<typeof objectKind> {
   for (const { invoke } of calls) {
     const { f, value, index } = invoke;
     if (f === 'cas' && !(Array.isArray(value) && value.length === 2))
@@ -93,7 +94,7 @@ function kindByCalls(calls: readonly Call[]): ObjectKind {
 }
 
 const MODELS: Readonly<Record<ObjectKind, (initial: Value, calls: readonly Call[]) => object>> = {
-  register: (initial, calls) => registerModel({ initial, nullIsZero: seesAdd(calls) }),
+  register: (initial, calls) => registerModel({ initial, nullIsZero: containsAdd(calls) }),
   list: appendListModel,
   mutex: () => mutexModel,
   set: setModel,
@@ -117,10 +118,13 @@ export function builtInModel(
  * Returns whether any operation on a key observed something that could have been wrong. If nil reads are ignored, a
  * lone cas that replaced nil is ignored too.
  */
-export function tellsAnything(calls: readonly Call[], nilRead: Reading['nilRead']): boolean {
-  const telling = calls.filter(observes);
-  if (nilRead !== 'any' || calls.filter(isOk).length > 1) return telling.length > 0;
-  return telling.some((call) => !replacesNil(call.invoke));
+export function hasObservations(
+  calls: readonly Call[],
+  nilRead: Interpretation['nilRead'],
+): boolean {
+  const observations = calls.filter(observes);
+  if (nilRead !== 'any' || calls.filter(isOk).length > 1) return observations.length > 0;
+  return observations.some((call) => !replacesNil(call.invoke));
 }
 
 export function replacesNil({ f, value }: HistoryEvent): boolean {
@@ -131,5 +135,5 @@ export function replacesNil({ f, value }: HistoryEvent): boolean {
 function observes(call: Call): boolean {
   const { invoke, end } = call;
   const blind = invoke.f !== 'cas' && (invoke.f === 'delete' || isWriting(invoke.f));
-  return isCertain(call) && (!blind || end?.type === 'fail' || end?.result !== undefined);
+  return isDefinite(call) && (!blind || end?.type === 'fail' || end?.result !== undefined);
 }

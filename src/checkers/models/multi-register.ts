@@ -22,7 +22,7 @@ export function multiRegisterModel(initial: Value): Model<ReadonlyMap<string, Va
     init: start,
     key: (s) => JSON.stringify([...s].toSorted(([a], [b]) => (a < b ? -1 : 1))),
     traits(op) {
-      const micros = microsOf(op.value);
+      const micros = microOps(op.value);
       if (micros.every(([f]) => isRead(f))) return { pure: true };
       return micros.every(([f]) => !isRead(f)) ? { total: true } : {};
     },
@@ -31,7 +31,7 @@ export function multiRegisterModel(initial: Value): Model<ReadonlyMap<string, Va
         throw new TypeError(`the multi-register model does not support the operation "${op.f}"`);
       const after = new Map(s);
       const saw = result.type === 'ok';
-      for (const [f, key, value] of microsOf(saw ? result.value : op.value)) {
+      for (const [f, key, value] of microOps(saw ? result.value : op.value)) {
         const name = JSON.stringify(key);
         if (!isRead(f)) after.set(name, value);
         else if (saw && value !== null && !same(after.get(name) ?? others, value)) return undefined;
@@ -42,7 +42,7 @@ export function multiRegisterModel(initial: Value): Model<ReadonlyMap<string, Va
 }
 
 /** Returns the micro-operations in a value, skipping items that are not lists. */
-export function microsOf(value: Value | undefined): readonly Micro[] {
+export function microOps(value: Value | undefined): readonly Micro[] {
   return Array.isArray(value)
     ? (value as readonly Value[]).filter((m): m is Micro & Value => Array.isArray(m))
     : [];

@@ -3,7 +3,7 @@
  * empty.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, isCertain, isUnknown } from '../calls.ts';
+import { type Call, isDefinite, isIndeterminate } from '../calls.ts';
 import type { Model } from '../checker.ts';
 
 /**
@@ -14,15 +14,15 @@ import type { Model } from '../checker.ts';
  */
 export function queueModel(initial: Value, calls: readonly Call[] = []): Model<readonly string[]> {
   // Compute this lazily, because most queues are checked without taking a step.
-  let known: { readonly taken: ReturnType<typeof takenOut> } | undefined;
+  let known: { readonly taken: ReturnType<typeof dequeueTimes> } | undefined;
   return {
     name: 'queue',
-    init: startOf(initial),
+    init: initialElements(initial),
     key: (s) => s.join('\n'),
     traits: (_, result) => (result.type === 'ok' && result.value === null ? { pure: true } : {}),
     step(s, op, result) {
       if (op.f === 'enqueue') {
-        const { taken } = (known ??= { taken: takenOut(calls) });
+        const { taken } = (known ??= { taken: dequeueTimes(calls) });
         const element = JSON.stringify(op.value);
         const out = taken?.get(element)?.ret ?? Infinity;
         if (taken !== undefined && s.some((e) => out < (taken.get(e)?.call ?? Infinity)))
@@ -55,12 +55,13 @@ interface Bags {
  * a dequeue is treated as a no-op, which makes no difference.
  */
 export function bagModel(initial: Value, calls: readonly Call[] = []): Model<Bags> {
-  const start = startOf(initial).toSorted();
-  const taken = calls.length === 0 || start.length > 0 ? undefined : takenAtAll(calls);
+  const start = initialElements(initial).toSorted();
+  const taken = calls.length === 0 || start.length > 0 ? undefined : dequeuedElements(calls);
   const seenEmpty =
     calls.length === 0 || calls.some((c) => c.invoke.f === 'dequeue' && isNil(c.end));
   const isFree = (element: string): boolean => taken?.has(element) === false;
-  const lossy = calls.length === 0 || calls.some((c) => c.invoke.f === 'dequeue' && isUnknown(c));
+  const lossy =
+    calls.length === 0 || calls.some((c) => c.invoke.f === 'dequeue' && isIndeterminate(c));
   return {
     name: 'unordered-queue',
     init: { bags: [start], free: [0, 0] },
@@ -82,12 +83,12 @@ export function bagModel(initial: Value, calls: readonly Call[] = []): Model<Bag
       if (result.type === 'fail' || (result.type === 'info' && !seenEmpty)) return s;
       if (result.type === 'info')
         return {
-          bags: taken === undefined ? different(bags.flatMap(oneLess)) : bags,
+          bags: taken === undefined ? distinctBags(bags.flatMap(withOneRemoved)) : bags,
           free: [Math.max(0, free[0] - 1), free[1]],
         };
       if (result.value === null)
         return free[0] === 0 && bags.some((bag) => bag.length === 0) ? EMPTY_BAG : undefined;
-      const after = different(bags.flatMap((bag) => without(bag, JSON.stringify(result.value))));
+      const after = distinctBags(bags.flatMap((bag) => without(bag, JSON.stringify(result.value))));
       return after.length === 0 ? undefined : { bags: after, free };
     },
   };
@@ -96,7 +97,7 @@ export function bagModel(initial: Value, calls: readonly Call[] = []): Model<Bag
 const EMPTY_BAG: Bags = { bags: [[]], free: [0, 0] };
 
 /** Returns the contents unchanged, and with each single element removed. */
-function oneLess(bag: readonly string[]): (readonly string[])[] {
+function withOneRemoved(bag: readonly string[]): (readonly string[])[] {
   return [bag, ...bag.map((_, i) => bag.toSpliced(i, 1))];
 }
 
@@ -106,14 +107,14 @@ function without(bag: readonly string[], element: string): (readonly string[])[]
 }
 
 /** Deduplicates the possible contents and sorts them canonically. */
-function different(bags: Bags['bags']): Bags['bags'] {
+function distinctBags(bags: Bags['bags']): Bags['bags'] {
   if (bags.length < 2) return bags;
   const known = new Map(bags.map((bag) => [bag.join('\n'), bag]));
   return [...known.keys()].toSorted().map((key) => known.get(key) as readonly string[]);
 }
 
 /** Returns the elements that known dequeues returned, or undefined if any element was enqueued twice. */
-function takenAtAll(calls: readonly Call[]): ReadonlySet<string> | undefined {
+function dequeuedElements(calls: readonly Call[]): ReadonlySet<string> | undefined {
   const put = calls.filter((c) => c.invoke.f === 'enqueue' && c.end?.type !== 'fail');
   if (new Set(put.map((c) => JSON.stringify(c.invoke.value))).size < put.length) return undefined;
   const got = calls.filter((c) => c.invoke.f === 'dequeue' && c.end?.type === 'ok');
@@ -124,12 +125,12 @@ function isNil(end: Call['end']): boolean {
   return end?.type === 'ok' && end.value === null;
 }
 
-function startOf(initial: Value): string[] {
+function initialElements(initial: Value): string[] {
   return Array.isArray(initial) ? (initial as readonly Value[]).map((e) => JSON.stringify(e)) : [];
 }
 
 /** Returns when each element was dequeued, or undefined if that cannot be determined in advance. */
-function takenOut(
+function dequeueTimes(
   calls: readonly Call[],
 ): ReadonlyMap<string, { readonly call: number; readonly ret: number }> | undefined {
   const taken = new Map<string, { call: number; ret: number }>();
@@ -139,7 +140,7 @@ function takenOut(
       const element = JSON.stringify(call.invoke.value);
       if (put.has(element)) return undefined;
       put.add(element);
-    } else if (!isCertain(call)) {
+    } else if (!isDefinite(call)) {
       // An indeterminate dequeue may have removed any element.
       if (call.end?.type !== 'fail') return undefined;
     } else taken.set(JSON.stringify(call.end?.value ?? null), { call: call.call, ret: call.ret });

@@ -10,36 +10,36 @@ export interface RegisterOptions {
 
 /** The state is the value. An indeterminate cas that does not match is rejected, because omitting it is equivalent. */
 export function registerModel(options: RegisterOptions): Model<Value> {
-  const plain = (v: Value | undefined): Value =>
+  const normalize = (v: Value | undefined): Value =>
     v === undefined || (v === null && options.nullIsZero) ? (options.nullIsZero ? 0 : null) : v;
   return {
     name: 'register',
-    init: plain(options.initial),
+    init: normalize(options.initial),
     key: (s) => (typeof s === 'number' ? s : JSON.stringify(s)),
     traits(op, result) {
       if (op.f === 'read' || op.f === 'not' || result.type === 'fail') return { pure: true };
-      const told = result.type === 'ok' && result.result !== undefined;
-      const blind = op.f === 'write' || ((op.f === 'getset' || op.f === 'delete') && !told);
+      const hasResult = result.type === 'ok' && result.result !== undefined;
+      const blind = op.f === 'write' || ((op.f === 'getset' || op.f === 'delete') && !hasResult);
       return blind ? { reset: true } : {};
     },
     step(s, op, result) {
       // The only failures that reach the model report the value that they found, so they act as reads.
-      if (result.type === 'fail') return same(s, plain(result.observed)) ? s : undefined;
+      if (result.type === 'fail') return same(s, normalize(result.observed)) ? s : undefined;
       const ok = result.type === 'ok' ? result : undefined;
       switch (op.f) {
         case 'read':
-          return ok === undefined || same(s, plain(ok.value)) ? s : undefined;
+          return ok === undefined || same(s, normalize(ok.value)) ? s : undefined;
         case 'not':
-          return ok === undefined || !same(s, plain(op.value)) ? s : undefined;
+          return ok === undefined || !same(s, normalize(op.value)) ? s : undefined;
         case 'write':
-          return plain(op.value);
+          return normalize(op.value);
         case 'cas': {
           const [from, to] = op.value as readonly [Value, Value];
-          return same(s, plain(from)) ? plain(to) : undefined;
+          return same(s, normalize(from)) ? normalize(to) : undefined;
         }
         case 'getset':
-          if (ok?.result !== undefined && !same(s, plain(ok.result))) return undefined;
-          return plain(op.value);
+          if (ok?.result !== undefined && !same(s, normalize(ok.result))) return undefined;
+          return normalize(op.value);
         case 'add': {
           if (s !== null && typeof s !== 'number') return undefined;
           const sum = (s ?? 0) + (op.value as number);
@@ -49,7 +49,7 @@ export function registerModel(options: RegisterOptions): Model<Value> {
           const absent = s === null || (options.nullIsZero && s === 0);
           if (ok?.result === 1 && s === null) return undefined;
           if (ok?.result === 0 && !absent) return undefined;
-          return plain(null);
+          return normalize(null);
         }
         default:
           throw new TypeError(`the register model does not support the operation "${op.f}"`);

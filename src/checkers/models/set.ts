@@ -6,7 +6,7 @@ import type { Model } from '../checker.ts';
 export function setModel(initial: Value): Model<readonly string[]> {
   return {
     name: 'set',
-    init: elementsOf(initial) ?? [],
+    init: setElements(initial) ?? [],
     key: (s) => s.join('\n'),
     traits: (op) => (op.f === 'add' || op.f === 'remove' ? { total: true } : { pure: true }),
     step(s, op, result) {
@@ -21,7 +21,7 @@ export function setModel(initial: Value): Model<readonly string[]> {
           return s.includes(element) === isTrue(result.result) ? s : undefined;
         case 'read': {
           if (result.type !== 'ok') return s;
-          const saw = elementsOf(result.value);
+          const saw = setElements(result.value);
           return saw?.join('\n') === s.join('\n') ? s : undefined;
         }
         default:
@@ -32,13 +32,13 @@ export function setModel(initial: Value): Model<readonly string[]> {
 }
 
 /** Returns the sorted, serialized elements of a list, or undefined if the value is not a list. */
-export function elementsOf(value: Value): string[] | undefined {
+export function setElements(value: Value): string[] | undefined {
   if (value === null) return [];
   if (!Array.isArray(value)) return undefined;
   return [...new Set((value as readonly Value[]).map((e) => JSON.stringify(e)))].toSorted();
 }
 
 /** Returns whether the result of a `contains` is affirmative. */
-export function isTrue(answer: Value | undefined): boolean {
-  return answer === 1 || answer === 'true';
+export function isTrue(result: Value | undefined): boolean {
+  return result === 1 || result === 'true';
 }

@@ -1,6 +1,6 @@
 /** The sequential specification of a stack. `pop` returns the top element, or nil if the stack is empty. */
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { Foreseen, Foresight, Model } from '../checker.ts';
 
 /** An immutable, interned stack. Stacks with the same elements are the same object. */
@@ -23,7 +23,7 @@ export function stackModel(initial: Value): Model<Stack> {
   const empty: Stack = { id: 0, top: undefined, below: undefined };
   const known = new Map<string, Stack>();
   const pushed = (below: Stack, top: string): Stack => {
-    return within(known, `${below.id} ${top}`, () => ({ id: known.size + 1, top, below }));
+    return getOrCreate(known, `${below.id} ${top}`, () => ({ id: known.size + 1, top, below }));
   };
   const start = Array.isArray(initial) ? (initial as readonly Value[]).map((e) => text(e)) : [];
   return {
@@ -40,7 +40,7 @@ export function stackModel(initial: Value): Model<Stack> {
       if (result.value === null) return s.top === undefined ? s : undefined;
       return s.top === text(result.value) ? s.below : undefined;
     },
-    foresee: (history) => refusesBuried(start, history),
+    foresee: (history) => rejectBuriedElements(start, history),
   };
 }
 
@@ -49,7 +49,7 @@ function text(value: Value): string {
 }
 
 /** The interval in which an element is popped: no earlier than `from`, and definitely before `by`. */
-interface Way {
+interface PopInterval {
   readonly from: number;
   readonly by: number;
 }
@@ -61,26 +61,30 @@ interface Count {
   by: number;
 }
 
-const STAYS: Way = { from: Infinity, by: Infinity };
+const STAYS: PopInterval = { from: Infinity, by: Infinity };
 
 /** Rejects pushing b on top of a if a's pop returned before any pop that could return b was invoked. */
-function refusesBuried(start: readonly string[], history: readonly Foreseen[]): Foresight<Stack> {
-  const ways = waysOut(start, history);
+function rejectBuriedElements(
+  start: readonly string[],
+  history: readonly Foreseen[],
+): Foresight<Stack> {
+  const intervals = popIntervals(start, history);
   const earliest = new Map<Stack, number>();
   /** Returns the earliest time by which some element of the stack must have been popped. */
-  const outBy = (stack: Stack): number => {
+  const earliestPop = (stack: Stack): number => {
     const unknown: Stack[] = [];
     let s = stack;
     for (; s.below !== undefined && !earliest.has(s); s = s.below) unknown.push(s);
     let by = earliest.get(s) ?? Infinity;
     for (const each of unknown.toReversed()) {
-      by = Math.min(by, ways.get(each.top as string)?.by ?? Infinity);
+      by = Math.min(by, intervals.get(each.top as string)?.by ?? Infinity);
       earliest.set(each, by);
     }
     return by;
   };
   return {
-    refuses: (s, { f, value }) => f === 'push' && (ways.get(text(value)) ?? STAYS).from > outBy(s),
+    refuses: (s, { f, value }) =>
+      f === 'push' && (intervals.get(text(value)) ?? STAYS).from > earliestPop(s),
   };
 }
 
@@ -88,15 +92,18 @@ function refusesBuried(start: readonly string[], history: readonly Foreseen[]): 
  * Computes when each element is popped. An element with more pushes than known pops may stay on the stack or be removed
  * by an indeterminate pop.
  */
-function waysOut(start: readonly string[], history: readonly Foreseen[]): ReadonlyMap<string, Way> {
+function popIntervals(
+  start: readonly string[],
+  history: readonly Foreseen[],
+): ReadonlyMap<string, PopInterval> {
   const counts = new Map<string, Count>();
   const of = (element: string): Count =>
-    within(counts, element, () => ({ pushes: 0, pops: 0, from: Infinity, by: -1 }));
+    getOrCreate(counts, element, () => ({ pushes: 0, pops: 0, from: Infinity, by: -1 }));
   for (const element of start) of(element).pushes++;
-  let lost = Infinity;
+  let firstIndeterminatePop = Infinity;
   for (const { op, result, call, ret } of history) {
     if (op.f === 'push') of(text(op.value)).pushes++;
-    else if (result.type !== 'ok') lost = Math.min(lost, call);
+    else if (result.type !== 'ok') firstIndeterminatePop = Math.min(firstIndeterminatePop, call);
     else {
       const count = of(text(result.value));
       count.pops++;
@@ -107,7 +114,7 @@ function waysOut(start: readonly string[], history: readonly Foreseen[]): Readon
   return new Map(
     [...counts].map(([element, { pushes, pops, from, by }]) => [
       element,
-      pops >= pushes ? { from, by } : { from: Math.min(from, lost), by: Infinity },
+      pops >= pushes ? { from, by } : { from: Math.min(from, firstIndeterminatePop), by: Infinity },
     ]),
   );
 }

@@ -1,18 +1,18 @@
 /** Hashes elements, so that those that every later read must contain do not have to be stored. */
-import type { Plain } from './online.ts';
+import type { ValueKey } from './online.ts';
 
 /** Returns a 32-bit hash of an element. */
-export function hashOf(element: Plain): number {
+export function hashElement(element: ValueKey): number {
   if (typeof element === 'number' && Number.isInteger(element))
-    return mixed(element | 0, Math.floor(element / 0x1_0000_0000) | 0);
+    return mixHash(element | 0, Math.floor(element / 0x1_0000_0000) | 0);
   const text = `${typeof element} ${String(element)}`;
   let hash = 0;
-  for (let i = 0; i < text.length; i++) hash = mixed(hash, text.charCodeAt(i));
+  for (let i = 0; i < text.length; i++) hash = mixHash(hash, text.charCodeAt(i));
   return hash;
 }
 
 /** Combines a hash with another number in an order-dependent way. */
-export function mixed(hash: number, next: number): number {
+export function mixHash(hash: number, next: number): number {
   let h = Math.imul(hash ^ next ^ 0x9e37_79b9, 0x85eb_ca6b);
   h = Math.imul(h ^ (h >>> 15), 0xc2b2_ae35);
   return (h ^ (h >>> 13)) | 0;

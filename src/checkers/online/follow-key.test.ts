@@ -12,7 +12,7 @@ import {
   registerFamily,
   setFamily,
 } from '../random-history.case.ts';
-import { FollowKey } from './follow-key.ts';
+import { OnlineKey } from './follow-key.ts';
 import { SettledEvents } from './settled-events.ts';
 
 /** Checks the events online, calling `pause` after each one. */
@@ -20,9 +20,9 @@ function follow(
   events: readonly HistoryEvent[],
   kind: ObjectKind,
   { initial }: Family,
-  pause: (key: FollowKey) => void = () => {},
-): FollowKey {
-  const key = new FollowKey(kind, initial);
+  pause: (key: OnlineKey) => void = () => {},
+): OnlineKey {
+  const key = new OnlineKey(kind, initial);
   const settled = new SettledEvents(key);
   const open = new Map<unknown, ReturnType<SettledEvents['invoke']>>();
   for (const event of events) {
@@ -48,9 +48,9 @@ describe('a suspended key resumes with the same result', () => {
       const shape = { operationsMin: 5, operationsMax: 40, processesMax: 4, sound: i % 2 === 0 };
       const events = randomEvents(random(`rest/${i}`), family, shape);
       const awake = follow(events, kind, family);
-      const rested = follow(events, kind, family, (key) => key.rest());
-      expect(rested.culprit?.invoke.index, `seed ${i}`).toBe(awake.culprit?.invoke.index);
-      expect(rested.left).toBe(awake.left);
+      const suspended = follow(events, kind, family, (key) => key.rest());
+      expect(suspended.culprit?.invoke.index, `seed ${i}`).toBe(awake.culprit?.invoke.index);
+      expect(suspended.left).toBe(awake.left);
       seen[awake.culprit === undefined ? 'fine' : 'wrong']++;
     }
     expect(seen.fine).toBeGreaterThan(50);

@@ -4,16 +4,16 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
-import { CAS, type Unfit, isUnfit, registerOp } from '../columns.ts';
+import { CAS, type Inapplicable, isInapplicable, registerOp } from '../columns.ts';
 import { OPERATIONS, type ObjectKind } from '../models/models.ts';
-import { ladderOf } from './ladders.ts';
-import type { Following, Online } from './online.ts';
+import { fallbackChain } from './ladders.ts';
+import type { OnlineStatus, ObjectChecker } from './online.ts';
 import type { SettledSink } from './settled-events.ts';
 
 /** The maximum number of events to buffer for a fallback. */
-const KEPT_MAX = 128;
+const MAX_BUFFERED = 128;
 
-export class FollowKey implements SettledSink {
+export class OnlineKey implements SettledSink {
   readonly #kind: ObjectKind;
   readonly #initial: Value;
   /**
@@ -23,10 +23,10 @@ export class FollowKey implements SettledSink {
   #adds = false;
   #null = false;
   #zero = false;
-  #rung = 0;
-  #online: Online;
+  #tier = 0;
+  #online: ObjectChecker;
   /** The buffered events, or undefined once it is too late to fall back. */
-  #kept: Call[] | undefined = [];
+  #buffered: Call[] | undefined = [];
   /** The reason why the key was deferred to the final check. */
   left: string | undefined;
   /** The operation whose invocation or return made the violation certain. */
@@ -35,41 +35,41 @@ export class FollowKey implements SettledSink {
   constructor(kind: ObjectKind, initial: Value) {
     this.#kind = kind;
     this.#initial = initial;
-    this.#online = this.#make();
-    this.#look(initial);
+    this.#online = this.#createChecker();
+    this.#noteValue(initial);
   }
 
   /** The number of events buffered for a fallback. */
-  get keeps(): number {
-    return this.#kept?.length ?? 0;
+  get bufferedCount(): number {
+    return this.#buffered?.length ?? 0;
   }
 
   /** Whether online checking has ended, because of a violation or because the key was deferred. */
   get over(): boolean {
-    return this.#online === NOTHING;
+    return this.#online === NO_CHECKER;
   }
 
   /** Discards the buffered events. */
-  forget(): void {
-    this.#kept = undefined;
+  dropBuffer(): void {
+    this.#buffered = undefined;
   }
 
   rest(): void {
-    this.#online.rest?.();
+    this.#online.suspend?.();
   }
 
   called(call: Call): void {
     if (this.over) return;
     const { f } = call.invoke;
     if (!OPERATIONS[this.#kind].includes(f)) {
-      this.#leave(`this data type does not support "${f}"`);
+      this.#defer(`this data type does not support "${f}"`);
       return;
     }
     this.#keep(call);
-    this.#lookAt(call);
+    this.#noteValues(call);
     if (this.#kind === 'register' && f === 'add' && !this.#adds) {
       this.#adds = true;
-      this.#climb(0, 'an add made absent equivalent to 0 when it was too late to restart');
+      this.#fallBack(0, 'an add made absent equivalent to 0 when it was too late to restart');
     } else this.#take('called', call);
   }
 
@@ -80,13 +80,13 @@ export class FollowKey implements SettledSink {
   }
 
   #take(what: 'called' | 'returned', call: Call): void {
-    const following = this.#ask(what, call);
-    if (following === 'violated') this.#end(call);
-    else if (following !== 'fine') this.#climb(this.#rung + 1, following.unfit);
+    const status = this.#dispatch(what, call);
+    if (status === 'violated') this.#end(call);
+    else if (status !== 'fine') this.#fallBack(this.#tier + 1, status.unfit);
   }
 
   /** Passes an event to the current checker. Any exception is converted to an inapplicable result. */
-  #ask(what: 'called' | 'returned', call: Call): Following {
+  #dispatch(what: 'called' | 'returned', call: Call): OnlineStatus {
     try {
       return this.#online[what](call);
     } catch (error) {
@@ -95,24 +95,24 @@ export class FollowKey implements SettledSink {
   }
 
   /** Replays the buffered events with the first applicable checker at or after index `from`. */
-  #climb(from: number, because: string): void {
+  #fallBack(from: number, because: string): void {
     let why = because;
-    for (this.#rung = from; this.#rung < this.#ladder.length; this.#rung++) {
-      if (this.#kept === undefined) break;
-      this.#online = this.#make();
-      const unfit = this.#replay(this.#kept);
+    for (this.#tier = from; this.#tier < this.#chain.length; this.#tier++) {
+      if (this.#buffered === undefined) break;
+      this.#online = this.#createChecker();
+      const unfit = this.#replay(this.#buffered);
       if (unfit === undefined) return;
       why = unfit.unfit;
     }
-    this.#leave(why);
+    this.#defer(why);
   }
 
-  #replay(kept: readonly Call[]): Unfit | undefined {
+  #replay(kept: readonly Call[]): Inapplicable | undefined {
     const called = new Set<Call>();
     for (const call of kept) {
-      const following = this.#ask(called.has(call) ? 'returned' : 'called', call);
-      if (typeof following !== 'string') return following;
-      if (following === 'violated') {
+      const status = this.#dispatch(called.has(call) ? 'returned' : 'called', call);
+      if (typeof status !== 'string') return status;
+      if (status === 'violated') {
         this.#end(call);
         return undefined;
       }
@@ -121,50 +121,50 @@ export class FollowKey implements SettledSink {
     return undefined;
   }
 
-  get #ladder(): ReturnType<typeof ladderOf> {
-    return ladderOf(this.#kind, this.#adds);
+  get #chain(): ReturnType<typeof fallbackChain> {
+    return fallbackChain(this.#kind, this.#adds);
   }
 
-  #make(): Online {
-    return (this.#ladder[this.#rung] as (initial: Value) => Online)(this.#initial);
+  #createChecker(): ObjectChecker {
+    return (this.#chain[this.#tier] as (initial: Value) => ObjectChecker)(this.#initial);
   }
 
   #keep(call: Call): void {
-    if (this.#kept?.push(call) === KEPT_MAX) this.#kept = undefined;
+    if (this.#buffered?.push(call) === MAX_BUFFERED) this.#buffered = undefined;
   }
 
   #end(culprit: Call): void {
     // A later add would make absent equivalent to 0, so the violation is not certain.
     if (this.#null && this.#zero && !this.#adds && this.#kind === 'register') {
-      this.#leave('both absent and 0 were observed, and a later add would make them equivalent');
+      this.#defer('both absent and 0 were observed, and a later add would make them equivalent');
       return;
     }
     this.culprit = culprit;
-    this.#online = NOTHING;
-    this.#kept = undefined;
+    this.#online = NO_CHECKER;
+    this.#buffered = undefined;
   }
 
-  #leave(why: string): void {
+  #defer(why: string): void {
     this.left = why;
-    this.#online = NOTHING;
-    this.#kept = undefined;
+    this.#online = NO_CHECKER;
+    this.#buffered = undefined;
   }
 
-  #lookAt(call: Call): void {
+  #noteValues(call: Call): void {
     if (this.#kind !== 'register' || this.#adds) return;
     const op = registerOp(call);
     if (op === undefined) return;
     // The operation is a delete.
-    if (isUnfit(op)) return this.#look(null);
-    this.#look(op.a);
-    if (op.f === CAS) this.#look(op.b);
+    if (isInapplicable(op)) return this.#noteValue(null);
+    this.#noteValue(op.a);
+    if (op.f === CAS) this.#noteValue(op.b);
   }
 
-  #look(value: Value): void {
+  #noteValue(value: Value): void {
     this.#null ||= value === null;
     this.#zero ||= value === 0;
   }
 }
 
 /** The placeholder checker for a key that is no longer checked online. */
-const NOTHING: Online = { called: () => 'fine', returned: () => 'fine' };
+const NO_CHECKER: ObjectChecker = { called: () => 'fine', returned: () => 'fine' };

@@ -2,12 +2,12 @@
  * Checks online those properties that a single observation can irrevocably violate, namely duplicate IDs and incorrect
  * bank totals. Other properties are checked at the end.
  */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import type { Call } from '../calls.ts';
 import { bank } from '../properties/bank.ts';
-import type { FoundViolation, Follows, Left } from './follows.ts';
-import { type Plain, plainValue } from './online.ts';
+import type { FoundViolation, OnlineCheck, Deferral } from './follows.ts';
+import { type ValueKey, toValueKey } from './online.ts';
 
 /**
  * Inspects a completed operation. Returns true for a violation, or a string that explains why online checking cannot
@@ -25,11 +25,11 @@ export function isWatched(check: string): boolean {
   return Object.hasOwn(WATCHES, check);
 }
 
-export class FollowProperty implements Follows {
+export class OnlineProperty implements OnlineCheck {
   readonly #name: string;
   readonly #watch: Watch;
   readonly #open = new Map<number | string, HistoryEvent>();
-  readonly left: Left[] = [];
+  readonly left: Deferral[] = [];
   readonly waiting = 0;
   violation: FoundViolation | undefined;
 
@@ -48,9 +48,9 @@ export class FollowProperty implements Follows {
     this.#open.delete(event.process);
     if (invoke === undefined || this.left.length > 0) return;
     const call: Call = { invoke, end: event, call: invoke.index, ret: event.index };
-    const wrong = this.#watch(call);
-    if (typeof wrong === 'string') this.left.push({ what: this.#name, why: wrong });
-    else if (wrong) this.violation ??= { key: invoke.key, invoke };
+    const result = this.#watch(call);
+    if (typeof result === 'string') this.left.push({ what: this.#name, why: result });
+    else if (result) this.violation ??= { key: invoke.key, invoke };
   }
 
   finish(): void {}
@@ -60,7 +60,10 @@ function watchBank(header: HistoryHeader): Watch {
   let first: Call | undefined;
   return (call) => {
     if (call.invoke.f !== 'read' || call.end?.type !== 'ok') return false;
-    const { anomalies, unfit } = bank.judge({ header, all: [(first ??= call), call] });
+    const { anomalies, inapplicable: unfit } = bank.check({
+      header,
+      all: [(first ??= call), call],
+    });
     return unfit ?? anomalies.length > 0;
   };
 }
@@ -69,7 +72,7 @@ function watchBank(header: HistoryHeader): Watch {
 const HOLES_MAX = 4096;
 
 function watchIds(): Watch {
-  const keys = new Map<Plain, { largest: number; readonly holes: Set<number> }>();
+  const keys = new Map<ValueKey, { largest: number; readonly holes: Set<number> }>();
   return ({ invoke: { f, key = null, value }, end }) => {
     if (f === 'read') return false;
     const adds = f === 'add' && typeof value === 'number' && value > 0;
@@ -77,12 +80,13 @@ function watchIds(): Watch {
     if (end?.type !== 'ok') return false;
     const id = f === 'add' ? end.result : (end.result ?? end.value);
     if (!Number.isSafeInteger(id)) return 'the IDs are not integers';
-    const of = within(keys, plainValue(key), () => ({ largest: 0, holes: new Set<number>() }));
-    const one = id as number;
-    if (one <= of.largest) return one > 0 ? !of.holes.delete(one) : 'an ID is less than 1';
-    if (one - of.largest + of.holes.size > HOLES_MAX) return 'the IDs are too sparse';
-    for (let hole = of.largest + 1; hole < one; hole++) of.holes.add(hole);
-    of.largest = one;
+    const of = getOrCreate(keys, toValueKey(key), () => ({ largest: 0, holes: new Set<number>() }));
+    const numericId = id as number;
+    if (numericId <= of.largest)
+      return numericId > 0 ? !of.holes.delete(numericId) : 'an ID is less than 1';
+    if (numericId - of.largest + of.holes.size > HOLES_MAX) return 'the IDs are too sparse';
+    for (let hole = of.largest + 1; hole < numericId; hole++) of.holes.add(hole);
+    of.largest = numericId;
     return false;
   };
 }

@@ -10,15 +10,15 @@
  * an earlier read, or fewer elements than a completed read.
  */
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import type { TxnKind } from '../../history/columnar/txns.ts';
-import { judgeTransactions } from '../elle/judge-transactions.ts';
+import { checkTxnHistory } from '../elle/judge-transactions.ts';
 import type { MicroOp } from '../elle/txns.ts';
 import type { Call, RecordedCall } from '../calls.ts';
-import type { FoundViolation, Follows, Left } from './follows.ts';
-import { NewElements } from './new-elements.ts';
-import { type Plain, plainValue } from './online.ts';
+import type { FoundViolation, OnlineCheck, Deferral } from './follows.ts';
+import { NoveltyTracker } from './new-elements.ts';
+import { type ValueKey, toValueKey } from './online.ts';
 import { OnlineList } from './online-list.ts';
 import { SettledEvents, type SettledSink } from './settled-events.ts';
 
@@ -33,22 +33,22 @@ interface Txn {
   readonly invoke: HistoryEvent;
   end: HistoryEvent | undefined;
   /** The transaction's micro-operations, each with its list. It is empty for registers. */
-  readonly calls: readonly { readonly list: FollowList; readonly call: RecordedCall }[];
+  readonly calls: readonly { readonly list: TrackedList; readonly call: RecordedCall }[];
 }
 
-export class FollowTransactions implements Follows {
+export class OnlineTransactions implements OnlineCheck {
   readonly #kind: TxnKind;
   readonly #open = new Map<number | string, Txn>();
   /** The open and the most recently completed transactions, in invocation order. */
   #recent = new Set<Txn>();
-  readonly #lists = new Map<Plain, FollowList>();
-  readonly #written = new Map<Plain, NewElements>();
+  readonly #lists = new Map<ValueKey, TrackedList>();
+  readonly #written = new Map<ValueKey, NoveltyTracker>();
   /** The number of transactions completed since the last check, and the number at which the next check is due. */
   #ended = 0;
   #due = 32;
-  left: readonly Left[] = [{ what: 'elle', why: FAR }];
+  left: readonly Deferral[] = [{ what: 'elle', why: DISTANT_ANOMALIES }];
   violation: FoundViolation | undefined;
-  #unfit = false;
+  #disabled = false;
 
   constructor(kind: TxnKind) {
     this.#kind = kind;
@@ -59,7 +59,7 @@ export class FollowTransactions implements Follows {
   }
 
   take(event: HistoryEvent): void {
-    if (this.violation !== undefined || this.#unfit) return;
+    if (this.violation !== undefined || this.#disabled) return;
     if (event.type === 'invoke') {
       this.#invoke(event);
       return;
@@ -69,23 +69,23 @@ export class FollowTransactions implements Follows {
     this.#open.delete(event.process);
     txn.end = event;
     this.#complete(txn, event);
-    if (++this.#ended >= this.#due) this.#judge();
+    if (++this.#ended >= this.#due) this.#checkWindow();
   }
 
   finish(): void {
-    if (this.#unfit) return;
-    for (const followed of this.#lists.values()) {
-      followed.settled.finish();
-      this.#look(followed);
+    if (this.#disabled) return;
+    for (const tracked of this.#lists.values()) {
+      tracked.settled.finish();
+      this.#collectViolation(tracked);
     }
-    this.#judge();
+    this.#checkWindow();
   }
 
   #invoke(invoke: HistoryEvent): void {
-    const micros = microsOf(invoke);
+    const micros = microOps(invoke);
     for (const [f, key, value] of micros)
       if (f !== 'r' && !this.#writes(key, value)) {
-        this.#unfit = true;
+        this.#disabled = true;
         this.left = [
           {
             what: 'elle',
@@ -101,45 +101,52 @@ export class FollowTransactions implements Follows {
   }
 
   #writes(key: Value, value: Value): boolean {
-    const known = within(this.#written, plainValue(key), () => new NewElements(REMEMBERED));
+    const known = getOrCreate(this.#written, toValueKey(key), () => new NoveltyTracker(REMEMBERED));
     return known.take(value);
   }
 
   #call(invoke: HistoryEvent, [f, key, value]: MicroOp): Txn['calls'][number] {
-    const list = within(this.#lists, plainValue(key), () => new FollowList(key));
+    const list = getOrCreate(this.#lists, toValueKey(key), () => new TrackedList(key));
     const call = list.settled.invoke({ ...invoke, f: f === 'r' ? 'read' : 'append', value });
     return { list, call };
   }
 
   #complete({ calls }: Txn, end: HistoryEvent): void {
-    const micros = microsOf(end);
+    const micros = microOps(end);
     for (const [i, { list, call }] of calls.entries()) {
       const [f, key, value = null] = micros[i] ?? [];
-      const same = f === 'r' && plainValue(key ?? null) === plainValue(list.key);
+      const same = f === 'r' && toValueKey(key ?? null) === toValueKey(list.key);
       const known = end.type === 'ok' && call.invoke.f === 'read' && same;
       const type = known ? 'ok' : end.type === 'fail' || call.invoke.f === 'read' ? 'fail' : 'info';
       const { index, process, time } = end;
       const shown = known ? value : null;
-      const told: HistoryEvent = { index, process, time, type, f: call.invoke.f, value: shown };
-      list.settled.complete(call, told);
-      this.#look(list);
+      const completion: HistoryEvent = {
+        index,
+        process,
+        time,
+        type,
+        f: call.invoke.f,
+        value: shown,
+      };
+      list.settled.complete(call, completion);
+      this.#collectViolation(list);
     }
   }
 
-  #look({ key, found }: FollowList): void {
+  #collectViolation({ key, found }: TrackedList): void {
     if (found === undefined) return;
     const name = typeof key === 'number' || typeof key === 'string' ? key : undefined;
     this.violation ??= { key: name, invoke: found.invoke };
   }
 
   /** Checks the current window and then drops the older half of its completed transactions. */
-  #judge(): void {
+  #checkWindow(): void {
     this.#ended = 0;
     this.#due = Math.min(2 * this.#due, WINDOW / 2);
     const recent = [...this.#recent];
-    const events = seenAlone(recent, this.#kind);
+    const events = projectWindow(recent, this.#kind);
     const history: History = { header: { hermes: 1 }, events, nemesis: [] };
-    const verdict = judgeTransactions(history, { kind: this.#kind, verdictOnly: true });
+    const verdict = checkTxnHistory(history, { kind: this.#kind, verdictOnly: true });
     if (verdict.valid === false) {
       const [anomaly] = verdict.anomalies;
       const last = recent.find(({ invoke }) => invoke.index === anomaly?.operations.at(-1));
@@ -152,10 +159,10 @@ export class FollowTransactions implements Follows {
   }
 }
 
-const FAR = `anomalies between transactions that are more than ${WINDOW / 2} apart`;
+const DISTANT_ANOMALIES = `anomalies between transactions that are more than ${WINDOW / 2} apart`;
 
 /** Tracks one list through the reads of it. */
-class FollowList implements SettledSink {
+class TrackedList implements SettledSink {
   readonly key: Value;
   readonly settled = new SettledEvents(this);
   readonly list = new OnlineList();
@@ -175,7 +182,7 @@ class FollowList implements SettledSink {
 }
 
 /** Returns the micro-operations of an event. A single-key operation counts as one. */
-function microsOf({ f, key, value }: HistoryEvent): readonly MicroOp[] {
+function microOps({ f, key, value }: HistoryEvent): readonly MicroOp[] {
   if (f === 'txn') return (Array.isArray(value) ? value : []) as readonly MicroOp[];
   return [[MICRO[f] ?? f, key ?? 0, value]];
 }
@@ -183,15 +190,15 @@ function microsOf({ f, key, value }: HistoryEvent): readonly MicroOp[] {
 const MICRO: Readonly<Record<string, string>> = { read: 'r', write: 'w' };
 
 /** Returns the events of these transactions in order, with other transactions' writes removed from their reads. */
-function seenAlone(txns: readonly Txn[], kind: TxnKind): HistoryEvent[] {
-  const written = new Map<Plain, Set<Plain>>();
+function projectWindow(txns: readonly Txn[], kind: TxnKind): HistoryEvent[] {
+  const written = new Map<ValueKey, Set<ValueKey>>();
   for (const { invoke } of txns)
-    for (const [f, key, value] of microsOf(invoke)) {
+    for (const [f, key, value] of microOps(invoke)) {
       if (f === 'r') continue;
-      within(written, plainValue(key), () => new Set<Plain>()).add(plainValue(value));
+      getOrCreate(written, toValueKey(key), () => new Set<ValueKey>()).add(toValueKey(value));
     }
   const known = (key: Value, value: Value): boolean =>
-    written.get(plainValue(key))?.has(plainValue(value)) === true;
+    written.get(toValueKey(key))?.has(toValueKey(value)) === true;
   const kept = ([f, key, value]: MicroOp): readonly MicroOp[] => {
     if (f !== 'r' || value === null) return [[f, key, value]];
     if (kind === 'rw-register') return known(key, value) ? [[f, key, value]] : [];
@@ -199,8 +206,8 @@ function seenAlone(txns: readonly Txn[], kind: TxnKind): HistoryEvent[] {
     return [[f, key, list.filter((element) => known(key, element))]];
   };
   const events = txns.flatMap(({ invoke, end }) => {
-    const micros = microsOf(end?.type === 'ok' ? end : invoke).flatMap(kept);
-    const began = { ...invoke, f: 'txn', value: microsOf(invoke) as Value };
+    const micros = microOps(end?.type === 'ok' ? end : invoke).flatMap(kept);
+    const began = { ...invoke, f: 'txn', value: microOps(invoke) as Value };
     return end === undefined ? [began] : [began, { ...end, f: 'txn', value: micros as Value }];
   });
   return events.toSorted((a, b) => a.index - b.index);

@@ -6,7 +6,7 @@ import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { callsByKey } from '../calls.ts';
 import { checkHistory } from '../check.ts';
 import { type Level, runStore } from '../elle/store.case.ts';
-import { judgeLinearizable } from '../linearizable.ts';
+import { checkLinearizability } from '../linearizable.ts';
 import { bruteForce } from '../linearizability/brute-force.ts';
 import { type ModelName, builtInModel, kindOfModel } from '../models/models.ts';
 import {
@@ -23,22 +23,22 @@ import {
   stackFamily,
   textFamily,
 } from '../random-history.case.ts';
-import { Follower } from './follower.ts';
+import { OnlineChecker } from './follower.ts';
 import { stream } from './stream.case.ts';
 
 /** Checks the events online, and returns how many had been consumed when a violation was found. */
 function follow(
   events: readonly HistoryEvent[],
   header: Omit<HistoryHeader, 'hermes'>,
-): { follower: Follower; at: number } {
-  const follower = new Follower({ hermes: 1, ...header });
+): { follower: OnlineChecker; at: number } {
+  const checker = new OnlineChecker({ hermes: 1, ...header });
   let at = events.length;
   for (const [i, event] of events.entries()) {
-    follower.take(event);
-    if (follower.violation !== undefined) at = Math.min(at, i + 1);
+    checker.take(event);
+    if (checker.violation !== undefined) at = Math.min(at, i + 1);
   }
-  follower.finish();
-  return { follower, at };
+  checker.finish();
+  return { follower: checker, at };
 }
 
 /** Decides linearizability by brute force. */
@@ -86,16 +86,16 @@ describe('small histories, compared with brute force', () => {
     const seen = { valid: 0, invalid: 0, left: 0, missed: 0 };
     for (let i = 0; i < count; i++) {
       const events = randomEvents(random(`follow/${i}`), family);
-      const right = linearizable(events, model, family);
-      const { follower, at } = follow(events, { model, initial: family.initial });
-      if (follower.violation !== undefined) {
+      const expected = linearizable(events, model, family);
+      const { follower: checker, at } = follow(events, { model, initial: family.initial });
+      if (checker.violation !== undefined) {
         seen.invalid++;
-        expect(right, `seed ${i}\n${lines(events)}`).toBe(false);
+        expect(expected, `seed ${i}\n${lines(events)}`).toBe(false);
         // The prefix that it had consumed must itself be non-linearizable.
         const before = linearizable(events.slice(0, at), model, family);
         expect(before, `seed ${i}, ${at} of\n${lines(events)}`).toBe(false);
-      } else if (follower.progress.left > 0) seen.left++;
-      else if (right) seen.valid++;
+      } else if (checker.progress.left > 0) seen.left++;
+      else if (expected) seen.valid++;
       else {
         seen.missed++;
         if (how === 'exact') expect.fail(`seed ${i} is not found wrong\n${lines(events)}`);
@@ -123,11 +123,14 @@ describe('longer histories, compared with the final check', () => {
       const shape = { operationsMin: 60, operationsMax: 500, processesMax, sound: i % 2 === 0 };
       const events = randomEvents(random(`long/${processesMax}/${i}`), family, shape);
       const header = { hermes: 1 as const, model, initial: family.initial };
-      const { valid } = judgeLinearizable({ header, events, nemesis: [] }, { verdictOnly: true });
-      const { follower } = follow(events, header);
-      if (follower.violation !== undefined) expect(valid, `seed ${i}`).not.toBe(true);
-      else if (follower.progress.left === 0) expect(valid, `seed ${i}`).not.toBe(false);
-      if (follower.progress.left === 0 && valid !== 'unknown') seen[valid ? 'valid' : 'invalid']++;
+      const { valid } = checkLinearizability(
+        { header, events, nemesis: [] },
+        { verdictOnly: true },
+      );
+      const { follower: checker } = follow(events, header);
+      if (checker.violation !== undefined) expect(valid, `seed ${i}`).not.toBe(true);
+      else if (checker.progress.left === 0) expect(valid, `seed ${i}`).not.toBe(false);
+      if (checker.progress.left === 0 && valid !== 'unknown') seen[valid ? 'valid' : 'invalid']++;
     }
     expect(seen.valid).toBeGreaterThan(10);
     expect(seen.invalid).toBeGreaterThan(10);
@@ -156,8 +159,8 @@ describe('transactions, compared with the final check', () => {
         const whole = (n: number): unknown =>
           checkHistory({ header, events: events.slice(0, n), nemesis: [] }, { verdictOnly: true })
             .valid;
-        const { follower, at } = follow(events, header);
-        if (follower.violation !== undefined) {
+        const { follower: checker, at } = follow(events, header);
+        if (checker.violation !== undefined) {
           expect(whole(at), `seed ${i}, ${at} of\n${lines(events)}`).toBe(false);
           seen.found++;
         } else if (whole(events.length) === false) seen.missed++;
@@ -174,19 +177,19 @@ describe('properties that a single observation can violate', () => {
   const events = (f: string, answers: readonly HistoryEvent['value'][]): HistoryEvent[] =>
     answers.flatMap((value, i) => {
       const of = { process: i, f, time: i, ...(f === 'add' && { key: 1 }) };
-      const asked = f === 'add' ? 1 : null;
-      const answer = f === 'add' ? { value: asked, result: value } : { value };
+      const requested = f === 'add' ? 1 : null;
+      const result = f === 'add' ? { value: requested, result: value } : { value };
       return [
-        { ...of, index: 2 * i, type: 'invoke', value: asked },
-        { ...of, index: 2 * i + 1, type: 'ok', ...answer },
+        { ...of, index: 2 * i, type: 'invoke', value: requested },
+        { ...of, index: 2 * i + 1, type: 'ok', ...result },
       ];
     });
 
   test('detects a duplicate ID', () => {
     const header = { checks: ['unique-ids'] };
     expect(follow(events('add', [3, 1, 2, 5]), header).follower.violation).toBeUndefined();
-    const { follower, at } = follow(events('add', [3, 1, 2, 1, 6]), header);
-    expect(follower.violation?.invoke.index).toBe(6);
+    const { follower: checker, at } = follow(events('add', [3, 1, 2, 1, 6]), header);
+    expect(checker.violation?.invoke.index).toBe(6);
     expect(at).toBe(8);
     const named = follow(events('generate', ['a', 'a']), header).follower;
     expect(named.left).toEqual(['unique-ids: the IDs are not integers']);
@@ -210,19 +213,21 @@ describe('reporting what is deferred to the final check', () => {
       model: 'append-list',
       checks: ['linearizable', 'set', 'stats'],
     };
-    expect(new Follower(header).left).toEqual(['set, stats: it needs the whole history']);
+    expect(new OnlineChecker(header).left).toEqual(['set, stats: it needs the whole history']);
   });
 
   test('lists keys that cannot be checked online, with the reason', () => {
     const family = listFamily(10);
-    const { follower } = follow(randomEvents(random('list'), family), { model: 'register' });
-    expect(follower.progress).toMatchObject({ left: 1 });
-    expect(follower.left).toEqual(['1 key: this data type does not support "append"']);
+    const { follower: checker } = follow(randomEvents(random('list'), family), {
+      model: 'register',
+    });
+    expect(checker.progress).toMatchObject({ left: 1 });
+    expect(checker.left).toEqual(['1 key: this data type does not support "append"']);
   });
 
   test('defers nothing for register, list and lock workloads', () => {
     for (const model of ['register', 'cas-register', 'append-list', 'counter'])
-      expect(new Follower({ hermes: 1, model, checks: ['linearizable'] }).left).toEqual([]);
+      expect(new OnlineChecker({ hermes: 1, model, checks: ['linearizable'] }).left).toEqual([]);
   });
 });
 
@@ -240,12 +245,12 @@ describe('detects a wrong result in a long history promptly', () => {
     for (let i = 0; i < 20; i++) {
       const shape = { family, operations: 500, clients: 5, staleFrom: 300, ...more };
       const header = { model, initial: family.initial };
-      const right = [...stream(random(`soon/${i}`), { ...shape, staleFrom: Infinity })];
+      const expected = [...stream(random(`soon/${i}`), { ...shape, staleFrom: Infinity })];
       const wrong = [...stream(random(`soon/${i}`), shape)];
-      const lie = wrong.findIndex((e, at) => JSON.stringify(e) !== JSON.stringify(right[at]));
-      expect(follow(right, header).follower.violation, `seed ${i}`).toBeUndefined();
-      const { follower, at } = follow(wrong, header);
-      expect(follower.violation, `seed ${i}, wrong at ${lie}`).toBeDefined();
+      const lie = wrong.findIndex((e, at) => JSON.stringify(e) !== JSON.stringify(expected[at]));
+      expect(follow(expected, header).follower.violation, `seed ${i}`).toBeUndefined();
+      const { follower: checker, at } = follow(wrong, header);
+      expect(checker.violation, `seed ${i}, wrong at ${lie}`).toBeDefined();
       expect(at).toBeGreaterThan(lie);
       waited.push(at - lie);
     }
@@ -283,7 +288,7 @@ describe('malformed input', () => {
     ])
       for (let i = 0; i < 60; i++) {
         const r = random(`garbage/${model}/${i}`);
-        const follower = new Follower({
+        const checker = new OnlineChecker({
           hermes: 1,
           model,
           checks: ['linearizable', 'elle', 'bank'],
@@ -301,10 +306,10 @@ describe('malformed input', () => {
             time: index,
             ...more,
           };
-          follower.take(of);
+          checker.take(of);
         }
-        follower.finish();
-        expect(follower.progress.judged).toBeLessThanOrEqual(60);
+        checker.finish();
+        expect(checker.progress.judged).toBeLessThanOrEqual(60);
       }
   });
 });
@@ -335,15 +340,15 @@ test('reports the violation and the progress', () => {
     f: string,
     value: number | null,
   ): HistoryEvent => ({ index, process, type, f, key: 7, value, time: index });
-  const follower = new Follower({ hermes: 1, initial: 0 });
-  follower.take(event(0, 0, 'invoke', 'write', 1));
-  follower.take(event(1, 1, 'invoke', 'read', null));
-  follower.take(event(2, 1, 'ok', 'read', 0));
-  expect(follower.progress).toEqual({ judged: 0, waiting: 3, left: 0 });
-  follower.take(event(3, 0, 'ok', 'write', 1));
-  expect(follower.progress).toEqual({ judged: 4, waiting: 0, left: 0 });
-  follower.take(event(4, 1, 'invoke', 'read', null));
-  expect(follower.violation).toBeUndefined();
-  follower.take(event(5, 1, 'ok', 'read', 0));
-  expect(follower.violation).toMatchObject({ key: 7, invoke: { index: 4 } });
+  const checker = new OnlineChecker({ hermes: 1, initial: 0 });
+  checker.take(event(0, 0, 'invoke', 'write', 1));
+  checker.take(event(1, 1, 'invoke', 'read', null));
+  checker.take(event(2, 1, 'ok', 'read', 0));
+  expect(checker.progress).toEqual({ judged: 0, waiting: 3, left: 0 });
+  checker.take(event(3, 0, 'ok', 'write', 1));
+  expect(checker.progress).toEqual({ judged: 4, waiting: 0, left: 0 });
+  checker.take(event(4, 1, 'invoke', 'read', null));
+  expect(checker.violation).toBeUndefined();
+  checker.take(event(5, 1, 'ok', 'read', 0));
+  expect(checker.violation).toMatchObject({ key: 7, invoke: { index: 4 } });
 });

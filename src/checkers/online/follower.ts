@@ -7,18 +7,18 @@
  * also explains the violations. A violation found here holds for every history that starts with the same events.
  */
 import { plural } from '../../base/figures.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { isTxnKind } from '../../history/columnar/txns.ts';
-import { USUAL_CHECKS, checksOf } from '../check-names.ts';
-import { modelsAsked } from '../elle/models.ts';
+import { DEFAULT_CHECKERS, requestedCheckers } from '../check-names.ts';
+import { requestedModels } from '../elle/models.ts';
 import { isModelName, kindOfModel } from '../models/models.ts';
-import { FollowKeys } from './follow-keys.ts';
-import { FollowProperty, isWatched } from './follow-properties.ts';
-import { FollowTransactions } from './follow-transactions.ts';
-import type { FoundViolation, Follows, Left } from './follows.ts';
+import { OnlineKeys } from './follow-keys.ts';
+import { OnlineProperty, isWatched } from './follow-properties.ts';
+import { OnlineTransactions } from './follow-transactions.ts';
+import type { FoundViolation, OnlineCheck, Deferral } from './follows.ts';
 
-export interface FollowProgress {
+export interface OnlineProgress {
   /** The number of events checked so far, and the number waiting for an open operation to complete. */
   readonly judged: number;
   readonly waiting: number;
@@ -26,17 +26,17 @@ export interface FollowProgress {
   readonly left: number;
 }
 
-export class Follower {
-  #checks: readonly Follows[];
+export class OnlineChecker {
+  #checks: readonly OnlineCheck[];
   /** The checks that need the whole history or that were abandoned. */
-  readonly #late: Left[] = [];
+  readonly #deferred: Deferral[] = [];
   #events = 0;
 
   constructor(header: HistoryHeader = { hermes: 1 }) {
-    const wanted: readonly string[] = checksOf(header) ?? USUAL_CHECKS;
-    this.#checks = wanted.flatMap((check) => {
-      const found = followed(check, header);
-      if (typeof found === 'string') this.#late.push({ what: check, why: found });
+    const checkers: readonly string[] = requestedCheckers(header) ?? DEFAULT_CHECKERS;
+    this.#checks = checkers.flatMap((check) => {
+      const found = createOnlineCheck(check, header);
+      if (typeof found === 'string') this.#deferred.push({ what: check, why: found });
       return found === undefined || typeof found === 'string' ? [] : [found];
     });
   }
@@ -52,13 +52,13 @@ export class Follower {
   }
 
   /** Runs a step on every check. A check that throws on a malformed history is deferred to the final check. */
-  #each(step: (check: Follows) => void): void {
+  #each(step: (check: OnlineCheck) => void): void {
     for (const check of this.#checks)
       try {
         step(check);
       } catch (error) {
         const why = error instanceof Error ? error.message : String(error);
-        this.#late.push({ what: 'a check', why });
+        this.#deferred.push({ what: 'a check', why });
         this.#checks = this.#checks.filter((other) => other !== check);
       }
   }
@@ -76,8 +76,8 @@ export class Follower {
   /** Descriptions of the checks and keys deferred to the final check so far, with the reasons. */
   get left(): readonly string[] {
     const by = new Map<string, { keys: number; readonly names: string[] }>();
-    for (const { what, why } of [...this.#checks.flatMap(({ left }) => left), ...this.#late]) {
-      const of = within(by, why, () => ({ keys: 0, names: [] }));
+    for (const { what, why } of [...this.#checks.flatMap(({ left }) => left), ...this.#deferred]) {
+      const of = getOrCreate(by, why, () => ({ keys: 0, names: [] }));
       if (what === 'key') of.keys++;
       else of.names.push(what);
     }
@@ -87,7 +87,7 @@ export class Follower {
     });
   }
 
-  get progress(): FollowProgress {
+  get progress(): OnlineProgress {
     const waiting = Math.max(0, ...this.#checks.map((check) => check.waiting));
     const left = this.#checks.flatMap((check) => check.left);
     const keys = left.filter(({ what }) => what === 'key').length;
@@ -99,18 +99,18 @@ export class Follower {
  * Returns the online check for a checker name, a string that explains why there is none, or undefined if the checker
  * does not apply.
  */
-function followed(check: string, header: HistoryHeader): Follows | string | undefined {
+function createOnlineCheck(check: string, header: HistoryHeader): OnlineCheck | string | undefined {
   const { model, initial = null } = header;
   const txns = isTxnKind(model);
-  if (check === 'elle' && txns && modelsAsked(header) !== undefined)
+  if (check === 'elle' && txns && requestedModels(header) !== undefined)
     return 'weaker consistency models are checked only on the whole history';
-  if (check === 'elle') return txns ? new FollowTransactions(model) : undefined;
-  if (isWatched(check)) return new FollowProperty(check, header);
+  if (check === 'elle') return txns ? new OnlineTransactions(model) : undefined;
+  if (isWatched(check)) return new OnlineProperty(check, header);
   if (check === 'divergent') return undefined;
   if (check !== 'linearizable') return 'it needs the whole history';
   if (txns) return undefined;
-  if (model === undefined) return new FollowKeys('register', initial);
+  if (model === undefined) return new OnlineKeys('register', initial);
   return isModelName(model)
-    ? new FollowKeys(kindOfModel(model), initial)
+    ? new OnlineKeys(kindOfModel(model), initial)
     : `unknown model "${model}"`;
 }

@@ -9,16 +9,16 @@ export interface FoundViolation {
 }
 
 /** Something that was deferred to the final check, and the reason. */
-export interface Left {
+export interface Deferral {
   /** Either `key` or the name of a checker. */
   readonly what: 'key' | (string & {});
   readonly why: string;
 }
 
-export interface Follows {
+export interface OnlineCheck {
   /** The number of events that are waiting for an open operation to complete. */
   readonly waiting: number;
-  readonly left: readonly Left[];
+  readonly left: readonly Deferral[];
   readonly violation: FoundViolation | undefined;
   /** Consumes the next client event. */
   take(event: HistoryEvent): void;

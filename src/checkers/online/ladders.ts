@@ -5,7 +5,7 @@ import { isEmptyList } from '../models/append-list.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
 import { registerModel } from '../models/register.ts';
 import { ModelVocabulary } from './model-vocabulary.ts';
-import { type Online, plainValue } from './online.ts';
+import { type ObjectChecker, toValueKey } from './online.ts';
 import { OnlineCounter } from './online-counter.ts';
 import { OnlineFrontier } from './online-frontier.ts';
 import { OnlineList } from './online-list.ts';
@@ -14,42 +14,45 @@ import { OnlineQueue } from './online-queue.ts';
 import { OnlineSet } from './online-set.ts';
 import { OnlineZones } from './online-zones.ts';
 import { RegisterVocabulary } from './register-vocabulary.ts';
-import { Translated, asRegister, telling } from './translated.ts';
+import { TranslatingChecker, asRegister, unlessFailed } from './translated.ts';
 
-export type Ladder = readonly ((initial: Value) => Online)[];
+export type FallbackChain = readonly ((initial: Value) => ObjectChecker)[];
 
 /** Returns the fallback chain for an object. `adds` marks a register with `add`, where absent is equivalent to 0. */
-export function ladderOf(kind: ObjectKind, adds: boolean): Ladder {
-  return kind === 'register' && adds ? COUNTERS : LADDERS[kind];
+export function fallbackChain(kind: ObjectKind, adds: boolean): FallbackChain {
+  return kind === 'register' && adds ? COUNTERS : CHAINS[kind];
 }
 
 /** Creates a frontier search for a model. Errors thrown by the model propagate. */
-function searching(model: Model<unknown>): Online {
-  return new Translated(telling, new OnlineFrontier(new ModelVocabulary(model), model.init));
+function createSearch(model: Model<unknown>): ObjectChecker {
+  return new TranslatingChecker(
+    unlessFailed,
+    new OnlineFrontier(new ModelVocabulary(model), model.init),
+  );
 }
 
-const byModel = (kind: ObjectKind): Ladder => [
-  (initial) => searching(builtInModel(kind, [], initial)),
+const byModel = (kind: ObjectKind): FallbackChain => [
+  (initial) => createSearch(builtInModel(kind, [], initial)),
 ];
 
 /** Wraps a checker that requires an initially empty object. `what` names the object in the reason. */
 const fromEmpty =
-  (what: string, make: () => Online): Ladder[number] =>
+  (what: string, create: () => ObjectChecker): FallbackChain[number] =>
   (initial) =>
     isEmptyList(initial)
-      ? make()
+      ? create()
       : {
           called: () => ({ unfit: `${what} that is not initially empty` }),
           returned: () => 'fine',
         };
 
-const LADDERS: Readonly<Record<ObjectKind, Ladder>> = {
+const CHAINS: Readonly<Record<ObjectKind, FallbackChain>> = {
   register: [
-    (initial) => new Translated(asRegister(false), new OnlineZones(initial)),
+    (initial) => new TranslatingChecker(asRegister(false), new OnlineZones(initial)),
     (initial) =>
-      new Translated(
+      new TranslatingChecker(
         asRegister(false),
-        new OnlineFrontier(new RegisterVocabulary(), plainValue(initial)),
+        new OnlineFrontier(new RegisterVocabulary(), toValueKey(initial)),
       ),
     ...byModel('register'),
   ],
@@ -57,7 +60,7 @@ const LADDERS: Readonly<Record<ObjectKind, Ladder>> = {
   set: [
     fromEmpty('a set', () => new OnlineSet()),
     // The membership of each element is independent of the others.
-    (initial) => new OnlineParts(() => searching(builtInModel('set', [], initial)), ['read']),
+    (initial) => new OnlineParts(() => createSearch(builtInModel('set', [], initial)), ['read']),
     ...byModel('set'),
   ],
   queue: [fromEmpty('a queue', () => new OnlineQueue('fifo')), ...byModel('queue')],
@@ -68,8 +71,8 @@ const LADDERS: Readonly<Record<ObjectKind, Ladder>> = {
   text: byModel('text'),
 };
 
-const COUNTERS: Ladder = [
+const COUNTERS: FallbackChain = [
   (initial) => new OnlineCounter(initial),
-  (initial) => new Translated(asRegister(true), new OnlineZones(initial ?? 0)),
-  (initial) => searching(registerModel({ initial, nullIsZero: true }) as Model<unknown>),
+  (initial) => new TranslatingChecker(asRegister(true), new OnlineZones(initial ?? 0)),
+  (initial) => createSearch(registerModel({ initial, nullIsZero: true }) as Model<unknown>),
 ];

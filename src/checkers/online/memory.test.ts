@@ -15,7 +15,7 @@ import {
   registerFamily,
   setFamily,
 } from '../random-history.case.ts';
-import { Follower } from './follower.ts';
+import { OnlineChecker } from './follower.ts';
 import { stream } from './stream.case.ts';
 
 setFlagsFromString('--expose-gc');
@@ -31,22 +31,22 @@ function follow(
   events: Iterable<HistoryEvent>,
   total: number,
   header: { model: string; initial?: Value; checks?: string[] },
-): { grown: number; follower: Follower } {
-  const follower = new Follower({ hermes: 1, ...header });
+): { grown: number; follower: OnlineChecker } {
+  const checker = new OnlineChecker({ hermes: 1, ...header });
   let [taken, half] = [0, 0];
   for (const event of events) {
-    follower.take(event);
+    checker.take(event);
     if (++taken === total / 2) half = heapInUse();
   }
   const grown = heapInUse() - half;
-  follower.finish();
-  return { grown, follower };
+  checker.finish();
+  return { grown, follower: checker };
 }
 
 /** Heap changes below this size are noise. Retaining half of any test history would take many times as much. */
 const NOISE = 1e6;
 /** The number of bytes retained for a key that is no longer used. */
-const OF_KEY = 4000;
+const BYTES_PER_KEY = 4000;
 
 /** A queue workload that keeps the queue short and reuses elements. */
 function shortQueue(): Family {
@@ -96,18 +96,18 @@ describe('memory use of the online checker', () => {
   ] as const)('%s: %o', (model, of) => {
     const { initial } = of.family;
     const events = stream(random(`stream/${model}`), of);
-    const { grown, follower } = follow(events, 2 * of.operations, { model, initial });
-    expect(follower.violation).toBeUndefined();
-    expect(follower.left).toEqual([]);
+    const { grown, follower: checker } = follow(events, 2 * of.operations, { model, initial });
+    expect(checker.violation).toBeUndefined();
+    expect(checker.left).toEqual([]);
     const keys = 'perKey' in of ? of.operations / of.perKey : 1;
-    expect(grown).toBeLessThan(NOISE + (keys / 2) * OF_KEY);
+    expect(grown).toBeLessThan(NOISE + (keys / 2) * BYTES_PER_KEY);
   });
 
   test.each(['list-append', 'rw-register'] as const)('%s: transactions', (kind) => {
     const shape = { clients: 5, keys: 5, microsMax: 3, crashed: 0, aborted: 1, writesPerKey: 100 };
     const events = storeEvents(random('stream'), { kind, level: 'serial', txns: 30_000, ...shape });
-    const { grown, follower } = follow(events, 60_000, { model: kind, checks: ['elle'] });
-    expect(follower.violation).toBeUndefined();
+    const { grown, follower: checker } = follow(events, 60_000, { model: kind, checks: ['elle'] });
+    expect(checker.violation).toBeUndefined();
     expect(grown).toBeLessThan(NOISE);
   });
 });

@@ -1,18 +1,18 @@
 /** Numbers the states and operations of any sequential model for the online search. */
 import type { Call } from '../calls.ts';
 import type { Model } from '../checker.ts';
-import { Kinds, ModelMoves } from '../linearizability/frontier/model-task.ts';
+import { Kinds, ModelTransitions } from '../linearizability/frontier/model-task.ts';
 import type { Vocabulary } from './vocabulary.ts';
 
 export class ModelVocabulary<S> implements Vocabulary<Call> {
-  readonly moves: ModelMoves<S>;
+  readonly moves: ModelTransitions<S>;
   readonly #model: Model<S>;
   readonly #kinds: Kinds<S>;
 
   constructor(model: Model<S>, kinds = 0) {
     this.#model = model;
     this.#kinds = new Kinds(model);
-    this.moves = new ModelMoves(model, this.#kinds.all, kinds, 0);
+    this.moves = new ModelTransitions(model, this.#kinds.all, kinds, 0);
   }
 
   get size(): number {

@@ -11,9 +11,9 @@
  * these rules then no longer apply. Violations are therefore reported only at the return.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
-import { sumSeen } from '../linearizability/counter.ts';
-import type { Following, Online } from './online.ts';
+import { type Call, NEVER, isDefinite, isIndeterminate } from '../calls.ts';
+import { observedSum } from '../linearizability/counter.ts';
+import type { OnlineStatus, ObjectChecker } from './online.ts';
 
 interface Counted {
   /** The sum that the operation observed or produced. */
@@ -22,17 +22,17 @@ interface Counted {
   readonly wrong: boolean;
 }
 
-const OTHERS: Following = { unfit: 'the adds have different increments or no result' };
+const UNSUPPORTED_ADDS: OnlineStatus = { unfit: 'the adds have different increments or no result' };
 
-export class OnlineCounter implements Online {
+export class OnlineCounter implements ObjectChecker {
   readonly #initial: Value;
   /** The increment of every add, once the first has been invoked. */
-  #by: number | undefined;
+  #increment: number | undefined;
   /** The highest position at which an operation has returned, and the number of known adds up to it. */
   #top = 0;
   #filled = 0;
   /** The number of indeterminate adds. */
-  #lost = 0;
+  #indeterminate = 0;
   /** The positions above `#top` whose adds have been invoked. */
   readonly #above = new Set<number>();
   readonly #open = new Map<Call, Counted>();
@@ -42,48 +42,49 @@ export class OnlineCounter implements Online {
     this.#initial = initial;
   }
 
-  called(call: Call): Following {
+  called(call: Call): OnlineStatus {
     const { f, value } = call.invoke;
-    if (!Number.isSafeInteger(this.#initial ?? 0)) return OTHERS;
+    if (!Number.isSafeInteger(this.#initial ?? 0)) return UNSUPPORTED_ADDS;
     if (f !== 'add' && f !== 'read') return { unfit: `"${f}" is mixed with adds` };
-    if (!isCertain(call) && (f === 'read' || !isUnknown(call))) return 'fine';
+    if (!isDefinite(call) && (f === 'read' || !isIndeterminate(call))) return 'fine';
     const adds = f === 'add' && call.end?.type !== 'fail';
     if (adds) {
-      if (!Number.isSafeInteger(value) || value === 0) return OTHERS;
-      if (value !== (this.#by ??= value as number)) return OTHERS;
+      if (!Number.isSafeInteger(value) || value === 0) return UNSUPPORTED_ADDS;
+      if (value !== (this.#increment ??= value as number)) return UNSUPPORTED_ADDS;
       if (call.ret === NEVER) {
-        this.#lost++;
+        this.#indeterminate++;
         return 'fine';
       }
     }
-    const sum = sumSeen(call);
-    if (sum === undefined) return OTHERS;
-    const place = this.#placeOf(sum);
-    const wrong = adds ? place <= this.#top || this.#above.has(place) : place < this.#top;
-    if (adds && !wrong) this.#above.add(place);
+    const sum = observedSum(call);
+    if (sum === undefined) return UNSUPPORTED_ADDS;
+    const position = this.#positionOf(sum);
+    const wrong = adds ? position <= this.#top || this.#above.has(position) : position < this.#top;
+    if (adds && !wrong) this.#above.add(position);
     this.#open.set(call, { sum, adds, wrong });
     return 'fine';
   }
 
-  returned(call: Call): Following {
+  returned(call: Call): OnlineStatus {
     const step = this.#open.get(call);
     if (step === undefined) return 'fine';
     this.#open.delete(call);
-    const place = this.#placeOf(step.sum);
-    if (step.wrong || !Number.isSafeInteger(place) || place < Number(step.adds)) return 'violated';
+    const position = this.#positionOf(step.sum);
+    if (step.wrong || !Number.isSafeInteger(position) || position < Number(step.adds))
+      return 'violated';
     for (const above of this.#above)
-      if (above <= place) {
+      if (above <= position) {
         this.#above.delete(above);
         this.#filled++;
       }
-    this.#top = Math.max(this.#top, place);
-    return this.#top - this.#filled <= this.#lost ? 'fine' : 'violated';
+    this.#top = Math.max(this.#top, position);
+    return this.#top - this.#filled <= this.#indeterminate ? 'fine' : 'violated';
   }
 
   /** Returns the position for a sum. It is not an integer if no number of adds produces that sum. */
-  #placeOf(sum: Value): number {
+  #positionOf(sum: Value): number {
     const value = sum === null ? 0 : typeof sum === 'number' ? sum : NaN;
     const more = value - ((this.#initial ?? 0) as number);
-    return this.#by === undefined ? (more === 0 ? 0 : NaN) : more / this.#by;
+    return this.#increment === undefined ? (more === 0 ? 0 : NaN) : more / this.#increment;
   }
 }

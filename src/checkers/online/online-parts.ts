@@ -1,31 +1,31 @@
 /** Checks each independent part of an object separately, such as each element of a set. */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { Call } from '../calls.ts';
-import type { Following, Online } from './online.ts';
-import { plainValue, type Plain } from './online.ts';
+import type { OnlineStatus, ObjectChecker } from './online.ts';
+import { toValueKey, type ValueKey } from './online.ts';
 
-export class OnlineParts implements Online {
-  readonly #make: () => Online;
+export class OnlineParts implements ObjectChecker {
+  readonly #create: () => ObjectChecker;
   readonly #whole: ReadonlySet<string>;
-  readonly #parts = new Map<Plain, Online>();
+  readonly #parts = new Map<ValueKey, ObjectChecker>();
 
   /** An operation belongs to the part that its value identifies. `whole` lists the operations that access all parts. */
-  constructor(make: () => Online, whole: readonly string[]) {
-    this.#make = make;
+  constructor(create: () => ObjectChecker, whole: readonly string[]) {
+    this.#create = create;
     this.#whole = new Set(whole);
   }
 
-  rest(): void {
-    for (const part of this.#parts.values()) part.rest?.();
+  suspend(): void {
+    for (const part of this.#parts.values()) part.suspend?.();
   }
 
-  called(call: Call): Following {
+  called(call: Call): OnlineStatus {
     const { f, value } = call.invoke;
     if (this.#whole.has(f)) return { unfit: `"${f}" accesses all elements at once` };
-    return within(this.#parts, plainValue(value), this.#make).called(call);
+    return getOrCreate(this.#parts, toValueKey(value), this.#create).called(call);
   }
 
-  returned(call: Call): Following {
-    return this.#parts.get(plainValue(call.invoke.value))?.returned(call) ?? 'fine';
+  returned(call: Call): OnlineStatus {
+    return this.#parts.get(toValueKey(call.invoke.value))?.returned(call) ?? 'fine';
   }
 }

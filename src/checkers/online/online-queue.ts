@@ -9,12 +9,12 @@
  * Dequeued elements are forgotten, so memory use is proportional to the queue's length. An indeterminate dequeue may
  * have removed any one element.
  */
-import { within } from '../../base/within.ts';
-import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
-import { type Following, type Online, type Plain, plainValue } from './online.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { type Call, NEVER, isDefinite, isIndeterminate } from '../calls.ts';
+import { type OnlineStatus, type ObjectChecker, type ValueKey, toValueKey } from './online.ts';
 
 interface Element {
-  readonly name: Plain;
+  readonly name: ValueKey;
   /** The ranks of the invocation and return of the element's enqueue, or `NEVER` if they have not happened yet. */
   put: number;
   putRet: number;
@@ -25,9 +25,9 @@ interface Element {
   stuck: boolean;
 }
 
-export class OnlineQueue implements Online {
+export class OnlineQueue implements ObjectChecker {
   readonly #order: 'fifo' | 'any';
-  readonly #elements = new Map<Plain, Element>();
+  readonly #elements = new Map<ValueKey, Element>();
   /** The elements that are definitely in the queue, in the order in which their enqueues returned. */
   readonly #inside = new Set<Element>();
   /** The element of each open enqueue and dequeue, and the invocation rank of each open empty dequeue. */
@@ -35,29 +35,29 @@ export class OnlineQueue implements Online {
   readonly #takes = new Map<Call, Element>();
   readonly #empties = new Map<Call, number>();
   /** The number of indeterminate dequeues, and the number of elements that they must have removed. */
-  #lost = 0;
+  #indeterminate = 0;
   #stuck = 0;
   /** The rank since which the queue has definitely been non-empty, or `NEVER` if it may be empty now. */
-  #empty = NEVER;
+  #nonEmptySince = NEVER;
 
   constructor(order: 'fifo' | 'any') {
     this.#order = order;
   }
 
-  called(call: Call): Following {
+  called(call: Call): OnlineStatus {
     const { f } = call.invoke;
     if (f !== 'enqueue' && f !== 'dequeue') return { unfit: `a queue does not support "${f}"` };
-    if (!isCertain(call) && !isUnknown(call)) return 'fine';
+    if (!isDefinite(call) && !isIndeterminate(call)) return 'fine';
     if (f === 'enqueue') return this.#put(call);
-    if (isUnknown(call)) this.#lost++;
+    if (isIndeterminate(call)) this.#indeterminate++;
     else if (call.end?.type !== 'ok')
       return { unfit: 'a failed dequeue reports an observed value' };
     else if (call.end.value === null) this.#empties.set(call, call.call);
-    else this.#take(call, plainValue(call.end.value));
+    else this.#take(call, toValueKey(call.end.value));
     return 'fine';
   }
 
-  returned(call: Call): Following {
+  returned(call: Call): OnlineStatus {
     const put = this.#puts.get(call);
     if (put !== undefined) {
       this.#puts.delete(call);
@@ -68,15 +68,17 @@ export class OnlineQueue implements Online {
     const taken = this.#takes.get(call);
     if (taken !== undefined) {
       this.#takes.delete(call);
-      return this.#isOut(taken) ? 'fine' : 'violated';
+      return this.#recordDequeue(taken) ? 'fine' : 'violated';
     }
     const since = this.#empties.get(call);
     this.#empties.delete(call);
-    return since !== undefined && this.#lost === 0 && this.#empty < since ? 'violated' : 'fine';
+    return since !== undefined && this.#indeterminate === 0 && this.#nonEmptySince < since
+      ? 'violated'
+      : 'fine';
   }
 
-  #put(call: Call): Following {
-    const element = this.#element(plainValue(call.invoke.value));
+  #put(call: Call): OnlineStatus {
+    const element = this.#element(toValueKey(call.invoke.value));
     if (element.put !== NEVER) return { unfit: 'an element is enqueued twice' };
     element.put = call.call;
     if (call.ret !== NEVER) this.#puts.set(call, element);
@@ -84,20 +86,20 @@ export class OnlineQueue implements Online {
   }
 
   /** Records an open dequeue. Its element's enqueue may still be invoked while it is open. */
-  #take(call: Call, name: Plain): void {
+  #take(call: Call, name: ValueKey): void {
     const element = this.#element(name);
     element.takes++;
     this.#takes.set(call, element);
-    if (this.#inside.delete(element) && this.#inside.size === 0) this.#empty = NEVER;
+    if (this.#inside.delete(element) && this.#inside.size === 0) this.#nonEmptySince = NEVER;
   }
 
-  #element(name: Plain): Element {
+  #element(name: ValueKey): Element {
     const make = () => ({ name, put: NEVER, putRet: NEVER, takes: 0, out: false, stuck: false });
-    return within(this.#elements, name, make);
+    return getOrCreate(this.#elements, name, make);
   }
 
   /** Records that a dequeue returned the element, and returns whether that is legal. */
-  #isOut(element: Element): boolean {
+  #recordDequeue(element: Element): boolean {
     if (element.put === NEVER || element.out || element.stuck) return false;
     element.out = true;
     if (--element.takes === 0) this.#elements.delete(element.name);
@@ -107,11 +109,11 @@ export class OnlineQueue implements Online {
       if (!before.stuck) this.#stuck++;
       before.stuck = true;
     }
-    return this.#stuck <= this.#lost;
+    return this.#stuck <= this.#indeterminate;
   }
 
   #enter(element: Element, rank: number): void {
-    if (this.#inside.size === 0) this.#empty = rank;
+    if (this.#inside.size === 0) this.#nonEmptySince = rank;
     this.#inside.add(element);
   }
 }

@@ -7,11 +7,11 @@
  * Different hashes prove a violation. A hash collision could hide one here, but not from the final check. An added
  * element must be known to be new, because it could otherwise be one of the settled ones.
  */
-import { type Call, NEVER, isCertain, isUnknown } from '../calls.ts';
-import { elementsOf } from '../models/set.ts';
-import { hashOf } from './element-hash.ts';
-import { NewElements } from './new-elements.ts';
-import type { Following, Online } from './online.ts';
+import { type Call, NEVER, isDefinite, isIndeterminate } from '../calls.ts';
+import { setElements } from '../models/set.ts';
+import { hashElement } from './element-hash.ts';
+import { NoveltyTracker } from './new-elements.ts';
+import type { OnlineStatus, ObjectChecker } from './online.ts';
 
 interface Element {
   readonly call: number;
@@ -23,12 +23,12 @@ interface Element {
  * A completed read. It is kept while reads that were invoked before it returned are open, because they may contain
  * less.
  */
-interface Shown {
+interface CompletedRead {
   readonly ret: number;
   readonly elements: ReadonlySet<string>;
 }
 
-export class OnlineSet implements Online {
+export class OnlineSet implements ObjectChecker {
   /** The number of settled elements, and an order-independent hash of them. */
   #settled = 0;
   #hash = 0;
@@ -36,17 +36,17 @@ export class OnlineSet implements Online {
   readonly #elements = new Map<string, Element>();
   readonly #adds = new Map<Call, string>();
   readonly #reads = new Set<Call>();
-  #shown: Shown[] = [];
-  readonly #new = new NewElements();
+  #completedReads: CompletedRead[] = [];
+  readonly #new = new NoveltyTracker();
 
-  called(call: Call): Following {
+  called(call: Call): OnlineStatus {
     const { f, value } = call.invoke;
     if (f === 'read') {
       if (call.end?.type === 'ok') this.#reads.add(call);
       return 'fine';
     }
     if (f !== 'add') return { unfit: 'the set has operations other than add and read' };
-    if (!isCertain(call) && !isUnknown(call)) return 'fine';
+    if (!isDefinite(call) && !isIndeterminate(call)) return 'fine';
     if (!this.#new.take(value)) return { unfit: 'an element may have been added before' };
     const element = JSON.stringify(value);
     this.#elements.set(element, { call: call.call, since: NEVER });
@@ -54,20 +54,20 @@ export class OnlineSet implements Online {
     return 'fine';
   }
 
-  returned(call: Call): Following {
+  returned(call: Call): OnlineStatus {
     const added = this.#adds.get(call);
     if (added !== undefined) {
       this.#adds.delete(call);
-      this.#mustShow(added, call.ret);
+      this.#requireSince(added, call.ret);
     } else if (this.#reads.delete(call)) {
-      const seen = elementsOf(call.end?.value ?? null);
+      const seen = setElements(call.end?.value ?? null);
       if (seen === undefined || !this.#agrees(call, seen)) return 'violated';
     }
     this.#settle();
     return 'fine';
   }
 
-  #mustShow(element: string, since: number): void {
+  #requireSince(element: string, since: number): void {
     const known = this.#elements.get(element);
     if (known !== undefined && since < known.since) known.since = since;
   }
@@ -79,7 +79,7 @@ export class OnlineSet implements Online {
       const element = this.#elements.get(text);
       if (element === undefined) {
         settled++;
-        hash = (hash + hashOf(text)) | 0;
+        hash = (hash + hashElement(text)) | 0;
       } else {
         more.add(text);
         latest = Math.max(latest, element.call);
@@ -89,9 +89,10 @@ export class OnlineSet implements Online {
     // The read must contain an element that became mandatory before one of its other elements was even added.
     for (const [text, { since }] of this.#elements)
       if (since < latest && !more.has(text)) return false;
-    for (const other of this.#shown) if (!this.#comparable(more, other.elements)) return false;
-    for (const text of more) this.#mustShow(text, ret);
-    this.#shown.push({ ret, elements: more });
+    for (const other of this.#completedReads)
+      if (!this.#comparable(more, other.elements)) return false;
+    for (const text of more) this.#requireSince(text, ret);
+    this.#completedReads.push({ ret, elements: more });
     return true;
   }
 
@@ -111,8 +112,8 @@ export class OnlineSet implements Online {
       if (since < oldest) {
         this.#elements.delete(text);
         this.#settled++;
-        this.#hash = (this.#hash + hashOf(text)) | 0;
+        this.#hash = (this.#hash + hashElement(text)) | 0;
       }
-    this.#shown = this.#shown.filter(({ ret }) => ret > oldest);
+    this.#completedReads = this.#completedReads.filter(({ ret }) => ret > oldest);
   }
 }

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import { callsByKey } from '../calls.ts';
 import { bruteForce } from '../linearizability/brute-force.ts';
 import { builtInModel } from '../models/models.ts';
-import { Follower } from './follower.ts';
+import { OnlineChecker } from './follower.ts';
 
 type Step = readonly [process: number, f: 'read' | 'write', value: number, type: 'invoke' | 'ok'];
 
@@ -44,7 +44,7 @@ test.each([
   const all = events(steps);
   const { calls } = callsByKey(all)[0] ?? { calls: [] };
   expect(bruteForce(calls, builtInModel('register', calls, 2))).toBe(linearizable);
-  const follower = new Follower({ hermes: 1, initial: 2 });
+  const follower = new OnlineChecker({ hermes: 1, initial: 2 });
   for (const event of all) follower.take(event);
   follower.finish();
   expect(follower.violation === undefined).toBe(linearizable);

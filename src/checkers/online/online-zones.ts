@@ -23,20 +23,20 @@
  * read was forgotten because of a read that is still open and may observe the second writer. A violation is therefore
  * reported only after all operations that were open at the time have returned.
  */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { NEVER } from '../calls.ts';
 import { CAS, READ, type RegisterOp, WRITE } from '../columns.ts';
-import { type Following, type Online, type Plain, plainValue } from './online.ts';
-import type { Followed } from './translated.ts';
+import { type OnlineStatus, type ObjectChecker, type ValueKey, toValueKey } from './online.ts';
+import type { TrackedOp } from './translated.ts';
 
-type It = Followed<RegisterOp>;
+type TrackedRegisterOp = TrackedOp<RegisterOp>;
 
 /** The result when a value is written twice, in which case zones do not apply. */
-const WRITTEN_TWICE: Following = { unfit: 'a value is written twice' };
+const WRITTEN_TWICE: OnlineStatus = { unfit: 'a value is written twice' };
 
 /** A value that was written or read and may still be observed. */
-interface Place {
-  readonly value: Plain;
+interface ValueNode {
+  readonly value: ValueKey;
   /** The value's block. It is undefined while its writer is indeterminate and it has not been read. */
   block: Block | undefined;
   /**
@@ -44,7 +44,7 @@ interface Place {
    * effect.
    */
   written: boolean;
-  perhaps: Perhaps | undefined;
+  indeterminate: IndeterminateWriter | undefined;
   /** The number of open operations that read or write the value. */
   open: number;
   /**
@@ -55,13 +55,13 @@ interface Place {
   /** Whether a later element of the chain has returned. */
   passed: boolean;
   /** The previous and next values in the chain. */
-  before: Place | undefined;
-  after: Place | undefined;
+  before: ValueNode | undefined;
+  after: ValueNode | undefined;
 }
 
 /** An indeterminate writer, with the value that it replaced, if any, and its invocation rank. */
-interface Perhaps {
-  readonly from: Plain | undefined;
+interface IndeterminateWriter {
+  readonly from: ValueKey | undefined;
   readonly call: number;
 }
 
@@ -75,11 +75,11 @@ interface Block {
   last: number;
   closed: boolean;
   /** The last value in the block. */
-  tail: Place;
+  tail: ValueNode;
 }
 
-export class OnlineZones implements Online<It> {
-  readonly #places = new Map<Plain, Place>();
+export class OnlineZones implements ObjectChecker<TrackedRegisterOp> {
+  readonly #nodes = new Map<ValueKey, ValueNode>();
   /** The blocks that have a known F and are not closed, sorted by F. */
   #live: Block[] = [];
   /** The two blocks with the largest S among those with a known F. */
@@ -88,66 +88,70 @@ export class OnlineZones implements Online<It> {
   /** The number of open operations. */
   #open = 0;
   /** The rank of an apparent violation, and how many of the operations that were open at the time are still open. */
-  #wrong: { readonly at: number; open: number } | undefined;
+  #suspected: { readonly at: number; open: number } | undefined;
 
   constructor(initial: RegisterOp['a']) {
-    const place = this.#place(plainValue(initial));
-    place.written = true;
-    const block = this.#newBlock(place);
+    const node = this.#nodeFor(toValueKey(initial));
+    node.written = true;
+    const block = this.#newBlock(node);
     block.rooted = true;
     block.first = -1;
     this.#live.push(block);
     this.#latest = block;
   }
 
-  called(it: It): Following {
-    if (it.ret !== NEVER) this.#open++;
-    if (this.#wrong !== undefined) return this.#writesAgain(it.op) ? WRITTEN_TWICE : 'fine';
-    return this.#notTooSoon(this.#called(it), it.call);
+  called(operation: TrackedRegisterOp): OnlineStatus {
+    if (operation.ret !== NEVER) this.#open++;
+    if (this.#suspected !== undefined)
+      return this.#writesAgain(operation.op) ? WRITTEN_TWICE : 'fine';
+    return this.#deferViolation(this.#called(operation), operation.call);
   }
 
-  returned(it: It): Following {
+  returned(operation: TrackedRegisterOp): OnlineStatus {
     this.#open--;
-    if (this.#wrong === undefined) return this.#notTooSoon(this.#returned(it), it.ret);
-    if (it.call <= this.#wrong.at) this.#wrong.open--;
-    return this.#wrong.open === 0 ? 'violated' : 'fine';
+    if (this.#suspected === undefined)
+      return this.#deferViolation(this.#returned(operation), operation.ret);
+    if (operation.call <= this.#suspected.at) this.#suspected.open--;
+    return this.#suspected.open === 0 ? 'violated' : 'fine';
   }
 
   /** Defers a violation at rank `at` until all currently open operations have returned. */
-  #notTooSoon(following: Following, at: number): Following {
-    if (following !== 'violated' || this.#open === 0) return following;
-    this.#wrong = { at, open: this.#open };
+  #deferViolation(status: OnlineStatus, at: number): OnlineStatus {
+    if (status !== 'violated' || this.#open === 0) return status;
+    this.#suspected = { at, open: this.#open };
     return 'fine';
   }
 
   #writesAgain({ f, a, b }: RegisterOp): boolean {
     if (f === READ) return false;
-    const place = this.#place(plainValue(f === CAS ? b : a));
-    const again = place.written;
-    place.written = true;
+    const node = this.#nodeFor(toValueKey(f === CAS ? b : a));
+    const again = node.written;
+    node.written = true;
     return again;
   }
 
-  #called({ op, call, ret }: It): Following {
-    const lost = ret === NEVER;
-    const value = plainValue(op.a);
+  #called({ op, call, ret }: TrackedRegisterOp): OnlineStatus {
+    const isIndeterminate = ret === NEVER;
+    const value = toValueKey(op.a);
     switch (op.f) {
       case READ:
-        return this.#look(this.#place(value), call);
+        return this.#read(this.#nodeFor(value), call);
       case WRITE:
-        return lost ? this.#perhaps(value, undefined, call) : this.#write(this.#place(value), call);
+        return isIndeterminate
+          ? this.#addIndeterminate(value, undefined, call)
+          : this.#write(this.#nodeFor(value), call);
       case CAS:
-        if (lost) return this.#perhaps(plainValue(op.b), value, call);
-        return this.#exchange(this.#place(value), this.#place(plainValue(op.b)), call);
+        if (isIndeterminate) return this.#addIndeterminate(toValueKey(op.b), value, call);
+        return this.#exchange(this.#nodeFor(value), this.#nodeFor(toValueKey(op.b)), call);
       default:
         return { unfit: 'a failed cas only reveals which value was not present' };
     }
   }
 
-  #returned({ op, ret }: It): Following {
-    const place = this.#places.get(plainValue(op.a)) as Place;
-    const at = op.f === CAS ? (this.#places.get(plainValue(op.b)) as Place) : place;
-    const block = blockOf(at) as Block;
+  #returned({ op, ret }: TrackedRegisterOp): OnlineStatus {
+    const node = this.#nodes.get(toValueKey(op.a)) as ValueNode;
+    const at = op.f === CAS ? (this.#nodes.get(toValueKey(op.b)) as ValueNode) : node;
+    const block = findBlock(at) as Block;
     if (!block.rooted) return 'violated';
     if (block.first === NEVER) this.#begin(block, ret);
     for (let p = at.before; p !== undefined && !p.passed; p = p.before) {
@@ -158,67 +162,67 @@ export class OnlineZones implements Online<It> {
       }
       this.#forget(p);
     }
-    place.open--;
-    if (at !== place) {
+    node.open--;
+    if (at !== node) {
       at.open--;
       this.#forget(at);
     }
-    this.#forget(place);
+    this.#forget(node);
     return 'fine';
   }
 
-  #look(place: Place, call: number): Following {
-    place.open++;
-    if (place.passed || !this.#happened(place)) return 'violated';
-    return this.#use(place, call);
+  #read(node: ValueNode, call: number): OnlineStatus {
+    node.open++;
+    if (node.passed || !this.#markObserved(node)) return 'violated';
+    return this.#use(node, call);
   }
 
-  #write(place: Place, call: number): Following {
-    if (place.written) return WRITTEN_TWICE;
-    place.written = true;
-    place.open++;
-    const block = blockOf(place) ?? this.#newBlock(place);
+  #write(node: ValueNode, call: number): OnlineStatus {
+    if (node.written) return WRITTEN_TWICE;
+    node.written = true;
+    node.open++;
+    const block = findBlock(node) ?? this.#newBlock(node);
     block.rooted = true;
     block.last = call;
     return 'fine';
   }
 
-  #exchange(from: Place, made: Place, call: number): Following {
-    if (made.written) return WRITTEN_TWICE;
-    made.written = true;
+  #exchange(from: ValueNode, written: ValueNode, call: number): OnlineStatus {
+    if (written.written) return WRITTEN_TWICE;
+    written.written = true;
     from.open++;
-    made.open++;
-    return this.#replace(from, made, call) ? this.#use(from, call) : 'violated';
+    written.open++;
+    return this.#replace(from, written, call) ? this.#use(from, call) : 'violated';
   }
 
   /** Records an indeterminate writer, which matters only if its value is or already has been read. */
-  #perhaps(value: Plain, from: Plain | undefined, call: number): Following {
-    const made = this.#place(value);
-    if (made.written) return WRITTEN_TWICE;
-    made.written = true;
-    made.perhaps = { from, call };
-    if (made.block === undefined) return 'fine';
-    return this.#include(made) ? this.#use(made, call) : 'violated';
+  #addIndeterminate(value: ValueKey, from: ValueKey | undefined, call: number): OnlineStatus {
+    const written = this.#nodeFor(value);
+    if (written.written) return WRITTEN_TWICE;
+    written.written = true;
+    written.indeterminate = { from, call };
+    if (written.block === undefined) return 'fine';
+    return this.#include(written) ? this.#use(written, call) : 'violated';
   }
 
   /**
    * Records that the value was observed, so its writer has taken effect or will be invoked. Returns false if that is
    * impossible.
    */
-  #happened(place: Place): boolean {
-    if (place.block !== undefined) return true;
-    this.#newBlock(place);
-    return place.perhaps === undefined || this.#include(place);
+  #markObserved(node: ValueNode): boolean {
+    if (node.block !== undefined) return true;
+    this.#newBlock(node);
+    return node.indeterminate === undefined || this.#include(node);
   }
 
   /** Includes an indeterminate writer that must have taken effect. */
-  #include(place: Place): boolean {
-    const { from, call } = place.perhaps as Perhaps;
-    place.perhaps = undefined;
-    const block = blockOf(place) as Block;
+  #include(node: ValueNode): boolean {
+    const { from, call } = node.indeterminate as IndeterminateWriter;
+    node.indeterminate = undefined;
+    const block = findBlock(node) as Block;
     if (from !== undefined) {
-      const replaced = this.#place(from);
-      if (!this.#replace(replaced, place, call)) return false;
+      const replaced = this.#nodeFor(from);
+      if (!this.#replace(replaced, node, call)) return false;
       replaced.held = true;
       replaced.open++;
       return true;
@@ -229,13 +233,13 @@ export class OnlineZones implements Online<It> {
   }
 
   /** Appends the chain of values that starts with `written` to the one that ends with `from`. */
-  #replace(from: Place, made: Place, call: number): boolean {
-    if (from.passed || from.after !== undefined || !this.#happened(from)) return false;
-    const front = blockOf(from) as Block;
-    const back = blockOf(made) ?? this.#newBlock(made);
+  #replace(from: ValueNode, written: ValueNode, call: number): boolean {
+    if (from.passed || from.after !== undefined || !this.#markObserved(from)) return false;
+    const front = findBlock(from) as Block;
+    const back = findBlock(written) ?? this.#newBlock(written);
     if (front === back) return false;
-    from.after = made;
-    made.before = from;
+    from.after = written;
+    written.before = from;
     back.into = front;
     front.tail = back.tail;
     front.last = Math.max(front.last, back.last, call);
@@ -243,8 +247,8 @@ export class OnlineZones implements Online<It> {
   }
 
   /** Records an invocation on this value, which gives its block the largest S. */
-  #use(place: Place, call: number): Following {
-    const block = blockOf(place) as Block;
+  #use(node: ValueNode, call: number): OnlineStatus {
+    const block = findBlock(node) as Block;
     block.last = call;
     if (block.first === NEVER) return 'fine';
     if (this.#lastOfOthers(block) > block.first) return 'violated';
@@ -284,8 +288,8 @@ export class OnlineZones implements Online<It> {
       if (this.#lastOfOthers(block) > block.first) {
         this.#live.splice(i, 1);
         block.closed = true;
-        for (let p: Place | undefined = block.tail; p !== undefined;) {
-          const { before } = p as Place;
+        for (let p: ValueNode | undefined = block.tail; p !== undefined;) {
+          const { before } = p as ValueNode;
           this.#forget(p);
           p = before;
         }
@@ -294,12 +298,12 @@ export class OnlineZones implements Online<It> {
     }
   }
 
-  #place(value: Plain): Place {
-    return within(this.#places, value, () => ({
+  #nodeFor(value: ValueKey): ValueNode {
+    return getOrCreate(this.#nodes, value, () => ({
       value,
       block: undefined,
       written: false,
-      perhaps: undefined,
+      indeterminate: undefined,
       open: 0,
       held: false,
       passed: false,
@@ -308,27 +312,27 @@ export class OnlineZones implements Online<It> {
     }));
   }
 
-  #newBlock(place: Place): Block {
-    return (place.block = {
+  #newBlock(node: ValueNode): Block {
+    return (node.block = {
       into: undefined,
       rooted: false,
       first: NEVER,
       last: -1,
       closed: false,
-      tail: place,
+      tail: node,
     });
   }
 
-  #forget(place: Place): void {
-    if (place.open > 0 || !(place.passed || blockOf(place)?.closed === true)) return;
-    this.#places.delete(place.value);
-    if (place.after !== undefined) place.after.before = undefined;
+  #forget(node: ValueNode): void {
+    if (node.open > 0 || !(node.passed || findBlock(node)?.closed === true)) return;
+    this.#nodes.delete(node.value);
+    if (node.after !== undefined) node.after.before = undefined;
   }
 }
 
 /** Returns the block of a value, following merges. */
-function blockOf(place: Place): Block | undefined {
-  let { block } = place;
-  while (block?.into !== undefined) block = place.block = block.into;
+function findBlock(node: ValueNode): Block | undefined {
+  let { block } = node;
+  while (block?.into !== undefined) block = node.block = block.into;
   return block;
 }

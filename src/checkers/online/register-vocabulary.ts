@@ -1,19 +1,19 @@
 /** Numbers the values and operations of a register for the online search. */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { CAS, type RegisterOp } from '../columns.ts';
-import { RegisterMoves } from '../linearizability/frontier/register-moves.ts';
-import { type Plain, plainValue } from './online.ts';
+import { RegisterTransitions } from '../linearizability/frontier/register-moves.ts';
+import { type ValueKey, toValueKey } from './online.ts';
 import type { Vocabulary } from './vocabulary.ts';
 
 export class RegisterVocabulary implements Vocabulary<RegisterOp> {
   /** Future operations are unknown, so no value is ever dead. */
-  readonly moves: RegisterMoves;
-  readonly #values = new Map<Plain, number>();
-  readonly #names: Plain[] = [];
+  readonly moves: RegisterTransitions;
+  readonly #values = new Map<ValueKey, number>();
+  readonly #names: ValueKey[] = [];
   readonly #kinds = new Map<string, number>();
 
   constructor(kinds = 0) {
-    this.moves = new RegisterMoves(kinds, new Int32Array(0), -1);
+    this.moves = new RegisterTransitions(kinds, new Int32Array(0), -1);
   }
 
   get size(): number {
@@ -21,8 +21,8 @@ export class RegisterVocabulary implements Vocabulary<RegisterOp> {
   }
 
   kind({ f, a, b }: RegisterOp): number | undefined {
-    const from = this.number(plainValue(a));
-    const to = f === CAS ? this.number(plainValue(b)) : 0;
+    const from = this.number(toValueKey(a));
+    const to = f === CAS ? this.number(toValueKey(b)) : 0;
     const code = `${f},${from},${to}`;
     const known = this.#kinds.get(code);
     if (known !== undefined) return known;
@@ -41,11 +41,11 @@ export class RegisterVocabulary implements Vocabulary<RegisterOp> {
     return new RegisterVocabulary(kinds);
   }
 
-  state(number: number): Plain {
-    return this.#names[number] as Plain;
+  state(number: number): ValueKey {
+    return this.#names[number] as ValueKey;
   }
 
-  number(plain: Plain): number {
-    return within(this.#values, plain, () => this.#names.push(plain) - 1);
+  number(plain: ValueKey): number {
+    return getOrCreate(this.#values, plain, () => this.#names.push(plain) - 1);
   }
 }

@@ -44,15 +44,15 @@ export class SettledEvents {
       call.ret = this.#rank++;
       this.#waiting.push({ call, returns: true });
     }
-    this.#handOn(false);
+    this.#forward(false);
   }
 
   /** Signals the end of the history, which makes all open operations indeterminate. */
   finish(): void {
-    this.#handOn(true);
+    this.#forward(true);
   }
 
-  #handOn(all: boolean): void {
+  #forward(all: boolean): void {
     for (; this.#head < this.#waiting.length; this.#head++) {
       const { call, returns } = this.#waiting[this.#head] as Waiting;
       if (returns) this.#sink.returned(call);

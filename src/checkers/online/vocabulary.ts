@@ -2,11 +2,11 @@
  * Numbers the states of an object and the kinds of its operations for the online search, in order of first appearance.
  * When there are too many, a new vocabulary renumbers only those still in use.
  */
-import type { Moves } from '../linearizability/frontier/task.ts';
+import type { Transitions } from '../linearizability/frontier/task.ts';
 
 export interface Vocabulary<T> {
   /** The object's transitions, with capacity for `moves.kinds` kinds. */
-  readonly moves: Moves;
+  readonly moves: Transitions;
   /** The number of states that have been numbered. */
   readonly size: number;
   /** Returns the number of an operation's kind, or undefined if the capacity is exhausted. */

@@ -11,15 +11,15 @@ const MS = 1e6;
 export const availability: Property = {
   name: 'availability',
   demands: 'metrics only: success rate, longest outage, latencies',
-  wants: 'It requires successful operations.',
+  requires: 'It requires successful operations.',
 
-  judge({ all }) {
+  check({ all }) {
     const done = all.filter(isOk);
-    const took = (calls: readonly Call[]): number[] =>
+    const latenciesMs = (calls: readonly Call[]): number[] =>
       calls.map(({ invoke, end }) => ((end?.time ?? invoke.time) - invoke.time) / MS);
-    const latencies = took(done);
+    const latencies = latenciesMs(done);
     const percent = all.length === 0 ? 0 : Math.floor((done.length / all.length) * 1e4) / 100;
-    const figures: Record<string, number> = {
+    const metrics: Record<string, number> = {
       okPercent: percent,
       longestGapMs: longestGap(all),
       p50Ms: quantile(latencies, 0.5),
@@ -27,9 +27,12 @@ export const availability: Property = {
       maxMs: quantile(latencies, 1),
     };
     for (const f of new Set(done.map(({ invoke }) => invoke.f)))
-      figures[`${f} p99Ms`] = quantile(took(done.filter(({ invoke }) => invoke.f === f)), 0.99);
+      metrics[`${f} p99Ms`] = quantile(
+        latenciesMs(done.filter(({ invoke }) => invoke.f === f)),
+        0.99,
+      );
     const keys = new Set(all.map(({ invoke }) => invoke.key)).size;
-    return { observed: done.length, keys, anomalies: [], figures };
+    return { observed: done.length, keys, anomalies: [], figures: metrics };
   },
 };
 

@@ -7,27 +7,28 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryHeader } from '../../history/event.ts';
-import { type Call, idOf, isFailed, isOk, said } from '../calls.ts';
+import { type Call, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Property, anomalyOf, answering, cannotJudge } from './property.ts';
+import { type Calls, type Property, createAnomaly, withResult, notCheckable } from './property.ts';
 
 type Balances = ReadonlyMap<number | string, number>;
 
 export const bank: Property = {
   name: 'bank',
   demands: 'every read of all accounts has the same total and no negative balance',
-  wants:
+  requires:
     'It requires transfers, and reads of all accounts as a list of balances or of [account, balance] pairs.',
 
-  judge(calls) {
-    const reads = readsIn(calls);
+  check(calls) {
+    const reads = successfulReads(calls);
     const anomalies: Anomaly[] = [];
-    let wanted: Wanted | undefined;
+    let expected: ExpectedAccounts | undefined;
     for (const read of reads) {
-      const held = balancesOf(read);
-      if (held === undefined) return cannotJudge(`${said(read)} did not return balances.`);
-      wanted ??= wantedBy(calls.header, held);
-      anomalies.push(...wrongIn(calls, [reads[0] as Call, read], held, wanted));
+      const held = parseBalances(read);
+      if (held === undefined)
+        return notCheckable(`${describeInvocation(read)} did not return balances.`);
+      expected ??= expectedAccounts(calls.header, held);
+      anomalies.push(...findAnomalies(calls, [reads[0] as Call, read], held, expected));
     }
     const count = (type: string): number => anomalies.filter((a) => a.type === type).length;
     const transfers = calls.all.filter((call) => call.invoke.f === 'transfer' && !isFailed(call));
@@ -44,14 +45,15 @@ export const bank: Property = {
   },
 
   verify({ calls: { header }, anomaly: { type }, first, last }) {
-    const [began, held] = [balancesOf(first), balancesOf(last)];
-    if (began === undefined || held === undefined) return 'it does not refer to a read of balances';
-    const { total, accounts } = wantedBy(header, began);
+    const [initial, held] = [parseBalances(first), parseBalances(last)];
+    if (initial === undefined || held === undefined)
+      return 'it does not refer to a read of balances';
+    const { total, accounts } = expectedAccounts(header, initial);
     switch (type) {
       case 'negative-balance':
         return [...held.values()].some((b) => b < 0) ? undefined : 'no balance is negative';
       case 'wrong-total':
-        return sumOf(held) === total ? 'the total is correct' : undefined;
+        return totalBalance(held) === total ? 'the total is correct' : undefined;
       default:
         return held.size === accounts.length && accounts.every((account) => held.has(account))
           ? 'the accounts are the same'
@@ -59,46 +61,46 @@ export const bank: Property = {
     }
   },
 
-  plants(calls) {
-    const reads = readsIn(calls);
+  mutations(calls) {
+    const reads = successfulReads(calls);
     const read = reads[1] ?? (calls.header['total'] === undefined ? undefined : reads[0]);
     const value = read?.end?.value;
     if (read === undefined || !Array.isArray(value) || value.length === 0) return [];
-    const [one, ...rest] = value as readonly Value[];
-    const more = Array.isArray(one)
-      ? [one[0] as Value, (one[1] as number) + 1]
-      : (one as number) + 1;
-    return [answering(calls, read, { value: [more, ...rest] })];
+    const [firstEntry, ...rest] = value as readonly Value[];
+    const inflated = Array.isArray(firstEntry)
+      ? [firstEntry[0] as Value, (firstEntry[1] as number) + 1]
+      : (firstEntry as number) + 1;
+    return [withResult(calls, read, { value: [inflated, ...rest] })];
   },
 };
 
-function readsIn({ all }: Calls): Call[] {
+function successfulReads({ all }: Calls): Call[] {
   return all.filter((call) => call.invoke.f === 'read' && isOk(call));
 }
 
 /** The total and accounts that every read must have. */
-interface Wanted {
+interface ExpectedAccounts {
   readonly total: number;
   readonly accounts: readonly (number | string)[];
 }
 
 /** Takes the expected values from the header, or else from the first read. */
-function wantedBy({ total, accounts }: HistoryHeader, began: Balances): Wanted {
+function expectedAccounts({ total, accounts }: HistoryHeader, initial: Balances): ExpectedAccounts {
   return {
-    total: typeof total === 'number' ? total : sumOf(began),
-    accounts: Array.isArray(accounts) ? accounts.map(idOf) : [...began.keys()],
+    total: typeof total === 'number' ? total : totalBalance(initial),
+    accounts: Array.isArray(accounts) ? accounts.map(valueId) : [...initial.keys()],
   };
 }
 
-function wrongIn(
+function findAnomalies(
   { header }: Calls,
   [first, read]: readonly [Call, Call],
   held: Balances,
-  { total, accounts }: Wanted,
+  { total, accounts }: ExpectedAccounts,
 ): Anomaly[] {
-  const sum = sumOf(held);
-  const at = (type: string, why: string, ...more: Call[]): Anomaly =>
-    anomalyOf(type, `${said(read)} ${why}`, [...more, read], { total: sum });
+  const sum = totalBalance(held);
+  const at = (type: string, why: string, ...inflated: Call[]): Anomaly =>
+    createAnomaly(type, `${describeInvocation(read)} ${why}`, [...inflated, read], { total: sum });
   if (held.size !== accounts.length || accounts.some((account) => !held.has(account))) {
     const why = `returned the accounts ${[...held.keys()].join(', ')}, not ${accounts.join(', ')}.`;
     return [at('wrong-accounts', why, first)];
@@ -114,14 +116,14 @@ function wrongIn(
   return found;
 }
 
-function sumOf(balances: Balances): number {
+function totalBalance(balances: Balances): number {
   let sum = 0;
   for (const balance of balances.values()) sum += balance;
   return sum;
 }
 
 /** Returns the balances by account, or undefined if the result has a different shape. */
-function balancesOf(call: Call): Balances | undefined {
+function parseBalances(call: Call): Balances | undefined {
   const value = call.end?.value;
   if (!Array.isArray(value) || value.length === 0) return undefined;
   const list = value as readonly Value[];
@@ -129,6 +131,8 @@ function balancesOf(call: Call): Balances | undefined {
     (e, i) => (Array.isArray(e) && e.length === 2 ? e : [i, e]) as [Value, Value],
   );
   if (pairs.some(([, balance]) => !Number.isSafeInteger(balance))) return undefined;
-  const balances = new Map(pairs.map(([account, balance]) => [idOf(account), balance as number]));
+  const balances = new Map(
+    pairs.map(([account, balance]) => [valueId(account), balance as number]),
+  );
   return balances.size === pairs.length ? balances : undefined;
 }

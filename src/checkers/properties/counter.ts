@@ -6,8 +6,8 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Call, byKey, isFailed, isOk, said } from '../calls.ts';
-import { type Calls, type Property, answering, cannotJudge, keyAnomaly } from './property.ts';
+import { type Call, groupByKey, isFailed, isOk, describeInvocation } from '../calls.ts';
+import { type Calls, type Property, withResult, notCheckable, keyAnomaly } from './property.ts';
 
 interface Bounds {
   readonly lower: number;
@@ -17,36 +17,38 @@ interface Bounds {
 export const counter: Property = {
   name: 'counter',
   demands: 'every value lies between the adds that must and those that may have taken effect',
-  wants: 'It requires numeric adds, and either reads or adds that return the sum.',
+  requires: 'It requires numeric adds, and either reads or adds that return the sum.',
 
-  judge(calls) {
+  check(calls) {
     const anomalies: Anomaly[] = [];
-    const keys = byKey(calls.all);
+    const keys = groupByKey(calls.all);
     const count = { adds: 0, observations: 0, outOfBounds: 0, widest: 0 };
-    const odd = calls.all.find((call) => !fits(call));
-    if (odd !== undefined)
-      return cannotJudge(`${said(odd)} is neither a read nor an add of an integer.`);
-    const initial = initialOf(calls);
-    if (initial === undefined) return cannotJudge('The initial value is not a number.');
-    for (const own of keys.values()) {
-      const sums = new Sums(own.filter(({ invoke }) => invoke.f === 'add'));
-      for (const call of own) {
+    const unsupported = calls.all.find((call) => !isSupported(call));
+    if (unsupported !== undefined)
+      return notCheckable(
+        `${describeInvocation(unsupported)} is neither a read nor an add of an integer.`,
+      );
+    const initial = initialCount(calls);
+    if (initial === undefined) return notCheckable('The initial value is not a number.');
+    for (const keyCalls of keys.values()) {
+      const sums = new Sums(keyCalls.filter(({ invoke }) => invoke.f === 'add'));
+      for (const call of keyCalls) {
         if (call.invoke.f === 'add') count.adds++;
-        const saw = sawOf(call);
+        const saw = observedValue(call);
         if (saw === undefined) continue;
         count.observations++;
         const { lower, upper } = sums.bounds(call, initial);
         count.widest = Math.max(count.widest, upper - lower);
         if (typeof saw === 'number' && saw >= lower && saw <= upper) continue;
         count.outOfBounds++;
-        anomalies.push(outside(call, saw, { lower, upper }));
+        anomalies.push(outOfBoundsAnomaly(call, saw, { lower, upper }));
       }
     }
     return { observed: count.observations, keys: keys.size, anomalies, figures: count };
   },
 
   verify({ calls, last: call }) {
-    const [initial, saw] = [initialOf(calls), sawOf(call)];
+    const [initial, saw] = [initialCount(calls), observedValue(call)];
     if (initial === undefined || saw === undefined) return 'it observed nothing';
     let [lower, upper] = [initial, initial];
     for (const add of calls.all) {
@@ -62,31 +64,31 @@ export const counter: Property = {
       : undefined;
   },
 
-  plants(calls) {
-    const seen = calls.all.find((call) => typeof sawOf(call) === 'number');
-    const initial = initialOf(calls);
+  mutations(calls) {
+    const seen = calls.all.find((call) => typeof observedValue(call) === 'number');
+    const initial = initialCount(calls);
     if (seen === undefined || initial === undefined) return [];
     const all = new Sums(
       calls.all.filter(({ invoke: { f, key } }) => f === 'add' && key === seen.invoke.key),
     );
     const { lower, upper } = all.bounds(seen, initial);
     const field = seen.invoke.f === 'read' ? 'value' : 'result';
-    return [upper + 1, lower - 1].map((value) => answering(calls, seen, { [field]: value }));
+    return [upper + 1, lower - 1].map((value) => withResult(calls, seen, { [field]: value }));
   },
 };
 
-function initialOf({ header }: Calls): number | undefined {
+function initialCount({ header }: Calls): number | undefined {
   const { initial = null } = header;
   if (initial === null) return 0;
   return typeof initial === 'number' ? initial : undefined;
 }
 
-function fits({ invoke: { f, value } }: Call): boolean {
+function isSupported({ invoke: { f, value } }: Call): boolean {
   return f === 'read' || (f === 'add' && Number.isSafeInteger(value));
 }
 
 /** Returns the number that a call observed, if any. */
-function sawOf(call: Call): number | 'a non-numeric value' | undefined {
+function observedValue(call: Call): number | 'a non-numeric value' | undefined {
   if (!isOk(call)) return undefined;
   const { value, result } = call.end as NonNullable<Call['end']>;
   const saw = call.invoke.f === 'read' ? value : call.invoke.f === 'add' ? result : undefined;
@@ -95,46 +97,52 @@ function sawOf(call: Call): number | 'a non-numeric value' | undefined {
   return typeof saw === 'number' ? saw : 'a non-numeric value';
 }
 
-function outside(
+function outOfBoundsAnomaly(
   call: Call,
   saw: number | 'a non-numeric value',
   { lower, upper }: Bounds,
 ): Anomaly {
-  const why = `${said(call)} returned ${saw}, but the acknowledged and concurrent adds allow only ${lower === upper ? lower : `${lower} to ${upper}`}.`;
+  const why = `${describeInvocation(call)} returned ${saw}, but the acknowledged and concurrent adds allow only ${lower === upper ? lower : `${lower} to ${upper}`}.`;
   return keyAnomaly('out-of-bounds', why, [call], { lower, upper });
 }
 
 /** Computes the sum of the adds up to a rank in O(log n). */
 class Sums {
-  readonly #mustUp: Prefix;
-  readonly #mustDown: Prefix;
-  readonly #canUp: Prefix;
-  readonly #canDown: Prefix;
+  readonly #mustUp: PrefixSums;
+  readonly #mustDown: PrefixSums;
+  readonly #canUp: PrefixSums;
+  readonly #canDown: PrefixSums;
 
   constructor(adds: readonly Call[]) {
     const possible = adds.filter((add) => !isFailed(add));
     const up = possible.filter(({ invoke }) => (invoke.value as number) > 0);
     const down = possible.filter(({ invoke }) => (invoke.value as number) < 0);
-    this.#mustUp = new Prefix(up.filter(isOk), 'ret');
-    this.#mustDown = new Prefix(down.filter(isOk), 'ret');
-    this.#canUp = new Prefix(up, 'call');
-    this.#canDown = new Prefix(down, 'call');
+    this.#mustUp = new PrefixSums(up.filter(isOk), 'ret');
+    this.#mustDown = new PrefixSums(down.filter(isOk), 'ret');
+    this.#canUp = new PrefixSums(up, 'call');
+    this.#canDown = new PrefixSums(down, 'call');
   }
 
   bounds(call: Call, initial: number): Bounds {
     // An add that returns the sum always includes itself, so remove it from `#canUp` or `#canDown`.
-    const own = call.invoke.f === 'add' ? (call.invoke.value as number) : 0;
-    const must = initial + own;
+    const keyCalls = call.invoke.f === 'add' ? (call.invoke.value as number) : 0;
+    const must = initial + keyCalls;
     return {
       lower:
-        must + this.#mustUp.before(call.call) + this.#canDown.before(call.ret) - Math.min(own, 0),
+        must +
+        this.#mustUp.before(call.call) +
+        this.#canDown.before(call.ret) -
+        Math.min(keyCalls, 0),
       upper:
-        must + this.#mustDown.before(call.call) + this.#canUp.before(call.ret) - Math.max(own, 0),
+        must +
+        this.#mustDown.before(call.call) +
+        this.#canUp.before(call.ret) -
+        Math.max(keyCalls, 0),
     };
   }
 }
 
-class Prefix {
+class PrefixSums {
   readonly #ranks: readonly number[];
   readonly #sums: number[] = [0];
 

@@ -1,10 +1,10 @@
 /** The added elements and whole-set reads that the two set checkers share. */
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
-import { type Call, byKey, idOf, isFailed, isOk, said } from '../calls.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { type Call, groupByKey, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Evidence, answering, keyAnomaly } from './property.ts';
+import { type Calls, type Evidence, withResult, keyAnomaly } from './property.ts';
 
 /** One element of one set. */
 export interface Element {
@@ -34,40 +34,42 @@ const ADDS: ReadonlySet<string> = new Set(['add', 'append']);
 /** Returns one set per key, or a sentence that explains why the history is not of sets. */
 export function readSets({ all }: Calls): readonly ReadSet[] | string {
   const sets: ReadSet[] = [];
-  for (const calls of byKey(all).values()) {
-    const odd = calls.find(({ invoke: { f } }) => f !== 'read' && !ADDS.has(f));
-    if (odd !== undefined)
-      return `${said(odd)} is neither a read nor an add, so elements may have been removed.`;
+  for (const calls of groupByKey(all).values()) {
+    const unsupported = calls.find(({ invoke: { f } }) => f !== 'read' && !ADDS.has(f));
+    if (unsupported !== undefined)
+      return `${describeInvocation(unsupported)} is neither a read nor an add, so elements may have been removed.`;
     const reads: SetRead[] = [];
     for (const call of calls) {
       if (call.invoke.f !== 'read' || !isOk(call)) continue;
       const elements = asList(call.end?.value);
-      if (elements === undefined) return `${said(call)} did not return a list of elements.`;
-      reads.push({ call, elements, times: timesOf(elements) });
+      if (elements === undefined)
+        return `${describeInvocation(call)} did not return a list of elements.`;
+      reads.push({ call, elements, times: countOccurrences(elements) });
     }
-    sets.push({ elements: elementsOf(calls), reads });
+    sets.push({ elements: collectElements(calls), reads });
   }
   return sets;
 }
 
 /** Returns whether the result of a read contains the element. */
-export function shows(read: Call, element: Value | undefined): boolean {
-  const id = idOf(element);
-  return asList(read.end?.value)?.some((each) => idOf(each) === id) === true;
+export function containsElement(read: Call, element: Value | undefined): boolean {
+  const id = valueId(element);
+  return asList(read.end?.value)?.some((each) => valueId(each) === id) === true;
 }
 
-function timesOf(elements: readonly Value[]): Map<number | string, number> {
+function countOccurrences(elements: readonly Value[]): Map<number | string, number> {
   const times = new Map<number | string, number>();
-  for (const element of elements) times.set(idOf(element), (times.get(idOf(element)) ?? 0) + 1);
+  for (const element of elements)
+    times.set(valueId(element), (times.get(valueId(element)) ?? 0) + 1);
   return times;
 }
 
-function elementsOf(calls: readonly Call[]): Map<number | string, Element> {
+function collectElements(calls: readonly Call[]): Map<number | string, Element> {
   const elements = new Map<number | string, { value: Value; added: Call[]; acked?: Call }>();
   for (const call of calls) {
     if (!ADDS.has(call.invoke.f) || isFailed(call)) continue;
     const { value } = call.invoke;
-    const element = within(elements, idOf(value), () => ({ value, added: [] }));
+    const element = getOrCreate(elements, valueId(value), () => ({ value, added: [] }));
     element.added.push(call);
     if (isOk(call) && call.ret < (element.acked?.ret ?? Infinity)) element.acked = call;
   }
@@ -75,13 +77,13 @@ function elementsOf(calls: readonly Call[]): Map<number | string, Element> {
 }
 
 /** Reports the elements of a read that had not been added yet, or that occur more often than they were added. */
-export function strangers({ elements }: ReadSet, read: SetRead): Anomaly[] {
+export function findUnexpected({ elements }: ReadSet, read: SetRead): Anomaly[] {
   const anomalies: Anomaly[] = [];
   for (const [id, times] of read.times) {
     const added = (elements.get(id)?.added ?? []).filter(({ call }) => call < read.call.ret);
     if (times <= added.length) continue;
     const element = (typeof id === 'number' ? id : JSON.parse(id)) as Value;
-    const seen = `${said(read.call)} contains ${JSON.stringify(element)}`;
+    const seen = `${describeInvocation(read.call)} contains ${JSON.stringify(element)}`;
     const [type, why] =
       added.length === 0
         ? ['unexpected', `${seen}, which was never added or whose add failed.`]
@@ -98,24 +100,24 @@ export function strangers({ elements }: ReadSet, read: SetRead): Anomaly[] {
  * Returns a copy in which a read lacks a previously acknowledged element that satisfies `eligible`, or undefined if
  * there is none.
  */
-export function losing(
+export function withLostElement(
   calls: Calls,
   { elements }: ReadSet,
   read: SetRead | undefined,
-  wanted: (id: number | string) => boolean = () => true,
+  eligible: (id: number | string) => boolean = () => true,
 ): Calls | undefined {
-  const lost = read?.elements.map(idOf).find((id) => {
+  const lost = read?.elements.map(valueId).find((id) => {
     const by = elements.get(id)?.acked;
-    return by !== undefined && by.ret < read.call.call && wanted(id);
+    return by !== undefined && by.ret < read.call.call && eligible(id);
   });
   if (read === undefined || lost === undefined) return undefined;
-  return answering(calls, read.call, { value: read.elements.filter((e) => idOf(e) !== lost) });
+  return withResult(calls, read.call, { value: read.elements.filter((e) => valueId(e) !== lost) });
 }
 
 /**
  * Verifies `unexpected` and `duplicate` anomalies, in which a read contains an element more often than it was added.
  */
-export function verifyStranger({ calls, anomaly, last: read }: Evidence): string | undefined {
+export function verifyUnexpected({ calls, anomaly, last: read }: Evidence): string | undefined {
   const same = (value: Value): boolean =>
     JSON.stringify(value) === JSON.stringify(anomaly.detail?.['element']);
   const times = (asList(read.end?.value) ?? []).filter(same).length;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { judgeLogs } from './log-patterns.ts';
+import { checkLogs } from './log-patterns.ts';
 
 const logs = [
   { node: 'n1', lines: ['started', 'panic: a', 'panic: b'] },
@@ -7,7 +7,7 @@ const logs = [
 ];
 
 test('reports the first match per node and counts all matches', () => {
-  expect(judgeLogs(logs, [/panic/g, /started/])).toMatchObject({
+  expect(checkLogs(logs, [/panic/g, /started/])).toMatchObject({
     valid: false,
     properties: [{ figures: { nodes: 2, lines: 4, matches: 4 } }],
     anomalies: [
@@ -19,8 +19,8 @@ test('reports the first match per node and counts all matches', () => {
 });
 
 test('passes without matches, but not without any log lines', () => {
-  expect(judgeLogs(logs, [/abort/]).valid).toBe(true);
-  expect(judgeLogs([], [/abort/]).valid).toBe('unknown');
-  expect(judgeLogs([{ node: 'n1', lines: [] }], [/abort/]).valid).toBe('unknown');
-  expect(judgeLogs(logs, []).valid).toBe('unknown');
+  expect(checkLogs(logs, [/abort/]).valid).toBe(true);
+  expect(checkLogs([], [/abort/]).valid).toBe('unknown');
+  expect(checkLogs([{ node: 'n1', lines: [] }], [/abort/]).valid).toBe('unknown');
+  expect(checkLogs(logs, []).valid).toBe('unknown');
 });

@@ -13,17 +13,17 @@ export interface NodeLog {
 const SHOWN_MAX = 400;
 
 /** Checks the logs. The verdict is unknown if they are empty, because nothing could have matched. */
-export function judgeLogs(logs: readonly NodeLog[], patterns: readonly RegExp[]): Verdict {
+export function checkLogs(logs: readonly NodeLog[], patterns: readonly RegExp[]): Verdict {
   const lines = logs.reduce((n, log) => n + log.lines.length, 0);
   const anomalies: Anomaly[] = [];
   let matches = 0;
-  for (const { node, lines: own } of logs)
+  for (const { node, lines: nodeLines } of logs)
     for (const pattern of patterns) {
-      const found = own.flatMap((line, i) => (line.search(pattern) >= 0 ? [i] : []));
+      const found = nodeLines.flatMap((line, i) => (line.search(pattern) >= 0 ? [i] : []));
       matches += found.length;
       const [first] = found;
       if (first === undefined) continue;
-      const line = (own[first] as string).slice(0, SHOWN_MAX);
+      const line = (nodeLines[first] as string).slice(0, SHOWN_MAX);
       anomalies.push({
         type: 'log-pattern',
         why: `The log of ${node} matches ${pattern} ${found.length === 1 ? 'once' : `${found.length} times`}, first on line ${first + 1}: ${line}`,
@@ -34,16 +34,16 @@ export function judgeLogs(logs: readonly NodeLog[], patterns: readonly RegExp[])
   const name = 'log-patterns';
   const demands = 'no line of a node’s log matches the patterns';
   const figures = { nodes: logs.length, lines, matches };
-  const judged = (valid: Verdict['valid']) => ({
+  const baseVerdict = (valid: Verdict['valid']) => ({
     checker: `${name} ${logs.length} ${logs.length === 1 ? 'node' : 'nodes'}`,
     operations: 0,
     keys: 0,
     properties: [{ name, valid, demands, figures }],
   });
-  if (anomalies.length > 0) return { ...judged(false), valid: false, anomalies };
-  if (lines > 0 && patterns.length > 0) return { ...judged(true), valid: true };
+  if (anomalies.length > 0) return { ...baseVerdict(false), valid: false, anomalies };
+  if (lines > 0 && patterns.length > 0) return { ...baseVerdict(true), valid: true };
   return {
-    ...judged('unknown'),
+    ...baseVerdict('unknown'),
     valid: 'unknown',
     reason: 'nothing-to-check',
     why: `${name}: there are no node log lines to check. It requires a run directory.`,

@@ -5,10 +5,10 @@
  * Operations are transactions with either one `["w", key, value]` or several `["r", key, value]`.
  */
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
-import { type Call, idOf, isFailed, isOk, said } from '../calls.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { type Call, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Property, anomalyOf, answering, cannotJudge } from './property.ts';
+import { type Calls, type Property, createAnomaly, withResult, notCheckable } from './property.ts';
 
 type Key = number | string;
 type Micro = readonly [f: string, key: Value, value: Value];
@@ -21,28 +21,28 @@ interface Read {
 export const longFork: Property = {
   name: 'long-fork',
   demands: 'no two reads of the same keys observe two writes in opposite orders',
-  wants:
+  requires:
     'It requires keys that are written once, and transactions that read several of them together.',
 
-  judge(calls) {
-    const written = writesOf(calls);
-    if (typeof written === 'string') return cannotJudge(written);
+  check(calls) {
+    const written = collectWrites(calls);
+    if (typeof written === 'string') return notCheckable(written);
     const anomalies: Anomaly[] = [];
     const groups = new Map<string, Read[]>();
     for (const call of calls.all) {
-      const micros = readsOf(call);
+      const micros = multiKeyReads(call);
       if (micros === undefined) continue;
-      const stranger = micros.find(
-        ([, key, value]) => value !== null && idOf(written.get(idOf(key))) !== idOf(value),
+      const unwritten = micros.find(
+        ([, key, value]) => value !== null && valueId(written.get(valueId(key))) !== valueId(value),
       );
-      if (stranger !== undefined) {
-        anomalies.push(unexpected(call, stranger));
+      if (unwritten !== undefined) {
+        anomalies.push(unexpectedAnomaly(call, unwritten));
         continue;
       }
       const group = micros.map(([, key]) => JSON.stringify(key)).toSorted();
       const shown = micros.filter(([, , value]) => value !== null);
-      const seen = new Set(shown.map(([, key]) => idOf(key)));
-      within(groups, group.join(), () => []).push({ call, seen });
+      const seen = new Set(shown.map(([, key]) => valueId(key)));
+      getOrCreate(groups, group.join(), () => []).push({ call, seen });
     }
     let pairs = 0;
     for (const reads of groups.values()) {
@@ -50,8 +50,8 @@ export const longFork: Property = {
       const sorted = reads.toSorted((a, b) => a.seen.size - b.seen.size);
       for (const [i, read] of sorted.entries()) {
         const before = sorted[i - 1];
-        if (before !== undefined && only(before, read).length > 0)
-          anomalies.push(fork(before, read));
+        if (before !== undefined && observedOnlyBy(before, read).length > 0)
+          anomalies.push(forkAnomaly(before, read));
       }
     }
     const forks = anomalies.filter(({ type }) => type === 'long-fork').length;
@@ -65,55 +65,58 @@ export const longFork: Property = {
   },
 
   verify({ calls, anomaly, first, last }) {
-    const [a, b] = [readsOf(first), readsOf(last)];
+    const [a, b] = [multiKeyReads(first), multiKeyReads(last)];
     if (a === undefined || b === undefined) return 'it does not refer to a read';
     if (anomaly.type === 'unexpected') {
-      const odd = a.some(
+      const hasUnwritten = a.some(
         ([, key, value]) =>
           value !== null &&
           !calls.all.some(
             (call) =>
               !isFailed(call) &&
-              micro(call).some(
-                (m) => m[0] === 'w' && idOf(m[1]) === idOf(key) && idOf(m[2]) === idOf(value),
+              microOps(call).some(
+                (m) =>
+                  m[0] === 'w' &&
+                  valueId(m[1]) === valueId(key) &&
+                  valueId(m[2]) === valueId(value),
               ),
           ),
       );
-      return odd ? undefined : 'every value that it read was written';
+      return hasUnwritten ? undefined : 'every value that it read was written';
     }
     const isAhead = (one: readonly Micro[], other: readonly Micro[]): boolean =>
       one.some(
         ([, key, value]) =>
-          value !== null && other.some((m) => idOf(m[1]) === idOf(key) && m[2] === null),
+          value !== null && other.some((m) => valueId(m[1]) === valueId(key) && m[2] === null),
       );
     return isAhead(a, b) && isAhead(b, a)
       ? undefined
       : 'one read observes everything that the other does';
   },
 
-  plants(calls) {
-    const written = writesOf(calls);
+  mutations(calls) {
+    const written = collectWrites(calls);
     if (typeof written === 'string') return [];
     const groups = new Map<string, Call>();
     for (const call of calls.all) {
-      const own = readsOf(call);
-      if (own === undefined) continue;
-      const group = own.map(([, key]) => idOf(key)).join();
-      const twin = groups.get(group);
+      const readOps = multiKeyReads(call);
+      if (readOps === undefined) continue;
+      const group = readOps.map(([, key]) => valueId(key)).join();
+      const earlier = groups.get(group);
       groups.set(group, call);
-      const [a, b] = own.filter(([, key]) => written.has(idOf(key)));
-      if (twin === undefined || a === undefined || b === undefined) continue;
+      const [a, b] = readOps.filter(([, key]) => written.has(valueId(key)));
+      if (earlier === undefined || a === undefined || b === undefined) continue;
       const seeing = (key: Value): Value =>
-        own.map((m) => ['r', m[1], m[1] === key ? (written.get(idOf(key)) as Value) : null]);
-      const first = answering(calls, call, { value: seeing(a[1]) });
-      return [answering(first, twin, { value: seeing(b[1]) })];
+        readOps.map((m) => ['r', m[1], m[1] === key ? (written.get(valueId(key)) as Value) : null]);
+      const first = withResult(calls, call, { value: seeing(a[1]) });
+      return [withResult(first, earlier, { value: seeing(b[1]) })];
     }
     return [];
   },
 };
 
 /** Returns the micro-operations of a call, from its completion if it succeeded and from its invocation otherwise. */
-function micro(call: Call): readonly Micro[] {
+function microOps(call: Call): readonly Micro[] {
   const value = isOk(call) ? call.end?.value : call.invoke.value;
   if (!Array.isArray(value)) return [];
   const all = value as readonly Value[];
@@ -123,10 +126,10 @@ function micro(call: Call): readonly Micro[] {
 }
 
 /** Returns the reads of a call, or undefined unless it consists only of reads of at least two distinct keys. */
-function readsOf(call: Call): readonly Micro[] | undefined {
+function multiKeyReads(call: Call): readonly Micro[] | undefined {
   if (!isOk(call)) return undefined;
-  const micros = micro(call);
-  const keys = new Set(micros.map(([, key]) => idOf(key)));
+  const micros = microOps(call);
+  const keys = new Set(micros.map(([, key]) => valueId(key)));
   return micros.length > 1 && keys.size === micros.length && micros.every(([f]) => f === 'r')
     ? micros
     : undefined;
@@ -136,31 +139,31 @@ function readsOf(call: Call): readonly Micro[] | undefined {
  * Returns the value of each key from the writes that may have taken effect, or an explanation if a key was written
  * twice.
  */
-function writesOf({ all }: Calls): ReadonlyMap<Key, Value> | string {
+function collectWrites({ all }: Calls): ReadonlyMap<Key, Value> | string {
   const written = new Map<Key, Value>();
   for (const call of all) {
     if (isFailed(call)) continue;
-    for (const [f, key, value] of micro(call)) {
+    for (const [f, key, value] of microOps(call)) {
       if (f !== 'w') continue;
-      if (written.has(idOf(key)) || value === null)
-        return `${said(call)} writes key ${JSON.stringify(key)} again or writes nil: every key must be written exactly once.`;
-      written.set(idOf(key), value);
+      if (written.has(valueId(key)) || value === null)
+        return `${describeInvocation(call)} writes key ${JSON.stringify(key)} again or writes nil: every key must be written exactly once.`;
+      written.set(valueId(key), value);
     }
   }
   return written;
 }
 
 /** Returns the keys whose writes `a` observes and `b` does not. */
-function only(a: Read, b: Read): Key[] {
+function observedOnlyBy(a: Read, b: Read): Key[] {
   return [...a.seen].filter((key) => !b.seen.has(key));
 }
 
-function fork(a: Read, b: Read): Anomaly {
-  const why = `${said(a.call)} observed the write of ${only(a, b).join(', ')} but not that of ${only(b, a).join(', ')}, and ${said(b.call)} observed the opposite.`;
-  return anomalyOf('long-fork', why, [a.call, b.call]);
+function forkAnomaly(a: Read, b: Read): Anomaly {
+  const why = `${describeInvocation(a.call)} observed the write of ${observedOnlyBy(a, b).join(', ')} but not that of ${observedOnlyBy(b, a).join(', ')}, and ${describeInvocation(b.call)} observed the opposite.`;
+  return createAnomaly('long-fork', why, [a.call, b.call]);
 }
 
-function unexpected(call: Call, [, key, value]: Micro): Anomaly {
-  const why = `${said(call)} read ${JSON.stringify(value)} from key ${JSON.stringify(key)}, but that value was never written to it.`;
-  return anomalyOf('unexpected', why, [call]);
+function unexpectedAnomaly(call: Call, [, key, value]: Micro): Anomaly {
+  const why = `${describeInvocation(call)} read ${JSON.stringify(value)} from key ${JSON.stringify(key)}, but that value was never written to it.`;
+  return createAnomaly('unexpected', why, [call]);
 }

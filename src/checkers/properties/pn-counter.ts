@@ -2,9 +2,9 @@
  * An eventually consistent counter, as in Maelstrom's g-counter and pn-counter. Every final read must equal the sum of
  * all acknowledged adds plus some subset of the indeterminate ones. Earlier reads are not checked.
  */
-import { type Call, byKey, isFailed, isOk, said } from '../calls.ts';
+import { type Call, groupByKey, isFailed, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Property, answering, cannotJudge, keyAnomaly } from './property.ts';
+import { type Calls, type Property, withResult, notCheckable, keyAnomaly } from './property.ts';
 
 /** If the range of possible sums is wider than this, a read is only compared with its bounds. */
 const RANGE_MAX = 1 << 22;
@@ -12,27 +12,29 @@ const RANGE_MAX = 1 << 22;
 export const pnCounter: Property = {
   name: 'pn-counter',
   demands: 'every final read equals the sum of the adds',
-  wants: 'It requires integer adds and reads that are marked as final.',
+  requires: 'It requires integer adds and reads that are marked as final.',
 
-  judge(calls) {
+  check(calls) {
     const anomalies: Anomaly[] = [];
-    const keys = byKey(calls.all);
+    const keys = groupByKey(calls.all);
     const count = { adds: 0, finalReads: 0, wrong: 0 };
-    const odd = calls.all.find(
+    const unsupported = calls.all.find(
       ({ invoke: { f, value } }) => f !== 'read' && !(f === 'add' && Number.isSafeInteger(value)),
     );
-    if (odd !== undefined)
-      return cannotJudge(`${said(odd)} is neither a read nor an add of an integer.`);
-    for (const own of keys.values()) {
-      const adds = own.filter(({ invoke }) => invoke.f === 'add');
-      const sums = new Sums(adds, initialOf(calls));
+    if (unsupported !== undefined)
+      return notCheckable(
+        `${describeInvocation(unsupported)} is neither a read nor an add of an integer.`,
+      );
+    for (const keyCalls of keys.values()) {
+      const adds = keyCalls.filter(({ invoke }) => invoke.f === 'add');
+      const sums = new PossibleSums(adds, initialCount(calls));
       count.adds += adds.length;
-      for (const read of own.filter(isFinal)) {
+      for (const read of keyCalls.filter(isFinal)) {
         count.finalReads++;
         if (sums.has(read.end?.value)) continue;
         count.wrong++;
         const { lower, upper } = sums;
-        const why = `The final ${said(read)} returned ${JSON.stringify(read.end?.value)}, but the acknowledged and indeterminate adds ${sums.told}.`;
+        const why = `The final ${describeInvocation(read)} returned ${JSON.stringify(read.end?.value)}, but the acknowledged and indeterminate adds ${sums.description}.`;
         anomalies.push(keyAnomaly('wrong-sum', why, [read], { lower, upper }));
       }
     }
@@ -42,7 +44,7 @@ export const pnCounter: Property = {
   /** Applies the definition directly by enumerating the subset sums. */
   verify({ calls, last: read }) {
     if (!isFinal(read)) return 'it does not refer to a final read';
-    let sum = initialOf(calls);
+    let sum = initialCount(calls);
     const open: number[] = [];
     for (const { invoke, end } of calls.all) {
       if (invoke.f !== 'add' || invoke.key !== read.invoke.key || end?.type === 'fail') continue;
@@ -51,17 +53,17 @@ export const pnCounter: Property = {
     }
     const saw = read.end?.value;
     if (typeof saw !== 'number' || !Number.isSafeInteger(saw)) return undefined;
-    return reaches(saw - sum, open) ? `${saw} is a possible sum` : undefined;
+    return hasSubsetSum(saw - sum, open) ? `${saw} is a possible sum` : undefined;
   },
 
-  plants(calls) {
+  mutations(calls) {
     const read = calls.all.find(isFinal);
     if (read === undefined) return [];
-    const own = calls.all.filter(
+    const keyCalls = calls.all.filter(
       ({ invoke: { f, key } }) => f === 'add' && key === read.invoke.key,
     );
-    const { lower, upper } = new Sums(own, initialOf(calls));
-    return [upper + 1, lower - 1].map((value) => answering(calls, read, { value }));
+    const { lower, upper } = new PossibleSums(keyCalls, initialCount(calls));
+    return [upper + 1, lower - 1].map((value) => withResult(calls, read, { value }));
   },
 };
 
@@ -70,23 +72,23 @@ function isFinal(call: Call): boolean {
   return call.invoke.f === 'read' && marked && isOk(call);
 }
 
-function initialOf({ header }: Calls): number {
+function initialCount({ header }: Calls): number {
   return typeof header.initial === 'number' ? header.initial : 0;
 }
 
 /** Returns whether some subset of the numbers sums to `target`. */
-function reaches(wanted: number, numbers: readonly number[]): boolean {
+function hasSubsetSum(target: number, numbers: readonly number[]): boolean {
   const up = numbers.reduce((sum, x) => sum + Math.max(0, x), 0);
   const down = numbers.reduce((sum, x) => sum + Math.min(0, x), 0);
-  if (wanted > up || wanted < down) return false;
+  if (target > up || target < down) return false;
   if (up - down > RANGE_MAX) return true;
   const sums = new Set([0]);
   for (const x of numbers) for (const sum of [...sums]) sums.add(sum + x);
-  return sums.has(wanted);
+  return sums.has(target);
 }
 
 /** The sums that a final read may return. */
-class Sums {
+class PossibleSums {
   readonly lower: number;
   readonly upper: number;
   /** Bit i is set if `lower` + i is a possible sum. It is undefined if the range is too wide. */
@@ -113,7 +115,7 @@ class Sums {
     return this.#bits === undefined || ((this.#bits >> BigInt(at)) & 1n) === 1n;
   }
 
-  get told(): string {
+  get description(): string {
     if (this.lower === this.upper) return `sum to ${this.lower}`;
     return `allow only certain sums from ${this.lower} to ${this.upper}`;
   }

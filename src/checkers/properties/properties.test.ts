@@ -4,15 +4,15 @@ import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { contradicts } from '../../history/written.ts';
 import { checkHistory } from '../check.ts';
-import { historyOf } from '../history.case.ts';
-import { callsOf, judgeProperty } from './judge-property.ts';
-import { PROPERTIES, propertyNamed } from './properties.ts';
+import { parseTestHistory } from '../history.case.ts';
+import { toCalls, checkProperty } from './judge-property.ts';
+import { PROPERTIES, findProperty } from './properties.ts';
 import type { Property } from './property.ts';
 
-const property = (name: string): Property => propertyNamed(name) as Property;
+const property = (name: string): Property => findProperty(name) as Property;
 const check = (name: string, text: string, header = {}) =>
-  judgeProperty(historyOf(text, header), property(name));
-const figures = (name: string, text: string) => check(name, text).properties?.[0]?.figures;
+  checkProperty(parseTestHistory(text, header), property(name));
+const metrics = (name: string, text: string) => check(name, text).properties?.[0]?.figures;
 
 /** Returns the type and events of each anomaly. */
 function found(name: string, text: string, header = {}): [string, readonly number[]][] {
@@ -74,7 +74,7 @@ describe('set-full', () => {
   test('counts a late element as stale, with its delay, and fails only in the linearizable variant', () => {
     const text = `${FOLLOWED} [1]`;
     expect(check('set-full', text).valid).toBe(true);
-    expect(figures('set-full', text)).toMatchObject({ stale: 1, lost: 0, stableMsMax: 0.001 });
+    expect(metrics('set-full', text)).toMatchObject({ stale: 1, lost: 0, stableMsMax: 0.001 });
     expect(found('set-full-linearizable', text)).toEqual([['stale', [0, 2]]]);
   });
 
@@ -86,7 +86,7 @@ describe('set-full', () => {
 
   test('handles elements that are never read', () => {
     expect(check('set-full', '0 invoke add 1\n0 ok add 1').valid).toBe('unknown');
-    expect(figures('set-full', `${FOLLOWED} [1]\n0 invoke add 2\n0 ok add 2`)).toMatchObject({
+    expect(metrics('set-full', `${FOLLOWED} [1]\n0 invoke add 2\n0 ok add 2`)).toMatchObject({
       neverRead: 1,
     });
   });
@@ -126,7 +126,7 @@ describe('total-queue', () => {
     const empty = '1 invoke dequeue\n1 ok dequeue null';
     expect(found('total-queue', `${one}\n${empty}`)).toEqual([['lost', [2, 6]]]);
     const maybe = '2 invoke dequeue\n2 info dequeue';
-    expect(figures('total-queue', `${one}\n${maybe}\n${empty}`)).toMatchObject({ maybeTaken: 1 });
+    expect(metrics('total-queue', `${one}\n${maybe}\n${empty}`)).toMatchObject({ maybeTaken: 1 });
     expect(found('total-queue', `${IN}\n1 invoke drain\n1 ok drain [2]`)).toEqual([
       ['lost', [0, 4]],
     ]);
@@ -143,14 +143,14 @@ describe('total-queue', () => {
 });
 
 test('echo: accepts the request echoed alone or inside a response message', () => {
-  const told = (type: string, answer: string): string =>
+  const events = (type: string, answer: string): string =>
     `0 invoke echo "a"\n0 ${type} echo ${answer}`;
-  expect(check('echo', told('ok', '"a"'))).toMatchObject({ valid: true, power: { found: 1 } });
-  expect(check('echo', told('ok', '[["type","echo_ok"],["echo","a"]]')).valid).toBe(true);
-  expect(found('echo', told('ok', '[["type","echo_ok"],["echo","b"]]'))).toEqual([
+  expect(check('echo', events('ok', '"a"'))).toMatchObject({ valid: true, power: { found: 1 } });
+  expect(check('echo', events('ok', '[["type","echo_ok"],["echo","a"]]')).valid).toBe(true);
+  expect(found('echo', events('ok', '[["type","echo_ok"],["echo","b"]]'))).toEqual([
     ['wrong-echo', [0]],
   ]);
-  expect(found('echo', told('info', '"a"'))).toEqual([['no-echo', [0]]]);
+  expect(found('echo', events('info', '"a"'))).toEqual([['no-echo', [0]]]);
   expect(check('echo', '0 invoke echo "a"').valid).toBe('unknown');
 });
 
@@ -167,7 +167,7 @@ test('unique-ids: checks the results of generate and add', () => {
 });
 
 describe('watch', () => {
-  const told = (...changes: readonly string[]): string => `
+  const events = (...changes: readonly string[]): string => `
     0 invoke put 1 key=4
     0 ok put 1 key=4 result=11
     0 invoke put 2 key=5
@@ -179,11 +179,11 @@ describe('watch', () => {
   const [one, two, three] = ['[11,4,1]', '[12,5,2]', '[14,4,3]'];
 
   test('requires every change once and in order, but allows indeterminate ones to be missing', () => {
-    expect(check('watch', told(one, two, three))).toMatchObject({
+    expect(check('watch', events(one, two, three))).toMatchObject({
       valid: true,
       power: { planted: 2, found: 2 },
     });
-    expect(check('watch', told()).valid).toBe('unknown');
+    expect(check('watch', events()).valid).toBe('unknown');
   });
 
   test.each([
@@ -196,18 +196,18 @@ describe('watch', () => {
     ['a bookmark before the requested start revision', ['[9]', one], 'disordered-event', [6]],
     ['omitted before a bookmark', [one, '[13]'], 'lost-event', [6, 2]],
   ] as const)('%s', (_, changes, type, operations) => {
-    expect(found('watch', told(...changes))).toContainEqual([type, operations]);
+    expect(found('watch', events(...changes))).toContainEqual([type, operations]);
   });
 });
 
 test('watch: requires the changes of one revision to be delivered together', () => {
-  const told = (...changes: readonly string[]): string => `
+  const events = (...changes: readonly string[]): string => `
     0 invoke put [[4,1],[5,2]]
     0 ok put [[4,1],[5,2]] result=11
     1 invoke watch 11
     1 ok watch 11 result=[${changes.join()}]`;
-  expect(check('watch', told('[11,4,1]', '[11,5,2]', '[11]')).valid).toBe(true);
-  expect(found('watch', told('[11,4,1]'))).toEqual([['lost-event', [2, 0]]]);
+  expect(check('watch', events('[11,4,1]', '[11,5,2]', '[11]')).valid).toBe(true);
+  expect(found('watch', events('[11,4,1]'))).toEqual([['lost-event', [2, 0]]]);
 });
 
 describe('bank', () => {
@@ -303,7 +303,7 @@ test('stats: is unknown if an operation type never succeeded', () => {
 
 test('availability: reports the success rate, longest outage and latencies', () => {
   const text = '0 invoke read\n0 ok read 1\n0 invoke read\n0 info read\n1 invoke read\n1 ok read 1';
-  expect(figures('availability', text)).toEqual({
+  expect(metrics('availability', text)).toEqual({
     okPercent: 66.66,
     longestGapMs: 0.004,
     p50Ms: 0.001,
@@ -317,28 +317,32 @@ test('availability: reports the success rate, longest outage and latencies', () 
 describe('combined with the default checkers', () => {
   const text = `${FOLLOWED} [1]`.replaceAll('add', 'append');
   test('runs exactly the checkers that the header requests', () => {
-    const both = checkHistory(historyOf(text, { checks: ['linearizable', 'set-full', 'stats'] }));
+    const both = checkHistory(
+      parseTestHistory(text, { checks: ['linearizable', 'set-full', 'stats'] }),
+    );
     expect(both).toMatchObject({
       valid: false,
       properties: [{ name: 'set-full' }, { name: 'stats' }],
     });
-    const alone = checkHistory(historyOf(text, { checks: ['set-full'] }));
+    const alone = checkHistory(parseTestHistory(text, { checks: ['set-full'] }));
     expect(alone).toMatchObject({ valid: true, onlyProperties: true, checker: 'set-full 1 key' });
-    expect(checkHistory(historyOf(text, { checks: ['linearizable'] })).properties).toBeUndefined();
-    expect(checkHistory(historyOf(text), { checkers: ['set', 'stats'] }).properties).toHaveLength(
-      2,
-    );
+    expect(
+      checkHistory(parseTestHistory(text, { checks: ['linearizable'] })).properties,
+    ).toBeUndefined();
+    expect(
+      checkHistory(parseTestHistory(text), { checkers: ['set', 'stats'] }).properties,
+    ).toHaveLength(2);
   });
 
   test('returns unknown for an unrecognized checker instead of skipping it', () => {
-    expect(checkHistory(historyOf(text, { checks: ['magic'] }))).toMatchObject({
+    expect(checkHistory(parseTestHistory(text, { checks: ['magic'] }))).toMatchObject({
       valid: 'unknown',
       why: 'Unknown checker "magic".',
     });
   });
 
   test('returns unknown overall if one checker is inconclusive', () => {
-    const verdict = checkHistory(historyOf(text), { checkers: ['set', 'total-queue'] });
+    const verdict = checkHistory(parseTestHistory(text), { checkers: ['set', 'total-queue'] });
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'not-applicable' });
   });
 });
@@ -346,7 +350,7 @@ describe('combined with the default checkers', () => {
 test('returns unknown if the evidence fails verification', () => {
   const liar: Property = {
     ...property('set'),
-    judge: (calls) => ({
+    check: (calls) => ({
       observed: 1,
       keys: 1,
       figures: {},
@@ -354,16 +358,16 @@ test('returns unknown if the evidence fails verification', () => {
     }),
   };
   const text = '0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read [1]';
-  expect(judgeProperty(historyOf(text), liar)).toMatchObject({
+  expect(checkProperty(parseTestHistory(text), liar)).toMatchObject({
     valid: 'unknown',
     reason: 'crashed-check',
     why: 'set: the evidence failed verification: lost: the element is present. This is a bug in the checker.',
   });
   const blind: Property = {
     ...property('set'),
-    judge: () => ({ observed: 1, keys: 1, figures: {}, anomalies: [] }),
+    check: () => ({ observed: 1, keys: 1, figures: {}, anomalies: [] }),
   };
-  expect(judgeProperty(historyOf(text), blind)).toMatchObject({ reason: 'crashed-check' });
+  expect(checkProperty(parseTestHistory(text), blind)).toMatchObject({ reason: 'crashed-check' });
 });
 
 const value = fc.oneof(
@@ -402,7 +406,7 @@ const FS = [
   'x',
 ];
 
-interface Asked {
+interface GeneratedOp {
   readonly f: string;
   readonly key: number | string | undefined;
   readonly value: Value;
@@ -425,7 +429,7 @@ const garbage = fc
   )
   .map((steps): History => {
     const events: unknown[] = [];
-    const open = new Map<number, Asked>();
+    const open = new Map<number, GeneratedOp>();
     for (const { process, type, f, key, value: asked, answer, result, observed } of steps) {
       const common = { index: events.length, time: events.length, process };
       const own = open.get(process);
@@ -446,15 +450,15 @@ describe.each(PROPERTIES.map((p) => [p.name, p] as const))('%s', (_, p) => {
   test('returns verifiable evidence on arbitrary input, and never passes without observations', () => {
     fc.assert(
       fc.property(garbage, (history) => {
-        const verdict = judgeProperty(history, p);
+        const verdict = checkProperty(history, p);
         if (verdict.valid === 'unknown') expect(verdict.reason).not.toBe('crashed-check');
-        if (verdict.valid === true) expect(p.judge(callsOf(history)).observed).toBeGreaterThan(0);
+        if (verdict.valid === true) expect(p.check(toCalls(history)).observed).toBeGreaterThan(0);
       }),
       { numRuns: 2000 },
     );
   });
 
   test('returns unknown for an empty history', () => {
-    expect(judgeProperty(historyOf(''), p).valid).toBe('unknown');
+    expect(checkProperty(parseTestHistory(''), p).valid).toBe('unknown');
   });
 });

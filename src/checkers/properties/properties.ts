@@ -31,6 +31,6 @@ export const PROPERTIES: readonly Property[] = [
   availability,
 ];
 
-export function propertyNamed(name: string): Property | undefined {
+export function findProperty(name: string): Property | undefined {
   return PROPERTIES.find((property) => property.name === name);
 }

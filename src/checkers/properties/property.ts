@@ -15,7 +15,7 @@ export interface Calls {
 }
 
 /** The result of checking a property. */
-export interface Finding {
+export interface PropertyOutcome {
   /** The number of observations that could have violated the property. The verdict is unknown if it is 0. */
   readonly observed: number;
   readonly keys: number;
@@ -23,12 +23,12 @@ export interface Finding {
   /** The metrics to report, in display order. */
   readonly figures: Readonly<Record<string, number>>;
   /** The reason why the history cannot be checked or is inconclusive despite its observations. */
-  readonly unfit?: string;
+  readonly inapplicable?: string;
 }
 
 /** Returns the result for a history that the property does not apply to. */
-export function cannotJudge(why: string): Finding {
-  return { observed: 0, keys: 0, anomalies: [], figures: {}, unfit: why };
+export function notCheckable(why: string): PropertyOutcome {
+  return { observed: 0, keys: 0, anomalies: [], figures: {}, inapplicable: why };
 }
 
 export interface Property {
@@ -37,16 +37,16 @@ export interface Property {
   /** A one-line statement of the property. */
   readonly demands: string;
   /** A sentence on what a history must contain to be checked. */
-  readonly wants: string;
+  readonly requires: string;
   /** Checks the property. It must not throw, whatever the history contains. */
-  judge(calls: Calls): Finding;
+  check(calls: Calls): PropertyOutcome;
   /**
    * Verifies evidence directly against the definition and the history. Returns a description of the problem, or
    * undefined if it holds. Properties that report no anomalies omit it.
    */
   verify?(evidence: Evidence): string | undefined;
   /** Returns copies of the history with one injected violation each, for the self-check. */
-  plants?(calls: Calls): readonly Calls[];
+  mutations?(calls: Calls): readonly Calls[];
 }
 
 /** An anomaly together with the operations that it refers to, in the same order. */
@@ -62,7 +62,7 @@ export interface Evidence {
  * Builds an anomaly from the calls that exhibit it, with the most significant one last. Pass `key` if it concerns a
  * single key.
  */
-export function anomalyOf(
+export function createAnomaly(
   type: string,
   why: string,
   calls: readonly Call[],
@@ -80,15 +80,15 @@ export function keyAnomaly(
   calls: readonly Call[],
   detail?: Anomaly['detail'],
 ): Anomaly {
-  return anomalyOf(type, why, calls, detail, calls.at(-1)?.invoke.key);
+  return createAnomaly(type, why, calls, detail, calls.at(-1)?.invoke.key);
 }
 
 /** Returns a copy of the history in which one completed call has a different result. */
-export function answering(
+export function withResult(
   calls: Calls,
   at: Call,
-  answer: { value?: Value; result?: Value },
+  result: { value?: Value; result?: Value },
 ): Calls {
-  const changed = { ...at, end: { ...(at.end as NonNullable<Call['end']>), ...answer } };
+  const changed = { ...at, end: { ...(at.end as NonNullable<Call['end']>), ...result } };
   return { ...calls, all: calls.all.map((call) => (call === at ? changed : call)) };
 }

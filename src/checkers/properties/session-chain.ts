@@ -1,40 +1,45 @@
 /** Explains why one operation is in the causal past of another, as a chain of session order and reads-from steps. */
 import type { Call } from '../calls.ts';
-import { type Look, type Moment, type Write, isLook } from './session-history.ts';
+import {
+  type SessionRead,
+  type SessionStep,
+  type Write,
+  isSessionRead,
+} from './session-history.ts';
 
 /** Finds causal chains in one history. The predecessors of each operation are computed on first use. */
-export class Chains {
-  readonly #moments: readonly Moment[];
+export class CausalChains {
+  readonly #steps: readonly SessionStep[];
   #links: Links | undefined;
 
-  constructor(moments: readonly Moment[]) {
-    this.#moments = moments;
+  constructor(steps: readonly SessionStep[]) {
+    this.#steps = steps;
   }
 
   /**
    * Returns a chain from one operation to the other, inclusive, through as few sessions as possible. It contains only
    * the first and last operation from each session, or only the two endpoints if no chain exists.
    */
-  between(from: Write, to: Write | Look): readonly Call[] {
-    this.#links ??= linksOf(this.#moments);
+  between(from: Write, to: Write | SessionRead): readonly Call[] {
+    this.#links ??= buildLinks(this.#steps);
     // Operations that returned before `from` was invoked are unlikely to be on the chain, so try without them first.
-    const way =
+    const path =
       this.#search(from.call, to.call, ({ ret }) => ret > from.call.call) ??
       this.#search(from.call, to.call, () => true);
-    return way === undefined ? [from.call, to.call] : this.#turns(way);
+    return path === undefined ? [from.call, to.call] : this.#endpoints(path);
   }
 
   /** Searches backward, exhausting session order before following each level of reads-from edges. */
   #search(from: Call, to: Call, within: (call: Call) => boolean): readonly Call[] | undefined {
-    const { own, saw } = this.#links as Links;
-    const then = new Map<Call, Call | undefined>();
+    const { previous, readFrom: saw } = this.#links as Links;
+    const successor = new Map<Call, Call | undefined>();
     for (let level: [Call, Call | undefined][] = [[to, undefined]]; level.length > 0;) {
       const next: [Call, Call][] = [];
       for (const [call, later] of level) {
-        if (then.has(call)) continue;
-        then.set(call, later);
-        if (call === from) return wayFrom(from, then);
-        const before = own.get(call);
+        if (successor.has(call)) continue;
+        successor.set(call, later);
+        if (call === from) return tracePath(from, successor);
+        const before = previous.get(call);
         if (before !== undefined && within(before)) level.push([before, call]);
         for (const write of saw.get(call) ?? []) if (within(write)) next.push([write, call]);
       }
@@ -44,37 +49,38 @@ export class Chains {
   }
 
   /** Drops the interior operations of each session. */
-  #turns(way: readonly Call[]): Call[] {
-    const { own } = this.#links as Links;
+  #endpoints(path: readonly Call[]): Call[] {
+    const { previous } = this.#links as Links;
     const inside = (i: number): boolean =>
-      own.get(way[i] as Call) === way[i - 1] && own.get(way[i + 1] as Call) === way[i];
-    return way.filter((_, i) => i === 0 || i === way.length - 1 || !inside(i));
+      previous.get(path[i] as Call) === path[i - 1] &&
+      previous.get(path[i + 1] as Call) === path[i];
+    return path.filter((_, i) => i === 0 || i === path.length - 1 || !inside(i));
   }
 }
 
-function wayFrom(first: Call, then: ReadonlyMap<Call, Call | undefined>): Call[] {
-  const way: Call[] = [];
-  for (let at: Call | undefined = first; at !== undefined; at = then.get(at)) way.push(at);
-  return way;
+function tracePath(first: Call, successor: ReadonlyMap<Call, Call | undefined>): Call[] {
+  const path: Call[] = [];
+  for (let at: Call | undefined = first; at !== undefined; at = successor.get(at)) path.push(at);
+  return path;
 }
 
 /** For each operation, its predecessor in its session and the writes that it observed. */
 interface Links {
-  readonly own: ReadonlyMap<Call, Call>;
-  readonly saw: ReadonlyMap<Call, readonly Call[]>;
+  readonly previous: ReadonlyMap<Call, Call>;
+  readonly readFrom: ReadonlyMap<Call, readonly Call[]>;
 }
 
-function linksOf(moments: readonly Moment[]): Links {
-  const own = new Map<Call, Call>();
+function buildLinks(steps: readonly SessionStep[]): Links {
+  const previous = new Map<Call, Call>();
   const saw = new Map<Call, readonly Call[]>();
   const last = new Map<number, Call>();
-  for (const moment of moments) {
-    const { call, session } = moment;
+  for (const step of steps) {
+    const { call, session } = step;
     const before = last.get(session);
-    if (before !== undefined && before !== call) own.set(call, before);
+    if (before !== undefined && before !== call) previous.set(call, before);
     last.set(session, call);
-    const seen = isLook(moment) ? moment.saw.map((write) => write.call) : undefined;
+    const seen = isSessionRead(step) ? step.saw.map((write) => write.call) : undefined;
     if (seen !== undefined) saw.set(call, seen);
   }
-  return { own, saw };
+  return { previous, readFrom: saw };
 }

@@ -12,26 +12,37 @@
  *
  * Linearizable keys cannot violate any of these and are skipped (`session-keys.ts`).
  */
-import { type KeyName, said } from '../calls.ts';
-import { within } from '../../base/within.ts';
-import { Chains } from './session-chain.ts';
+import { type KeyName, describeInvocation } from '../calls.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { CausalChains } from './session-chain.ts';
 import {
-  type Look,
+  type SessionRead,
   type Sessions,
   type Write,
-  isLook,
-  isSure,
+  isSessionRead,
+  isAcknowledged,
   seenBy,
-  sessionsOf,
+  buildSessions,
 } from './session-history.ts';
 import { suspectKeys } from './session-keys.ts';
 import { Knowledge } from './session-knowledge.ts';
 import { ListPast } from './session-lists.ts';
-import { GUARANTEES, type Guarantee, type Missed, sessionAnomaly } from './session-missed.ts';
+import {
+  GUARANTEES,
+  type Guarantee,
+  type SessionViolation,
+  sessionAnomaly,
+} from './session-missed.ts';
 import { RegisterPast } from './session-registers.ts';
 import { verifySession } from './session-verify.ts';
-import { plantInSessions } from './session-plants.ts';
-import { type Calls, type Finding, type Property, cannotJudge, keyAnomaly } from './property.ts';
+import { mutateSessions } from './session-plants.ts';
+import {
+  type Calls,
+  type PropertyOutcome,
+  type Property,
+  notCheckable,
+  keyAnomaly,
+} from './property.ts';
 
 /**
  * Each checker name with its description and the guarantees that it includes, which default to the one with that name.
@@ -55,11 +66,11 @@ export const sessionProperties = NAMES.map(
   ([name, demands, included = [name as Guarantee]]): Property => ({
     name,
     demands,
-    wants:
+    requires:
       'It requires sessions that read written values, on registers with unique values or on lists.',
-    judge: (calls) => judge(calls, included),
+    check: (calls) => checkSessions(calls, included),
     verify: verifySession,
-    plants: (calls) => plantInSessions(calls, included),
+    mutations: (calls) => mutateSessions(calls, included),
   }),
 );
 
@@ -69,60 +80,63 @@ const WORK_MAX = 4e8;
 /** The maximum number of anomalies for which a causal chain is computed. */
 const EXPLAINED_MAX = 20;
 
-function judge(calls: Calls, included: readonly Guarantee[]): Finding {
-  const sessions = sessionsOf(calls);
-  if (typeof sessions === 'string') return cannotJudge(sessions);
+function checkSessions(calls: Calls, included: readonly Guarantee[]): PropertyOutcome {
+  const sessions = buildSessions(calls);
+  if (typeof sessions === 'string') return notCheckable(sessions);
   const suspects = suspectKeys(sessions.objects, calls.header.initial ?? null);
-  const pass = suspects.size === 0 ? undefined : new Pass(sessions, included, suspects);
+  const pass = suspects.size === 0 ? undefined : new SessionPass(sessions, included, suspects);
   pass?.run();
-  const strange = sessions.strangers.map(({ call, value }) => {
-    const why = `${said(call)} returned ${JSON.stringify(value)}, which was never written or whose write failed.`;
+  const unexpected = sessions.unexpectedReads.map(({ call, value }) => {
+    const why = `${describeInvocation(call)} returned ${JSON.stringify(value)}, which was never written or whose write failed.`;
     return keyAnomaly('unexpected', why, [call], { rule: 'stranger', element: value });
   });
-  const { looked, demanding } = looksOf(sessions);
+  const { looked: reads, demanding: constrained } = countReads(sessions);
   const figures: Record<string, number> = {
     sessions: sessions.count,
-    reads: looked,
+    reads,
     keysLeftOut: sessions.skipped,
   };
   for (const name of included) figures[name] = pass?.counts.get(name) ?? 0;
-  const chains = new Chains(sessions.moments);
+  const chains = new CausalChains(sessions.steps);
   return {
-    observed: demanding,
+    observed: constrained,
     keys: sessions.objects.size,
     anomalies: [
-      ...(pass?.found ?? []).map(({ look, missed }) => sessionAnomaly(look, missed, chains)),
-      ...strange,
+      ...(pass?.found ?? []).map(({ look: read, missed }) => sessionAnomaly(read, missed, chains)),
+      ...unexpected,
     ],
     figures,
     ...(pass?.gaveUp === true && {
-      unfit: `the causal dependencies between sessions would take more than ${WORK_MAX} steps to check.`,
+      inapplicable: `the causal dependencies between sessions would take more than ${WORK_MAX} steps to check.`,
     }),
   };
 }
 
 /** Counts all reads, and those that could have missed a write. */
-function looksOf({ moments }: Sessions): { readonly looked: number; readonly demanding: number } {
-  let [looked, demanding] = [0, 0];
+function countReads({ steps: moments }: Sessions): {
+  readonly looked: number;
+  readonly demanding: number;
+} {
+  let [reads, constrained] = [0, 0];
   const known = new Map<KeyName, Set<number>>();
-  for (const moment of moments) {
-    const { key, session } = moment;
-    const sessions = within(known, key, () => new Set<number>());
-    if (isLook(moment)) {
-      looked++;
-      if (moment.saw.length > 0 || sessions.has(session)) demanding++;
-    } else if (!isSure(moment) || seenBy(moment.call) !== undefined) continue;
+  for (const step of moments) {
+    const { key, session } = step;
+    const sessions = getOrCreate(known, key, () => new Set<number>());
+    if (isSessionRead(step)) {
+      reads++;
+      if (step.saw.length > 0 || sessions.has(session)) constrained++;
+    } else if (!isAcknowledged(step) || seenBy(step.call) !== undefined) continue;
     sessions.add(session);
   }
-  return { looked, demanding };
+  return { looked: reads, demanding: constrained };
 }
 
 /** Processes the steps of all sessions in an order in which every read follows the write that it observed. */
-class Pass {
+class SessionPass {
   gaveUp = false;
   /** The number of reads that violate each guarantee. Only the first few are explained. */
   readonly counts = new Map<Guarantee, number>();
-  readonly found: { readonly look: Look; readonly missed: Missed }[] = [];
+  readonly found: { readonly look: SessionRead; readonly missed: SessionViolation }[] = [];
   readonly #sessions: Sessions;
   readonly #knowledge: Knowledge;
   readonly #suspects = new Map<KeyName, RegisterPast | ListPast>();
@@ -130,54 +144,54 @@ class Pass {
   constructor(sessions: Sessions, included: readonly Guarantee[], suspects: ReadonlySet<KeyName>) {
     this.#sessions = sessions;
     this.#knowledge = new Knowledge(sessions, suspects);
-    const wants = (type: Guarantee): boolean => included.includes(type);
+    const isIncluded = (type: Guarantee): boolean => included.includes(type);
     for (const key of suspects)
       this.#suspects.set(
         key,
         new (sessions.objects.get(key)?.kind === 'list' ? ListPast : RegisterPast)(
           this.#knowledge,
-          wants,
+          isIncluded,
         ),
       );
   }
 
   run(): void {
     let steps = 0;
-    for (const moment of this.#sessions.moments) {
+    for (const step of this.#sessions.steps) {
       if ((steps++ & 1023) === 0 && this.#work() > WORK_MAX) {
         this.gaveUp = true;
         return;
       }
-      if (isLook(moment)) this.#look(moment);
-      else this.#write(moment);
+      if (isSessionRead(step)) this.#read(step);
+      else this.#write(step);
     }
   }
 
   #write(write: Write): void {
     const key = this.#suspects.get(write.key);
     if (key instanceof ListPast) key.sent(write);
-    this.#knowledge.wrote(write);
-    if (isSure(write)) key?.wrote(write);
+    this.#knowledge.recordWrite(write);
+    if (isAcknowledged(write)) key?.wrote(write);
   }
 
-  #look(look: Look): void {
+  #read(read: SessionRead): void {
     // A read that contains an element must also contain what the appending session had observed of the list.
-    if (look.list) this.#knowledge.saw(look);
-    const missed = this.#suspects.get(look.key)?.look(look);
+    if (read.list) this.#knowledge.recordRead(read);
+    const missed = this.#suspects.get(read.key)?.checkRead(read);
     if (missed !== undefined) {
       this.counts.set(missed.type, (this.counts.get(missed.type) ?? 0) + 1);
-      if (this.found.length < EXPLAINED_MAX) this.found.push({ look, missed });
+      if (this.found.length < EXPLAINED_MAX) this.found.push({ look: read, missed });
     }
-    if (!look.list) this.#knowledge.saw(look);
-    this.#knowledge.stepDone(look.session);
+    if (!read.list) this.#knowledge.recordRead(read);
+    this.#knowledge.stepDone(read.session);
   }
 
   #work(): number {
-    let work = NODE * this.#knowledge.work;
+    let work = ENTRIES_PER_NODE * this.#knowledge.work;
     for (const key of this.#suspects.values()) work += key.work;
     return work;
   }
 }
 
 /** The number of entries in one node of a causal past. */
-const NODE = 16;
+const ENTRIES_PER_NODE = 16;

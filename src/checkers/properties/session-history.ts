@@ -5,8 +5,16 @@
  * `cas`, `getset`) and lists (`read`, `append`). Keys with other operations are skipped and counted.
  */
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
-import { type Call, type KeyName, byKey, idOf, isOk, isUnknown, said } from '../calls.ts';
+import { getOrCreate } from '../../base/within.ts';
+import {
+  type Call,
+  type KeyName,
+  groupByKey,
+  valueId,
+  isOk,
+  isIndeterminate,
+  describeInvocation,
+} from '../calls.ts';
 import type { Calls } from './property.ts';
 
 export interface Write {
@@ -20,7 +28,7 @@ export interface Write {
   readonly seq: number;
 }
 
-export interface Look {
+export interface SessionRead {
   readonly call: Call;
   readonly key: KeyName;
   readonly session: number;
@@ -34,50 +42,50 @@ export interface Look {
 }
 
 /** One step of a session. Steps are ordered so that every read follows the write that it observed. */
-export type Moment = Write | Look;
+export type SessionStep = Write | SessionRead;
 
-export function isLook(moment: Moment): moment is Look {
-  return 'saw' in moment;
+export function isSessionRead(step: SessionStep): step is SessionRead {
+  return 'saw' in step;
 }
 
-export interface Judgeable {
+export interface SessionObject {
   readonly kind: 'register' | 'list';
   readonly calls: readonly Call[];
 }
 
 export interface Sessions {
-  readonly moments: readonly Moment[];
+  readonly steps: readonly SessionStep[];
   /** The number of sessions and the number of writes. */
   readonly count: number;
   readonly writes: number;
   /** The number of keys that were skipped. */
   readonly skipped: number;
   /** The keys to check. */
-  readonly objects: ReadonlyMap<KeyName, Judgeable>;
+  readonly objects: ReadonlyMap<KeyName, SessionObject>;
   /** The reads of values that had not been written yet or whose write failed. */
-  readonly strangers: readonly { readonly call: Call; readonly value: Value }[];
+  readonly unexpectedReads: readonly { readonly call: Call; readonly value: Value }[];
 }
 
 const REGISTER: ReadonlySet<string> = new Set(['read', 'write', 'cas', 'getset']);
 const LIST: ReadonlySet<string> = new Set(['read', 'append']);
 
 /** Splits a history into sessions, or returns a sentence that explains why there is nothing to check. */
-export function sessionsOf(calls: Calls): Sessions | string {
-  const objects = new Map<KeyName, Judgeable>();
+export function buildSessions(calls: Calls): Sessions | string {
+  const objects = new Map<KeyName, SessionObject>();
   let why = 'The history contains no operations.';
-  const keys = byKey(calls.all);
-  for (const [key, own] of keys) {
-    const kind = kindOf(own, calls.header.initial ?? null);
-    if (kind === 'register' || kind === 'list') objects.set(key, { kind, calls: own });
+  const keys = groupByKey(calls.all);
+  for (const [key, keyCalls] of keys) {
+    const kind = classifyKey(keyCalls, calls.header.initial ?? null);
+    if (kind === 'register' || kind === 'list') objects.set(key, { kind, calls: keyCalls });
     else why = kind.odd;
   }
   if (objects.size === 0) return why;
   const skipped = keys.size - objects.size;
-  return { ...new Reader(calls, objects).read(), objects, skipped };
+  return { ...new SessionBuilder(calls, objects).read(), objects, skipped };
 }
 
 /** Returns the kind of a key, or the reason why it is skipped. */
-function kindOf(
+function classifyKey(
   calls: readonly Call[],
   initial: Value,
 ): 'register' | 'list' | { readonly odd: string } {
@@ -87,15 +95,15 @@ function kindOf(
   const known = lists ? LIST : REGISTER;
   for (const call of calls) if (!known.has(call.invoke.f)) odd ??= call;
   if (odd !== undefined)
-    return { odd: `${said(odd)} is not a ${lists ? 'list' : 'register'} operation.` };
-  const values = new Set<number | string>(lists ? [] : [idOf(initial)]);
+    return { odd: `${describeInvocation(odd)} is not a ${lists ? 'list' : 'register'} operation.` };
+  const values = new Set<number | string>(lists ? [] : [valueId(initial)]);
   for (const call of calls) {
     const value = writtenBy(call);
     if (value === undefined) continue;
-    const id = idOf(value);
+    const id = valueId(value);
     if (values.has(id))
       return {
-        odd: `${said(call)} writes a value that was already written: values must be unique.`,
+        odd: `${describeInvocation(call)} writes a value that was already written: values must be unique.`,
       };
     values.add(id);
   }
@@ -118,16 +126,16 @@ export function seenBy({ invoke: { f, value }, end }: Call): Value | undefined {
   return f === 'cas' && Array.isArray(value) ? (value[0] as Value | undefined) : undefined;
 }
 
-class Reader {
+class SessionBuilder {
   readonly #calls: Calls;
-  readonly #objects: ReadonlyMap<KeyName, Judgeable>;
+  readonly #objects: ReadonlyMap<KeyName, SessionObject>;
   readonly #sessions = new Map<number | string, { id: number; seq: number; last: Call }>();
   #count = 0;
   #written = 0;
   readonly #writes = new Map<KeyName, Map<number | string, Write>>();
-  readonly #strangers: { call: Call; value: Value }[] = [];
+  readonly #unexpectedReads: { call: Call; value: Value }[] = [];
 
-  constructor(calls: Calls, objects: ReadonlyMap<KeyName, Judgeable>) {
+  constructor(calls: Calls, objects: ReadonlyMap<KeyName, SessionObject>) {
     this.#calls = calls;
     this.#objects = objects;
   }
@@ -140,59 +148,62 @@ class Reader {
       if (writtenBy(call) !== undefined) steps[call.call] = call;
       if (seenBy(call) !== undefined) steps[call.ret] = call;
     }
-    const moments: Moment[] = [];
+    const moments: SessionStep[] = [];
     for (const [rank, call] of steps.entries()) {
       if (call === undefined) continue;
-      const moment = rank === call.ret ? this.#look(call) : this.#write(call);
-      if (moment !== undefined) moments.push(moment);
+      const step = rank === call.ret ? this.#read(call) : this.#write(call);
+      if (step !== undefined) moments.push(step);
     }
-    const [count, writes, strangers] = [this.#count, this.#written, this.#strangers];
-    return { moments, count, writes, strangers };
+    const [count, writes, strangers] = [this.#count, this.#written, this.#unexpectedReads];
+    return { steps: moments, count, writes, unexpectedReads: strangers };
   }
 
-  #place(call: Call): { readonly session: number; readonly seq: number } {
+  #nextPosition(call: Call): { readonly session: number; readonly seq: number } {
     const { process } = call.invoke;
     let session = this.#sessions.get(process);
     // A process starts a new session after an indeterminate operation, because its earlier state cannot be relied on.
-    if (session === undefined || (session.last !== call && isUnknown(session.last)))
+    if (session === undefined || (session.last !== call && isIndeterminate(session.last)))
       this.#sessions.set(process, (session = { id: this.#count++, seq: 0, last: call }));
     session.seq++;
     session.last = call;
     return { session: session.id, seq: session.seq };
   }
 
-  #write(call: Call): Moment {
+  #write(call: Call): SessionStep {
     const { key } = call.invoke;
     const value = writtenBy(call) as Value;
-    const write: Write = { id: this.#written++, call, key, value, ...this.#place(call) };
-    within(this.#writes, key, () => new Map<number | string, Write>()).set(idOf(value), write);
+    const write: Write = { id: this.#written++, call, key, value, ...this.#nextPosition(call) };
+    getOrCreate(this.#writes, key, () => new Map<number | string, Write>()).set(
+      valueId(value),
+      write,
+    );
     return write;
   }
 
-  #look(call: Call): Moment | undefined {
+  #read(call: Call): SessionStep | undefined {
     const { key } = call.invoke;
     const list = this.#objects.get(key)?.kind === 'list';
     const value = seenBy(call) as Value;
     const shown = list ? ((value ?? []) as readonly Value[]) : [value];
     if (!Array.isArray(shown)) {
-      this.#strangers.push({ call, value });
+      this.#unexpectedReads.push({ call, value });
       return undefined;
     }
     const saw: Write[] = [];
     const written = this.#writes.get(key);
-    for (const one of shown) {
-      const write = written?.get(idOf(one));
+    for (const element of shown) {
+      const write = written?.get(valueId(element));
       if (write !== undefined && write.call !== call) saw.push(write);
-      else if (list || idOf(one) !== idOf(this.#calls.header.initial ?? null)) {
-        this.#strangers.push({ call, value: one });
+      else if (list || valueId(element) !== valueId(this.#calls.header.initial ?? null)) {
+        this.#unexpectedReads.push({ call, value: element });
         return undefined;
       }
     }
-    return { call, key, list, saw, ...this.#place(call) };
+    return { call, key, list, saw, ...this.#nextPosition(call) };
   }
 }
 
 /** Returns whether the write was acknowledged, in which case others must observe it. */
-export function isSure(write: Write): boolean {
+export function isAcknowledged(write: Write): boolean {
   return isOk(write.call);
 }

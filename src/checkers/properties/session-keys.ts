@@ -11,43 +11,47 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, type KeyName, NEVER } from '../calls.ts';
-import { isUnfit, registerColumns } from '../columns.ts';
-import { listPlaces } from '../linearizability/append-list.ts';
-import { judgeChain } from '../linearizability/chain.ts';
-import { judgeZones } from '../linearizability/zones.ts';
-import type { Judgeable } from './session-history.ts';
+import { isInapplicable, registerColumns } from '../columns.ts';
+import { listPositions } from '../linearizability/append-list.ts';
+import { checkChain } from '../linearizability/chain.ts';
+import { checkZones } from '../linearizability/zones.ts';
+import type { SessionObject } from './session-history.ts';
 
 /** Returns the keys on which a guarantee may be violated. */
 export function suspectKeys(
-  keys: ReadonlyMap<KeyName, Judgeable>,
+  keys: ReadonlyMap<KeyName, SessionObject>,
   initial: Value,
 ): ReadonlySet<KeyName> {
   const suspects = new Set<KeyName>();
   let chained = false;
   for (const [key, { kind, calls }] of keys) {
-    if (isLinearizable({ kind, calls: sparse(calls) ? ranked(calls) : calls }, initial)) continue;
+    if (isLinearizable({ kind, calls: isSparse(calls) ? rerank(calls) : calls }, initial)) continue;
     suspects.add(key);
     chained ||= calls.some(({ invoke: { f } }) => f === 'cas' || f === 'getset');
   }
   return chained ? new Set(keys.keys()) : suspects;
 }
 
-function isLinearizable({ kind, calls }: Judgeable, initial: Value): boolean {
+function isLinearizable({ kind, calls }: SessionObject, initial: Value): boolean {
   if (kind === 'list') {
-    const places = listPlaces(calls, null);
-    return !isUnfit(places) && !('conflict' in places) && judgeChain(places).type === 'valid';
+    const positions = listPositions(calls, null);
+    return (
+      !isInapplicable(positions) &&
+      !('conflict' in positions) &&
+      checkChain(positions).type === 'valid'
+    );
   }
   const columns = registerColumns(calls, initial);
-  return !isUnfit(columns) && judgeZones(columns).type === 'valid';
+  return !isInapplicable(columns) && checkZones(columns).type === 'valid';
 }
 
 /** Returns whether the key has so few of the history's events that re-ranking them is worthwhile. */
-function sparse(calls: readonly Call[]): boolean {
+function isSparse(calls: readonly Call[]): boolean {
   return (calls.at(-1)?.call ?? 0) > 40 * calls.length;
 }
 
 /** Re-ranks the calls over this key's events only, because the checkers use memory in proportion to the ranks. */
-function ranked(calls: readonly Call[]): Call[] {
+function rerank(calls: readonly Call[]): Call[] {
   const ends = calls.filter(({ ret }) => ret !== NEVER).toSorted((x, y) => x.ret - y.ret);
   const rets = new Map<Call, number>();
   const begins: number[] = [];

@@ -1,32 +1,32 @@
 /** Finds the weakest guarantee that a list read violates. The list reveals the order in which writes were applied. */
-import { within } from '../../base/within.ts';
-import type { Look, Write } from './session-history.ts';
+import { getOrCreate } from '../../base/within.ts';
+import type { SessionRead, Write } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
-import type { Guarantee, Missed } from './session-missed.ts';
+import type { Guarantee, SessionViolation } from './session-missed.ts';
 
 /** The state kept for a list on which a guarantee may be violated. */
 export class ListPast {
   /** The number of elements examined, which is used to limit the cost of the check. */
   work = 0;
   readonly #knowledge: Knowledge;
-  readonly #wants: (type: Guarantee) => boolean;
+  readonly #isIncluded: (type: Guarantee) => boolean;
   /** The acknowledged appends of each session, in order. */
-  readonly #own = new Map<number, Write[]>();
+  readonly #appendsBySession = new Map<number, Write[]>();
   /** The last read of each session, and for each append, the preceding read by its session. */
-  readonly #last = new Map<number, Look>();
-  readonly #read = new Map<Write, Look>();
+  readonly #last = new Map<number, SessionRead>();
+  readonly #read = new Map<Write, SessionRead>();
   /**
    * The spine is the latest read that extends the previous spine. `#onSpine` holds each read's common prefix length
    * with it.
    */
   #spine: readonly Write[] = [];
-  readonly #onSpine = new Map<Look, number>();
+  readonly #onSpine = new Map<SessionRead, number>();
   /** The position of each element in the list that is being checked. */
-  readonly #places = new Map<Write, number>();
+  readonly #positions = new Map<Write, number>();
 
-  constructor(knowledge: Knowledge, wants: (type: Guarantee) => boolean) {
+  constructor(knowledge: Knowledge, isIncluded: (type: Guarantee) => boolean) {
     this.#knowledge = knowledge;
-    this.#wants = wants;
+    this.#isIncluded = isIncluded;
   }
 
   /** Records what the session had read when it invoked an append, whether or not the append was acknowledged. */
@@ -36,36 +36,38 @@ export class ListPast {
   }
 
   wrote(write: Write): void {
-    within(this.#own, write.session, () => []).push(write);
+    getOrCreate(this.#appendsBySession, write.session, () => []).push(write);
   }
 
-  look(look: Look): Missed | undefined {
-    this.#takePlaces(look);
-    const missed = this.#missed(look);
+  checkRead(look: SessionRead): SessionViolation | undefined {
+    this.#indexPositions(look);
+    const missed = this.#findViolation(look);
     this.#last.set(look.session, look);
     return missed;
   }
 
-  #missed(look: Look): Missed | undefined {
+  #findViolation(look: SessionRead): SessionViolation | undefined {
     const unseen = (write: Write): boolean => {
       this.work++;
-      return !this.#places.has(write);
+      return !this.#positions.has(write);
     };
-    if (this.#wants('read-your-writes')) {
-      const write = this.#own.get(look.session)?.find(unseen);
+    if (this.#isIncluded('read-your-writes')) {
+      const write = this.#appendsBySession.get(look.session)?.find(unseen);
       if (write !== undefined) return { type: 'read-your-writes', write, rule: 'missing' };
     }
-    if (this.#wants('monotonic-reads')) {
+    if (this.#isIncluded('monotonic-reads')) {
       const write = this.#last.get(look.session)?.saw.find(unseen);
       if (write !== undefined) return { type: 'monotonic-reads', write, rule: 'missing' };
     }
     const disorder =
-      (this.#wants('monotonic-writes') ? this.#swapped(look, unseen) : undefined) ??
-      (this.#wants('writes-follow-reads') ? this.#early(look) : undefined);
+      (this.#isIncluded('monotonic-writes')
+        ? this.#findReorderedWrites(look, unseen)
+        : undefined) ??
+      (this.#isIncluded('writes-follow-reads') ? this.#findWriteBeforeRead(look) : undefined);
     if (disorder !== undefined) return disorder;
     for (const type of ['pram', 'causal'] as const) {
-      if (!this.#wants(type)) continue;
-      for (const writes of this.#own.values()) {
+      if (!this.#isIncluded(type)) continue;
+      for (const writes of this.#appendsBySession.values()) {
         const write = writes.find(unseen);
         if (write !== undefined && this.#knowledge.knows(type, look.session, write))
           return { type, write, rule: 'missing' };
@@ -74,10 +76,10 @@ export class ListPast {
     return undefined;
   }
 
-  #takePlaces(look: Look): void {
+  #indexPositions(look: SessionRead): void {
     const { saw } = look;
-    this.#places.clear();
-    for (const [place, write] of saw.entries()) this.#places.set(write, place);
+    this.#positions.clear();
+    for (const [position, write] of saw.entries()) this.#positions.set(write, position);
     this.work += saw.length;
     let common = 0;
     while (common < saw.length && saw[common] === this.#spine[common]) common++;
@@ -89,7 +91,10 @@ export class ListPast {
   }
 
   /** Finds appends by one session that are out of order or have a gap between them. */
-  #swapped(look: Look, unseen: (write: Write) => boolean): Missed | undefined {
+  #findReorderedWrites(
+    look: SessionRead,
+    unseen: (write: Write) => boolean,
+  ): SessionViolation | undefined {
     const type = 'monotonic-writes';
     const newest = new Map<number, Write>();
     for (const write of look.saw) {
@@ -99,24 +104,24 @@ export class ListPast {
       newest.set(write.session, write);
     }
     for (const [session, write] of newest) {
-      const gap = this.#own.get(session)?.find((w) => w.seq < write.seq && unseen(w));
+      const gap = this.#appendsBySession.get(session)?.find((w) => w.seq < write.seq && unseen(w));
       if (gap !== undefined) return { type, write: gap, instead: write, rule: 'order' };
     }
     return undefined;
   }
 
   /** Finds an append that precedes an element that its session had already read. */
-  #early(look: Look): Missed | undefined {
+  #findWriteBeforeRead(look: SessionRead): SessionViolation | undefined {
     const type = 'writes-follow-reads';
     const common = this.#onSpine.get(look) ?? 0;
-    for (const [place, write] of look.saw.entries()) {
+    for (const [position, write] of look.saw.entries()) {
       const read = this.#read.get(write);
       if (read === undefined) continue;
       const { length } = read.saw;
       // The earlier read is almost always a prefix of this list.
-      if (length <= place && length <= common && this.#onSpine.get(read) === length) continue;
+      if (length <= position && length <= common && this.#onSpine.get(read) === length) continue;
       this.work += length;
-      const late = read.saw.find((w) => (this.#places.get(w) ?? Infinity) > place);
+      const late = read.saw.find((w) => (this.#positions.get(w) ?? Infinity) > position);
       if (late !== undefined)
         return { type, write: late, instead: write, rule: 'follow', through: [read] };
     }

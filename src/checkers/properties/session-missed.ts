@@ -1,9 +1,9 @@
 /** Defines the session guarantees and describes their violations. */
-import { said } from '../calls.ts';
+import { describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { keyAnomaly } from './property.ts';
-import type { Chains } from './session-chain.ts';
-import type { Look, Write } from './session-history.ts';
+import type { CausalChains } from './session-chain.ts';
+import type { SessionRead, Write } from './session-history.ts';
 
 /** The guarantees, from weakest to strongest. */
 export const GUARANTEES = [
@@ -16,19 +16,23 @@ export const GUARANTEES = [
 ] as const;
 export type Guarantee = (typeof GUARANTEES)[number];
 
-export interface Missed {
+export interface SessionViolation {
   readonly type: Guarantee;
   /** The write that should have been observed. */
   readonly write: Write;
   /** The older write that was observed instead, if any. */
   readonly instead?: Write | undefined;
   readonly rule: 'missing' | 'again' | 'order' | 'follow';
-  readonly through?: readonly Look[];
+  readonly through?: readonly SessionRead[];
 }
 
 /** Builds the anomaly for a violation, with its operations and an explanation. */
-export function sessionAnomaly(look: Look, missed: Missed, chains: Chains): Anomaly {
-  const { type, write, instead, rule, through = [] } = missed;
+export function sessionAnomaly(
+  look: SessionRead,
+  violation: SessionViolation,
+  chains: CausalChains,
+): Anomaly {
+  const { type, write, instead, rule, through = [] } = violation;
   const before = rule === 'missing' && instead !== undefined ? chains.between(instead, write) : [];
   const between = through.map(({ call }) => call);
   const calls = {
@@ -38,13 +42,16 @@ export function sessionAnomaly(look: Look, missed: Missed, chains: Chains): Anom
     follow: () => [write.call, ...between, (instead as Write).call, look.call],
   }[rule]();
   const at = Math.max(0, before.length - 1);
-  return keyAnomaly(type, sentence(look, missed), calls, { rule, at });
+  return keyAnomaly(type, explainViolation(look, violation), calls, { rule, at });
 }
 
-function sentence(look: Look, { type, write, instead, rule, through = [] }: Missed): string {
-  const read = said(look.call);
+function explainViolation(
+  look: SessionRead,
+  { type, write, instead, rule, through = [] }: SessionViolation,
+): string {
+  const read = describeInvocation(look.call);
   const by = `process ${look.call.invoke.process}`;
-  const shows =
+  const outcome =
     instead === undefined
       ? 'does not observe it'
       : `returned the older value ${JSON.stringify(instead.value)}`;
@@ -52,14 +59,14 @@ function sentence(look: Look, { type, write, instead, rule, through = [] }: Miss
     case 'again':
       return `${by} read ${JSON.stringify(instead?.value)}, then ${JSON.stringify(write.value)}, and then the first value again in ${read}.`;
     case 'order':
-      return `${said(write.call)} preceded ${said(instead?.call as Look['call'])} in its session, but ${read} contains the second without the first before it.`;
+      return `${describeInvocation(write.call)} preceded ${describeInvocation(instead?.call as SessionRead['call'])} in its session, but ${read} contains the second without the first before it.`;
     case 'follow':
-      return `${said(instead?.call as Look['call'])} was invoked after ${said(through[0]?.call as Look['call'])} had observed ${JSON.stringify(write.value)}, but ${read} contains the new element without that one before it.`;
+      return `${describeInvocation(instead?.call as SessionRead['call'])} was invoked after ${describeInvocation(through[0]?.call as SessionRead['call'])} had observed ${JSON.stringify(write.value)}, but ${read} contains the new element without that one before it.`;
     case 'missing':
       if (type === 'read-your-writes')
-        return `${by} had completed ${said(write.call)}, but its ${read} ${shows}.`;
+        return `${by} had completed ${describeInvocation(write.call)}, but its ${read} ${outcome}.`;
       if (type === 'monotonic-reads')
-        return `${by} had already observed ${said(write.call)}, but its ${read} ${shows}.`;
-      return `${said(write.call)} is in the causal past of ${by}, through the operations listed, but that process's ${read} ${shows}.`;
+        return `${by} had already observed ${describeInvocation(write.call)}, but its ${read} ${outcome}.`;
+      return `${describeInvocation(write.call)} is in the causal past of ${by}, through the operations listed, but that process's ${read} ${outcome}.`;
   }
 }

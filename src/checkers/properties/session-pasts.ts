@@ -22,7 +22,7 @@ export class Pasts {
 
   constructor(sessions: number) {
     let levels = 0;
-    for (let room = WIDTH; room < sessions; room *= WIDTH) levels++;
+    for (let capacity = WIDTH; capacity < sessions; capacity *= WIDTH) levels++;
     this.#levels = levels;
   }
 

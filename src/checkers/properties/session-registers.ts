@@ -1,86 +1,102 @@
 /** Finds the weakest guarantee that a register read violates. */
-import { within } from '../../base/within.ts';
-import type { Look, Write } from './session-history.ts';
+import { getOrCreate } from '../../base/within.ts';
+import type { SessionRead, Write } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
-import type { Guarantee, Missed } from './session-missed.ts';
+import type { Guarantee, SessionViolation } from './session-missed.ts';
 
 /** The state kept for a register on which a guarantee may be violated. */
 export class RegisterPast {
   /** The number of writes examined, which is used to limit the cost of the check. */
   work = 0;
   readonly #knowledge: Knowledge;
-  readonly #wants: (type: Guarantee) => boolean;
+  readonly #isIncluded: (type: Guarantee) => boolean;
   /** The acknowledged writes in invocation order, overall and per session. */
-  readonly #sure: Write[] = [];
-  readonly #own = new Map<number, Write[]>();
+  readonly #acknowledged: Write[] = [];
+  readonly #writesBySession = new Map<number, Write[]>();
   /** For each session, its last read and its last read of each write. */
-  readonly #looks = new Map<number, { last: Look; readonly seen: Map<Write | undefined, Look> }>();
+  readonly #reads = new Map<
+    number,
+    { last: SessionRead; readonly seen: Map<Write | undefined, SessionRead> }
+  >();
 
-  constructor(knowledge: Knowledge, wants: (type: Guarantee) => boolean) {
+  constructor(knowledge: Knowledge, isIncluded: (type: Guarantee) => boolean) {
     this.#knowledge = knowledge;
-    this.#wants = wants;
+    this.#isIncluded = isIncluded;
   }
 
   wrote(write: Write): void {
-    this.#sure.push(write);
-    within(this.#own, write.session, () => []).push(write);
+    this.#acknowledged.push(write);
+    getOrCreate(this.#writesBySession, write.session, () => []).push(write);
   }
 
-  look(look: Look): Missed | undefined {
-    const missed = this.#missed(look);
-    const { session, saw } = look;
-    const looks = within(this.#looks, session, () => ({ last: look, seen: new Map() }));
-    looks.last = look;
-    looks.seen.set(saw[0], look);
+  checkRead(read: SessionRead): SessionViolation | undefined {
+    const missed = this.#findViolation(read);
+    const { session, saw: observed } = read;
+    const reads = getOrCreate(this.#reads, session, () => ({ last: read, seen: new Map() }));
+    reads.last = read;
+    reads.seen.set(observed[0], read);
     return missed;
   }
 
-  #missed(look: Look): Missed | undefined {
-    const [saw] = look.saw;
-    const own = lastUpTo(this.#own.get(look.session) ?? [], look.seq, look);
-    if (this.#wants('read-your-writes') && own !== undefined && own !== saw && older(saw, own))
-      return { type: 'read-your-writes', write: own, instead: saw, rule: 'missing' };
-    const looks = this.#looks.get(look.session);
-    const before = looks?.last.saw[0] === saw ? undefined : looks?.last.saw[0];
-    if (this.#wants('monotonic-reads') && before !== undefined && looks !== undefined) {
+  #findViolation(read: SessionRead): SessionViolation | undefined {
+    const [observed] = read.saw;
+    const ownWrite = lastUpTo(this.#writesBySession.get(read.session) ?? [], read.seq, read);
+    if (
+      this.#isIncluded('read-your-writes') &&
+      ownWrite !== undefined &&
+      ownWrite !== observed &&
+      isOlder(observed, ownWrite)
+    )
+      return { type: 'read-your-writes', write: ownWrite, instead: observed, rule: 'missing' };
+    const reads = this.#reads.get(read.session);
+    const before = reads?.last.saw[0] === observed ? undefined : reads?.last.saw[0];
+    if (this.#isIncluded('monotonic-reads') && before !== undefined && reads !== undefined) {
       const type = 'monotonic-reads';
-      if (saw === undefined) return { type, write: before, rule: 'missing' };
-      const again = looks.seen.get(saw);
+      if (observed === undefined) return { type, write: before, rule: 'missing' };
+      const again = reads.seen.get(observed);
       if (again !== undefined)
-        return { type, write: before, instead: saw, rule: 'again', through: [again, looks.last] };
+        return {
+          type,
+          write: before,
+          instead: observed,
+          rule: 'again',
+          through: [again, reads.last],
+        };
     }
     for (const type of ['pram', 'causal'] as const) {
-      if (!this.#wants(type)) continue;
-      const behind = (write: Write): boolean =>
-        older(saw, write) || (type === 'causal' && this.#knowledge.before(saw, write));
+      if (!this.#isIncluded(type)) continue;
+      const isNewer = (write: Write): boolean =>
+        isOlder(observed, write) || (type === 'causal' && this.#knowledge.before(observed, write));
       const write =
-        this.#knownBehind(look, type, behind) ??
+        this.#findNewerKnown(read, type, isNewer) ??
         // An observed write took effect even if it was never acknowledged.
-        (before !== undefined && behind(before) ? before : undefined);
-      if (write !== undefined) return { type, write, instead: saw, rule: 'missing' };
+        (before !== undefined && isNewer(before) ? before : undefined);
+      if (write !== undefined) return { type, write, instead: observed, rule: 'missing' };
     }
     return undefined;
   }
 
   /** Finds a write that the session knows of and that is newer than the one it observed. */
-  #knownBehind(
-    look: Look,
+  #findNewerKnown(
+    read: SessionRead,
     type: 'pram' | 'causal',
-    behind: (write: Write) => boolean,
+    isNewer: (write: Write) => boolean,
   ): Write | undefined {
-    const [saw] = look.saw;
+    const [observed] = read.saw;
     // Under PRAM, only later writes from the same session are known to be newer.
     const writes =
-      type === 'pram' && saw !== undefined ? (this.#own.get(saw.session) ?? []) : this.#sure;
+      type === 'pram' && observed !== undefined
+        ? (this.#writesBySession.get(observed.session) ?? [])
+        : this.#acknowledged;
     for (let i = writes.length - 1; i >= 0; i--) {
       const write = writes[i] as Write;
       // The remaining writes were invoked before the observed one, so they cannot be newer.
-      if (saw !== undefined && write.id <= saw.id) return undefined;
+      if (observed !== undefined && write.id <= observed.id) return undefined;
       this.work++;
       if (
-        write.call !== look.call &&
-        this.#knowledge.knows(type, look.session, write) &&
-        behind(write)
+        write.call !== read.call &&
+        this.#knowledge.knows(type, read.session, write) &&
+        isNewer(write)
       )
         return write;
     }
@@ -92,14 +108,14 @@ export class RegisterPast {
  * Returns whether `observed` is known to be older than `write`, because it is the initial value or earlier in the same
  * session.
  */
-function older(saw: Write | undefined, write: Write): boolean {
-  return saw === undefined || (saw.session === write.session && saw.seq < write.seq);
+function isOlder(observed: Write | undefined, write: Write): boolean {
+  return observed === undefined || (observed.session === write.session && observed.seq < write.seq);
 }
 
 /** Returns the last write up to a position in its session, excluding the reading operation's own write. */
-function lastUpTo(writes: readonly Write[], seq: number, look: Look): Write | undefined {
+function lastUpTo(writes: readonly Write[], seq: number, read: SessionRead): Write | undefined {
   let at = writes.length - 1;
-  while (at >= 0 && ((writes[at] as Write).seq > seq || (writes[at] as Write).call === look.call))
+  while (at >= 0 && ((writes[at] as Write).seq > seq || (writes[at] as Write).call === read.call))
     at--;
   return writes[at];
 }

@@ -11,54 +11,56 @@ export function verifySession({ calls, anomaly, ops, last: read }: Evidence): st
   const at = Number(anomaly.detail?.['at'] ?? 0);
   switch (anomaly.detail?.['rule']) {
     case 'stranger':
-      return stranger(calls, read, anomaly.detail?.['element'] as Value);
+      return verifyUnexpected(calls, read, anomaly.detail?.['element'] as Value);
     case 'missing':
-      return missing(calls, ops, at);
+      return verifyMissing(calls, ops, at);
     case 'again': {
       const [a, b, c] = ops as [Call, Call, Call];
-      const order = later(a, b) && later(b, c) && sameKey(a, b) && sameKey(b, c);
+      const order =
+        followsInProcess(a, b) && followsInProcess(b, c) && sameKey(a, b) && sameKey(b, c);
       const again = text(seenBy(a)) === text(seenBy(c)) && text(seenBy(a)) !== text(seenBy(b));
       return order && again ? undefined : 'the value did not appear, disappear and reappear';
     }
     case 'order': {
       const [first, second] = ops as [Call, Call, Call];
-      if (!later(first, second)) return 'the writes are not in this order';
-      return behind(first, second, read);
+      if (!followsInProcess(first, second)) return 'the writes are not in this order';
+      return verifyOutOfOrder(first, second, read);
     }
     case 'follow': {
       const [first, seen, second] = ops as [Call, Call, Call, Call];
-      if (!shows(seen, first) || !later(seen, second)) return 'the session had not read it';
-      return behind(first, second, read);
+      if (!observes(seen, first) || !followsInProcess(seen, second))
+        return 'the session had not read it';
+      return verifyOutOfOrder(first, second, read);
     }
     default:
       return 'it matches no known rule';
   }
 }
 
-function missing(calls: Calls, ops: readonly Call[], at: number): string | undefined {
+function verifyMissing(calls: Calls, ops: readonly Call[], at: number): string | undefined {
   const read = ops.at(-1) as Call;
   const write = ops[at];
   if (write === undefined || !sameKey(write, read)) return 'the missed write is on a different key';
-  const broken = ops.findIndex((op, i) => i > 0 && !linked(ops[i - 1] as Call, op));
+  const broken = ops.findIndex((op, i) => i > 0 && !areLinked(ops[i - 1] as Call, op));
   if (broken > 0)
     return `operation ${ops[broken]?.invoke.index} is not causally linked to the previous one`;
   if (isFailed(write)) return 'the missed write failed';
-  const happened = isOk(write) || ops.slice(at + 1, -1).some((op) => shows(op, write));
+  const happened = isOk(write) || ops.slice(at + 1, -1).some((op) => observes(op, write));
   if (!happened) return 'the missed write may not have taken effect';
   const saw = seenBy(read);
   if (Array.isArray(saw) || write.invoke.f === 'append')
-    return shows(read, write) ? 'the read observes it' : undefined;
+    return observes(read, write) ? 'the read observes it' : undefined;
   if (at === 0)
     return text(saw) === text(calls.header.initial ?? null)
       ? undefined
       : 'the read does not return the initial value';
   const [older] = ops as [Call];
-  return shows(read, older) && sameKey(older, write) && older !== write
+  return observes(read, older) && sameKey(older, write) && older !== write
     ? undefined
     : 'the read does not return an older value';
 }
 
-function stranger(calls: Calls, read: Call, value: Value): string | undefined {
+function verifyUnexpected(calls: Calls, read: Call, value: Value): string | undefined {
   const saw = seenBy(read);
   const there = holds(saw, text(value));
   const appended = calls.all.some((call) => sameKey(call, read) && call.invoke.f === 'append');
@@ -69,33 +71,34 @@ function stranger(calls: Calls, read: Call, value: Value): string | undefined {
       call.call < read.ret &&
       sameKey(call, read) &&
       !isFailed(call) &&
-      wrote(call) === text(value),
+      writtenValue(call) === text(value),
   );
   return there && !known ? undefined : 'it was written';
 }
 
 /** Verifies that a list contains `second` without `first` before it. */
-function behind(first: Call, second: Call, read: Call): string | undefined {
+function verifyOutOfOrder(first: Call, second: Call, read: Call): string | undefined {
   const list = seenBy(read);
   if (!Array.isArray(list) || !sameKey(first, read) || !sameKey(second, read))
     return 'the read is not a list from this key';
-  const place = (call: Call): number => list.findIndex((e) => text(e as Value) === wrote(call));
-  const [a, b] = [place(first), place(second)];
+  const position = (call: Call): number =>
+    list.findIndex((e) => text(e as Value) === writtenValue(call));
+  const [a, b] = [position(first), position(second)];
   return b >= 0 && (a < 0 || a > b) ? undefined : 'they are in order';
 }
 
-function linked(a: Call, b: Call): boolean {
-  return later(a, b) || (sameKey(a, b) && shows(b, a));
+function areLinked(a: Call, b: Call): boolean {
+  return followsInProcess(a, b) || (sameKey(a, b) && observes(b, a));
 }
 
 /** Returns whether `b` follows `a` in the same process. */
-function later(a: Call, b: Call): boolean {
+function followsInProcess(a: Call, b: Call): boolean {
   return a.invoke.process === b.invoke.process && a.ret < b.call;
 }
 
-function shows(read: Call, write: Call): boolean {
+function observes(read: Call, write: Call): boolean {
   const saw = seenBy(read);
-  const value = wrote(write);
+  const value = writtenValue(write);
   if (saw === undefined || value === undefined || isFailed(write)) return false;
   return holds(saw, value);
 }
@@ -109,7 +112,7 @@ function sameKey(a: Call, b: Call): boolean {
   return a.invoke.key === b.invoke.key;
 }
 
-function wrote({ invoke: { f, value } }: Call): string | undefined {
+function writtenValue({ invoke: { f, value } }: Call): string | undefined {
   if (f === 'read') return undefined;
   if (f !== 'cas') return text(value);
   return Array.isArray(value) ? text(value[1] as Value | undefined) : undefined;

@@ -6,25 +6,25 @@
  * the time from when it became known to the last read that lacked it, which is 0 for a linearizable set.
  */
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { quantile } from './quantile.ts';
-import { type Call, idOf, isOk, said } from '../calls.ts';
+import { type Call, valueId, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
   type Element,
   type ReadSet,
-  losing,
+  withLostElement,
   readSets,
-  shows,
-  strangers,
-  verifyStranger,
+  containsElement,
+  findUnexpected,
+  verifyUnexpected,
 } from './elements.ts';
 import {
   type Calls,
   type Evidence,
-  type Finding,
+  type PropertyOutcome,
   type Property,
-  cannotJudge,
+  notCheckable,
   keyAnomaly,
 } from './property.ts';
 
@@ -32,10 +32,10 @@ import {
 export const setFull: Property = {
   name: 'set-full',
   demands: 'no known element is permanently lost, and none is unexpected or duplicated',
-  wants: 'It requires adds (add or append) followed by reads of the whole set.',
-  judge: (calls) => follow(calls, false),
+  requires: 'It requires adds (add or append) followed by reads of the whole set.',
+  check: (calls) => checkSetFull(calls, false),
   verify: verifyElement,
-  plants: (calls) => plantMissing(calls, true),
+  mutations: (calls) => injectMissing(calls, true),
 };
 
 /** Like `set-full`, but also reports stale elements. */
@@ -43,13 +43,13 @@ export const setFullLinearizable: Property = {
   ...setFull,
   name: 'set-full-linearizable',
   demands: 'every read contains every element that was known when it began',
-  judge: (calls) => follow(calls, true),
-  plants: (calls) => [...plantMissing(calls, true), ...plantMissing(calls, false)],
+  check: (calls) => checkSetFull(calls, true),
+  mutations: (calls) => [...injectMissing(calls, true), ...injectMissing(calls, false)],
 };
 
-function follow(calls: Calls, linearizable: boolean): Finding {
+function checkSetFull(calls: Calls, linearizable: boolean): PropertyOutcome {
   const sets = readSets(calls);
-  if (typeof sets === 'string') return cannotJudge(sets);
+  if (typeof sets === 'string') return notCheckable(sets);
   const anomalies: Anomaly[] = [];
   const count = { elements: 0, stable: 0, stale: 0, lost: 0, neverRead: 0 };
   const latencies: number[] = [];
@@ -59,9 +59,9 @@ function follow(calls: Calls, linearizable: boolean): Finding {
     for (const [id, element] of set.elements) {
       count.elements++;
       const seen = present.get(id);
-      const known = knownOf(element, seen?.first);
-      const gone = absent.get(id);
-      if (known === undefined || gone === undefined || gone.call < known.ret) {
+      const known = firstKnownBy(element, seen?.first);
+      const lastAbsence = absent.get(id);
+      if (known === undefined || lastAbsence === undefined || lastAbsence.call < known.ret) {
         if (seen === undefined) count.neverRead++;
         else {
           count.stable++;
@@ -69,16 +69,16 @@ function follow(calls: Calls, linearizable: boolean): Finding {
         }
         continue;
       }
-      const lost = seen === undefined || seen.last.call < gone.call;
+      const lost = seen === undefined || seen.last.call < lastAbsence.call;
       if (lost) count.lost++;
       else {
         count.stale++;
-        latencies.push(Math.max(0, gone.invoke.time - (known.end?.time ?? 0)) / 1e6);
+        latencies.push(Math.max(0, lastAbsence.invoke.time - (known.end?.time ?? 0)) / 1e6);
       }
       if (lost || linearizable)
-        anomalies.push(missed(element, known, gone, lost ? 'lost' : 'stale'));
+        anomalies.push(missingElementAnomaly(element, known, lastAbsence, lost ? 'lost' : 'stale'));
     }
-    for (const read of set.reads) anomalies.push(...strangers(set, read));
+    for (const read of set.reads) anomalies.push(...findUnexpected(set, read));
   }
   const { stable, stale, lost } = count;
   return {
@@ -119,7 +119,7 @@ function presences({ reads }: ReadSet): Map<number | string, Presence> {
   const present = new Map<number | string, Presence>();
   for (const { call, times } of reads)
     for (const id of times.keys()) {
-      const seen = within(present, id, () => ({ first: call, last: call }));
+      const seen = getOrCreate(present, id, () => ({ first: call, last: call }));
       seen.last = call;
       if (call.ret < seen.first.ret) seen.first = call;
     }
@@ -127,33 +127,40 @@ function presences({ reads }: ReadSet): Map<number | string, Presence> {
 }
 
 /** Returns the operation through which the element became known. */
-function knownOf({ acked }: Element, first: Call | undefined): Call | undefined {
+function firstKnownBy({ acked }: Element, first: Call | undefined): Call | undefined {
   return acked !== undefined && acked.ret < (first?.ret ?? Infinity) ? acked : first;
 }
 
-function missed({ value }: Element, known: Call, read: Call, type: 'lost' | 'stale'): Anomaly {
+function missingElementAnomaly(
+  { value }: Element,
+  known: Call,
+  read: Call,
+  type: 'lost' | 'stale',
+): Anomaly {
   const how = known.invoke.f === 'read' ? 'observed it' : 'was acknowledged';
   const then = type === 'lost' ? 'and neither does any later read' : 'although a later read does';
-  const why = `${JSON.stringify(value)} was in the set: ${said(known)} ${how}. ${said(read)}, which began after that, does not contain it, ${then}.`;
+  const why = `${JSON.stringify(value)} was in the set: ${describeInvocation(known)} ${how}. ${describeInvocation(read)}, which began after that, does not contain it, ${then}.`;
   return keyAnomaly(type, why, [known, read], { element: value });
 }
 
 function verifyElement(evidence: Evidence): string | undefined {
   const { calls, anomaly, first: known, last: read } = evidence;
-  if (anomaly.type !== 'lost' && anomaly.type !== 'stale') return verifyStranger(evidence);
+  if (anomaly.type !== 'lost' && anomaly.type !== 'stale') return verifyUnexpected(evidence);
   if (!isOk(known) || !isOk(read) || known.ret > read.call) return 'the read did not begin later';
   const element = anomaly.detail?.['element'] as Value;
   const wasThere =
-    known.invoke.f === 'read' ? shows(known, element) : idOf(known.invoke.value) === idOf(element);
+    known.invoke.f === 'read'
+      ? containsElement(known, element)
+      : valueId(known.invoke.value) === valueId(element);
   if (!wasThere || known.invoke.key !== read.invoke.key) return 'the element was not in the set';
-  if (shows(read, element)) return 'the read contains the element';
+  if (containsElement(read, element)) return 'the read contains the element';
   const again = calls.all.some(
     (call) =>
       call.invoke.f === 'read' &&
       call.invoke.key === read.invoke.key &&
       isOk(call) &&
       call.call > read.call &&
-      shows(call, element),
+      containsElement(call, element),
   );
   return again === (anomaly.type === 'stale')
     ? undefined
@@ -163,13 +170,13 @@ function verifyElement(evidence: Evidence): string | undefined {
 /**
  * Returns a copy in which a known element is missing from the last read, or from the one before it if `last` is false.
  */
-function plantMissing(calls: Calls, last: boolean): Calls[] {
+function injectMissing(calls: Calls, last: boolean): Calls[] {
   const sets = readSets(calls);
   if (typeof sets === 'string') return [];
   for (const set of sets) {
     const read = set.reads.at(last ? -1 : -2);
     const isLater = (id: number | string): boolean => set.reads.at(-1)?.times.has(id) === true;
-    const copy = losing(calls, set, read, isLater);
+    const copy = withLostElement(calls, set, read, isLater);
     if (copy !== undefined) return [copy];
   }
   return [];

@@ -5,77 +5,77 @@
  * The final read of a key on each node is the last one that began after the last acknowledged add. If there is none,
  * the last read overall is used, and only elements acknowledged before it are expected.
  */
-import { isOk, said } from '../calls.ts';
+import { isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
   type ReadSet,
   type SetRead,
-  losing,
+  withLostElement,
   readSets,
-  shows,
-  strangers,
-  verifyStranger,
+  containsElement,
+  findUnexpected,
+  verifyUnexpected,
 } from './elements.ts';
-import { type Calls, type Property, answering, cannotJudge, keyAnomaly } from './property.ts';
+import { type Calls, type Property, withResult, notCheckable, keyAnomaly } from './property.ts';
 
 export const setProperty: Property = {
   name: 'set',
   demands: 'the final reads contain every acknowledged element and no unexpected ones',
-  wants: 'It requires acknowledged adds (add or append) followed by a read of the whole set.',
+  requires: 'It requires acknowledged adds (add or append) followed by a read of the whole set.',
 
-  judge(calls) {
+  check(calls) {
     const sets = readSets(calls);
-    if (typeof sets === 'string') return cannotJudge(sets);
+    if (typeof sets === 'string') return notCheckable(sets);
     const anomalies: Anomaly[] = [];
     const count = { elements: 0, acknowledged: 0, lost: 0, unexpected: 0, recovered: 0 };
     let observed = 0;
     for (const set of sets) {
-      const ends = lastReads(set);
-      const lost = new Map(ends.flatMap((read) => missing(set, read)));
-      const strange = ends.flatMap((read) => strangers(set, read));
-      anomalies.push(...lost.values(), ...strange);
-      const seen = new Set(ends.flatMap((read) => [...read.times.keys()]));
+      const finals = finalReads(set);
+      const lost = new Map(finals.flatMap((read) => findLost(set, read)));
+      const unexpected = finals.flatMap((read) => findUnexpected(set, read));
+      anomalies.push(...lost.values(), ...unexpected);
+      const seen = new Set(finals.flatMap((read) => [...read.times.keys()]));
       const elements = [...set.elements];
       const acked = elements.filter(([, { acked: by }]) => by !== undefined);
-      if (ends.length > 0) observed += acked.length;
+      if (finals.length > 0) observed += acked.length;
       count.elements += elements.length;
       count.acknowledged += acked.length;
       count.lost += lost.size;
-      count.unexpected += strange.length;
+      count.unexpected += unexpected.length;
       count.recovered += elements.filter(([id, e]) => e.acked === undefined && seen.has(id)).length;
     }
     return { observed, keys: sets.length, anomalies, figures: count };
   },
 
   verify(evidence) {
-    if (evidence.anomaly.type !== 'lost') return verifyStranger(evidence);
+    if (evidence.anomaly.type !== 'lost') return verifyUnexpected(evidence);
     const { first: add, last: read } = evidence;
     if (!isOk(add) || !isOk(read) || add.ret > read.call)
       return 'the read did not begin after the add';
     if (add.invoke.key !== read.invoke.key) return 'the operations are on different keys';
-    return shows(read, add.invoke.value) ? 'the element is present' : undefined;
+    return containsElement(read, add.invoke.value) ? 'the element is present' : undefined;
   },
 
-  plants: plantLost,
+  mutations: injectViolations,
 };
 
 /**
  * Returns two copies, in which a final read respectively lacks an acknowledged element and contains an unexpected one.
  */
-function plantLost(calls: Calls): Calls[] {
+function injectViolations(calls: Calls): Calls[] {
   const sets = readSets(calls);
   if (typeof sets === 'string') return [];
   for (const set of sets) {
-    const [read] = lastReads(set);
-    const lost = losing(calls, set, read);
+    const [read] = finalReads(set);
+    const lost = withLostElement(calls, set, read);
     if (read === undefined || lost === undefined) continue;
     const value = [...read.elements, 'self-check: never added'];
-    return [lost, answering(calls, read.call, { value })];
+    return [lost, withResult(calls, read.call, { value })];
   }
   return [];
 }
 
-function lastReads({ elements, reads }: ReadSet): readonly SetRead[] {
+function finalReads({ elements, reads }: ReadSet): readonly SetRead[] {
   let end = -1;
   for (const { acked } of elements.values()) end = Math.max(end, acked?.ret ?? -1);
   const after = reads.filter(({ call }) => call.call > end);
@@ -84,11 +84,11 @@ function lastReads({ elements, reads }: ReadSet): readonly SetRead[] {
 }
 
 /** Returns an anomaly for each acknowledged element that a final read lacks, keyed by element ID. */
-function missing({ elements }: ReadSet, read: SetRead): [number | string, Anomaly][] {
+function findLost({ elements }: ReadSet, read: SetRead): [number | string, Anomaly][] {
   const anomalies: [number | string, Anomaly][] = [];
   for (const [id, { value, acked }] of elements) {
     if (acked === undefined || acked.ret > read.call.call || read.times.has(id)) continue;
-    const why = `${said(acked)} was acknowledged, but the final ${said(read.call)}, which began later, does not contain it.`;
+    const why = `${describeInvocation(acked)} was acknowledged, but the final ${describeInvocation(read.call)}, which began later, does not contain it.`;
     anomalies.push([id, keyAnomaly('lost', why, [acked, read.call], { element: value })]);
   }
   return anomalies;

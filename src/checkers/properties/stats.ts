@@ -3,18 +3,18 @@
  * tested, so the verdict is unknown regardless of the others.
  */
 import { isFailed, isOk } from '../calls.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { Property } from './property.ts';
 
 export const stats: Property = {
   name: 'stats',
   demands: 'every operation type succeeded at least once',
-  wants: 'It requires at least one operation.',
+  requires: 'It requires at least one operation.',
 
-  judge({ all }) {
+  check({ all }) {
     const kinds = new Map<string, { ok: number; fail: number; info: number }>();
     for (const call of all) {
-      const kind = within(kinds, call.invoke.f, () => ({ ok: 0, fail: 0, info: 0 }));
+      const kind = getOrCreate(kinds, call.invoke.f, () => ({ ok: 0, fail: 0, info: 0 }));
       kind[isOk(call) ? 'ok' : isFailed(call) ? 'fail' : 'info']++;
     }
     const figures = Object.fromEntries(
@@ -34,7 +34,7 @@ export const stats: Property = {
       keys: new Set(all.map(({ invoke }) => invoke.key)).size,
       anomalies: [],
       figures,
-      ...(never.length > 0 && { unfit: `${unfit}, so they were not tested.` }),
+      ...(never.length > 0 && { inapplicable: `${unfit}, so they were not tested.` }),
     };
   },
 };

@@ -5,28 +5,32 @@ import type { Value } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import type { Call } from '../calls.ts';
-import { callsOf, judgeProperty } from './judge-property.ts';
-import { propertyNamed } from './properties.ts';
+import { toCalls, checkProperty } from './judge-property.ts';
+import { findProperty } from './properties.ts';
 import type { Calls, Property } from './property.ts';
 
 const HISTORIES = cases(250);
 
-interface Asked {
+interface Invocation {
   readonly f: string;
   readonly key: number;
   readonly value: Value;
 }
 
 /** A workload and a faulty system, which may lose updates or read stale state. */
-interface Shaky {
-  ask(r: Random, n: number): Asked;
-  answer(r: Random, asked: Asked, done: readonly Asked[]): { value?: Value; result?: Value };
+interface FaultySystem {
+  ask(r: Random, n: number): Invocation;
+  answer(
+    r: Random,
+    invocation: Invocation,
+    done: readonly Invocation[],
+  ): { value?: Value; result?: Value };
 }
 
-function randomHistory(r: Random, { ask, answer }: Shaky): History {
+function randomHistory(r: Random, { ask, answer }: FaultySystem): History {
   const events: HistoryEvent[] = [];
-  const done: Asked[] = [];
-  const running = new Map<number, Asked>();
+  const done: Invocation[] = [];
+  const running = new Map<number, Invocation>();
   const names = [0, 1, 2];
   for (let n = 0; n < 24; n++) {
     const slot = r.below(3);
@@ -34,10 +38,10 @@ function randomHistory(r: Random, { ask, answer }: Shaky): History {
     const common = { index: events.length, time: events.length * 1e6, process };
     const open = running.get(process);
     if (open === undefined) {
-      const asked = ask(r, n);
-      running.set(process, asked);
-      if (r.chance(3, 4)) done.push(asked);
-      events.push({ ...common, ...asked, type: 'invoke' });
+      const invocation = ask(r, n);
+      running.set(process, invocation);
+      if (r.chance(3, 4)) done.push(invocation);
+      events.push({ ...common, ...invocation, type: 'invoke' });
     } else {
       running.delete(process);
       const type = r.pick(['ok', 'ok', 'ok', 'ok', 'fail', 'info'] as const);
@@ -50,47 +54,52 @@ function randomHistory(r: Random, { ask, answer }: Shaky): History {
 }
 
 /** Returns either all earlier operations or a random subset. */
-const past = (r: Random, done: readonly Asked[], f: string, key: number): Asked[] =>
+const past = (r: Random, done: readonly Invocation[], f: string, key: number): Invocation[] =>
   done
     .slice(0, r.chance(2, 3) ? done.length : r.below(done.length + 1))
     .filter((a) => a.f === f && a.key === key);
 
-const lists: Shaky = {
+const lists: FaultySystem = {
   ask: (r, n) =>
     r.chance(1, 2)
       ? { f: 'append', key: r.below(2), value: n }
       : { f: 'read', key: r.below(2), value: null },
-  answer(r, asked, done) {
-    if (asked.f !== 'read') return {};
-    const all = past(r, done, 'append', asked.key).map(({ value }) => value);
+  answer(r, invocation, done) {
+    if (invocation.f !== 'read') return {};
+    const all = past(r, done, 'append', invocation.key).map(({ value }) => value);
     return { value: r.chance(1, 6) ? all.toReversed() : all };
   },
 };
-const registers: Shaky = {
+const registers: FaultySystem = {
   ask: (r, n) =>
     r.chance(1, 2)
       ? { f: 'write', key: r.below(2), value: n }
       : { f: 'read', key: r.below(2), value: null },
-  answer: (r, asked, done) =>
-    asked.f === 'read' ? { value: past(r, done, 'write', asked.key).at(-1)?.value ?? null } : {},
+  answer: (r, invocation, done) =>
+    invocation.f === 'read'
+      ? { value: past(r, done, 'write', invocation.key).at(-1)?.value ?? null }
+      : {},
 };
-const counters: Shaky = {
+const counters: FaultySystem = {
   ask: (r) =>
     r.chance(1, 2)
       ? { f: 'add', key: r.below(2), value: r.between(-2, 2) }
       : { f: 'read', key: r.below(2), value: null },
-  answer(r, asked, done) {
-    const sum = past(r, done, 'add', asked.key).reduce((n, { value }) => n + (value as number), 0);
-    return asked.f === 'read' ? { value: sum } : { result: sum };
+  answer(r, invocation, done) {
+    const sum = past(r, done, 'add', invocation.key).reduce(
+      (n, { value }) => n + (value as number),
+      0,
+    );
+    return invocation.f === 'read' ? { value: sum } : { result: sum };
   },
 };
-const accounts: Shaky = {
+const accounts: FaultySystem = {
   ask: (r) =>
     r.chance(1, 2)
       ? { f: 'transfer', key: 0, value: [r.below(3), r.below(3), r.between(1, 3)] }
       : { f: 'read', key: 0, value: null },
-  answer(r, asked, done) {
-    if (asked.f !== 'read') return {};
+  answer(r, invocation, done) {
+    if (invocation.f !== 'read') return {};
     const balances = [5, 5, 5];
     for (const { value } of past(r, done, 'transfer', 0)) {
       const [from, to, amount] = value as [number, number, number];
@@ -102,14 +111,14 @@ const accounts: Shaky = {
   },
 };
 /** Key n is written once, by operation n. Keys are read in pairs. */
-const forks: Shaky = {
+const forks: FaultySystem = {
   ask(r, n) {
     if (r.chance(1, 2)) return { f: 'txn', key: 0, value: [['w', n, n]] };
     const pair = 2 * (r.below(n + 1) >> 1);
     return { f: 'txn', key: 0, value: [pair, pair + 1].map((key) => ['r', key, null]) };
   },
-  answer(r, asked, done) {
-    const micros = asked.value as readonly Micro[];
+  answer(r, invocation, done) {
+    const micros = invocation.value as readonly Micro[];
     if (micros[0]?.[0] === 'w') return {};
     const seen = (key: Value): boolean =>
       past(r, done, 'txn', 0).some(({ value }) => {
@@ -123,13 +132,13 @@ const forks: Shaky = {
 };
 type Micro = readonly [f: string, key: Value, value: Value];
 
-const queues: Shaky = {
+const queues: FaultySystem = {
   ask: (r, n) =>
     r.chance(1, 2) ? { f: 'enqueue', key: 1, value: n } : { f: 'dequeue', key: 1, value: null },
-  answer(r, asked, done) {
-    if (asked.f === 'enqueue') return {};
+  answer(r, invocation, done) {
+    if (invocation.f === 'enqueue') return {};
     const all = done.filter((a) => a.f === 'enqueue');
-    return { value: all.length > 0 && r.chance(2, 3) ? (r.pick(all) as Asked).value : null };
+    return { value: all.length > 0 && r.chance(2, 3) ? (r.pick(all) as Invocation).value : null };
   },
 };
 
@@ -145,7 +154,7 @@ function some(calls: Calls, holds: (a: Call, b: Call) => boolean): boolean {
 const readOf = (call: Call): boolean => call.invoke.f === 'read' && ok(call);
 
 /** Detects an element that was never added or whose add failed. These histories add no element twice. */
-const strange = (calls: Calls): boolean =>
+const hasUnexpected = (calls: Calls): boolean =>
   calls.all.some(
     (read) =>
       readOf(read) &&
@@ -186,72 +195,74 @@ function misses(calls: Calls, alsoLater: boolean): boolean {
 }
 
 /** The reference implementation of each property, which returns whether it is violated. */
-const TWINS: readonly (readonly [name: string, shaky: Shaky, wrong: (calls: Calls) => boolean])[] =
+const REFERENCES: readonly (readonly [
+  name: string,
+  shaky: FaultySystem,
+  wrong: (calls: Calls) => boolean,
+])[] = [
+  ['set', lists, wrongAtTheEnd],
+  ['bank', accounts, wrongBalances],
+  ['long-fork', forks, forked],
+  ['monotonic-reads', registers, (calls) => hasUnexpectedValue(calls) || backwards(calls)],
+  ['pram', lists, (calls) => listsBreak(calls, 'pram')],
+  ['causal', lists, (calls) => listsBreak(calls, 'causal')],
+  ['set-full', lists, (calls) => hasUnexpected(calls) || misses(calls, false)],
+  ['set-full-linearizable', lists, (calls) => hasUnexpected(calls) || misses(calls, true)],
+  ['counter', counters, outOfBounds],
   [
-    ['set', lists, wrongAtTheEnd],
-    ['bank', accounts, wrongBalances],
-    ['long-fork', forks, forked],
-    ['monotonic-reads', registers, (calls) => strangeRegisters(calls) || backwards(calls)],
-    ['pram', lists, (calls) => listsBreak(calls, 'pram')],
-    ['causal', lists, (calls) => listsBreak(calls, 'causal')],
-    ['set-full', lists, (calls) => strange(calls) || misses(calls, false)],
-    ['set-full-linearizable', lists, (calls) => strange(calls) || misses(calls, true)],
-    ['counter', counters, outOfBounds],
-    [
-      'unique-ids',
-      { ...counters, ask: (r) => ({ f: 'add', key: r.below(2), value: 1 }) },
-      (calls) =>
-        some(calls, (a, b) => a !== b && ok(a) && ok(b) && a.end?.result === b.end?.result),
-    ],
-    ['total-queue', queues, wrongTotal],
-    ['read-your-writes', registers, (calls) => registersBreak(calls, 'own')],
-    ['pram', registers, (calls) => registersBreak(calls, 'pram')],
-    ['causal', registers, (calls) => registersBreak(calls, 'causal')],
-    [
-      'read-your-writes',
-      lists,
-      (calls) =>
-        strange(calls) ||
-        some(
-          calls,
-          (a, b) =>
-            a.invoke.f === 'append' &&
-            ok(a) &&
-            readOf(b) &&
-            after(a, b) &&
-            !list(b).includes(a.invoke.value),
-        ),
-    ],
-    [
-      'monotonic-reads',
-      lists,
-      (calls) =>
-        strange(calls) ||
-        some(
-          calls,
-          (a, b) =>
-            readOf(a) && readOf(b) && after(a, b) && list(a).some((e) => !list(b).includes(e)),
-        ),
-    ],
-    [
-      'monotonic-writes',
-      lists,
-      (calls) =>
-        strange(calls) ||
-        outOfOrder(calls, (a, b) =>
-          a.invoke.f === 'append' && ok(a) && after(a, b) ? [a.invoke.value] : [],
-        ),
-    ],
-    [
-      'writes-follow-reads',
-      lists,
-      (calls) =>
-        strange(calls) ||
-        outOfOrder(calls, (a, b) =>
-          readOf(a) && after(a, b) && lastBefore(calls, a, b) ? list(a) : [],
-        ),
-    ],
-  ];
+    'unique-ids',
+    { ...counters, ask: (r) => ({ f: 'add', key: r.below(2), value: 1 }) },
+    (calls) => some(calls, (a, b) => a !== b && ok(a) && ok(b) && a.end?.result === b.end?.result),
+  ],
+  ['total-queue', queues, wrongTotal],
+  ['read-your-writes', registers, (calls) => registersBreak(calls, 'own')],
+  ['pram', registers, (calls) => registersBreak(calls, 'pram')],
+  ['causal', registers, (calls) => registersBreak(calls, 'causal')],
+  [
+    'read-your-writes',
+    lists,
+    (calls) =>
+      hasUnexpected(calls) ||
+      some(
+        calls,
+        (a, b) =>
+          a.invoke.f === 'append' &&
+          ok(a) &&
+          readOf(b) &&
+          after(a, b) &&
+          !list(b).includes(a.invoke.value),
+      ),
+  ],
+  [
+    'monotonic-reads',
+    lists,
+    (calls) =>
+      hasUnexpected(calls) ||
+      some(
+        calls,
+        (a, b) =>
+          readOf(a) && readOf(b) && after(a, b) && list(a).some((e) => !list(b).includes(e)),
+      ),
+  ],
+  [
+    'monotonic-writes',
+    lists,
+    (calls) =>
+      hasUnexpected(calls) ||
+      outOfOrder(calls, (a, b) =>
+        a.invoke.f === 'append' && ok(a) && after(a, b) ? [a.invoke.value] : [],
+      ),
+  ],
+  [
+    'writes-follow-reads',
+    lists,
+    (calls) =>
+      hasUnexpected(calls) ||
+      outOfOrder(calls, (a, b) =>
+        readOf(a) && after(a, b) && lastBefore(calls, a, b) ? list(a) : [],
+      ),
+  ],
+];
 
 /** Returns whether `b` follows `a` in the same session. */
 const after = (a: Call, b: Call): boolean =>
@@ -289,7 +300,7 @@ function wrongAtTheEnd(calls: Calls): boolean {
     if (end === undefined) return false;
     const lost = acked.some((add) => add.ret < end.call && !list(end).includes(add.invoke.value));
     const others = own.filter((call) => !readOf(call));
-    return lost || strange({ ...calls, all: [...others, end] });
+    return lost || hasUnexpected({ ...calls, all: [...others, end] });
   });
 }
 
@@ -331,7 +342,7 @@ const writerOf = ({ all }: Calls, read: Call): Call | undefined =>
       w.invoke.value === read.end?.value,
   );
 
-const strangeRegisters = (calls: Calls): boolean =>
+const hasUnexpectedValue = (calls: Calls): boolean =>
   calls.all.some(
     (r) => readOf(r) && r.end?.value !== null && (writerOf(calls, r)?.call ?? Infinity) > r.ret,
   );
@@ -353,7 +364,7 @@ function backwards(calls: Calls): boolean {
 
 /** Detects a list read that lacks an element in its past or has a wrong order. The past is computed by brute force. */
 function listsBreak(calls: Calls, how: 'pram' | 'causal'): boolean {
-  if (strange(calls)) return true;
+  if (hasUnexpected(calls)) return true;
   const { all } = calls;
   const adds = all.filter((call) => call.invoke.f === 'append' && mayBe(call));
   const reads = all.filter(readOf);
@@ -440,7 +451,7 @@ function wrongTotal({ all }: Calls): boolean {
   const outs = all.filter((c) => c.invoke.f === 'dequeue' && ok(c) && c.end?.value !== null);
   const puts = all.filter((c) => c.invoke.f === 'enqueue');
   const of = (out: Call): Call | undefined => puts.find((p) => p.invoke.value === out.end?.value);
-  const strangeOut = outs.some((out) => {
+  const unexpectedDequeue = outs.some((out) => {
     const put = of(out);
     return put === undefined || !mayBe(put) || put.call > out.ret;
   });
@@ -456,7 +467,7 @@ function wrongTotal({ all }: Calls): boolean {
       p.ret < empty.call &&
       !outs.some((o) => o.end?.value === p.invoke.value),
   );
-  return strangeOut || twice || lost.length > crashed.length;
+  return unexpectedDequeue || twice || lost.length > crashed.length;
 }
 
 /** Detects the bad patterns, using a transitive closure computed by brute force. */
@@ -520,14 +531,14 @@ function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean
   return overwritten || (how !== 'own' && again);
 }
 
-describe.each(TWINS)('%s (%#)', (name, shaky, wrong) => {
+describe.each(REFERENCES)('%s (%#)', (name, shaky, wrong) => {
   test('agrees with the reference implementation', () => {
     const r = random(20);
     const seen = { true: 0, false: 0 };
     for (let i = 0; i < HISTORIES; i++) {
       const history = randomHistory(r, shaky);
-      const verdict = judgeProperty(history, propertyNamed(name) as Property);
-      const expected = wrong(callsOf(history));
+      const verdict = checkProperty(history, findProperty(name) as Property);
+      const expected = wrong(toCalls(history));
       seen[`${expected}`]++;
       if (verdict.valid === 'unknown') expect(verdict.reason).toBe('nothing-to-check');
       else expect(verdict.valid, JSON.stringify(history.events)).toBe(!expected);

@@ -8,15 +8,15 @@
  * from there on as `[revision, key, value]`, interleaved with progress notifications `[revision]`.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, idOf, isFailed, isOk, said } from '../calls.ts';
+import { type Call, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Calls, type Property, anomalyOf, answering } from './property.ts';
+import { type Calls, type Property, createAnomaly, withResult } from './property.ts';
 
 type Change = readonly [revision: number, key: Value, value: Value];
-type Bookmark = readonly [revision: number];
+type ProgressNotification = readonly [revision: number];
 
 /** The changes of one revision, and the operation that reveals them. */
-interface Known {
+interface RevisionChanges {
   readonly call: Call;
   readonly changes: readonly Change[];
 }
@@ -24,86 +24,88 @@ interface Known {
 export const watch: Property = {
   name: 'watch',
   demands: 'watchers receive every change exactly once and in order',
-  wants: 'It requires put and watch operations that return revisions.',
+  requires: 'It requires put and watch operations that return revisions.',
 
-  judge(calls) {
-    const known = knownOf(calls);
+  check(calls) {
+    const known = collectRevisions(calls);
     const revisions = [...known.keys()].toSorted((a, b) => a - b);
     const writes = calls.all.filter(isPut).flatMap(writesOf);
-    const written = new Set(writes.map(idOf));
-    const watches = calls.all.filter((call) => answerOf(call) !== undefined);
+    const written = new Set(writes.map(valueId));
+    const watches = calls.all.filter((call) => watchEvents(call) !== undefined);
     const anomalies = watches.flatMap((call) => [
-      ...outOfOrder(call),
-      ...strange(call, known, written),
-      ...leftOut(call, known, revisions),
+      ...findOutOfOrder(call),
+      ...findUnexpected(call, known, written),
+      ...findSkipped(call, known, revisions),
     ]);
     const events = watches.reduce((sum, call) => sum + changesOf(call).length, 0);
     const lost = anomalies.filter(({ type }) => type === 'lost-event').length;
     const figures = { changes: known.size, watches: watches.length, events, lost };
-    const keys = new Set(writes.map(([key]) => idOf(key)));
+    const keys = new Set(writes.map(([key]) => valueId(key)));
     return { observed: events, keys: keys.size, anomalies, figures };
   },
 
   verify({ calls, anomaly, first: call, last: other }) {
-    const answer = answerOf(call);
-    if (answer === undefined) return 'it does not refer to a watch';
+    const received = watchEvents(call);
+    if (received === undefined) return 'it does not refer to a watch';
     if (anomaly.type === 'disordered-event')
-      return breakIn(call) === -1 ? 'its revisions are in order' : undefined;
-    const own = changesOf(call);
+      return firstOutOfOrder(call) === -1 ? 'its revisions are in order' : undefined;
+    const ownChanges = changesOf(call);
     const isWritten = ([, ...change]: Change): boolean =>
       calls.all.some(
-        (each) => isPut(each) && writesOf(each).some((write) => idOf(write) === idOf(change)),
+        (each) => isPut(each) && writesOf(each).some((write) => valueId(write) === valueId(change)),
       );
     if (anomaly.type === 'unexpected')
-      return own.every(isWritten) ? 'every change was written' : undefined;
+      return ownChanges.every(isWritten) ? 'every change was written' : undefined;
     const theirs = changesOf(other);
-    const last = answer.at(-1)?.[0] ?? 0;
+    const last = received.at(-1)?.[0] ?? 0;
     const broken =
       anomaly.type === 'lost-event'
-        ? theirs.some((each) => each[0] >= fromOf(call) && each[0] <= last && !has(own, each))
-        : own.some((each) => theirs.some(([at]) => at === each[0]) && !has(theirs, each));
+        ? theirs.some(
+            (each) => each[0] >= startRevision(call) && each[0] <= last && !has(ownChanges, each),
+          )
+        : ownChanges.some((each) => theirs.some(([at]) => at === each[0]) && !has(theirs, each));
     return broken ? undefined : 'the two operations agree';
   },
 
-  plants(calls) {
-    const known = knownOf(calls);
+  mutations(calls) {
+    const known = collectRevisions(calls);
     for (const call of calls.all) {
-      const answer = answerOf(call) ?? [];
+      const received = watchEvents(call) ?? [];
       // Pick a change that another operation also reveals.
-      const at = answer.findIndex(
-        (each, i) => isChange(each) && i < answer.length - 1 && known.get(each[0])?.call !== call,
+      const at = received.findIndex(
+        (each, i) => isChange(each) && i < received.length - 1 && known.get(each[0])?.call !== call,
       );
       if (at === -1) continue;
-      const again = answer.slice(0, at + 1);
-      return [answer.toSpliced(at, 1), [...again, ...answer.slice(at)]].map((result) =>
-        answering(calls, call, { result }),
+      const again = received.slice(0, at + 1);
+      return [received.toSpliced(at, 1), [...again, ...received.slice(at)]].map((result) =>
+        withResult(calls, call, { result }),
       );
     }
     return [];
   },
 };
 
-function fromOf({ invoke }: Call): number {
+function startRevision({ invoke }: Call): number {
   return typeof invoke.value === 'number' ? invoke.value : 0;
 }
 
-function isChange(each: Change | Bookmark): each is Change {
+function isChange(each: Change | ProgressNotification): each is Change {
   return each.length === 3;
 }
 
 function has(changes: readonly Change[], change: Change): boolean {
-  return changes.some((each) => idOf(each) === idOf(change));
+  return changes.some((each) => valueId(each) === valueId(change));
 }
 
 /** Returns the events that a watch received, or undefined if the call is not a watch with such a result. */
-function answerOf(call: Call): readonly (Change | Bookmark)[] | undefined {
+function watchEvents(call: Call): readonly (Change | ProgressNotification)[] | undefined {
   const result = isOk(call) && call.invoke.f === 'watch' ? call.end?.result : undefined;
   if (!Array.isArray(result)) return undefined;
   const all = result as readonly Value[];
   const fits = all.every(
     (each) => Array.isArray(each) && [1, 3].includes(each.length) && typeof each[0] === 'number',
   );
-  return fits ? (all as unknown as readonly (Change | Bookmark)[]) : undefined;
+  return fits ? (all as unknown as readonly (Change | ProgressNotification)[]) : undefined;
 }
 
 function isPut(call: Call): boolean {
@@ -122,12 +124,12 @@ function changesOf(call: Call): readonly Change[] {
   const revision = call.end?.result;
   if (isPut(call) && isOk(call) && typeof revision === 'number')
     return writesOf(call).map(([key, value]) => [revision, key, value]);
-  return (answerOf(call) ?? []).filter(isChange);
+  return (watchEvents(call) ?? []).filter(isChange);
 }
 
 /** Collects the changes of each revision, preferring the `put` that created it as the source. */
-function knownOf({ all }: Calls): ReadonlyMap<number, Known> {
-  const known = new Map<number, Known>();
+function collectRevisions({ all }: Calls): ReadonlyMap<number, RevisionChanges> {
+  const known = new Map<number, RevisionChanges>();
   for (const call of [...all.filter(isPut), ...all.filter((each) => !isPut(each))])
     for (const [revision, changes] of Map.groupBy(changesOf(call), ([at]) => at))
       if (!known.has(revision)) known.set(revision, { call, changes });
@@ -135,69 +137,77 @@ function knownOf({ all }: Calls): ReadonlyMap<number, Known> {
 }
 
 /** Returns the index of the first out-of-order event, or −1. */
-function breakIn(call: Call): number {
-  const answer = answerOf(call) ?? [];
-  return answer.findIndex((each, i) => !follows(answer[i - 1] ?? [fromOf(call) - 1], each));
+function firstOutOfOrder(call: Call): number {
+  const received = watchEvents(call) ?? [];
+  return received.findIndex(
+    (each, i) => !follows(received[i - 1] ?? [startRevision(call) - 1], each),
+  );
 }
 
 /**
  * Returns whether `next` may follow `before`. Different keys may share a revision, but none of its changes may follow
  * its progress notification.
  */
-function follows(before: Change | Bookmark, next: Change | Bookmark): boolean {
+function follows(
+  before: Change | ProgressNotification,
+  next: Change | ProgressNotification,
+): boolean {
   if (next[0] !== before[0]) return next[0] > before[0];
-  return !isChange(next) || (isChange(before) && idOf(before[1]) !== idOf(next[1]));
+  return !isChange(next) || (isChange(before) && valueId(before[1]) !== valueId(next[1]));
 }
 
-function outOfOrder(call: Call): Anomaly[] {
-  const at = breakIn(call);
-  const answer = answerOf(call) ?? [];
-  const each = answer[at];
+function findOutOfOrder(call: Call): Anomaly[] {
+  const at = firstOutOfOrder(call);
+  const received = watchEvents(call) ?? [];
+  const each = received[at];
   if (each === undefined) return [];
-  const before = answer[at - 1];
+  const before = received[at - 1];
   const [what, was] = [each, before].map(
-    (one) => one && `${isChange(one) ? 'revision' : 'a progress notification at'} ${one[0]}`,
+    (event) =>
+      event && `${isChange(event) ? 'revision' : 'a progress notification at'} ${event[0]}`,
   );
   const why = was === undefined ? `began with ${what}` : `received ${what} after ${was}`;
-  return [anomalyOf('disordered-event', `${said(call)} ${why}.`, [call])];
+  return [createAnomaly('disordered-event', `${describeInvocation(call)} ${why}.`, [call])];
 }
 
-function strange(
+function findUnexpected(
   call: Call,
-  known: ReadonlyMap<number, Known>,
+  known: ReadonlyMap<number, RevisionChanges>,
   written: ReadonlySet<number | string>,
 ): Anomaly[] {
   for (const change of changesOf(call)) {
     const [revision, key, value] = change;
-    const shown = `${said(call)} received ${JSON.stringify(value)} for key ${JSON.stringify(key)} at revision ${revision}`;
-    if (!written.has(idOf([key, value])))
-      return [anomalyOf('unexpected', `${shown}, but that value was never written to it.`, [call])];
-    const other = known.get(revision) as Known;
+    const shown = `${describeInvocation(call)} received ${JSON.stringify(value)} for key ${JSON.stringify(key)} at revision ${revision}`;
+    if (!written.has(valueId([key, value])))
+      return [
+        createAnomaly('unexpected', `${shown}, but that value was never written to it.`, [call]),
+      ];
+    const other = known.get(revision) as RevisionChanges;
     if (!has(other.changes, change)) {
-      const why = `${shown}, but ${said(other.call)} reports a different change at that revision.`;
-      return [anomalyOf('different-event', why, [call, other.call])];
+      const why = `${shown}, but ${describeInvocation(other.call)} reports a different change at that revision.`;
+      return [createAnomaly('different-event', why, [call, other.call])];
     }
   }
   return [];
 }
 
 /** Reports the first revision that the watch skipped, wholly or partly, although another operation reveals it. */
-function leftOut(
+function findSkipped(
   call: Call,
-  known: ReadonlyMap<number, Known>,
+  known: ReadonlyMap<number, RevisionChanges>,
   revisions: readonly number[],
 ): Anomaly[] {
-  const last = answerOf(call)?.at(-1)?.[0] ?? 0;
-  const own = Map.groupBy(changesOf(call), ([revision]) => revision);
+  const last = watchEvents(call)?.at(-1)?.[0] ?? 0;
+  const ownChanges = Map.groupBy(changesOf(call), ([revision]) => revision);
   const missing = revisions.filter((at) => {
-    if (at < fromOf(call) || at > last) return false;
-    const [came, all] = [own.get(at) ?? [], (known.get(at) as Known).changes];
-    return came.length < all.length && came.every((change) => has(all, change));
+    if (at < startRevision(call) || at > last) return false;
+    const [delivered, all] = [ownChanges.get(at) ?? [], (known.get(at) as RevisionChanges).changes];
+    return delivered.length < all.length && delivered.every((change) => has(all, change));
   });
   const [first] = missing;
   if (first === undefined) return [];
-  const { call: other } = known.get(first) as Known;
+  const { call: other } = known.get(first) as RevisionChanges;
   const more = missing.length === 1 ? '' : `, and ${missing.length - 1} more`;
-  const why = `${said(call)} reached revision ${last} but skipped revision ${first}, which ${said(other)} reported${more}.`;
-  return [anomalyOf('lost-event', why, [call, other])];
+  const why = `${describeInvocation(call)} reached revision ${last} but skipped revision ${first}, which ${describeInvocation(other)} reported${more}.`;
+  return [createAnomaly('lost-event', why, [call, other])];
 }

@@ -2,14 +2,14 @@ import { writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { benchPlanOf, figuresPlanOf } from './bench-flags.ts';
+import { buildBenchPlan, buildFiguresPlan } from './bench-flags.ts';
 import type { BenchFlags } from './flags.ts';
 
-const usual = { concurrency: 50, pipeline: '16' };
-const planOf = (flags: Partial<BenchFlags>) => benchPlanOf({ ...usual, ...flags });
+const defaults = { concurrency: 50, pipeline: '16' };
+const parsePlan = (flags: Partial<BenchFlags>) => buildBenchPlan({ ...defaults, ...flags });
 
 test('defaults to Hermes on five replicas with 5 % writes and no CPU limit', async () => {
-  const { subjects, nodes, loads, rounds } = await planOf({});
+  const { subjects, nodes, loads, rounds } = await parsePlan({});
   expect(subjects.map(({ name }) => name)).toEqual(['hermes']);
   expect({ nodes, rounds }).toEqual({ nodes: [5], rounds: 5 });
   expect(loads).toEqual([
@@ -19,7 +19,7 @@ test('defaults to Hermes on five replicas with 5 % writes and no CPU limit', asy
 });
 
 test('measures each value of a comma-separated list', async () => {
-  const { loads, nodes } = await planOf({
+  const { loads, nodes } = await parsePlan({
     writes: '1,50',
     'key-dist': 'uniform,zipf:0.99',
     pipeline: '1,16',
@@ -39,14 +39,16 @@ test('measures each value of a comma-separated list', async () => {
 });
 
 test('gives compared stores equal shares of two thirds of the CPU', async () => {
-  const { loads } = await planOf({ protocol: 'hermes,raft', nodes: '3' });
+  const { loads } = await parsePlan({ protocol: 'hermes,raft', nodes: '3' });
   expect((loads[0]?.cores ?? 0) * 3).toBeCloseTo(0.67 * availableParallelism(), 1);
-  expect((await planOf({ protocol: 'hermes,raft', cpus: 'none' })).loads[0]?.cores).toBeUndefined();
-  expect((await planOf({ cpus: '0.5' })).loads[0]?.cores).toBe(0.5);
+  expect(
+    (await parsePlan({ protocol: 'hermes,raft', cpus: 'none' })).loads[0]?.cores,
+  ).toBeUndefined();
+  expect((await parsePlan({ cpus: '0.5' })).loads[0]?.cores).toBe(0.5);
 });
 
 test('measures an in-memory protocol only once with --sync both', async () => {
-  const { subjects } = await planOf({ protocol: 'hermes,raft', sync: 'both' });
+  const { subjects } = await parsePlan({ protocol: 'hermes,raft', sync: 'both' });
   expect(subjects.map(({ name, durability }) => `${name} ${durability}`)).toEqual([
     'hermes in memory',
     'raft synced to disk',
@@ -55,17 +57,17 @@ test('measures an in-memory protocol only once with --sync both', async () => {
 });
 
 test('selects YCSB workloads by name and lets other flags override them', async () => {
-  const { loads } = await planOf({ ycsb: 'f', keys: 10 });
+  const { loads } = await parsePlan({ ycsb: 'f', keys: 10 });
   expect(loads[0]?.mix).toEqual({ writes: 0, rmws: 50, keys: 10, chosen: 0.99, valueBytes: 1000 });
 });
 
 test('summarizes a recorded trace as a mix', async () => {
   const path = join(tmpdir(), `hermes-bench-flags-${process.pid}.txt`);
   writeFileSync(path, 'GET a\nGET b\nSET a 100\nINCR c 20\n');
-  const { loads } = await planOf({ trace: path });
+  const { loads } = await parsePlan({ trace: path });
   expect(loads[0]?.mix).toMatchObject({ writes: 25, rmws: 25, keys: 3, valueBytes: 60 });
-  await expect(planOf({ trace: path, rate: 'recorded' })).rejects.toThrow('has no timestamps');
-  await expect(planOf({ trace: path, writes: '5' })).rejects.toThrow(
+  await expect(parsePlan({ trace: path, rate: 'recorded' })).rejects.toThrow('has no timestamps');
+  await expect(parsePlan({ trace: path, writes: '5' })).rejects.toThrow(
     '--trace cannot be combined with',
   );
 });
@@ -84,14 +86,14 @@ test.each<[Partial<BenchFlags>, string]>([
   [{ rate: 'fast' }, '--rate "fast"'],
   [{ time: '0' }, '--time "0"'],
 ])('rejects %j: %s', async (flags, said) => {
-  await expect(planOf(flags)).rejects.toThrow(said);
+  await expect(parsePlan(flags)).rejects.toThrow(said);
 });
 
 test('--figures selects the protocols of the paper and rejects flags that it varies', async () => {
-  const plan = await figuresPlanOf({ ...usual, quick: true });
+  const plan = await buildFiguresPlan({ ...defaults, quick: true });
   expect(plan.subjects.map(({ name }) => name)).toEqual(['hermes', 'craq', 'zab:local', 'zab']);
   expect(plan.rounds).toBe(3);
-  await expect(figuresPlanOf({ ...usual, writes: '5' })).rejects.toThrow(
+  await expect(buildFiguresPlan({ ...defaults, writes: '5' })).rejects.toThrow(
     'with --writes, which it varies itself',
   );
 });

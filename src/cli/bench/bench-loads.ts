@@ -3,21 +3,25 @@ import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { READ, RMW, WRITE } from '../../bench/load/requests.ts';
-import { type Mix, USUAL, ycsbMix } from '../../bench/mix.ts';
+import { type Mix, DEFAULT_MIX, ycsbMix } from '../../bench/mix.ts';
 import { readTrace } from '../../bench/trace.ts';
 import type { Load } from '../../bench/turn.ts';
 import { given } from '../../base/given.ts';
-import { numbers, seconds, words } from './flag-lists.ts';
+import { parseNumbers, parseSeconds, splitList } from './flag-lists.ts';
 import type { BenchFlags } from './flags.ts';
 
 /**
  * Returns the CPU limit per replica. In a comparison, the replicas share two thirds of the cores and the clients get
  * the rest.
  */
-export function coresOf({ cpus }: BenchFlags, several: boolean, nodes: number): number | undefined {
-  if (cpus === 'none' || (cpus === undefined && !several)) return undefined;
+export function resolveCores(
+  { cpus }: BenchFlags,
+  isComparison: boolean,
+  nodes: number,
+): number | undefined {
+  if (cpus === 'none' || (cpus === undefined && !isComparison)) return undefined;
   if (cpus === undefined) return Math.floor((67 * availableParallelism()) / nodes) / 100;
-  const [found] = numbers('cpus', cpus, 0.01, 1024);
+  const [found] = parseNumbers('cpus', cpus, 0.01, 1024);
   return found;
 }
 
@@ -26,12 +30,12 @@ export async function recordedMix(
   flags: BenchFlags,
   trace: string,
 ): Promise<{ readonly mix: Mix; readonly largest: number }> {
-  const drawn = (['writes', 'rmws', 'ycsb', 'keys', 'key-dist', 'value-size'] as const).find(
+  const conflicting = (['writes', 'rmws', 'ycsb', 'keys', 'key-dist', 'value-size'] as const).find(
     (flag) => flags[flag] !== undefined,
   );
-  if (drawn !== undefined)
+  if (conflicting !== undefined)
     throw new UserError(
-      `--trace cannot be combined with --${drawn}, which the trace determines.`,
+      `--trace cannot be combined with --${conflicting}, which the trace determines.`,
       'Remove one of the two flags.',
     );
   const { kinds, names, sizes, times } = await readTrace(trace);
@@ -49,44 +53,44 @@ export async function recordedMix(
     rmws: share(RMW),
     keys: names.starts.length - 1,
     chosen: 'recorded',
-    valueBytes: written.length === 0 ? USUAL.valueBytes : Math.round(bytes / written.length),
+    valueBytes: written.length === 0 ? DEFAULT_MIX.valueBytes : Math.round(bytes / written.length),
     trace: resolve(trace),
   };
-  return { mix, largest: written.reduce((most, size) => Math.max(most, size), 0) };
+  return { mix, largest: written.reduce((max, size) => Math.max(max, size), 0) };
 }
 
-export function loadsOf(
+export function buildLoads(
   flags: BenchFlags,
   cores: number | undefined,
   recorded?: Mix,
 ): readonly Load[] {
   const quick = flags.quick === true;
-  const warmMs = 1000 * seconds('warm-up', flags['warm-up'] ?? (quick ? '0.3' : '1'), 0);
-  const measureMs = 1000 * seconds('time', flags.time ?? (quick ? '1' : '3'), 0.1);
+  const warmMs = 1000 * parseSeconds('warm-up', flags['warm-up'] ?? (quick ? '0.3' : '1'), 0);
+  const measureMs = 1000 * parseSeconds('time', flags.time ?? (quick ? '1' : '3'), 0.1);
   const clients = flags.concurrency;
-  return (recorded === undefined ? mixesOf(flags) : [recorded]).flatMap((mix) =>
-    numbers('pipeline', flags.pipeline, 1, 10_000).flatMap((depth) =>
-      ratesOf(flags).map((rate): Load => {
+  return (recorded === undefined ? buildMixes(flags) : [recorded]).flatMap((mix) =>
+    parseNumbers('pipeline', flags.pipeline, 1, 10_000).flatMap((depth) =>
+      parseRates(flags).map((rate): Load => {
         return { mix, clients, depth, rate, cores, warmMs, measureMs };
       }),
     ),
   );
 }
 
-function ratesOf({ rate, trace }: BenchFlags): readonly Load['rate'][] {
+function parseRates({ rate, trace }: BenchFlags): readonly Load['rate'][] {
   if (rate === 'recorded' && trace !== undefined) return [rate];
-  return rate === undefined ? [undefined] : numbers('rate', rate, 1, 1e8);
+  return rate === undefined ? [undefined] : parseNumbers('rate', rate, 1, 1e8);
 }
 
-function mixesOf(flags: BenchFlags): readonly Mix[] {
+function buildMixes(flags: BenchFlags): readonly Mix[] {
   const common = {
-    ...USUAL,
+    ...DEFAULT_MIX,
     ...(flags.ycsb !== undefined && ycsbMix(flags.ycsb)),
     ...given({ keys: flags.keys, valueBytes: flags['value-size'] }),
   };
-  const chosen = flags['key-dist'] === undefined ? [common.chosen] : distributions(flags);
-  const writes = numbers('writes', flags.writes ?? String(common.writes), 0, 100);
-  const rmws = numbers('rmws', flags.rmws ?? String(common.rmws), 0, 100);
+  const chosen = flags['key-dist'] === undefined ? [common.chosen] : parseDistributions(flags);
+  const writes = parseNumbers('writes', flags.writes ?? String(common.writes), 0, 100);
+  const rmws = parseNumbers('rmws', flags.rmws ?? String(common.rmws), 0, 100);
   return chosen.flatMap((each) =>
     writes.flatMap((write) =>
       rmws.map((rmw) => {
@@ -100,8 +104,8 @@ function mixesOf(flags: BenchFlags): readonly Mix[] {
   );
 }
 
-function distributions(flags: BenchFlags): Mix['chosen'][] {
-  return words(flags['key-dist'] ?? '').map((text) => {
+function parseDistributions(flags: BenchFlags): Mix['chosen'][] {
+  return splitList(flags['key-dist'] ?? '').map((text) => {
     const exponent = Number(/^zipf:(.+)$/.exec(text)?.[1] ?? (text === 'zipf' ? 0.99 : Number.NaN));
     if (text === 'uniform' || text === 'latest') return text;
     if (exponent > 0 && exponent < 10) return exponent;

@@ -1,64 +1,65 @@
 /** Runs `hermes bench` from its parsed flags: prints the estimated duration, measures, and cleans up on Ctrl-C. */
 import { arch, cpus, loadavg, platform, totalmem } from 'node:os';
 import { duration } from '../../base/figures.ts';
-import { bench, expectedMs } from '../../bench/bench.ts';
+import { bench, estimateBenchMs } from '../../bench/bench.ts';
 import { cpuGroups } from '../../bench/cpu-limit.ts';
-import { crashes, crashesMs } from '../../bench/crash.ts';
+import { crashes, estimateCrashesMs } from '../../bench/crash.ts';
 import type { BenchDocument } from '../../bench/document.ts';
-import { figuresMs, paperFigures } from '../../bench/figures.ts';
-import type { Watch } from '../../bench/lab.ts';
+import { estimateFiguresMs, paperFigures } from '../../bench/figures.ts';
+import type { BenchContext } from '../../bench/lab.ts';
 import type { Load } from '../../bench/turn.ts';
 import { listenToSignals } from '../fuzz/signals.ts';
-import { benchPlanOf, figuresPlanOf } from './bench-flags.ts';
+import { buildBenchPlan, buildFiguresPlan } from './bench-flags.ts';
 import type { BenchFlags } from './flags.ts';
 
 export interface BenchView {
   /** The command line, recorded so that the benchmark can be repeated. */
   readonly command: string;
-  readonly tell: (line: string) => void;
+  readonly progress: (line: string) => void;
 }
 
 /** A planned measurement and its estimated duration. */
 interface Work {
   readonly ms: number;
   readonly limited: boolean;
-  run(watch: Watch): Promise<Partial<Pick<BenchDocument, 'rows' | 'crashes' | 'missing'>>>;
+  run(context: BenchContext): Promise<Partial<Pick<BenchDocument, 'rows' | 'crashes' | 'missing'>>>;
 }
 
-export async function benchSession(flags: BenchFlags, view: BenchView): Promise<BenchDocument> {
-  const work = await workOf(flags);
+export async function runBenchSession(flags: BenchFlags, view: BenchView): Promise<BenchDocument> {
+  const work = await planWork(flags);
   const groups = work.limited ? cpuGroups() : undefined;
-  if (typeof groups === 'string') view.tell(`cannot give the replicas equal CPU shares: ${groups}`);
-  const about = {
+  if (typeof groups === 'string')
+    view.progress(`cannot give the replicas equal CPU shares: ${groups}`);
+  const metadata = {
     hermesBench: 1,
     command: view.command,
     at: new Date().toISOString(),
-    machine: machineText(),
+    machine: describeMachine(),
     loadBefore: Math.round((loadavg()[0] ?? 0) * 10) / 10,
     equalCpu: typeof groups === 'function' || (groups ?? false),
   } as const;
-  view.tell(`estimated duration: ${duration(work.ms)}`);
+  view.progress(`estimated duration: ${duration(work.ms)}`);
   const makeGroup = typeof groups === 'function' ? groups : undefined;
-  using signals = listenToSignals(() => view.tell('cleaning up'));
+  using signals = listenToSignals(() => view.progress('cleaning up'));
   const signal = AbortSignal.any([signals.interrupt, signals.abort]);
-  const found = await work.run({ signal, tell: view.tell, makeGroup });
-  return { ...about, rows: [], crashes: [], ...found };
+  const found = await work.run({ signal, progress: view.progress, makeGroup });
+  return { ...metadata, rows: [], crashes: [], ...found };
 }
 
-async function workOf(flags: BenchFlags): Promise<Work> {
+async function planWork(flags: BenchFlags): Promise<Work> {
   if (flags.figures !== undefined) {
-    const plan = await figuresPlanOf(flags);
+    const plan = await buildFiguresPlan(flags);
     const limited = plan.load.cores !== undefined;
-    return { ms: figuresMs(plan), limited, run: (watch) => paperFigures(plan, watch) };
+    return { ms: estimateFiguresMs(plan), limited, run: (context) => paperFigures(plan, context) };
   }
-  const plan = await benchPlanOf(flags);
+  const plan = await buildBenchPlan(flags);
   const [first] = plan.loads as readonly [Load];
   const limited = first.cores !== undefined;
   if (flags.crash === undefined)
     return {
-      ms: expectedMs(plan),
+      ms: estimateBenchMs(plan),
       limited,
-      run: async (watch) => ({ rows: await bench(plan, watch) }),
+      run: async (context) => ({ rows: await bench(plan, context) }),
     };
   const crash = {
     subjects: plan.subjects,
@@ -68,9 +69,9 @@ async function workOf(flags: BenchFlags): Promise<Work> {
     victim: flags.crash,
   };
   return {
-    ms: crashesMs(crash),
+    ms: estimateCrashesMs(crash),
     limited,
-    run: async (watch) => ({ crashes: await crashes(crash, watch) }),
+    run: async (context) => ({ crashes: await crashes(crash, context) }),
   };
 }
 
@@ -78,7 +79,7 @@ const CRASH_MS = 8_000;
 const CRASH_ROUNDS = 3;
 
 /** Describes this machine. */
-function machineText(): string {
+function describeMachine(): string {
   const gb = Math.round(totalmem() / 2 ** 30);
   const model = cpus()[0]?.model ?? 'unknown';
   return `${cpus().length} cores (${model}), ${gb} GB, ${platform()} ${arch()}, Node ${process.versions.node}`;

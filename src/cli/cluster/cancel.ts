@@ -6,7 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-export interface Cancel {
+export interface Cancellation {
   readonly signal: AbortSignal;
   /** The signal that was received, if any. */
   readonly by: NodeJS.Signals | undefined;
@@ -15,7 +15,7 @@ export interface Cancel {
 }
 
 /** Installs handlers that abort the returned signal instead of terminating the process. */
-export function cancelOnSignals(): Cancel {
+export function cancelOnSignals(): Cancellation {
   const abort = new AbortController();
   let by: NodeJS.Signals | undefined;
   const release = (): void => {
@@ -39,7 +39,7 @@ export function cancelOnSignals(): Cancel {
 }
 
 /** Rethrows the error or, if a signal caused it, terminates the process with that signal. */
-export async function endBySignal(cancel: Cancel, error: unknown): Promise<never> {
+export async function rethrowOrRaiseSignal(cancel: Cancellation, error: unknown): Promise<never> {
   if (cancel.by === undefined) throw error;
   process.stderr.write(`${(cancel.signal.reason as Error).message}\n`);
   cancel.release();

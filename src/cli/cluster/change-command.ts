@@ -2,29 +2,29 @@
  * The base class of `hermes cluster up|join|leave|replace|reset`. It shows progress and, on Ctrl-C, reports the state
  * in which the operation was left.
  */
-import type { Watch } from './members.ts';
+import type { ProgressObserver } from './members.ts';
 import { HermesCommand } from '../hermes-command.ts';
 
 export abstract class ChangeCommand extends HermesCommand {
   /** Runs the operation, prints its `lines` and returns the rest of its result. */
   protected async show<T extends { readonly lines: readonly string[] }>(
     title: string,
-    change: (watch: Watch) => Promise<T>,
+    change: (watch: ProgressObserver) => Promise<T>,
   ): Promise<Omit<T, 'lines'>> {
-    const { cancelOnSignals, endBySignal } = await import('./cancel.ts');
+    const { cancelOnSignals, rethrowOrRaiseSignal } = await import('./cancel.ts');
     const { showSteps } = await import('./steps.ts');
     const cancel = cancelOnSignals();
     let state: string | undefined;
-    const watched = (onPhase: Watch['onPhase']): Promise<T> =>
+    const runChange = (onPhase: ProgressObserver['onPhase']): Promise<T> =>
       change({ onPhase, onState: (text) => (state = text), signal: cancel.signal });
     try {
-      const done = await (this.silent ? watched(() => {}) : showSteps(title, watched));
+      const done = await (this.silent ? runChange(() => {}) : showSteps(title, runChange));
       const { lines, ...result } = done;
       for (const line of lines) this.log(line);
       return result;
     } catch (error) {
       if (cancel.by !== undefined && state !== undefined) this.note(`${state}.`);
-      return await endBySignal(cancel, error);
+      return await rethrowOrRaiseSignal(cancel, error);
     } finally {
       cancel.release();
     }

@@ -1,21 +1,21 @@
 /** Selects the system that `hermes cluster up` starts: the built-in store or an external target. */
 import { UserError } from '../../base/user-error.ts';
-import type { PlaceSettings } from '../../harness/cluster/runtimes.ts';
+import type { PlacementSettings } from '../../harness/cluster/runtimes.ts';
 import { clusterDir, FILES } from '../../harness/cluster/state/state-folder.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 import type { Target } from '../../harness/target.ts';
-import { buildFor, usedIn } from '../../harness/plan/build-for.ts';
+import { buildFor, configureForRuntime } from '../../harness/plan/build-for.ts';
 import { planMode } from '../../harness/plan/make-plan.ts';
-import { protocolOf } from '../../kv/protocols/protocol-of.ts';
+import { resolveProtocol } from '../../kv/protocols/protocol-of.ts';
 import { loadTarget } from '../../harness/plan/user-modules.ts';
-import { bugNamed } from '../../kv/protocols/bug-named.ts';
+import { getBug } from '../../kv/protocols/bug-named.ts';
 
-export interface TargetWish {
+export interface ClusterTargetOptions {
   /** The cluster name. */
   readonly name: string;
   readonly mode: string | undefined;
   readonly runtime: string;
-  readonly place: PlaceSettings;
+  readonly place: PlacementSettings;
   /** The name or path of an external target. The fields from `protocol` onward apply only to the built-in store. */
   readonly target: string | undefined;
   readonly bin: string | undefined;
@@ -28,25 +28,36 @@ export interface TargetWish {
 }
 
 /** Resolves the options to a target. Throws a `UserError` for an unknown name. */
-export async function chosenTarget(wish: TargetWish): Promise<Target> {
-  return wish.target === undefined ? ownTarget(wish) : othersTarget(wish.target, wish);
+export async function resolveClusterTarget(options: ClusterTargetOptions): Promise<Target> {
+  return options.target === undefined
+    ? resolveBuiltInTarget(options)
+    : resolveExternalTarget(options.target, options);
 }
 
-async function othersTarget(named: string, wish: TargetWish): Promise<Target> {
-  const { bin, place, runtime } = wish;
-  const { value } = await loadTarget(named);
-  const { mode } = planMode(wish.mode, { modes: value.modes ?? [], system: value.name });
+async function resolveExternalTarget(
+  nameOrPath: string,
+  options: ClusterTargetOptions,
+): Promise<Target> {
+  const { bin, place, runtime } = options;
+  const { value } = await loadTarget(nameOrPath);
+  const { mode } = planMode(options.mode, { modes: value.modes ?? [], system: value.name });
   const build = await buildFor(runtime, value, { ...place, bin });
-  return usedIn(runtime, value, { mode: mode?.name, build, args: wish.args });
+  return configureForRuntime(runtime, value, { mode: mode?.name, build, args: options.args });
 }
 
-function ownTarget({ name, timeScale, trace, verbose, ...wish }: TargetWish): Target {
-  const protocol = protocolOf(wish.protocol);
-  const { mode } = planMode(wish.mode, { modes: protocol.modes ?? [], system: protocol.name });
+function resolveBuiltInTarget({
+  name,
+  timeScale,
+  trace,
+  verbose,
+  ...options
+}: ClusterTargetOptions): Target {
+  const protocol = resolveProtocol(options.protocol);
+  const { mode } = planMode(options.mode, { modes: protocol.modes ?? [], system: protocol.name });
   const scale = Number(timeScale);
   if (!(scale > 0) || !Number.isFinite(scale))
     throw new UserError(`Invalid --time-scale "${timeScale}": expected a positive number.`);
-  const bugs = wish.bugs.map((bug) => bugNamed(protocol, bug));
+  const bugs = options.bugs.map((bug) => getBug(protocol, bug));
   return replicaTarget({
     protocol: protocol.name,
     ...(mode !== undefined && { mode: mode.name }),

@@ -3,12 +3,12 @@ import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Fault } from '../../harness/nemesis/fault.ts';
 import type { Target } from '../../harness/target.ts';
-import type { Description } from '../../harness/cluster/supervisor/holder-config.ts';
-import { mostNamed } from '../../harness/nemesis/standing.ts';
-import { modeOfSpec, nameOfSpec, targetOfSpec } from '../../harness/target/target-of-spec.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
+import { mostFrequentId } from '../../harness/nemesis/standing.ts';
+import { modeOfSpec, nameOfSpec, restoreTarget } from '../../harness/target/target-of-spec.ts';
 import { isReplica } from '../../harness/target/target-spec.ts';
-import { latest, type View, viewOf } from './view-text.ts';
-import { statusOf } from '../../harness/cluster/supervisor/with-holder.ts';
+import { latestStatus, type View, extractView } from './view-text.ts';
+import { fetchStatus } from '../../harness/cluster/supervisor/with-holder.ts';
 
 export interface NodeReport {
   readonly name: NodeName;
@@ -55,11 +55,11 @@ export interface ClusterReport {
 }
 
 /** Queries every running node and builds the cluster's report. */
-export async function clusterReport(description: Description): Promise<ClusterReport> {
-  const target = await targetOfSpec(description.target);
+export async function fetchClusterReport(description: ClusterDescription): Promise<ClusterReport> {
+  const target = await restoreTarget(description.target);
   const { name, runtime, links, startedAt, faults, founders } = description;
   const nodes = await Promise.all(
-    description.nodes.map((node) => nodeReport(node, description, target)),
+    description.nodes.map((node) => fetchNodeReport(node, description, target)),
   );
   const hosts = [...new Set(nodes.flatMap(({ host }) => host ?? []))];
   return {
@@ -72,32 +72,33 @@ export async function clusterReport(description: Description): Promise<ClusterRe
     links,
     upMs: Date.now() - startedAt,
     nodes,
-    ...membershipOf(nodes.map(({ status }) => status)),
+    ...summarizeMembership(nodes.map(({ status }) => status)),
     founders,
     faults,
   };
 }
 
-function membershipOf(
+function summarizeMembership(
   statuses: readonly (NodeStatus | undefined)[],
 ): Pick<ClusterReport, 'view' | 'leader'> {
-  const newest = latest(statuses);
+  const newest = latestStatus(statuses);
   if (newest?.leader === undefined) return {};
-  const leader = mostNamed(statuses.map((status) => status?.leader));
-  return { view: viewOf(newest), leader: leader === undefined ? null : nodeName(leader) };
+  const leader = mostFrequentId(statuses.map((status) => status?.leader));
+  return { view: extractView(newest), leader: leader === undefined ? null : nodeName(leader) };
 }
 
-async function nodeReport(
-  node: Description['nodes'][number],
-  { logDir, left }: Description,
+async function fetchNodeReport(
+  node: ClusterDescription['nodes'][number],
+  { logDir, left }: ClusterDescription,
   target: Target | undefined,
 ): Promise<NodeReport> {
   const { name, host, port, pid, starts, machine, lost } = node;
-  const status = node.state === 'running' ? target && (await statusOf(target, node)) : undefined;
-  const unasked = target?.status === undefined ? 'running' : 'silent';
-  const ended = left.includes(name) && node.state === 'down' ? 'left' : node.state;
-  const said = ended === 'running' ? (status?.state ?? unasked) : ended;
-  const state = lost === true ? 'gone' : said;
+  const status = node.state === 'running' ? target && (await fetchStatus(target, node)) : undefined;
+  const fallbackState = target?.status === undefined ? 'running' : 'silent';
+  const processState = left.includes(name) && node.state === 'down' ? 'left' : node.state;
+  const reportedState =
+    processState === 'running' ? (status?.state ?? fallbackState) : processState;
+  const state = lost === true ? 'gone' : reportedState;
   const address = `${host}:${port}`;
   const log = `${logDir}/${name}.log`;
   return {

@@ -1,71 +1,73 @@
 /** Implements `hermes cluster down`. */
 import { UserError } from '../../base/user-error.ts';
-import { engineOf } from '../../harness/cluster/docker/engine.ts';
+import { resolveEngine } from '../../harness/cluster/docker/engine.ts';
 import { LABEL } from '../../harness/cluster/docker/labels.ts';
-import { deadClusters } from '../../harness/cluster/docker/probe.ts';
-import { type Found, removeAll } from '../../harness/cluster/docker/remains.ts';
+import { findDeadClusters } from '../../harness/cluster/docker/probe.ts';
+import { type EngineCluster, removeAll } from '../../harness/cluster/docker/remains.ts';
 import { findTool } from '../../harness/cluster/netns/tool.ts';
 import { stateRoot } from '../../harness/cluster/state/state-folder.ts';
 import {
-  findHolder,
-  holderOf,
+  findSupervisor,
+  requireSupervisor,
   listClusters,
-  type HolderClient,
+  type SupervisorClient,
 } from '../../harness/cluster/supervisor/holder-client.ts';
-import { inTime } from '../../harness/cluster/in-time.ts';
+import { withTimeout } from '../../harness/cluster/in-time.ts';
 
-export interface Stopped {
+export interface StopResult {
   readonly name: string;
   /** The resources that could not be removed. */
   readonly left: readonly string[];
 }
 
 /** The timeout is generous because removing containers on a busy remote engine is slow. */
-const WITHIN_MS = 60_000;
+const SHUTDOWN_TIMEOUT_MS = 60_000;
 
 /** Stops a cluster, or cleans up after it if it crashed. Throws a `UserError` if no cluster has this name. */
-export async function downOne(name: string): Promise<Stopped> {
-  const holder = await findHolder(name);
-  if (holder !== undefined) return down(holder);
-  const [swept] = await sweepDead((dead) => dead.name === name);
-  return swept ?? down(await holderOf(name));
+export async function stopCluster(name: string): Promise<StopResult> {
+  const supervisor = await findSupervisor(name);
+  if (supervisor !== undefined) return shutDown(supervisor);
+  const [swept] = await sweepDeadClusters((dead) => dead.name === name);
+  return swept ?? shutDown(await requireSupervisor(name));
 }
 
 /** Stops all of this user's clusters and cleans up after crashed ones. */
-export async function downAll(): Promise<Stopped[]> {
+export async function stopAllClusters(): Promise<StopResult[]> {
   const running = await listClusters();
   const stopped = await Promise.all(
     running.map(async ({ name }) => {
-      const holder = await findHolder(name);
-      return holder === undefined ? { name, left: [] } : down(holder);
+      const supervisor = await findSupervisor(name);
+      return supervisor === undefined ? { name, left: [] } : shutDown(supervisor);
     }),
   );
   const root = `${stateRoot()}/`;
-  return [...stopped, ...(await sweepDead(({ dir }) => dir.startsWith(root)))];
+  return [...stopped, ...(await sweepDeadClusters(({ dir }) => dir.startsWith(root)))];
 }
 
 /** Resolves when the supervisor has released its resources and exited. */
-async function down(holder: HolderClient): Promise<Stopped> {
-  const { name } = holder;
-  const ended = async (): Promise<Stopped> => {
-    const { left } = await holder.call('down', {});
-    await holder.closed;
+async function shutDown(supervisor: SupervisorClient): Promise<StopResult> {
+  const { name } = supervisor;
+  const stop = async (): Promise<StopResult> => {
+    const { left } = await supervisor.call('down', {});
+    await supervisor.closed;
     return { name, left };
   };
-  const late = (): Error =>
+  const timeoutError = (): Error =>
     new UserError(
-      `cluster ${name} is still shutting down after ${WITHIN_MS / 1000} s.`,
+      `cluster ${name} is still shutting down after ${SHUTDOWN_TIMEOUT_MS / 1000} s.`,
       'Check its progress with: hermes cluster status',
     );
-  return inTime(WITHIN_MS, ended(), late);
+  return withTimeout(SHUTDOWN_TIMEOUT_MS, stop(), timeoutError);
 }
 
 /** Removes the Docker resources of matching clusters whose supervisor and watchdog were both killed. It never throws. */
-async function sweepDead(which: (cluster: Found) => boolean): Promise<Stopped[]> {
+async function sweepDeadClusters(
+  filter: (cluster: EngineCluster) => boolean,
+): Promise<StopResult[]> {
   if (findTool('docker') === undefined) return [];
   try {
-    const engine = await engineOf(undefined);
-    const dead = (await deadClusters(engine)).filter(which);
+    const engine = await resolveEngine(undefined);
+    const dead = (await findDeadClusters(engine)).filter(filter);
     return await Promise.all(
       dead.map(async ({ name, id }) => ({
         name,

@@ -1,35 +1,38 @@
 /** Implements `hermes cluster partition|fault|heal`. */
 import { UserError } from '../../base/user-error.ts';
-import { faultText } from '../../harness/nemesis/fault-text.ts';
+import { formatFault } from '../../harness/nemesis/fault-text.ts';
 import type { FaultReport } from '../../harness/nemesis/fault.ts';
 import type { Capabilities } from '../../harness/target.ts';
 import {
-  chosenNodes,
-  effectText,
-  inflict,
-  lastingFault,
-  resolved,
-  wishedFault,
+  parseNodeNames,
+  formatEffect,
+  injectFault,
+  manualFault,
+  resolveFaultLeader,
+  buildFault,
 } from '../../harness/cluster/supervisor/faults.ts';
 import { partitionLinks } from './partition-groups.ts';
 import { nameFlag } from './status-text.ts';
-import { withHolder } from '../../harness/cluster/supervisor/with-holder.ts';
+import { withSupervisor } from '../../harness/cluster/supervisor/with-holder.ts';
 
-export interface Told {
+export interface FaultOutput {
   readonly report: FaultReport;
   readonly lines: readonly string[];
 }
 
 /** Partitions the network between the groups of nodes in `words`. */
-export async function partitionNodes(cluster: string, words: readonly string[]): Promise<Told> {
-  return withHolder(cluster, async (holder, { nodes, capabilities }) => {
+export async function partitionNodes(
+  cluster: string,
+  words: readonly string[],
+): Promise<FaultOutput> {
+  return withSupervisor(cluster, async (supervisor, { nodes, capabilities }) => {
     const names = nodes.map(({ name }) => name);
-    refuseUnable(capabilities, 'partition');
+    assertSupported(capabilities, 'partition');
     const links = partitionLinks(words, names);
-    const fault = lastingFault({ kind: 'partition', shape: 'links', links });
-    const report = await inflict(holder, fault);
+    const fault = manualFault({ kind: 'partition', shape: 'links', links });
+    const report = await injectFault(supervisor, fault);
     const lines = [
-      `#${report.id} ${faultText(fault, names)}`,
+      `#${report.id} ${formatFault(fault, names)}`,
       `  to heal it: hermes cluster heal${nameFlag(cluster)}`,
     ];
     return { report, lines };
@@ -58,39 +61,40 @@ export async function applyFault(
       'missing the fault to inject.',
       'For example: hermes cluster fault messages:lose',
     );
-  const seconds = secondsOf(flags.seconds);
-  return withHolder(cluster, async (holder, { nodes, capabilities }) => {
+  const seconds = parseSeconds(flags.seconds);
+  return withSupervisor(cluster, async (supervisor, { nodes, capabilities }) => {
     const names = nodes.map(({ name }) => name);
-    const wish = {
+    const request = {
       text,
-      nodes: chosenNodes(rest, names),
-      params: paramsOf(flags.set),
+      nodes: parseNodeNames(rest, names),
+      params: parseParams(flags.set),
       seed: flags.seed ?? Date.now(),
     };
-    const fault = await resolved(holder, wishedFault(wish, names));
+    const fault = await resolveFaultLeader(supervisor, buildFault(request, names));
     const shape = `${fault.kind}:${fault.shape}` as const;
-    const what = capabilities[shape] === undefined ? fault.kind : shape;
-    refuseUnable(capabilities, what);
-    const report = await inflict(holder, fault);
-    print(`#${report.id} ${faultText(fault, names)}`);
+    const capability = capabilities[shape] === undefined ? fault.kind : shape;
+    assertSupported(capabilities, capability);
+    const report = await injectFault(supervisor, fault);
+    print(`#${report.id} ${formatFault(fault, names)}`);
     if (seconds === undefined) {
       const { connectionsReset } = report.counters;
       if (fault.kind === 'member')
-        print(`  ${report.nodes.join(' ') || 'no nodes'}: ${effectText(report)}`);
-      if (connectionsReset !== undefined) print(`  ${effectText(report)}`);
+        print(`  ${report.nodes.join(' ') || 'no nodes'}: ${formatEffect(report)}`);
+      if (connectionsReset !== undefined) print(`  ${formatEffect(report)}`);
       else print(`  to heal it: hermes cluster heal${nameFlag(cluster)}`);
       return { report };
     }
     await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
-    const last = await holder.call('undo', { id: report.id });
-    print(`#${last.id} healed: ${effectText(last)}`);
+    const last = await supervisor.call('undo', { id: report.id });
+    print(`#${last.id} healed: ${formatEffect(last)}`);
     return { report: last };
   });
 }
 
-function refuseUnable(capabilities: Capabilities, what: keyof Capabilities): void {
-  const able = capabilities[what];
-  if (able !== true) throw new UserError(`this cluster does not support ${what} faults: ${able}.`);
+function assertSupported(capabilities: Capabilities, capability: keyof Capabilities): void {
+  const support = capabilities[capability];
+  if (support !== true)
+    throw new UserError(`this cluster does not support ${capability} faults: ${support}.`);
 }
 
 /** Heals the faults with the given ids or, if none are given, all faults except kills. */
@@ -98,7 +102,7 @@ export async function healFaults(
   cluster: string,
   words: readonly string[],
 ): Promise<{ healed: readonly FaultReport[]; lines: readonly string[] }> {
-  return withHolder(cluster, async (holder, { faults }) => {
+  return withSupervisor(cluster, async (supervisor, { faults }) => {
     const ids = words.map((word) => Number(word.replace(/^#/, '')));
     for (const [i, id] of ids.entries())
       if (!faults.some((fault) => fault.id === id))
@@ -109,11 +113,11 @@ export async function healFaults(
     const chosen = faults.filter(({ id, kind }) =>
       ids.length > 0 ? ids.includes(id) : kind !== 'kill',
     );
-    const healed = await Promise.all(chosen.map(({ id }) => holder.call('undo', { id })));
+    const healed = await Promise.all(chosen.map(({ id }) => supervisor.call('undo', { id })));
     const lines = healed.map((report) =>
       report.left === true
         ? `#${report.id} could not be healed: ${report.error} (to retry: hermes cluster heal ${report.id}${nameFlag(cluster)})`
-        : `#${report.id} healed: ${report.error ?? effectText(report)}`,
+        : `#${report.id} healed: ${report.error ?? formatEffect(report)}`,
     );
     const dead = faults.filter((fault) => fault.kind === 'kill' && !chosen.includes(fault));
     if (healed.length === 0) lines.push('no active faults');
@@ -125,7 +129,7 @@ export async function healFaults(
   });
 }
 
-function paramsOf(texts: readonly string[]): Record<string, number> {
+function parseParams(texts: readonly string[]): Record<string, number> {
   return Object.fromEntries(
     texts.map((text) => {
       const [, name, value] = /^(\w+)=(-?\d+(?:\.\d+)?)$/.exec(text) ?? [];
@@ -139,7 +143,7 @@ function paramsOf(texts: readonly string[]): Record<string, number> {
   );
 }
 
-function secondsOf(text: string | undefined): number | undefined {
+function parseSeconds(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const seconds = Number(text);
   if (text.trim() === '' || !(seconds >= 0) || seconds > 86_400)

@@ -1,11 +1,11 @@
 /** Implements `hermes cluster logs`. */
 import { open } from 'node:fs/promises';
 import type { NodeName } from '../../base/operation.ts';
-import { chosenNodes } from '../../harness/cluster/supervisor/faults.ts';
-import { withHolder } from '../../harness/cluster/supervisor/with-holder.ts';
+import { parseNodeNames } from '../../harness/cluster/supervisor/faults.ts';
+import { withSupervisor } from '../../harness/cluster/supervisor/with-holder.ts';
 
 const TAIL_BYTES = 1024 * 1024;
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 export interface NodeLog {
   readonly node: NodeName;
@@ -16,14 +16,14 @@ export interface NodeLog {
 }
 
 /** Returns the last lines of one node's log, or of every node's. Throws a `UserError` for an unknown node. */
-export async function lastLogs(
+export async function tailLogs(
   cluster: string,
   node: NodeName | undefined,
   count: number,
 ): Promise<NodeLog[]> {
-  const { nodes, logDir } = await withHolder(cluster, async (_, description) => description);
+  const { nodes, logDir } = await withSupervisor(cluster, async (_, description) => description);
   const names = nodes.map(({ name }) => name);
-  const chosen = node === undefined ? names : chosenNodes([node], names);
+  const chosen = node === undefined ? names : parseNodeNames([node], names);
   return Promise.all(
     chosen.map(async (name) => {
       const file = `${logDir}/${name}.log`;
@@ -39,18 +39,18 @@ export async function followLogs(
   logs: readonly NodeLog[],
   onLine: (node: NodeName, line: string) => void,
 ): Promise<void> {
-  const at = new Map(logs.map(({ node, bytes }) => [node, { bytes, rest: '' }]));
+  const positions = new Map(logs.map(({ node, bytes }) => [node, { bytes, rest: '' }]));
   for (;;) {
     for (const { node, file } of logs) {
-      const place = at.get(node);
-      if (place === undefined) continue;
-      const { text, bytes } = await readFrom(file, place.bytes);
+      const position = positions.get(node);
+      if (position === undefined) continue;
+      const { text, bytes } = await readFrom(file, position.bytes);
       if (bytes < 0) return;
-      const lines = (place.rest + text).split('\n');
-      at.set(node, { bytes, rest: lines.pop() ?? '' });
+      const lines = (position.rest + text).split('\n');
+      positions.set(node, { bytes, rest: lines.pop() ?? '' });
       for (const line of lines) onLine(node, line);
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
 }
 

@@ -2,7 +2,7 @@
 import { HermesCommand } from '../hermes-command.ts';
 import { Flags } from '../oclif.ts';
 
-export abstract class NodeVerb extends HermesCommand {
+export abstract class NodeCommand extends HermesCommand {
   static override strict = false;
   static override flags = {
     name: Flags.string({ summary: 'cluster name', default: 'default' }),
@@ -13,7 +13,7 @@ export abstract class NodeVerb extends HermesCommand {
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse({
-      flags: NodeVerb.flags,
+      flags: NodeCommand.flags,
       strict: false,
       enableJsonFlag: true,
     });

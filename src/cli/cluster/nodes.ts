@@ -2,92 +2,101 @@
 import { plural } from '../../base/figures.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { HolderClient } from '../../harness/cluster/supervisor/holder-client.ts';
-import type { Description } from '../../harness/cluster/supervisor/holder-config.ts';
+import type { SupervisorClient } from '../../harness/cluster/supervisor/holder-client.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
 import { loadProtocol } from '../../kv/protocols/protocols.ts';
-import { nameOfSpec, targetOfSpec } from '../../harness/target/target-of-spec.ts';
-import { untilAnswers } from '../../harness/cluster/until-ready.ts';
+import { nameOfSpec, restoreTarget } from '../../harness/target/target-of-spec.ts';
+import { untilResponds } from '../../harness/cluster/until-ready.ts';
 import {
-  chosenNodes,
-  inflict,
-  lastingFault,
-  relieve,
+  parseNodeNames,
+  injectFault,
+  manualFault,
+  healNodeFaults,
 } from '../../harness/cluster/supervisor/faults.ts';
-import { startAgain } from './members.ts';
+import { restartNode } from './members.ts';
 import { nameFlag } from './status-text.ts';
-import { majorityOf, transferText } from './view-text.ts';
-import { nodeOf, withHolder } from '../../harness/cluster/supervisor/with-holder.ts';
+import { quorumSize, formatTransfer } from './view-text.ts';
+import { requireNode, withSupervisor } from '../../harness/cluster/supervisor/with-holder.ts';
 
 /** The affected nodes and the lines to print. */
-export interface Done {
+export interface NodeCommandResult {
   readonly nodes: readonly NodeName[];
   readonly lines: readonly string[];
 }
 
-const ANSWER_WITHIN_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 /** How long to wait for a restarted node to start serving. */
-const SERVE_WITHIN_MS = 5_000;
-const LOOK_MS = 50;
+const SERVING_TIMEOUT_MS = 5_000;
+const POLL_INTERVAL_MS = 50;
 
 /** Runs `act` on each named node. Throws a `UserError` if no node is named. */
 async function withNodes(
   cluster: string,
   words: readonly string[],
-  act: (holder: HolderClient, node: NodeName) => Promise<string>,
-  after: (description: Description, nodes: readonly NodeName[]) => readonly string[] = () => [],
-): Promise<Done> {
-  return withHolder(cluster, async (holder, { nodes }) => {
+  act: (supervisor: SupervisorClient, node: NodeName) => Promise<string>,
+  after: (
+    description: ClusterDescription,
+    nodes: readonly NodeName[],
+  ) => readonly string[] = () => [],
+): Promise<NodeCommandResult> {
+  return withSupervisor(cluster, async (supervisor, { nodes }) => {
     const names = nodes.map(({ name }) => name);
-    const chosen = chosenNodes(words, names);
+    const chosen = parseNodeNames(words, names);
     if (chosen.length === 0)
       throw new UserError(
         'expected at least one node.',
         `Nodes of this cluster: ${names.join(', ')}.`,
       );
-    const lines = await Promise.all(chosen.map((node) => act(holder, node)));
-    const more = after(await holder.call('describe', {}), chosen);
-    return { nodes: chosen, lines: [...lines, ...more] };
+    const lines = await Promise.all(chosen.map((node) => act(supervisor, node)));
+    const summary = after(await supervisor.call('describe', {}), chosen);
+    return { nodes: chosen, lines: [...lines, ...summary] };
   });
 }
 
-export async function killNodes(cluster: string, words: readonly string[]): Promise<Done> {
+export async function killNodes(
+  cluster: string,
+  words: readonly string[],
+): Promise<NodeCommandResult> {
   return withNodes(
     cluster,
     words,
-    async (holder, node) => {
-      const report = await inflict(holder, lastingFault({ kind: 'kill', nodes: [node] }));
+    async (supervisor, node) => {
+      const report = await injectFault(supervisor, manualFault({ kind: 'kill', nodes: [node] }));
       return report.bitten
         ? `${node} was killed and lost its in-memory state`
         : `${node} was already down`;
     },
     (description, nodes) => {
-      const again = `hermes cluster restart ${nodes.join(' ')}${nameFlag(cluster)}`;
-      return [`  ${prospect(description)}`, `  to restart: ${again}`];
+      const restartCommand = `hermes cluster restart ${nodes.join(' ')}${nameFlag(cluster)}`;
+      return [`  ${describeRemainingCluster(description)}`, `  to restart: ${restartCommand}`];
     },
   );
 }
 
 /** Describes how the rest of the cluster will behave without the killed nodes. */
-function prospect({ nodes, founders, target }: Description): string {
+function describeRemainingCluster({ nodes, founders, target }: ClusterDescription): string {
   const up = nodes.filter(({ state }) => state === 'running').map(({ name }) => name);
   if (up.length === 0) return 'no nodes are left: all data is lost';
   const protocol = loadProtocol(nameOfSpec(target));
   if (protocol === undefined) return `up: ${up.join(' ')}`;
-  const deciding = founders.filter((node) => up.includes(node));
-  const need = majorityOf(founders);
-  if (deciding.length < need)
-    return `${up.join(' ')} will reject all requests until ${need} of ${founders.join(' ')} are up again`;
+  const liveVoters = founders.filter((node) => up.includes(node));
+  const quorum = quorumSize(founders);
+  if (liveVoters.length < quorum)
+    return `${up.join(' ')} will reject all requests until ${quorum} of ${founders.join(' ')} are up again`;
   return protocol.members === undefined
     ? 'the other nodes continue without it'
     : 'the other nodes continue once they have removed it from the view, in about half a second';
 }
 
-export async function pauseNodes(cluster: string, words: readonly string[]): Promise<Done> {
+export async function pauseNodes(
+  cluster: string,
+  words: readonly string[],
+): Promise<NodeCommandResult> {
   return withNodes(
     cluster,
     words,
-    async (holder, node) => {
-      const report = await inflict(holder, lastingFault({ kind: 'pause', nodes: [node] }));
+    async (supervisor, node) => {
+      const report = await injectFault(supervisor, manualFault({ kind: 'pause', nodes: [node] }));
       if (!report.bitten)
         throw new UserError(`${node} cannot be paused because it is not running.`);
       return `${node} is paused`;
@@ -96,46 +105,56 @@ export async function pauseNodes(cluster: string, words: readonly string[]): Pro
   );
 }
 
-export async function resumeNodes(cluster: string, words: readonly string[]): Promise<Done> {
-  return withNodes(cluster, words, async (holder, node) => {
-    const reports = await relieve(holder, 'pause', node);
+export async function resumeNodes(
+  cluster: string,
+  words: readonly string[],
+): Promise<NodeCommandResult> {
+  return withNodes(cluster, words, async (supervisor, node) => {
+    const reports = await healNodeFaults(supervisor, 'pause', node);
     if (reports.length === 0) throw new UserError(`${node} is not paused.`);
     const ms = Math.max(...reports.map(({ counters }) => counters['stoppedMs'] ?? 0));
     return `${node} resumed after ${(ms / 1000).toFixed(1)} s`;
   });
 }
 
-export async function restartNodes(cluster: string, words: readonly string[]): Promise<Done> {
-  return withNodes(cluster, words, async (holder, node) => {
-    const { state } = nodeOf(await holder.call('describe', {}), node);
+export async function restartNodes(
+  cluster: string,
+  words: readonly string[],
+): Promise<NodeCommandResult> {
+  return withNodes(cluster, words, async (supervisor, node) => {
+    const { state } = requireNode(await supervisor.call('describe', {}), node);
     if (state !== 'down') {
       throw new UserError(
         `${node} is already running.`,
         `To restart it, kill it first: hermes cluster kill ${node}${nameFlag(cluster)}`,
       );
     }
-    await startAgain(holder, node);
-    return `${node} restarted${await standing(holder, node, cluster)}`;
+    await restartNode(supervisor, node);
+    return `${node} restarted${await describeRestartedNode(supervisor, node, cluster)}`;
   });
 }
 
 /** Waits briefly for a restarted node to start serving, and describes its state. */
-async function standing(holder: HolderClient, name: NodeName, cluster: string): Promise<string> {
-  const description = await holder.call('describe', {});
-  const target = await targetOfSpec(description.target);
+async function describeRestartedNode(
+  supervisor: SupervisorClient,
+  name: NodeName,
+  cluster: string,
+): Promise<string> {
+  const description = await supervisor.call('describe', {});
+  const target = await restoreTarget(description.target);
   if (target === undefined) return '';
-  const node = nodeOf(description, name);
+  const node = requireNode(description, name);
   try {
-    await untilAnswers(target, node, AbortSignal.timeout(ANSWER_WITHIN_MS));
+    await untilResponds(target, node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
   } catch (error) {
     throw new UserError(
-      `${name} is running but did not respond within ${ANSWER_WITHIN_MS / 1000} s.`,
+      `${name} is running but did not respond within ${RESPONSE_TIMEOUT_MS / 1000} s.`,
       `${(error as Error).message}. See its log: hermes cluster logs ${name}${nameFlag(cluster)}`,
     );
   }
-  const end = performance.now() + SERVE_WITHIN_MS;
+  const end = performance.now() + SERVING_TIMEOUT_MS;
   for (;;) {
-    const status = await target.status?.(node, AbortSignal.timeout(ANSWER_WITHIN_MS));
+    const status = await target.status?.(node, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
     if (status === undefined) return '';
     const { state, incarnation, epoch } = status;
     if (state === 'serving') {
@@ -147,7 +166,7 @@ async function standing(holder: HolderClient, name: NodeName, cluster: string): 
     if (state === 'lost')
       return `: no node has the data any longer (LOST); to start over: hermes cluster reset${nameFlag(cluster)}`;
     if (performance.now() > end)
-      return `, incarnation ${incarnation}: not serving yet (${transferText(status) || state}); to follow it: hermes cluster status --watch${nameFlag(cluster)}`;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      return `, incarnation ${incarnation}: not serving yet (${formatTransfer(status) || state}); to follow it: hermes cluster status --watch${nameFlag(cluster)}`;
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
 }

@@ -6,15 +6,15 @@ import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { cut } from '../../harness/nemesis/draw.ts';
 import type { Link } from '../../harness/nemesis/fault.ts';
-import { chosenNodes } from '../../harness/cluster/supervisor/faults.ts';
+import { parseNodeNames } from '../../harness/cluster/supervisor/faults.ts';
 
 /** Returns the links to cut, in both directions. Throws a `UserError` if the groups are invalid. */
 export function partitionLinks(words: readonly string[], nodes: readonly NodeName[]): Link[] {
-  const groups = groupsOf(words);
+  const groups = parseGroups(words);
   const named = groups.flat();
-  chosenNodes(named, nodes);
-  const twice = named.find((node, i) => named.indexOf(node) < i);
-  if (twice !== undefined) throw new UserError(`${twice} is listed more than once.`, USAGE);
+  parseNodeNames(named, nodes);
+  const duplicate = named.find((node, i) => named.indexOf(node) < i);
+  if (duplicate !== undefined) throw new UserError(`${duplicate} is listed more than once.`, USAGE);
   if (groups.length === 1) groups.push(nodes.filter((node) => !named.includes(node)));
   const links = groups.flatMap((left, i) =>
     groups.slice(i + 1).flatMap((right) => cut(left, right)),
@@ -25,7 +25,7 @@ export function partitionLinks(words: readonly string[], nodes: readonly NodeNam
 
 const USAGE = 'For example: hermes cluster partition n1 n2 / n3';
 
-function groupsOf(words: readonly string[]): NodeName[][] {
+function parseGroups(words: readonly string[]): NodeName[][] {
   const text = words.join(' ').replaceAll(',', ' ');
   const groups = text.split('/').map((group) => group.split(/\s+/).filter((word) => word !== ''));
   if (groups.some((group) => group.length === 0))

@@ -8,55 +8,55 @@
 import { count, duration } from '../../base/figures.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Description } from '../../harness/cluster/supervisor/holder-config.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
 import { untilReady } from '../../harness/cluster/until-ready.ts';
-import type { Watch } from './members.ts';
+import type { ProgressObserver } from './members.ts';
 import { nameFlag } from './status-text.ts';
-import { majorityOf } from './view-text.ts';
+import { quorumSize } from './view-text.ts';
 import {
-  changeableTarget,
-  nodeOf,
-  statusOf,
-  withHolder,
+  loadChangeableTarget,
+  requireNode,
+  fetchStatus,
+  withSupervisor,
 } from '../../harness/cluster/supervisor/with-holder.ts';
 
-const READY_WITHIN_MS = 60_000;
+const READY_TIMEOUT_MS = 60_000;
 
 /** The consequences of resetting the whole cluster, shown in the confirmation prompt. */
-export interface ResetOutlook {
+export interface ResetImpact {
   /** The number of keys that are currently served and would be lost. */
   readonly keys: number;
   /** A sentence that describes what would be lost. */
   readonly risk: string;
 }
 
-export async function resetOutlook(cluster: string): Promise<ResetOutlook> {
-  return withHolder(cluster, async (_, description) => {
-    const target = await changeableTarget(description.target);
-    const said = await Promise.all(description.nodes.map((node) => statusOf(target, node)));
-    return outlookOf(description, said);
+export async function fetchResetImpact(cluster: string): Promise<ResetImpact> {
+  return withSupervisor(cluster, async (_, description) => {
+    const target = await loadChangeableTarget(description.target);
+    const statuses = await Promise.all(description.nodes.map((node) => fetchStatus(target, node)));
+    return assessImpact(description, statuses);
   });
 }
 
-function outlookOf(
-  { founders }: Description,
-  said: readonly (NodeStatus | undefined)[],
-): ResetOutlook {
-  const serving = said.filter((status) => status?.state === 'serving');
+function assessImpact(
+  { founders }: ClusterDescription,
+  statuses: readonly (NodeStatus | undefined)[],
+): ResetImpact {
+  const serving = statuses.filter((status) => status?.state === 'serving');
   const keys = Math.max(0, ...serving.map((status) => status?.keys['all'] ?? 0));
-  const votes = said.filter((status) => status?.vote === 'yes').length;
+  const votes = statuses.filter((status) => status?.vote === 'yes').length;
   if (serving.length > 0)
     return { keys, risk: `it serves ${count(keys)} keys, and all of them will be lost` };
-  if (said.some((status) => status?.state === 'lost'))
+  if (statuses.some((status) => status?.state === 'lost'))
     return {
       keys,
       risk: 'its data is already lost (LOST), and it will restart with an empty store',
     };
-  if (votes < majorityOf(founders)) {
-    const need = majorityOf(founders);
+  if (votes < quorumSize(founders)) {
+    const quorum = quorumSize(founders);
     return {
       keys,
-      risk: `the voters ${founders.join(' ')} have no quorum (${votes} available, ${need} needed); any data still in memory will be lost permanently, although the cluster may only be waiting for nodes that are down`,
+      risk: `the voters ${founders.join(' ')} have no quorum (${votes} available, ${quorum} needed); any data still in memory will be lost permanently, although the cluster may only be waiting for nodes that are down`,
     };
   }
   return {
@@ -65,7 +65,7 @@ function outlookOf(
   };
 }
 
-export interface ResetDone {
+export interface ResetResult {
   readonly nodes: readonly NodeName[];
   readonly ms: number;
   readonly lines: readonly string[];
@@ -77,27 +77,29 @@ export interface ResetDone {
  */
 export async function resetCluster(
   cluster: string,
-  { onPhase, onState, signal }: Watch,
-): Promise<ResetDone> {
-  return withHolder(cluster, async (holder, description) => {
-    const began = performance.now();
-    const target = await changeableTarget(description.target);
+  { onPhase, onState, signal }: ProgressObserver,
+): Promise<ResetResult> {
+  return withSupervisor(cluster, async (supervisor, description) => {
+    const startedAt = performance.now();
+    const target = await loadChangeableTarget(description.target);
     onPhase('restarting all nodes with empty data directories');
     onState(
       'the old data is deleted; if the cluster does not start serving, run: hermes cluster reset --yes',
     );
-    await Promise.all(description.faults.map(({ id }) => holder.call('undo', { id })));
-    const infos = await holder.call('refound', {});
+    await Promise.all(description.faults.map(({ id }) => supervisor.call('undo', { id })));
+    const infos = await supervisor.call('refound', {});
     onPhase('waiting for all nodes to serve');
-    const late = AbortSignal.any([signal, AbortSignal.timeout(READY_WITHIN_MS)]);
-    await Promise.all(infos.map((info) => untilReady(target, info, late))).catch((error: Error) => {
-      if (signal.aborted) throw signal.reason;
-      throw new UserError(
-        `cluster ${cluster} is not serving: ${error.message}.`,
-        `See the logs: hermes cluster logs${nameFlag(cluster)}`,
-      );
-    });
-    const ms = Math.round(performance.now() - began);
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]);
+    await Promise.all(infos.map((info) => untilReady(target, info, deadline))).catch(
+      (error: Error) => {
+        if (signal.aborted) throw signal.reason;
+        throw new UserError(
+          `cluster ${cluster} is not serving: ${error.message}.`,
+          `See the logs: hermes cluster logs${nameFlag(cluster)}`,
+        );
+      },
+    );
+    const ms = Math.round(performance.now() - startedAt);
     const nodes = infos.map(({ name }) => name);
     const lines = [
       `✔ cluster ${cluster} is serving again with an EMPTY store; all previous data is deleted   ${duration(ms)}`,
@@ -111,14 +113,14 @@ export async function resetCluster(
 export async function resetNode(
   cluster: string,
   name: NodeName,
-  { onPhase, signal }: Watch,
-): Promise<ResetDone> {
-  return withHolder(cluster, async (_, description) => {
-    const began = performance.now();
-    const target = await changeableTarget(description.target);
-    const node = nodeOf(description, name);
-    refuseStranger(description, name);
-    const status = await statusOf(target, node);
+  { onPhase, signal }: ProgressObserver,
+): Promise<ResetResult> {
+  return withSupervisor(cluster, async (_, description) => {
+    const startedAt = performance.now();
+    const target = await loadChangeableTarget(description.target);
+    const node = requireNode(description, name);
+    assertInitialMember(description, name);
+    const status = await fetchStatus(target, node);
     if (status === undefined) {
       throw new UserError(
         `${name} is not responding.`,
@@ -141,7 +143,7 @@ export async function resetNode(
         `List the voters with: hermes cluster status${nameFlag(cluster)}`,
       );
     });
-    const ms = Math.round(performance.now() - began);
+    const ms = Math.round(performance.now() - startedAt);
     const lines = [
       `✔ ${name} can vote again   ${duration(ms)}`,
       '  its earlier promises were lost with its disk; this is safe because they all predate the view in which it rejoined',
@@ -151,7 +153,7 @@ export async function resetNode(
   });
 }
 
-function refuseStranger({ founders }: Description, name: NodeName): void {
+function assertInitialMember({ founders }: ClusterDescription, name: NodeName): void {
   if (founders.includes(name)) return;
   throw new UserError(
     `${name} is not an initial member and has no vote, so there is nothing to repair.`,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeStatus } from '../../base/operation.ts';
 import type { ClusterReport } from './cluster-status.ts';
-import { duration, nameFlag, statusText } from './status-text.ts';
+import { duration, nameFlag, formatStatus } from './status-text.ts';
 
 const status = (frames: number): NodeStatus & { memoryBytes: number } => ({
   id: 0,
@@ -42,7 +42,7 @@ const report = (upMs: number, frames: number): ClusterReport => ({
 });
 
 test('prints one row per node, omits empty columns and lists the active faults', () => {
-  expect(statusText(report(181_000, 1_602), report(180_000, 1_000))).toBe(
+  expect(formatStatus(report(181_000, 1_602), report(180_000, 1_000))).toBe(
     [
       'cluster big · hermes · process · up 3 m',
       '  node  state    address         epoch  keys    in flight  msgs/s  memory',
@@ -63,7 +63,7 @@ test('shows protocol-specific details for a protocol without views', () => {
       status: { ...node.status, epoch: 0, facts: { term: 3, commit: 120 } },
     }),
   }));
-  const [, titles, first] = statusText({ ...now, nodes }).split('\n');
+  const [, titles, first] = formatStatus({ ...now, nodes }).split('\n');
   expect(titles).toContain('address         protocol            keys');
   expect(first).toContain('term 3, commit 120  10,000');
 });
@@ -71,7 +71,7 @@ test('shows protocol-specific details for a protocol without views', () => {
 test('drops low-priority columns on a narrow terminal, and the epoch if it matches the view', () => {
   const now = { ...report(181_000, 1_602), view: { epoch: 4, members: ['n1', 'n2'], copying: [] } };
   const titles = (width?: number): string | undefined =>
-    statusText(now, report(180_000, 1_000), width).split('\n')[2];
+    formatStatus(now, report(180_000, 1_000), width).split('\n')[2];
   expect(titles()).toBe('  node  state    address         keys    in flight  msgs/s  memory');
   expect(titles(60)).toBe('  node  state    address         keys    in flight  msgs/s');
   expect(titles(40)).toBe('  node  state    address         keys');
@@ -83,7 +83,7 @@ test('shows the view, the voters, and nodes that are copying data, cannot vote o
   const [n1] = one.nodes as [ClusterReport['nodes'][number]];
   const copying = { ...status(5), transfer: { keys: 25_000, of: 100_000 } };
   const mute = { ...status(5), vote: 'lost' as const };
-  const text = statusText({
+  const text = formatStatus({
     ...one,
     faults: [],
     view: { epoch: 7, members: ['n4', 'n1', 'n2'], copying: ['n4'] },
@@ -102,14 +102,14 @@ test('shows the view, the voters, and nodes that are copying data, cannot vote o
     '  n4 is copying the data  ██████░░░░░░░░░░░░░░░░░░ 25 %  25,000 of 100,000 keys',
     '  n2 lost its disk and cannot vote; to repair it: hermes cluster reset n2 --name big',
   ]);
-  const lost = statusText({ ...one, faults: [], nodes: [{ ...n1, state: 'lost' }] });
+  const lost = formatStatus({ ...one, faults: [], nodes: [{ ...n1, state: 'lost' }] });
   expect(lost).toContain(
     'no node has the data any longer; to restart with an empty store: hermes cluster reset --name big',
   );
 });
 
 test('omits the message rate without a previous sample', () => {
-  expect(statusText(report(1_000, 5))).not.toContain('msgs/s');
+  expect(formatStatus(report(1_000, 5))).not.toContain('msgs/s');
 });
 
 test('formats durations and the --name flag', () => {

@@ -2,16 +2,16 @@
 import { count } from '../../base/figures.ts';
 import { loadProtocol } from '../../kv/protocols/protocols.ts';
 import type { NodeStatus } from '../../base/operation.ts';
-import { faultText } from '../../harness/nemesis/fault-text.ts';
-import { factsText } from '../../kv/protocols/status.ts';
+import { formatFault } from '../../harness/nemesis/fault-text.ts';
+import { formatFacts } from '../../kv/protocols/status.ts';
 import type { ClusterReport, NodeReport } from './cluster-status.ts';
-import { transferText, type View } from './view-text.ts';
+import { formatTransfer, type View } from './view-text.ts';
 
 /**
  * Formats one cluster as a headline, a row per node and a list of active faults.
  * @param width The terminal width. Low-priority columns are dropped until the table fits.
  */
-export function statusText(
+export function formatStatus(
   report: ClusterReport,
   before?: ClusterReport,
   width = Infinity,
@@ -19,18 +19,18 @@ export function statusText(
   const { name, protocol, mode, runtime, upMs } = report;
   const system = mode === undefined ? protocol : `${protocol}, ${mode}`;
   const headline = `cluster ${name} · ${system} · ${runtime} · up ${duration(upMs)}`;
-  const rows = report.nodes.map((node) => row(node, rateOf(node, report, before)));
+  const rows = report.nodes.map((node) => row(node, messageRate(node, report, before)));
   const lines = [
     headline,
-    ...membershipLines(report),
-    ...table(rows, columnsOf(rows, report), width),
-    ...remarks(report),
+    ...formatMembership(report),
+    ...formatTable(rows, selectColumns(rows, report), width),
+    ...formatNotes(report),
   ];
   const names = report.nodes.map((node) => node.name);
   if (report.faults.length > 0) {
     lines.push(
       '  faults',
-      ...report.faults.map((fault) => `    #${fault.id} ${faultText(fault, names)}`),
+      ...report.faults.map((fault) => `    #${fault.id} ${formatFault(fault, names)}`),
       `    to heal them: hermes cluster heal${nameFlag(name)}`,
     );
   }
@@ -38,16 +38,16 @@ export function statusText(
 }
 
 /** Formats the current view, the leader and the voters. */
-function membershipLines({ view, leader, founders, nodes, protocol }: ClusterReport): string[] {
+function formatMembership({ view, leader, founders, nodes, protocol }: ClusterReport): string[] {
   if (view === undefined) return [];
   const gone = founders.filter((founder) => !nodes.some(({ name }) => name === founder));
   // When membership is stored in a durable log, the members are the voters, so they are not listed twice.
   const isLogged = loadProtocol(protocol)?.survives.data === 'disk';
-  const deciding = `voters ${founders.join(' ')}${gone.length === 0 ? '' : ` (removed: ${gone.join(' ')})`}`;
+  const voters = `voters ${founders.join(' ')}${gone.length === 0 ? '' : ` (removed: ${gone.join(' ')})`}`;
   const words = [
     ...describeMembers(view),
     `leader ${leader ?? 'none'}`,
-    ...(isLogged ? [] : [deciding]),
+    ...(isLogged ? [] : [voters]),
   ];
   return [`  ${words.join(' · ')}`];
 }
@@ -61,13 +61,13 @@ function describeMembers({ epoch, members, copying }: View): string[] {
 }
 
 /** Returns notes on node states that do not fit in a column. */
-function remarks({ nodes, name }: ClusterReport): string[] {
+function formatNotes({ nodes, name }: ClusterReport): string[] {
   const flag = nameFlag(name);
   const copying = nodes.flatMap(({ name: node, status }) => {
-    const text = status === undefined ? '' : transferText(status);
+    const text = status === undefined ? '' : formatTransfer(status);
     return text === '' ? [] : [`  ${node} is copying the data  ${text}`];
   });
-  const silent = nodes.flatMap(({ name: node, status }) =>
+  const nonVoting = nodes.flatMap(({ name: node, status }) =>
     status?.vote === 'lost'
       ? [
           `  ${node} lost its disk and cannot vote; to repair it: hermes cluster reset ${node}${flag}`,
@@ -79,7 +79,7 @@ function remarks({ nodes, name }: ClusterReport): string[] {
         `  no node has the data any longer; to restart with an empty store: hermes cluster reset${flag}`,
       ]
     : [];
-  return [...copying, ...silent, ...lost];
+  return [...copying, ...nonVoting, ...lost];
 }
 
 /** Returns the `--name` flag to append to a suggested command, or nothing for the default cluster. */
@@ -106,7 +106,7 @@ type Column = (typeof COLUMNS)[number];
 type Row = Partial<Record<Column['key'], string>>;
 
 /** Selects the columns that have a value. The epoch is shown only if a node's differs from that of the view. */
-function columnsOf(rows: readonly Row[], { view }: ClusterReport): Column[] {
+function selectColumns(rows: readonly Row[], { view }: ClusterReport): Column[] {
   return COLUMNS.filter(({ key }) =>
     rows.some((each) => {
       const word = each[key];
@@ -118,14 +118,14 @@ function columnsOf(rows: readonly Row[], { view }: ClusterReport): Column[] {
 function row(node: NodeReport, rate: number | undefined): Row {
   const { status } = node;
   const { name, state, address, host } = node;
-  const own = { node: name, state, address, ...(host !== undefined && { host }) };
-  if (status === undefined) return own;
+  const basics = { node: name, state, address, ...(host !== undefined && { host }) };
+  if (status === undefined) return basics;
   const { all, present = all } = status.keys;
   const memory = (status as NodeStatus & { memoryBytes?: number }).memoryBytes;
   return {
-    ...own,
+    ...basics,
     ...(status.epoch > 0 && { epoch: String(status.epoch) }),
-    ...(status.facts !== undefined && { facts: factsText(status) }),
+    ...(status.facts !== undefined && { facts: formatFacts(status) }),
     ...(status.epoch > 0 &&
       status.leaseLeftUs !== null && { lease: `${Math.round(status.leaseLeftUs / 1000)} ms` }),
     ...(present !== undefined && { keys: count(present), inFlight: count(countInFlight(status)) }),
@@ -143,20 +143,24 @@ function countInFlight({ keys }: NodeStatus): number {
 }
 
 /** Returns the protocol messages sent and received per second between two samples. */
-function rateOf(node: NodeReport, now: ClusterReport, before?: ClusterReport): number | undefined {
+function messageRate(
+  node: NodeReport,
+  now: ClusterReport,
+  before?: ClusterReport,
+): number | undefined {
   const old = before?.nodes.find(({ name }) => name === node.name)?.status;
   const { status } = node;
   if (before === undefined || old === undefined || status === undefined) return undefined;
   if (status.incarnation !== old.incarnation || now.upMs <= before.upMs) return undefined;
-  return ((messages(status) - messages(old)) * 1000) / (now.upMs - before.upMs);
+  return ((countMessages(status) - countMessages(old)) * 1000) / (now.upMs - before.upMs);
 }
 
-function messages({ counters }: NodeStatus): number {
+function countMessages({ counters }: NodeStatus): number {
   return (counters['framesSent'] ?? 0) + (counters['framesReceived'] ?? 0);
 }
 
 /** Formats a table with two spaces between columns, dropping low-priority columns until it fits. */
-function table(rows: readonly Row[], columns: readonly Column[], width: number): string[] {
+function formatTable(rows: readonly Row[], columns: readonly Column[], width: number): string[] {
   const words = [
     columns.map(({ title }) => title),
     ...rows.map((each) => columns.map(({ key }) => each[key] ?? '–')),
@@ -164,10 +168,10 @@ function table(rows: readonly Row[], columns: readonly Column[], width: number):
   const widths = columns.map((_, i) => Math.max(...words.map((line) => line[i]?.length ?? 0)));
   const all = widths.reduce((sum, each) => sum + 2 + each, 0);
   if (all > width && columns.length > 1) {
-    const least = Math.min(...columns.map(({ priority }) => priority));
-    return table(
+    const lowestPriority = Math.min(...columns.map(({ priority }) => priority));
+    return formatTable(
       rows,
-      columns.filter(({ priority }) => priority !== least),
+      columns.filter(({ priority }) => priority !== lowestPriority),
       width,
     );
   }

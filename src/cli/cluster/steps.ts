@@ -5,7 +5,7 @@ import { DefaultRenderer, Listr, ListrLogger, type ListrTask, ProcessOutput } fr
 export type OnPhase = (phase: string, detail?: string) => void;
 
 /** Without a terminal, this is the minimum interval between two updates of a step's detail. */
-const DETAIL_MS = 2_000;
+const DETAIL_INTERVAL_MS = 2_000;
 
 /** A step that has begun. It is complete when `next` resolves, with the following step if there is one. */
 interface Step {
@@ -21,7 +21,7 @@ export async function showSteps<T>(
   work: (onPhase: OnPhase) => Promise<T>,
 ): Promise<T> {
   const { stderr } = process;
-  if (!stderr.isTTY || process.env['TERM'] === 'dumb') return work(plainSteps(title));
+  if (!stderr.isTTY || process.env['TERM'] === 'dumb') return work(createPlainReporter(title));
   let step: Step = { phase: '', title: '', next: Promise.withResolvers() };
   const steps = followSteps(step);
   const list = new Listr(
@@ -74,18 +74,18 @@ function followSteps(previous: Step): ListrTask {
 }
 
 /** Prints a line for each step, and periodic updates of its detail. */
-function plainSteps(title: string): OnPhase {
+function createPlainReporter(title: string): OnPhase {
   let last: string | undefined;
-  let toldMs = 0;
+  let printedAtMs = 0;
   return (phase, detail = '') => {
     const nowMs = performance.now();
-    if (phase === last && (detail === '' || nowMs - toldMs < DETAIL_MS)) return;
-    process.stderr.write(`${lineOf(title, phase, detail)}\n`);
+    if (phase === last && (detail === '' || nowMs - printedAtMs < DETAIL_INTERVAL_MS)) return;
+    process.stderr.write(`${formatStep(title, phase, detail)}\n`);
     last = phase;
-    toldMs = nowMs;
+    printedAtMs = nowMs;
   };
 }
 
-function lineOf(title: string, phase: string, detail: string): string {
+function formatStep(title: string, phase: string, detail: string): string {
   return `${title}: ${phase}${detail === '' ? '' : `  ${detail}`}`;
 }

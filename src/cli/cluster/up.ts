@@ -2,10 +2,10 @@
 import { plural } from '../../base/figures.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { System, Target } from '../../harness/target.ts';
-import { type PlaceSettings, runtimeOf } from '../../harness/cluster/runtimes.ts';
-import { findHolder } from '../../harness/cluster/supervisor/holder-client.ts';
+import { type PlacementSettings, resolveRuntime } from '../../harness/cluster/runtimes.ts';
+import { findSupervisor } from '../../harness/cluster/supervisor/holder-client.ts';
 import { findTool } from '../../harness/cluster/netns/tool.ts';
-import { clusterReport, type ClusterReport } from './cluster-status.ts';
+import { fetchClusterReport, type ClusterReport } from './cluster-status.ts';
 import { nameFlag } from './status-text.ts';
 
 /** Lines longer than this are wrapped. */
@@ -18,7 +18,7 @@ export interface UpRequest {
   readonly basePort: number | undefined;
   readonly links: 'proxy' | 'direct';
   readonly target: Target;
-  readonly place?: PlaceSettings;
+  readonly place?: PlacementSettings;
 }
 
 export interface UpResult extends ClusterReport {
@@ -31,47 +31,48 @@ export interface UpResult extends ClusterReport {
  * Starts the cluster and calls `onPhase` as each step begins. On failure, throws a `UserError` that names the node and
  * the step.
  */
-export async function upCluster(
+export async function startCluster(
   request: UpRequest,
   onPhase: (phase: string) => void,
   signal: AbortSignal,
 ): Promise<UpResult> {
-  const began = performance.now();
-  const { runtime, why } = await runtimeOf(request.runtime, request.place);
+  const startedAt = performance.now();
+  const { runtime, why } = await resolveRuntime(request.runtime, request.place);
   const { name, basePort, links, target } = request;
   const nodes = Array.from({ length: request.nodes }, (_, id) => nodeName(id));
   const options = { name, nodes, basePort, links, detached: true };
   const system = await runtime.open(target, options, onPhase, signal);
-  const ms = Math.round(performance.now() - began);
-  return { ...(await described(system, name)), why, ms };
+  const ms = Math.round(performance.now() - startedAt);
+  return { ...(await reportAndDetach(system, name)), why, ms };
 }
 
 /** Describes where each runtime runs its nodes. */
-const PLACES: Readonly<Record<string, string>> = {
+const LOCATIONS: Readonly<Record<string, string>> = {
   process: 'on loopback',
   netns: 'in network namespaces',
   docker: 'in containers',
 };
 
-async function described(system: System, name: string): Promise<ClusterReport> {
-  const holder = await findHolder(name);
-  if (holder === undefined) throw new Error(`cluster ${name} exited immediately after starting`);
+async function reportAndDetach(system: System, name: string): Promise<ClusterReport> {
+  const supervisor = await findSupervisor(name);
+  if (supervisor === undefined)
+    throw new Error(`cluster ${name} exited immediately after starting`);
   try {
-    return await clusterReport(await holder.call('describe', {}));
+    return await fetchClusterReport(await supervisor.call('describe', {}));
   } finally {
-    holder.close();
+    supervisor.close();
     await system.stop();
   }
 }
 
 /** Formats the cluster's addresses and suggests commands to try next. */
-export function upText(result: UpResult): string {
+export function formatStartedCluster(result: UpResult): string {
   const { name, nodes, runtime, hosts, system, links, why, ms } = result;
-  const place = hosts === undefined ? (PLACES[runtime] ?? runtime) : `on ${hosts.join(', ')}`;
+  const location = hosts === undefined ? (LOCATIONS[runtime] ?? runtime) : `on ${hosts.join(', ')}`;
   const reason = why === 'as asked' ? '' : `, ${why}`;
   const lines = [
-    `✔ cluster ${name}: ${plural(nodes.length, 'replica')} ${place} (${runtime}${reason})   ${(ms / 1000).toFixed(1)} s`,
-    ...addressLines(nodes),
+    `✔ cluster ${name}: ${plural(nodes.length, 'replica')} ${location} (${runtime}${reason})   ${(ms / 1000).toFixed(1)} s`,
+    ...formatAddresses(nodes),
   ];
   const flag = nameFlag(name);
   const [first, last] = [nodes[0], nodes.at(-1)];
@@ -80,18 +81,22 @@ export function upText(result: UpResult): string {
     const cli = (node: typeof first): string => `redis-cli -p ${node.address.split(':').at(-1)}`;
     lines.push(`  try   ${cli(first)} set greeting hello && ${cli(last)} get greeting`);
   } else if (system !== 'other') lines.push(`  try   hermes repl ${first.name}${flag}`);
-  const then = ['hermes cluster status --watch', 'hermes cluster down'].map((line) => line + flag);
+  const suggestions = ['hermes cluster status --watch', 'hermes cluster down'].map(
+    (line) => line + flag,
+  );
   // Local processes that are connected directly cannot be partitioned.
-  const whole = runtime === 'process' && links === 'direct';
+  const cannotPartition = runtime === 'process' && links === 'direct';
   if (nodes.length > 2)
-    then.unshift(`hermes cluster ${whole ? 'kill n1' : 'partition n1 / n2 n3'}${flag}`);
-  const line = `  then  ${then.join(' · ')}`;
-  lines.push(line.length <= COLUMNS ? line : `  then  ${then.join('\n        ')}`);
+    suggestions.unshift(
+      `hermes cluster ${cannotPartition ? 'kill n1' : 'partition n1 / n2 n3'}${flag}`,
+    );
+  const line = `  then  ${suggestions.join(' · ')}`;
+  lines.push(line.length <= COLUMNS ? line : `  then  ${suggestions.join('\n        ')}`);
   return lines.join('\n');
 }
 
 /** Lists the addresses three per line, which fits in 80 columns. */
-function addressLines(nodes: ClusterReport['nodes']): string[] {
+function formatAddresses(nodes: ClusterReport['nodes']): string[] {
   const words = nodes.map(({ name, address }) => `${name}  ${address}`);
   const lines: string[] = [];
   for (let at = 0; at < words.length; at += 3)

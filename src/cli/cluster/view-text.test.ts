@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest';
 import type { NodeStatus } from '../../base/operation.ts';
-import { acceptorsText, latest, majorityOf, transferText, viewOf, viewText } from './view-text.ts';
+import {
+  formatAcceptors,
+  latestStatus,
+  quorumSize,
+  formatTransfer,
+  extractView,
+  formatView,
+} from './view-text.ts';
 
 const status = (epoch: number, ids: readonly number[], copying: readonly number[]): NodeStatus => ({
   id: 0,
@@ -16,34 +23,34 @@ const status = (epoch: number, ids: readonly number[], copying: readonly number[
 });
 
 test('lists members that are copying data separately', () => {
-  expect(viewText(viewOf(status(3, [2, 0, 10], [])))).toBe('view 3 {n1 n3 n11}');
-  expect(viewText(viewOf(status(4, [0, 1, 2], [1])))).toBe('view 4 {n1 n3 | copying n2}');
+  expect(formatView(extractView(status(3, [2, 0, 10], [])))).toBe('view 3 {n1 n3 n11}');
+  expect(formatView(extractView(status(4, [0, 1, 2], [1])))).toBe('view 4 {n1 n3 | copying n2}');
 });
 
 test('picks the status with the highest epoch as the latest', () => {
   const old = status(3, [], []);
-  const late = status(9, [], []);
-  expect(latest([undefined, old, late, old])).toBe(late);
-  expect(latest([undefined, status(0, [], [])])).toBeUndefined();
+  const newer = status(9, [], []);
+  expect(latestStatus([undefined, old, newer, old])).toBe(newer);
+  expect(latestStatus([undefined, status(0, [], [])])).toBeUndefined();
 });
 
 test('shows a progress bar for a state transfer once the number of keys is known', () => {
-  expect(transferText({})).toBe('');
-  expect(transferText({ transfer: { keys: 0, of: 0 } })).toBe('');
-  expect(transferText({ transfer: { keys: 999, of: 1000 } })).toMatch(
+  expect(formatTransfer({})).toBe('');
+  expect(formatTransfer({ transfer: { keys: 0, of: 0 } })).toBe('');
+  expect(formatTransfer({ transfer: { keys: 999, of: 1000 } })).toMatch(
     /^█{24} 99 % {2}999 of 1,000/,
   );
   // The source's total excludes keys that were written during the transfer.
-  expect(transferText({ transfer: { keys: 1200, of: 1000 } })).toContain('100 %');
+  expect(formatTransfer({ transfer: { keys: 1200, of: 1000 } })).toContain('100 %');
 });
 
 test('reports the quorum and how many voters may fail after some are removed', () => {
-  expect([1, 2, 3, 4, 5].map((n) => majorityOf(Array.from({ length: n })))).toEqual([
+  expect([1, 2, 3, 4, 5].map((n) => quorumSize(Array.from({ length: n })))).toEqual([
     1, 2, 2, 3, 3,
   ]);
   const five = ['n1', 'n2', 'n3', 'n4', 'n5'];
-  expect(acceptorsText(five, ['n2'])).toContain(
+  expect(formatAcceptors(five, ['n2'])).toContain(
     '4 of 5 voters remain (n1 n3 n4 n5): 1 of them may be down',
   );
-  expect(acceptorsText(five, ['n2', 'n3'])).toContain('all of them must be up');
+  expect(formatAcceptors(five, ['n2', 'n3'])).toContain('all of them must be up');
 });

@@ -3,7 +3,7 @@ import { count } from '../../base/figures.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 
-const BAR = 24;
+const BAR_WIDTH = 24;
 
 /** A membership view, with nodes identified by name. */
 export interface View {
@@ -13,12 +13,12 @@ export interface View {
   readonly copying: readonly NodeName[];
 }
 
-export function viewOf({ epoch, members, copying = [] }: NodeStatus): View {
+export function extractView({ epoch, members, copying = [] }: NodeStatus): View {
   return { epoch, members: members.map(({ id }) => nodeName(id)), copying: copying.map(nodeName) };
 }
 
 /** Formats a view, such as `view 6 {n1 n2 n3 | copying n4}`. */
-export function viewText({ epoch, members, copying }: View): string {
+export function formatView({ epoch, members, copying }: View): string {
   const full = members.filter((node) => !copying.includes(node));
   const rest = copying.length === 0 ? '' : ` | copying ${copying.toSorted(byNumber).join(' ')}`;
   return `view ${epoch} {${full.toSorted(byNumber).join(' ')}${rest}}`;
@@ -29,31 +29,39 @@ function byNumber(a: NodeName, b: NodeName): number {
 }
 
 /** Formats a node's state transfer as a progress bar. Returns an empty string if no transfer is in progress. */
-export function transferText({ transfer }: Pick<NodeStatus, 'transfer'>): string {
+export function formatTransfer({ transfer }: Pick<NodeStatus, 'transfer'>): string {
   if (transfer === undefined || transfer.of === 0) return '';
   const share = Math.min(1, transfer.keys / transfer.of);
-  const filled = Math.round(share * BAR);
-  const bar = `${'█'.repeat(filled)}${'░'.repeat(BAR - filled)}`;
+  const filled = Math.round(share * BAR_WIDTH);
+  const bar = `${'█'.repeat(filled)}${'░'.repeat(BAR_WIDTH - filled)}`;
   return `${bar} ${Math.floor(share * 100)} %  ${count(transfer.keys)} of ${count(transfer.of)} keys`;
 }
 
 /** Returns the status with the highest epoch. */
-export function latest(said: readonly (NodeStatus | undefined)[]): NodeStatus | undefined {
-  return said.reduce((a, b) => (b !== undefined && b.epoch > (a?.epoch ?? 0) ? b : a), undefined);
+export function latestStatus(
+  statuses: readonly (NodeStatus | undefined)[],
+): NodeStatus | undefined {
+  return statuses.reduce(
+    (a, b) => (b !== undefined && b.epoch > (a?.epoch ?? 0) ? b : a),
+    undefined,
+  );
 }
 
 /** Returns the number of acceptors that must agree on a new view. */
-export function majorityOf(acceptors: readonly unknown[]): number {
+export function quorumSize(acceptors: readonly unknown[]): number {
   return Math.floor(acceptors.length / 2) + 1;
 }
 
 /** Describes how many acceptors remain after permanent removals, and how many of them may be down at once. */
-export function acceptorsText(founders: readonly NodeName[], gone: readonly NodeName[]): string {
-  const left = founders.filter((node) => !gone.includes(node));
-  const spare = left.length - majorityOf(founders);
-  const may =
+export function formatAcceptors(
+  initialMembers: readonly NodeName[],
+  gone: readonly NodeName[],
+): string {
+  const left = initialMembers.filter((node) => !gone.includes(node));
+  const spare = left.length - quorumSize(initialMembers);
+  const tolerance =
     spare === 0
       ? 'all of them must be up to change the view'
       : `${spare} of them may be down at a time`;
-  return `${left.length} of ${founders.length} voters remain (${left.join(' ')}): ${may}`;
+  return `${left.length} of ${initialMembers.length} voters remain (${left.join(' ')}): ${tolerance}`;
 }

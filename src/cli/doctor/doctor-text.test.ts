@@ -1,22 +1,22 @@
 import { expect, test } from 'vitest';
-import { doctorText } from './doctor-text.ts';
-import { fails, works } from './finding.ts';
+import { formatExamination } from './doctor-text.ts';
+import { failed, passed } from './finding.ts';
 
-const process = works('clusters', 'process', 'started', true);
+const process = passed('clusters', 'process', 'started', true);
 
 test('names the best runtime that works', () => {
   const text = (runtimes: string[]): string =>
-    doctorText({ ready: true, runtimes, findings: [process] });
+    formatExamination({ ready: true, runtimes, findings: [process] });
   expect(text(['process', 'netns'])).toMatch(/Ready: hermes fuzz --runtime netns$/);
   expect(text(['process'])).toMatch(/Ready: hermes fuzz --runtime process$/);
 });
 
 test('distinguishes required from optional features and suggests a fix for both', () => {
   const findings = [
-    fails('machine', 'sockets', 'no', 'Do this.', true),
-    fails('programs', 'redis-cli', 'not installed', 'Do that.'),
+    failed('machine', 'sockets', 'no', 'Do this.', true),
+    failed('programs', 'redis-cli', 'not installed', 'Do that.'),
   ];
-  const text = doctorText({ ready: false, runtimes: [], findings });
+  const text = formatExamination({ ready: false, runtimes: [], findings });
   expect(text).toContain('✘ sockets         no\n                    → Do this.');
   expect(text).toContain('– redis-cli       not installed\n                    → Do that.');
   expect(text).toMatch(/until the items marked ✘ are fixed\.$/);
@@ -24,10 +24,10 @@ test('distinguishes required from optional features and suggests a fix for both'
 
 test('omits empty groups and wraps lines to the terminal width', () => {
   const long = 'several words that go on and on, '.repeat(12);
-  const text = doctorText({
+  const text = formatExamination({
     ready: true,
     runtimes: ['process'],
-    findings: [fails('faults', 'loss', long, long)],
+    findings: [failed('faults', 'loss', long, long)],
   });
   expect(text).not.toContain('This machine');
   for (const line of text.split('\n')) expect(line.length).toBeLessThanOrEqual(80);

@@ -13,28 +13,28 @@ const HEADINGS: Readonly<Record<Finding['group'], string>> = {
   programs: 'Optional programs',
 };
 
-export function doctorText(examination: Examination): string {
+export function formatExamination(examination: Examination): string {
   const groups = Object.keys(HEADINGS) as Finding['group'][];
   const blocks = groups.map((group) => {
     const findings = examination.findings.filter((finding) => finding.group === group);
-    return findings.length === 0 ? [] : [HEADINGS[group], ...findings.flatMap(lines), ''];
+    return findings.length === 0 ? [] : [HEADINGS[group], ...findings.flatMap(formatFinding), ''];
   });
-  return [...blocks.flat(), ...conclusion(examination)].join('\n');
+  return [...blocks.flat(), ...formatConclusion(examination)].join('\n');
 }
 
-function lines(finding: Finding): string[] {
+function formatFinding(finding: Finding): string[] {
   const sign = finding.works ? '✔' : finding.needed ? '✘' : '–';
   const head = `  ${sign} ${finding.name.padEnd(NAME_COLUMNS)}`;
   const indent = ' '.repeat(head.length);
-  const said = wrap(finding.says, COLUMNS - head.length);
-  const mend = finding.mend === undefined ? [] : wrap(finding.mend, COLUMNS - head.length - 2);
+  const description = wrap(finding.says, COLUMNS - head.length);
+  const fix = finding.mend === undefined ? [] : wrap(finding.mend, COLUMNS - head.length - 2);
   return [
-    ...said.map((text, at) => (at === 0 ? head : indent) + text),
-    ...mend.map((text, at) => `${indent}${at === 0 ? '→ ' : '  '}${text}`),
+    ...description.map((text, at) => (at === 0 ? head : indent) + text),
+    ...fix.map((text, at) => `${indent}${at === 0 ? '→ ' : '  '}${text}`),
   ];
 }
 
-function conclusion({ ready, runtimes }: Examination): string[] {
+function formatConclusion({ ready, runtimes }: Examination): string[] {
   if (!ready) return ['Clusters cannot run here until the items marked ✘ are fixed.'];
   const best = runtimes.includes('netns') ? 'netns' : runtimes[0];
   return [`Ready: hermes fuzz --runtime ${best}`];

@@ -2,14 +2,14 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { examine } from './examine.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync('/tmp/hermes-examine-');
-  process.env['HERMES_STATE'] = `${folder}/not/there`;
+  directory = mkdtempSync('/tmp/hermes-examine-');
+  process.env['HERMES_STATE'] = `${directory}/not/there`;
 });
 afterEach(() => {
   delete process.env['HERMES_STATE'];
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 test('reports this machine as ready and leaves nothing behind', async () => {
@@ -21,5 +21,5 @@ test('reports this machine as ready and leaves nothing behind', async () => {
   expect(names).toEqual(
     expect.arrayContaining(['system', 'node', 'cores', 'memory', 'disk', 'process', 'pause-kill']),
   );
-  expect(existsSync(`${folder}/not`)).toBe(false);
+  expect(existsSync(`${directory}/not`)).toBe(false);
 });

@@ -6,7 +6,7 @@ import { examineMachine } from './machine.ts';
 import { examineNamespaces } from './namespaces.ts';
 import { examineProcesses } from './processes.ts';
 import { examinePrograms } from './programs.ts';
-import { examineStateFolder } from './state-folder.ts';
+import { examineStateDirectory } from './state-folder.ts';
 
 const RUNTIMES = ['process', 'netns', 'docker'];
 
@@ -22,16 +22,23 @@ export interface Examination {
 export async function examine(hosts: readonly string[] = []): Promise<Examination> {
   const machine = examineMachine();
   // The disk and loopback checks run alone so that other checks do not distort their timings.
-  const state = await examineStateFolder();
+  const state = await examineStateDirectory();
   const processes = process.platform === 'win32' ? [] : await examineProcesses();
-  const [namespaces, containers, programs, others] = await Promise.all([
+  const [namespaces, containers, programs, remoteFindings] = await Promise.all([
     examineNamespaces(),
     examineContainers(),
     examinePrograms(),
     examineHosts(hosts),
   ]);
-  const here = [...machine, ...state, ...processes, ...namespaces, ...containers, ...programs];
-  const findings = [...here, ...others];
+  const localFindings = [
+    ...machine,
+    ...state,
+    ...processes,
+    ...namespaces,
+    ...containers,
+    ...programs,
+  ];
+  const findings = [...localFindings, ...remoteFindings];
   return {
     ready: findings.every((finding) => finding.works || !finding.needed),
     runtimes: RUNTIMES.filter((name) => findings.some((f) => f.name === name && f.works)),

@@ -12,21 +12,21 @@ export interface Finding {
   readonly mend?: string;
 }
 
-export function works(
+export function passed(
   group: Finding['group'],
   name: string,
-  says: string,
+  description: string,
   needed = false,
 ): Finding {
-  return { group, name, works: true, needed, says };
+  return { group, name, works: true, needed, says: description };
 }
 
-export function fails(
+export function failed(
   group: Finding['group'],
   name: string,
-  says: string,
-  mend: string,
+  description: string,
+  fix: string,
   needed = false,
 ): Finding {
-  return { group, name, works: false, needed, says, mend };
+  return { group, name, works: false, needed, says: description, mend: fix };
 }

@@ -10,7 +10,7 @@ import { examineMachine } from './machine.ts';
 import { examineNamespaces } from './namespaces.ts';
 import { examineProcesses } from './processes.ts';
 import { examinePrograms } from './programs.ts';
-import { examineStateFolder } from './state-folder.ts';
+import { examineStateDirectory } from './state-folder.ts';
 
 const machine = vi.hoisted(() => ({
   platform: 'linux',
@@ -177,7 +177,7 @@ describe('containers', () => {
       { name: 'docker-packets', works: true, says: expect.not.stringContaining('reordered') },
       { name: 'docker-netem', works: false, says: expect.stringContaining('sch_netem') },
     ]);
-    const no = Object.fromEntries(Object.keys(all).map((means) => [means, 'no rights']));
+    const no = Object.fromEntries(Object.keys(all).map((features) => [features, 'no rights']));
     probe.docker = { ...none, packets: no };
     expect((await examineContainers()).filter(({ works }) => works)).toHaveLength(1);
   });
@@ -196,7 +196,7 @@ describe('containers', () => {
 });
 
 describe('namespaces', () => {
-  const trouble = { reason: 'forbidden', fix: 'Allow it.' };
+  const problem = { reason: 'forbidden', fix: 'Allow it.' };
   const all = {
     network: true,
     drop: true,
@@ -209,7 +209,7 @@ describe('namespaces', () => {
   } as const;
 
   test('reports missing namespace support in one finding', async () => {
-    const none = Object.fromEntries(Object.keys(all).map((name) => [name, trouble]));
+    const none = Object.fromEntries(Object.keys(all).map((name) => [name, problem]));
     probe.answer = { privilege: null, iptables: null, abilities: none } as unknown as NetnsProbe;
     expect(await examineNamespaces()).toEqual([
       {
@@ -227,7 +227,7 @@ describe('namespaces', () => {
     probe.answer = {
       privilege: 'user-namespace',
       iptables: 'iptables',
-      abilities: { ...all, netem: trouble },
+      abilities: { ...all, netem: problem },
     };
     const found = await examineNamespaces();
     expect(found[0]).toMatchObject({
@@ -242,11 +242,11 @@ describe('namespaces', () => {
 
   test('tells root whether unprivileged users can create namespaces too', async () => {
     probe.answer = { privilege: 'root', iptables: 'iptables', abilities: all };
-    const said = async (): Promise<object | undefined> =>
+    const output = async (): Promise<object | undefined> =>
       (await examineNamespaces()).find(({ name }) => name === 'user-namespaces');
-    expect(await said()).toMatchObject({ works: true });
-    probe.others = trouble;
-    expect(await said()).toMatchObject({ works: false, mend: 'Allow it.' });
+    expect(await output()).toMatchObject({ works: true });
+    probe.others = problem;
+    expect(await output()).toMatchObject({ works: false, mend: 'Allow it.' });
     probe.others = undefined;
   });
 
@@ -254,7 +254,7 @@ describe('namespaces', () => {
     probe.answer = {
       privilege: 'root',
       iptables: null,
-      abilities: { ...all, drop: trouble, loss: trouble },
+      abilities: { ...all, drop: problem, loss: problem },
     };
     const found = await examineNamespaces();
     expect(found.slice(0, 4)).toMatchObject([
@@ -268,7 +268,7 @@ describe('namespaces', () => {
 
 test('suggests a fix if the state directory cannot be created', async () => {
   process.env['HERMES_STATE'] = join(program('file', ''), 'state');
-  expect(await examineStateFolder()).toMatchObject([
+  expect(await examineStateDirectory()).toMatchObject([
     {
       name: 'state-folder',
       works: false,

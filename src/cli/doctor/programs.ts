@@ -3,42 +3,41 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { findTool } from '../../harness/cluster/netns/tool.ts';
 import { readOutput } from '../../harness/cluster/run-program.ts';
-import { fails, works, type Finding } from './finding.ts';
+import { failed, passed, type Finding } from './finding.ts';
 
 export async function examinePrograms(): Promise<Finding[]> {
-  return [await redisCli(), libfaketime()];
+  return [await checkRedisCli(), checkLibfaketime()];
 }
 
-async function redisCli(): Promise<Finding> {
-  const mend =
-    'hermes repl works without it. To install it on Debian: apt-get install redis-tools.';
+async function checkRedisCli(): Promise<Finding> {
+  const fix = 'hermes repl works without it. To install it on Debian: apt-get install redis-tools.';
   if (findTool('redis-cli') === undefined)
-    return fails('programs', 'redis-cli', 'not installed', mend);
+    return failed('programs', 'redis-cli', 'not installed', fix);
   try {
-    return works('programs', 'redis-cli', (await readOutput(['redis-cli', '--version'])).trim());
+    return passed('programs', 'redis-cli', (await readOutput(['redis-cli', '--version'])).trim());
   } catch (error) {
-    return fails('programs', 'redis-cli', (error as Error).message, mend);
+    return failed('programs', 'redis-cli', (error as Error).message, fix);
   }
 }
 
 /** The directories that may contain libfaketime. Debian adds a subdirectory named after the architecture. */
-const LIBRARY_FOLDERS = ['/usr/lib', '/usr/lib64', '/usr/local/lib'];
+const LIBRARY_DIRECTORIES = ['/usr/lib', '/usr/lib64', '/usr/local/lib'];
 
 /** Checks that the library exists. hermes never loads it, but a user's target may. */
-function libfaketime(): Finding {
-  const path = LIBRARY_FOLDERS.flatMap((folder) => [
-    join(folder, 'faketime'),
-    ...below(folder).map((name) => join(folder, name, 'faketime')),
+function checkLibfaketime(): Finding {
+  const path = LIBRARY_DIRECTORIES.flatMap((directory) => [
+    join(directory, 'faketime'),
+    ...listDirectory(directory).map((name) => join(directory, name, 'faketime')),
   ])
-    .map((folder) => join(folder, 'libfaketime.so.1'))
+    .map((directory) => join(directory, 'libfaketime.so.1'))
     .find((file) => existsSync(file));
   if (path !== undefined)
-    return works('programs', 'libfaketime', `${path} (targets can preload it)`);
-  const mend =
+    return passed('programs', 'libfaketime', `${path} (targets can preload it)`);
+  const fix =
     'It is needed only to skew the clocks of your own target. To install it on Debian: apt-get install libfaketime.';
-  return fails('programs', 'libfaketime', 'not installed', mend);
+  return failed('programs', 'libfaketime', 'not installed', fix);
 }
 
-function below(folder: string): string[] {
-  return existsSync(folder) ? readdirSync(folder) : [];
+function listDirectory(directory: string): string[] {
+  return existsSync(directory) ? readdirSync(directory) : [];
 }

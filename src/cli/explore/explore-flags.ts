@@ -2,52 +2,55 @@
 import { UserError } from '../../base/user-error.ts';
 import { parseConfiguration } from '../../kv/explore/configurations.ts';
 import type { ExploreOptions } from '../../kv/explore/explore.ts';
-import { modelOf as modelOfProtocol } from '../../kv/explore/model-of.ts';
+import { buildModel as modelOfProtocol } from '../../kv/explore/model-of.ts';
 import type { BugInfo } from '../../kv/protocols/bug-info.ts';
-import { type Bounds, JUDGED, PLAIN } from '../../kv/protocols/model/bounds.ts';
+import { type Bounds, LINEARIZABILITY, DEFAULT_BOUNDS } from '../../kv/protocols/model/bounds.ts';
 import type { Model } from '../../kv/protocols/model/model.ts';
 import type { Protocol } from '../../kv/protocols/protocol.ts';
 import { given } from '../../base/given.ts';
 import { planOptions } from '../../harness/plan/make-plan.ts';
-import { protocolOf } from '../../kv/protocols/protocol-of.ts';
+import { resolveProtocol } from '../../kv/protocols/protocol-of.ts';
 import type { ExploreFlags } from './flags.ts';
-import { bugNamed } from '../../kv/protocols/bug-named.ts';
+import { getBug } from '../../kv/protocols/bug-named.ts';
 
 /** Returns the model to explore and its description. */
-export function modelOf(flags: ExploreFlags): { readonly model: Model; readonly about: string } {
-  const protocol = protocolOf(flags.protocol, flags.bug);
+export function resolveModel(flags: ExploreFlags): {
+  readonly model: Model;
+  readonly about: string;
+} {
+  const protocol = resolveProtocol(flags.protocol, flags.bug);
   const named =
     flags.config === undefined
       ? undefined
       : protocol.models?.named?.(
           flags.config,
-          bugsOf(flags, protocol).map(({ name }) => name),
+          resolveBugs(flags, protocol).map(({ name }) => name),
         );
   if (named !== undefined) return named;
-  const bounds = boundsOf(flags, protocol);
-  return { model: modelOfProtocol(protocol, bounds), about: boundsText(bounds) };
+  const bounds = resolveBounds(flags, protocol);
+  return { model: modelOfProtocol(protocol, bounds), about: formatBounds(bounds) };
 }
 
 /** Returns the bounds of the exploration. Flags override the named configuration. */
-export function boundsOf(flags: ExploreFlags, protocol: Protocol): Bounds {
+export function resolveBounds(flags: ExploreFlags, protocol: Protocol): Bounds {
   const named = flags.config === undefined ? undefined : parseConfiguration(flags.config, protocol);
   if (flags.config !== undefined && named === undefined)
     throw new UserError(
       `Unknown configuration "${flags.config}".`,
       'The name encodes the bounds: 3-w110-r001-rem1 means 3 nodes, writes 1,1,0, read-modify-writes 0,0,1 and one removal. rst1 adds a restart, and tla-3x2-rmw names a TLA+ specification.',
     );
-  const asked = [flags.writes, flags.rmws, flags.reads].some((counts) => counts !== undefined);
-  const base = named ?? (asked ? PLAIN : usual(protocol));
+  const hasCounts = [flags.writes, flags.rmws, flags.reads].some((counts) => counts !== undefined);
+  const base = named ?? (hasCounts ? DEFAULT_BOUNDS : defaultBounds(protocol));
   const nodes = flags.nodes ?? base.nodes;
-  const bugs = bugsOf(flags, protocol);
+  const bugs = resolveBugs(flags, protocol);
   const bag = flags.loss !== undefined || flags.dup !== undefined;
   const bounds: Bounds = {
     ...base,
     nodes,
     keys: flags.keys ?? base.keys,
-    writes: countsOf('writes', flags.writes, nodes) ?? base.writes,
-    rmws: countsOf('rmws', flags.rmws, nodes) ?? base.rmws,
-    reads: countsOf('reads', flags.reads, nodes) ?? base.reads,
+    writes: parseCounts('writes', flags.writes, nodes) ?? base.writes,
+    rmws: parseCounts('rmws', flags.rmws, nodes) ?? base.rmws,
+    reads: parseCounts('reads', flags.reads, nodes) ?? base.reads,
     removals: flags.removals ?? base.removals,
     restarts: flags.restarts ?? base.restarts,
     network: bag ? 'bag' : base.network,
@@ -58,9 +61,13 @@ export function boundsOf(flags: ExploreFlags, protocol: Protocol): Bounds {
     bugs: bugs.map(({ name }) => name),
     options: {
       ...base.options,
-      ...planOptions(flags.option ?? [], planted(flags, protocol), Object.keys(protocol.options)),
+      ...planOptions(
+        flags.option ?? [],
+        injectedBugs(flags, protocol),
+        Object.keys(protocol.options),
+      ),
     },
-    invariants: invariantsOf(flags.invariant, protocol),
+    invariants: resolveInvariants(flags.invariant, protocol),
     symmetry: flags.symmetry,
     reduce: flags.reduce,
   };
@@ -73,32 +80,35 @@ export function boundsOf(flags: ExploreFlags, protocol: Protocol): Bounds {
 }
 
 /** Returns the default bounds: two writers, and a reader if the protocol models reads as requests. */
-function usual({ models }: Protocol): Bounds {
+function defaultBounds({ models }: Protocol): Bounds {
   const reads = models === undefined ? [0, 0, 1] : [];
-  return { ...PLAIN, writes: [1, 1], reads };
+  return { ...DEFAULT_BOUNDS, writes: [1, 1], reads };
 }
 
-export function exploreOptionsOf(flags: ExploreFlags, memoryMb: number): ExploreOptions {
+export function toExploreOptions(flags: ExploreFlags, memoryMb: number): ExploreOptions {
   const { order, seed, walks, 'max-states': states, 'max-depth': depth } = flags;
   const limits = { ...given({ states, depth, walks }), bytes: memoryMb * 1024 * 1024 };
   return { order, limits, seed };
 }
 
-function bugsOf(flags: ExploreFlags, protocol: Protocol): readonly BugInfo[] {
+function resolveBugs(flags: ExploreFlags, protocol: Protocol): readonly BugInfo[] {
   const published = flags.rules === 'published' ? (protocol.published ?? []) : [];
   return [
-    ...new Set([...published.map((name) => bugNamed(protocol, name)), ...planted(flags, protocol)]),
+    ...new Set([
+      ...published.map((name) => getBug(protocol, name)),
+      ...injectedBugs(flags, protocol),
+    ]),
   ];
 }
 
 /** Returns the bugs named by `--bug`. Unlike those of `--rules published`, they also set the options they need. */
-function planted(flags: ExploreFlags, protocol: Protocol): readonly BugInfo[] {
+function injectedBugs(flags: ExploreFlags, protocol: Protocol): readonly BugInfo[] {
   const named = flags.bug?.flatMap((names) => names.split(',')) ?? [];
-  return named.map((name) => bugNamed(protocol, name));
+  return named.map((name) => getBug(protocol, name));
 }
 
 /** Parses a count per node, such as `1,1,0`. Omitted trailing counts are 0. */
-function countsOf(
+function parseCounts(
   flag: string,
   text: string | undefined,
   nodes: number,
@@ -113,22 +123,22 @@ function countsOf(
   );
 }
 
-function invariantsOf(
+function resolveInvariants(
   names: readonly string[] | undefined,
   { machine, dataPath }: Protocol,
 ): readonly string[] | undefined {
   if (names === undefined) return undefined;
   const wanted = names.flatMap((list) => list.split(','));
-  const known = [...Object.keys((dataPath?.machine ?? machine).invariants), JUDGED];
-  const strange = wanted.find((name) => !known.includes(name));
-  if (strange === undefined) return wanted;
-  throw new UserError(`Unknown invariant "${strange}".`, `Invariants: ${known.join(', ')}.`);
+  const known = [...Object.keys((dataPath?.machine ?? machine).invariants), LINEARIZABILITY];
+  const unknownName = wanted.find((name) => !known.includes(name));
+  if (unknownName === undefined) return wanted;
+  throw new UserError(`Unknown invariant "${unknownName}".`, `Invariants: ${known.join(', ')}.`);
 }
 
 /**
  * Describes the bounds, as in `3 nodes, writes 1,1,0, removals 1; any message may be lost, duplicated or reordered`.
  */
-export function boundsText(bounds: Bounds): string {
+export function formatBounds(bounds: Bounds): string {
   const each = (counts: readonly number[]): string =>
     Array.from({ length: bounds.nodes }, (_, id) => counts[id] ?? 0).join();
   const any = (counts: readonly number[]): boolean => counts.some((n) => n > 0);

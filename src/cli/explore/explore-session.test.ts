@@ -4,26 +4,26 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { Space } from '../../kv/explore/space.ts';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { hermes } from '../../kv/protocols/hermes/hermes.ts';
-import { boundsOf, modelOf } from './explore-flags.ts';
-import { exploreSession } from './explore-session.ts';
+import { resolveBounds, resolveModel } from './explore-flags.ts';
+import { runExploreSession } from './explore-session.ts';
 import type { ExploreFlags } from './flags.ts';
-import { pathOf, walkInteractively } from './interactive-walk.ts';
+import { parsePath, walkInteractively } from './interactive-walk.ts';
 
-const folder = testFolder();
+const folder = testDirectory();
 const DEFAULTS: ExploreFlags = { symmetry: true, reduce: true, order: 'bfs', seed: 1 };
 
 async function session(flags: Partial<ExploreFlags>) {
   const lines: string[] = [];
-  const { valid, document } = await exploreSession(
+  const { valid, document } = await runExploreSession(
     { ...DEFAULTS, ...flags },
     {
       again: 'hermes explore',
       quiet: false,
       print: (line) => lines.push(line),
       note: () => undefined,
-      tell: () => undefined,
+      progress: () => undefined,
     },
   );
   return { valid, document: document as Record<string, unknown>, text: lines.join('\n') };
@@ -68,24 +68,27 @@ describe('flags', () => {
   const flags = (more: Partial<ExploreFlags>): ExploreFlags => ({ ...DEFAULTS, ...more });
 
   test('a flag overrides the named configuration', () => {
-    const bounds = boundsOf(flags({ config: '3-w110-rem1', removals: 2, rmws: '0,0,1' }), hermes);
+    const bounds = resolveBounds(
+      flags({ config: '3-w110-rem1', removals: 2, rmws: '0,0,1' }),
+      hermes,
+    );
     expect(bounds).toMatchObject({ nodes: 3, writes: [1, 1, 0], rmws: [0, 0, 1], removals: 2 });
   });
 
   test('--loss selects the multiset network and allows a retransmission', () => {
-    expect(boundsOf(flags({ loss: 2 }), hermes)).toMatchObject({
+    expect(resolveBounds(flags({ loss: 2 }), hermes)).toMatchObject({
       network: 'bag',
       loss: 2,
       resends: 2,
     });
-    expect(boundsOf(flags({}), hermes).network).toBe('set');
+    expect(resolveBounds(flags({}), hermes).network).toBe('set');
   });
 
   test('--rules published injects bugs but sets no options', () => {
-    const { bugs, options } = boundsOf(flags({ rules: 'published' }), hermes);
+    const { bugs, options } = resolveBounds(flags({ rules: 'published' }), hermes);
     expect(bugs).toContain('published-rmw');
     expect(options).not.toHaveProperty('o3');
-    expect(boundsOf(flags({ bug: ['M27'] }), hermes).options).toHaveProperty('o3', true);
+    expect(resolveBounds(flags({ bug: ['M27'] }), hermes).options).toHaveProperty('o3', true);
   });
 
   test.each([
@@ -96,7 +99,7 @@ describe('flags', () => {
     [{ bug: ['M99'] }, /no bug "M99"/],
     [{ writes: '27' }, /At most 26/],
   ])('rejects %j', (wrong, message) => {
-    expect(() => boundsOf(flags(wrong), hermes)).toThrow(message);
+    expect(() => resolveBounds(flags(wrong), hermes)).toThrow(message);
   });
 });
 
@@ -105,8 +108,8 @@ describe('interactive mode', () => {
     const lines: string[] = [];
     const input = Object.assign(new PassThrough(), { isTTY });
     input.end(typed);
-    const { model } = modelOf({ ...DEFAULTS, nodes: 2, writes: '1' });
-    const options = { path: pathOf(path), again: 'hermes explore', input, ask: () => undefined };
+    const { model } = resolveModel({ ...DEFAULTS, nodes: 2, writes: '1' });
+    const options = { path: parsePath(path), again: 'hermes explore', input, ask: () => undefined };
     await walkInteractively(new Space(model), { ...options, print: (line) => lines.push(line) });
     return lines.join('\n');
   }
@@ -132,6 +135,6 @@ describe('interactive mode', () => {
 
   test('rejects a step that does not exist', async () => {
     await expect(walk('', '1,9')).rejects.toThrow('There is no step 9 after 1.');
-    expect(() => pathOf('1,x')).toThrow('expected a list of step numbers');
+    expect(() => parsePath('1,x')).toThrow('expected a list of step numbers');
   });
 });

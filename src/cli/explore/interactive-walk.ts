@@ -18,7 +18,7 @@ export interface WalkOptions {
 const PROMPT = 'number, b(ack), d(iagram), q(uit) > ';
 
 /** Parses a list of step numbers such as `1,4,2`. */
-export function pathOf(text: string | undefined): readonly number[] {
+export function parsePath(text: string | undefined): readonly number[] {
   if (text === undefined || text === '') return [];
   const numbers = text.split(',').map(Number);
   if (numbers.every((n) => Number.isInteger(n) && n > 0)) return numbers;
@@ -35,7 +35,7 @@ export async function walkInteractively(space: Space, options: WalkOptions): Pro
     if (!walk.take(number))
       throw new UserError(
         `There is no step ${number} after ${walk.path.join() || 'the start'}.`,
-        `There are ${walk.steps().length}; ${lineOf(walk, options)} shows them.`,
+        `There are ${walk.steps().length}; ${resumeCommand(walk, options)} shows them.`,
       );
   show(walk, options);
   if (options.input.isTTY !== true) return walk;
@@ -56,17 +56,17 @@ function act(walk: Walk, word: string, options: WalkOptions): void {
 }
 
 function show(walk: Walk, options: WalkOptions): void {
-  const wrong = walk.violation();
+  const violation = walk.violation();
   options.print('');
   for (const line of walk.state()) options.print(`  ${line}`);
-  if (wrong !== undefined) options.print(`  ✘ ${wrong.name}: ${wrong.message}`);
+  if (violation !== undefined) options.print(`  ✘ ${violation.name}: ${violation.message}`);
   options.print('');
   for (const [i, step] of walk.steps().entries())
     options.print(`${String(i + 1).padStart(4)}  ${step}`);
   options.print('');
-  options.print(`  return here with: ${lineOf(walk, options)}`);
+  options.print(`  return here with: ${resumeCommand(walk, options)}`);
 }
 
-function lineOf(walk: Walk, { again }: WalkOptions): string {
+function resumeCommand(walk: Walk, { again }: WalkOptions): string {
   return `${again} --step${walk.path.length === 0 ? '' : ` --path ${walk.path.join()}`}`;
 }

@@ -1,23 +1,23 @@
 /** Formats the progress and the results of a batch of seeds. */
 import { count, duration, plural } from '../../base/figures.ts';
-import { leftText, msLeft } from '../../base/time-left.ts';
-import { signOf } from '../../report/verdict-sign.ts';
+import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
+import { verdictSign } from '../../report/verdict-sign.ts';
 import type { RunOutcome } from '../../harness/runner/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { SimulatedTotals } from '../../kv/simulate/simulated-sums.ts';
 
 /** The maximum number of unknown seeds that are listed. */
-const MOST_UNKNOWN = 5;
+const MAX_UNKNOWN = 5;
 
 /**
  * Formats a line such as `132 of 500 seeds 61 seeds/s 84,000 operations/s 410,000 messages/s 2,310 s simulated`.
  */
-export function progressOf(sofar: SimulatedTotals): string {
-  const { seeds, of, unknown, wallMs } = sofar;
-  const left = leftText(msLeft(seeds, of, wallMs));
+export function formatBatchProgress(totals: SimulatedTotals): string {
+  const { seeds, of, unknown, wallMs } = totals;
+  const left = formatTimeLeft(msLeft(seeds, of, wallMs));
   return [
     [`${count(seeds)} of ${plural(of, 'seed')}`, ...(left === undefined ? [] : [left])].join(', '),
-    ...rates(sofar),
+    ...rates(totals),
     ...(unknown > 0 ? [`${count(unknown)} unknown`] : []),
   ].join('  ');
 }
@@ -36,31 +36,33 @@ function rates({ seeds, operations, messages, simulatedNs, wallMs }: SimulatedTo
 }
 
 /** Summarizes the verdict, the faults that took effect and the unknown seeds. */
-export function summaryOf(batch: SimulatedBatch): string[] {
-  const { seeds, totals, valid, interrupted, bitten, toothless } = batch;
-  const faults = Object.entries(bitten).map(([kind, times]) => `${kind} ${count(times)}`);
-  const good = totals.seeds - totals.unknown - (valid === false ? 1 : 0);
+export function summarizeBatch(batch: SimulatedBatch): string[] {
+  const { seeds, totals, valid, interrupted, bitten: effective, toothless: ineffective } = batch;
+  const faults = Object.entries(effective).map(([kind, times]) => `${kind} ${count(times)}`);
+  const validSeeds = totals.seeds - totals.unknown - (valid === false ? 1 : 0);
   return [
-    `${signOf(valid).sign} ${count(good)} of ${plural(totals.seeds, 'seed')} valid${interrupted ? ' (interrupted)' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
+    `${verdictSign(valid).sign} ${count(validSeeds)} of ${plural(totals.seeds, 'seed')} valid${interrupted ? ' (interrupted)' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
     `  faults       ${faults.join(', ') || 'none'}`,
     ...seeds
       .filter((seed) => seed.valid === 'unknown')
-      .slice(0, MOST_UNKNOWN)
+      .slice(0, MAX_UNKNOWN)
       .map(({ reason, again }) => `  unknown      ${reason}: ${again}`),
-    ...(toothless.length > 0 && valid !== false ? [`  missing      ${neverBit(toothless)}`] : []),
+    ...(ineffective.length > 0 && valid !== false
+      ? [`  missing      ${describeIneffective(ineffective)}`]
+      : []),
     `  rate         ${rates(totals).slice(0, 3).join(', ')}`,
   ];
 }
 
-function neverBit(toothless: readonly string[]): string {
-  return `${toothless.join(', ')} never took effect (--allow-missing-faults permits this)`;
+function describeIneffective(ineffective: readonly string[]): string {
+  return `${ineffective.join(', ')} never took effect (--allow-missing-faults permits this)`;
 }
 
 /** Explains why a batch of valid runs is unknown, if a kind of fault took effect in none of them. */
-export function toothlessLines(toothless: readonly string[], runs: number): string[] {
-  return toothless.length === 0
+export function formatIneffective(ineffective: readonly string[], runs: number): string[] {
+  return ineffective.length === 0
     ? []
-    : [`? unknown   in ${plural(runs, 'run')} ${neverBit(toothless)}`];
+    : [`? unknown   in ${plural(runs, 'run')} ${describeIneffective(ineffective)}`];
 }
 
 /** Describes an invalid seed whose run was not recorded. */

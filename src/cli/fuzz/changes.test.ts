@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { changesOf } from './changes.ts';
+import { trackChanges } from './changes.ts';
 import { PLAN, progress } from './progress.case.ts';
 
 test("reports each fault and each change of a node's state once", () => {
-  const changes = changesOf(PLAN);
+  const changes = trackChanges(PLAN);
   expect(changes(progress())).toEqual([
     '  0.0 s  start   partition one {n1 n2 | n3}',
     '  0.5 s  end     partition one {n1 n2 | n3}',

@@ -1,15 +1,15 @@
 /** The lines that `--verbose` adds to the plain view: one for each fault and each change of a node's state. */
 import type { Progress } from '../../harness/runner/driven.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import { recordText } from './plain-view.ts';
+import { formatFaultRecord } from './plain-view.ts';
 
 /** Returns a function that is polled with the current progress and returns the changes since its last call. */
-export function changesOf(plan: Plan): (progress: Progress) => string[] {
+export function trackChanges(plan: Plan): (progress: Progress) => string[] {
   const known = new Map<string, string>();
   return (progress) => {
     const faults = progress.faults.flatMap((record) => {
       const { startNs, endNs, fault } = record;
-      const text = recordText(record, plan);
+      const text = formatFaultRecord(record, plan);
       return [
         ...(startNs === undefined
           ? []

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { FuzzFlags } from './flags.ts';
-import { requestOf, sessionOptionsOf } from './fuzz-flags.ts';
+import { toPlanRequest, toSessionOptions } from './fuzz-flags.ts';
 
 const NONE: FuzzFlags = { runs: 1, store: 'histories' };
-const wrong = (flags: Partial<FuzzFlags>) => () => requestOf({ ...NONE, ...flags });
+const wrong = (flags: Partial<FuzzFlags>) => () => toPlanRequest({ ...NONE, ...flags });
 
 test('leaves omitted flags undefined in the request', () => {
-  const given = Object.entries(requestOf(NONE)).filter(([, value]) => value !== undefined);
+  const given = Object.entries(toPlanRequest(NONE)).filter(([, value]) => value !== undefined);
   expect(given).toEqual([]);
 });
 
 test('maps each flag to its field, and splits lists at commas', () => {
-  const request = requestOf({
+  const request = toPlanRequest({
     ...NONE,
     nodes: '5',
     bug: ['M1,M2', 'write-plus-one'],
@@ -36,9 +36,9 @@ test('maps each flag to its field, and splits lists at commas', () => {
 });
 
 test('accepts a node count or node names', () => {
-  expect(requestOf({ ...NONE, nodes: 'n1,n3' }).nodes).toEqual(['n1', 'n3']);
-  expect(requestOf({ ...NONE, node: ['n1', 'n2,n3'] }).nodes).toEqual(['n1', 'n2', 'n3']);
-  expect(requestOf({ ...NONE, node: [] }).nodes).toBeUndefined();
+  expect(toPlanRequest({ ...NONE, nodes: 'n1,n3' }).nodes).toEqual(['n1', 'n3']);
+  expect(toPlanRequest({ ...NONE, node: ['n1', 'n2,n3'] }).nodes).toEqual(['n1', 'n2', 'n3']);
+  expect(toPlanRequest({ ...NONE, node: [] }).nodes).toBeUndefined();
 });
 
 test('names the flag when rejecting a non-numeric value', () => {
@@ -50,10 +50,10 @@ test('names the flag when rejecting a non-numeric value', () => {
 });
 
 test('passes the keep and check flags to the session', () => {
-  expect(sessionOptionsOf(NONE)).toMatchObject({ keep: 'never', allowMissingFaults: false });
-  expect(sessionOptionsOf({ ...NONE, keep: true, 'keep-on-failure': true }).keep).toBe('always');
-  expect(sessionOptionsOf({ ...NONE, 'keep-on-failure': true }).keep).toBe('on-failure');
+  expect(toSessionOptions(NONE)).toMatchObject({ keep: 'never', allowMissingFaults: false });
+  expect(toSessionOptions({ ...NONE, keep: true, 'keep-on-failure': true }).keep).toBe('always');
+  expect(toSessionOptions({ ...NONE, 'keep-on-failure': true }).keep).toBe('on-failure');
   expect(
-    sessionOptionsOf({ ...NONE, 'allow-missing-faults': true, 'check-time-limit': 5 }),
+    toSessionOptions({ ...NONE, 'allow-missing-faults': true, 'check-time-limit': 5 }),
   ).toMatchObject({ allowMissingFaults: true, check: { timeLimitS: 5 } });
 });

@@ -1,31 +1,31 @@
 /** Converts the flags of `hermes fuzz` to a plan request and session options. */
 import { UserError } from '../../base/user-error.ts';
-import { hostNames } from '../../harness/cluster/hosts/host-names.ts';
+import { parseHosts } from '../../harness/cluster/hosts/host-names.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
-import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
+import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { FLAGS, type PlanRequest } from '../../harness/plan/plan-request.ts';
 import { parseShard } from '../../harness/plan/shard.ts';
 import type { FuzzFlags } from './flags.ts';
 import type { SessionOptions } from './fuzz-session.ts';
 
 /** Throws a `UserError` if a numeric flag is not a number. */
-export function requestOf(flags: FuzzFlags): PlanRequest {
-  const typed = Object.entries(FLAGS).map(([field, flag]) => [field, flags[flag]]);
+export function toPlanRequest(flags: FuzzFlags): PlanRequest {
+  const entries = Object.entries(FLAGS).map(([field, flag]) => [field, flags[flag]]);
   return {
-    ...(Object.fromEntries(typed) as PlanRequest),
+    ...(Object.fromEntries(entries) as PlanRequest),
     bugs: flags.bug?.flatMap((names) => names.split(',')),
-    nodes: nodesOf(flags),
-    hosts: flags.hosts === undefined ? undefined : hostNames(flags.hosts),
+    nodes: parseNodes(flags),
+    hosts: flags.hosts === undefined ? undefined : parseHosts(flags.hosts),
     expect: flags.expect?.flatMap((names) => names.split(',')),
-    nemesisIntervalS: numberOf('nemesis-interval', flags['nemesis-interval']),
-    timeScale: numberOf('time-scale', flags['time-scale']),
+    nemesisIntervalS: parseNumber('nemesis-interval', flags['nemesis-interval']),
+    timeScale: parseNumber('time-scale', flags['time-scale']),
   };
 }
 
 /** Throws a `UserError` if a log pattern is invalid. */
-export function sessionOptionsOf(flags: FuzzFlags) {
-  patternsOf(flags['log-pattern']);
+export function toSessionOptions(flags: FuzzFlags) {
+  compilePatterns(flags['log-pattern']);
   const keep =
     flags.keep === true ? 'always' : flags['keep-on-failure'] === true ? 'on-failure' : 'never';
   return {
@@ -46,13 +46,13 @@ export function sessionOptionsOf(flags: FuzzFlags) {
   } satisfies Partial<SessionOptions>;
 }
 
-function nodesOf({ nodes, node }: FuzzFlags): PlanRequest['nodes'] {
+function parseNodes({ nodes, node }: FuzzFlags): PlanRequest['nodes'] {
   if (node !== undefined && node.length > 0) return node.flatMap((names) => names.split(','));
   if (nodes === undefined) return undefined;
   return /^\d+$/.test(nodes) ? Number(nodes) : nodes.split(',');
 }
 
-function numberOf(flag: string, text: string | undefined): number | undefined {
+function parseNumber(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const x = Number(text);
   if (text.trim() !== '' && Number.isFinite(x)) return x;

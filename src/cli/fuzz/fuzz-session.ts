@@ -2,27 +2,32 @@
 import { randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { scheduleText } from '../../harness/nemesis/fault-text.ts';
-import { expectStore, runsIn } from '../../history/store.ts';
-import { expectWritable, writeWhole } from '../../history/write-whole.ts';
+import { formatSchedule } from '../../harness/nemesis/fault-text.ts';
+import { checkStoreWritable, runsIn } from '../../history/store.ts';
+import { expectWritable, writeAtomically } from '../../history/write-whole.ts';
 import { junitXml } from '../../report/junit.ts';
 import { formatRun, formatRunLine } from '../../report/run-text.ts';
-import { Attempts } from '../../harness/runner/attempts.ts';
+import { BestEffort } from '../../harness/runner/attempts.ts';
 import {
   type Batch as RecordedBatch,
   fuzzBatch,
-  seedsOf,
+  parseSeeds,
 } from '../../harness/runner/fuzz-batch.ts';
 import type { FuzzRunOptions, FuzzResult } from '../../harness/runner/fuzz-run.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import { type Shard, type ShardInfo, seedsOfShard, shardInfo } from '../../harness/plan/shard.ts';
+import {
+  type Shard,
+  type ShardInfo,
+  selectShardSeeds,
+  shardInfo,
+} from '../../harness/plan/shard.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { isSimulated } from '../../harness/plan/place.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
-import { toothlessLines, unrecordedLines } from './batch-text.ts';
-import { changesOf } from './changes.ts';
+import { formatIneffective, unrecordedLines } from './batch-text.ts';
+import { trackChanges } from './changes.ts';
 import { headline } from './headline.ts';
 import { plainView, type View } from './plain-view.ts';
 import { listenToSignals } from './signals.ts';
@@ -66,19 +71,19 @@ export async function printPlan(
   options: Pick<SessionOptions, 'request' | 'seed' | 'seeds' | 'shard' | 'print'>,
 ): Promise<Plan> {
   const setup = await prepareTest(options.request);
-  const [seed = 0] = seedsFor({ ...options, runs: 1 }).own;
+  const [seed = 0] = selectSeeds({ ...options, runs: 1 }).own;
   const plan = makePlan(setup.request, seed, setup.context);
   options.print(headline(plan));
-  for (const line of scheduleText(plan, plan.nodes)) options.print(`  ${line}`);
+  for (const line of formatSchedule(plan, plan.nodes)) options.print(`  ${line}`);
   if (plan.faults.length === 0) options.print('  no faults');
   return plan;
 }
 
 /** Runs all seeds. Throws `EndedBySignal` if a signal arrives before there is a verdict. */
-export async function fuzzSession(options: SessionOptions): Promise<Batch> {
-  const { all, own: seeds } = seedsFor(options);
-  const several = all.length > 1;
-  expectStore(options.store);
+export async function runFuzzSession(options: SessionOptions): Promise<Batch> {
+  const { all, own: seeds } = selectSeeds(options);
+  const isBatch = all.length > 1;
+  checkStoreWritable(options.store);
   await expectWritable(options.junit);
   const setup = await prepareTest(options.request);
   let view: View | undefined;
@@ -88,9 +93,9 @@ export async function fuzzSession(options: SessionOptions): Promise<Batch> {
     ),
   );
   try {
-    const makeView = await viewOf(options);
+    const makeView = await chooseView(options);
     const simulated =
-      several && isSimulated(options.request)
+      isBatch && isSimulated(options.request)
         ? await (
             await import('./simulated-session.ts')
           ).simulateSeeds(setup, seeds, { ...options, silent: isSilent(options) }, signals)
@@ -99,7 +104,7 @@ export async function fuzzSession(options: SessionOptions): Promise<Batch> {
     const recording = fuzzBatch(
       setup,
       recorded,
-      { ...options, several, interrupt: signals.interrupt, abort: signals.abort },
+      { ...options, several: isBatch, interrupt: signals.interrupt, abort: signals.abort },
       () => {
         view?.close();
         view = makeView();
@@ -120,7 +125,7 @@ export async function fuzzSession(options: SessionOptions): Promise<Batch> {
         : {
             runs: await recording.then(
               ({ runs }) => runs,
-              (error: unknown) => unrecorded(error, simulated, signals.abort, options),
+              (error: unknown) => reportUnrecorded(error, simulated, signals.abort, options),
             ),
             valid: simulated.valid,
             toothless: simulated.toothless,
@@ -129,7 +134,7 @@ export async function fuzzSession(options: SessionOptions): Promise<Batch> {
     await finish(options, batch);
     if (options.shard === undefined) return batch;
     const shard = shardInfo(options.shard, all, setup, options);
-    return { ...batch, shard: { ...shard, ...wordsOf(batch) } };
+    return { ...batch, shard: { ...shard, ...renderRuns(batch) } };
   } finally {
     view?.close();
   }
@@ -146,20 +151,20 @@ async function finish(options: SessionOptions, batch: Batch): Promise<void> {
         ? formatRunLine(last)
         : formatRun(last, {
             verbose: told === 'verbose',
-            suggestion: await failureLine(options, last),
+            suggestion: await suggestFailingRun(options, last),
           }),
     );
   if (batch.simulated === undefined && !quiet)
-    for (const line of toothlessLines(batch.toothless, batch.runs.length)) print(line);
+    for (const line of formatIneffective(batch.toothless, batch.runs.length)) print(line);
   if (junit === undefined) return;
   const results = batch.simulated?.seeds ?? batch.runs.map((run) => run.results);
-  const attempts = new Attempts();
-  await attempts.try(`writing ${junit}`, () => writeWhole(junit, [junitXml(results)]));
+  const attempts = new BestEffort();
+  await attempts.try(`writing ${junit}`, () => writeAtomically(junit, [junitXml(results)]));
   for (const failed of attempts.failed) note(`warning: ${failed}`);
 }
 
 /** Renders the runs for `hermes merge`, which sees only the shard's JSON document. */
-function wordsOf({ runs }: Batch): Pick<ShardInfo, 'lines' | 'text'> {
+function renderRuns({ runs }: Batch): Pick<ShardInfo, 'lines' | 'text'> {
   const last = runs.at(-1);
   return {
     lines: runs.map((run) => formatRunLine(run)),
@@ -168,12 +173,12 @@ function wordsOf({ runs }: Batch): Pick<ShardInfo, 'lines' | 'text'> {
 }
 
 /** Returns the seeds of the whole batch and those of this shard. */
-function seedsFor(
+function selectSeeds(
   options: Pick<SessionOptions, 'seeds' | 'seed' | 'runs' | 'shard'>,
 ): Record<'all' | 'own', readonly number[]> {
   const { seeds, seed = freshSeed(), runs, shard } = options;
-  const all = seedsOf(seeds, seed, runs);
-  return { all, own: shard === undefined ? all : seedsOfShard(all, shard) };
+  const all = parseSeeds(seeds, seed, runs);
+  return { all, own: shard === undefined ? all : selectShardSeeds(all, shard) };
 }
 
 /** Returns the invalid seed that ended a simulated batch, which is run again to record it. */
@@ -183,7 +188,7 @@ function toRecord({ seeds }: SimulatedBatch): number[] {
 }
 
 /** Reports a failed seed that could not be recorded. Its verdict still stands. */
-function unrecorded(
+function reportUnrecorded(
   error: unknown,
   { seeds }: SimulatedBatch,
   abort: AbortSignal,
@@ -206,9 +211,9 @@ function isSilent({ quiet, told, shard }: SessionOptions): boolean {
 }
 
 /** Chooses the live view on a terminal and plain lines elsewhere. */
-async function viewOf(options: SessionOptions): Promise<() => View> {
+async function chooseView(options: SessionOptions): Promise<() => View> {
   if (isSilent(options)) return () => ({ close: () => undefined });
-  if (options.told === 'verbose') return () => plainView(options.note, changesOf);
+  if (options.told === 'verbose') return () => plainView(options.note, trackChanges);
   const terminal =
     !options.quiet &&
     process.stdout.isTTY &&
@@ -227,21 +232,22 @@ function freshSeed(): number {
 }
 
 /** An injectable bug that almost every run exposes. */
-const TELLING_BUG = 'read-while-invalid';
+const DEMO_BUG = 'read-while-invalid';
 
 /** Suggests a command that fails, but only after the first valid run in this store. */
-async function failureLine(
+async function suggestFailingRun(
   { request, store }: SessionOptions,
   last: FuzzResult,
 ): Promise<string | undefined> {
-  const ours =
+  const isDefaultStore =
     last.plan.protocol === 'hermes' && last.plan.bugs.length === 0 && request.cluster === undefined;
-  if (last.verdict.valid !== true || !ours || (await validRuns(store)) > 1) return undefined;
-  return `hermes fuzz --bug ${TELLING_BUG}`;
+  if (last.verdict.valid !== true || !isDefaultStore || (await countValidRuns(store)) > 1)
+    return undefined;
+  return `hermes fuzz --bug ${DEMO_BUG}`;
 }
 
 /** Counts the valid runs in the store, up to two. */
-async function validRuns(store: string): Promise<number> {
+async function countValidRuns(store: string): Promise<number> {
   let valid = 0;
   for (const run of await runsIn(store)) {
     const text = await readFile(join(run, 'results.json'), 'utf8').catch(() => '{}');

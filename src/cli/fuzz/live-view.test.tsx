@@ -9,9 +9,9 @@ function frameOf(state: Partial<LiveState>): string {
     plan: PLAN,
     warnings: [],
     steps: [],
-    look: undefined,
+    getProgress: undefined,
     checking: false,
-    said: undefined,
+    message: undefined,
     rates: new Rates(),
     ...state,
   };
@@ -26,7 +26,7 @@ test('renders nothing before the plan is known', () => {
 });
 
 test('shows each node with the fault that affects it', () => {
-  const frame = frameOf({ look: progress });
+  const frame = frameOf({ getProgress: progress });
   expect(frame).toMatch(/n1 +serving +epoch 3 +lease 340 ms/);
   expect(frame).toMatch(/n3 +cut /);
   expect(frame).toMatch(/operations {2}600 of 2,000 {2}█{6}░{14} {2}30 %/);
@@ -39,7 +39,7 @@ test('shows protocol-specific status', () => {
   const status = new Map([
     ['n1', { state: 'serving', epoch: 0, leaseLeftUs: null, facts: { term: 3, commit: 120 } }],
   ]) as unknown as ReturnType<typeof progress>['status'];
-  const frame = frameOf({ look: () => ({ ...progress(), status }) });
+  const frame = frameOf({ getProgress: () => ({ ...progress(), status }) });
   expect(frame).toMatch(/n1 .* term 3, commit 120 +/);
 });
 
@@ -58,29 +58,31 @@ test('shows killed, joining and leaseless nodes', () => {
     ['n2', { state: 'joining', epoch: 4, leaseLeftUs: 0, transfer: { keys: 61, of: 100 } }],
     ['n3', { state: 'no-lease', epoch: 4, leaseLeftUs: -5 }],
   ]) as unknown as ReturnType<typeof progress>['status'];
-  const on = frameOf({ look: () => ({ ...looked, status, faults: [killed] }) });
+  const on = frameOf({ getProgress: () => ({ ...looked, status, faults: [killed] }) });
   expect(on).toMatch(/n1 +killed +epoch –/);
   expect(on).toMatch(/n2 +killed +epoch 4 +lease –/);
   expect(on).toMatch(/n3 +no-lease +epoch 4 +lease –/);
   const ending = { ...killed, endNs: 1.4e9 };
-  const back = frameOf({ look: () => ({ ...looked, status, faults: [ending] }) });
+  const back = frameOf({ getProgress: () => ({ ...looked, status, faults: [ending] }) });
   expect(back).toMatch(/n1 +silent/);
   expect(back).toMatch(/n2 +joining 61 %/);
 });
 
 test('omits the epoch and lease for a third-party system', () => {
-  const frame = frameOf({ look: progress, plan: { ...PLAN, protocol: '' } });
+  const frame = frameOf({ getProgress: progress, plan: { ...PLAN, protocol: '' } });
   expect(frame).toMatch(/n1 +360 op\/s/);
   expect(frame).toMatch(/n3 +cut /);
   expect(frame).not.toMatch(/epoch|lease|serving/);
 });
 
 test('shows a message below the run', () => {
-  expect(frameOf({ look: progress, said: 'finishing' })).toMatch(/done\n(.*\n)*  finishing$/);
+  expect(frameOf({ getProgress: progress, message: 'finishing' })).toMatch(
+    /done\n(.*\n)*  finishing$/,
+  );
 });
 
 test('no line is wider than 80 columns', () => {
-  const frame = frameOf({ look: progress, checking: true });
+  const frame = frameOf({ getProgress: progress, checking: true });
   for (const line of frame.split('\n').slice(2)) expect(line.length).toBeLessThanOrEqual(80);
 });
 
@@ -91,10 +93,10 @@ test('averages rates over at least half a second and draws a bar for each', () =
     tally: { okByNode: new Map([['n1', n]]) },
     status: new Map([['n1', undefined]]),
   });
-  rates.look(at(1e9, 100) as never);
-  rates.look(at(1.2e9, 1000) as never);
+  rates.sample(at(1e9, 100) as never);
+  rates.sample(at(1.2e9, 1000) as never);
   expect(rates.of('n1')).toBe(100);
-  rates.look(at(2e9, 500) as never);
+  rates.sample(at(2e9, 500) as never);
   expect(rates.of('n1')).toBe(400);
   expect(rates.spark('n1')).toBe('▃█');
 });

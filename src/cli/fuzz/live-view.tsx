@@ -3,20 +3,20 @@ import { Box, render, Static, Text } from 'ink';
 import { useEffect, useState } from 'react';
 import { count, duration } from '../../base/figures.ts';
 import { fold } from '../../base/fold.ts';
-import { leftText } from '../../base/time-left.ts';
+import { formatTimeLeft } from '../../base/time-left.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { pasteable } from '../../base/pasteable.ts';
+import { rewriteCommands } from '../../base/pasteable.ts';
 import type { FaultKind } from '../../harness/nemesis/fault.ts';
 import type { Progress } from '../../harness/runner/driven.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
-import { factsText } from '../../kv/protocols/status.ts';
+import { formatFacts } from '../../kv/protocols/status.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { headline } from './headline.ts';
 import {
   activeFaults,
-  followedText,
+  formatOnlineCheck,
   PHASES,
-  recordText,
+  formatFaultRecord,
   runLeftMs,
   type View,
   violationText,
@@ -42,9 +42,9 @@ export interface LiveState {
   plan: Plan | undefined;
   warnings: readonly string[];
   steps: ShownStep[];
-  look: (() => Progress) | undefined;
+  getProgress: (() => Progress) | undefined;
   checking: boolean;
-  said: string | undefined;
+  message: string | undefined;
   readonly rates: Rates;
 }
 
@@ -54,9 +54,9 @@ export function liveView(): View {
     plan: undefined,
     warnings: [],
     steps: [],
-    look: undefined,
+    getProgress: undefined,
     checking: false,
-    said: undefined,
+    message: undefined,
     rates: new Rates(),
   };
   const ink = render(<Live state={state} />, {
@@ -78,9 +78,9 @@ export function liveView(): View {
     },
     onRunning(look) {
       endStep();
-      state.look = look;
+      state.getProgress = look;
     },
-    say: (line) => void (state.said = line),
+    say: (line) => void (state.message = line),
     onChecking: () => void (state.checking = true),
     close: () => ink.unmount(),
   };
@@ -92,14 +92,14 @@ export function Live({ state }: { readonly state: LiveState }) {
     const timer = setInterval(() => setTurn((turn) => turn + 1), REDRAW_MS);
     return () => clearInterval(timer);
   }, []);
-  const { plan, steps, look, checking, said, rates } = state;
+  const { plan, steps, getProgress: look, checking, message, rates } = state;
   if (plan === undefined) return null;
   const done = steps.filter(({ endedMs }) => endedMs !== undefined);
   const progress = look?.();
-  if (progress !== undefined) rates.look(progress);
+  if (progress !== undefined) rates.sample(progress);
   return (
     <Box flexDirection="column">
-      <Static items={[...headOf(plan, state.warnings), ...done]}>
+      <Static items={[...headerLines(plan, state.warnings), ...done]}>
         {(item) =>
           typeof item === 'string' ? (
             <Text key="head">
@@ -115,7 +115,7 @@ export function Live({ state }: { readonly state: LiveState }) {
         <StepLine key={step.text} step={step} />
       ))}
       {progress !== undefined && <Running plan={plan} progress={progress} rates={rates} />}
-      {said !== undefined && <Text>{folded(`  ${said}`)}</Text>}
+      {message !== undefined && <Text>{folded(`  ${message}`)}</Text>}
       {checking && <Text>{'  checking the history'}</Text>}
     </Box>
   );
@@ -123,10 +123,10 @@ export function Live({ state }: { readonly state: LiveState }) {
 
 /** Wraps the text itself, because Ink would drop the indentation and split commands. */
 function folded(text: string): string {
-  return fold(pasteable(text), columns());
+  return fold(rewriteCommands(text), columns());
 }
 
-function headOf(plan: Plan, warnings: readonly string[]): string[] {
+function headerLines(plan: Plan, warnings: readonly string[]): string[] {
   return [headline(plan), ...warnings.map(warningLine)].map(folded);
 }
 
@@ -147,8 +147,8 @@ function Running({ plan, progress, rates }: RunningProps) {
   const totals = outcomeTexts(tally.outcomes);
   const percent = Math.min(100, Math.floor((100 * tally.invoked) / plan.ops));
   const bar = columns() < 72 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;
-  const followed = followedText(progress);
-  const left = leftText(runLeftMs(plan, progress)) ?? '';
+  const followed = formatOnlineCheck(progress);
+  const left = formatTimeLeft(runLeftMs(plan, progress)) ?? '';
   const done = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
   return (
     <Box flexDirection="column" marginTop={1}>
@@ -185,7 +185,7 @@ function latencyText(latency: { percentile(p: number): number; readonly max: num
 function faultsText(plan: Plan, progress: Progress, done: number): string {
   const on = activeFaults(progress).map((record) => {
     const leftS = Math.max(0, ((record.startNs ?? 0) + record.fault.forNs - progress.timeNs) / 1e9);
-    return `${recordText(record, plan)} ${leftS.toFixed(1)} s left`;
+    return `${formatFaultRecord(record, plan)} ${leftS.toFixed(1)} s left`;
   });
   return [...(on.length === 0 ? ['none'] : on), `${done} of ${progress.faults.length} done`].join(
     ' · ',
@@ -194,34 +194,34 @@ function faultsText(plan: Plan, progress: Progress, done: number): string {
 
 function NodeLine({ node, plan, progress, rates }: RunningProps & { readonly node: NodeName }) {
   const status = progress.status.get(node);
-  const struck = struckBy(node, progress);
+  const fault = findNodeFault(node, progress);
   // Third-party systems do not report their state.
-  const foreign = plan.protocol === '';
-  const words = [
+  const isExternal = plan.protocol === '';
+  const cells = [
     node.padEnd(4),
-    (struck ?? (foreign ? '' : stateText(status))).padEnd(12),
-    ...(foreign ? [] : ownWords(status, hasFacts(progress))),
+    (fault ?? (isExternal ? '' : stateText(status))).padEnd(12),
+    ...(isExternal ? [] : statusCells(status, hasFacts(progress))),
     `${count(rates.of(node))} op/s`.padStart(11),
     ` ${rates.spark(node)}`,
   ];
-  return struck === undefined ? (
-    <Text wrap="truncate">{`  ${words.join(' ')}`}</Text>
+  return fault === undefined ? (
+    <Text wrap="truncate">{`  ${cells.join(' ')}`}</Text>
   ) : (
-    <Text color="yellow" wrap="truncate">{`  ${words.join(' ')}`}</Text>
+    <Text color="yellow" wrap="truncate">{`  ${cells.join(' ')}`}</Text>
   );
 }
 
 /** Whether the protocol reports its own status fields. If so, their column stays blank for an unresponsive node. */
 function hasFacts({ status }: Progress): boolean {
-  return [...status.values()].some((said) => said?.facts !== undefined);
+  return [...status.values()].some((message) => message?.facts !== undefined);
 }
 
 /** Returns the protocol's status fields, or else the epoch and lease, as far as they fit. */
-function ownWords(status: NodeStatus | undefined, isTold: boolean): string[] {
+function statusCells(status: NodeStatus | undefined, showFacts: boolean): string[] {
   if (columns() < 54) return [];
   const wide = columns() >= 68;
-  const room = columns() >= 80 ? 32 : wide ? 24 : 10;
-  if (isTold) return [(status === undefined ? '' : factsText(status, room)).padEnd(room)];
+  const width = columns() >= 80 ? 32 : wide ? 24 : 10;
+  if (showFacts) return [(status === undefined ? '' : formatFacts(status, width)).padEnd(width)];
   const epoch = `epoch ${status?.epoch ?? '–'}`.padEnd(10);
   return wide ? [epoch, leaseText(status).padEnd(13)] : [epoch];
 }
@@ -234,13 +234,16 @@ function stateText(status: NodeStatus | undefined): string {
 }
 
 /** The state shown for a node whose process a fault has stopped. */
-const TAKEN: Readonly<Partial<Record<FaultKind, string>>> = { pause: 'paused', kill: 'killed' };
+const STOPPED_STATES: Readonly<Partial<Record<FaultKind, string>>> = {
+  pause: 'paused',
+  kill: 'killed',
+};
 
 /** Names the fault that affects a node. `cut` means that the node cannot reach a majority. */
-function struckBy(node: NodeName, progress: Progress): string | undefined {
+function findNodeFault(node: NodeName, progress: Progress): string | undefined {
   for (const { fault, nodes, links } of activeFaults(progress)) {
     const own = links.filter((link) => link.includes(node));
-    if (links.length === 0 && nodes.includes(node)) return TAKEN[fault.kind] ?? fault.kind;
+    if (links.length === 0 && nodes.includes(node)) return STOPPED_STATES[fault.kind] ?? fault.kind;
     if (fault.kind !== 'partition' && own.length > 0) return fault.kind;
     const lost = new Set(own.map(([a, b]) => (a === node ? b : a))).size;
     if (fault.kind === 'partition' && lost > (progress.status.size - 1) / 2) return 'cut';

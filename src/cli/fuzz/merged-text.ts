@@ -1,18 +1,18 @@
 /** Formats merged shards as a single process would have, followed by any problems with the shards. */
 import { count, plural } from '../../base/figures.ts';
 import type { MergedBatch } from '../merge/merge-shards.ts';
-import { summaryOf, toothlessLines, unrecordedLines } from './batch-text.ts';
+import { summarizeBatch, formatIneffective, unrecordedLines } from './batch-text.ts';
 
 /** The maximum number of shards or seeds that are listed. */
-const SHOWN = 5;
+const MAX_LISTED = 5;
 
 export function mergedLines(merged: MergedBatch): string[] {
   const { simulated, results, toothless, valid } = merged;
   return [
-    ...(simulated === undefined ? [] : summaryOf({ ...simulated, valid })),
+    ...(simulated === undefined ? [] : summarizeBatch({ ...simulated, valid })),
     ...recordedLines(merged),
-    ...(simulated === undefined ? toothlessLines(toothless, results.length) : []),
-    ...oddLines(merged),
+    ...(simulated === undefined ? formatIneffective(toothless, results.length) : []),
+    ...problemLines(merged),
   ];
 }
 
@@ -43,19 +43,19 @@ export function mergedDocument(merged: MergedBatch): object {
   };
 }
 
-function oddLines({ also, missing, leftOut, shards }: MergedBatch): string[] {
+function problemLines({ also, missing, leftOut, shards }: MergedBatch): string[] {
   const [first] = missing;
   const again = shards[0]?.document.shard.again ?? '';
-  const named = (names: readonly string[]): string =>
-    names.length <= SHOWN
+  const listNames = (names: readonly string[]): string =>
+    names.length <= MAX_LISTED
       ? names.join(', ')
-      : `${names.slice(0, SHOWN).join(', ')} and ${count(names.length - SHOWN)} more`;
+      : `${names.slice(0, MAX_LISTED).join(', ')} and ${count(names.length - MAX_LISTED)} more`;
   return [
-    ...also.slice(0, SHOWN).map((seed) => `  also invalid ${seed.again}`),
+    ...also.slice(0, MAX_LISTED).map((seed) => `  also invalid ${seed.again}`),
     ...(first === undefined
       ? []
       : [
-          `? unknown   ${plural(missing.length, 'shard')} missing: ${named(missing)}`,
+          `? unknown   ${plural(missing.length, 'shard')} missing: ${listNames(missing)}`,
           `  run with     ${again} --shard ${first} --json > shard-${first.split('/')[0]}.json`,
         ]),
     ...leftOut.map(({ file, why }) => `  ignored      ${file} ${why}`),

@@ -3,10 +3,10 @@
  * so that stdout carries only the result.
  */
 import { count, duration, plural } from '../../base/figures.ts';
-import { leftText, msLeft } from '../../base/time-left.ts';
+import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { scheduleEndNs } from '../../harness/nemesis/fault-schedule.ts';
-import { faultText } from '../../harness/nemesis/fault-text.ts';
-import type { Progress, SeenViolation } from '../../harness/runner/driven.ts';
+import { formatFault } from '../../harness/nemesis/fault-text.ts';
+import type { Progress, OnlineViolation } from '../../harness/runner/driven.ts';
 import type { FuzzObserver } from '../../harness/runner/fuzz-run.ts';
 import type { FaultRecord } from '../../harness/runner/nemesis-run.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
@@ -14,7 +14,7 @@ import type { Plan } from '../../harness/plan/plan.ts';
 import { headline } from './headline.ts';
 
 const EVERY_MS = 3000;
-const NEWS_MS = 100;
+const CHANGES_MS = 100;
 
 /** An observer that displays one run. */
 export interface View extends FuzzObserver {
@@ -39,10 +39,10 @@ export function plainView(
   };
   const close = (): void => timers.forEach((timer) => clearInterval(timer));
   return {
-    onPlan(made, _directory, warnings) {
-      plan = made;
-      write(headline(made));
-      for (const { kind, reason } of made.skipped) write(`  skipped ${kind}: ${reason}`);
+    onPlan(runPlan, _directory, warnings) {
+      plan = runPlan;
+      write(headline(runPlan));
+      for (const { kind, reason } of runPlan.skipped) write(`  skipped ${kind}: ${reason}`);
       for (const warning of warnings) write(warningLine(warning));
     },
     onPhase(text) {
@@ -54,7 +54,8 @@ export function plainView(
       if (plan === undefined) return;
       const [running, news] = [plan, newsOf?.(plan)];
       timers.push(setInterval(() => write(progressLine(running, look())), EVERY_MS));
-      if (news !== undefined) timers.push(setInterval(() => news(look()).forEach(write), NEWS_MS));
+      if (news !== undefined)
+        timers.push(setInterval(() => news(look()).forEach(write), CHANGES_MS));
     },
     onViolation: (seen) => write(violationText(seen)),
     onChecking: close,
@@ -71,12 +72,12 @@ export function warningLine(warning: string): string {
  */
 export function progressLine(plan: Plan, progress: Progress): string {
   const { tally } = progress;
-  const on = activeFaults(progress).map((record) => recordText(record, plan));
+  const on = activeFaults(progress).map((record) => formatFaultRecord(record, plan));
   const phase = progress.phase === 'working' ? on : [PHASES[progress.phase]];
-  const checked = followedText(progress);
-  const left = leftText(runLeftMs(plan, progress));
+  const checked = formatOnlineCheck(progress);
+  const left = formatTimeLeft(runLeftMs(plan, progress));
   return [
-    `  ${secondsOf(progress.timeNs)}`,
+    `  ${formatSeconds(progress.timeNs)}`,
     `${count(tally.invoked)} of ${count(plan.ops)}${left === undefined ? '' : `, ${left}`}`,
     ...outcomeTexts(tally.outcomes),
     ...(checked === undefined ? [] : [checked]),
@@ -99,32 +100,32 @@ export function runLeftMs(
 }
 
 /** Describes a violation in a running test and what happens next. */
-export function violationText({ invoke, key, timeNs, stopped }: SeenViolation): string {
+export function violationText({ invoke, key, timeNs, stopped }: OnlineViolation): string {
   const { f, process, node } = invoke;
   const of = key === undefined ? '' : ` of key ${key}`;
   const on = node === undefined ? '' : ` on ${node}`;
   const next = stopped
     ? 'No further operations start; the history is now checked.'
     : 'The run continues. Press Ctrl-C to stop it and see the evidence.';
-  return `  ✘ invalid since ${secondsOf(timeNs)}: no order explains the ${f}${of} by process ${process}${on}\n    ${next}`;
+  return `  ✘ invalid since ${formatSeconds(timeNs)}: no order explains the ${f}${of} by process ${process}${on}\n    ${next}`;
 }
 
-function secondsOf(ns: number): string {
+function formatSeconds(ns: number): string {
   return `${(ns / 1e9).toFixed(1)} s`;
 }
 
 /** Describes the progress of the online check. Pending events depend on operations that are still in flight. */
-export function followedText({ followed, violation }: Progress): string | undefined {
-  if (violation !== undefined) return `invalid since ${secondsOf(violation.timeNs)}`;
+export function formatOnlineCheck({ followed, violation }: Progress): string | undefined {
+  if (violation !== undefined) return `invalid since ${formatSeconds(violation.timeNs)}`;
   if (followed === undefined) return undefined;
-  const { judged, waiting, left } = followed;
+  const { judged: checkedEvents, waiting, left } = followed;
   const behind = waiting === 0 ? '' : `, ${count(waiting)} pending`;
-  return `checked ${count(judged)} events${behind}${left === 0 ? '' : `, ${plural(left, 'key')} deferred`}`;
+  return `checked ${count(checkedEvents)} events${behind}${left === 0 ? '' : `, ${plural(left, 'key')} deferred`}`;
 }
 
 /** Describes a fault with the nodes and links that it actually affected. */
-export function recordText({ fault, nodes, links }: FaultRecord, plan: Plan): string {
-  return faultText({ ...fault, nodes, links }, plan.nodes);
+export function formatFaultRecord({ fault, nodes, links }: FaultRecord, plan: Plan): string {
+  return formatFault({ ...fault, nodes, links }, plan.nodes);
 }
 
 /** The phases of a run after its last operation. */

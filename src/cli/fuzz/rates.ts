@@ -4,7 +4,7 @@ import type { Progress } from '../../harness/runner/driven.ts';
 
 const BARS = '▁▂▃▄▅▆▇█';
 const WINDOW_NS = 500e6;
-const KEPT = 8;
+const MAX_SAMPLES = 8;
 
 export class Rates {
   readonly #history = new Map<NodeName, number[]>();
@@ -12,13 +12,13 @@ export class Rates {
   #timeNs = 0;
 
   /** Samples the counters, unless the previous sample is too recent. */
-  look({ timeNs, tally, status }: Pick<Progress, 'timeNs' | 'tally' | 'status'>): void {
+  sample({ timeNs, tally, status }: Pick<Progress, 'timeNs' | 'tally' | 'status'>): void {
     const tookNs = timeNs - this.#timeNs;
     if (tookNs < WINDOW_NS) return;
     for (const node of new Set([...status.keys(), ...tally.okByNode.keys()])) {
       const done = (tally.okByNode.get(node) ?? 0) - (this.#counts.get(node) ?? 0);
       const rates = [...(this.#history.get(node) ?? []), (done * 1e9) / tookNs];
-      this.#history.set(node, rates.slice(-KEPT));
+      this.#history.set(node, rates.slice(-MAX_SAMPLES));
     }
     this.#counts = new Map(tally.okByNode);
     this.#timeNs = timeNs;

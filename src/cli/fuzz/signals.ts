@@ -1,6 +1,6 @@
 /** The first Ctrl-C stops the run and checks its history. A second one, SIGTERM or SIGHUP cleans up immediately. */
 import { constants } from 'node:os';
-import type { Stops } from '../../harness/runner/stops.ts';
+import type { StopSignals } from '../../harness/runner/stops.ts';
 
 type SignalName = 'SIGINT' | 'SIGTERM' | 'SIGHUP';
 
@@ -15,7 +15,7 @@ export class EndedBySignal extends Error {
 }
 
 /** Disposing of this restores the default signal handlers. */
-export interface Signals extends Stops, Disposable {}
+export interface Signals extends StopSignals, Disposable {}
 
 /** Installs the signal handlers. `onInterrupt` is called on the first Ctrl-C. */
 export function listenToSignals(onInterrupt: () => void): Signals {

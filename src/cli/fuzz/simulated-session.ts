@@ -1,8 +1,8 @@
 /** Runs many simulated seeds and prints their progress and results. */
 import { makePlan } from '../../harness/plan/make-plan.ts';
-import { type SimulatedBatch, simulatedBatch } from '../../kv/simulate/simulated-batch.ts';
+import { type SimulatedBatch, runSimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { TestSetup } from '../../harness/plan/test-setup.ts';
-import { progressOf, summaryOf } from './batch-text.ts';
+import { formatBatchProgress, summarizeBatch } from './batch-text.ts';
 import { headline } from './headline.ts';
 import type { Signals } from './signals.ts';
 
@@ -30,19 +30,19 @@ export async function simulateSeeds(
   const [first = 0] = seeds;
   const range = `seeds ${first}..${seeds.at(-1)}`;
   say(headline(makePlan(setup.request, first, setup.context), range));
-  let saidMs = performance.now();
-  const batch = await simulatedBatch(seeds, {
+  let lastPrintMs = performance.now();
+  const batch = await runSimulatedBatch(seeds, {
     request: setup.request,
     allowMissingFaults,
     logPatterns,
     interrupt: signals.interrupt,
     abort: signals.abort,
-    onSeed: (sofar) => {
-      if (performance.now() - saidMs < EVERY_MS) return;
-      saidMs = performance.now();
-      say(`  ${progressOf(sofar)}`);
+    onSeed: (totals) => {
+      if (performance.now() - lastPrintMs < EVERY_MS) return;
+      lastPrintMs = performance.now();
+      say(`  ${formatBatchProgress(totals)}`);
     },
   });
-  if (!quiet) for (const line of summaryOf(batch)) options.print(line);
+  if (!quiet) for (const line of summarizeBatch(batch)) options.print(line);
   return batch;
 }

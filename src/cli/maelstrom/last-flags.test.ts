@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { lastOfEach } from './last-flags.ts';
+import { keepLastOccurrences } from './last-flags.ts';
 import { TEST_FLAGS } from './test-flags.ts';
 
 test.each([
@@ -8,5 +8,5 @@ test.each([
   ['-n a -n b --log-stderr --log-stderr', '-n a -n b --log-stderr --log-stderr'],
   ['--rate 3 -- --rate 4', '--rate 3 -- --rate 4'],
 ])('%s → %s', (typed, kept) => {
-  expect(lastOfEach(typed.split(' '), TEST_FLAGS).join(' ')).toBe(kept);
+  expect(keepLastOccurrences(typed.split(' '), TEST_FLAGS).join(' ')).toBe(kept);
 });

@@ -1,14 +1,14 @@
 /** Passes the playground page to the Maelstrom reports, which may not import it themselves. */
 import { pageText } from '../../kv/scene/page-text.ts';
-import type { Judged } from '../../maelstrom/store/stored-test.ts';
+import type { Analysis } from '../../maelstrom/store/stored-test.ts';
 import type { TestOptions } from '../../maelstrom/test-options.ts';
-import { writePictures } from '../../report/maelstrom/test-files.ts';
+import { writeTestReports } from '../../report/maelstrom/test-files.ts';
 
 /** Writes a test's charts and pages. A checkout that has not been built has no playground and gets no `play.html`. */
 export async function writeReports(
   dir: string,
   test: TestOptions,
-  analysis: Judged,
+  analysis: Analysis,
 ): Promise<void> {
-  await writePictures(dir, test, analysis, await pageText().catch(() => undefined));
+  await writeTestReports(dir, test, analysis, await pageText().catch(() => undefined));
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Results } from '../../harness/runner/results.ts';
-import { simulatedBatch } from '../../kv/simulate/simulated-batch.ts';
+import { runSimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { SimulatedSeed } from '../../kv/simulate/simulated-seed.ts';
 import { type FoundShard, mergeShards, type ShardDocument } from './merge-shards.ts';
 import type { ShardInfo } from '../../harness/plan/shard.ts';
@@ -170,11 +170,11 @@ test('merged shards equal the batch of a single process', { timeout: 240_000 }, 
     abort: signal,
   };
   const whole = Array.from({ length: OF * PER_SHARD }, (_, i) => 1 + i);
-  const one = await simulatedBatch(whole, options);
+  const one = await runSimulatedBatch(whole, options);
   const shards: FoundShard[] = [];
   for (let part = OF; part >= 1; part--) {
     const own = whole.slice((part - 1) * PER_SHARD, part * PER_SHARD);
-    const { seeds, ...sums } = await simulatedBatch(own, options);
+    const { seeds, ...sums } = await runSimulatedBatch(own, options);
     shards.push({ file: `${part}`, document: { shard: infoOf(part), ...sums, results: seeds } });
   }
   const { simulated: joined } = mergeShards(shards);

@@ -4,7 +4,7 @@
  */
 import { count } from '../../base/figures.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import { judgeRuns } from '../../harness/runner/fuzz-batch.ts';
+import { combineRuns } from '../../harness/runner/fuzz-batch.ts';
 import type { Results } from '../../harness/runner/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import { SimulatedSums } from '../../kv/simulate/simulated-sums.ts';
@@ -31,7 +31,7 @@ export interface FoundShard {
   readonly document: ShardDocument;
 }
 
-export interface LeftOut {
+export interface IgnoredFile {
   readonly file: string;
   /** The problem, phrased to follow the file name. */
   readonly why: string;
@@ -52,7 +52,7 @@ export interface MergedBatch {
   readonly shards: readonly FoundShard[];
   /** The shards that are absent or incomplete, such as `3/6`. */
   readonly missing: readonly string[];
-  readonly leftOut: readonly LeftOut[];
+  readonly leftOut: readonly IgnoredFile[];
 }
 
 /**
@@ -61,30 +61,30 @@ export interface MergedBatch {
  */
 export function mergeShards(
   found: readonly FoundShard[],
-  unread: readonly LeftOut[] = [],
+  unread: readonly IgnoredFile[] = [],
 ): MergedBatch {
-  const { own, foreign } = ownAndForeign(found);
-  const { parts, doubled } = onceEach(own);
-  const missing = missingOf(parts);
-  const end = endOf(parts);
+  const { own, foreign } = splitByBatch(found);
+  const { parts, doubled } = deduplicate(own);
+  const missing = findMissing(parts);
+  const end = findLastShard(parts);
   const counted = parts.slice(0, end + 1);
-  const { allowMissingFaults } = sharedBy(parts);
-  const asked = !allowMissingFaults && missing.length === 0;
-  const simulated = joinSimulated(counted, asked);
+  const { allowMissingFaults } = sharedInfo(parts);
+  const requireFaults = !allowMissingFaults && missing.length === 0;
+  const simulated = mergeSimulated(counted, requireFaults);
   const runs = counted.flatMap(({ document }) => (isSimulated(document) ? [] : document.results));
-  const { valid, toothless } = simulated ?? judgeRuns(runs, asked);
-  const behind = parts
+  const { valid, toothless } = simulated ?? combineRuns(runs, requireFaults);
+  const later = parts
     .slice(end + 1)
     .flatMap<SimulatedSeed | Results>(({ document }) => document.results);
-  const words = counted.map(({ document }) => document.shard);
+  const infos = counted.map(({ document }) => document.shard);
   return {
     valid: valid === true && missing.length > 0 ? 'unknown' : valid,
     toothless,
     results: simulated?.seeds ?? runs,
     simulated,
-    also: behind.filter((seed) => seed.valid === false),
-    lines: words.flatMap(({ lines }) => lines),
-    text: words.at(-1)?.text ?? '',
+    also: later.filter((seed) => seed.valid === false),
+    lines: infos.flatMap(({ lines }) => lines),
+    text: infos.at(-1)?.text ?? '',
     shards: parts,
     missing,
     leftOut: [...unread, ...foreign, ...doubled],
@@ -95,43 +95,46 @@ function isSimulated(document: ShardDocument): document is SimulatedShard {
   return document.totals !== undefined;
 }
 
-function sharedBy(parts: readonly FoundShard[]): ShardInfo {
+function sharedInfo(parts: readonly FoundShard[]): ShardInfo {
   return (parts[0] as FoundShard).document.shard;
 }
 
 /** Returns a key that all shards of one batch share. */
-function batchOf({ document: { shard } }: FoundShard): string {
+function batchKey({ document: { shard } }: FoundShard): string {
   const { of, seeds, plan, version, commit, allowMissingFaults } = shard;
   return JSON.stringify([of, seeds, plan, version, commit, allowMissingFaults]);
 }
 
-function ownAndForeign(found: readonly FoundShard[]): { own: FoundShard[]; foreign: LeftOut[] } {
-  const batches = Map.groupBy(found, batchOf);
+function splitByBatch(found: readonly FoundShard[]): { own: FoundShard[]; foreign: IgnoredFile[] } {
+  const batches = Map.groupBy(found, batchKey);
   const own = [...batches.values()].reduce((most, next) =>
     next.length > most.length ? next : most,
   );
-  const shared = sharedBy(own);
+  const shared = sharedInfo(own);
   const foreign = found
     .filter((each) => !own.includes(each))
-    .map(({ file, document }) => ({ file, why: difference(document.shard, shared) }));
+    .map(({ file, document }) => ({ file, why: describeDifference(document.shard, shared) }));
   return { own, foreign };
 }
 
-function difference(its: ShardInfo, ours: ShardInfo): string {
+function describeDifference(actual: ShardInfo, expected: ShardInfo): string {
   const build = ({ version, commit }: ShardInfo): string =>
     `hermes ${version}${commit === '' ? '' : ` (${commit.slice(0, 7)})`}`;
-  if (build(its) !== build(ours)) return `comes from ${build(its)}, the others from ${build(ours)}`;
-  if (its.seeds !== ours.seeds) return `covers the seeds ${its.seeds}, not ${ours.seeds}`;
-  if (its.of !== ours.of) return `is one of ${count(its.of)} shards, not of ${count(ours.of)}`;
-  return its.again === ours.again
+  if (build(actual) !== build(expected))
+    return `comes from ${build(actual)}, the others from ${build(expected)}`;
+  if (actual.seeds !== expected.seeds)
+    return `covers the seeds ${actual.seeds}, not ${expected.seeds}`;
+  if (actual.of !== expected.of)
+    return `is one of ${count(actual.of)} shards, not of ${count(expected.of)}`;
+  return actual.again === expected.again
     ? 'has a different plan for the same flags: its machine supports other faults, or its files differ'
-    : `has a different plan: ${its.again}`;
+    : `has a different plan: ${actual.again}`;
 }
 
 /** Orders the shards by seed. Of two copies of a shard, the one with the worse result is kept. */
-function onceEach(own: readonly FoundShard[]): { parts: FoundShard[]; doubled: LeftOut[] } {
+function deduplicate(own: readonly FoundShard[]): { parts: FoundShard[]; doubled: IgnoredFile[] } {
   const rank = ({ document }: FoundShard): number =>
-    document.valid === false ? 0 : isWhole(document) ? (document.valid === true ? 2 : 1) : 3;
+    document.valid === false ? 0 : isComplete(document) ? (document.valid === true ? 2 : 1) : 3;
   const byPart = Map.groupBy(own, ({ document }) => document.shard.part);
   const ranked = [...byPart]
     .toSorted(([a], [b]) => a - b)
@@ -148,7 +151,7 @@ function onceEach(own: readonly FoundShard[]): { parts: FoundShard[]; doubled: L
 }
 
 /** Whether the shard ran all its seeds or had a reason to stop early. */
-function isWhole(document: ShardDocument): boolean {
+function isComplete(document: ShardDocument): boolean {
   const { shard, results, valid } = document;
   if (isSimulated(document)) return valid === false || document.totals.seeds === shard.count;
   return valid === false || results.length === shard.count || endsBatch(document);
@@ -159,24 +162,27 @@ function endsBatch(document: ShardDocument): boolean {
   return !isSimulated(document) && document.results.some(({ valid }) => valid !== true);
 }
 
-function missingOf(parts: readonly FoundShard[]): string[] {
-  const { of } = sharedBy(parts);
-  const whole = new Set(
-    parts.flatMap(({ document }) => (isWhole(document) ? document.shard.part : [])),
+function findMissing(parts: readonly FoundShard[]): string[] {
+  const { of } = sharedInfo(parts);
+  const complete = new Set(
+    parts.flatMap(({ document }) => (isComplete(document) ? document.shard.part : [])),
   );
   const all = Array.from({ length: of }, (_, i) => i + 1);
-  return all.filter((part) => !whole.has(part)).map((part) => `${part}/${of}`);
+  return all.filter((part) => !complete.has(part)).map((part) => `${part}/${of}`);
 }
 
 /** Returns the index of the shard in which a single process would have stopped. */
-function endOf(parts: readonly FoundShard[]): number {
+function findLastShard(parts: readonly FoundShard[]): number {
   const documents = parts.map(({ document }) => document);
   const invalid = documents.findIndex(({ valid }) => valid === false);
   const ended = invalid === -1 ? documents.findIndex(endsBatch) : invalid;
   return ended === -1 ? parts.length - 1 : ended;
 }
 
-function joinSimulated(parts: readonly FoundShard[], asked: boolean): SimulatedBatch | undefined {
+function mergeSimulated(
+  parts: readonly FoundShard[],
+  requireFaults: boolean,
+): SimulatedBatch | undefined {
   const sums = new SimulatedSums();
   const batches = parts.map(({ document }) => document).filter(isSimulated);
   if (batches.length === 0) return undefined;
@@ -185,7 +191,7 @@ function joinSimulated(parts: readonly FoundShard[], asked: boolean): SimulatedB
   const wallMs = batches.reduce((sum, { totals }) => sum + totals.wallMs, 0);
   const coreMs = batches.reduce((sum, { totals }) => sum + totals.wallMs * totals.workers, 0);
   return {
-    ...sums.judge(asked),
+    ...sums.overallVerdict(requireFaults),
     seeds: sums.kept,
     bitten: sums.bitten,
     interrupted: batches.some(({ interrupted }) => interrupted),

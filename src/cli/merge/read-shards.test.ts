@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { readShards } from './read-shards.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 async function file(name: string, text: string): Promise<string> {
   await writeFile(join(dir, name), text);

@@ -2,19 +2,19 @@
 import { readFile } from 'node:fs/promises';
 import { fileError } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { FoundShard, LeftOut, ShardDocument } from './merge-shards.ts';
+import type { FoundShard, IgnoredFile, ShardDocument } from './merge-shards.ts';
 
 /** Throws a `UserError` if a file does not exist or if none contains a shard. */
 export async function readShards(
   files: readonly string[],
-): Promise<{ found: FoundShard[]; unread: LeftOut[] }> {
+): Promise<{ found: FoundShard[]; unread: IgnoredFile[] }> {
   const found: FoundShard[] = [];
-  const unread: LeftOut[] = [];
+  const unread: IgnoredFile[] = [];
   for (const file of new Set(files)) {
     const text = await readFile(file, 'utf8').catch((error: unknown) => {
       throw fileError(file, 'read', error);
     });
-    const read = shardIn(text);
+    const read = parseShardDocument(text);
     if (typeof read === 'string') unread.push({ file, why: read });
     else found.push({ file, document: read });
   }
@@ -29,9 +29,9 @@ export async function readShards(
 }
 
 /** Returns the document, or a description of the problem. */
-function shardIn(text: string): ShardDocument | string {
+function parseShardDocument(text: string): ShardDocument | string {
   if (text.trim() === '') return 'is empty: the shard ended before it had a verdict';
-  const document = parsed(text);
+  const document = parseObject(text);
   if (document === undefined) return 'is not valid JSON or is truncated';
   if (document.error !== undefined) return `contains an error: ${document.error.message}`;
   const { shard, results } = document;
@@ -40,7 +40,7 @@ function shardIn(text: string): ShardDocument | string {
     : (document as ShardDocument);
 }
 
-function parsed(
+function parseObject(
   text: string,
 ): (Partial<ShardDocument> & { readonly error?: { readonly message: string } }) | undefined {
   try {

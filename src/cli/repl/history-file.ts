@@ -1,9 +1,9 @@
 /** Persists the REPL's line history. The file has the oldest line first. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { makeFolder } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-folder.ts';
 
-const MOST_LINES = 500;
+const MAX_LINES = 500;
 
 /** Returns the saved lines newest first, as node:readline expects them. */
 export function loadHistory(path: string): string[] {
@@ -16,9 +16,9 @@ export function loadHistory(path: string): string[] {
 
 /** Saves the newest lines, ignoring any error. */
 export function saveHistory(path: string, newestFirst: readonly string[]): void {
-  const lines = newestFirst.slice(0, MOST_LINES).reverse();
+  const lines = newestFirst.slice(0, MAX_LINES).reverse();
   try {
-    makeFolder(dirname(path), 0o700);
+    makeDirectory(dirname(path), 0o700);
     writeFileSync(path, lines.map((line) => `${line}\n`).join(''), { mode: 0o600 });
   } catch {
     // The next session starts without a history.

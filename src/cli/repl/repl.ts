@@ -6,16 +6,21 @@ import type { NetConnectOpts } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Description } from '../../harness/cluster/supervisor/holder-config.ts';
-import { withHolder } from '../../harness/cluster/supervisor/with-holder.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
+import { withSupervisor } from '../../harness/cluster/supervisor/with-holder.ts';
 import { stateRoot } from '../../harness/cluster/state/state-folder.ts';
 import { RespClient } from '../../harness/target/resp-client.ts';
-import { targetOfSpec } from '../../harness/target/target-of-spec.ts';
+import { restoreTarget } from '../../harness/target/target-of-spec.ts';
 import { isReplica } from '../../harness/target/target-spec.ts';
 import type { Target } from '../../harness/target.ts';
 import { loadHistory, saveHistory } from './history-file.ts';
-import { type Line, ReplSession, type ReplHost, type Said } from './session.ts';
-import { openTargetLine } from './target-line.ts';
+import {
+  type ReplConnection,
+  ReplSession,
+  type ReplHost,
+  type TranscriptEntry,
+} from './session.ts';
+import { openTargetConnection } from './target-line.ts';
 import { complete } from './words.ts';
 
 export interface ReplOptions {
@@ -30,12 +35,12 @@ export interface ReplOptions {
 
 export interface ReplResult {
   readonly cluster: string;
-  readonly lines: readonly Said[];
+  readonly lines: readonly TranscriptEntry[];
   /** Whether every line was a valid command. */
   readonly understood: boolean;
 }
 
-const CONNECT_WITHIN_MS = 1_000;
+const CONNECT_TIMEOUT_MS = 1_000;
 
 /** Runs until the input ends or the user quits. Throws a `UserError` if the cluster is not running. */
 export async function runRepl(options: ReplOptions): Promise<ReplResult> {
@@ -48,26 +53,26 @@ export async function runRepl(options: ReplOptions): Promise<ReplResult> {
       `Its nodes are ${names}.`,
     );
   }
-  const host = new ClusterHost(cluster, await foreignTarget(cluster), options);
+  const host = new ClusterHost(cluster, await externalTarget(cluster), options);
   const session = new ReplSession(host, node);
   try {
     await (options.input.isTTY && options.output.isTTY && !options.json
-      ? onTerminal(session, host, options)
-      : onPipe(session, options));
+      ? runOnTerminal(session, host, options)
+      : runOnPipe(session, options));
   } finally {
     session.close();
   }
-  return { cluster: cluster.name, lines: session.said, understood: !session.confused };
+  return { cluster: cluster.name, lines: session.transcript, understood: !session.hadInvalidLine };
 }
 
-function describe(name: string): Promise<Description> {
-  return withHolder(name, async (_, description) => description);
+function describe(name: string): Promise<ClusterDescription> {
+  return withSupervisor(name, async (_, description) => description);
 }
 
 /** Returns the target whose client the REPL uses, or undefined for the built-in store, which it addresses over RESP. */
-async function foreignTarget({ name, target }: Description): Promise<Target | undefined> {
+async function externalTarget({ name, target }: ClusterDescription): Promise<Target | undefined> {
   if (isReplica(target)) return undefined;
-  const found = await targetOfSpec(target);
+  const found = await restoreTarget(target);
   if (found !== undefined) return found;
   const what = target.kind === 'module' ? target.path : target.name;
   throw new UserError(`the cluster ${name} runs ${what}, which the REPL has no client for.`);
@@ -76,10 +81,10 @@ async function foreignTarget({ name, target }: Description): Promise<Target | un
 class ClusterHost implements ReplHost {
   readonly #options: ReplOptions;
   readonly #target: Target | undefined;
-  #cluster: Description;
+  #cluster: ClusterDescription;
   #child: ChildProcess | undefined;
 
-  constructor(cluster: Description, target: Target | undefined, options: ReplOptions) {
+  constructor(cluster: ClusterDescription, target: Target | undefined, options: ReplOptions) {
     this.#cluster = cluster;
     this.#target = target;
     this.#options = options;
@@ -89,13 +94,13 @@ class ClusterHost implements ReplHost {
     return this.#cluster.nodes.map(({ name }) => name);
   }
 
-  open(node: NodeName): Promise<Line> {
+  open(node: NodeName): Promise<ReplConnection> {
     const info = this.#cluster.nodes.find(({ name }) => name === node);
     if (info === undefined) return Promise.reject(new Error('no such node'));
-    if (this.#target !== undefined) return openTargetLine(this.#target, info);
+    if (this.#target !== undefined) return openTargetConnection(this.#target, info);
     const { socket, host, port } = info;
     const address: NetConnectOpts = socket === undefined ? { host, port } : { path: socket };
-    return RespClient.open(address, AbortSignal.timeout(CONNECT_WITHIN_MS));
+    return RespClient.open(address, AbortSignal.timeout(CONNECT_TIMEOUT_MS));
   }
 
   /** Runs a `hermes cluster` subcommand in a child process that cannot consume our standard input. */
@@ -124,13 +129,13 @@ class ClusterHost implements ReplHost {
   }
 }
 
-async function onPipe(session: ReplSession, { input }: ReplOptions): Promise<void> {
+async function runOnPipe(session: ReplSession, { input }: ReplOptions): Promise<void> {
   for await (const line of createInterface({ input })) {
-    if (!(await session.take(line))) return;
+    if (!(await session.execute(line))) return;
   }
 }
 
-async function onTerminal(
+async function runOnTerminal(
   session: ReplSession,
   host: ClusterHost,
   { cluster, input, output }: ReplOptions,
@@ -148,34 +153,34 @@ async function onTerminal(
   });
   terminal.on('history', (lines: string[]) => saveHistory(file, lines));
   try {
-    await talk(terminal, session, host);
+    await readLines(terminal, session, host);
   } finally {
     terminal.close();
   }
 }
 
 /** Executes lines until Ctrl-D. Ctrl-C discards the current line or stops a running command. */
-function talk(terminal: Interface, session: ReplSession, host: ClusterHost): Promise<void> {
+function readLines(terminal: Interface, session: ReplSession, host: ClusterHost): Promise<void> {
   return new Promise((resolve) => {
     // Pasted or typed-ahead lines are queued.
     let busy = 0;
-    let left = false;
+    let exited = false;
     let turn = Promise.resolve(true);
-    const ask = async (): Promise<void> => {
+    const showPrompt = async (): Promise<void> => {
       terminal.setPrompt(await session.prompt());
-      if (busy === 0 && !left) terminal.prompt();
+      if (busy === 0 && !exited) terminal.prompt();
     };
-    const take = async (line: string): Promise<boolean> => {
-      const more = await session.take(line);
+    const execute = async (line: string): Promise<boolean> => {
+      const more = await session.execute(line);
       busy -= 1;
-      left = !more;
-      if (left) terminal.close();
-      else if (busy === 0) await ask();
+      exited = !more;
+      if (exited) terminal.close();
+      else if (busy === 0) await showPrompt();
       return more;
     };
     terminal.on('line', (line) => {
       busy += 1;
-      turn = turn.then((more) => more && take(line));
+      turn = turn.then((more) => more && execute(line));
     });
     terminal.on('SIGINT', () => {
       if (busy > 0) {
@@ -189,9 +194,9 @@ function talk(terminal: Interface, session: ReplSession, host: ClusterHost): Pro
     });
     terminal.on('close', () => {
       // The shell's prompt should start on a new line.
-      if (!left) host.out('');
+      if (!exited) host.out('');
       resolve();
     });
-    void ask();
+    void showPrompt();
   });
 }

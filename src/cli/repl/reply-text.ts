@@ -91,7 +91,7 @@ function jsonText(text: string): string | undefined {
 
 const COLUMNS = 80;
 
-const SHORT: Readonly<Record<string, string>> = {
+const ESCAPES: Readonly<Record<string, string>> = {
   '\n': '\\n',
   '\r': '\\r',
   '\t': '\\t',
@@ -99,10 +99,10 @@ const SHORT: Readonly<Record<string, string>> = {
   '\\': '\\\\',
 };
 
-function quoted(text: string, strange: RegExp): string {
+function quoted(text: string, special: RegExp): string {
   const escaped = text.replace(
-    strange,
-    (c) => SHORT[c] ?? `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`,
+    special,
+    (c) => ESCAPES[c] ?? `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`,
   );
   return `"${escaped}"`;
 }

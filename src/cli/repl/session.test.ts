@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Reply } from '../../harness/wire/resp.ts';
-import { ReplSession, type Line, type ReplHost } from './session.ts';
+import { ReplSession, type ReplConnection, type ReplHost } from './session.ts';
 import { complete, helpText } from './words.ts';
 
 /** A fake cluster of three replicas that share one map. */
@@ -15,7 +15,7 @@ class Replicas implements ReplHost {
   opened = 0;
   refuses = false;
 
-  async open(node: string): Promise<Line> {
+  async open(node: string): Promise<ReplConnection> {
     if (this.down.has(node)) throw new Error('ECONNREFUSED');
     this.opened += 1;
     let end = (): void => {};
@@ -68,7 +68,7 @@ beforeEach(() => {
 });
 
 async function said(...lines: string[]): Promise<string[]> {
-  for (const line of lines) await session.take(line);
+  for (const line of lines) await session.execute(line);
   return replicas.printed;
 }
 
@@ -119,8 +119,8 @@ describe('lines', () => {
     await said('connect n2', 'r k', 'connect n9');
     expect(replicas.asked).toEqual(['n2 GET k']);
     expect(replicas.printed.at(-1)).toBe('(unknown node n9: the nodes are n1, n2, n3)');
-    expect(await session.take('q')).toBe(false);
-    expect(await session.take('QUIT')).toBe(false);
+    expect(await session.execute('q')).toBe(false);
+    expect(await session.execute('QUIT')).toBe(false);
   });
 
   test('passes cluster commands to hermes cluster', async () => {
@@ -135,13 +135,13 @@ describe('lines', () => {
     ['r "k', '(unterminated quote)'],
   ])('rejects %s and shows the usage', async (line, answer) => {
     expect(await said(line)).toEqual([answer]);
-    expect(session.confused).toBe(true);
+    expect(session.hadInvalidLine).toBe(true);
     expect(replicas.asked).toEqual([]);
   });
 
   test('ignores blank lines and comments', async () => {
     expect(await said('', '   ', '# a remark')).toEqual([]);
-    expect(session.confused).toBe(false);
+    expect(session.hadInvalidLine).toBe(false);
   });
 
   test('shows general help and help for one command', async () => {
@@ -157,7 +157,7 @@ describe('lines', () => {
       '(error) NOTMEMBER not in the view',
       '(error) NOTMEMBER not in the view',
     ]);
-    expect(session.confused).toBe(false);
+    expect(session.hadInvalidLine).toBe(false);
   });
 
   test('offers recently used keys for completion, newest first', async () => {
@@ -167,7 +167,7 @@ describe('lines', () => {
 
   test('records each line and reply for --json', async () => {
     await said('w k 1', 'r k', 'blah');
-    expect(session.said).toMatchObject([
+    expect(session.transcript).toMatchObject([
       { node: 'n1', line: 'w k 1', reply: 'OK' },
       { node: 'n1', line: 'r k', reply: '1' },
       { node: 'n1', line: 'blah', error: expect.any(String) },
@@ -201,12 +201,12 @@ describe('an unreachable node', () => {
     vi.useFakeTimers();
     try {
       replicas.silent.add('n1');
-      const taken = session.take('w k 1');
+      const taken = session.execute('w k 1');
       await vi.advanceTimersByTimeAsync(2_500);
       await taken;
       expect(replicas.printed).toEqual(['(no response within 2 s; the outcome is indeterminate)']);
       replicas.silent.clear();
-      await session.take('r k');
+      await session.execute('r k');
       expect(replicas.opened).toBe(2);
     } finally {
       vi.useRealTimers();

@@ -2,23 +2,23 @@
 import { utf8Text } from '../../base/encodings.ts';
 import { sameBytes } from '../../base/memory.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { inTime } from '../../harness/cluster/in-time.ts';
+import { withTimeout } from '../../harness/cluster/in-time.ts';
 import { splitInline } from '../../kv/resp/resp-request.ts';
 import { COMMANDS } from '../../kv/resp/resp-table.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { nearest } from '../../base/nearest.ts';
 import { replyJson, replyText } from './reply-text.ts';
 import {
-  CLUSTER_WORDS,
+  CLUSTER_COMMANDS,
   helpText,
-  isClusterWord,
-  OWN_WORDS,
-  ownWord,
-  type OwnWord,
+  isClusterCommand,
+  BUILT_IN_COMMANDS,
+  resolveBuiltIn,
+  type BuiltInCommand,
 } from './words.ts';
 
 /** A connection to a replica. */
-export interface Line {
+export interface ReplConnection {
   /** Rejects if the connection is lost before the reply. */
   request(args: readonly (string | Uint8Array)[]): Promise<Reply>;
   close(): void;
@@ -28,14 +28,14 @@ export interface Line {
 export interface ReplHost {
   readonly nodes: readonly NodeName[];
   /** Rejects if the node is unreachable. */
-  open(node: NodeName): Promise<Line>;
+  open(node: NodeName): Promise<ReplConnection>;
   /** Runs `hermes cluster` with these arguments on this cluster. The subcommand prints its own output. */
   cluster(words: readonly string[]): Promise<void>;
   out(text: string): void;
 }
 
 /** A line and its result, for `--json`. */
-export interface Said {
+export interface TranscriptEntry {
   readonly node: NodeName;
   readonly line: string;
   /** The reply as JSON, if the line was sent to a replica. */
@@ -44,19 +44,19 @@ export interface Said {
 }
 
 /** The reply timeout. It exceeds the replica's own deadline, so that the replica's timeout error arrives first. */
-const PATIENCE_MS = 2_000;
+const REPLY_TIMEOUT_MS = 2_000;
 /** The timeout for fetching the view that the prompt shows. */
-const VIEW_PATIENCE_MS = 300;
+const VIEW_TIMEOUT_MS = 300;
 
 export class ReplSession {
   /** The recently used keys, newest first. */
   readonly keys: string[] = [];
-  readonly said: Said[] = [];
+  readonly transcript: TranscriptEntry[] = [];
   /** Whether any line was not a valid command. */
-  confused = false;
+  hadInvalidLine = false;
   readonly #host: ReplHost;
   #node: NodeName;
-  #line: Line | undefined;
+  #connection: ReplConnection | undefined;
 
   constructor(host: ReplHost, node: NodeName) {
     this.#host = host;
@@ -66,50 +66,50 @@ export class ReplSession {
   /** Returns a prompt such as `n1 view 1> `. A node that is not serving shows its state instead of its view. */
   async prompt(): Promise<string> {
     try {
-      const reply = await within(VIEW_PATIENCE_MS, this.#ask(['HERMES', 'STATUS']));
+      const reply = await within(VIEW_TIMEOUT_MS, this.#request(['HERMES', 'STATUS']));
       if (reply.type !== 'bulk') throw new Error('no status');
       const { state, epoch } = JSON.parse(utf8Text(reply.value)) as Partial<NodeStatus>;
       // Third-party systems have no views.
       if (state === 'serving' && epoch === undefined) return `${this.#node}> `;
       return `${this.#node} ${state === 'serving' ? `view ${epoch}` : state}> `;
     } catch {
-      this.#hangUp();
+      this.#disconnect();
       return `${this.#node} unreachable> `;
     }
   }
 
   /** Executes a line and returns whether the session continues. It never rejects. */
-  async take(line: string): Promise<boolean> {
+  async execute(line: string): Promise<boolean> {
     const text = line.trim();
     if (text === '' || text.startsWith('#')) return true;
-    const words = wordsOf(text);
-    if (words === undefined) return this.#refuse(text, 'unterminated quote');
+    const words = splitArguments(text);
+    if (words === undefined) return this.#reject(text, 'unterminated quote');
     const [first = '', ...rest] = words.map((word) => word.toString());
-    const own = ownWord(first);
+    const own = resolveBuiltIn(first);
     try {
       if (own === 'quit') return false;
-      if (own !== undefined) await this.#own(own, words.slice(1), text);
-      else if (isClusterWord(first)) await this.#cluster(first.toLowerCase(), rest, text);
+      if (own !== undefined) await this.#runBuiltIn(own, words.slice(1), text);
+      else if (isClusterCommand(first)) await this.#cluster(first.toLowerCase(), rest, text);
       else if (COMMANDS.has(first.toLowerCase())) await this.#command(words, text);
-      else return this.#refuse(text, unknownWord(first));
+      else return this.#reject(text, unknownCommand(first));
     } catch (error) {
       const message = (error as Error).message;
       this.#host.out(`(${message})`);
-      this.said.push({ node: this.#node, line: text, error: message });
+      this.transcript.push({ node: this.#node, line: text, error: message });
     }
     return true;
   }
 
   close(): void {
-    this.#hangUp();
+    this.#disconnect();
   }
 
-  async #own(word: OwnWord, rest: readonly Buffer[], text: string): Promise<void> {
+  async #runBuiltIn(word: BuiltInCommand, rest: readonly Buffer[], text: string): Promise<void> {
     const [key = NONE, second = NONE, third = NONE] = rest;
-    const takes = OWN_WORDS.find((own) => own.word === word)?.takes ?? '';
+    const takes = BUILT_IN_COMMANDS.find((own) => own.word === word)?.takes ?? '';
     // Arguments in brackets are optional.
     if (!takes.startsWith('[') && rest.length !== takes.split(' ').length) {
-      this.#refuse(text, `usage: ${helpText(word)?.split(/\s{2,}/)[0] ?? ''}`);
+      this.#reject(text, `usage: ${helpText(word)?.split(/\s{2,}/)[0] ?? ''}`);
     } else if (word === 'read') await this.#command([GET, key], text);
     else if (word === 'write') await this.#command([SET, key, second], text);
     else if (word === 'cas') await this.#cas(key, second, third, text);
@@ -120,16 +120,16 @@ export class ReplSession {
 
   #help(about: string | undefined, text: string): void {
     const found = helpText(about);
-    if (found === undefined) this.#refuse(text, unknownWord(about ?? ''));
+    if (found === undefined) this.#reject(text, unknownCommand(about ?? ''));
     else this.#host.out(found);
   }
 
   async #connect(node: NodeName, text: string): Promise<void> {
     if (!this.#host.nodes.includes(node)) {
-      this.#refuse(text, `unknown node ${node}: the nodes are ${this.#host.nodes.join(', ')}`);
+      this.#reject(text, `unknown node ${node}: the nodes are ${this.#host.nodes.join(', ')}`);
       return;
     }
-    this.#hangUp();
+    this.#disconnect();
     this.#node = node;
     await this.#open();
   }
@@ -137,87 +137,88 @@ export class ReplSession {
   /** Sends the command to every node on a separate connection. */
   async #trace(state: string, text: string): Promise<void> {
     if (state !== 'on' && state !== 'off') {
-      this.#refuse(text, 'usage: trace on|off');
+      this.#reject(text, 'usage: trace on|off');
       return;
     }
     const replies = await Promise.all(
       this.#host.nodes.map(async (node) => {
         const line = await this.#host.open(node).catch(() => undefined);
         if (line === undefined) return `${node} is unreachable`;
-        const reply = await within(PATIENCE_MS, line.request(['HERMES', 'TRACE', state])).finally(
-          () => line.close(),
-        );
+        const reply = await within(
+          REPLY_TIMEOUT_MS,
+          line.request(['HERMES', 'TRACE', state]),
+        ).finally(() => line.close());
         return `${node} ${replyText(reply)}`;
       }),
     );
     for (const reply of replies) this.#host.out(reply);
-    this.said.push({ node: this.#node, line: text, reply: replies });
+    this.transcript.push({ node: this.#node, line: text, reply: replies });
   }
 
   async #cluster(word: string, rest: readonly string[], text: string): Promise<void> {
     await this.#host.cluster([word, ...rest]);
-    this.said.push({ node: this.#node, line: text });
+    this.transcript.push({ node: this.#node, line: text });
   }
 
   async #command(words: readonly Buffer[], text: string): Promise<void> {
-    const reply = await this.#carried(words);
-    this.#answer(text, reply, replyText(reply));
+    const reply = await this.#send(words);
+    this.#printReply(text, reply, replyText(reply));
   }
 
   async #cas(key: Buffer, old: Buffer, value: Buffer, text: string): Promise<void> {
     const absent = old.toString() === 'nil';
     const condition = absent ? [Buffer.from('NX')] : [Buffer.from('IFEQ'), old];
-    const reply = await this.#carried([SET, key, value, ...condition, GET]);
+    const reply = await this.#send([SET, key, value, ...condition, GET]);
     if (reply.type !== 'null' && reply.type !== 'bulk') {
-      this.#answer(text, reply, replyText(reply));
+      this.#printReply(text, reply, replyText(reply));
       return;
     }
     const matched = reply.type === 'null' ? absent : !absent && sameBytes(reply.value, old);
-    this.#answer(text, reply, matched ? 'OK' : `(mismatch) the value is ${replyText(reply)}`);
+    this.#printReply(text, reply, matched ? 'OK' : `(mismatch) the value is ${replyText(reply)}`);
   }
 
-  #answer(line: string, reply: Reply, text: string): void {
+  #printReply(line: string, reply: Reply, text: string): void {
     this.#host.out(text);
-    this.said.push({ node: this.#node, line, reply: replyJson(reply) });
+    this.transcript.push({ node: this.#node, line, reply: replyJson(reply) });
   }
 
   /** Sends a command and remembers its key. Rejects with a message for the user if there is no reply. */
-  async #carried(words: readonly Buffer[]): Promise<Reply> {
+  async #send(words: readonly Buffer[]): Promise<Reply> {
     const command = COMMANDS.get(words[0]?.toString().toLowerCase() ?? '');
     if (words[1] !== undefined && command?.keys[0] === 1) this.#remember(words[1].toString());
     try {
-      return await within(PATIENCE_MS, this.#ask(words));
+      return await within(REPLY_TIMEOUT_MS, this.#request(words));
     } catch (error) {
-      this.#hangUp();
-      if (error instanceof Refused) throw error;
+      this.#disconnect();
+      if (error instanceof UnreachableError) throw error;
       const unknown = command?.flags.includes('write') ? '; the outcome is indeterminate' : '';
       throw new Error(`${(error as Error).message}${unknown}`, { cause: error });
     }
   }
 
-  async #ask(args: readonly (string | Uint8Array)[]): Promise<Reply> {
+  async #request(args: readonly (string | Uint8Array)[]): Promise<Reply> {
     return (await this.#open()).request(args);
   }
 
-  async #open(): Promise<Line> {
-    if (this.#line !== undefined) return this.#line;
-    let line: Line;
+  async #open(): Promise<ReplConnection> {
+    if (this.#connection !== undefined) return this.#connection;
+    let line: ReplConnection;
     try {
       line = await this.#host.open(this.#node);
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
-      throw new Refused(`${this.#node} is unreachable: ${code ?? message}`);
+      throw new UnreachableError(`${this.#node} is unreachable: ${code ?? message}`);
     }
-    this.#line = line;
+    this.#connection = line;
     void line.closed.then(() => {
-      if (this.#line === line) this.#line = undefined;
+      if (this.#connection === line) this.#connection = undefined;
     });
     return line;
   }
 
-  #hangUp(): void {
-    this.#line?.close();
-    this.#line = undefined;
+  #disconnect(): void {
+    this.#connection?.close();
+    this.#connection = undefined;
   }
 
   #remember(key: string): void {
@@ -227,34 +228,34 @@ export class ReplSession {
     this.keys.length = Math.min(this.keys.length, 100);
   }
 
-  #refuse(line: string, why: string): true {
-    this.confused = true;
+  #reject(line: string, why: string): true {
+    this.hadInvalidLine = true;
     this.#host.out(`(${why})`);
-    this.said.push({ node: this.#node, line, error: why });
+    this.transcript.push({ node: this.#node, line, error: why });
     return true;
   }
 }
 
 /** The node could not be reached, so nothing was sent. */
-class Refused extends Error {}
+class UnreachableError extends Error {}
 
 const GET = Buffer.from('GET');
 const SET = Buffer.from('SET');
 const NONE = Buffer.alloc(0);
 
 /** Splits a line into arguments. Returns undefined if a quote is unterminated. */
-function wordsOf(line: string): Buffer[] | undefined {
+function splitArguments(line: string): Buffer[] | undefined {
   // `splitInline` expects one character per byte, as a replica receives it.
   const words = splitInline(Buffer.from(line, 'utf8').toString('latin1'));
   return words?.map((word) => Buffer.from(word, 'latin1'));
 }
 
-function unknownWord(typed: string): string {
-  const known = [...OWN_WORDS, ...CLUSTER_WORDS].map(({ word }) => word as string);
-  const meant = nearest(typed.toLowerCase(), [...known, ...COMMANDS.keys()]);
-  return `unknown command "${typed}"${meant === undefined ? '' : `; did you mean ${meant}?`} (try help)`;
+function unknownCommand(typed: string): string {
+  const known = [...BUILT_IN_COMMANDS, ...CLUSTER_COMMANDS].map(({ word }) => word as string);
+  const suggestion = nearest(typed.toLowerCase(), [...known, ...COMMANDS.keys()]);
+  return `unknown command "${typed}"${suggestion === undefined ? '' : `; did you mean ${suggestion}?`} (try help)`;
 }
 
 function within<T>(ms: number, promise: Promise<T>): Promise<T> {
-  return inTime(ms, promise, () => new Error(`no response within ${ms / 1000} s`));
+  return withTimeout(ms, promise, () => new Error(`no response within ${ms / 1000} s`));
 }

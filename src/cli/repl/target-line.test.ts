@@ -3,7 +3,7 @@ import { Definite, type Op, type Value } from '../../base/operation.ts';
 import type { NodeInfo, Target } from '../../harness/target.ts';
 import { replyText } from './reply-text.ts';
 import { ReplSession } from './session.ts';
-import { openTargetLine } from './target-line.ts';
+import { openTargetConnection } from './target-line.ts';
 
 /** Returns a single-node store of numbers. */
 function storeTarget(): Target {
@@ -30,14 +30,14 @@ test("translates REPL commands to the target's operations", async () => {
   const target = storeTarget();
   const host = {
     nodes: ['n1'],
-    open: () => openTargetLine(target, {} as NodeInfo),
+    open: () => openTargetConnection(target, {} as NodeInfo),
     cluster: async () => {},
     out: (text: string) => void out.push(text),
   };
   const session = new ReplSession(host, 'n1');
   expect(await session.prompt()).toBe('n1> ');
   for (const line of ['r 1', 'w 1 5', 'c 1 5 6', 'c 1 5 7', 'c 2 nil 8', 'r 1', 'w 1 13', 'w a 1'])
-    await session.take(line);
+    await session.execute(line);
   expect(out).toEqual([
     '(nil)',
     'OK',
@@ -55,6 +55,6 @@ test('shows lists element by element', async () => {
     ...storeTarget(),
     connect: async () => ({ invoke: async () => [7, 8], close: async () => {} }),
   };
-  const line = await openTargetLine(list, {} as NodeInfo);
+  const line = await openTargetConnection(list, {} as NodeInfo);
   expect(replyText(await line.request(['GET', '1']))).toBe('1) "7"\n2) "8"');
 });

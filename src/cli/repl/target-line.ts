@@ -1,14 +1,17 @@
 /** Adapts a third-party target's client to the REPL, converting commands to operations and outcomes to replies. */
-import { outcomeOfAnswer, outcomeOfThrown } from '../../base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../../base/answer.ts';
 import type { Op, Outcome, Value } from '../../base/operation.ts';
 import type { Client, NodeInfo, Target } from '../../harness/target.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
-import type { Line } from './session.ts';
+import type { ReplConnection } from './session.ts';
 
-const WITHIN_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 
-export async function openTargetLine(target: Target, node: NodeInfo): Promise<Line> {
-  const client = await target.connect(node, AbortSignal.timeout(WITHIN_MS));
+export async function openTargetConnection(
+  target: Target,
+  node: NodeInfo,
+): Promise<ReplConnection> {
+  const client = await target.connect(node, AbortSignal.timeout(TIMEOUT_MS));
   return {
     closed: client.closed ?? new Promise(() => {}),
     close: () => void client.close().catch(() => {}),
@@ -16,19 +19,19 @@ export async function openTargetLine(target: Target, node: NodeInfo): Promise<Li
       const words = args.map((each) => Buffer.from(each as Uint8Array).toString());
       // The REPL sends this to render its prompt.
       if (words[0] === 'HERMES' && words[1] === 'STATUS') return bulk('{"state":"serving"}');
-      const op = operationOf(words);
+      const op = parseOperation(words);
       if (op !== undefined && target.operations.includes(op.f))
-        return replyOf(op, await ask(client, op));
-      const does = target.operations.filter((f) => f in FORMS).map((f) => FORMS[f]);
+        return toReply(op, await invoke(client, op));
+      const supported = target.operations.filter((f) => f in USAGES).map((f) => USAGES[f]);
       return failed(
-        `${target.name} does not support this operation. It supports: ${does.join(', ')}`,
+        `${target.name} does not support this operation. It supports: ${supported.join(', ')}`,
       );
     },
   };
 }
 
 /** The usage of each operation that the REPL offers. */
-const FORMS: Readonly<Record<string, string>> = {
+const USAGES: Readonly<Record<string, string>> = {
   read: 'read KEY',
   write: 'write KEY VALUE',
   cas: 'cas KEY OLD NEW',
@@ -37,7 +40,7 @@ const FORMS: Readonly<Record<string, string>> = {
 };
 
 /** Parses a command whose keys and values are integers. Returns undefined for any other command. */
-function operationOf([command = '', ...rest]: readonly string[]): Op | undefined {
+function parseOperation([command = '', ...rest]: readonly string[]): Op | undefined {
   const numbers = rest.map((word) => (/^-?\d+$/.test(word) ? Number(word) : Number.NaN));
   const [key = Number.NaN, value = Number.NaN] = numbers;
   const name = command.toUpperCase();
@@ -51,14 +54,14 @@ function operationOf([command = '', ...rest]: readonly string[]): Op | undefined
   return { f: 'write', key, value };
 }
 
-function ask(client: Client, op: Op): Promise<Outcome> {
-  return client.invoke(op, AbortSignal.timeout(WITHIN_MS)).then(
-    (answer) => outcomeOfAnswer(op, answer),
-    (error: unknown) => outcomeOfThrown(op, error),
+function invoke(client: Client, op: Op): Promise<Outcome> {
+  return client.invoke(op, AbortSignal.timeout(TIMEOUT_MS)).then(
+    (answer) => outcomeFromResponse(op, answer),
+    (error: unknown) => outcomeFromError(op, error),
   );
 }
 
-function replyOf({ f, value }: Op, outcome: Outcome): Reply {
+function toReply({ f, value }: Op, outcome: Outcome): Reply {
   if (outcome.type === 'info') return failed(`${outcome.error}; the outcome is indeterminate`);
   if (outcome.type === 'fail') return failed(outcome.error);
   if (f === 'read') return valueReply(outcome.value);

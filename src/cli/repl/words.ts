@@ -2,7 +2,7 @@
 import { wrap } from '../../base/wrap.ts';
 import { COMMANDS } from '../../kv/resp/resp-table.ts';
 
-export interface Word {
+export interface ReplCommand {
   readonly word: string;
   /** A one-letter abbreviation. */
   readonly short?: string;
@@ -11,7 +11,7 @@ export interface Word {
 }
 
 /** The commands that the REPL executes itself. */
-export const OWN_WORDS = [
+export const BUILT_IN_COMMANDS = [
   { word: 'read', short: 'r', takes: 'KEY', does: 'read a key' },
   { word: 'write', short: 'w', takes: 'KEY VALUE', does: 'write a key' },
   {
@@ -24,10 +24,10 @@ export const OWN_WORDS = [
   { word: 'trace', takes: 'on|off', does: 'trace every node, for hermes diagram' },
   { word: 'help', takes: '[COMMAND]', does: 'list the commands, or describe one' },
   { word: 'quit', short: 'q', takes: '', does: 'exit; the cluster keeps running' },
-] as const satisfies readonly Word[];
+] as const satisfies readonly ReplCommand[];
 
 /** The `hermes cluster` subcommands, which apply to the REPL's cluster. */
-export const CLUSTER_WORDS = [
+export const CLUSTER_COMMANDS = [
   { word: 'status', takes: '', does: "show each node's state, view and key count" },
   { word: 'partition', takes: 'n1 / n2 n3', does: 'partition the network between the groups' },
   { word: 'fault', takes: 'KIND[:SHAPE] …', does: 'inject any other fault' },
@@ -40,19 +40,21 @@ export const CLUSTER_WORDS = [
   { word: 'leave', takes: 'NODE', does: 'remove a node gracefully' },
   { word: 'replace', takes: 'NODE', does: 'replace a node with a new one' },
   { word: 'logs', takes: '[NODE]', does: "show the end of a node's log" },
-] as const satisfies readonly Word[];
+] as const satisfies readonly ReplCommand[];
 
-export type OwnWord = (typeof OWN_WORDS)[number]['word'];
+export type BuiltInCommand = (typeof BUILT_IN_COMMANDS)[number]['word'];
 
 /** Resolves a built-in command from its name or abbreviation. */
-export function ownWord(typed: string): OwnWord | undefined {
+export function resolveBuiltIn(typed: string): BuiltInCommand | undefined {
   const lower = typed.toLowerCase();
-  const found = OWN_WORDS.find((entry: Word) => entry.word === lower || entry.short === lower);
+  const found = BUILT_IN_COMMANDS.find(
+    (entry: ReplCommand) => entry.word === lower || entry.short === lower,
+  );
   return found?.word ?? (lower === '?' ? 'help' : lower === 'exit' ? 'quit' : undefined);
 }
 
-export function isClusterWord(typed: string): boolean {
-  return CLUSTER_WORDS.some(({ word }) => word === typed.toLowerCase());
+export function isClusterCommand(typed: string): boolean {
+  return CLUSTER_COMMANDS.some(({ word }) => word === typed.toLowerCase());
 }
 
 /** Lists all commands, or describes one. Returns undefined for an unknown command. */
@@ -61,31 +63,31 @@ export function helpText(about: string | undefined): string | undefined {
   const commands = [...COMMANDS.keys()].map((name) => name.toUpperCase()).join(' ');
   return [
     'REPL commands:',
-    ...OWN_WORDS.map(line),
+    ...BUILT_IN_COMMANDS.map(line),
     'Cluster commands (as in hermes cluster …):',
-    ...CLUSTER_WORDS.map(line),
+    ...CLUSTER_COMMANDS.map(line),
     'Replica commands (as from any Redis client):',
     ...wrap(commands, 76).map((row) => `  ${row}`),
   ].join('\n');
 }
 
 function commandHelp(about: string): string | undefined {
-  const word = [...OWN_WORDS, ...CLUSTER_WORDS].find(
-    (entry: Word) => entry.word === about || entry.short === about,
+  const word = [...BUILT_IN_COMMANDS, ...CLUSTER_COMMANDS].find(
+    (entry: ReplCommand) => entry.word === about || entry.short === about,
   );
   if (word !== undefined) return line(word).trimStart();
   const command = COMMANDS.get(about.toLowerCase());
   return command && `${command.name.toUpperCase()}  ${command.summary}`;
 }
 
-function line({ word, short, takes, does }: Word): string {
+function line({ word, short, takes, does }: ReplCommand): string {
   const names = short === undefined ? word : `${word}, ${short}`;
   return `  ${`${names} ${takes}`.padEnd(26)}${does}`;
 }
 
 /** The commands that take node names. */
 const TAKES_NODES: ReadonlySet<string> = new Set(
-  [...OWN_WORDS, ...CLUSTER_WORDS].flatMap(({ word, takes }) =>
+  [...BUILT_IN_COMMANDS, ...CLUSTER_COMMANDS].flatMap(({ word, takes }) =>
     /NODE|n1/.test(takes) ? word : [],
   ),
 );
@@ -105,24 +107,24 @@ export function complete(
   keys: readonly string[],
 ): [string[], string] {
   const words = typed.trimStart().split(/\s+/);
-  const begun = words.at(-1) ?? '';
-  if (words.length <= 1) return [firstWords(begun), begun];
+  const prefix = words.at(-1) ?? '';
+  if (words.length <= 1) return [completeCommand(prefix), prefix];
   const first = (words[0] ?? '').toLowerCase();
   const from = TAKES_NODES.has(first)
     ? nodes
     : first === 'help'
-      ? firstWords('').map((word) => word.trimEnd())
+      ? completeCommand('').map((word) => word.trimEnd())
       : (CHOICES.get(first) ?? (words.length === 2 ? keys : []));
-  const matching = from.filter((word) => word.toLowerCase().startsWith(begun.toLowerCase()));
-  return [matching.map((word) => `${word} `), begun];
+  const matching = from.filter((word) => word.toLowerCase().startsWith(prefix.toLowerCase()));
+  return [matching.map((word) => `${word} `), prefix];
 }
 
-function firstWords(begun: string): string[] {
-  const own = [...OWN_WORDS, ...CLUSTER_WORDS].map(({ word }) => word);
-  const lower = begun.toLowerCase();
-  const commands = [...COMMANDS.keys()].filter((name) => !own.includes(name as OwnWord));
+function completeCommand(prefix: string): string[] {
+  const own = [...BUILT_IN_COMMANDS, ...CLUSTER_COMMANDS].map(({ word }) => word);
+  const lower = prefix.toLowerCase();
+  const commands = [...COMMANDS.keys()].filter((name) => !own.includes(name as BuiltInCommand));
   // Completions keep the case that the user started with.
-  const cased = begun !== lower ? commands.map((name) => name.toUpperCase()) : commands;
+  const cased = prefix !== lower ? commands.map((name) => name.toUpperCase()) : commands;
   return [...own, ...cased]
     .filter((word) => word.toLowerCase().startsWith(lower))
     .map((word) => `${word} `);

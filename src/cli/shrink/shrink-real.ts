@@ -5,17 +5,17 @@
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Verdict } from '../../checkers/verdict.ts';
-import type { RunFolder } from '../../history/store.ts';
+import type { RunDirectory } from '../../history/store.ts';
 import { diagramRun } from '../../kv/replay/diagram-run.ts';
 import { type FuzzResult, fuzzRun } from '../../harness/runner/fuzz-run.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
-import { setupOf } from '../../harness/runner/setup-of.ts';
-import type { Stops } from '../../harness/runner/stops.ts';
-import { type ExplicitPlan, explicit } from '../../harness/shrink/shrink-plan.ts';
-import type { Shown, Trial } from '../../harness/shrink/shrink-trial.ts';
+import { restoreSetup } from '../../harness/runner/setup-of.ts';
+import type { StopSignals } from '../../harness/runner/stops.ts';
+import { type ExplicitPlan, makeExplicit } from '../../harness/shrink/shrink-plan.ts';
+import type { Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
 
-export interface RealTrialOptions extends Stops {
+export interface RealTrialOptions extends StopSignals {
   readonly system: string | undefined;
   /** The number of runs before a plan counts as passing, while its failure rate is still unknown. */
   readonly tries: number;
@@ -25,50 +25,50 @@ export interface RealTrialOptions extends Stops {
 }
 
 /** The accepted probability of mistaking a plan for passing when it fails as often as its predecessors. */
-const MISSED = 0.1;
+const MISS_PROBABILITY = 0.1;
 /** The total number of runs that measure the failure rate of the smallest plan. */
-const COUNTED = 10;
+const MEASURED_RUNS = 10;
 /** The first plan gets this multiple of the usual runs, because there is nothing to shrink unless it fails. */
-const FIRST = 3;
+const FIRST_PLAN_FACTOR = 3;
 
 export class RealTrial implements Trial {
   tries = 0;
   readonly #anomaly: string;
-  readonly #into: RunFolder;
+  readonly #output: RunDirectory;
   readonly #o: RealTrialOptions;
   /** The plans that passed all their runs. */
-  readonly #harmless = new Set<string>();
+  readonly #passing = new Set<string>();
   /** The last failed run, with the failure and run counts of its plan. */
   #failed: { readonly dir: string; failures: number; tries: number } | undefined;
   /** The failure and run counts, summed over all plans that failed. */
   #failures = 0;
   #runs = 0;
 
-  constructor(anomaly: string, into: RunFolder, options: RealTrialOptions) {
+  constructor(anomaly: string, into: RunDirectory, options: RealTrialOptions) {
     this.#anomaly = anomaly;
-    this.#into = into;
+    this.#output = into;
     this.#o = options;
   }
 
   async attempt(plan: ExplicitPlan): Promise<ExplicitPlan | undefined> {
     // Clients cannot observe an anomaly without any operations.
-    if (plan.operations.length === 0 && !INSIDE.has(this.#anomaly)) return undefined;
+    if (plan.operations.length === 0 && !INTERNAL_ANOMALIES.has(this.#anomaly)) return undefined;
     const text = JSON.stringify(plan);
-    if (this.#harmless.has(text)) return undefined;
-    const most =
+    if (this.#passing.has(text)) return undefined;
+    const maxTries =
       this.#failed === undefined
-        ? this.#o.tries * FIRST
-        : triesFor(this.#failures, this.#runs, this.#o.tries);
-    for (let tries = 1; tries <= most && !this.#o.over(); tries++) {
+        ? this.#o.tries * FIRST_PLAN_FACTOR
+        : requiredTries(this.#failures, this.#runs, this.#o.tries);
+    for (let tries = 1; tries <= maxTries && !this.#o.over(); tries++) {
       // Clusters run one at a time, because they would slow each other down.
       const failed = await this.#try(plan);
       if (failed === undefined) continue;
-      this.#failed = { dir: failed.folder.dir, failures: 1, tries };
+      this.#failed = { dir: failed.directory.dir, failures: 1, tries };
       this.#failures++;
       this.#runs += tries;
       return plan;
     }
-    this.#harmless.add(text);
+    this.#passing.add(text);
     return undefined;
   }
 
@@ -76,19 +76,19 @@ export class RealTrial implements Trial {
   async again(plan: Plan): Promise<ExplicitPlan | undefined> {
     for (let i = 1; i <= this.#o.tries && !this.#o.over(); i++) {
       const failed = await this.#try(plan);
-      const candidate = failed && explicit(plan, failed.history.events);
+      const candidate = failed && makeExplicit(plan, failed.history.events);
       const found = candidate && (await this.attempt(candidate));
       if (found !== undefined) return found;
     }
     return undefined;
   }
 
-  async show(plan: ExplicitPlan, into: RunFolder): Promise<Shown> {
+  async present(plan: ExplicitPlan, into: RunDirectory): Promise<Presentation> {
     const failed = this.#failed;
     if (failed === undefined) throw new Error('no failed run to show');
     const { interrupt, countForMs } = this.#o;
     const endMs = performance.now() + countForMs;
-    while (failed.tries < COUNTED && !interrupt.aborted && performance.now() < endMs) {
+    while (failed.tries < MEASURED_RUNS && !interrupt.aborted && performance.now() < endMs) {
       if ((await this.#try(plan)) !== undefined) failed.failures++;
       failed.tries++;
     }
@@ -115,7 +115,7 @@ export class RealTrial implements Trial {
     const { system, interrupt, abort } = this.#o;
     const options = {
       plan,
-      store: join(this.#into.dir, 'tries'),
+      store: join(this.#output.dir, 'tries'),
       keep: 'never',
       allowMissingFaults: true,
       check: { timeLimitS: 60, memoryMb: undefined },
@@ -123,28 +123,36 @@ export class RealTrial implements Trial {
       interrupt,
       abort,
     } as const;
-    const result = await fuzzRun(await setupOf(plan, system), plan.seed, options, {});
-    if (isLike(result.verdict, this.#anomaly)) return result;
-    await rm(result.folder.dir, { recursive: true, force: true });
+    const result = await fuzzRun(await restoreSetup(plan, system), plan.seed, options, {});
+    if (failsAlike(result.verdict, this.#anomaly)) return result;
+    await rm(result.directory.dir, { recursive: true, force: true });
     return undefined;
   }
 }
 
 /** Returns how many runs make it unlikely to miss a plan that fails at the rate `failures / runs`, up to a limit. */
-export function triesFor(failures: number, runs: number, usual: number): number {
+export function requiredTries(failures: number, runs: number, defaultTries: number): number {
   const rate = (failures + 1) / (runs + 2);
-  return Math.min(Math.ceil(Math.log(MISSED) / Math.log(1 - rate)), usual * FIRST);
+  return Math.min(
+    Math.ceil(Math.log(MISS_PROBABILITY) / Math.log(1 - rate)),
+    defaultTries * FIRST_PLAN_FACTOR,
+  );
 }
 
 /** The anomalies that clients do not observe. Each type counts as a distinct failure. */
-const INSIDE: ReadonlySet<string> = new Set(['crash', 'stuck', 'invariant', 'log-pattern']);
+const INTERNAL_ANOMALIES: ReadonlySet<string> = new Set([
+  'crash',
+  'stuck',
+  'invariant',
+  'log-pattern',
+]);
 
 /**
  * Whether the verdict shows the same failure. All client-visible anomalies count as one, because timing decides which
  * of them appears.
  */
-export function isLike(verdict: Verdict, anomaly: string): boolean {
+export function failsAlike(verdict: Verdict, anomaly: string): boolean {
   if (verdict.valid !== false) return false;
-  const kind = (type: string): string => (INSIDE.has(type) ? type : 'seen');
+  const kind = (type: string): string => (INTERNAL_ANOMALIES.has(type) ? type : 'seen');
   return verdict.anomalies.some(({ type }) => kind(type) === kind(anomaly));
 }

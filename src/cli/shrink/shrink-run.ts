@@ -7,19 +7,19 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { makeFolder } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-folder.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { readHistory } from '../../history/read.ts';
-import { runFolder } from '../../history/store.ts';
-import { writeWhole } from '../../history/write-whole.ts';
-import { Attempts } from '../../harness/runner/attempts.ts';
+import { runDirectory } from '../../history/store.ts';
+import { writeAtomically } from '../../history/write-whole.ts';
+import { BestEffort } from '../../harness/runner/attempts.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
 import { evidenceOf } from '../../checkers/analyze/verdict-document.ts';
 import {
   type ExplicitPlan,
-  explicit,
+  makeExplicit,
   onlyKeys,
-  onlyThese,
+  onlyEvidence,
   type PlanSize,
   shrinkPlan,
   sizeOf,
@@ -27,11 +27,11 @@ import {
 } from '../../harness/shrink/shrink-plan.ts';
 import { RealTrial } from './shrink-real.ts';
 import { SimulatedTrial } from '../../kv/shrink/shrink-simulated.ts';
-import type { ShrinkResult, Shown, Trial } from '../../harness/shrink/shrink-trial.ts';
+import type { ShrinkResult, Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
 import { simulatePlan } from '../../kv/simulate/simulate-plan.ts';
-import type { Stops } from '../../harness/runner/stops.ts';
+import type { StopSignals } from '../../harness/runner/stops.ts';
 
-export interface ShrinkRequest extends Stops {
+export interface ShrinkRequest extends StopSignals {
   /** The run, in any form that `locate` accepts. */
   readonly run: string | undefined;
   readonly store: string;
@@ -44,11 +44,11 @@ export interface ShrinkRequest extends Stops {
 }
 
 /** The fraction of the time limit that is added for measuring the failure rate of the smallest plan. */
-const COUNTING = 0.5;
+const MEASURING_SHARE = 0.5;
 
 /** Throws a `UserError` if the run is not invalid or does not fail again. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
-  const { folder, plan, results } = await readRun(request.run, request.store);
+  const { directory: folder, plan, results } = await readRun(request.run, request.store);
   const found = results?.valid === false ? mainAnomaly(results.anomalies) : undefined;
   if (found === undefined)
     throw new UserError(
@@ -56,43 +56,45 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
       'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
   const { history } = await readHistory(folder.history);
-  const first = explicit(plan, history.events);
-  const into = runFolder(join(folder.dir, 'shrunk'));
-  await rm(into.dir, { recursive: true, force: true });
-  makeFolder(into.dir);
+  const first = makeExplicit(plan, history.events);
+  const output = runDirectory(join(folder.dir, 'shrunk'));
+  await rm(output.dir, { recursive: true, force: true });
+  makeDirectory(output.dir);
   const endMs = performance.now() + request.timeLimitS * 1000;
   const over = (): boolean => request.interrupt.aborted || performance.now() > endMs;
   const simulated = plan.sim !== undefined;
-  const anomaly = simulated ? await clientsAnomaly(first, found, request.abort) : found;
+  const anomaly = simulated ? await findClientAnomaly(first, found, request.abort) : found;
   const trial: Trial = simulated
     ? new SimulatedTrial(anomaly, request.abort)
-    : new RealTrial(anomaly, into, {
+    : new RealTrial(anomaly, output, {
         ...request,
         over,
-        countForMs: request.timeLimitS * 1000 * COUNTING,
+        countForMs: request.timeLimitS * 1000 * MEASURING_SHARE,
       });
   const start = (await trial.attempt(first)) ?? (await trial.again?.(plan));
   if (start === undefined) {
-    await rm(into.dir, { recursive: true, force: true });
+    await rm(output.dir, { recursive: true, force: true });
     throw new UserError(
       `the plan of ${folder.dir} did not reproduce "${anomaly}" in ${trial.tries} tries.`,
       'Allow more runs, for example with --tries 20.',
     );
   }
-  const attempts = new Attempts();
+  const attempts = new BestEffort();
   const best = await shrinkPlan(start, {
     attempt: (candidate) => attempts.try('shrinking further', () => trial.attempt(candidate)),
     hints: simulated
-      ? hintsOf(results?.evidence ?? [])
-      : realHintsOf(results?.anomalies ?? [], history.events, found),
-    onTry: progressOf(request, trial),
+      ? evidenceHints(results?.evidence ?? [])
+      : realClusterHints(results?.anomalies ?? [], history.events, found),
+    onTry: reportProgress(request, trial),
     // After an error, the smallest plan so far is kept.
     over: () => attempts.failed.length > 0 || over(),
   });
   request.abort.throwIfAborted();
-  const shown = await attempts.try('drawing the diagram', () => trial.show(best, into, attempts));
-  await attempts.try(`writing ${into.plan}`, () =>
-    writeWhole(into.plan, [`${JSON.stringify(best, null, 2)}\n`]),
+  const shown = await attempts.try('drawing the diagram', () =>
+    trial.present(best, output, attempts),
+  );
+  await attempts.try(`writing ${output.plan}`, () =>
+    writeAtomically(output.plan, [`${JSON.stringify(best, null, 2)}\n`]),
   );
   return {
     run: folder.dir,
@@ -100,12 +102,12 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
     before: sizeOf(first),
     after: sizeOf(best),
     tries: trial.tries,
-    ...(shown ?? NOTHING_SHOWN),
+    ...(shown ?? NO_DIAGRAM),
     notes: attempts.failed,
   };
 }
 
-const NOTHING_SHOWN: Shown = {
+const NO_DIAGRAM: Presentation = {
   reproduction: { failures: 1, tries: 1 },
   steps: null,
   why: '',
@@ -114,17 +116,19 @@ const NOTHING_SHOWN: Shown = {
 };
 
 /** Real runs are slow, so the first hint keeps only the operations of one anomaly. */
-function realHintsOf(
+function realClusterHints(
   anomalies: readonly Anomaly[],
   events: readonly HistoryEvent[],
   found: string,
 ): ((plan: ExplicitPlan) => ExplicitPlan)[] {
   const evidence = evidenceOf(anomalies.filter(({ type }) => type === found).slice(0, 1), events);
-  return [onlyThese(evidence), ...hintsOf(evidence)];
+  return [onlyEvidence(evidence), ...evidenceHints(evidence)];
 }
 
 /** Derives hints from the evidence: the offending keys and the time of the anomaly. */
-function hintsOf(evidence: readonly HistoryEvent[]): ((plan: ExplicitPlan) => ExplicitPlan)[] {
+function evidenceHints(
+  evidence: readonly HistoryEvent[],
+): ((plan: ExplicitPlan) => ExplicitPlan)[] {
   if (evidence.length === 0) return [];
   const keys = new Set(evidence.map(({ key }) => key as number));
   return [until(Math.max(...evidence.map(({ time }) => time))), onlyKeys(keys)];
@@ -134,7 +138,7 @@ function hintsOf(evidence: readonly HistoryEvent[]): ((plan: ExplicitPlan) => Ex
  * Chooses the anomaly to preserve. With invariants disabled the run continues, and clients may observe the internal
  * failure.
  */
-async function clientsAnomaly(
+async function findClientAnomaly(
   plan: ExplicitPlan,
   found: string,
   signal: AbortSignal,
@@ -150,18 +154,18 @@ function mainAnomaly(anomalies: readonly { readonly type: string }[]): string | 
   return types.find((type) => type !== 'invariant') ?? types[0];
 }
 
-function progressOf(
+function reportProgress(
   { note }: ShrinkRequest,
   trial: { readonly tries: number },
 ): (best: ExplicitPlan, smaller: boolean) => void {
   let last = '';
   return (best, smaller) => {
     const text = sizeText(sizeOf(best));
-    const isNews = smaller && text !== last;
+    const improved = smaller && text !== last;
     last = text;
     // Simulated runs are fast, so only improvements are printed.
-    if (isNews || best.sim === undefined)
-      note(`  after ${trial.tries} tries: ${isNews ? '' : 'still '}${text}`);
+    if (improved || best.sim === undefined)
+      note(`  after ${trial.tries} tries: ${improved ? '' : 'still '}${text}`);
   };
 }
 

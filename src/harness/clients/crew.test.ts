@@ -3,8 +3,8 @@ import { random } from '../../base/random.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { openRecorder, type Recorder } from '../../history/recorder.ts';
-import { Crew, type CrewOptions } from './crew.ts';
-import { finalReads, type NotServed } from './final-reads.ts';
+import { ClientPool, type ClientPoolOptions } from './crew.ts';
+import { runFinalReads, type FailedRead } from './final-reads.ts';
 import { KeyPool } from './key-pool.ts';
 import { MapSystem } from './map-system.case.ts';
 import type { Workload } from './workload.ts';
@@ -24,15 +24,17 @@ const mixed: Workload<{ written: number }> = {
   },
 };
 
-type Overrides = Partial<CrewOptions> & { before?: (system: MapSystem, crew: Crew) => void };
+type Overrides = Partial<ClientPoolOptions> & {
+  before?: (system: MapSystem, pool: ClientPool) => void;
+};
 
-async function runCrew(system: MapSystem, overrides: Overrides = {}) {
+async function runPool(system: MapSystem, overrides: Overrides = {}) {
   const recorder = await openRecorder({ nowNs: () => system.nowNs() });
   const workload = (overrides.workload ?? mixed) as Workload;
   const ops = overrides.ops ?? 300;
   const keys = new KeyPool({ keys: 4, opsPerKey: 0, distribution: 'uniform' });
   const state = workload.init({ keys: 4, ops, mix: workload.mix, valueBytes: 0 });
-  const crew: Crew = new Crew({
+  const pool: ClientPool = new ClientPool({
     system,
     recorder,
     workload,
@@ -48,8 +50,8 @@ async function runCrew(system: MapSystem, overrides: Overrides = {}) {
     onDone: () => system.finish(),
     ...overrides,
   });
-  overrides.before?.(system, crew);
-  crew.start();
+  overrides.before?.(system, pool);
+  pool.start();
   await system.run();
   return { recorder, keys, events: recorder.history.events };
 }
@@ -58,7 +60,7 @@ const invokes = (events: readonly HistoryEvent[]): HistoryEvent[] =>
   events.filter(({ type }) => type === 'invoke');
 
 /** Asserts Jepsen's rules for a history: a process has one operation in flight at a time, and none after an `info`. */
-function wellFormed(events: readonly HistoryEvent[]): void {
+function assertWellFormed(events: readonly HistoryEvent[]): void {
   const open = new Map<unknown, HistoryEvent>();
   const retired = new Set<unknown>();
   let time = 0;
@@ -78,7 +80,7 @@ function wellFormed(events: readonly HistoryEvent[]): void {
 }
 
 test('runs planned operations unchanged, on their clients and at their times', async () => {
-  const first = await runCrew(new MapSystem({ seed: 5, nodes: 3 }), { ops: 60 });
+  const first = await runPool(new MapSystem({ seed: 5, nodes: 3 }), { ops: 60 });
   const operations = invokes(first.events).map(({ process, time, f, key, value }) => ({
     client: (process as number) % 5,
     atNs: time,
@@ -86,48 +88,48 @@ test('runs planned operations unchanged, on their clients and at their times', a
     key: key as number,
     value,
   }));
-  const again = await runCrew(new MapSystem({ seed: 6, nodes: 3 }), {
+  const replay = await runPool(new MapSystem({ seed: 6, nodes: 3 }), {
     ops: operations.length,
     operations,
     workload: { ...mixed, next: () => expect.fail('no generator is asked') } as Workload,
   });
-  const told = (events: readonly HistoryEvent[]): string[] =>
+  const reported = (events: readonly HistoryEvent[]): string[] =>
     invokes(events)
       .map(({ process, f, key, value }) => JSON.stringify([(process as number) % 5, f, key, value]))
       .toSorted();
-  expect(told(again.events)).toEqual(told(first.events));
+  expect(reported(replay.events)).toEqual(reported(first.events));
   const planned = new Map(operations.map((op) => [JSON.stringify([op.f, op.key, op.value]), op]));
-  for (const { f, key, value, time } of invokes(again.events))
+  for (const { f, key, value, time } of invokes(replay.events))
     expect(time).toBeGreaterThanOrEqual(
       f === 'read' ? 0 : (planned.get(JSON.stringify([f, key, value]))?.atNs as number),
     );
-  wellFormed(again.events);
+  assertWellFormed(replay.events);
 });
 
 describe('closed-loop client pool', () => {
   test('runs exactly the requested number of operations, each worker on its own node', async () => {
-    const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }));
+    const { events } = await runPool(new MapSystem({ seed: 1, nodes: 3 }));
     expect(invokes(events)).toHaveLength(300);
     expect(events).toHaveLength(600);
-    wellFormed(events);
+    assertWellFormed(events);
     for (const event of events) expect(event.node).toBe(`n${((event.process as number) % 3) + 1}`);
   });
 
   test('is deterministic for a given seed', async () => {
-    const once = await runCrew(new MapSystem({ seed: 4, nodes: 3 }));
-    const again = await runCrew(new MapSystem({ seed: 4, nodes: 3 }));
-    expect(again.events).toEqual(once.events);
+    const once = await runPool(new MapSystem({ seed: 4, nodes: 3 }));
+    const replay = await runPool(new MapSystem({ seed: 4, nodes: 3 }));
+    expect(replay.events).toEqual(once.events);
   });
 
   test('gives a worker a new process id after an indeterminate result, and records reads as failed', async () => {
-    const { events } = await runCrew(new MapSystem({ seed: 2, nodes: 3 }), {
+    const { events } = await runPool(new MapSystem({ seed: 2, nodes: 3 }), {
       before: (system) => {
         system.at(20e6, () => system.mood('n2', 'silent'));
         system.at(2000e6, () => system.mood('n2', 'serving'));
       },
       ops: 3000,
     });
-    wellFormed(events);
+    assertWellFormed(events);
     const infos = events.filter(({ type }) => type === 'info');
     expect(infos.length).toBeGreaterThan(0);
     for (const info of infos) {
@@ -140,26 +142,26 @@ describe('closed-loop client pool', () => {
   });
 
   test('backs off after a rejection, from 50 ms doubling to 500 ms', async () => {
-    const { events } = await runCrew(new MapSystem({ seed: 2, nodes: 1 }), {
+    const { events } = await runPool(new MapSystem({ seed: 2, nodes: 1 }), {
       clients: 1,
       before: (system) => {
         system.mood('n1', 'refusing');
         system.at(3e9, () => system.mood('n1', 'serving'));
       },
     });
-    const refused = events.filter(({ error }) => error === 'NOTSERVING');
-    const waits = refused.map((event) => {
+    const rejected = events.filter(({ error }) => error === 'NOTSERVING');
+    const waits = rejected.map((event) => {
       const next = invokes(events).find(({ index }) => index > event.index) as HistoryEvent;
       return Math.round((next.time - event.time) / 1e6);
     });
     expect(waits.slice(0, 6)).toEqual([50, 100, 200, 400, 500, 500]);
-    expect(refused.length).toBeLessThan(10);
+    expect(rejected.length).toBeLessThan(10);
   });
 
   test('waits for in-flight operations on stop and invokes no more', async () => {
-    const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }), {
+    const { events } = await runPool(new MapSystem({ seed: 1, nodes: 3 }), {
       ops: 1e6,
-      before: (system, crew) => void system.at(50e6, () => crew.stop()),
+      before: (system, pool) => void system.at(50e6, () => pool.stop()),
     });
     const last = invokes(events).at(-1)?.time as number;
     expect(last).toBeLessThanOrEqual(50e6);
@@ -176,7 +178,7 @@ describe('closed-loop client pool', () => {
       init: () => ({ n: 0 }),
       next: (s, { key }) => (s.n++ < 5 ? { f: 'read', key, value: null } : 'done'),
     };
-    const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }), {
+    const { events } = await runPool(new MapSystem({ seed: 1, nodes: 3 }), {
       workload: five as Workload,
     });
     expect(invokes(events)).toHaveLength(5);
@@ -197,7 +199,7 @@ describe('bursts', () => {
 
   test('span the whole schedule and use up the operations at its end', async () => {
     const options = { pacing: 'bursts', faults, endNs: 6e9, ops: 1000 } as const;
-    const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }), options);
+    const { events } = await runPool(new MapSystem({ seed: 1, nodes: 3 }), options);
     expect(invokes(events)).toHaveLength(1000);
     const last = invokes(events).at(-1)?.time as number;
     expect(last).toBeGreaterThan(4.5e9);
@@ -207,7 +209,7 @@ describe('bursts', () => {
   });
 
   test("leave a stuck client's operations to the other clients after the schedule", async () => {
-    const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3, timeoutMs: 60_000 }), {
+    const { events } = await runPool(new MapSystem({ seed: 1, nodes: 3, timeoutMs: 60_000 }), {
       pacing: 'bursts',
       faults,
       endNs: 6e9,
@@ -219,7 +221,7 @@ describe('bursts', () => {
 });
 
 test('keeps a fixed rate constant', async () => {
-  const { events } = await runCrew(new MapSystem({ seed: 1, nodes: 3 }), {
+  const { events } = await runPool(new MapSystem({ seed: 1, nodes: 3 }), {
     pacing: { opsPerSecond: 200 },
     ops: 400,
   });
@@ -237,7 +239,7 @@ test('finally reads every key on every node from a new process, and reports fail
   const recorder: Recorder = await openRecorder({ nowNs: () => system.nowNs() });
   system.mood('n3', 'refusing');
   const ops = [0, 1].map((key) => ({ f: 'read', key, value: null }) as const);
-  const result = await new Promise<readonly NotServed[]>((resolve) => {
+  const result = await new Promise<readonly FailedRead[]>((resolve) => {
     const options = {
       system,
       recorder,
@@ -246,7 +248,7 @@ test('finally reads every key on every node from a new process, and reports fail
       firstProcess: 40,
       timeoutNs: 2e9,
     };
-    finalReads(options, (notServed) => {
+    runFinalReads(options, (notServed) => {
       system.finish();
       resolve(notServed);
     });
@@ -257,7 +259,7 @@ test('finally reads every key on every node from a new process, and reports fail
     { node: 'n3', key: 1, error: 'NOTSERVING' },
   ]);
   const { events } = recorder.history;
-  wellFormed(events);
+  assertWellFormed(events);
   expect(new Set(events.map(({ process }) => process))).toEqual(new Set([40, 41, 42]));
   const served = events.filter(({ type }) => type === 'ok');
   expect(served).toHaveLength(4);

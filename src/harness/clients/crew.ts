@@ -10,10 +10,10 @@ import type { Recorder } from '../../history/recorder.ts';
 import type { System } from '../target.ts';
 import type { KeyPool } from './key-pool.ts';
 import { type Burst, type Pacing, planBursts } from './pacing.ts';
-import { type Foreman, Worker } from './worker.ts';
+import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
 
-export interface CrewOptions<S = unknown> {
+export interface ClientPoolOptions<S = unknown> {
   readonly system: Pick<System, 'nodes' | 'nowNs' | 'at' | 'session'>;
   readonly recorder: Pick<Recorder, 'invoke' | 'complete'>;
   readonly workload: Workload<S>;
@@ -48,15 +48,15 @@ export interface PlannedOperation extends Op {
 
 const MS = 1e6;
 
-export class Crew<S = unknown> implements Foreman {
-  readonly system: CrewOptions['system'];
+export class ClientPool<S = unknown> implements WorkerPool {
+  readonly system: ClientPoolOptions['system'];
   readonly count: number;
   readonly workers: readonly Worker[];
-  readonly #o: CrewOptions<S>;
+  readonly #options: ClientPoolOptions<S>;
   #startNs = 0;
-  #left: number;
-  #open = 0;
-  #places: readonly number[] = [];
+  #remaining: number;
+  #inFlight = 0;
+  #hotSlots: readonly number[] = [];
   #tickets = 0;
   #stopped = false;
   #done = false;
@@ -65,11 +65,11 @@ export class Crew<S = unknown> implements Foreman {
   /** The planned operations that are due, by client. */
   readonly #planned: Op[][];
 
-  constructor(options: CrewOptions<S>) {
-    this.#o = options;
+  constructor(options: ClientPoolOptions<S>) {
+    this.#options = options;
     this.system = options.system;
     this.count = options.clients;
-    this.#left = options.ops;
+    this.#remaining = options.ops;
     this.#planned = Array.from({ length: options.clients }, () => []);
     const { nodes } = options.system;
     this.workers = Array.from({ length: options.clients }, (_, w) => {
@@ -86,26 +86,26 @@ export class Crew<S = unknown> implements Foreman {
 
   /** Starts the clients. The system's current time becomes time 0 of the run. */
   start(): void {
-    const { pacing, faults, endNs, random } = this.#o;
+    const { pacing, faults, endNs, random } = this.#options;
     this.#startNs = this.system.nowNs();
-    if (this.#o.operations !== undefined) return this.#byPlan(this.#o.operations);
+    if (this.#options.operations !== undefined) return this.#runPlanned(this.#options.operations);
     if (pacing === 'max') return this.#closedLoop();
-    if (pacing !== 'bursts') return this.#ticket(pacing.opsPerSecond);
+    if (pacing !== 'bursts') return this.#runAtRate(pacing.opsPerSecond);
     const bursts = planBursts(random.split('bursts'), faults, endNs, {
       clients: this.count,
       nodes: this.system.nodes.length,
-      ops: this.#o.ops,
-      keys: this.#o.places,
-      drawPlace: this.#o.keys.drawPlace,
+      ops: this.#options.ops,
+      keys: this.#options.places,
+      drawPlace: this.#options.keys.drawPlace,
     });
     for (const burst of bursts) {
       this.#at(burst.atNs, () => {
-        this.#places = burst.places;
-        for (const [w, worker] of this.workers.entries()) this.#give(worker, burst, w);
+        this.#hotSlots = burst.places;
+        for (const [w, worker] of this.workers.entries()) this.#assignBurst(worker, burst, w);
       });
     }
     this.#at(endNs, () => {
-      this.#places = [];
+      this.#hotSlots = [];
       this.#closedLoop();
     });
   }
@@ -127,13 +127,15 @@ export class Crew<S = unknown> implements Foreman {
   }
 
   next(worker: Worker): Op | 'wait' | 'done' {
-    if (this.#stopped || this.#left <= 0) return 'done';
-    if (this.#o.operations !== undefined)
+    if (this.#stopped || this.#remaining <= 0) return 'done';
+    if (this.#options.operations !== undefined)
       return this.#planned[this.workers.indexOf(worker)]?.shift() ?? 'done';
-    const { keys, workload, state } = this.#o;
-    const place =
-      this.#places.length > 0 ? worker.random.pick(this.#places) : keys.drawPlace(worker.random);
-    const key = keys.at(place);
+    const { keys, workload, state } = this.#options;
+    const slot =
+      this.#hotSlots.length > 0
+        ? worker.random.pick(this.#hotSlots)
+        : keys.drawPlace(worker.random);
+    const key = keys.at(slot);
     const seen = worker.seen.get(key);
     return workload.next(state, {
       process: worker.process,
@@ -145,19 +147,19 @@ export class Crew<S = unknown> implements Foreman {
   }
 
   invoked(worker: Worker, op: Op): HistoryEvent {
-    this.#left -= 1;
-    this.#open += 1;
-    this.#o.keys.invoked(op.key);
-    const event = this.#o.recorder.invoke(worker.process, op, worker.node);
-    this.#tell(event);
+    this.#remaining -= 1;
+    this.#inFlight += 1;
+    this.#options.keys.recordInvocation(op.key);
+    const event = this.#options.recorder.invoke(worker.process, op, worker.node);
+    this.#publish(event);
     return event;
   }
 
   completed(invocation: HistoryEvent, outcome: Outcome): void {
-    const event = this.#o.recorder.complete(invocation, outcome);
-    this.#open -= 1;
-    if (outcome.type === 'info') this.#o.keys.unknown(invocation.key as number);
-    this.#tell(event, invocation);
+    const event = this.#options.recorder.complete(invocation, outcome);
+    this.#inFlight -= 1;
+    if (outcome.type === 'info') this.#options.keys.unknown(invocation.key as number);
+    this.#publish(event, invocation);
     this.#checkDone();
   }
 
@@ -165,12 +167,12 @@ export class Crew<S = unknown> implements Foreman {
     this.#checkDone();
   }
 
-  #tell(event: HistoryEvent, invocation?: HistoryEvent): void {
-    this.#o.workload.update?.(this.#o.state, event);
-    this.#o.onEvent?.(event, invocation);
+  #publish(event: HistoryEvent, invocation?: HistoryEvent): void {
+    this.#options.workload.update?.(this.#options.state, event);
+    this.#options.onEvent?.(event, invocation);
   }
 
-  #byPlan(operations: readonly PlannedOperation[]): void {
+  #runPlanned(operations: readonly PlannedOperation[]): void {
     for (const { client, atNs, f, key, value } of operations)
       this.#at(atNs, () => {
         this.#planned[client]?.push({ f, key, value });
@@ -182,14 +184,14 @@ export class Crew<S = unknown> implements Foreman {
     if (operations.length === 0) this.stop();
   }
 
-  #give(worker: Worker, burst: Burst, w: number): void {
+  #assignBurst(worker: Worker, burst: Burst, w: number): void {
     const begin = (): void => {
       worker.due += burst.counts[w] ?? 0;
       worker.wake();
     };
-    const lateNs = burst.latesNs[w] ?? 0;
-    if (lateNs === 0) begin();
-    else this.#at(burst.atNs + lateNs, begin);
+    const delayNs = burst.latesNs[w] ?? 0;
+    if (delayNs === 0) begin();
+    else this.#at(burst.atNs + delayNs, begin);
   }
 
   #closedLoop(): void {
@@ -201,22 +203,22 @@ export class Crew<S = unknown> implements Foreman {
    * Runs at a constant rate. A ticket entitles a client to one operation. On each tick, the tickets that are due go to
    * idle clients in round-robin order.
    */
-  #ticket(opsPerSecond: number): void {
+  #runAtRate(opsPerSecond: number): void {
     const stepNs = Math.max(MS, 1e9 / opsPerSecond);
-    let given = 0;
+    let issued = 0;
     const tick = (): void => {
       const elapsedNs = this.system.nowNs() - this.#startNs;
       const due = Math.floor((elapsedNs / 1e9) * opsPerSecond) + 1;
       // At most one unused ticket per client is carried over.
-      this.#tickets = Math.min(this.count, this.#tickets + due - given);
-      given = due;
-      this.#handOut();
-      if (this.#left > 0) this.#at(elapsedNs + stepNs, tick);
+      this.#tickets = Math.min(this.count, this.#tickets + due - issued);
+      issued = due;
+      this.#distributeTickets();
+      if (this.#remaining > 0) this.#at(elapsedNs + stepNs, tick);
     };
     tick();
   }
 
-  #handOut(): void {
+  #distributeTickets(): void {
     for (let tried = 0; this.#tickets > 0 && tried < this.count; tried++) {
       const worker = this.workers[this.#turn++ % this.count] as Worker;
       if (!worker.idle || worker.due > 0) continue;
@@ -234,9 +236,10 @@ export class Crew<S = unknown> implements Foreman {
   }
 
   #checkDone(): void {
-    const over = this.#stopped || this.#left <= 0 || this.workers.every((worker) => worker.ended);
-    if (!over || this.#open > 0 || this.#done) return;
+    const finished =
+      this.#stopped || this.#remaining <= 0 || this.workers.every((worker) => worker.ended);
+    if (!finished || this.#inFlight > 0 || this.#done) return;
     this.#done = true;
-    this.#o.onDone();
+    this.#options.onDone();
   }
 }

@@ -20,29 +20,29 @@ export interface FinalReadsOptions {
 }
 
 /** A final operation that did not succeed before the timeout. */
-export interface NotServed {
+export interface FailedRead {
   readonly node: NodeName;
   readonly key: number;
   readonly error: string;
 }
 
-const AGAIN_NS = 50e6;
+const RETRY_DELAY_NS = 50e6;
 const WAIT_FOR_SESSION_NS = 100e6;
 
 /**
  * Runs the operations on all nodes concurrently, and sequentially on each node. Calls `done` with the operations that
  * did not succeed.
  */
-export function finalReads(
+export function runFinalReads(
   options: FinalReadsOptions,
-  done: (notServed: readonly NotServed[]) => void,
+  done: (notServed: readonly FailedRead[]) => void,
 ): void {
-  const notServed: NotServed[] = [];
+  const notServed: FailedRead[] = [];
   let running = options.nodes.length;
   if (running === 0) return done([]);
   options.nodes.forEach((node, i) => {
-    new NodeReads(options, node, options.firstProcess + i, (own) => {
-      notServed.push(...own);
+    new NodeReads(options, node, options.firstProcess + i, (failures) => {
+      notServed.push(...failures);
       running -= 1;
       if (running === 0) done(notServed);
     }).start();
@@ -50,14 +50,14 @@ export function finalReads(
 }
 
 class NodeReads {
-  readonly #o: FinalReadsOptions;
+  readonly #options: FinalReadsOptions;
   readonly #node: NodeName;
   readonly #session: Session;
-  readonly #done: (notServed: readonly NotServed[]) => void;
-  readonly #notServed: NotServed[] = [];
+  readonly #done: (notServed: readonly FailedRead[]) => void;
+  readonly #notServed: FailedRead[] = [];
   #process: number;
-  #untilNs: number;
-  #at = 0;
+  #deadlineNs: number;
+  #index = 0;
   #up = false;
   #waiting = false;
 
@@ -65,13 +65,13 @@ class NodeReads {
     options: FinalReadsOptions,
     node: NodeName,
     process: number,
-    done: (notServed: readonly NotServed[]) => void,
+    done: (notServed: readonly FailedRead[]) => void,
   ) {
-    this.#o = options;
+    this.#options = options;
     this.#node = node;
     this.#process = process;
     this.#done = done;
-    this.#untilNs = options.system.nowNs() + options.timeoutNs;
+    this.#deadlineNs = options.system.nowNs() + options.timeoutNs;
     this.#session = options.system.session(node);
   }
 
@@ -85,39 +85,39 @@ class NodeReads {
 
   /** Runs the next operation or retries the current one. `error` is the reason for the last failure. */
   #step(error: string): void {
-    const { system, ops } = this.#o;
+    const { system, ops } = this.#options;
     this.#waiting = false;
-    if (system.nowNs() > this.#untilNs) {
+    if (system.nowNs() > this.#deadlineNs) {
       this.#notServed.push(
-        ...ops.slice(this.#at).map(({ key }) => ({ node: this.#node, key, error })),
+        ...ops.slice(this.#index).map(({ key }) => ({ node: this.#node, key, error })),
       );
       return this.#end();
     }
-    const op = ops[this.#at];
+    const op = ops[this.#index];
     if (op === undefined) return this.#end();
-    if (!this.#up) return this.#later(WAIT_FOR_SESSION_NS, error);
-    const invocation = this.#o.recorder.invoke(this.#process, op, this.#node);
+    if (!this.#up) return this.#retryAfter(WAIT_FOR_SESSION_NS, error);
+    const invocation = this.#options.recorder.invoke(this.#process, op, this.#node);
     this.#session.submit(op, (outcome) => {
-      this.#o.recorder.complete(invocation, outcome);
-      this.#take(outcome);
+      this.#options.recorder.complete(invocation, outcome);
+      this.#handleOutcome(outcome);
     });
   }
 
-  #take(outcome: Outcome): void {
-    if (outcome.type === 'info') this.#process += this.#o.nodes.length;
+  #handleOutcome(outcome: Outcome): void {
+    if (outcome.type === 'info') this.#process += this.#options.nodes.length;
     if (outcome.type === 'ok' || (outcome.type === 'fail' && outcome.observed !== undefined)) {
-      this.#at += 1;
-      const { system, timeoutNs } = this.#o;
-      if (this.#untilNs - system.nowNs() < timeoutNs / 2)
-        this.#untilNs = system.nowNs() + timeoutNs;
+      this.#index += 1;
+      const { system, timeoutNs } = this.#options;
+      if (this.#deadlineNs - system.nowNs() < timeoutNs / 2)
+        this.#deadlineNs = system.nowNs() + timeoutNs;
       return this.#step('');
     }
-    this.#later(AGAIN_NS, outcome.error);
+    this.#retryAfter(RETRY_DELAY_NS, outcome.error);
   }
 
-  #later(ns: number, error: string): void {
+  #retryAfter(ns: number, error: string): void {
     this.#waiting = true;
-    const { system } = this.#o;
+    const { system } = this.#options;
     system.at(system.nowNs() + ns, () => {
       if (this.#waiting) this.#step(error);
     });

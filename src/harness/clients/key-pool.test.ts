@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { KeyPool, MOST_INFO_PER_KEY } from './key-pool.ts';
+import { KeyPool, MAX_INFO_PER_KEY } from './key-pool.ts';
 
 test('replaces a key that has too many indeterminate operations', () => {
   const pool = new KeyPool({ keys: 3, opsPerKey: 0, distribution: 'uniform' });
-  pool.invoked(1);
-  for (let i = 1; i < MOST_INFO_PER_KEY; i++) pool.unknown(1);
+  pool.recordInvocation(1);
+  for (let i = 1; i < MAX_INFO_PER_KEY; i++) pool.unknown(1);
   expect(pool.at(1)).toBe(1);
   pool.unknown(1);
   expect(pool.at(1)).toBe(3);
@@ -20,7 +20,7 @@ test('retires a key after its quota of operations', () => {
   const pool = new KeyPool({ keys: 1, opsPerKey: 4, distribution: 'uniform' });
   const keys = Array.from({ length: 10 }, () => {
     const key = pool.at(pool.drawPlace(random(1)));
-    pool.invoked(key);
+    pool.recordInvocation(key);
     return key;
   });
   expect(keys).toEqual([0, 0, 0, 0, 1, 1, 1, 1, 2, 2]);

@@ -3,11 +3,11 @@
  * when it reaches its quota of operations or has too many indeterminate ones.
  */
 import type { Random } from '../../base/random.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { zipf } from './zipf.ts';
 
 /** A key is retired after this many `info` operations, because each one enlarges the checker's search. */
-export const MOST_INFO_PER_KEY = 8;
+export const MAX_INFO_PER_KEY = 8;
 
 export interface KeyPoolOptions {
   /** The number of slots, and thus of keys in use at a time. It must be at least 1. */
@@ -19,7 +19,7 @@ export interface KeyPoolOptions {
 
 export class KeyPool {
   readonly #options: KeyPoolOptions;
-  readonly #places: number[];
+  readonly #slots: number[];
   /** Picks a random slot according to the key distribution. */
   readonly drawPlace: (random: Random) => number;
   readonly #used = new Map<number, { ops: number; infos: number }>();
@@ -27,7 +27,7 @@ export class KeyPool {
 
   constructor(options: KeyPoolOptions) {
     this.#options = options;
-    this.#places = Array.from({ length: options.keys }, (_, i) => i);
+    this.#slots = Array.from({ length: options.keys }, (_, i) => i);
     this.#next = options.keys;
     this.drawPlace =
       options.distribution === 'uniform'
@@ -41,12 +41,12 @@ export class KeyPool {
   }
 
   /** Returns the key in a slot. */
-  at(place: number): number {
-    return this.#places[place] as number;
+  at(slot: number): number {
+    return this.#slots[slot] as number;
   }
 
   /** Records an invocation on the key. */
-  invoked(key: number): void {
+  recordInvocation(key: number): void {
     const count = this.#count(key);
     count.ops += 1;
     if (this.#options.opsPerKey > 0 && count.ops >= this.#options.opsPerKey) this.#retire(key);
@@ -56,15 +56,15 @@ export class KeyPool {
   unknown(key: number): void {
     const count = this.#count(key);
     count.infos += 1;
-    if (count.infos >= MOST_INFO_PER_KEY) this.#retire(key);
+    if (count.infos >= MAX_INFO_PER_KEY) this.#retire(key);
   }
 
   #count(key: number): { ops: number; infos: number } {
-    return within(this.#used, key, () => ({ ops: 0, infos: 0 }));
+    return getOrCreate(this.#used, key, () => ({ ops: 0, infos: 0 }));
   }
 
   #retire(key: number): void {
-    const place = this.#places.indexOf(key);
-    if (place >= 0) this.#places[place] = this.#next++;
+    const slot = this.#slots.indexOf(key);
+    if (slot >= 0) this.#slots[slot] = this.#next++;
   }
 }

@@ -4,7 +4,7 @@
  * silent, in which case the client times out but the operation may still take effect.
  */
 import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
-import { outcomeOfSilence } from '../../base/outcomes.ts';
+import { outcomeOfNoResponse } from '../../base/outcomes.ts';
 import { random, type Random } from '../../base/random.ts';
 import { FAULT_KINDS, type Fault, type FaultKind, type FaultReport } from '../nemesis/fault.ts';
 import type { Capabilities, Session, System, SystemEvent } from '../target.ts';
@@ -19,7 +19,7 @@ export interface MapOptions {
   readonly stale?: boolean;
 }
 
-type Mood = 'serving' | 'refusing' | 'silent';
+type NodeBehavior = 'serving' | 'refusing' | 'silent';
 
 export class MapSystem implements System {
   readonly nodes: readonly NodeName[];
@@ -28,11 +28,11 @@ export class MapSystem implements System {
   readonly #random: Random;
   readonly #queue: { at: number; order: number; fn: () => void }[] = [];
   readonly #values = new Map<number, { at: number; value: Value }[]>();
-  readonly #moods = new Map<NodeName, Mood>();
+  readonly #moods = new Map<NodeName, NodeBehavior>();
   readonly #active = new Map<number, Fault>();
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
   /** Whether `inject` reports that a fault took effect. */
-  bites = true;
+  faultsTakeEffect = true;
   injected: Fault[] = [];
   #now = 0;
   #order = 0;
@@ -42,9 +42,9 @@ export class MapSystem implements System {
     this.#o = { latencyMs: 2, timeoutMs: 1500, stale: false, ...options };
     this.nodes = Array.from({ length: options.nodes }, (_, i) => `n${i + 1}`);
     this.#random = random(options.seed).split('map');
-    const able: readonly FaultKind[] = ['partition', 'pause', 'kill', 'disconnect', 'messages'];
+    const support: readonly FaultKind[] = ['partition', 'pause', 'kill', 'disconnect', 'messages'];
     this.capabilities = Object.fromEntries(
-      FAULT_KINDS.map((kind) => [kind, able.includes(kind) || 'not in this map']),
+      FAULT_KINDS.map((kind) => [kind, support.includes(kind) || 'not in this map']),
     ) as Record<FaultKind, true | string>;
   }
 
@@ -61,8 +61,8 @@ export class MapSystem implements System {
     };
   }
 
-  mood(node: NodeName, mood: Mood): void {
-    this.#moods.set(node, mood);
+  mood(node: NodeName, behavior: NodeBehavior): void {
+    this.#moods.set(node, behavior);
   }
 
   session(node: NodeName): Session {
@@ -155,21 +155,21 @@ export class MapSystem implements System {
       links: fault.links,
       nodes,
       counters: { touched: 1 },
-      bitten: this.bites,
+      bitten: this.faultsTakeEffect,
     };
   }
 
   #submit(node: NodeName, op: Op, done: (outcome: Outcome) => void): void {
-    const mood = this.#moods.get(node) ?? 'serving';
+    const behavior = this.#moods.get(node) ?? 'serving';
     const delay = (): number =>
       Math.ceil((this.#random.between(1, 200) / 100) * this.#o.latencyMs * 1e6);
-    if (mood === 'refusing')
+    if (behavior === 'refusing')
       return void this.at(this.#now + delay(), () => done({ type: 'fail', error: 'NOTSERVING' }));
     const effectAt = this.#now + delay();
-    if (mood === 'silent') {
+    if (behavior === 'silent') {
       if (this.#random.chance(1, 2)) this.at(effectAt, () => this.#apply(op));
       return void this.at(this.#now + this.#o.timeoutMs * 1e6, () =>
-        done(outcomeOfSilence(op, 'timeout')),
+        done(outcomeOfNoResponse(op, 'timeout')),
       );
     }
     this.at(effectAt, () => {

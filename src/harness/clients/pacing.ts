@@ -22,11 +22,11 @@ export interface Burst {
   readonly places: readonly number[];
 }
 
-const FEWEST = 5;
-const MOST = 20;
-const MEAN = (FEWEST + MOST) / 2;
-const NEAR_NS = 50e6;
-const MOST_HOT = 3;
+const MIN_BURST_OPS = 5;
+const MAX_BURST_OPS = 20;
+const MEAN_BURST_OPS = (MIN_BURST_OPS + MAX_BURST_OPS) / 2;
+const EDGE_WINDOW_NS = 50e6;
+const MAX_HOT_KEYS = 3;
 /**
  * In half of the bursts all clients start together. In the rest they are staggered, so that some start when the first
  * may already be blocked.
@@ -54,26 +54,30 @@ export function planBursts(
   options: BurstOptions,
 ): Burst[] {
   const { clients, nodes, ops } = options;
-  const count = Math.max(Math.ceil(ops / (MEAN * clients)), 2 * faults.length, 1);
+  const count = Math.max(Math.ceil(ops / (MEAN_BURST_OPS * clients)), 2 * faults.length, 1);
   const times = burstTimes(random.split('times'), faults, endNs, count);
-  const crowd = Math.min(clients, Math.max(nodes, Math.round(ops / (MEAN * times.length))));
+  const participants = Math.min(
+    clients,
+    Math.max(nodes, Math.round(ops / (MEAN_BURST_OPS * times.length))),
+  );
   let left = ops;
   return times.map((atNs, i) => {
-    const own = random.split(`burst ${i}`);
+    const burstRandom = random.split(`burst ${i}`);
     // Consecutive clients connect to different nodes, so any `nodes` consecutive clients cover all nodes.
-    const first = own.below(clients);
-    const takesPart = (client: number): boolean => (client - first + clients) % clients < crowd;
-    const share = Math.ceil(left / (times.length - i) / crowd);
+    const first = burstRandom.below(clients);
+    const takesPart = (client: number): boolean =>
+      (client - first + clients) % clients < participants;
+    const share = Math.ceil(left / (times.length - i) / participants);
     const counts = Array.from({ length: clients }, (_, client) => {
       if (!takesPart(client)) return 0;
-      const drawn = own.between(FEWEST, MOST);
-      const count = Math.min(left, i === times.length - 1 ? share : Math.min(drawn, 2 * share));
+      const sampled = burstRandom.between(MIN_BURST_OPS, MAX_BURST_OPS);
+      const count = Math.min(left, i === times.length - 1 ? share : Math.min(sampled, 2 * share));
       left -= count;
       return count;
     });
-    const spreadNs = own.pick(SPREADS_NS);
-    const latesNs = counts.map(() => (own.below(1000) / 1000) * spreadNs);
-    return { atNs, counts, latesNs, places: hotPlaces(own, options) };
+    const spreadNs = burstRandom.pick(SPREADS_NS);
+    const delaysNs = counts.map(() => (burstRandom.below(1000) / 1000) * spreadNs);
+    return { atNs, counts, latesNs: delaysNs, places: pickHotSlots(burstRandom, options) };
   });
 }
 
@@ -89,24 +93,27 @@ function burstTimes(
 ): number[] {
   const within = faults.map(({ atNs, forNs }) => atNs + forNs * (random.between(5, 50) / 100));
   const edges = faults.flatMap((fault) => [fault.atNs, fault.atNs + fault.forNs]);
-  const near = edges.length === 0 ? 0 : Math.ceil(count / 4);
+  const edgeBursts = edges.length === 0 ? 0 : Math.ceil(count / 4);
   const order = random.shuffle(edges);
-  const atEdges = Array.from({ length: near }, (_, i) =>
-    Math.max(0, (order[i % order.length] as number) + random.between(-NEAR_NS, NEAR_NS)),
+  const atEdges = Array.from({ length: edgeBursts }, (_, i) =>
+    Math.max(
+      0,
+      (order[i % order.length] as number) + random.between(-EDGE_WINDOW_NS, EDGE_WINDOW_NS),
+    ),
   );
-  const rest = Math.max(1, count - near - within.length);
-  const stretch = endNs / rest;
+  const rest = Math.max(1, count - edgeBursts - within.length);
+  const intervalNs = endNs / rest;
   const between = Array.from({ length: rest }, (_, i) =>
-    i === 0 ? 0 : Math.floor(i * stretch + (random.below(1000) / 1000) * stretch),
+    i === 0 ? 0 : Math.floor(i * intervalNs + (random.below(1000) / 1000) * intervalNs),
   );
   return [...within, ...atEdges, ...between].sort((a, b) => a - b);
 }
 
-function hotPlaces(random: Random, options: BurstOptions): number[] {
-  const most = Math.max(MOST_HOT, Math.ceil(options.clients / 3));
-  const wanted = Math.min(options.keys, random.between(1, most));
-  const places = new Set<number>();
-  for (let tries = 0; places.size < wanted && tries < 100; tries++)
-    places.add(options.drawPlace(random));
-  return [...places];
+function pickHotSlots(random: Random, options: BurstOptions): number[] {
+  const limit = Math.max(MAX_HOT_KEYS, Math.ceil(options.clients / 3));
+  const wanted = Math.min(options.keys, random.between(1, limit));
+  const slots = new Set<number>();
+  for (let tries = 0; slots.size < wanted && tries < 100; tries++)
+    slots.add(options.drawPlace(random));
+  return [...slots];
 }

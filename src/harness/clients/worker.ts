@@ -11,7 +11,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Session, System } from '../target.ts';
 
 /** The interface of the client pool that a worker uses. */
-export interface Foreman {
+export interface WorkerPool {
   readonly system: Pick<System, 'nowNs' | 'at'>;
   /** The number of clients, which is also the increment between a worker's process ids. */
   readonly count: number;
@@ -24,8 +24,8 @@ export interface Foreman {
 }
 
 const MS = 1e6;
-const BACK_OFF_FIRST_NS = 50 * MS;
-const BACK_OFF_MOST_NS = 500 * MS;
+const INITIAL_BACKOFF_NS = 50 * MS;
+const MAX_BACKOFF_NS = 500 * MS;
 const WAIT_NS = 10 * MS;
 /** If a session never reports that it has reconnected, it is tried anyway after this delay. */
 const TRY_ANYWAY_NS = 2000 * MS;
@@ -46,26 +46,26 @@ export class Worker {
   /** The number of operations that the worker may issue now. */
   due = 0;
   busy = false;
-  readonly #foreman: Foreman;
+  readonly #pool: WorkerPool;
   readonly #session: Session;
   #up = false;
-  #ups = 0;
-  #quiet = false;
+  #connectCount = 0;
+  #sleeping = false;
   #backOffNs = 0;
   #ended = false;
 
-  constructor(foreman: Foreman, index: number, node: NodeName, session: Session, random: Random) {
-    this.#foreman = foreman;
+  constructor(pool: WorkerPool, index: number, node: NodeName, session: Session, random: Random) {
+    this.#pool = pool;
     this.process = index;
     this.node = node;
     this.random = random;
     this.#session = session;
-    session.onUp(() => this.#isUp());
+    session.onUp(() => this.#onConnected());
   }
 
   /** Whether the worker is ready to invoke an operation. */
   get idle(): boolean {
-    return !this.#ended && this.#up && !this.busy && !this.#quiet;
+    return !this.#ended && this.#up && !this.busy && !this.#sleeping;
   }
 
   /** Whether the worker has finished. */
@@ -76,14 +76,14 @@ export class Worker {
   /** Invokes the next operation if the worker is idle and one is due. */
   wake(): void {
     if (!this.idle || this.due <= 0) return;
-    const op = this.#foreman.next(this);
+    const op = this.#pool.next(this);
     if (op === 'done') {
       this.#ended = true;
-      this.#foreman.ended();
+      this.#pool.ended();
       return;
     }
     if (op === 'wait') {
-      this.#rest(WAIT_NS);
+      this.#sleep(WAIT_NS);
       return;
     }
     this.due -= 1;
@@ -97,58 +97,58 @@ export class Worker {
 
   #submit(op: Op): void {
     this.busy = true;
-    const ups = this.#ups;
-    const invocation = this.#foreman.invoked(this, op);
+    const connectCount = this.#connectCount;
+    const invocation = this.#pool.invoked(this, op);
     this.#session.submit(op, (outcome, reconnects) => {
-      this.#foreman.completed(invocation, outcome);
+      this.#pool.completed(invocation, outcome);
       this.busy = false;
-      this.#learn(op, outcome);
-      if (outcome.type === 'info') this.process += this.#foreman.count;
+      this.#recordObservation(op, outcome);
+      if (outcome.type === 'info') this.process += this.#pool.count;
       const lost = reconnects ?? (outcome.type !== 'ok' && SESSION_LOST.has(outcome.error));
-      if (lost && this.#ups === ups) this.#isDown();
+      if (lost && this.#connectCount === connectCount) this.#onDisconnected();
       if (backsOff(outcome)) this.#backOff();
       else this.#backOffNs = 0;
       this.wake();
     });
   }
 
-  #learn(op: Op, outcome: Outcome): void {
-    const value = valueSeen(op, outcome);
+  #recordObservation(op: Op, outcome: Outcome): void {
+    const value = observedValue(op, outcome);
     if (value !== undefined) this.seen.set(op.key, value);
   }
 
-  #isUp(): void {
+  #onConnected(): void {
     this.#up = true;
-    this.#ups += 1;
+    this.#connectCount += 1;
     this.wake();
   }
 
-  #isDown(): void {
+  #onDisconnected(): void {
     this.#up = false;
-    const ups = this.#ups;
-    const { system } = this.#foreman;
+    const connectCount = this.#connectCount;
+    const { system } = this.#pool;
     system.at(system.nowNs() + TRY_ANYWAY_NS, () => {
-      if (this.#ups === ups) this.#isUp();
+      if (this.#connectCount === connectCount) this.#onConnected();
     });
   }
 
   #backOff(): void {
-    this.#backOffNs = Math.min(BACK_OFF_MOST_NS, Math.max(BACK_OFF_FIRST_NS, this.#backOffNs * 2));
-    this.#rest(this.#backOffNs);
+    this.#backOffNs = Math.min(MAX_BACKOFF_NS, Math.max(INITIAL_BACKOFF_NS, this.#backOffNs * 2));
+    this.#sleep(this.#backOffNs);
   }
 
-  #rest(ns: number): void {
-    this.#quiet = true;
-    const { system } = this.#foreman;
+  #sleep(ns: number): void {
+    this.#sleeping = true;
+    const { system } = this.#pool;
     system.at(system.nowNs() + ns, () => {
-      this.#quiet = false;
+      this.#sleeping = false;
       this.wake();
     });
   }
 }
 
 /** Returns the key's value as revealed by an outcome, if it reveals one. */
-export function valueSeen(op: Op, outcome: Outcome): Value | undefined {
+export function observedValue(op: Op, outcome: Outcome): Value | undefined {
   if (outcome.type === 'fail') return outcome.observed;
   if (outcome.type === 'info') return undefined;
   switch (op.f) {

@@ -1,20 +1,20 @@
 /** Determines which faults a runtime can inject into a target, based on probe results. */
-import { recordOf } from '../../base/record-of.ts';
-import type { Need } from '../nemesis/kind.ts';
+import { fromKeys } from '../../base/record-of.ts';
+import type { Requirement } from '../nemesis/kind.ts';
 import { FAULT_KINDS, KINDS } from '../nemesis/kinds.ts';
 import type { Capabilities, RuntimeOptions, Target } from '../target.ts';
 import { linkCapabilities } from './netns/link-capabilities.ts';
 import type { NetnsProbe } from './netns/probe.ts';
-import { linksOf } from './open-cluster.ts';
+import { resolveLinks } from './open-cluster.ts';
 
 /** The kernel features that packet faults require. */
-export const PACKET_MEANS = ['loss', 'disconnect', 'netem', 'rate', 'copies'] as const;
+export const PACKET_FEATURES = ['loss', 'disconnect', 'netem', 'rate', 'copies'] as const;
 
 /** For each feature, true if the probe succeeded, or else the reason why it is unavailable. */
-export type Packets = Readonly<Record<(typeof PACKET_MEANS)[number], true | string>>;
+export type PacketSupport = Readonly<Record<(typeof PACKET_FEATURES)[number], true | string>>;
 
 /** The reasons why packet faults are unavailable when nodes share one network stack. */
-const NO_PACKETS: Omit<Packets, 'disconnect'> = {
+const LOOPBACK_PACKET_SUPPORT: Omit<PacketSupport, 'disconnect'> = {
   loss: 'packets cannot be dropped on loopback; use --runtime netns',
   netem: 'loopback cannot shape the packets of a single link; use --runtime netns',
   rate: 'all nodes share the loopback interface',
@@ -22,9 +22,9 @@ const NO_PACKETS: Omit<Packets, 'disconnect'> = {
 };
 
 /** Extracts the packet features from the result of a namespace probe. */
-export function packetsOf({ abilities }: NetnsProbe): Packets {
-  return recordOf(PACKET_MEANS, (means) => {
-    const found = abilities[means];
+export function getPacketSupport({ abilities }: NetnsProbe): PacketSupport {
+  return fromKeys(PACKET_FEATURES, (support) => {
+    const found = abilities[support];
     return found === true || found.reason;
   });
 }
@@ -34,27 +34,30 @@ export function packetsOf({ abilities }: NetnsProbe): Packets {
  * @param packets The available packet features, or undefined if nodes share one network stack.
  * @param noPacketsReason The reason why remote nodes have no network namespaces.
  */
-export function able(
+export function computeCapabilities(
   target: Target,
   links: RuntimeOptions['links'],
-  packets: Packets | undefined,
-  none?: string,
+  packets: PacketSupport | undefined,
+  noPacketsReason?: string,
 ): Capabilities {
   const proxied: true | string =
-    linksOf(target, links) === 'proxy' ||
+    resolveLinks(target, links) === 'proxy' ||
     (target.ports === undefined
       ? 'the link proxy is disabled (--links direct)'
       : `the nodes of ${target.name} connect to each other directly${packets === undefined ? '; use --runtime netns to partition them' : ''}`);
   const program: true | string = target.program !== undefined || 'hermes did not start the nodes';
   const faultPoints: true | string =
     target.faults !== undefined || `${target.name} has no fault injection points`;
-  const without = none === undefined ? NO_PACKETS : recordOf(PACKET_MEANS, () => none);
-  const { link, ...linkShapes } = linkCapabilities(packets ?? without, proxied);
-  const means: Readonly<Record<Need, true | string>> = {
+  const fallback =
+    noPacketsReason === undefined
+      ? LOOPBACK_PACKET_SUPPORT
+      : fromKeys(PACKET_FEATURES, () => noPacketsReason);
+  const { link, ...linkShapes } = linkCapabilities(packets ?? fallback, proxied);
+  const support: Readonly<Record<Requirement, true | string>> = {
     program,
     cut: packets === undefined ? proxied : true,
     reset: packets?.disconnect === true ? true : proxied,
-    loss: (packets ?? without).loss,
+    loss: (packets ?? fallback).loss,
     link,
     messages:
       target.frames === undefined
@@ -63,7 +66,10 @@ export function able(
     faultPoints,
     members: target.members !== undefined || `${target.name} does not support membership changes`,
   };
-  const kinds = recordOf(FAULT_KINDS, (kind) => target.unable?.[kind] ?? means[KINDS[kind].needs]);
+  const kinds = fromKeys(
+    FAULT_KINDS,
+    (kind) => target.unable?.[kind] ?? support[KINDS[kind].needs],
+  );
   return {
     ...kinds,
     ...(kinds.kill !== true && { 'partition:restart': kinds.kill }),

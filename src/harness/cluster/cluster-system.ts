@@ -16,26 +16,30 @@ import type {
   Target,
 } from '../target.ts';
 import { WrongNode } from '../wrong-node.ts';
-import { type HolderClient, lastWordsOf, type OwnHolder } from './supervisor/holder-client.ts';
-import { inTime } from './in-time.ts';
-import { infoOf } from './info-of.ts';
+import {
+  type SupervisorClient,
+  readLogTail,
+  type OwnedSupervisor,
+} from './supervisor/holder-client.ts';
+import { withTimeout } from './in-time.ts';
+import { findNode } from './info-of.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
 import { resolveLeader } from './resolve-leader.ts';
-import { untilAnswers, untilSettled } from './until-ready.ts';
+import { untilResponds, untilSettled } from './until-ready.ts';
 
-const STATUS_WITHIN_MS = 300;
-const PEEK_WITHIN_MS = 1_000;
+const STATUS_TIMEOUT_MS = 300;
+const PEEK_TIMEOUT_MS = 1_000;
 /** How long a killed node may take to respond again after its restart. */
-const BACK_WITHIN_MS = 30_000;
-const DOWN_WITHIN_MS = 10_000;
+const RESTART_TIMEOUT_MS = 30_000;
+const SHUTDOWN_TIMEOUT_MS = 10_000;
 
-export interface ClusterParts {
-  readonly client: Pick<HolderClient, 'name' | 'closed' | 'onEvent' | 'call' | 'close'>;
+export interface ClusterSystemOptions {
+  readonly client: Pick<SupervisorClient, 'name' | 'closed' | 'onEvent' | 'call' | 'close'>;
   /**
    * The supervisor that this process started. If it is undefined, the cluster belongs to another process and `stop`
    * leaves it running.
    */
-  readonly own: OwnHolder | undefined;
+  readonly own: OwnedSupervisor | undefined;
   readonly target: Target;
   readonly infos: readonly NodeInfo[];
   readonly capabilities: Capabilities;
@@ -50,36 +54,36 @@ export class ClusterSystem implements System {
   readonly capabilities: Capabilities;
   readonly peek?: NonNullable<System['peek']>;
   readonly settled?: NonNullable<System['settled']>;
-  readonly #parts: ClusterParts;
+  readonly #options: ClusterSystemOptions;
   readonly #sessions: ClusterSession[] = [];
   readonly #timers = new Set<() => void>();
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
-  readonly #began = process.hrtime.bigint();
+  readonly #startedAt = process.hrtime.bigint();
   readonly #finished = Promise.withResolvers<void>();
   /** The kinds of the active faults, by id. */
   readonly #kinds = new Map<number, Fault['kind']>();
   #stopped: Promise<{ left: readonly string[] }> | undefined;
   /** Cancels the wait for a node that never recovers, which would otherwise keep this process alive. */
   readonly #stopping = new AbortController();
-  #kept = false;
+  #detached = false;
   /** Whether the supervisor exited unexpectedly. If so, any process may now be listening on the old addresses. */
-  #gone = false;
+  #supervisorExited = false;
   /** The nodes whose address is in use by another process. */
-  readonly #strangers = new Set<NodeName>();
+  readonly #misaddressedNodes = new Set<NodeName>();
 
-  constructor(parts: ClusterParts) {
-    this.#parts = parts;
-    this.infos = parts.infos;
-    this.nodes = parts.infos.map(({ name }) => name);
-    this.capabilities = parts.capabilities;
-    parts.client.onEvent = (event) => this.#tell(event as SystemEvent);
-    void parts.client.closed.then(() => this.#lost());
-    if (parts.target.peek !== undefined) this.peek = this.#peek;
-    if (parts.target.settled !== undefined) this.settled = this.#settled;
+  constructor(options: ClusterSystemOptions) {
+    this.#options = options;
+    this.infos = options.infos;
+    this.nodes = options.infos.map(({ name }) => name);
+    this.capabilities = options.capabilities;
+    options.client.onEvent = (event) => this.#emit(event as SystemEvent);
+    void options.client.closed.then(() => this.#onSupervisorExit());
+    if (options.target.peek !== undefined) this.peek = this.#peek;
+    if (options.target.settled !== undefined) this.settled = this.#settled;
   }
 
   nowNs(): number {
-    return Number(process.hrtime.bigint() - this.#began);
+    return Number(process.hrtime.bigint() - this.#startedAt);
   }
 
   at(ns: number, fn: () => void): () => void {
@@ -88,51 +92,51 @@ export class ClusterSystem implements System {
       clearTimeout(timer);
       this.#timers.delete(cancel);
     };
-    const look = (): void => {
+    const poll = (): void => {
       const left = ns - this.nowNs();
       if (left > 0) {
-        timer = setTimeout(look, Math.ceil(left / 1e6));
+        timer = setTimeout(poll, Math.ceil(left / 1e6));
         return;
       }
       this.#timers.delete(cancel);
       fn();
     };
     this.#timers.add(cancel);
-    timer = setTimeout(look, Math.max(0, Math.ceil((ns - this.nowNs()) / 1e6)));
+    timer = setTimeout(poll, Math.max(0, Math.ceil((ns - this.nowNs()) / 1e6)));
     return cancel;
   }
 
   session(node: NodeName): Session {
-    const timeoutMs = this.#parts.clientTimeoutMs ?? CLIENT_TIMEOUT_MS;
+    const timeoutMs = this.#options.clientTimeoutMs ?? CLIENT_TIMEOUT_MS;
     const session = new ClusterSession(
-      this.#parts.target,
-      infoOf(this.infos, node),
+      this.#options.target,
+      findNode(this.infos, node),
       timeoutMs,
       (hook, error) => {
-        if (error instanceof WrongNode) this.#stranger(node, error.message);
-        else this.#tell({ type: 'client-error', node, hook, error });
+        if (error instanceof WrongNode) this.#reportWrongNode(node, error.message);
+        else this.#emit({ type: 'client-error', node, hook, error });
       },
     );
-    if (this.#gone) session.retire();
+    if (this.#supervisorExited) session.retire();
     this.#sessions.push(session);
     return session;
   }
 
   inject(fault: Fault, done: (report: FaultReport) => void): void {
     this.#kinds.set(fault.id, fault.kind);
-    this.#inject(fault).then(done, (error: Error) => done(failed(fault.id, error)));
+    this.#inject(fault).then(done, (error: Error) => done(failedReport(fault.id, error)));
   }
 
   undo(id: number, done: (report: FaultReport) => void): void {
-    this.#undo(id).then(done, (error: Error) => done(failed(id, error)));
+    this.#undo(id).then(done, (error: Error) => done(failedReport(id, error)));
   }
 
   status(node: NodeName, done: (status: NodeStatus | undefined) => void): void {
-    const { target } = this.#parts;
+    const { target } = this.#options;
     if (target.status === undefined) queueMicrotask(() => done(undefined));
     else
       target
-        .status(infoOf(this.infos, node), AbortSignal.timeout(STATUS_WITHIN_MS))
+        .status(findNode(this.infos, node), AbortSignal.timeout(STATUS_TIMEOUT_MS))
         .then(done, () => done(undefined));
   }
 
@@ -150,9 +154,9 @@ export class ClusterSystem implements System {
 
   /** Detaches the cluster, so that it outlives this process and `stop` leaves it running. */
   async keep(): Promise<void> {
-    if (this.#parts.teardown === undefined) await this.#parts.client.call('keep', {});
-    this.#parts.own?.release();
-    this.#kept = true;
+    if (this.#options.teardown === undefined) await this.#options.client.call('keep', {});
+    this.#options.own?.release();
+    this.#detached = true;
   }
 
   stop(): Promise<{ left: readonly string[] }> {
@@ -161,26 +165,26 @@ export class ClusterSystem implements System {
   }
 
   /** Handles the exit of the supervisor, which takes the nodes with it. */
-  #lost(): void {
+  #onSupervisorExit(): void {
     if (this.#stopped !== undefined) return;
-    this.#gone = true;
+    this.#supervisorExited = true;
     for (const session of this.#sessions) session.retire();
-    const { client, own } = this.#parts;
-    const tell = (how: string): void =>
-      this.#tell({
+    const { client, own } = this.#options;
+    const report = (status: string): void =>
+      this.#emit({
         type: 'gone',
-        text: `the cluster's supervisor exited${how}`,
-        log: own?.lastWords() ?? lastWordsOf(client.name),
+        text: `the cluster's supervisor exited${status}`,
+        log: own?.logTail() ?? readLogTail(client.name),
       });
-    if (own === undefined) tell('');
-    else void own.gone.then(tell);
+    if (own === undefined) report('');
+    else void own.gone.then(report);
   }
 
   /** Reports, once per node, that another process is listening on the node's address. */
-  #stranger(node: NodeName, text: string): void {
-    if (this.#strangers.has(node) || this.#gone) return;
-    this.#strangers.add(node);
-    this.#tell({ type: 'note', text: `${text}; clients will not use it` });
+  #reportWrongNode(node: NodeName, text: string): void {
+    if (this.#misaddressedNodes.has(node) || this.#supervisorExited) return;
+    this.#misaddressedNodes.add(node);
+    this.#emit({ type: 'note', text: `${text}; clients will not use it` });
   }
 
   async #stop(): Promise<{ left: readonly string[] }> {
@@ -188,30 +192,32 @@ export class ClusterSystem implements System {
     this.#stopping.abort();
     for (const cancel of [...this.#timers]) cancel();
     for (const session of this.#sessions) session.close();
-    const { client, own, teardown } = this.#parts;
-    if (own === undefined || this.#kept) {
+    const { client, own, teardown } = this.#options;
+    if (own === undefined || this.#detached) {
       client.close();
-      return { left: this.#kept ? [] : ((await teardown?.()) ?? []) };
+      return { left: this.#detached ? [] : ((await teardown?.()) ?? []) };
     }
     const down = client.call('down', {}).catch(() => ({ left: [] }));
-    const late = { left: [`the supervisor did not exit within ${DOWN_WITHIN_MS / 1000} s`] };
-    const gaveUp = sleep(DOWN_WITHIN_MS, late, { ref: false });
-    const result = await Promise.race([down, gaveUp]);
+    const deadline = {
+      left: [`the supervisor did not exit within ${SHUTDOWN_TIMEOUT_MS / 1000} s`],
+    };
+    const timedOut = sleep(SHUTDOWN_TIMEOUT_MS, deadline, { ref: false });
+    const result = await Promise.race([down, timedOut]);
     client.close();
     own.end();
-    await Promise.race([own.gone, gaveUp]);
+    await Promise.race([own.gone, timedOut]);
     return result;
   }
 
   async #inject(fault: Fault): Promise<FaultReport> {
-    const { client, target } = this.#parts;
+    const { client, target } = this.#options;
     return client.call('inject', { fault: await resolveLeader(fault, target, this.infos) });
   }
 
   /** Heals a fault. After a kill, waits until the nodes respond again, though they may not be serving yet. */
   async #undo(id: number): Promise<FaultReport> {
     const kind = this.#kinds.get(id);
-    const { client, target } = this.#parts;
+    const { client, target } = this.#options;
     const report = await client.call('undo', { id });
     if (report.left === true) return report;
     this.#kinds.delete(id);
@@ -221,10 +227,10 @@ export class ClusterSystem implements System {
     const up = nodes.filter(({ name, state }) => report.nodes.includes(name) && state !== 'down');
     // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
     const timeout = new AbortController();
-    this.at(this.nowNs() + BACK_WITHIN_MS * 1e6, () => timeout.abort());
+    this.at(this.nowNs() + RESTART_TIMEOUT_MS * 1e6, () => timeout.abort());
     try {
-      const late = AbortSignal.any([timeout.signal, this.#stopping.signal]);
-      await Promise.all(up.map((node) => untilAnswers(target, node, late)));
+      const deadline = AbortSignal.any([timeout.signal, this.#stopping.signal]);
+      await Promise.all(up.map((node) => untilResponds(target, node, deadline)));
       return report;
     } catch (error) {
       return { ...report, error: (error as Error).message };
@@ -232,28 +238,28 @@ export class ClusterSystem implements System {
   }
 
   readonly #peek: NonNullable<System['peek']> = (node, key, done) => {
-    const { target, clientTimeoutMs = 0 } = this.#parts;
-    const ms = Math.max(PEEK_WITHIN_MS, clientTimeoutMs);
+    const { target, clientTimeoutMs = 0 } = this.#options;
+    const ms = Math.max(PEEK_TIMEOUT_MS, clientTimeoutMs);
     const peek = async (): Promise<Pick<Peek, 'value'> | undefined> =>
-      target.peek?.(infoOf(this.infos, node), key, AbortSignal.timeout(ms));
-    inTime(ms, peek(), () => new Error('timeout')).then(
+      target.peek?.(findNode(this.infos, node), key, AbortSignal.timeout(ms));
+    withTimeout(ms, peek(), () => new Error('timeout')).then(
       (copy) => done({ ts: null, state: '', value: null, ...copy }),
       (error: unknown) => done({ error: describeError(error) }),
     );
   };
 
   readonly #settled: NonNullable<System['settled']> = (ms, done) => {
-    untilSettled(this.#parts.target, this.infos, AbortSignal.timeout(ms)).then(
+    untilSettled(this.#options.target, this.infos, AbortSignal.timeout(ms)).then(
       () => done(undefined),
       (error: Error) => done(error.message),
     );
   };
 
-  #tell(event: SystemEvent): void {
+  #emit(event: SystemEvent): void {
     for (const fn of this.#listeners) fn(event);
   }
 }
 
-function failed(id: number, error: Error): FaultReport {
+function failedReport(id: number, error: Error): FaultReport {
   return { id, links: [], nodes: [], counters: {}, bitten: false, error: error.message };
 }

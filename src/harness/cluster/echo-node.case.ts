@@ -91,9 +91,9 @@ const target: Target = {
       closed: lines.closed,
       close: async () => lines.close(),
       invoke: async (op) => {
-        const said = JSON.parse(await lines.ask(op)) as { value?: Value; error?: string };
-        if (said.error !== undefined) throw new Definite(said.error, said.value);
-        return said.value ?? null;
+        const output = JSON.parse(await lines.ask(op)) as { value?: Value; error?: string };
+        if (output.error !== undefined) throw new Definite(output.error, output.value);
+        return output.value ?? null;
       },
     };
   },
@@ -105,7 +105,7 @@ function run(config: Config): void {
   const values = new Map<number, Value>();
   const counters: Record<string, number> = {};
   const count = (name: string): void => void (counters[name] = (counters[name] ?? 0) + 1);
-  const answer = (request: { f: string; key: number; value: Value }): object => {
+  const response = (request: { f: string; key: number; value: Value }): object => {
     const { f, key, value } = request;
     if (f === 'status') return { ...STATUS, id: Number(config.name.slice(1)) - 1, counters };
     if (f === 'read') return { value: values.get(key) ?? null };
@@ -126,8 +126,8 @@ function run(config: Config): void {
   createServer((socket) => {
     socket.on('error', () => {});
     createInterface({ input: socket }).on('line', (line) => {
-      const said = answer(JSON.parse(line));
-      if (!('never' in said)) socket.write(`${JSON.stringify(said)}\n`);
+      const output = response(JSON.parse(line));
+      if (!('never' in output)) socket.write(`${JSON.stringify(output)}\n`);
     });
   }).listen(config.socket);
   createServer((socket) => {

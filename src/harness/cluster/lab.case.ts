@@ -2,22 +2,22 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { engineOf } from './docker/engine.ts';
+import { resolveEngine } from './docker/engine.ts';
 import { probeDocker } from './docker/probe.ts';
 import { findClusters } from './docker/remains.ts';
-import { netnsTrouble, probeNetns } from './netns/probe.ts';
+import { findNetnsBlocker, probeNetns } from './netns/probe.ts';
 
 /**
  * Points this process and its children at a private state directory, and returns it with a function that removes it.
  */
-export function ownStateFolder(): { readonly root: string; remove(): void } {
+export function usePrivateStateDirectory(): { readonly root: string; remove(): void } {
   const root = mkdtempSync(join(tmpdir(), 'hermes-'));
   process.env['HERMES_STATE'] = root;
   return { root, remove: () => rmSync(root, { recursive: true, force: true }) };
 }
 
 /** Returns the pids of all processes whose command line or state directory contains `text`. It works only on Linux. */
-export function processesNaming(text: string): number[] {
+export function findProcesses(text: string): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
     .filter((pid) => readable(`/proc/${pid}/cmdline`).includes(text))
@@ -27,7 +27,7 @@ export function processesNaming(text: string): number[] {
 /**
  * Returns the pids of all processes that inherited this state directory: the CLI, supervisors, watchdogs and replicas.
  */
-export function processesOf(root: string): number[] {
+export function findClusterProcesses(root: string): number[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid)
     .filter((pid) => readable(`/proc/${pid}/environ`).includes(`HERMES_STATE=${root}\0`))
@@ -54,17 +54,17 @@ export async function eventually(condition: () => boolean, ms: number): Promise<
 }
 
 /** Returns the reason why the Docker runtime cannot be tested here, if any. */
-export async function noDocker(): Promise<string | undefined> {
+export async function dockerSkipReason(): Promise<string | undefined> {
   return (await probeDocker()).trouble?.reason;
 }
 
 /** Returns the containers, networks and volumes that this state directory's clusters have on the default engine. */
-export async function onEngine(root: string): Promise<string[]> {
-  const found = await findClusters(await engineOf(undefined));
+export async function listEngineResources(root: string): Promise<string[]> {
+  const found = await findClusters(await resolveEngine(undefined));
   return found.filter(({ dir }) => dir.startsWith(root)).flatMap(({ objects }) => objects);
 }
 
 /** Returns the reason why the netns runtime cannot be tested here, if any. */
-export async function noNetns(): Promise<string | undefined> {
-  return netnsTrouble(await probeNetns())?.reason;
+export async function netnsSkipReason(): Promise<string | undefined> {
+  return findNetnsBlocker(await probeNetns())?.reason;
 }

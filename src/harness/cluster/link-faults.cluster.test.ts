@@ -1,12 +1,12 @@
 /** Tests link faults through the `System` interface, on real replicas in every available runtime. */
 import { afterAll } from 'vitest';
 import { linksConform } from '../link-faults.case.ts';
-import { noNetns, ownStateFolder } from './lab.case.ts';
+import { netnsSkipReason, usePrivateStateDirectory } from './lab.case.ts';
 import { RUNTIMES } from './runtimes.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 
-const state = ownStateFolder();
-const unavailable = await noNetns();
+const state = usePrivateStateDirectory();
+const unavailable = await netnsSkipReason();
 afterAll(() => state.remove());
 
 for (const [runtime, links] of [

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Outcome, Value } from '../../base/operation.ts';
 import type { Target } from '../target.ts';
-import { nodesAt, openAt } from './open-at.ts';
+import { parseAddresses, openUnmanaged } from './open-at.ts';
 
 /** Returns a target that serves one shared map at every address. */
 function mapTarget(): Target {
@@ -22,7 +22,7 @@ function mapTarget(): Target {
 }
 
 test('names the nodes in the order of their addresses', () => {
-  const nodes = nodesAt('10.0.0.1:2379, [::1]:80', 'r', { ports: [] });
+  const nodes = parseAddresses('10.0.0.1:2379, [::1]:80', 'r', { ports: [] });
   expect(nodes.map(({ name, host, port }) => [name, host, port])).toEqual([
     ['n1', '10.0.0.1', 2379],
     ['n2', '::1', 80],
@@ -35,13 +35,13 @@ test('names the nodes in the order of their addresses', () => {
 });
 
 test.each(['here', 'a:0', 'a:99999', ':80', 'a:80,'])('rejects the address %s', (text) => {
-  expect(() => nodesAt(text, 'r', {})).toThrow('expected host:port');
+  expect(() => parseAddresses(text, 'r', {})).toThrow('expected host:port');
 });
 
 test('serves clients, rejects faults and leaves the nodes running on stop', async () => {
   const target = mapTarget();
-  const infos = nodesAt('a:1,b:2', 'r', target);
-  const system = await openAt(infos, target, 1_000, new AbortController().signal);
+  const infos = parseAddresses('a:1,b:2', 'r', target);
+  const system = await openUnmanaged(infos, target, 1_000, new AbortController().signal);
   const ask = (node: string, f: string, value: Value): Promise<Outcome> =>
     new Promise((resolve) => {
       const session = system.session(node);
@@ -55,7 +55,7 @@ test('serves clients, rejects faults and leaves the nodes running on stop', asyn
 
 test('names the node that does not respond', async () => {
   const target = { ...mapTarget(), ready: () => Promise.reject(new Error('refused')) };
-  const infos = nodesAt('a:1', 'r', target);
-  const late = AbortSignal.timeout(100);
-  await expect(openAt(infos, target, 1_000, late)).rejects.toThrow(/timeout/);
+  const infos = parseAddresses('a:1', 'r', target);
+  const signal = AbortSignal.timeout(100);
+  await expect(openUnmanaged(infos, target, 1_000, signal)).rejects.toThrow(/timeout/);
 });

@@ -1,22 +1,22 @@
 /** Opens nodes that hermes did not start (`--address`). Clients can use them, but no fault can be injected. */
 import { aborted } from '../../base/aborted.ts';
 import { nodeName } from '../../base/node-name.ts';
-import { recordOf } from '../../base/record-of.ts';
+import { fromKeys } from '../../base/record-of.ts';
 import { MASK, redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { FAULT_KINDS } from '../nemesis/fault.ts';
 import type { Capabilities, NodeInfo, Target } from '../target.ts';
-import { ClusterSystem, type ClusterParts } from './cluster-system.ts';
+import { ClusterSystem, type ClusterSystemOptions } from './cluster-system.ts';
 import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
 
-const READY_WITHIN_MS = 10_000;
-const WHY = 'hermes did not start the nodes (--address), so it cannot inject faults';
+const READY_TIMEOUT_MS = 10_000;
+const NO_FAULTS_REASON = 'hermes did not start the nodes (--address), so it cannot inject faults';
 
-export const AT_CAPABILITIES: Capabilities = recordOf(FAULT_KINDS, () => WHY);
+export const UNMANAGED_CAPABILITIES: Capabilities = fromKeys(FAULT_KINDS, () => NO_FAULTS_REASON);
 
 /** Parses `host:port,host:port` into nodes n1, n2 and so on. Throws a `UserError` for an invalid address. */
-export function nodesAt(
+export function parseAddresses(
   addresses: string,
   run: string,
   { ports }: Pick<Target, 'ports'>,
@@ -49,22 +49,24 @@ export function nodesAt(
 }
 
 /** Resolves when every node is ready. `stop` removes the run's data and leaves the nodes running. */
-export async function openAt(
+export async function openUnmanaged(
   infos: readonly NodeInfo[],
-  given: Target,
+  baseTarget: Target,
   clientTimeoutMs: number,
   signal: AbortSignal,
 ): Promise<ClusterSystem> {
-  const target = withDefaultTeardown(given);
-  const late = AbortSignal.any([signal, AbortSignal.timeout(READY_WITHIN_MS)]);
-  await Promise.all(infos.map((info) => untilReady(target, info, late))).catch((error: Error) => {
-    signal.throwIfAborted();
-    if (error instanceof UserError) throw error;
-    throw new UserError(
-      `${error.message}.`,
-      'Check that the nodes accept clients at these addresses.',
-    );
-  });
+  const target = withDefaultTeardown(baseTarget);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]);
+  await Promise.all(infos.map((info) => untilReady(target, info, deadline))).catch(
+    (error: Error) => {
+      signal.throwIfAborted();
+      if (error instanceof UserError) throw error;
+      throw new UserError(
+        `${error.message}.`,
+        'Check that the nodes accept clients at these addresses.',
+      );
+    },
+  );
   const teardown = (): Promise<string[]> => tearDown(target, infos);
   try {
     await Promise.race([setUp(target, infos), aborted(signal)]);
@@ -73,21 +75,21 @@ export async function openAt(
     throw error;
   }
   return new ClusterSystem({
-    client: NOBODY,
+    client: NO_SUPERVISOR,
     own: undefined,
     target,
     infos,
-    capabilities: AT_CAPABILITIES,
+    capabilities: UNMANAGED_CAPABILITIES,
     clientTimeoutMs,
     teardown,
   });
 }
 
 /** A stub for the supervisor, which these nodes do not have. */
-const NOBODY: ClusterParts['client'] = {
+const NO_SUPERVISOR: ClusterSystemOptions['client'] = {
   name: '',
   closed: new Promise(() => {}),
   onEvent: () => {},
-  call: () => Promise.reject(new Error(WHY)),
+  call: () => Promise.reject(new Error(NO_FAULTS_REASON)),
   close: () => {},
 };

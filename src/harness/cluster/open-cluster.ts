@@ -11,62 +11,66 @@ import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo, Runtime, RuntimeOptions, Target } from '../target.ts';
 import { ClusterSystem } from './cluster-system.ts';
-import type { HolderConfig } from './supervisor/holder-config.ts';
-import { holderOf, startHolder } from './supervisor/holder-client.ts';
-import { inTime } from './in-time.ts';
+import type { SupervisorConfig } from './supervisor/holder-config.ts';
+import { requireSupervisor, startSupervisor } from './supervisor/holder-client.ts';
+import { withTimeout } from './in-time.ts';
 import { clusterDir, FILES } from './state/state-folder.ts';
-import { programsOf } from '../target/programs-of.ts';
-import { framesOf, secretOf, specOf } from '../target/target-spec.ts';
+import { buildNodeCommands } from '../target/programs-of.ts';
+import { getFramesSpec, getSecret, getSpec } from '../target/target-spec.ts';
 import type { Programs } from './testbed/testbed.ts';
 import { setUp } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
 
 /** The timeout of each step in milliseconds. They are generous because the machine may be busy. */
-const LIMIT = { network: 30_000, start: 30_000, ready: 60_000 } as const;
+const STEP_TIMEOUTS_MS = { network: 30_000, start: 30_000, ready: 60_000 } as const;
 /** The number of start attempts when a port turns out to be in use. */
-const TRIES = 3;
+const MAX_ATTEMPTS = 3;
 
 /** The settings that a runtime derives from probing the machine. */
-export type Ability = Pick<
-  HolderConfig,
+export type RuntimeSettings = Pick<
+  SupervisorConfig,
   'runtime' | 'capabilities' | 'privilege' | 'iptables' | 'docker' | 'hosts'
 >;
 
-const WHERE = { process: 'on loopback', netns: 'in namespaces', docker: 'in containers' } as const;
+const LOCATIONS = {
+  process: 'on loopback',
+  netns: 'in namespaces',
+  docker: 'in containers',
+} as const;
 
 /** Matches how Node and the built-in replica report that a port is in use. */
 const PORT_TAKEN = /EADDRINUSE|port \d+ on \S+ is taken/;
 
 /** Thrown when a port was free when it was chosen but in use when it was bound. */
-class PortLost extends Error {}
+class PortTakenError extends Error {}
 
 /**
  * Creates a runtime. `find` probes the machine for the given target and link mode, and reports slow steps through
  * `onStep`.
  */
-export function runtimeBy(
+export function createRuntime(
   name: string,
   find: (
     target: Target,
     links: RuntimeOptions['links'],
     onStep: (text: string) => void,
-  ) => Ability | Promise<Ability>,
+  ) => RuntimeSettings | Promise<RuntimeSettings>,
 ): Runtime {
   return {
     name,
-    probe: async (target) => (await find(target, 'proxy', sayOnStderr)).capabilities,
+    probe: async (target) => (await find(target, 'proxy', logToStderr)).capabilities,
     open: async (target, options, onPhase, signal) =>
       openCluster(await find(target, options.links, onPhase), target, options, onPhase, signal),
   };
 }
 
-export function sayOnStderr(text: string): void {
+export function logToStderr(text: string): void {
   process.stderr.write(`${text}\n`);
 }
 
 /** Starts a cluster. On failure, throws a `UserError` that names the node and the step. */
 async function openCluster(
-  ability: Ability,
+  settings: RuntimeSettings,
   target: Target,
   options: RuntimeOptions,
   onPhase: (phase: string) => void,
@@ -79,12 +83,17 @@ async function openCluster(
     );
   }
   for (let attempt = 1; ; attempt++) {
-    const config = configOf(ability, target, options, attempt === 1 ? 0 : randomInt(1, 40));
+    const config = buildSupervisorConfig(
+      settings,
+      target,
+      options,
+      attempt === 1 ? 0 : randomInt(1, 40),
+    );
     try {
       return await open(config, target, options, onPhase, signal);
     } catch (error) {
-      if (!(error instanceof PortLost)) throw error;
-      if (attempt === TRIES) throw new UserError(error.message);
+      if (!(error instanceof PortTakenError)) throw error;
+      if (attempt === MAX_ATTEMPTS) throw new UserError(error.message);
     }
   }
 }
@@ -98,7 +107,7 @@ export async function attachCluster(
   clientTimeoutMs?: number,
   run?: string,
 ): Promise<ClusterSystem> {
-  const client = await holderOf(name);
+  const client = await requireSupervisor(name);
   const { nodes, capabilities } = await client.call('describe', {});
   await client.call('events', {});
   return new ClusterSystem({
@@ -112,7 +121,7 @@ export async function attachCluster(
 }
 
 async function open(
-  config: HolderConfig,
+  config: SupervisorConfig,
   target: Target,
   options: RuntimeOptions,
   onPhase: (phase: string) => void,
@@ -121,38 +130,43 @@ async function open(
   const count = options.nodes.length;
   const where = config.hosts?.map(({ name }) => name).join(', ');
   onPhase(
-    `network for ${plural(count, 'node')} ${where === undefined ? WHERE[config.runtime] : `on ${where}`}`,
+    `network for ${plural(count, 'node')} ${where === undefined ? LOCATIONS[config.runtime] : `on ${where}`}`,
   );
-  const own = await startHolder(config);
+  const supervisor = await startSupervisor(config);
   let system: ClusterSystem | undefined;
-  const giveUp = aborted(signal);
-  giveUp.catch(() => {});
+  const abortedPromise = aborted(signal);
+  abortedPromise.catch(() => {});
   try {
-    const { client } = own;
+    const { client } = supervisor;
     await client.call('events', {});
-    const infos = await within(
-      LIMIT.network,
+    const infos = await runStep(
+      STEP_TIMEOUTS_MS.network,
       'creating the network',
-      giveUp,
+      abortedPromise,
       client.call('prepare', {}),
     );
     system = new ClusterSystem({
       client,
-      own,
+      own: supervisor,
       target,
       infos,
       capabilities: config.capabilities,
       clientTimeoutMs: options.clientTimeoutMs,
     });
     onPhase(`${plural(count, 'replica')} serving`);
-    const died = deaths(system);
-    const stop = Promise.race([giveUp, died]);
+    const died = rejectOnExit(system);
+    const stop = Promise.race([abortedPromise, died]);
     stop.catch(() => {});
     const all = Object.fromEntries(
-      infos.map((info) => [info.name, programs(target, info, options.nodes)]),
+      infos.map((info) => [info.name, nodePrograms(target, info, options.nodes)]),
     );
-    await within(LIMIT.start, 'starting the nodes', stop, client.call('start', { programs: all }));
-    await allReady(target, infos, stop);
+    await runStep(
+      STEP_TIMEOUTS_MS.start,
+      'starting the nodes',
+      stop,
+      client.call('start', { programs: all }),
+    );
+    await waitUntilAllReady(target, infos, stop);
     if (target.setup !== undefined) {
       onPhase('set-up of the target');
       await Promise.race([setUp(target, infos), stop]);
@@ -161,87 +175,91 @@ async function open(
     return system;
   } catch (error) {
     if (system === undefined) {
-      await own.client.call('down', {}).catch(() => {});
-      own.client.close();
-      own.end();
-      await own.gone;
+      await supervisor.client.call('down', {}).catch(() => {});
+      supervisor.client.close();
+      supervisor.end();
+      await supervisor.gone;
     } else await system.stop();
     // Another process may take a port while the network is being prepared.
     if (options.basePort === undefined && PORT_TAKEN.test((error as Error).message))
-      throw new PortLost((error as Error).message);
+      throw new PortTakenError((error as Error).message);
     throw error;
   }
 }
 
-function programs(target: Target, info: NodeInfo, founders: readonly NodeName[]): Programs {
+function nodePrograms(
+  target: Target,
+  info: NodeInfo,
+  initialMembers: readonly NodeName[],
+): Programs {
   try {
-    return programsOf(target, info, founders);
+    return buildNodeCommands(target, info, initialMembers);
   } catch (error) {
     throw targetError('program', error);
   }
 }
 
-function configOf(
-  ability: Ability,
+function buildSupervisorConfig(
+  settings: RuntimeSettings,
   target: Target,
   options: RuntimeOptions,
   skipBlocks: number,
-): HolderConfig {
+): SupervisorConfig {
   const dir = clusterDir(options.name);
   return {
-    ...ability,
+    ...settings,
     name: options.name,
     dir,
     nodes: options.nodes,
     basePort: options.basePort ?? null,
     skipBlocks,
-    links: linksOf(target, options.links),
+    links: resolveLinks(target, options.links),
     ports: target.ports,
     // The path must be absolute, because the supervisor has a different working directory.
     logDir: resolve(options.logDir ?? FILES.logs(dir)),
-    frames: framesOf(target),
-    target: specOf(target),
-    secret: secretOf(target),
+    frames: getFramesSpec(target),
+    target: getSpec(target),
+    secret: getSecret(target),
   };
 }
 
 /**
  * Returns the effective link mode. The nodes of a target with `ports` always connect directly, without link proxies.
  */
-export function linksOf(
+export function resolveLinks(
   { ports }: Pick<Target, 'ports'>,
-  asked: RuntimeOptions['links'] = 'proxy',
+  requested: RuntimeOptions['links'] = 'proxy',
 ): RuntimeOptions['links'] {
-  return ports === undefined ? asked : 'direct';
+  return ports === undefined ? requested : 'direct';
 }
 
 /** Rejects if a node or the supervisor exits before the cluster is up. */
-function deaths(system: ClusterSystem): Promise<never> {
+function rejectOnExit(system: ClusterSystem): Promise<never> {
   return new Promise((_, reject) => {
     system.onEvent((event) => {
       if (event.type === 'gone') reject(new Error([event.text, ...event.log].join('\n  ')));
       if (event.type !== 'exit') return;
-      const how = event.signal === null ? `code ${event.code}` : event.signal;
-      const said = event.log.join('\n  ');
-      const text = `${event.node} exited before it was ready (${how})${said === '' ? '.' : ':'}`;
-      reject(PORT_TAKEN.test(said) ? new PortLost(text) : new UserError(text, said));
+      const status = event.signal === null ? `code ${event.code}` : event.signal;
+      const log = event.log.join('\n  ');
+      const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
+      reject(PORT_TAKEN.test(log) ? new PortTakenError(text) : new UserError(text, log));
     });
   });
 }
 
-async function allReady(
+async function waitUntilAllReady(
   target: Target,
   infos: readonly NodeInfo[],
   stop: Promise<never>,
 ): Promise<void> {
-  const late = AbortSignal.timeout(LIMIT.ready);
+  const deadline = AbortSignal.timeout(STEP_TIMEOUTS_MS.ready);
   const ready = infos.map(async (info) => {
     try {
-      await untilReady(target, info, late);
+      await untilReady(target, info, deadline);
     } catch (error) {
       if (error instanceof UserError) throw error;
       throw new UserError(
-        `${info.name} was not ready within ${LIMIT.ready / 1000} s.`,
+        `${info.name} was not ready within ${STEP_TIMEOUTS_MS.ready / 1000} s.`,
         (error as Error).message,
       );
     }
@@ -249,7 +267,7 @@ async function allReady(
   await Promise.race([Promise.all(ready), stop]);
 }
 
-function within<T>(ms: number, step: string, stop: Promise<never>, work: Promise<T>): Promise<T> {
-  const late = (): Error => new UserError(`${step} took longer than ${ms / 1000} s.`);
-  return inTime(ms, Promise.race([work, stop]), late);
+function runStep<T>(ms: number, step: string, stop: Promise<never>, work: Promise<T>): Promise<T> {
+  const deadline = (): Error => new UserError(`${step} took longer than ${ms / 1000} s.`);
+  return withTimeout(ms, Promise.race([work, stop]), deadline);
 }

@@ -7,15 +7,15 @@ import type { NodeName, NodeStatus, Op, Outcome, Value } from '../../base/operat
 import type { Fault } from '../nemesis/fault.ts';
 import type { System } from '../target.ts';
 import { resetCluster, resetNode } from '../../cli/cluster/reset.ts';
-import type { Watch } from '../../cli/cluster/members.ts';
-import { holderOf } from './supervisor/holder-client.ts';
-import { ownStateFolder } from './lab.case.ts';
+import type { ProgressObserver } from '../../cli/cluster/members.ts';
+import { requireSupervisor } from './supervisor/holder-client.ts';
+import { usePrivateStateDirectory } from './lab.case.ts';
 import { attachCluster } from './open-cluster.ts';
 import { RUNTIMES } from './runtimes.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 
 const ALL = ['n1', 'n2', 'n3'];
-const state = ownStateFolder();
+const state = usePrivateStateDirectory();
 let lab: Lab | undefined;
 afterEach(async () => {
   await lab?.stop();
@@ -70,7 +70,7 @@ class Lab {
   }
 
   async states(): Promise<(string | undefined)[]> {
-    return (await Promise.all(ALL.map((node) => this.status(node)))).map((said) => said?.state);
+    return (await Promise.all(ALL.map((node) => this.status(node)))).map((output) => output?.state);
   }
 
   /** Kills the nodes simultaneously and returns a function that restarts them. */
@@ -101,26 +101,26 @@ class Lab {
 
   /** Restarts the nodes with empty disks. */
   async wipe(nodes: readonly NodeName[]): Promise<void> {
-    const holder = await holderOf(this.name);
-    await Promise.all(nodes.map((node) => holder.call('wipe', { node })));
-    holder.close();
+    const supervisor = await requireSupervisor(this.name);
+    await Promise.all(nodes.map((node) => supervisor.call('wipe', { node })));
+    supervisor.close();
   }
 }
 
 const KILL = { kind: 'kill', shape: '', atNs: 0, forNs: 0, links: [], params: {} } as const;
 
-const WATCH: Watch = {
+const WATCH: ProgressObserver = {
   onPhase: () => {},
   onState: () => {},
   signal: new AbortController().signal,
 };
 
 /** Polls until the condition holds. On timeout, fails with the last value. */
-async function eventually<T>(look: () => Promise<T>, holds: (seen: T) => boolean): Promise<T> {
-  let seen = await look();
+async function eventually<T>(poll: () => Promise<T>, holds: (seen: T) => boolean): Promise<T> {
+  let seen = await poll();
   for (let i = 0; i < 400 && !holds(seen); i++) {
     await new Promise((resolve) => setTimeout(resolve, 50));
-    seen = await look();
+    seen = await poll();
   }
   expect(holds(seen), `at last: ${JSON.stringify(seen)}`).toBe(true);
   return seen;
@@ -149,40 +149,40 @@ async function readingDuring(
 
 describe('protocol guarantees', () => {
   test('returns LOST instead of stale or empty data when all memory is lost, until a reset', async () => {
-    const it = await Lab.open('all-memory');
-    expect(ok(await it.write('n1', 1, 7))).toBe(true);
-    const restart = await it.kill(ALL);
-    const seen = await readingDuring({ read: (node) => it.read(node, 1) }, ALL, async () => {
+    const lab = await Lab.open('all-memory');
+    expect(ok(await lab.write('n1', 1, 7))).toBe(true);
+    const restart = await lab.kill(ALL);
+    const seen = await readingDuring({ read: (node) => lab.read(node, 1) }, ALL, async () => {
       await restart();
-      await eventually(() => it.states(), isAll('lost'));
+      await eventually(() => lab.states(), isAll('lost'));
     });
     // No node may ever report the key as absent.
     expect(seen.filter(ok)).toEqual([]);
     for (const node of ALL) {
-      expect(await it.read(node, 1)).toMatchObject({
+      expect(await lab.read(node, 1)).toMatchObject({
         type: 'fail',
         error: expect.stringContaining('LOST'),
       });
-      expect(await it.write(node, 1, 8)).toMatchObject({
+      expect(await lab.write(node, 1, 8)).toMatchObject({
         type: 'fail',
         error: expect.stringContaining('LOST'),
       });
     }
-    const lines = await it.reset();
+    const lines = await lab.reset();
     expect(lines[0]).toContain('EMPTY');
-    expect(await it.states()).toEqual(['serving', 'serving', 'serving']);
-    expect(await it.read('n2', 1)).toEqual({ type: 'ok', value: null });
-    expect(ok(await it.write('n3', 1, 9))).toBe(true);
-    expect(await it.read('n1', 1)).toEqual({ type: 'ok', value: 9 });
+    expect(await lab.states()).toEqual(['serving', 'serving', 'serving']);
+    expect(await lab.read('n2', 1)).toEqual({ type: 'ok', value: null });
+    expect(ok(await lab.write('n3', 1, 9))).toBe(true);
+    expect(await lab.read('n1', 1)).toEqual({ type: 'ok', value: 9 });
   });
 
   test('stops serving while a majority is down and resumes when it returns', async () => {
-    const it = await Lab.open('majority');
-    expect(ok(await it.write('n2', 1, 7))).toBe(true);
-    const restart = await it.kill(['n2', 'n3']);
-    const seen = await readingDuring({ read: (node) => it.read(node, 1) }, ['n1'], () =>
+    const lab = await Lab.open('majority');
+    expect(ok(await lab.write('n2', 1, 7))).toBe(true);
+    const restart = await lab.kill(['n2', 'n3']);
+    const seen = await readingDuring({ read: (node) => lab.read(node, 1) }, ['n1'], () =>
       eventually(
-        () => it.read('n1', 1),
+        () => lab.read('n1', 1),
         (read) => read.type === 'fail',
       ),
     );
@@ -192,73 +192,73 @@ describe('protocol guarantees', () => {
       else
         expect(read).toMatchObject({ type: 'fail', error: expect.stringContaining('NOTSERVING') });
     for (let i = 0; i < 5; i++)
-      expect(await it.read('n1', 1)).toMatchObject({
+      expect(await lab.read('n1', 1)).toMatchObject({
         type: 'fail',
         error: expect.stringContaining('NOTSERVING'),
       });
-    expect(await it.write('n1', 1, 8)).toMatchObject({
+    expect(await lab.write('n1', 1, 8)).toMatchObject({
       type: 'fail',
       error: expect.stringContaining('NOTSERVING'),
     });
-    expect(await it.status('n1')).toMatchObject({ state: 'no-lease' });
+    expect(await lab.status('n1')).toMatchObject({ state: 'no-lease' });
     await restart();
-    await eventually(() => it.states(), isAll('serving'));
-    for (const node of ALL) expect(await it.read(node, 1)).toEqual({ type: 'ok', value: 7 });
-    expect(ok(await it.write('n3', 1, 9))).toBe(true);
-    expect(await it.read('n1', 1)).toEqual({ type: 'ok', value: 9 });
+    await eventually(() => lab.states(), isAll('serving'));
+    for (const node of ALL) expect(await lab.read(node, 1)).toEqual({ type: 'ok', value: 7 });
+    expect(ok(await lab.write('n3', 1, 9))).toBe(true);
+    expect(await lab.read('n1', 1)).toEqual({ type: 'ok', value: 9 });
   });
 
   test('lets an acceptor that lost its disk store data but not vote until it is reset', async () => {
-    const it = await Lab.open('one-disk');
-    expect(ok(await it.write('n1', 1, 7))).toBe(true);
-    await it.wipe(['n2']);
-    await eventually(() => it.states(), isAll('serving'));
-    expect(await it.read('n2', 1)).toEqual({ type: 'ok', value: 7 });
-    expect((await it.status('n2'))?.vote).toBe('lost');
+    const lab = await Lab.open('one-disk');
+    expect(ok(await lab.write('n1', 1, 7))).toBe(true);
+    await lab.wipe(['n2']);
+    await eventually(() => lab.states(), isAll('serving'));
+    expect(await lab.read('n2', 1)).toEqual({ type: 'ok', value: 7 });
+    expect((await lab.status('n2'))?.vote).toBe('lost');
     // Without its vote, both other acceptors are needed for a quorum.
-    const restart = await it.kill(['n3']);
+    const restart = await lab.kill(['n3']);
     await eventually(
-      () => it.read('n1', 1),
+      () => lab.read('n1', 1),
       (read) => read.type === 'fail',
     );
     await restart();
-    await eventually(() => it.states(), isAll('serving'));
-    const { lines } = await resetNode(it.name, 'n2', WATCH);
+    await eventually(() => lab.states(), isAll('serving'));
+    const { lines } = await resetNode(lab.name, 'n2', WATCH);
     expect(lines[0]).toContain('n2 can vote again');
-    expect((await it.status('n2'))?.vote).toBe('yes');
-    await expect(resetNode(it.name, 'n2', WATCH)).rejects.toThrow('nothing to repair');
-    const again = await it.kill(['n3']);
-    await eventually(() => it.write('n1', 1, 8), ok);
-    expect(await it.read('n2', 1)).toEqual({ type: 'ok', value: 8 });
+    expect((await lab.status('n2'))?.vote).toBe('yes');
+    await expect(resetNode(lab.name, 'n2', WATCH)).rejects.toThrow('nothing to repair');
+    const again = await lab.kill(['n3']);
+    await eventually(() => lab.write('n1', 1, 8), ok);
+    expect(await lab.read('n2', 1)).toEqual({ type: 'ok', value: 8 });
     await again();
-    await eventually(() => it.states(), isAll('serving'));
-    expect(await it.read('n3', 1)).toEqual({ type: 'ok', value: 8 });
+    await eventually(() => lab.states(), isAll('serving'));
+    expect(await lab.read('n3', 1)).toEqual({ type: 'ok', value: 8 });
   });
 
   test('rejects all requests until a reset when a majority of acceptors lose their disks', async () => {
-    const it = await Lab.open('two-disks');
-    expect(ok(await it.write('n1', 1, 7))).toBe(true);
-    const seen = await readingDuring({ read: (node) => it.read(node, 1) }, ALL, async () => {
-      await it.wipe(['n2', 'n3']);
+    const lab = await Lab.open('two-disks');
+    expect(ok(await lab.write('n1', 1, 7))).toBe(true);
+    const seen = await readingDuring({ read: (node) => lab.read(node, 1) }, ALL, async () => {
+      await lab.wipe(['n2', 'n3']);
       await eventually(
-        () => it.states(),
+        () => lab.states(),
         (states) => !states.includes('serving'),
       );
       await new Promise((resolve) => setTimeout(resolve, 1_000));
     });
     for (const read of seen.filter(ok)) expect(read).toEqual({ type: 'ok', value: 7 });
     for (const node of ALL) {
-      expect((await it.read(node, 1)).type).toBe('fail');
-      expect((await it.write(node, 1, 8)).type).toBe('fail');
+      expect((await lab.read(node, 1)).type).toBe('fail');
+      expect((await lab.write(node, 1, 8)).type).toBe('fail');
     }
     for (const node of ['n2', 'n3']) {
-      expect((await it.status(node))?.vote).toBe('lost');
-      await expect(resetNode(it.name, node, WATCH)).rejects.toThrow(
+      expect((await lab.status(node))?.vote).toBe('lost');
+      await expect(resetNode(lab.name, node, WATCH)).rejects.toThrow(
         /cannot restore the vote.*take it in/,
       );
     }
-    await it.reset();
-    for (const node of ALL) expect(await it.read(node, 1)).toEqual({ type: 'ok', value: null });
-    expect(ok(await it.write('n2', 1, 9))).toBe(true);
+    await lab.reset();
+    for (const node of ALL) expect(await lab.read(node, 1)).toEqual({ type: 'ok', value: null });
+    expect(ok(await lab.write('n2', 1, 9))).toBe(true);
   });
 });

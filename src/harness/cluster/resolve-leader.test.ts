@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Fault } from '../nemesis/fault.ts';
 import type { NodeInfo } from '../target.ts';
 import { resolveLeader } from './resolve-leader.ts';
-import { mostNamed } from '../nemesis/standing.ts';
+import { mostFrequentId } from '../nemesis/standing.ts';
 
 const infos = ['n1', 'n2', 'n3'].map((name) => ({ name }) as NodeInfo);
 const fault: Fault = {
@@ -32,7 +32,7 @@ test('leaves other faults unchanged and rejects if there is no leader', async ()
 });
 
 test('picks the node that most nodes name as leader, and the lowest on a tie', () => {
-  expect(mostNamed([undefined, null])).toBeUndefined();
-  expect(mostNamed([2, 1, 2, null])).toBe(2);
-  expect(mostNamed([2, 1])).toBe(1);
+  expect(mostFrequentId([undefined, null])).toBeUndefined();
+  expect(mostFrequentId([2, 1, 2, null])).toBe(2);
+  expect(mostFrequentId([2, 1])).toBe(1);
 });

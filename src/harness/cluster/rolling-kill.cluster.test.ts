@@ -4,13 +4,13 @@
  * the lease, but that bound does not hold on a loaded machine.
  */
 import { MEMBERSHIP_TIMING } from '../../kv/protocols/membership/timing.ts';
-import { timingOf } from '../../kv/protocols/protocol.ts';
+import { scaledTiming } from '../../kv/protocols/protocol.ts';
 import { afterAll, expect, test } from 'vitest';
 import { duration } from '../../base/figures.ts';
 import type { NodeName, NodeStatus, Op, Outcome } from '../../base/operation.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
 import type { System } from '../target.ts';
-import { ownStateFolder } from './lab.case.ts';
+import { usePrivateStateDirectory } from './lab.case.ts';
 import { RUNTIMES } from './runtimes.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 
@@ -19,7 +19,7 @@ const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const QUIET_KEYS = 20;
 const DOWN_MS = 2_000;
 
-const state = ownStateFolder();
+const state = usePrivateStateDirectory();
 afterAll(() => state.remove());
 
 interface Client {
@@ -136,8 +136,8 @@ test(
     over = true;
     await Promise.all([...readers, ...writers].map(({ ended }) => ended));
 
-    const { suspectUs, leaseUs } = timingOf({ timing: MEMBERSHIP_TIMING });
-    const said = spans.map(({ node, fromNs, toNs }) => {
+    const { suspectUs, leaseUs } = scaledTiming({ timing: MEMBERSHIP_TIMING });
+    const output = spans.map(({ node, fromNs, toNs }) => {
       const of = (clients: readonly Client[]): number[] =>
         clients.filter((each) => each.node !== node).map(({ okNs }) => gapMs(okNs, fromNs, toNs));
       // Every other node must have served reads while this one was down.
@@ -150,7 +150,7 @@ test(
       return `${node}: reads ${reads}, writes ${duration(Math.max(...of(writers)))}`;
     });
     console.log(
-      `longest wait of clients of live nodes while a node is down (suspicion + lease: ${duration((suspectUs + leaseUs) / 1000)})\n  ${said.join('\n  ')}\n  ${kept.length} acknowledged writes, all there`,
+      `longest wait of clients of live nodes while a node is down (suspicion + lease: ${duration((suspectUs + leaseUs) / 1000)})\n  ${output.join('\n  ')}\n  ${kept.length} acknowledged writes, all there`,
     );
     expect(wrong).toEqual([]);
     expect(kept.length).toBeGreaterThan(100);

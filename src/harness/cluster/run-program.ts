@@ -3,7 +3,7 @@
  * packages, so it uses `netns/tool.ts` instead.
  */
 import { Readable } from 'node:stream';
-import { ToolFailed, toolEnv } from './netns/tool.ts';
+import { ToolError, toolEnv } from './netns/tool.ts';
 
 export interface RunOptions {
   /** The complete environment. The default is that of this process. */
@@ -64,6 +64,6 @@ export async function runProgram(
 /** Runs a system tool and returns its stdout. Throws `ToolError` unless it exits with 0. */
 export async function readOutput(argv: readonly string[], timeoutMs = 10_000): Promise<string> {
   const result = await runProgram(argv, { env: toolEnv(), timeoutMs });
-  if (!result.succeeded) throw new ToolFailed(argv, result.status, result.stderr);
+  if (!result.succeeded) throw new ToolError(argv, result.status, result.stderr);
   return result.stdout;
 }

@@ -2,24 +2,24 @@ import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { Fault, FaultReport, Link } from '../nemesis/fault.ts';
 import type { System } from '../target.ts';
-import { conforms, type Subject } from '../target.case.ts';
+import { conforms, type SystemUnderTest } from '../target.case.ts';
 import { clusterNames } from './state/state-folder.ts';
-import { engineOf } from './docker/engine.ts';
+import { resolveEngine } from './docker/engine.ts';
 import {
-  noDocker,
-  noNetns,
-  onEngine,
-  ownStateFolder,
-  processesNaming,
-  processesOf,
+  dockerSkipReason,
+  netnsSkipReason,
+  listEngineResources,
+  usePrivateStateDirectory,
+  findProcesses,
+  findClusterProcesses,
 } from './lab.case.ts';
-import { tool } from './netns/tool.ts';
+import { runTool } from './netns/tool.ts';
 import { RUNTIMES, type RuntimeName } from './runtimes.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 
-const state = ownStateFolder();
-const trouble = await noNetns();
-const noEngine = await noDocker();
+const state = usePrivateStateDirectory();
+const problem = await netnsSkipReason();
+const noEngine = await dockerSkipReason();
 afterAll(() => state.remove());
 
 function openSystem(kind: RuntimeName, name: string, links: 'proxy' | 'direct'): Promise<System> {
@@ -36,25 +36,25 @@ function openSystem(kind: RuntimeName, name: string, links: 'proxy' | 'direct'):
   );
 }
 
-async function open(kind: RuntimeName): Promise<Subject> {
+async function open(kind: RuntimeName): Promise<SystemUnderTest> {
   const name = `conforms-${kind}`;
   const system = await openSystem(kind, name, 'proxy');
   return {
     system,
     crash: async (node) => {
       if (kind === 'docker') {
-        const engine = await engineOf(undefined);
+        const engine = await resolveEngine(undefined);
         await engine.call(['kill', `hermes-${name}-${node}`]);
         return;
       }
-      const [pid, ...others] = processesNaming(`${name}/${node}.sock`);
+      const [pid, ...others] = findProcesses(`${name}/${node}.sock`);
       expect(others).toEqual([]);
       process.kill(pid as number, 'SIGKILL');
     },
     leftovers: async () => [
       ...clusterNames(),
-      ...processesOf(state.root).map((pid) => `process ${pid}`),
-      ...(kind === 'docker' ? await onEngine(state.root) : []),
+      ...findClusterProcesses(state.root).map((pid) => `process ${pid}`),
+      ...(kind === 'docker' ? await listEngineResources(state.root) : []),
     ],
   };
 }
@@ -68,7 +68,7 @@ conforms({
   name: 'netns',
   open: () => open('netns'),
   skips: [],
-  unavailable: trouble,
+  unavailable: problem,
 });
 
 conforms({
@@ -79,7 +79,7 @@ conforms({
 });
 
 /** Returns helpers that inject faults into a system with direct links. */
-function faultsOf(system: System) {
+function getFaults(system: System) {
   const links: Link[] = [
     ['n1', 'n2'],
     ['n2', 'n1'],
@@ -96,12 +96,12 @@ function faultsOf(system: System) {
 /** Asserts that the cluster listens only on loopback and that no local replica runs as root. */
 async function expectIsolated(): Promise<void> {
   if (process.platform !== 'linux') return;
-  const pids = processesOf(state.root);
-  const listeners = (await tool(['ss', '-Hltunp'])).split('\n');
+  const pids = findClusterProcesses(state.root);
+  const listeners = (await runTool(['ss', '-Hltunp'])).split('\n');
   const ours = listeners.filter((line) => pids.some((pid) => line.includes(`pid=${pid},`)));
   const hosts = ours.map((line) => line.split(/\s+/)[4]?.replace(/:\d+$/, ''));
   expect([...new Set(hosts)]).toEqual(['127.0.0.1']);
-  for (const pid of processesNaming(`--socket\0${state.root}`))
+  for (const pid of findProcesses(`--socket\0${state.root}`))
     expect(readFileSync(`/proc/${pid}/status`, 'utf8')).toMatch(/^Uid:(\t[1-9]\d*){4}$/m);
 }
 
@@ -109,7 +109,7 @@ describe('direct links', () => {
   test('process: reports faults that need the link proxy as unsupported', async () => {
     const system = await openSystem('process', 'direct', 'direct');
     await expectIsolated();
-    const { inject } = faultsOf(system);
+    const { inject } = getFaults(system);
     const shapes = { partition: 'links', disconnect: 'links', link: 'delay', messages: 'lose' };
     for (const [kind, shape] of Object.entries(shapes) as [keyof typeof shapes, string][]) {
       expect(system.capabilities[kind]).toMatch(/link proxy/);
@@ -121,7 +121,7 @@ describe('direct links', () => {
   });
 
   const places = [
-    ['netns', trouble],
+    ['netns', problem],
     ['docker', noEngine],
   ] as const;
   for (const [kind, missing] of places) {
@@ -130,7 +130,7 @@ describe('direct links', () => {
       async () => {
         const system = await openSystem(kind, 'direct', 'direct');
         await expectIsolated();
-        const { inject, undo } = faultsOf(system);
+        const { inject, undo } = getFaults(system);
         expect(system.capabilities.messages).toMatch(/link proxy/);
         expect(system.capabilities.partition).toBe(true);
         expect((await inject('partition', 'links')).error).toBeUndefined();

@@ -5,16 +5,20 @@
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Runtime, RuntimeOptions, Target } from '../target.ts';
-import { able, packetsOf } from './capabilities.ts';
-import { netnsTrouble, probeNetns, type NetnsProbe } from './netns/probe.ts';
-import { type Ability, runtimeBy, sayOnStderr } from './open-cluster.ts';
-import { type DockerSettings, limitsOf, refuseSettings } from './docker/docker-settings.ts';
-import { engineOf } from './docker/engine.ts';
+import { computeCapabilities, getPacketSupport } from './capabilities.ts';
+import { findNetnsBlocker, probeNetns, type NetnsProbe } from './netns/probe.ts';
+import { type RuntimeSettings, createRuntime, logToStderr } from './open-cluster.ts';
+import {
+  type DockerSettings,
+  parseLimits,
+  rejectDockerSettings,
+} from './docker/docker-settings.ts';
+import { resolveEngine } from './docker/engine.ts';
 import { ensureImage } from './docker/image/program-image.ts';
-import { buildIn, systemImage } from './docker/image/system-image.ts';
-import { refuseHosts } from './hosts/host-names.ts';
-import { hostsRuntime, isForHosts } from './hosts/hosts-runtime.ts';
-import { knownPacketMeans, measurePacketMeans } from './docker/packet-means.ts';
+import { inspectBuild, systemImage } from './docker/image/system-image.ts';
+import { rejectHosts } from './hosts/host-names.ts';
+import { hostsRuntime, supportsHosts } from './hosts/hosts-runtime.ts';
+import { cachedPacketFeatures, probePacketFeatures } from './docker/packet-means.ts';
 import type { Build } from '../target/find-program.ts';
 import { FRAME_FORMAT } from '../wire/frames.ts';
 
@@ -22,17 +26,17 @@ export const RUNTIME_NAMES = ['process', 'netns', 'docker'] as const;
 export type RuntimeName = (typeof RUNTIME_NAMES)[number];
 
 /** Runs nodes as plain processes on loopback. It has no requirements. */
-export const processRuntime = runtimeBy('process', (target, links) => ({
+export const processRuntime = createRuntime('process', (target, links) => ({
   runtime: 'process',
-  capabilities: able(target, links, undefined),
+  capabilities: computeCapabilities(target, links, undefined),
 }));
 
 /** Runs each node in its own network namespace. It requires Linux, and either root or user namespaces. */
-export const netnsRuntime = runtimeBy('netns', async (target, links) => {
-  const probe = await usable();
+export const netnsRuntime = createRuntime('netns', async (target, links) => {
+  const probe = await requireNetns();
   return {
     runtime: 'netns',
-    capabilities: able(target, links, packetsOf(probe)),
+    capabilities: computeCapabilities(target, links, getPacketSupport(probe)),
     privilege: probe.privilege ?? undefined,
     iptables: probe.iptables ?? undefined,
   };
@@ -40,13 +44,13 @@ export const netnsRuntime = runtimeBy('netns', async (target, links) => {
 
 /** Returns a runtime that runs each node in a container on the Docker engine that the settings select. */
 export function dockerRuntime(settings: DockerSettings = {}): Runtime {
-  return runtimeBy('docker', (target, links, onStep) =>
-    dockerAbility(target, links, settings, onStep),
+  return createRuntime('docker', (target, links, onStep) =>
+    prepareDocker(target, links, settings, onStep),
   );
 }
 
 /** The user's settings for where nodes run. */
-export interface PlaceSettings extends DockerSettings {
+export interface PlacementSettings extends DockerSettings {
   /** The remote hosts on which to run the nodes. */
   readonly hosts?: readonly string[] | undefined;
 }
@@ -60,40 +64,40 @@ export const RUNTIMES: Readonly<Record<RuntimeName, Runtime>> = {
 /** Returns the best runtime for this machine and the reason for the choice. */
 export async function bestRuntime(): Promise<{ runtime: Runtime; why: string }> {
   const probe = await netnsProbe();
-  const trouble = netnsTrouble(probe);
-  return trouble === undefined
+  const problem = findNetnsBlocker(probe);
+  return problem === undefined
     ? { runtime: netnsRuntime, why: 'network namespaces are available' }
-    : { runtime: processRuntime, why: `no network namespaces: ${trouble.reason}` };
+    : { runtime: processRuntime, why: `no network namespaces: ${problem.reason}` };
 }
 
 /**
  * Returns the named runtime, or the best available one for `auto`. Throws a `UserError` for an unknown name, or for
  * settings that the runtime does not support.
  */
-export async function runtimeOf(
+export async function resolveRuntime(
   name: string,
-  settings: PlaceSettings = {},
+  settings: PlacementSettings = {},
 ): Promise<{ runtime: Runtime; why: string }> {
   const { hosts } = settings;
   if (name === 'docker' || (name === 'auto' && settings.image !== undefined)) {
-    refuseHosts(hosts, 'docker');
+    rejectHosts(hosts, 'docker');
     return { runtime: dockerRuntime(settings), why: 'as asked' };
   }
-  refuseSettings(settings, name);
-  if (hosts !== undefined && isForHosts(name)) return hostsRuntime(hosts, name);
-  refuseHosts(hosts, name);
+  rejectDockerSettings(settings, name);
+  if (hosts !== undefined && supportsHosts(name)) return hostsRuntime(hosts, name);
+  rejectHosts(hosts, name);
   if (name === 'auto') return bestRuntime();
   const known = RUNTIME_NAMES.find((each) => each === name);
   if (known !== undefined) return { runtime: RUNTIMES[known], why: 'as asked' };
-  const real = ['auto', ...RUNTIME_NAMES];
+  const choices = ['auto', ...RUNTIME_NAMES];
   if (name === 'sim')
     throw new UserError(
       '--runtime sim works only with hermes fuzz; it cannot keep a cluster running.',
-      `Choose ${real.join(', ')}.`,
+      `Choose ${choices.join(', ')}.`,
     );
   throw new UserError(
     `unknown runtime "${name}".`,
-    `${didYouMean(name, [...real, 'sim'])}Choose ${real.join(', ')}, or sim (hermes fuzz only).`,
+    `${didYouMean(name, [...choices, 'sim'])}Choose ${choices.join(', ')}, or sim (hermes fuzz only).`,
   );
 }
 
@@ -105,40 +109,46 @@ function netnsProbe(): Promise<NetnsProbe> {
   return probed;
 }
 
-async function usable(): Promise<NetnsProbe> {
+async function requireNetns(): Promise<NetnsProbe> {
   const probe = await netnsProbe();
-  const trouble = netnsTrouble(probe);
-  if (trouble === undefined) return probe;
+  const problem = findNetnsBlocker(probe);
+  if (problem === undefined) return probe;
   throw new UserError(
-    `network namespaces are unavailable: ${trouble.reason}.`,
-    `${trouble.fix} Or use --runtime process, which needs no privileges.`,
+    `network namespaces are unavailable: ${problem.reason}.`,
+    `${problem.fix} Or use --runtime process, which needs no privileges.`,
   );
 }
 
 /** Selects the engine, builds the images if necessary, and probes which faults the engine supports. */
-async function dockerAbility(
+async function prepareDocker(
   target: Target,
   links: RuntimeOptions['links'],
   settings: DockerSettings,
   onStep: (text: string) => void,
-): Promise<Ability> {
-  const limits = limitsOf(settings);
-  const engine = await engineOf(settings.dockerHost);
-  const [image, known] = await Promise.all([ensureImage(engine, onStep), knownPacketMeans(engine)]);
+): Promise<RuntimeSettings> {
+  const limits = parseLimits(settings);
+  const engine = await resolveEngine(settings.dockerHost);
+  const [image, known] = await Promise.all([
+    ensureImage(engine, onStep),
+    cachedPacketFeatures(engine),
+  ]);
   const system =
     target.needs === undefined && settings.image === undefined
       ? undefined
       : await systemImage(engine, target, settings.image, onStep);
-  const means = known ?? (await measurePacketMeans(engine, image, onStep));
-  if (means.drop !== true) {
+  const features = known ?? (await probePacketFeatures(engine, image, onStep));
+  if (features.drop !== true) {
     throw new UserError(
-      `the Docker host's kernel cannot drop packets in a container: ${means.drop}.`,
+      `the Docker host's kernel cannot drop packets in a container: ${features.drop}.`,
       'On the Docker host, run as root: modprobe -a nf_tables ip_tables. Or use --runtime process.',
     );
   }
   return {
     runtime: 'docker',
-    capabilities: { ...able(target, links, means), ...foreignFrames(target) },
+    capabilities: {
+      ...computeCapabilities(target, links, features),
+      ...messageFaultSupport(target),
+    },
     docker: {
       engine: engine.address,
       image,
@@ -155,12 +165,12 @@ export async function buildInImage(
 ): Promise<Build | undefined> {
   const [main] = target.needs ?? [];
   if (main === undefined) return undefined;
-  const engine = await engineOf(settings.dockerHost);
-  return buildIn(engine, await systemImage(engine, target, settings.image, sayOnStderr), main);
+  const engine = await resolveEngine(settings.dockerHost);
+  return inspectBuild(engine, await systemImage(engine, target, settings.image, logToStderr), main);
 }
 
 /** The hub runs in a container, where it cannot load the message format from a user's file. */
-function foreignFrames({ frames }: Target): { messages?: string } {
+function messageFaultSupport({ frames }: Target): { messages?: string } {
   if (frames === undefined || frames === FRAME_FORMAT) return {};
   return {
     messages: "in containers, the link proxy understands only the built-in store's messages",

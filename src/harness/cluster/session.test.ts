@@ -73,9 +73,9 @@ describe('ClusterSession', () => {
     ['a timeout is info', WRITE, () => new Promise(() => {}), { type: 'info', error: 'timeout' }],
     ['of a read, fail', READ, () => new Promise(() => {}), { type: 'fail', error: 'timeout' }],
   ];
-  test.each(cases)('%s (%o)', async (_, op, answer, outcome) => {
+  test.each(cases)('%s (%o)', async (_, op, response, outcome) => {
     const fake = new Fake();
-    fake.answer = answer;
+    fake.answer = response;
     const session = fake.session();
     await up(session);
     expect(await submit(session, op)).toEqual(outcome);
@@ -84,8 +84,8 @@ describe('ClusterSession', () => {
 
   test('reconnects after a lost operation and never resends it', async () => {
     const fake = new Fake();
-    let asked = 0;
-    fake.answer = () => (++asked, Promise.reject(new Error('reset')));
+    let requests = 0;
+    fake.answer = () => (++requests, Promise.reject(new Error('reset')));
     const session = fake.session();
     const ups = vi.fn();
     session.onUp(ups);
@@ -94,7 +94,10 @@ describe('ClusterSession', () => {
     expect(fake.closed).toEqual([1]);
     expect(await submit(session, WRITE)).toEqual({ type: 'fail', error: 'not connected' });
     await vi.waitFor(() => expect(ups).toHaveBeenCalledTimes(2));
-    expect({ asked, connections: fake.connections }).toEqual({ asked: 1, connections: 2 });
+    expect({ asked: requests, connections: fake.connections }).toEqual({
+      asked: 1,
+      connections: 2,
+    });
     session.close();
     expect(fake.closed).toEqual([1, 2]);
   });
@@ -122,14 +125,14 @@ describe('ClusterSession', () => {
 
   test('ignores a response that arrives after the timeout', async () => {
     const fake = new Fake();
-    let late: (value: Value) => void = () => {};
-    fake.answer = () => new Promise((resolve) => (late = resolve));
+    let lateResponse: (value: Value) => void = () => {};
+    fake.answer = () => new Promise((resolve) => (lateResponse = resolve));
     const session = fake.session(50);
     await up(session);
     const done = vi.fn();
     session.submit(WRITE, done);
     await vi.waitFor(() => expect(done).toHaveBeenCalled());
-    late(1);
+    lateResponse(1);
     await new Promise((resolve) => setTimeout(resolve, 10));
     expect(done.mock.calls).toEqual([[{ type: 'info', error: 'timeout' }, true]]);
     session.close();

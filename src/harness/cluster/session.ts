@@ -2,16 +2,16 @@
  * A client's connection to one node. It reconnects when the connection is lost, carries one operation at a time and
  * never resends an operation.
  */
-import { outcomeOfAnswer, outcomeOfThrown } from '../../base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../../base/answer.ts';
 import { isProgrammingError } from '../../base/client-error.ts';
 import { Definite, type Op, type Outcome } from '../../base/operation.ts';
-import { NOT_CONNECTED, outcomeOfSilence } from '../../base/outcomes.ts';
+import { NOT_CONNECTED, outcomeOfNoResponse } from '../../base/outcomes.ts';
 import { redact } from '../../base/secrets.ts';
 import type { Client, NodeInfo, Session, Target } from '../target.ts';
 
 /** The delay between connection attempts. */
-const RETRY_MS = 100;
-const CONNECT_WITHIN_MS = 1_000;
+const RETRY_DELAY_MS = 100;
+const CONNECT_TIMEOUT_MS = 1_000;
 /**
  * The default for `clientTimeoutMs`. It exceeds the replica's own timeout, so that the replica usually reports the
  * outcome itself.
@@ -26,14 +26,14 @@ export class ClusterSession implements Session {
   readonly #timeoutMs: number;
   readonly #onError: OnClientError;
   #client: Client | undefined;
-  #up: (() => void)[] = [];
+  #upListeners: (() => void)[] = [];
   #closed = false;
   #busy = false;
   /** Whether the connection was lost during an operation whose outcome may still arrive. */
-  #gone = false;
+  #disconnected = false;
   #retry: NodeJS.Timeout | undefined;
   /** Aborts the in-flight operation when its outcome is no longer needed. */
-  #drop: () => void = () => {};
+  #abortInFlight: () => void = () => {};
 
   /** `onError` receives every error from `connect`, and programming errors from `invoke`. */
   constructor(
@@ -50,7 +50,7 @@ export class ClusterSession implements Session {
   }
 
   onUp(fn: () => void): void {
-    this.#up.push(fn);
+    this.#upListeners.push(fn);
     if (this.#client !== undefined) fn();
   }
 
@@ -63,28 +63,28 @@ export class ClusterSession implements Session {
     if (this.#busy) throw new Error('a session allows only one operation in flight');
     this.#busy = true;
     const abort = new AbortController();
-    const end = (outcome: Outcome, lost: boolean): void => {
+    const finish = (outcome: Outcome, lost: boolean): void => {
       clearTimeout(timer);
       if (!this.#busy || client !== this.#client) return;
       this.#busy = false;
-      if (!lost && !this.#gone) return done(outcome);
-      this.#lose(client);
+      if (!lost && !this.#disconnected) return done(outcome);
+      this.#discardClient(client);
       done(outcome, true);
     };
     const timer = setTimeout(() => {
-      end(outcomeOfSilence(op, 'timeout'), true);
+      finish(outcomeOfNoResponse(op, 'timeout'), true);
       abort.abort();
     }, this.#timeoutMs);
-    this.#drop = () => {
+    this.#abortInFlight = () => {
       clearTimeout(timer);
       abort.abort();
     };
     invoke(client, op, abort.signal).then(
-      (outcome) => end(outcome, false),
+      (outcome) => finish(outcome, false),
       (error: unknown) => {
         // After a timeout the client is closed, which may make it throw anything.
         if (!abort.signal.aborted && isProgrammingError(error)) this.#onError('invoke', error);
-        end(outcomeOfThrown(op, error), !(error instanceof Definite));
+        finish(outcomeFromError(op, error), !(error instanceof Definite));
       },
     );
   }
@@ -97,8 +97,8 @@ export class ClusterSession implements Session {
   close(): void {
     this.#closed = true;
     clearTimeout(this.#retry);
-    if (this.#busy) this.#drop();
-    this.#up = [];
+    if (this.#busy) this.#abortInFlight();
+    this.#upListeners = [];
     const client = this.#client;
     this.#client = undefined;
     void client?.close().catch(ignore);
@@ -107,40 +107,43 @@ export class ClusterSession implements Session {
   async #connect(): Promise<void> {
     if (this.#closed) return;
     try {
-      const client = await this.#target.connect(this.#node, AbortSignal.timeout(CONNECT_WITHIN_MS));
+      const client = await this.#target.connect(
+        this.#node,
+        AbortSignal.timeout(CONNECT_TIMEOUT_MS),
+      );
       if (this.#closed) await client.close();
       else this.#use(client);
     } catch (error) {
       if (!this.#closed) this.#onError('connect', error);
-      this.#later();
+      this.#scheduleReconnect();
     }
   }
 
   #use(client: Client): void {
     this.#client = client;
-    this.#gone = false;
+    this.#disconnected = false;
     void client.closed?.then(() => {
       if (client !== this.#client) return;
-      if (this.#busy) this.#gone = true;
-      else this.#lose(client);
+      if (this.#busy) this.#disconnected = true;
+      else this.#discardClient(client);
     });
-    for (const fn of this.#up) fn();
+    for (const fn of this.#upListeners) fn();
   }
 
-  #lose(client: Client): void {
+  #discardClient(client: Client): void {
     this.#client = undefined;
     void client.close().catch(ignore);
-    this.#later();
+    this.#scheduleReconnect();
   }
 
-  #later(): void {
-    if (!this.#closed) this.#retry = setTimeout(() => void this.#connect(), RETRY_MS);
+  #scheduleReconnect(): void {
+    if (!this.#closed) this.#retry = setTimeout(() => void this.#connect(), RETRY_DELAY_MS);
   }
 }
 
 /** Invokes an operation. Any error that the client throws, even synchronously, becomes a rejection. */
 async function invoke(client: Client, op: Op, signal: AbortSignal): Promise<Outcome> {
-  const outcome = outcomeOfAnswer(op, await client.invoke(op, signal));
+  const outcome = outcomeFromResponse(op, await client.invoke(op, signal));
   return outcome.type === 'ok' ? outcome : { ...outcome, error: redact(String(outcome.error)) };
 }
 

@@ -1,9 +1,9 @@
 /** Calls a target's `setup` and `teardown` with a timeout, and attributes their errors to the target. */
-import { outcomeOfAnswer } from '../../base/answer.ts';
+import { outcomeFromResponse } from '../../base/answer.ts';
 import { describeError, targetError } from '../../base/client-error.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo, Target } from '../target.ts';
-import { inTime } from './in-time.ts';
+import { withTimeout } from './in-time.ts';
 
 const SETUP_TIMEOUT_MS = 60_000;
 const TEARDOWN_TIMEOUT_MS = 30_000;
@@ -21,7 +21,7 @@ export async function setUp(
       'Check what it waits for: ready() had succeeded on every node.',
     );
   try {
-    await inTime(timeoutMs, Promise.resolve(target.setup?.(nodes, signal)), timeout);
+    await withTimeout(timeoutMs, Promise.resolve(target.setup?.(nodes, signal)), timeout);
   } catch (error) {
     throw signal.aborted ? timeout() : targetError('setup', error);
   }
@@ -29,11 +29,11 @@ export async function setUp(
 
 /** Returns a description of what is left if the data could not be removed. It never throws. */
 export async function tearDown(target: Target, nodes: readonly NodeInfo[]): Promise<string[]> {
-  const left = (why: string): string[] => [`the data of the run ${nodes[0]?.run}: ${why}`];
+  const left = (reason: string): string[] => [`the data of the run ${nodes[0]?.run}: ${reason}`];
   if (target.teardown === undefined) return left('the target has no teardown()');
   try {
     const done = target.teardown(nodes, AbortSignal.timeout(TEARDOWN_TIMEOUT_MS));
-    await inTime(TEARDOWN_TIMEOUT_MS, done, () => new Error('timeout'));
+    await withTimeout(TEARDOWN_TIMEOUT_MS, done, () => new Error('timeout'));
     return [];
   } catch (error) {
     return left(`teardown() failed (${describeError(error)})`);
@@ -62,7 +62,7 @@ export function withDefaultTeardown(target: Target): Target {
       try {
         for (const key of keys) {
           const op = { f: 'delete', key, value: null };
-          const outcome = outcomeOfAnswer(op, await client.invoke(op, signal));
+          const outcome = outcomeFromResponse(op, await client.invoke(op, signal));
           if (outcome.type !== 'ok') throw new Error(outcome.error);
         }
       } finally {

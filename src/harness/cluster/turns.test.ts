@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
-import { Turns } from './turns.ts';
+import { KeyedMutex } from './turns.ts';
 
 test('serializes tasks with the same key, even after a failure, without blocking other keys', async () => {
-  const turns = new Turns();
-  const said: string[] = [];
+  const turns = new KeyedMutex();
+  const output: string[] = [];
   let release = (): void => {};
   const held = new Promise<void>((resolve) => (release = resolve));
-  const first = turns.take('a', async () => {
+  const first = turns.run('a', async () => {
     await held;
-    said.push('a1');
+    output.push('a1');
     throw new Error('no');
   });
-  const second = turns.take('a', async () => void said.push('a2'));
-  await turns.take('b', async () => void said.push('b1'));
-  expect(said).toEqual(['b1']);
+  const second = turns.run('a', async () => void output.push('a2'));
+  await turns.run('b', async () => void output.push('b1'));
+  expect(output).toEqual(['b1']);
   release();
   await expect(first).rejects.toThrow('no');
   await second;
-  expect(said).toEqual(['b1', 'a1', 'a2']);
+  expect(output).toEqual(['b1', 'a1', 'a2']);
 });

@@ -4,19 +4,19 @@ import { describeError, targetError } from '../../base/client-error.ts';
 import type { NodeInfo, Target } from '../target.ts';
 
 /** The polling interval grows from the first value to the second, so that a slow node is not flooded. */
-const ASK_AGAIN_MS = 5;
-const ASK_AT_MOST_MS = 50;
+const INITIAL_POLL_MS = 5;
+const MAX_POLL_MS = 50;
 
 /** Resolves when the target reports the node as ready. If `signal` aborts, rejects with the last error. */
 export function untilReady(target: Target, node: NodeInfo, signal: AbortSignal): Promise<void> {
   const ready = async (): Promise<void> => target.ready(node, signal);
   // A `TypeError` may come from the incomplete response of a starting node, but a `ReferenceError` is never transient.
-  const ask = (): Promise<unknown> =>
+  const probe = (): Promise<unknown> =>
     ready().catch((error: unknown) => {
       if (error instanceof ReferenceError) return error;
       throw error;
     });
-  return until(ask, `${node.name} is not ready`, signal).then((bug) => {
+  return poll(probe, `${node.name} is not ready`, signal).then((bug) => {
     if (bug instanceof ReferenceError) throw targetError('ready', bug);
   });
 }
@@ -25,14 +25,14 @@ export function untilReady(target: Target, node: NodeInfo, signal: AbortSignal):
  * Resolves when the node reports a status, whether or not it is serving. For a target without `status`, it waits until
  * the node is ready.
  */
-export async function untilAnswers(
+export async function untilResponds(
   target: Target,
   node: NodeInfo,
   signal: AbortSignal,
 ): Promise<void> {
-  const ask = (): Promise<unknown> =>
+  const probe = (): Promise<unknown> =>
     target.status === undefined ? target.ready(node, signal) : target.status(node, signal);
-  await until(ask, `${node.name} is not responding`, signal);
+  await poll(probe, `${node.name} is not responding`, signal);
 }
 
 /** Resolves when the target reports that the system has recovered from faults. */
@@ -41,27 +41,27 @@ export async function untilSettled(
   nodes: readonly NodeInfo[],
   signal: AbortSignal,
 ): Promise<void> {
-  await until(async () => target.settled?.(nodes, signal), 'the system has not recovered', signal);
+  await poll(async () => target.settled?.(nodes, signal), 'the system has not recovered', signal);
 }
 
-async function until(
-  ask: () => Promise<unknown>,
-  what: string,
+async function poll(
+  probe: () => Promise<unknown>,
+  failure: string,
   signal: AbortSignal,
 ): Promise<unknown> {
-  let said = 'no response';
+  let lastError = 'no response';
   // A target that ignores the signal must not make hermes wait forever.
   const timeout = aborted(signal);
   timeout.catch(() => {});
-  let pauseMs = ASK_AGAIN_MS;
+  let pauseMs = INITIAL_POLL_MS;
   while (!signal.aborted) {
     try {
-      return await Promise.race([ask(), timeout]);
+      return await Promise.race([probe(), timeout]);
     } catch (error) {
-      if (!signal.aborted) said = describeError(error);
+      if (!signal.aborted) lastError = describeError(error);
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
-      pauseMs = Math.min(ASK_AT_MOST_MS, pauseMs * 1.2);
+      pauseMs = Math.min(MAX_POLL_MS, pauseMs * 1.2);
     }
   }
-  throw new Error(`${what}: ${said}`);
+  throw new Error(`${failure}: ${lastError}`);
 }

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { distributionOf, drawDelayMs, DISTRIBUTIONS } from './distribution.ts';
+import { parseDistribution, sampleDelayMs, DISTRIBUTIONS } from './distribution.ts';
 
 const DELAY = 100;
 const JITTER = 20;
 const draws = (distribution: (typeof DISTRIBUTIONS)[number]): number[] => {
-  const chance = random(`draws of ${distribution}`);
+  const rng = random(`draws of ${distribution}`);
   return Array.from({ length: 20_000 }, () =>
-    drawDelayMs(chance, { delayMs: DELAY, jitterMs: JITTER, distribution }),
+    sampleDelayMs(rng, { delayMs: DELAY, jitterMs: JITTER, distribution }),
   );
 };
 const mean = (xs: readonly number[]): number => xs.reduce((a, b) => a + b, 0) / xs.length;
@@ -18,43 +18,43 @@ const deviation = (xs: readonly number[]): number => {
 
 describe('delays', () => {
   test('uniform: lie between the delay and the delay plus the jitter', () => {
-    const drawn = draws('uniform');
-    expect([Math.min(...drawn), Math.max(...drawn)]).toEqual([DELAY, DELAY + JITTER]);
-    expect(mean(drawn)).toBeCloseTo(DELAY + JITTER / 2, 0);
+    const generated = draws('uniform');
+    expect([Math.min(...generated), Math.max(...generated)]).toEqual([DELAY, DELAY + JITTER]);
+    expect(mean(generated)).toBeCloseTo(DELAY + JITTER / 2, 0);
   });
 
   test('normal: are symmetric around the delay, with the jitter as standard deviation', () => {
-    const drawn = draws('normal');
-    expect(Math.abs(mean(drawn) - DELAY)).toBeLessThan(1);
-    expect(Math.abs(deviation(drawn) - JITTER)).toBeLessThan(1);
-    const below = drawn.filter((ms) => ms < DELAY).length / drawn.length;
+    const generated = draws('normal');
+    expect(Math.abs(mean(generated) - DELAY)).toBeLessThan(1);
+    expect(Math.abs(deviation(generated) - JITTER)).toBeLessThan(1);
+    const below = generated.filter((ms) => ms < DELAY).length / generated.length;
     expect(Math.abs(below - 0.5)).toBeLessThan(0.02);
   });
 
   test('pareto: are mostly slightly below the delay, with a long tail', () => {
-    const drawn = draws('pareto');
-    expect(Math.abs(mean(drawn) - DELAY)).toBeLessThan(2);
-    expect(Math.min(...drawn)).toBeGreaterThanOrEqual(DELAY - (2 / 3) * JITTER - 0.1);
-    expect(Math.max(...drawn)).toBe(DELAY + 4 * JITTER);
-    expect(drawn.filter((ms) => ms < DELAY).length / drawn.length).toBeGreaterThan(0.65);
-    expect(drawn.some((ms) => ms > DELAY + 2 * JITTER)).toBe(true);
+    const generated = draws('pareto');
+    expect(Math.abs(mean(generated) - DELAY)).toBeLessThan(2);
+    expect(Math.min(...generated)).toBeGreaterThanOrEqual(DELAY - (2 / 3) * JITTER - 0.1);
+    expect(Math.max(...generated)).toBe(DELAY + 4 * JITTER);
+    expect(generated.filter((ms) => ms < DELAY).length / generated.length).toBeGreaterThan(0.65);
+    expect(generated.some((ms) => ms > DELAY + 2 * JITTER)).toBe(true);
   });
 
   test('are never negative and are deterministic for a seed', () => {
     for (const distribution of DISTRIBUTIONS) {
-      const chance = random(1);
+      const rng = random(1);
       const again = random(1);
       const delay = { delayMs: 1, jitterMs: 30, distribution };
       for (let i = 0; i < 1_000; i++) {
-        const ms = drawDelayMs(chance, delay);
+        const ms = sampleDelayMs(rng, delay);
         expect(ms).toBeGreaterThanOrEqual(0);
-        expect(drawDelayMs(again, delay)).toBe(ms);
+        expect(sampleDelayMs(again, delay)).toBe(ms);
       }
     }
   });
 
   test('selects a distribution by number and defaults to uniform', () => {
-    expect([0, 1, 2, 3, undefined].map(distributionOf)).toEqual([
+    expect([0, 1, 2, 3, undefined].map(parseDistribution)).toEqual([
       'uniform',
       'normal',
       'pareto',

@@ -9,7 +9,7 @@ export const DISTRIBUTIONS = ['uniform', 'normal', 'pareto'] as const;
 export type Distribution = (typeof DISTRIBUTIONS)[number];
 
 /** Returns the distribution with this number, or `uniform` for an unknown one. */
-export function distributionOf(param: number | undefined): Distribution {
+export function parseDistribution(param: number | undefined): Distribution {
   return DISTRIBUTIONS[param ?? 0] ?? 'uniform';
 }
 
@@ -24,7 +24,7 @@ export interface Delay {
  * has mean `delayMs` and standard deviation `jitterMs`. `pareto` has mean `delayMs` and a tail of at most 4·`jitterMs`
  * (exponent 3, as in iproute2's pareto.dist).
  */
-export function drawDelayMs(random: Random, { delayMs, jitterMs, distribution }: Delay): number {
+export function sampleDelayMs(random: Random, { delayMs, jitterMs, distribution }: Delay): number {
   if (distribution === 'uniform') return delayMs + random.below(jitterMs + 1);
   const deviation = distribution === 'normal' ? normal(random) : pareto(random);
   return Math.max(0, delayMs + jitterMs * deviation);
@@ -38,8 +38,8 @@ function unit(random: Random): number {
 /** Samples the standard normal distribution (Box-Muller), clamped to ±4 like netem's table. */
 function normal(random: Random): number {
   const radius = Math.sqrt(-2 * Math.log(unit(random)));
-  const drawn = radius * Math.cos(2 * Math.PI * unit(random));
-  return Math.max(-4, Math.min(4, drawn));
+  const sample = radius * Math.cos(2 * Math.PI * unit(random));
+  return Math.max(-4, Math.min(4, sample));
 }
 
 /** Samples a Pareto distribution with mean 0, in the range -2/3 to 4. */

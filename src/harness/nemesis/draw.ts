@@ -4,8 +4,8 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import type { ShapeOfFault } from './kind.ts';
-import type { Draw, Link, Params, Strike } from './strike.ts';
+import type { FaultShapeSpec } from './kind.ts';
+import type { Selector, Link, Params, Selection } from './strike.ts';
 
 /** Returns all links between two groups of nodes, in both directions. */
 export function cut(left: readonly NodeName[], right: readonly NodeName[]): Link[] {
@@ -17,65 +17,67 @@ export function cut(left: readonly NodeName[], right: readonly NodeName[]): Link
   );
 }
 
-export function ofLinks(links: readonly Link[], nodes: readonly NodeName[] = []): Strike {
+export function linkSelection(links: readonly Link[], nodes: readonly NodeName[] = []): Selection {
   return { nodes, links, params: {} };
 }
 
-export function ofNodes(nodes: Strike['nodes'], params: Params = {}): Strike {
+export function nodeSelection(nodes: Selection['nodes'], params: Params = {}): Selection {
   return { nodes, links: [], params };
 }
 
-export function inOrder(some: readonly NodeName[], all: readonly NodeName[]): NodeName[] {
-  return all.filter((node) => some.includes(node));
+export function inOrder(subset: readonly NodeName[], all: readonly NodeName[]): NodeName[] {
+  return all.filter((node) => subset.includes(node));
 }
 
 /** Returns how many of `n` nodes can fail while the rest still form a majority. */
 export const minority = (n: number): number => Math.floor((n - 1) / 2);
 
 /** Selects the links between random pairs of nodes, in both directions. */
-export const somePairs: Draw = (random, nodes) => {
-  const pairs = random.shuffle(pairsOf(nodes));
+export const randomPairs: Selector = (random, nodes) => {
+  const pairs = random.shuffle(allPairs(nodes));
   if (pairs.length === 0) return undefined;
   const count = random.between(1, Math.max(1, Math.floor(pairs.length / 2)));
-  return ofLinks(pairs.slice(0, count).flatMap(([a, b]) => cut([a], [b])));
+  return linkSelection(pairs.slice(0, count).flatMap(([a, b]) => cut([a], [b])));
 };
 
-function pairsOf(nodes: readonly NodeName[]): Link[] {
+function allPairs(nodes: readonly NodeName[]): Link[] {
   return nodes.flatMap((a, i) => nodes.slice(i + 1).map((b): Link => [a, b]));
 }
 
 export const allLinks = (nodes: readonly NodeName[]): Link[] =>
-  pairsOf(nodes).flatMap(([a, b]) => cut([a], [b]));
+  allPairs(nodes).flatMap(([a, b]) => cut([a], [b]));
 
 function pickSome(random: Random, count: number, nodes: readonly NodeName[]): NodeName[] {
   return inOrder(random.shuffle(nodes).slice(0, count), nodes);
 }
 
 /** Selects as many random nodes as `size` returns. */
-function someNodes(size: (random: Random, n: number) => number): Draw {
+function randomNodes(size: (random: Random, n: number) => number): Selector {
   return (random, nodes) => {
     const count = size(random, nodes.length);
-    return count < 1 || count > nodes.length ? undefined : ofNodes(pickSome(random, count, nodes));
+    return count < 1 || count > nodes.length
+      ? undefined
+      : nodeSelection(pickSome(random, count, nodes));
   };
 }
 
 export const GROUPS = {
-  one: someNodes(() => 1),
-  minority: someNodes((random, n) => (minority(n) < 1 ? 0 : random.between(1, minority(n)))),
-  majority: someNodes((random, n) =>
+  one: randomNodes(() => 1),
+  minority: randomNodes((random, n) => (minority(n) < 1 ? 0 : random.between(1, minority(n)))),
+  majority: randomNodes((random, n) =>
     random.between(Math.floor(n / 2) + 1, Math.max(Math.floor(n / 2) + 1, n - 1)),
   ),
-  all: someNodes((_, n) => n),
+  all: randomNodes((_, n) => n),
 };
 
 /** Returns one shape per group size. Each selects a group and passes it through `change`. */
 export function perGroup(
-  change: (random: Random, group: Strike) => Strike,
-): Readonly<Record<keyof typeof GROUPS, ShapeOfFault>> {
-  const shape = (group: Draw): ShapeOfFault => ({
+  change: (random: Random, group: Selection) => Selection,
+): Readonly<Record<keyof typeof GROUPS, FaultShapeSpec>> {
+  const shape = (group: Selector): FaultShapeSpec => ({
     draw: (random, nodes) => {
-      const struck = group(random, nodes);
-      return struck && change(random, struck);
+      const selection = group(random, nodes);
+      return selection && change(random, selection);
     },
   });
   return {
@@ -87,19 +89,19 @@ export function perGroup(
 }
 
 /** Selects random nodes and their parameters. At least half of the time it selects a single node. */
-export function onSome(params: (random: Random) => Params): Draw {
+export function onRandomNodes(params: (random: Random) => Params): Selector {
   return (random, nodes) => {
     const count = random.chance(1, 2) ? 1 : random.between(1, nodes.length);
-    return ofNodes(pickSome(random, count, nodes), params(random));
+    return nodeSelection(pickSome(random, count, nodes), params(random));
   };
 }
 
 /** Selects links and their parameters: all links, all links of one node, or some individual directions. */
-export function onLinks(
+export function onRandomLinks(
   params: (random: Random, links: readonly Link[], nodes: readonly NodeName[]) => Params,
-): Draw {
+): Selector {
   return (random, nodes) => {
-    const links = someLinks(random, nodes);
+    const links = randomLinks(random, nodes);
     return links.length === 0
       ? undefined
       : { nodes: [], links, params: params(random, links, nodes) };
@@ -107,11 +109,11 @@ export function onLinks(
 }
 
 /** Returns no links if there is only one node. */
-function someLinks(random: Random, nodes: readonly NodeName[]): Link[] {
+function randomLinks(random: Random, nodes: readonly NodeName[]): Link[] {
   const all = allLinks(nodes);
-  const how = random.below(4);
-  if (how < 2 || all.length === 0) return all;
-  if (how === 2) {
+  const choice = random.below(4);
+  if (choice < 2 || all.length === 0) return all;
+  if (choice === 2) {
     const node = random.pick(nodes);
     return all.filter(([a, b]) => a === node || b === node);
   }
@@ -123,24 +125,24 @@ function someLinks(random: Random, nodes: readonly NodeName[]): Link[] {
  * 1 s occur only if all links share one node, because a lease runs from its request and a majority this slow would lose
  * its leases.
  */
-export function someDelay(
+export function randomDelay(
   random: Random,
   links: readonly Link[],
   nodes: readonly NodeName[],
 ): Params {
   const long = random.chance(1, 4);
   const delayMs =
-    long && ofMinority(links, nodes) ? random.between(120, 1000) : someDelayMs(random);
+    long && shareOneNode(links, nodes) ? random.between(120, 1000) : randomDelayMs(random);
   return { delayMs, jitterMs: random.between(0, Math.min(delayMs, 60)) };
 }
 
-export function someDelayMs(random: Random): number {
+export function randomDelayMs(random: Random): number {
   return random.chance(1, 2) ? random.between(5, 20) : random.between(20, 120);
 }
 
-function ofMinority(links: readonly Link[], nodes: readonly NodeName[]): boolean {
-  const most = minority(nodes.length);
-  if (most < 1) return false;
-  const some = nodes.filter((node) => links.every(([a, b]) => a === node || b === node));
-  return some.length > 0;
+function shareOneNode(links: readonly Link[], nodes: readonly NodeName[]): boolean {
+  const tolerated = minority(nodes.length);
+  if (tolerated < 1) return false;
+  const subset = nodes.filter((node) => links.every(([a, b]) => a === node || b === node));
+  return subset.length > 0;
 }

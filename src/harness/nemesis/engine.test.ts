@@ -4,8 +4,8 @@ import { cut } from './draw.ts';
 import { FaultEngine } from './engine.ts';
 import type { Fault, FaultReport } from './fault.ts';
 import { FAULT_KINDS, KINDS, shapeNames } from './kinds.ts';
-import { faultOf, Lab, status } from './place.case.ts';
-import { carryOut, type Work } from './work.ts';
+import { buildFault, Lab, status } from './place.case.ts';
+import { runWork, type Work } from './work.ts';
 
 const NAMES = ['n1', 'n2', 'n3'];
 
@@ -14,17 +14,17 @@ function lab(holdsTheDead = true) {
   const at = new Lab(holdsTheDead);
   const engine = new FaultEngine(at);
   const report = (work: Work<FaultReport>): FaultReport => {
-    let said: FaultReport | undefined;
-    carryOut(
+    let output: FaultReport | undefined;
+    runWork(
       work,
-      (value) => (said = value),
+      (value) => (output = value),
       (error) => {
         throw error;
       },
     );
-    for (let ms = 0; said === undefined && ms < 1000; ms++) at.pass(1);
-    if (said === undefined) throw new Error('there is no report yet');
-    return said;
+    for (let ms = 0; output === undefined && ms < 1000; ms++) at.pass(1);
+    if (output === undefined) throw new Error('there is no report yet');
+    return output;
   };
   return {
     at,
@@ -35,7 +35,7 @@ function lab(holdsTheDead = true) {
 }
 
 const kill = (id: number, nodes: readonly NodeName[], survivors = 0): Fault =>
-  faultOf(id, { kind: 'kill', nodes, params: survivors === 0 ? {} : { survivors } });
+  buildFault(id, { kind: 'kill', nodes, params: survivors === 0 ? {} : { survivors } });
 
 describe('a node affected by two faults', () => {
   test('stays down until both kills are healed, in either order', () => {
@@ -59,7 +59,7 @@ describe('a node affected by two faults', () => {
 
   test('resumes when the site decides, which receives the id of each pause', () => {
     const { at, inject, undo } = lab();
-    for (const id of [1, 2]) inject(faultOf(id, { kind: 'pause', nodes: ['n1'] }));
+    for (const id of [1, 2]) inject(buildFault(id, { kind: 'pause', nodes: ['n1'] }));
     at.pass(200);
     expect(undo(1)).toMatchObject({ bitten: true, counters: { stopped: 1, stoppedMs: 200 } });
     expect([...(at.still.get('n1') ?? [])]).toEqual([2]);
@@ -89,18 +89,18 @@ describe('a fault that destroys in-memory data', () => {
   test('does not rely on a node that a concurrent fault may kill', () => {
     const { at, engine } = lab();
     at.says = () => [status('n1'), status('n2')];
-    const said: FaultReport[] = [];
+    const output: FaultReport[] = [];
     for (const [id, node] of [
       [1, 'n1'],
       [2, 'n2'],
     ] as const)
-      carryOut(
+      runWork(
         engine.inject(kill(id, [node], 1)),
-        (report) => said.push(report),
+        (report) => output.push(report),
         () => {},
       );
     at.pass(10);
-    expect(said.map(({ bitten }) => bitten)).toEqual([true, false]);
+    expect(output.map(({ bitten }) => bitten)).toEqual([true, false]);
     expect(at.log).toEqual(['kill n1']);
   });
 
@@ -149,7 +149,7 @@ test('leaves no node down when a roll is healed at any moment, even mid-kill', (
 
 test("kills other nodes late in a node's isolation and restarts them before it reconnects", () => {
   const { at, inject, undo } = lab();
-  const fault = faultOf(5, {
+  const fault = buildFault(5, {
     kind: 'partition',
     shape: 'restart',
     nodes: NAMES,
@@ -193,7 +193,7 @@ test('waits until the previous node serves if nodes do not report their data', (
 test('keeps a fault active if healing fails, and allows a retry', () => {
   const { at, inject, undo } = lab();
   at.stuck = 2;
-  const cut = faultOf(5, { kind: 'partition', links: [['n1', 'n2']] });
+  const cut = buildFault(5, { kind: 'partition', links: [['n1', 'n2']] });
   expect(inject(cut)).not.toHaveProperty('error');
   for (let tries = 0; tries < 2; tries++) {
     const report = undo(5);
@@ -215,13 +215,13 @@ test('reports total failure as an error and counts partial failure', () => {
   expect(undo(1).error).toBe('fault 1 is not active');
   const some = inject(kill(1, ['n1', 'n9']));
   expect(some).toMatchObject({ bitten: true, nodes: ['n1'], counters: { killed: 1, failed: 1 } });
-  const dance = inject(faultOf(2, { kind: 'member', shape: 'dance' }));
+  const dance = inject(buildFault(2, { kind: 'member', shape: 'dance' }));
   expect(dance).toMatchObject({ error: 'this runtime does not support "member:dance"' });
 });
 
 test('targets the current leader, and all of its links for a partition', () => {
   const { at, inject } = lab();
-  const cut = faultOf(1, { kind: 'partition', shape: 'leader', nodes: 'leader' });
+  const cut = buildFault(1, { kind: 'partition', shape: 'leader', nodes: 'leader' });
   expect(inject(cut)).toMatchObject({ error: 'no node reports a leader' });
   at.says = () => NAMES.map((name) => status(name, { leader: 1 }));
   expect(inject(cut).nodes).toEqual(['n2']);
@@ -231,7 +231,7 @@ test('targets the current leader, and all of its links for a partition', () => {
 
 test('restores a replaced node and removes its replacement on heal', () => {
   const { at, inject, undo } = lab();
-  const replace = faultOf(1, { kind: 'member', shape: 'replace', nodes: ['n2'] });
+  const replace = buildFault(1, { kind: 'member', shape: 'replace', nodes: ['n2'] });
   expect(inject(replace)).toMatchObject({ bitten: true, nodes: ['n2', 'n4'] });
   expect(at.dead.has('n2')).toBe(true);
   expect(undo(1)).toMatchObject({ counters: { killed: 1, returned: 1, dismissed: 1 } });
@@ -244,7 +244,7 @@ test('restores a replaced node and removes its replacement on heal', () => {
 test('pauses a throttled node intermittently and leaves it running', () => {
   const { at, inject, undo } = lab();
   const params = { percent: 75, periodMs: 100 };
-  inject(faultOf(1, { kind: 'throttle', nodes: ['n1'], params }));
+  inject(buildFault(1, { kind: 'throttle', nodes: ['n1'], params }));
   const looks = Array.from({ length: 40 }, () => {
     at.pass(10);
     return at.still.get('n1')?.size;
@@ -258,7 +258,7 @@ test('pauses a throttled node intermittently and leaves it running', () => {
 
 test('does not count a clock skew that is within the measurement error', () => {
   const { inject, undo } = lab();
-  inject(faultOf(1, { kind: 'clock', shape: 'bump', nodes: ['n1'] }));
+  inject(buildFault(1, { kind: 'clock', shape: 'bump', nodes: ['n1'] }));
   expect(undo(1)).toMatchObject({ bitten: false, counters: { clockMovedUs: 49 } });
 });
 
@@ -271,7 +271,7 @@ test.each(FAULT_KINDS)('%s: injects and heals every shape', (kind) => {
       ['n2', 'n1'],
     ] as const;
     const nodes = shape === 'join' ? [] : ['n1'];
-    expect(inject(faultOf(1, { kind, shape, nodes, links }))).not.toHaveProperty('error');
+    expect(inject(buildFault(1, { kind, shape, nodes, links }))).not.toHaveProperty('error');
     expect(undo(1)).not.toHaveProperty('error');
   }
 });

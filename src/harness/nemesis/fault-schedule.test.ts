@@ -2,29 +2,29 @@ import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { FAULT_KINDS, type Fault } from './fault.ts';
-import { type Able, makeSchedule, scheduleEndNs } from './fault-schedule.ts';
-import { faultText, scheduleText } from './fault-text.ts';
+import { type FaultSupport, buildSchedule, scheduleEndNs } from './fault-schedule.ts';
+import { formatFault, formatSchedule } from './fault-text.ts';
 import { parseNemesis } from './nemesis.ts';
-import { keepsPromises } from './promises.ts';
+import { findViolation } from './promises.ts';
 import { shapeNames } from './kinds.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const DEFAULT = { durationNs: undefined, intervalNs: undefined };
-const able: Able = {
-  ...(Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as Able),
+const capabilities: FaultSupport = {
+  ...(Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport),
   loss: 'TCP has no packets here',
   clock: 'not yet',
   disk: 'not yet',
   member: 'not yet',
 };
 
-const faultsOf = (seed: number, nemesis: string): readonly Fault[] =>
-  makeSchedule(random(seed), parseNemesis([nemesis]), NODES, able, DEFAULT).faults;
+const getFaults = (seed: number, nemesis: string): readonly Fault[] =>
+  buildSchedule(random(seed), parseNemesis([nemesis]), NODES, capabilities, DEFAULT).faults;
 
 describe('the default schedule', () => {
   test('has 6 to 10 slots of 0.3 to 1.2 s or 3 s over about 12 s', () => {
     for (let seed = 0; seed < 200; seed++) {
-      const faults = faultsOf(seed, 'partition');
+      const faults = getFaults(seed, 'partition');
       expect(faults.length).toBeGreaterThanOrEqual(6);
       expect(faults.length).toBeLessThanOrEqual(10);
       const endS = scheduleEndNs(faults) / 1e9;
@@ -32,7 +32,7 @@ describe('the default schedule', () => {
       expect(endS).toBeLessThan(22);
       for (const fault of faults) expect(fault.forNs).toBeGreaterThanOrEqual(0.24e9);
     }
-    const ends = Array.from({ length: 200 }, (_, seed) => scheduleEndNs(faultsOf(seed, 'pause')));
+    const ends = Array.from({ length: 200 }, (_, seed) => scheduleEndNs(getFaults(seed, 'pause')));
     const mean = ends.reduce((a, b) => a + b, 0) / ends.length / 1e9;
     expect(mean).toBeGreaterThan(10.5);
     expect(mean).toBeLessThan(13.5);
@@ -41,7 +41,7 @@ describe('the default schedule', () => {
   test('includes every requested kind', () => {
     for (let seed = 0; seed < 100; seed++) {
       const kinds = new Set(
-        faultsOf(seed, 'partition,pause,disconnect,messages').map((f) => f.kind),
+        getFaults(seed, 'partition,pause,disconnect,messages').map((f) => f.kind),
       );
       expect(kinds.size).toBe(4);
     }
@@ -50,7 +50,7 @@ describe('the default schedule', () => {
 
 test('gives every kind a slot without a pause, and includes a partition that cuts link control', () => {
   for (let seed = 0; seed < 200; seed++) {
-    const faults = faultsOf(seed, 'partition,pause,disconnect,messages');
+    const faults = getFaults(seed, 'partition,pause,disconnect,messages');
     const pauses = faults.filter(({ kind }) => kind === 'pause');
     const undisturbed = faults.filter(
       (fault) =>
@@ -64,7 +64,7 @@ test('gives every kind a slot without a pause, and includes a partition that cut
 
 test('gives every kind a slot in which kills leave some of its nodes alive', () => {
   for (let seed = 0; seed < 200; seed++) {
-    const faults = faultsOf(seed, 'partition,kill,disconnect,messages');
+    const faults = getFaults(seed, 'partition,kill,disconnect,messages');
     const kills = faults.filter(({ kind }) => kind === 'kill');
     expect(kills.length).toBeGreaterThan(0);
     const strikes = (fault: Fault): boolean => {
@@ -86,7 +86,13 @@ test('gives every kind a slot in which kills leave some of its nodes alive', () 
 test('includes a disk fault that needs no view change if disk faults are requested', () => {
   for (let seed = 0; seed < 100; seed++) {
     const mix = parseNemesis(['partition,disk,messages']);
-    const { faults } = makeSchedule(random(seed), mix, NODES, { ...able, disk: true }, DEFAULT);
+    const { faults } = buildSchedule(
+      random(seed),
+      mix,
+      NODES,
+      { ...capabilities, disk: true },
+      DEFAULT,
+    );
     const disks = faults.filter(({ kind }) => kind === 'disk');
     expect(
       disks.some(({ params }) => params['atOnce'] === 1),
@@ -96,15 +102,15 @@ test('includes a disk fault that needs no view change if disk faults are request
 });
 
 test('is determined by the seed', () => {
-  expect(faultsOf(7, 'partition,pause')).toEqual(faultsOf(7, 'partition,pause'));
-  expect(faultsOf(8, 'partition,pause')).not.toEqual(faultsOf(7, 'partition,pause'));
+  expect(getFaults(7, 'partition,pause')).toEqual(getFaults(7, 'partition,pause'));
+  expect(getFaults(8, 'partition,pause')).not.toEqual(getFaults(7, 'partition,pause'));
 });
 
 test('does not move the other faults when a kind is omitted', () => {
   const bare = ({ id: _, ...fault }: Fault): string => JSON.stringify(fault);
   for (let seed = 0; seed < 100; seed++) {
-    const all = faultsOf(seed, 'partition,pause,disconnect,messages');
-    const fewer = new Set(faultsOf(seed, 'partition,disconnect,messages').map(bare));
+    const all = getFaults(seed, 'partition,pause,disconnect,messages');
+    const fewer = new Set(getFaults(seed, 'partition,disconnect,messages').map(bare));
     for (const fault of all.filter(({ kind }) => kind !== 'pause')) {
       expect(fewer).toContain(bare(fault));
     }
@@ -113,7 +119,13 @@ test('does not move the other faults when a kind is omitted', () => {
 
 test('respects the time limit and the interval', () => {
   const options = { durationNs: 60e9, intervalNs: 4e9 };
-  const { faults } = makeSchedule(random(1), parseNemesis(['partition']), NODES, able, options);
+  const { faults } = buildSchedule(
+    random(1),
+    parseNemesis(['partition']),
+    NODES,
+    capabilities,
+    options,
+  );
   expect(scheduleEndNs(faults)).toBeLessThanOrEqual(60e9);
   expect(faults.length).toBeGreaterThan(6);
   expect(faults.length).toBeLessThan(20);
@@ -121,37 +133,44 @@ test('respects the time limit and the interval', () => {
 
 test('reports the unsupported shapes of a kind that is otherwise supported', () => {
   const NO = 'the kernel has no sch_netem';
-  const some: Able = { ...able, 'link:reorder': NO, 'link:corrupt': NO };
-  const made = (mix: string) => makeSchedule(random(1), parseNemesis([mix]), NODES, some, DEFAULT);
-  expect(made('link').skipped).toEqual([
+  const some: FaultSupport = { ...capabilities, 'link:reorder': NO, 'link:corrupt': NO };
+  const created = (mix: string) =>
+    buildSchedule(random(1), parseNemesis([mix]), NODES, some, DEFAULT);
+  expect(created('link').skipped).toEqual([
     { kind: 'link', reason: `reorder, corrupt not supported: ${NO}` },
   ]);
-  expect(made('link:[delay,rate]').skipped).toEqual([]);
-  expect(made('all').skipped.map(({ kind }) => kind)).toContain('link');
-  expect(() => made('link:reorder')).toThrow(
+  expect(created('link:[delay,rate]').skipped).toEqual([]);
+  expect(created('all').skipped.map(({ kind }) => kind)).toContain('link');
+  expect(() => created('link:reorder')).toThrow(
     `--nemesis link:reorder is not supported here: ${NO}.`,
   );
-  expect(() => made('link:[rate,corrupt]')).toThrow(
+  expect(() => created('link:[rate,corrupt]')).toThrow(
     '--nemesis link:[rate,corrupt] is not supported',
   );
 });
 
 test('rejects an unsupported kind that is named, and skips it under all', () => {
-  expect(() => faultsOf(1, 'loss')).toThrow(UserError);
-  expect(() => faultsOf(1, 'loss')).toThrow(/TCP has no packets here/);
-  const leaderless = { ...able, 'partition:leader': 'nobody leads' } as Able;
+  expect(() => getFaults(1, 'loss')).toThrow(UserError);
+  expect(() => getFaults(1, 'loss')).toThrow(/TCP has no packets here/);
+  const leaderless = { ...capabilities, 'partition:leader': 'nobody leads' } as FaultSupport;
   expect(() =>
-    makeSchedule(random(1), parseNemesis(['partition:leader']), NODES, leaderless, DEFAULT),
+    buildSchedule(random(1), parseNemesis(['partition:leader']), NODES, leaderless, DEFAULT),
   ).toThrow(/nobody leads/);
-  const { skipped, faults } = makeSchedule(random(1), parseNemesis(['all']), NODES, able, DEFAULT);
+  const { skipped, faults } = buildSchedule(
+    random(1),
+    parseNemesis(['all']),
+    NODES,
+    capabilities,
+    DEFAULT,
+  );
   expect(skipped.map(({ kind }) => kind)).toEqual(['loss', 'clock', 'disk', 'member']);
   expect(faults.some(({ kind }) => kind === 'loss')).toBe(false);
   const two = ['n1', 'n2'];
   expect(() =>
-    makeSchedule(random(1), parseNemesis(['partition:bridge']), two, able, DEFAULT),
+    buildSchedule(random(1), parseNemesis(['partition:bridge']), two, capabilities, DEFAULT),
   ).toThrow(/is not possible with 2 nodes/);
   expect(
-    makeSchedule(random(1), parseNemesis(['partition']), two, able, DEFAULT).faults.length,
+    buildSchedule(random(1), parseNemesis(['partition']), two, capabilities, DEFAULT).faults.length,
   ).toBeGreaterThan(5);
 });
 
@@ -164,18 +183,18 @@ test('formats a schedule as one line per fault', () => {
     ['n3', 'n2'],
   ] as const;
   const three = ['n1', 'n2', 'n3'];
-  expect(faultText({ ...halves, links: both }, three)).toBe('partition halves {n1 n2 | n3}');
-  expect(faultText({ ...halves, shape: 'one-way', links: [['n1', 'n3']] }, three)).toBe(
+  expect(formatFault({ ...halves, links: both }, three)).toBe('partition halves {n1 n2 | n3}');
+  expect(formatFault({ ...halves, shape: 'one-way', links: [['n1', 'n3']] }, three)).toBe(
     'partition one-way n1→n3',
   );
-  const schedule = makeSchedule(random(1), parseNemesis(['all']), NODES, able, DEFAULT);
-  const lines = scheduleText(schedule, NODES);
+  const schedule = buildSchedule(random(1), parseNemesis(['all']), NODES, capabilities, DEFAULT);
+  const lines = formatSchedule(schedule, NODES);
   expect(lines).toHaveLength(schedule.faults.length + 4);
   expect(lines.at(-1)).toBe('skipped  member: not yet');
 });
 
 describe('a requested kind', () => {
-  const ABLE = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as Able;
+  const ABLE = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
   const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);
   const DURATIONS = [undefined, 3e9, 10e9, 30e9];
   const shapes = FAULT_KINDS.flatMap((kind) => shapeNames(kind).map((shape) => `${kind}:${shape}`));
@@ -191,12 +210,12 @@ describe('a requested kind', () => {
       for (const durationNs of DURATIONS)
         for (let seed = i * 2; seed < i * 2 + 2; seed++) {
           const options = { durationNs, intervalNs: undefined };
-          const { faults, skipped } = makeSchedule(random(seed), mix, names(count), ABLE, options);
+          const { faults, skipped } = buildSchedule(random(seed), mix, names(count), ABLE, options);
           for (const { kind } of mix) {
-            const told = skipped.some((each) => each.kind === kind);
+            const reported = skipped.some((each) => each.kind === kind);
             const where = `${text}, seed ${seed}, ${durationNs ?? 'no'} ns: ${kind}`;
-            expect(faults.some((fault) => fault.kind === kind) !== told, where).toBe(true);
-            if (durationNs === undefined) expect(told, where).toBe(false);
+            expect(faults.some((fault) => fault.kind === kind) !== reported, where).toBe(true);
+            if (durationNs === undefined) expect(reported, where).toBe(false);
           }
         }
     }
@@ -207,9 +226,9 @@ describe('a requested kind', () => {
     let without = 0;
     for (let seed = 0; seed < 200; seed++) {
       const options = { durationNs: 10e9, intervalNs: undefined };
-      const { faults, skipped } = makeSchedule(random(seed), mix, names(3), ABLE, options);
+      const { faults, skipped } = buildSchedule(random(seed), mix, names(3), ABLE, options);
       without += skipped.length;
-      expect(keepsPromises(faults, names(3)), `seed ${seed}`).toBeUndefined();
+      expect(findViolation(faults, names(3)), `seed ${seed}`).toBeUndefined();
       expect(scheduleEndNs(faults)).toBeLessThanOrEqual(10e9);
       for (const { reason } of skipped)
         expect(reason).toMatch(/could not be scheduled in 10 s.*--time-limit/);
@@ -222,8 +241,8 @@ describe('a requested kind', () => {
 test('lets kinds that share a slot take effect before nodes go down, if faults outlast a failover', () => {
   const options = { ...DEFAULT, durationNs: 20e9, failoverNs: 3e9 };
   const mix = parseNemesis(['disconnect,kill:one,partition:halves,pause']);
-  const spoilt = Array.from({ length: 200 }, (_, seed) => seed).filter((seed) => {
-    const { faults } = makeSchedule(random(seed), mix, NODES.slice(0, 3), able, options);
+  const ineffective = Array.from({ length: 200 }, (_, seed) => seed).filter((seed) => {
+    const { faults } = buildSchedule(random(seed), mix, NODES.slice(0, 3), capabilities, options);
     const away = faults.filter(({ kind }) => kind === 'kill' || kind === 'pause');
     const isAway = (node: string, atNs: number): boolean =>
       away.some(
@@ -234,5 +253,5 @@ test('lets kinds that share a slot take effect before nodes go down, if faults o
     );
     return new Set(effective.map(({ kind }) => kind)).size < 2;
   });
-  expect(spoilt.length).toBeLessThan(5);
+  expect(ineffective.length).toBeLessThan(5);
 });

@@ -15,14 +15,14 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Fault, Nemesis, NemesisOptions, Schedule } from './fault.ts';
-import { type FaultKind, KINDS, shapeOf } from './kinds.ts';
-import { choiceText, type FaultChoice } from './nemesis.ts';
-import { settle, type Slot } from './settle.ts';
-import type { Strike } from './strike.ts';
-import { drawSwarm, paceOf, withStrength } from './swarm.ts';
+import { type FaultKind, KINDS, getShapeSpec } from './kinds.ts';
+import { formatChoice, type FaultChoice } from './nemesis.ts';
+import { enforceConstraints, type Slot } from './settle.ts';
+import type { Selection } from './strike.ts';
+import { pickSwarm, pickPace, withStrength } from './swarm.ts';
 
 /** For each kind of fault, true if the runtime supports it, or else the reason why not. */
-export type Able = Readonly<Record<FaultKind, true | string>> & {
+export type FaultSupport = Readonly<Record<FaultKind, true | string>> & {
   /** The reasons why individual shapes of a supported kind are unsupported. */
   readonly [shape: `${FaultKind}:${string}`]: true | string;
 };
@@ -43,13 +43,13 @@ export interface ScheduleOptions {
 }
 
 const MS = 1e6;
-const DEFAULT_ENOUGH_NS = 10.5e9;
-const DEFAULT_FEWEST = 6;
-const DEFAULT_MOST = 10;
+const DEFAULT_DURATION_NS = 10.5e9;
+const DEFAULT_MIN_FAULTS = 6;
+const DEFAULT_MAX_FAULTS = 10;
 /** The minimum number of faults in a schedule whose faults each outlast a failover. */
-const FEWEST_LONG = 4;
+const MIN_LONG_FAULTS = 4;
 /** The time after its start by which a fault is assumed to have taken effect. */
-const HEAD_NS = 500 * MS;
+const EFFECT_DELAY_NS = 500 * MS;
 /** With this many kinds or more, half of the slots go to two kinds. */
 const MANY_KINDS = 6;
 
@@ -57,38 +57,38 @@ const MANY_KINDS = 6;
  * Builds a run's schedule. An unsupported kind causes a `UserError` if it was named explicitly, and is listed in
  * `skipped` if it came from `all`.
  */
-export function makeSchedule(
+export function buildSchedule(
   random: Random,
   mix: readonly FaultChoice[],
   nodes: readonly NodeName[],
-  able: Able,
+  support: FaultSupport,
   options: ScheduleOptions,
 ): Schedule {
-  const { usable: possible, skipped } = sift(mix, nodes, able);
-  const usable = drawSwarm(random, possible);
-  const slots = makeSlots(random.split('slots'), options, paceOf(random, usable));
+  const { usable: possible, skipped } = partitionBySupport(mix, nodes, support);
+  const usable = pickSwarm(random, possible);
+  const slots = makeSlots(random.split('slots'), options, pickPace(random, usable));
   const long = (options.failoverNs ?? 0) > 0;
-  const struck = usable.length === 0 ? [] : assign(random, usable, nodes, slots, long);
-  const drawn = struck.map(({ fault }) => endsBy(fault, options.durationNs));
-  const sure = new Set(drawn.filter((_, i) => struck[i]?.sure));
-  const asked = drawn.filter((fault) => shapeOf(fault)?.onlyByName);
-  const kept = drawn.filter((fault) => !asked.includes(fault));
+  const generated = usable.length === 0 ? [] : assign(random, usable, nodes, slots, long);
+  const drawn = generated.map(({ fault }) => truncateFault(fault, options.durationNs));
+  const sure = new Set(drawn.filter((_, i) => generated[i]?.sure));
+  const explicit = drawn.filter((fault) => getShapeSpec(fault)?.onlyByName);
+  const kept = drawn.filter((fault) => !explicit.includes(fault));
   const faults = [
-    ...asked,
-    ...settle(random.split('promises'), kept, nodes, {
+    ...explicit,
+    ...enforceConstraints(random.split('promises'), kept, nodes, {
       slots,
       open: options.durationNs === undefined,
       sure,
-      headNs: long ? HEAD_NS : Infinity,
+      headNs: long ? EFFECT_DELAY_NS : Infinity,
     }),
   ]
     .sort((a, b) => a.atNs - b.atNs)
     .map((fault, i) => ({ ...fault, id: i + 1 }));
-  return { faults, skipped: [...skipped, ...withoutPlace(usable, faults, nodes, options)] };
+  return { faults, skipped: [...skipped, ...unscheduledKinds(usable, faults, nodes, options)] };
 }
 
 /** Returns the kinds that were omitted because they would violate a safety constraint at any time. */
-function withoutPlace(
+function unscheduledKinds(
   usable: readonly FaultChoice[],
   faults: readonly Fault[],
   nodes: readonly NodeName[],
@@ -102,7 +102,7 @@ function withoutPlace(
   }));
 }
 
-function endsBy(fault: Fault, durationNs: number | undefined): Fault {
+function truncateFault(fault: Fault, durationNs: number | undefined): Fault {
   const leftNs = (durationNs ?? Infinity) - fault.atNs;
   return fault.forNs <= leftNs ? fault : { ...fault, forNs: leftNs };
 }
@@ -123,22 +123,28 @@ export function scheduleEndNs(faults: readonly Fault[]): number {
   return Math.max(0, ...faults.map((fault) => fault.atNs + fault.forNs));
 }
 
-function sift(mix: readonly FaultChoice[], nodes: readonly NodeName[], able: Able) {
+function partitionBySupport(
+  mix: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  support: FaultSupport,
+) {
   const usable: FaultChoice[] = [];
   const skipped: { kind: FaultKind; reason: string }[] = [];
   for (const choice of mix) {
     const { kind } = choice;
     const fitting = choice.shapes.filter(
-      (shape) => why(able, kind, shape) === undefined && fits(kind, shape, nodes),
+      (shape) =>
+        unsupportedReason(support, kind, shape) === undefined && isPossible(kind, shape, nodes),
     );
-    const reason = able[kind] === true ? whyNone(choice, fitting, nodes, able) : able[kind];
+    const reason =
+      support[kind] === true ? explainNoShapes(choice, fitting, nodes, support) : support[kind];
     if (reason === undefined) {
       usable.push({ ...choice, shapes: fitting });
-      skipped.push(...withoutShapes(choice, able));
+      skipped.push(...unsupportedShapes(choice, support));
     } else if (choice.asked)
       throw new UserError(
-        `--nemesis ${choiceText(choice)} is not supported here: ${reason}.`,
-        hint(able),
+        `--nemesis ${formatChoice(choice)} is not supported here: ${reason}.`,
+        supportedKindsHint(support),
       );
     else skipped.push({ kind: choice.kind, reason });
   }
@@ -146,10 +152,13 @@ function sift(mix: readonly FaultChoice[], nodes: readonly NodeName[], able: Abl
 }
 
 /** Returns the unsupported shapes of a kind that is otherwise supported, grouped by reason. */
-function withoutShapes({ kind, shapes }: FaultChoice, able: Able): Schedule['skipped'] {
+function unsupportedShapes(
+  { kind, shapes }: FaultChoice,
+  support: FaultSupport,
+): Schedule['skipped'] {
   const reasons = new Map<string, string[]>();
   for (const shape of shapes) {
-    const reason = why(able, kind, shape);
+    const reason = unsupportedReason(support, kind, shape);
     if (reason !== undefined) reasons.set(reason, [...(reasons.get(reason) ?? []), shape]);
   }
   return [...reasons].map(([reason, list]) => ({
@@ -159,28 +168,32 @@ function withoutShapes({ kind, shapes }: FaultChoice, able: Able): Schedule['ski
 }
 
 /** Returns the reason why a shape of a supported kind is unsupported, if any. */
-function why(able: Able, kind: FaultKind, shape: string): string | undefined {
-  const said = able[`${kind}:${shape}`];
-  return typeof said === 'string' ? said : undefined;
+function unsupportedReason(
+  support: FaultSupport,
+  kind: FaultKind,
+  shape: string,
+): string | undefined {
+  const entry = support[`${kind}:${shape}`];
+  return typeof entry === 'string' ? entry : undefined;
 }
 
-function whyNone(
+function explainNoShapes(
   choice: FaultChoice,
   fitting: readonly string[],
   nodes: readonly NodeName[],
-  able: Able,
+  support: FaultSupport,
 ): string | undefined {
   if (fitting.length === 0 || (choice.shapesNamed && fitting.length < choice.shapes.length)) {
     const missing = choice.shapes.find((shape) => !fitting.includes(shape));
     return (
-      why(able, choice.kind, missing ?? '') ??
+      unsupportedReason(support, choice.kind, missing ?? '') ??
       `${choice.kind}:${missing} is not possible with ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`
     );
   }
   return undefined;
 }
 
-function fits(kind: FaultKind, shape: string, nodes: readonly NodeName[]): boolean {
+function isPossible(kind: FaultKind, shape: string, nodes: readonly NodeName[]): boolean {
   return KINDS[kind].shapes[shape]?.draw(PROBE, nodes) !== undefined;
 }
 
@@ -196,8 +209,8 @@ const PROBE: Random = {
   state: () => [0, 0, 0, 0],
 };
 
-function hint(able: Able): string {
-  const kinds = Object.entries(able).flatMap(([kind, can]) => (can === true ? [kind] : []));
+function supportedKindsHint(support: FaultSupport): string {
+  const kinds = Object.entries(support).flatMap(([kind, can]) => (can === true ? [kind] : []));
   return `Supported faults: ${kinds.length === 0 ? 'none' : kinds.join(', ')}.`;
 }
 
@@ -221,8 +234,8 @@ function lengthNs(random: Random, failoverNs: number | undefined): number {
 function isEnough(count: number, atNs: number, forNs: number, options: ScheduleOptions): boolean {
   if (options.durationNs !== undefined)
     return atNs + forNs > options.durationNs && (count > 0 || atNs > options.durationNs);
-  const fewest = options.failoverNs ? FEWEST_LONG : DEFAULT_FEWEST;
-  return count >= DEFAULT_MOST || (count >= fewest && atNs > DEFAULT_ENOUGH_NS);
+  const fewest = options.failoverNs ? MIN_LONG_FAULTS : DEFAULT_MIN_FAULTS;
+  return count >= DEFAULT_MAX_FAULTS || (count >= fewest && atNs > DEFAULT_DURATION_NS);
 }
 
 function gapNs(random: Random, intervalNs: number | undefined): number {
@@ -237,29 +250,32 @@ function assign(
   slots: readonly Slot[],
   long: boolean,
 ): { readonly fault: Fault; readonly sure: boolean }[] {
-  const wishes = mix.map((choice) =>
+  const priorities = mix.map((choice) =>
     slots.map((_, i) => random.split(`${choice.kind} wish ${i}`).next()),
   );
-  const favourite = favourites(mix, wishes);
+  const guaranteedSlot = guaranteedSlots(mix, priorities);
   return slots.flatMap((slot, i) => {
-    const own = mix.filter((_, k) => favourite[k] === i);
-    const keenest = mix
-      .map((choice, k) => ({ choice, wish: wishes[k]?.[i] ?? 0 }))
+    const guaranteed = mix.filter((_, k) => guaranteedSlot[k] === i);
+    const byPriority = mix
+      .map((choice, k) => ({ choice, wish: priorities[k]?.[i] ?? 0 }))
       .sort((a, b) => b.wish - a.wish)
       .map(({ choice }) => choice);
     const pair = mix.length >= MANY_KINDS && random.split(`pair ${i}`).chance(1, 2);
-    const most = keenest.slice(0, pair ? 2 : 1);
-    const takers =
-      own.length > 0
-        ? [...own, ...most.filter((each) => pair && !own.includes(each)).slice(0, 1)]
-        : most;
-    return takers.flatMap((choice) => {
-      const isSure = own.includes(choice);
-      const chance = random.split(`${choice.kind} ${i}`);
-      const shared = long && takers.length > 1 && KINDS[choice.kind].alone;
-      const times = shared ? later(slot) : slot;
-      const drawn = strikes(chance, isSure ? sure(choice) : choice, nodes, times);
-      return drawn.map((fault) => ({ fault: isSure ? surely(fault) : fault, sure: isSure }));
+    const limit = byPriority.slice(0, pair ? 2 : 1);
+    const chosen =
+      guaranteed.length > 0
+        ? [...guaranteed, ...limit.filter((each) => pair && !guaranteed.includes(each)).slice(0, 1)]
+        : limit;
+    return chosen.flatMap((choice) => {
+      const isGuaranteed = guaranteed.includes(choice);
+      const rng = random.split(`${choice.kind} ${i}`);
+      const shared = long && chosen.length > 1 && KINDS[choice.kind].exclusive;
+      const times = shared ? delayedSlot(slot) : slot;
+      const generated = generateFaults(rng, isGuaranteed ? sure(choice) : choice, nodes, times);
+      return generated.map((fault) => ({
+        fault: isGuaranteed ? forceEffect(fault) : fault,
+        sure: isGuaranteed,
+      }));
     });
   });
 }
@@ -269,11 +285,11 @@ function assign(
  * slot if another kind has the same one. No write completes while a node is paused, so message faults would have no
  * effect, and a dead node has no connections to break.
  */
-function favourites(mix: readonly FaultChoice[], wishes: readonly number[][]): number[] {
-  const slots = wishes.map((wish) => wish.indexOf(Math.max(...wish)));
+function guaranteedSlots(mix: readonly FaultChoice[], priorities: readonly number[][]): number[] {
+  const slots = priorities.map((wish) => wish.indexOf(Math.max(...wish)));
   for (const [k, choice] of mix.entries()) {
-    if (!KINDS[choice.kind].alone) continue;
-    const free = (wishes[k] ?? []).map((wish, i) =>
+    if (!KINDS[choice.kind].exclusive) continue;
+    const free = (priorities[k] ?? []).map((wish, i) =>
       slots.some((taken, other) => other !== k && taken === i) ? -1 : wish,
     );
     if (Math.max(...free) >= 0) slots[k] = free.indexOf(Math.max(...free));
@@ -284,12 +300,12 @@ function favourites(mix: readonly FaultChoice[], wishes: readonly number[][]): n
 /** Omits the shapes that may have no effect, unless there are no others. */
 function sure(choice: FaultChoice): FaultChoice {
   const all = KINDS[choice.kind].shapes;
-  const shapes = choice.shapes.filter((shape) => !all[shape]?.unsure);
+  const shapes = choice.shapes.filter((shape) => !all[shape]?.mayBeIneffective);
   return shapes.length === 0 ? choice : { ...choice, shapes };
 }
 
 /** Makes a disk fault trigger a write immediately instead of waiting for the next one. */
-function surely(fault: Fault): Fault {
+function forceEffect(fault: Fault): Fault {
   return 'atOnce' in fault.params ? { ...fault, params: { ...fault.params, atOnce: 1 } } : fault;
 }
 
@@ -297,39 +313,39 @@ function surely(fault: Fault): Fault {
  * Delays a fault that takes nodes down until the other faults in its slot have taken effect. Slots are often shared
  * when faults outlast a failover, because there are few of them.
  */
-function later({ atNs, forNs }: Slot): Slot {
-  const headNs = Math.floor(forNs / 5) + HEAD_NS;
+function delayedSlot({ atNs, forNs }: Slot): Slot {
+  const headNs = Math.floor(forNs / 5) + EFFECT_DELAY_NS;
   return { atNs: atNs + headNs, forNs: forNs - headNs };
 }
 
 /** Generates the faults of one kind in a slot. Each starts within the first fifth of the slot and ends with it. */
-function strikes(
+function generateFaults(
   random: Random,
   choice: FaultChoice,
   nodes: readonly NodeName[],
   slot: Slot,
 ): Fault[] {
-  const most = Math.min(KINDS[choice.kind].together ?? 1, choice.shapes.length);
-  const drawn = new Set(random.shuffle(choice.shapes).slice(0, random.between(1, most)));
-  const shapes = choice.shapes.filter((shape) => drawn.has(shape));
+  const limit = Math.min(KINDS[choice.kind].maxConcurrent ?? 1, choice.shapes.length);
+  const generated = new Set(random.shuffle(choice.shapes).slice(0, random.between(1, limit)));
+  const shapes = choice.shapes.filter((shape) => generated.has(shape));
   const latePermille = shapes.map(() => random.between(0, 200)).sort((a, b) => a - b);
   return shapes.map((shape, i) => {
     const lateNs = Math.floor(slot.forNs / 1000) * (latePermille[i] as number);
     const times = { atNs: slot.atNs + lateNs, forNs: slot.forNs - lateNs };
-    const fault = strike(random.split(shape), choice.kind, shape, nodes, times);
+    const fault = generateFault(random.split(shape), choice.kind, shape, nodes, times);
     return withStrength(fault, choice.strength);
   });
 }
 
-function strike(
+function generateFault(
   random: Random,
   kind: FaultKind,
   shape: string,
   nodes: readonly NodeName[],
   times: Pick<Fault, 'atNs' | 'forNs'>,
 ): Fault {
-  const { shapes, draws } = KINDS[kind];
-  const struck = shapes[shape]?.draw(random, nodes) as Strike;
-  const params = draws ? { ...struck.params, seed: random.next() } : struck.params;
-  return { id: 0, kind, shape, ...times, ...struck, params };
+  const { shapes, usesRandomness: draws } = KINDS[kind];
+  const generated = shapes[shape]?.draw(random, nodes) as Selection;
+  const params = draws ? { ...generated.params, seed: random.next() } : generated.params;
+  return { id: 0, kind, shape, ...times, ...generated, params };
 }

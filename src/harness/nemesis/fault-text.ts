@@ -1,32 +1,32 @@
 /** Formats faults and schedules, as in `partition halves {n1 n2 | n3}`. */
 import type { NodeName } from '../../base/operation.ts';
-import { distributionOf } from './distribution.ts';
+import { parseDistribution } from './distribution.ts';
 import type { Fault, Schedule } from './fault.ts';
 import type { Link } from './strike.ts';
 
 /** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
-export function faultText(
+export function formatFault(
   fault: Pick<Fault, 'kind' | 'shape' | 'nodes' | 'links' | 'params'>,
   nodes: readonly NodeName[],
 ): string {
   const name = fault.shape === '' ? fault.kind : `${fault.kind} ${fault.shape}`;
-  return [name, paramsText(fault.params), whereText(fault, nodes)]
+  return [name, formatParams(fault.params), formatScope(fault, nodes)]
     .filter((part) => part !== '')
     .join(' ');
 }
 
 /** Returns one line per fault and one per skipped kind. */
-export function scheduleText(schedule: Schedule, nodes: readonly NodeName[]): string[] {
+export function formatSchedule(schedule: Schedule, nodes: readonly NodeName[]): string[] {
   const lines = schedule.faults.map((fault) => {
     const from = (fault.atNs / 1e9).toFixed(3).padStart(8);
     const to = ((fault.atNs + fault.forNs) / 1e9).toFixed(3).padStart(8);
     const wait = fault.after === undefined ? '' : `, after the next ${fault.after}`;
-    return `${from} s to ${to} s  ${faultText(fault, nodes)}${wait}`;
+    return `${from} s to ${to} s  ${formatFault(fault, nodes)}${wait}`;
   });
   return [...lines, ...schedule.skipped.map(({ kind, reason }) => `skipped  ${kind}: ${reason}`)];
 }
 
-function paramsText(params: Fault['params']): string {
+function formatParams(params: Fault['params']): string {
   const units: Readonly<Record<string, (x: number) => string>> = {
     percent: (x) => `${x} %`,
     delayMs: (x) => `${x} ms`,
@@ -34,7 +34,7 @@ function paramsText(params: Fault['params']): string {
     burst: (x) => `in bursts of ${x}`,
     seed: () => '',
     kbit: (x) => `${x} kbit/s`,
-    distribution: (x) => (x === 0 ? '' : distributionOf(x)),
+    distribution: (x) => (x === 0 ? '' : parseDistribution(x)),
     survivors: () => '',
     atOnce: (x) => (x === 1 ? 'immediately' : ''),
     offsetMs: (x) => `${x > 0 ? '+' : ''}${x} ms`,
@@ -48,19 +48,19 @@ function paramsText(params: Fault['params']): string {
     .join(' ');
 }
 
-function whereText(
+function formatScope(
   fault: Pick<Fault, 'kind' | 'nodes' | 'links'>,
   nodes: readonly NodeName[],
 ): string {
   if (fault.nodes === 'leader') return 'the leader';
   if (fault.links.length === 0) return fault.nodes.length === 0 ? '' : `{${fault.nodes.join(' ')}}`;
   if (fault.links.length === nodes.length * (nodes.length - 1)) return 'on all links';
-  const groups = fault.kind === 'partition' ? sides(fault.links, nodes) : undefined;
-  return groups ?? linksText(fault.links);
+  const groups = fault.kind === 'partition' ? formatSides(fault.links, nodes) : undefined;
+  return groups ?? formatLinks(fault.links);
 }
 
 /** Formats the links as `{n1 n2 | n3}` if they are exactly a cut between two groups. */
-function sides(links: readonly Link[], nodes: readonly NodeName[]): string | undefined {
+function formatSides(links: readonly Link[], nodes: readonly NodeName[]): string | undefined {
   const has = new Set(links.map(([a, b]) => `${a} ${b}`));
   const [first] = nodes;
   if (first === undefined) return undefined;
@@ -73,7 +73,7 @@ function sides(links: readonly Link[], nodes: readonly NodeName[]): string | und
 }
 
 /** Formats links as `n1–n2` for both directions and `n1→n3` for one. */
-function linksText(links: readonly Link[]): string {
+function formatLinks(links: readonly Link[]): string {
   const has = new Set(links.map(([a, b]) => `${a} ${b}`));
   return links
     .flatMap(([a, b]) => {

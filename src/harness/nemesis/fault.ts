@@ -2,13 +2,13 @@
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { FaultKind } from './kinds.ts';
-import type { Link, Struck } from './strike.ts';
+import type { Link, FaultFields } from './strike.ts';
 
 export { FAULT_KINDS, type FaultKind } from './kinds.ts';
 export type { Link } from './strike.ts';
 
 /** A fault that is injected at `atNs` and healed `forNs` later. */
-export interface Fault extends Struck {
+export interface Fault extends FaultFields {
   readonly kind: FaultKind;
   /** If set, the fault is injected only after an operation with this name succeeds at or after `atNs`. */
   readonly after?: OpName;

@@ -2,57 +2,61 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { ProgramEffect } from './program-effects.ts';
 import type { Effect, PacketEffect } from './link-effects.ts';
-import type { Applied, Keeper, Place } from './place.ts';
-import type { Draw, Params, Struck } from './strike.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from './place.ts';
+import type { Selector, Params, FaultFields } from './strike.ts';
 import type { Work } from './work.ts';
 
-export interface KindOfFault {
+export interface FaultKindSpec {
   /** The kind's shapes by name, in a fixed order. */
-  readonly shapes: Readonly<Record<string, ShapeOfFault>>;
+  readonly shapes: Readonly<Record<string, FaultShapeSpec>>;
   /** The capability that the cluster must have. */
-  readonly needs: Need;
+  readonly needs: Requirement;
   /** Returns what the affected nodes may lose under a shape. */
   readonly costs: (shape: string) => Cost;
   /** The counters that prove an effect, each with its threshold. */
   readonly proof: Readonly<Record<string, number>>;
   /** Injects the fault and sets `undo` on it to the function that heals it. Throws if injection fails. */
-  readonly begin: (on: Applied, at: Place, keeper: Keeper) => Work<void>;
+  readonly begin: (
+    active: ActiveFault,
+    site: FaultSite,
+    coordinator: FaultCoordinator,
+  ) => Work<void>;
   /** The fault's effect on a link, if it has one. */
   readonly onLink?: OnLink;
   /** Describes the protocol assumption that a fault violates, if any. */
-  readonly breaks?: (fault: Struck) => string | undefined;
+  readonly violates?: (fault: FaultFields) => string | undefined;
   /** If set, the kind is used only when `--nemesis` names it, and not by `all` or `swarm`. */
   readonly onlyByName?: true;
   /** If set, the kind takes nodes down. That would mask link and message faults, so it avoids sharing a slot. */
-  readonly alone?: true;
+  readonly exclusive?: true;
   /** If set, the fault uses random numbers while it is active, from the seed in its parameters. */
-  readonly draws?: true;
+  readonly usesRandomness?: true;
   /** The number of its shapes that may be active at once. The default is 1. */
-  readonly together?: number;
+  readonly maxConcurrent?: number;
   /** If set, the affected nodes do not serve clients during the fault. */
   readonly silences?: true;
 }
 
-export interface ShapeOfFault {
-  readonly draw: Draw;
+export interface FaultShapeSpec {
+  readonly draw: Selector;
   /** The shape's effect inside a process, if it has one. */
   readonly inside?: (params: Params) => ProgramEffect;
   /** If set, the shape violates protocol assumptions and is used only when `--nemesis` names it. */
   readonly onlyByName?: true;
   /** If set, the shape may have no effect, because it needs traffic or a view change. */
-  readonly unsure?: true;
+  readonly mayBeIneffective?: true;
   /** If set, the shape injects an error that may make the process exit. */
-  readonly ends?: true;
+  readonly mayCrash?: true;
   /**
    * If set, the affected nodes do not serve clients under this shape, even if they do under the kind's other shapes.
    */
   readonly silences?: true;
   /** If set, the shape affects one node at a time, each after the previous one has recovered. */
-  readonly inTurn?: true;
+  readonly rolling?: true;
 }
 
 /** A capability that a kind of fault requires of the cluster. */
-export type Need =
+export type Requirement =
   /** hermes starts the nodes' processes. */
   | 'program'
   /** Links can be cut, connections reset, and packets or messages disturbed. */
@@ -79,4 +83,4 @@ export interface LinkEffects {
 }
 
 /** Returns a fault's effect on a link, or undefined for an unknown shape. */
-export type OnLink = (fault: Struck, from: NodeName, to: NodeName) => LinkEffects | undefined;
+export type OnLink = (fault: FaultFields, from: NodeName, to: NodeName) => LinkEffects | undefined;

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { type FaultKind, KINDS } from './kinds.ts';
-import type { Link, Strike } from './strike.ts';
+import type { Link, Selection } from './strike.ts';
 
 const names = (n: number): NodeName[] => Array.from({ length: n }, (_, i) => `n${i + 1}`);
 
-function draws(kind: FaultKind, shape: string, n: number): Strike[] {
+function draws(kind: FaultKind, shape: string, n: number): Selection[] {
   const draw = KINDS[kind].shapes[shape]?.draw;
   return Array.from({ length: 40 }, (_, seed) => draw?.(random(seed), names(n))).filter(
     (strike) => strike !== undefined,
@@ -41,11 +41,11 @@ describe('majorities-ring', () => {
       const strikes = draws('partition', 'majorities-ring', n);
       expect(strikes).toHaveLength(40);
       for (const { links } of strikes) {
-        const heard = names(n).map((to) => hears(to, links, names(n)));
-        expect(heard.map((group) => group.length)).toEqual(
+        const received = names(n).map((to) => hears(to, links, names(n)));
+        expect(received.map((group) => group.length)).toEqual(
           names(n).map(() => Math.floor(n / 2) + 1),
         );
-        expect(new Set(heard.map((group) => group.join())).size).toBe(n);
+        expect(new Set(received.map((group) => group.join())).size).toBe(n);
       }
     },
   );

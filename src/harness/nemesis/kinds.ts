@@ -3,7 +3,7 @@
  * works on both simulated and real clusters.
  */
 import type { NodeName } from '../../base/operation.ts';
-import type { KindOfFault, LinkEffects, ShapeOfFault } from './kind.ts';
+import type { FaultKindSpec, LinkEffects, FaultShapeSpec } from './kind.ts';
 import { clock } from './kinds/clock.ts';
 import { disconnect } from './kinds/disconnect.ts';
 import { disk } from './kinds/disk.ts';
@@ -15,7 +15,7 @@ import { messages } from './kinds/messages.ts';
 import { partition } from './kinds/partition.ts';
 import { pause } from './kinds/pause.ts';
 import { throttle } from './kinds/throttle.ts';
-import type { Struck } from './strike.ts';
+import type { FaultFields } from './strike.ts';
 
 export const FAULT_KINDS = [
   'partition',
@@ -32,7 +32,7 @@ export const FAULT_KINDS = [
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
-export const KINDS: Readonly<Record<FaultKind, KindOfFault>> = {
+export const KINDS: Readonly<Record<FaultKind, FaultKindSpec>> = {
   partition,
   pause,
   kill,
@@ -51,16 +51,16 @@ export function shapeNames(kind: FaultKind): readonly string[] {
   return Object.keys(KINDS[kind].shapes);
 }
 
-type Named = Pick<Struck, 'shape'> & { readonly kind: FaultKind };
+type KindAndShape = Pick<FaultFields, 'shape'> & { readonly kind: FaultKind };
 
 /** Returns a fault's shape definition, or undefined for a custom shape from a user's nemesis. */
-export function shapeOf({ kind, shape }: Named): ShapeOfFault | undefined {
+export function getShapeSpec({ kind, shape }: KindAndShape): FaultShapeSpec | undefined {
   return KINDS[kind].shapes[shape];
 }
 
 /** Returns the fault's effect on the link `from → to`, or undefined if it is not a link fault. */
 export function onLink(
-  fault: Struck & Named,
+  fault: FaultFields & KindAndShape,
   from: NodeName,
   to: NodeName,
 ): LinkEffects | undefined {

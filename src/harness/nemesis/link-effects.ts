@@ -6,7 +6,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { random } from '../../base/random.ts';
 import type { Delay } from './distribution.ts';
-import type { Struck } from './strike.ts';
+import type { FaultFields } from './strike.ts';
 
 /** An effect on the frames of a link. */
 export type Effect =
@@ -55,7 +55,7 @@ export interface ActiveEffect<E = Effect> {
 
 /** Activates an effect on one direction of a link. Its generator is seeded from the fault and the link. */
 export function activate<E>(
-  fault: Pick<Struck, 'id' | 'params'>,
+  fault: Pick<FaultFields, 'id' | 'params'>,
   effect: E,
   link: readonly [NodeName, NodeName],
   counters: Record<string, number>,

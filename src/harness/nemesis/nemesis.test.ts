@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { shapeNames } from './kinds.ts';
-import { nemesisText, parseNemesis } from './nemesis.ts';
+import { formatNemesis, parseNemesis } from './nemesis.ts';
 
-const text = (...words: string[]): string => nemesisText(parseNemesis(words));
+const text = (...words: string[]): string => formatNemesis(parseNemesis(words));
 
 describe('the grammar of --nemesis', () => {
   test('parses kinds, shapes and brackets in any order', () => {

@@ -22,7 +22,7 @@ export interface FaultChoice {
   readonly strength?: number;
 }
 
-const JEPSEN: Readonly<Record<string, FaultKind>> = { packet: 'loss' };
+const JEPSEN_ALIASES: Readonly<Record<string, FaultKind>> = { packet: 'loss' };
 
 /** Parses the values of `--nemesis` as one list. Throws a `UserError` that lists the valid choices. */
 export function parseNemesis(texts: readonly string[]): FaultChoice[] {
@@ -35,25 +35,25 @@ export function parseNemesis(texts: readonly string[]): FaultChoice[] {
       );
     return [];
   }
-  const asked = items.filter((item) => item !== 'all' && item !== 'swarm').map(parseItem);
-  const named = new Set(asked.map((choice) => choice.kind));
+  const explicit = items.filter((item) => item !== 'all' && item !== 'swarm').map(parseItem);
+  const named = new Set(explicit.map((choice) => choice.kind));
   const others = FAULT_KINDS.filter((kind) => !named.has(kind) && !KINDS[kind].onlyByName).map(
-    wholeKind,
+    allShapesChoice,
   );
-  if (items.includes('all')) return merge([...asked, ...others]);
-  const drawn = others.map((choice): FaultChoice => ({ ...choice, swarm: true }));
-  return merge([...asked, ...(items.includes('swarm') ? drawn : [])]);
+  if (items.includes('all')) return merge([...explicit, ...others]);
+  const swarmChoices = others.map((choice): FaultChoice => ({ ...choice, swarm: true }));
+  return merge([...explicit, ...(items.includes('swarm') ? swarmChoices : [])]);
 }
 
 /** Formats choices as a `--nemesis` value. */
-export function nemesisText(choices: readonly FaultChoice[]): string {
+export function formatNemesis(choices: readonly FaultChoice[]): string {
   if (choices.length === 0) return 'none';
-  const named = choices.filter(({ swarm }) => swarm !== true).map(choiceText);
+  const named = choices.filter(({ swarm }) => swarm !== true).map(formatChoice);
   return [...named, ...(named.length < choices.length ? ['swarm'] : [])].join(',');
 }
 
 /** Formats one kind for `--nemesis`, with the shapes that the user named. */
-export function choiceText({ kind, shapes, shapesNamed }: FaultChoice): string {
+export function formatChoice({ kind, shapes, shapesNamed }: FaultChoice): string {
   if (!shapesNamed) return kind;
   return shapes.length === 1 ? `${kind}:${shapes[0]}` : `${kind}:[${shapes.join(',')}]`;
 }
@@ -74,9 +74,9 @@ function splitItems(text: string): string[] {
 
 function parseItem(item: string): FaultChoice {
   const [, name = '', , list, single] = /^([\w-]+)(:(?:\[([^\]]*)\]|([\w-]+)))?$/.exec(item) ?? [];
-  const kind = JEPSEN[name] ?? FAULT_KINDS.find((known) => known === name);
+  const kind = JEPSEN_ALIASES[name] ?? FAULT_KINDS.find((known) => known === name);
   if (kind === undefined) {
-    const known = [...FAULT_KINDS, ...Object.keys(JEPSEN)];
+    const known = [...FAULT_KINDS, ...Object.keys(JEPSEN_ALIASES)];
     throw new UserError(
       `Unknown fault "${item}" in --nemesis.`,
       `${didYouMean(name, known)}Kinds: ${known.join(', ')}; none; all; swarm. A shape follows a colon: partition:halves.`,
@@ -86,7 +86,7 @@ function parseItem(item: string): FaultChoice {
     .split(',')
     .map((shape) => shape.trim())
     .filter((shape) => shape !== '');
-  if (shapes.length === 0) return { ...wholeKind(kind), asked: true };
+  if (shapes.length === 0) return { ...allShapesChoice(kind), asked: true };
   for (const shape of shapes) {
     if (KINDS[kind].shapes[shape] === undefined) {
       throw new UserError(
@@ -98,7 +98,7 @@ function parseItem(item: string): FaultChoice {
   return { kind, shapes: [...new Set(shapes)], shapesNamed: true, asked: true };
 }
 
-function wholeKind(kind: FaultKind): FaultChoice {
+function allShapesChoice(kind: FaultKind): FaultChoice {
   const all = Object.entries(KINDS[kind].shapes);
   const shapes = all.filter(([, { onlyByName }]) => !onlyByName).map(([name]) => name);
   return { kind, shapes, shapesNamed: false, asked: false };
@@ -113,7 +113,9 @@ function merge(choices: readonly FaultChoice[]): FaultChoice[] {
     const whole = same.some((choice) => !choice.shapesNamed);
     const wanted = new Set(same.flatMap((choice) => choice.shapes));
     const shapes = shapeNames(kind).filter((shape) => wanted.has(shape));
-    const asked = same.some((choice) => choice.asked);
-    return [{ kind, shapes, shapesNamed: !whole, asked, ...(first.swarm && { swarm: true }) }];
+    const explicit = same.some((choice) => choice.asked);
+    return [
+      { kind, shapes, shapesNamed: !whole, asked: explicit, ...(first.swarm && { swarm: true }) },
+    ];
   });
 }

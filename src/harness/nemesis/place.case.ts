@@ -2,13 +2,13 @@
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Fault } from './fault.ts';
-import type { Place } from './place.ts';
-import { now, told, type Work } from './work.ts';
+import type { FaultSite } from './place.ts';
+import { fromSync, fromCallback, type Work } from './work.ts';
 
 const NAMES = ['n1', 'n2', 'n3'];
 
 /** Returns the status of a full member of the latest view, with the given overrides. */
-export function status(name: NodeName, more: Partial<NodeStatus> = {}): NodeStatus {
+export function status(name: NodeName, overrides: Partial<NodeStatus> = {}): NodeStatus {
   return {
     id: nodeId(name) ?? 0,
     incarnation: 1,
@@ -19,12 +19,12 @@ export function status(name: NodeName, more: Partial<NodeStatus> = {}): NodeStat
     leaseLeftUs: 1,
     keys: {},
     counters: {},
-    ...more,
+    ...overrides,
   };
 }
 
-export class Lab implements Place {
-  readonly holdsTheDead: boolean;
+export class Lab implements FaultSite {
+  readonly keepsDeadNodesDown: boolean;
   readonly dead = new Set<NodeName>();
   /** The nodes that are running but not serving yet. */
   readonly starting = new Set<NodeName>();
@@ -39,7 +39,7 @@ export class Lab implements Place {
   #nowUs = 0;
 
   constructor(holdsTheDead = true) {
-    this.holdsTheDead = holdsTheDead;
+    this.keepsDeadNodesDown = holdsTheDead;
   }
 
   /** Advances the virtual clock. */
@@ -64,7 +64,7 @@ export class Lab implements Place {
   }
 
   sleep(ms: number): Work<void> {
-    return told((done) => void this.#timers.push({ atUs: this.#nowUs + ms * 1000, done }));
+    return fromCallback((done) => void this.#timers.push({ atUs: this.#nowUs + ms * 1000, done }));
   }
 
   *statuses(): Work<readonly NodeStatus[] | undefined> {
@@ -75,19 +75,19 @@ export class Lab implements Place {
   }
 
   serves(node: NodeName): Work<boolean> {
-    return now(() => !this.dead.has(node) && !this.starting.has(node));
+    return fromSync(() => !this.dead.has(node) && !this.starting.has(node));
   }
 
   pause(node: NodeName, fault: number): Work<boolean> {
-    return now(() => !!this.still.set(node, (this.still.get(node) ?? new Set()).add(fault)));
+    return fromSync(() => !!this.still.set(node, (this.still.get(node) ?? new Set()).add(fault)));
   }
 
   resume(node: NodeName, fault: number): Work<void> {
-    return now(() => void this.still.get(node)?.delete(fault));
+    return fromSync(() => void this.still.get(node)?.delete(fault));
   }
 
   kill(node: NodeName): Work<boolean> {
-    return now(() => {
+    return fromSync(() => {
       if (!NAMES.includes(node)) throw new Error(`unknown node ${node}`);
       if (this.dead.has(node)) return false;
       this.log.push(`kill ${node}`);
@@ -96,41 +96,41 @@ export class Lab implements Place {
   }
 
   start(node: NodeName): Work<boolean> {
-    return now(() => this.dead.delete(node) && this.log.push(`start ${node}`) > 0);
+    return fromSync(() => this.dead.delete(node) && this.log.push(`start ${node}`) > 0);
   }
 
-  readonly links: Place['links'] = {
-    disturb: (fault) => this.#note(`disturb ${fault.id}`, undefined),
+  readonly links: FaultSite['links'] = {
+    inject: (fault) => this.#note(`disturb ${fault.id}`, undefined),
     calm: () =>
-      now(() => {
+      fromSync(() => {
         if (this.stuck-- > 0) throw new Error('n2: iptables: resource temporarily unavailable');
         return { counters: { packets: 7 } };
       }),
     reset: (links) => this.#note('reset', links.length / 2),
   };
 
-  readonly programs: Place['programs'] = {
-    disturb: (fault, nodes) => this.#note(`disturb ${fault.id} ${nodes.join(' ')}`, {}),
+  readonly programs: FaultSite['programs'] = {
+    inject: (fault, nodes) => this.#note(`disturb ${fault.id} ${nodes.join(' ')}`, {}),
     mend: (id) => this.#note(`mend ${id}`, { clockMovedUs: 49 }),
   };
 
-  readonly members: Place['members'] = {
+  readonly members: FaultSite['members'] = {
     view: () => this.#note('view', { epoch: 4, members: [] }),
-    comes: (node) => this.#note(`${node} comes`, true),
-    goes: (node) => this.#note(`${node} goes`, true),
+    join: (node) => this.#note(`${node} comes`, true),
+    leave: (node) => this.#note(`${node} goes`, true),
     has: () => this.#note('has', true),
     add: () => this.#note('add', 'n4'),
     remove: (node) => this.#note(`remove ${node}`, undefined),
   };
 
   #note<T>(what: string, result: T): Work<T> {
-    return now(() => {
+    return fromSync(() => {
       this.log.push(what);
       return result;
     });
   }
 }
 
-export function faultOf(id: number, given: Partial<Fault> & Pick<Fault, 'kind'>): Fault {
+export function buildFault(id: number, given: Partial<Fault> & Pick<Fault, 'kind'>): Fault {
   return { id, shape: 'one', atNs: 0, forNs: 0, nodes: [], links: [], params: {}, ...given };
 }

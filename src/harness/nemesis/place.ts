@@ -3,13 +3,13 @@
  * implemented only once (`kinds/`, `engine.ts`).
  */
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import type { Link, Struck } from './strike.ts';
+import type { Link, FaultFields } from './strike.ts';
 import type { Work } from './work.ts';
 
 /** A fault's counters by name, such as packets dropped or milliseconds paused. */
 export type Counters = Readonly<Record<string, number>>;
 
-export interface Place {
+export interface FaultSite {
   /** Returns the names of the cluster's current nodes. */
   nodes(): readonly NodeName[];
   /** Returns a monotonic time in microseconds, with an arbitrary origin. */
@@ -31,16 +31,16 @@ export interface Place {
    * Whether a kill also keeps down a node that was already dead. It is false in the simulator, where it would change
    * the behaviour of existing seeds.
    */
-  readonly holdsTheDead: boolean;
-  readonly links: Links;
-  readonly programs: Programs;
+  readonly keepsDeadNodesDown: boolean;
+  readonly links: LinkInjector;
+  readonly programs: ProgramInjector;
   readonly members: Members;
 }
 
 /** Injects faults into messages and packets. Each method throws if the cluster does not support it. */
-export interface Links {
+export interface LinkInjector {
   /** Applies the fault's `onLink` effect to each of its links. */
-  disturb(fault: Struck): Work<void>;
+  inject(fault: FaultFields): Work<void>;
   /**
    * Heals the fault. `sure` is set if the affected packets are not counted, but there was enough traffic that some were
    * almost certainly affected.
@@ -51,10 +51,10 @@ export interface Links {
 }
 
 /** Injects clock and disk faults inside the nodes' processes. */
-export interface Programs {
-  disturb(fault: Struck, nodes: readonly NodeName[]): Work<Counters>;
+export interface ProgramInjector {
+  inject(fault: FaultFields, nodes: readonly NodeName[]): Work<Counters>;
   /** Heals the fault and restarts the nodes that exited because of it. */
-  mend(id: number, keeper: Keeper): Work<Counters>;
+  mend(id: number, coordinator: FaultCoordinator): Work<Counters>;
 }
 
 /** Changes the membership. Each method waits for the change to complete, and yields false on timeout. */
@@ -62,9 +62,9 @@ export interface Members {
   /** Yields the latest view that any node reports. */
   view(): Work<Pick<NodeStatus, 'epoch' | 'members'>>;
   /** Joins a node and waits until it is serving as a member. */
-  comes(node: NodeName): Work<boolean>;
+  join(node: NodeName): Work<boolean>;
   /** Removes a member gracefully and waits until it has left. */
-  goes(node: NodeName): Work<boolean>;
+  leave(node: NodeName): Work<boolean>;
   /** Waits until the node's presence in the latest view equals `wanted`. */
   has(node: NodeName, wanted: boolean): Work<boolean>;
   /** Starts a new node that is not yet a member. */
@@ -74,19 +74,19 @@ export interface Members {
 }
 
 /** Coordinates the active faults. `FaultEngine` implements it. */
-export interface Keeper {
+export interface FaultCoordinator {
   /**
    * Yields the subset of `nodes` that can be affected now while enough others have the data, and records it on the
    * fault.
    */
-  claim(on: Applied, nodes: readonly NodeName[]): Work<readonly NodeName[]>;
+  claim(active: ActiveFault, nodes: readonly NodeName[]): Work<readonly NodeName[]>;
   /** Restarts the nodes that no fault keeps down, and yields their number. */
   startAll(nodes: readonly NodeName[]): Work<number>;
 }
 
 /** The state of an active fault. */
-export interface Applied {
-  readonly fault: Struck;
+export interface ActiveFault {
+  readonly fault: FaultFields;
   /** The nodes that the fault actually affected. */
   nodes: readonly NodeName[];
   /** The nodes that the fault keeps down. */

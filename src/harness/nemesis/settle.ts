@@ -7,8 +7,8 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Fault } from './fault.ts';
-import { KINDS, shapeOf } from './kinds.ts';
-import { brokenBy, isDeadly, reachNs } from './promises.ts';
+import { KINDS, getShapeSpec } from './kinds.ts';
+import { findViolationBy, killsNodes, recoveryEndNs } from './promises.ts';
 
 /** The earliest start and the maximum duration of a fault. */
 export interface Slot {
@@ -16,7 +16,7 @@ export interface Slot {
   readonly forNs: number;
 }
 
-export interface SettleOptions {
+export interface EnforceOptions {
   readonly slots: readonly Slot[];
   /** Whether the schedule has no fixed end. */
   readonly open: boolean;
@@ -34,35 +34,35 @@ const START_NS = 5e9;
  * the end if the schedule is open-ended. If that fails and its kind would be missing entirely, non-guaranteed faults
  * are dropped to make room.
  */
-export function settle(
+export function enforceConstraints(
   random: Random,
-  drawn: readonly Fault[],
+  generated: readonly Fault[],
   nodes: readonly NodeName[],
-  { slots, open, sure, headNs }: SettleOptions,
+  { slots, open, sure, headNs }: EnforceOptions,
 ): Fault[] {
-  const order = [...drawn].sort((a, b) => a.atNs - b.atNs);
-  const settled = order.filter((fault) => !isDeadly(fault));
+  const order = [...generated].sort((a, b) => a.atNs - b.atNs);
+  const settled = order.filter((fault) => !killsNodes(fault));
   const plan: Plan = { nodes, settled, sure, headNs };
   const dropped: Fault[] = [];
-  for (const [i, fault] of order.filter(isDeadly).entries()) {
+  for (const [i, fault] of order.filter(killsNodes).entries()) {
     const fitting = fit(random.split(`${fault.kind} victims ${i}`), fault, plan);
     if (fitting === undefined) dropped.push(fault);
     else settled.push(fitting);
   }
-  const late = { atNs: Math.max(0, ...settled.map(reachNs)), forNs: Infinity };
-  const places = open ? [...slots, late] : slots;
+  const endSlot = { atNs: Math.max(0, ...settled.map(recoveryEndNs)), forNs: Infinity };
+  const candidateSlots = open ? [...slots, endSlot] : slots;
   for (const kind of new Set(dropped.map((fault) => fault.kind))) {
-    const homeless = dropped
+    const unplaced = dropped
       .filter((fault) => fault.kind === kind)
       .sort((a, b) => Number(sure.has(b)) - Number(sure.has(a)));
-    const left = settled.some((fault) => fault.kind === kind && isDeadly(fault));
-    if (left && !homeless.some((fault) => sure.has(fault))) continue;
-    const chance = random.split(`${kind} elsewhere`);
+    const left = settled.some((fault) => fault.kind === kind && killsNodes(fault));
+    if (left && !unplaced.some((fault) => sure.has(fault))) continue;
+    const rng = random.split(`${kind} elsewhere`);
     const placed =
-      elsewhere(chance, homeless, places, plan) ??
-      elsewhere(chance, homeless, places, { ...plan, sure: NONE });
+      relocate(rng, unplaced, candidateSlots, plan) ??
+      relocate(rng, unplaced, candidateSlots, { ...plan, sure: NONE });
     if (placed !== undefined) settled.push(placed);
-    else if (!left) makeRoom(chance, homeless, places, plan);
+    else if (!left) displaceOthers(rng, unplaced, candidateSlots, plan);
   }
   return settled.sort((a, b) => a.atNs - b.atNs);
 }
@@ -79,21 +79,25 @@ interface Plan {
  * Places one of the unplaced faults by dropping the faults that conflict with it. Changes nothing if that is
  * impossible.
  */
-function makeRoom(
+function displaceOthers(
   random: Random,
-  homeless: readonly Fault[],
-  places: readonly Slot[],
+  unplaced: readonly Fault[],
+  candidateSlots: readonly Slot[],
   { settled, ...plan }: Plan,
 ): void {
   const { nodes, sure } = plan;
-  const firm = settled.filter((fault) => sure.has(fault) || isLastOfKind(fault, settled, sure));
-  const placed = elsewhere(random, homeless, places, { ...plan, settled: firm, sure: NONE });
+  const fixed = settled.filter((fault) => sure.has(fault) || isLastOfKind(fault, settled, sure));
+  const placed = relocate(random, unplaced, candidateSlots, {
+    ...plan,
+    settled: fixed,
+    sure: NONE,
+  });
   if (placed === undefined) return;
-  const all = [...firm, placed];
+  const all = [...fixed, placed];
   for (const fault of settled) {
-    if (firm.includes(fault)) continue;
-    const deadly = [...all, fault].filter(isDeadly);
-    if (deadly.every((each) => brokenBy(each, [...all, fault], nodes) === undefined))
+    if (fixed.includes(fault)) continue;
+    const kills = [...all, fault].filter(killsNodes);
+    if (kills.every((each) => findViolationBy(each, [...all, fault], nodes) === undefined))
       all.push(fault);
   }
   settled.splice(0, settled.length, ...all);
@@ -101,8 +105,8 @@ function makeRoom(
 
 /** Returns whether this is the first fault of a kind that has no guaranteed one, so that the kind depends on it. */
 function isLastOfKind(fault: Fault, settled: readonly Fault[], sure: ReadonlySet<Fault>): boolean {
-  const own = settled.filter(({ kind }) => kind === fault.kind);
-  return own[0] === fault && !own.some((each) => sure.has(each));
+  const sameKind = settled.filter(({ kind }) => kind === fault.kind);
+  return sameKind[0] === fault && !sameKind.some((each) => sure.has(each));
 }
 
 const NONE: ReadonlySet<Fault> = new Set();
@@ -113,16 +117,17 @@ const NONE: ReadonlySet<Fault> = new Set();
  */
 function fit(random: Random, fault: Fault, plan: Plan): Fault | undefined {
   const { nodes, settled, sure, headNs } = plan;
-  const near = settled.filter(
-    (other) => isDeadly(other) && other.atNs < reachNs(fault) && reachNs(other) > fault.atNs,
+  const nearby = settled.filter(
+    (other) =>
+      killsNodes(other) && other.atNs < recoveryEndNs(fault) && recoveryEndNs(other) > fault.atNs,
   );
   return candidates(random, fault, nodes).find(
     (candidate) =>
       !settled.some(
-        (other) => sure.has(other) && comesToNothing(other, [...settled, candidate], headNs),
+        (other) => sure.has(other) && isMasked(other, [...settled, candidate], headNs),
       ) &&
-      [candidate, ...near].every(
-        (each) => brokenBy(each, [...settled, candidate], nodes) === undefined,
+      [candidate, ...nearby].every(
+        (each) => findViolationBy(each, [...settled, candidate], nodes) === undefined,
       ),
   );
 }
@@ -131,14 +136,15 @@ function fit(random: Random, fault: Fault, plan: Plan): Fault | undefined {
  * Returns whether a fault would have no effect, because all of its nodes, or one end of each of its links, are dead or
  * paused.
  */
-function comesToNothing(fault: Fault, others: readonly Fault[], headNs: number): boolean {
+function isMasked(fault: Fault, others: readonly Fault[], headNs: number): boolean {
   const endNs = fault.atNs + Math.min(fault.forNs, headNs);
   const gone = new Set(
     others.flatMap((other) => {
-      const untilNs = other.atNs + other.forNs + (isDeadly(other) ? START_NS : 0);
-      const meets = other !== fault && other.atNs < endNs && untilNs > fault.atNs;
-      const takes = (isDeadly(other) || KINDS[other.kind].alone) && !shapeOf(other)?.inTurn;
-      return meets && takes && other.nodes !== 'leader' ? other.nodes : [];
+      const untilNs = other.atNs + other.forNs + (killsNodes(other) ? START_NS : 0);
+      const overlaps = other !== fault && other.atNs < endNs && untilNs > fault.atNs;
+      const takesDown =
+        (killsNodes(other) || KINDS[other.kind].exclusive) && !getShapeSpec(other)?.rolling;
+      return overlaps && takesDown && other.nodes !== 'leader' ? other.nodes : [];
     }),
   );
   if (fault.links.length > 0) return fault.links.every(([a, b]) => gone.has(a) || gone.has(b));
@@ -148,28 +154,28 @@ function comesToNothing(fault: Fault, others: readonly Fault[], headNs: number):
 
 /** Lists the fault as generated, then on other sets of the same size, then on progressively fewer nodes. */
 function candidates(random: Random, fault: Fault, nodes: readonly NodeName[]): Fault[] {
-  if (fault.nodes === 'leader' || shapeOf(fault)?.inTurn) return [fault];
+  if (fault.nodes === 'leader' || getShapeSpec(fault)?.rolling) return [fault];
   const order = random.shuffle(nodes);
   const count = fault.nodes.length;
   const fewest = fault.shape === 'majority' ? Math.floor(nodes.length / 2) + 1 : 1;
   const others = Array.from({ length: count - fewest + 1 }, (_, less) =>
     order.map((_, first) => {
-      const drawn = new Set([...order, ...order].slice(first, first + count - less));
-      return { ...fault, nodes: nodes.filter((node) => drawn.has(node)) };
+      const generated = new Set([...order, ...order].slice(first, first + count - less));
+      return { ...fault, nodes: nodes.filter((node) => generated.has(node)) };
     }),
   );
   return [fault, ...others.flat()];
 }
 
 /** Returns the first of the faults that fits into one of the slots, if any. */
-function elsewhere(
+function relocate(
   random: Random,
-  homeless: readonly Fault[],
-  places: readonly Slot[],
+  unplaced: readonly Fault[],
+  candidateSlots: readonly Slot[],
   plan: Plan,
 ): Fault | undefined {
-  for (const fault of homeless) {
-    for (const { atNs, forNs } of places) {
+  for (const fault of unplaced) {
+    for (const { atNs, forNs } of candidateSlots) {
       const moved = { ...fault, atNs, forNs: Math.min(fault.forNs, forNs) };
       const fitting = fit(random.split(`at ${atNs}`), moved, plan);
       if (fitting !== undefined) return fitting;

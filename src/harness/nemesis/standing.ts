@@ -8,10 +8,10 @@ import type { NodeId, NodeName, NodeStatus } from '../../base/operation.ts';
 /**
  * Returns the nodes that have all data: the full members of the latest reported view that know this view themselves.
  */
-export function holdersOf(statuses: readonly NodeStatus[]): NodeName[] {
+export function nodesWithData(statuses: readonly NodeStatus[]): NodeName[] {
   const latest = Math.max(0, ...statuses.map(({ epoch }) => epoch));
-  const knowing = statuses.filter(({ epoch }) => epoch === latest);
-  return knowing
+  const upToDate = statuses.filter(({ epoch }) => epoch === latest);
+  return upToDate
     .filter(
       ({ id, incarnation, state, members, copying }) =>
         (state === 'serving' || state === 'no-lease') &&
@@ -25,23 +25,25 @@ export function holdersOf(statuses: readonly NodeStatus[]): NodeName[] {
  * Returns the subset of `targets` that can be affected while `survivors` other nodes keep the data. Nodes that another
  * fault kills (`doomed`) do not count as survivors.
  */
-export function unspared(
-  asked: readonly NodeName[],
+export function selectVictims(
+  targets: readonly NodeName[],
   survivors: number,
   statuses: readonly NodeStatus[],
   doomed: readonly NodeName[],
 ): readonly NodeName[] {
-  const sure = holdersOf(statuses).filter((node) => !doomed.includes(node));
-  const left = sure.filter((node) => !asked.includes(node)).length;
-  const keep = sure.filter((node) => asked.includes(node)).slice(0, Math.max(0, survivors - left));
-  const enough = left + keep.length >= survivors;
-  return enough ? asked.filter((node) => !keep.includes(node)) : [];
+  const safe = nodesWithData(statuses).filter((node) => !doomed.includes(node));
+  const left = safe.filter((node) => !targets.includes(node)).length;
+  const spared = safe
+    .filter((node) => targets.includes(node))
+    .slice(0, Math.max(0, survivors - left));
+  const enough = left + spared.length >= survivors;
+  return enough ? targets.filter((node) => !spared.includes(node)) : [];
 }
 
 /** Returns the most frequent id, or the lowest on a tie. Returns undefined if there are no ids. */
-export function mostNamed(named: readonly (NodeId | null | undefined)[]): NodeId | undefined {
+export function mostFrequentId(ids: readonly (NodeId | null | undefined)[]): NodeId | undefined {
   const votes = new Map<NodeId, number>();
-  for (const id of named)
+  for (const id of ids)
     if (id !== undefined && id !== null) votes.set(id, (votes.get(id) ?? 0) + 1);
   const [first] = [...votes].sort(([a, x], [b, y]) => y - x || a - b);
   return first?.[0];

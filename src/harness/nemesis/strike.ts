@@ -6,7 +6,7 @@ import type { Random } from '../../base/random.ts';
 export type Link = readonly [NodeName, NodeName];
 
 /** The fields of a fault other than its kind. */
-export interface Struck {
+export interface FaultFields {
   /** The fault's id, which is unique within a schedule and starts at 1. */
   readonly id: number;
   /** The variant of the kind, such as `halves`, `one-way` or `delay`. It is empty if the kind has only one. */
@@ -22,13 +22,13 @@ export interface Struck {
   readonly params: Readonly<Record<string, number>>;
 }
 
-export type Params = Struck['params'];
+export type Params = FaultFields['params'];
 
 /** The randomly chosen nodes, links and parameters of a fault. */
-export type Strike = Pick<Struck, 'nodes' | 'links' | 'params'> & {
+export type Selection = Pick<FaultFields, 'nodes' | 'links' | 'params'> & {
   /** The duration, if the shape sets one. By default the fault lasts until the end of its slot. */
   readonly forNs?: number;
 };
 
 /** Makes a random selection. Returns undefined if there are too few nodes for the shape. */
-export type Draw = (random: Random, nodes: readonly NodeName[]) => Strike | undefined;
+export type Selector = (random: Random, nodes: readonly NodeName[]) => Selection | undefined;

@@ -2,45 +2,50 @@ import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { FAULT_KINDS, type Fault } from './fault.ts';
 import { KINDS } from './kinds.ts';
-import { type Able, makeSchedule } from './fault-schedule.ts';
-import { nemesisText, parseNemesis } from './nemesis.ts';
+import { type FaultSupport, buildSchedule } from './fault-schedule.ts';
+import { formatNemesis, parseNemesis } from './nemesis.ts';
 import { withStrength } from './swarm.ts';
 
-const able = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as Able;
+const support = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const OPTIONS = { durationNs: 60e9, intervalNs: undefined };
 
-const faultsOf = (seed: number, nemesis = 'swarm', nodes = NODES, can = able): readonly Fault[] =>
-  makeSchedule(random(seed), parseNemesis([nemesis]), nodes, can, OPTIONS).faults;
-const kindsOf = (faults: readonly Fault[]): string[] => [
+const getFaults = (
+  seed: number,
+  nemesis = 'swarm',
+  nodes = NODES,
+  can = support,
+): readonly Fault[] =>
+  buildSchedule(random(seed), parseNemesis([nemesis]), nodes, can, OPTIONS).faults;
+const getKinds = (faults: readonly Fault[]): string[] => [
   ...new Set(faults.map(({ kind }) => kind)),
 ];
 
 test('picks a non-empty set of kinds per seed and eventually covers all of them', () => {
-  const drawn = Array.from({ length: 60 }, (_, seed) => kindsOf(faultsOf(seed)).sort());
-  for (const kinds of drawn) expect(kinds.length).toBeGreaterThan(0);
-  expect(new Set(drawn.map(String)).size).toBeGreaterThan(30);
+  const generated = Array.from({ length: 60 }, (_, seed) => getKinds(getFaults(seed)).sort());
+  for (const kinds of generated) expect(kinds.length).toBeGreaterThan(0);
+  expect(new Set(generated.map(String)).size).toBeGreaterThan(30);
   const byItself = FAULT_KINDS.filter((kind) => !KINDS[kind].onlyByName);
-  expect(new Set(drawn.flat())).toEqual(new Set(byItself));
-  expect(drawn.some((kinds) => kinds.length < 4)).toBe(true);
-  expect(drawn.some((kinds) => kinds.length > 6)).toBe(true);
+  expect(new Set(generated.flat())).toEqual(new Set(byItself));
+  expect(generated.some((kinds) => kinds.length < 4)).toBe(true);
+  expect(generated.some((kinds) => kinds.length > 6)).toBe(true);
 });
 
 test('is deterministic for a seed', () => {
-  expect(faultsOf(3)).toEqual(faultsOf(3));
+  expect(getFaults(3)).toEqual(getFaults(3));
 });
 
 test('includes explicitly named kinds for every seed', () => {
   for (let seed = 0; seed < 30; seed++)
-    expect(kindsOf(faultsOf(seed, 'swarm,pause'))).toContain('pause');
-  expect(nemesisText(parseNemesis(['swarm,pause:one']))).toBe('pause:one,swarm');
-  expect(parseNemesis([nemesisText(parseNemesis(['swarm']))])).toEqual(parseNemesis(['swarm']));
+    expect(getKinds(getFaults(seed, 'swarm,pause'))).toContain('pause');
+  expect(formatNemesis(parseNemesis(['swarm,pause:one']))).toBe('pause:one,swarm');
+  expect(parseNemesis([formatNemesis(parseNemesis(['swarm']))])).toEqual(parseNemesis(['swarm']));
 });
 
 test('skips unsupported kinds instead of picking them', () => {
-  const unable = { ...able, loss: 'no packets' };
+  const unable = { ...support, loss: 'no packets' };
   for (let seed = 0; seed < 30; seed++) {
-    expect(kindsOf(faultsOf(seed, 'swarm', NODES, unable))).not.toContain('loss');
+    expect(getKinds(getFaults(seed, 'swarm', NODES, unable))).not.toContain('loss');
   }
 });
 

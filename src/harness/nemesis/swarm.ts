@@ -9,29 +9,29 @@ import type { FaultChoice } from './nemesis.ts';
 
 const STRENGTHS = [0.4, 1, 1, 1.5] as const;
 const PACES = [0.5, 1, 1, 2.5] as const;
-const MOST_PERCENT = 90;
+const MAX_PERCENT = 90;
 
 /** Returns the choices that the user named plus those that the seed picks. The result has at least one. */
-export function drawSwarm(random: Random, choices: readonly FaultChoice[]): FaultChoice[] {
-  const drawn = choices.map((choice) => {
+export function pickSwarm(random: Random, choices: readonly FaultChoice[]): FaultChoice[] {
+  const picks = choices.map((choice) => {
     if (choice.swarm !== true) return choice;
-    const own = random.split(`swarm ${choice.kind}`);
-    return own.chance(1, 2) ? drawShapes(own, choice) : undefined;
+    const rng = random.split(`swarm ${choice.kind}`);
+    return rng.chance(1, 2) ? pickShapes(rng, choice) : undefined;
   });
-  const taken = drawn.filter((choice) => choice !== undefined);
-  if (taken.length > 0 || choices.length === 0) return taken;
-  const one = random.split('swarm one').pick(choices);
-  return [drawShapes(random.split(`swarm ${one.kind}`), one)];
+  const picked = picks.filter((choice) => choice !== undefined);
+  if (picked.length > 0 || choices.length === 0) return picked;
+  const fallback = random.split('swarm one').pick(choices);
+  return [pickShapes(random.split(`swarm ${fallback.kind}`), fallback)];
 }
 
-function drawShapes(random: Random, choice: FaultChoice): FaultChoice {
-  const some = choice.shapes.filter(() => random.chance(1, 2));
-  const shapes = some.length > 0 ? some : [random.pick(choice.shapes)];
+function pickShapes(random: Random, choice: FaultChoice): FaultChoice {
+  const subset = choice.shapes.filter(() => random.chance(1, 2));
+  const shapes = subset.length > 0 ? subset : [random.pick(choice.shapes)];
   return { ...choice, shapes, strength: random.pick(STRENGTHS) };
 }
 
 /** Returns the seed's factor for the gaps between faults, which is 1 without `swarm`. */
-export function paceOf(random: Random, choices: readonly FaultChoice[]): number {
+export function pickPace(random: Random, choices: readonly FaultChoice[]): number {
   return choices.some(({ swarm }) => swarm) ? random.split('swarm pace').pick(PACES) : 1;
 }
 
@@ -39,6 +39,6 @@ export function paceOf(random: Random, choices: readonly FaultChoice[]): number 
 export function withStrength(fault: Fault, strength = 1): Fault {
   const { percent } = fault.params;
   if (strength === 1 || percent === undefined) return fault;
-  const scaled = Math.max(1, Math.min(MOST_PERCENT, Math.round(percent * strength)));
+  const scaled = Math.max(1, Math.min(MAX_PERCENT, Math.round(percent * strength)));
   return { ...fault, params: { ...fault.params, percent: scaled } };
 }

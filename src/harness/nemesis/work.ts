@@ -5,38 +5,38 @@
  * runs deterministic.
  */
 
-type Tell = (value: unknown) => void;
+type Callback = (value: unknown) => void;
 /** Starts an operation and calls exactly one of the callbacks when it finishes, possibly synchronously. */
-type Begin = (done: Tell, failed: Tell) => void;
+type Starter = (done: Callback, failed: Callback) => void;
 
-export type Work<T> = Generator<Begin, T, unknown>;
+export type Work<T> = Generator<Starter, T, unknown>;
 
 /** Waits until `begin` calls `done`, and returns the value. */
-export function* told<T>(
+export function* fromCallback<T>(
   begin: (done: (value: T) => void, failed: (error: unknown) => void) => void,
 ): Work<T> {
-  return (yield begin as Begin) as T;
+  return (yield begin as Starter) as T;
 }
 
 /** Wraps a synchronous function as work. */
-export function now<T>(act: () => T): Work<T> {
-  return told((done) => done(act()));
+export function fromSync<T>(act: () => T): Work<T> {
+  return fromCallback((done) => done(act()));
 }
 
-export function promised<T>(promise: () => Promise<T>): Work<T> {
-  return told((done, failed) => void promise().then(done, failed));
+export function fromPromise<T>(promise: () => Promise<T>): Work<T> {
+  return fromCallback((done, failed) => void promise().then(done, failed));
 }
 
 /** Runs the work and calls `done` or `failed` when it finishes. */
-export function carryOut<T>(
+export function runWork<T>(
   work: Work<T>,
   done: (value: T) => void,
   failed: (error: unknown) => void,
 ): void {
-  const goOn = (first: () => IteratorResult<Begin, T>): void => {
-    let next: (() => IteratorResult<Begin, T>) | undefined = first;
+  const advance = (first: () => IteratorResult<Starter, T>): void => {
+    let next: (() => IteratorResult<Starter, T>) | undefined = first;
     while (next !== undefined) {
-      let result: IteratorResult<Begin, T>;
+      let result: IteratorResult<Starter, T>;
       try {
         result = next();
       } catch (error) {
@@ -45,48 +45,48 @@ export function carryOut<T>(
       if (result.done === true) return done(result.value);
       next = undefined;
       let returned = false;
-      const take = (then: () => IteratorResult<Begin, T>): void => {
-        if (returned) goOn(then);
+      const resume = (then: () => IteratorResult<Starter, T>): void => {
+        if (returned) advance(then);
         else next = then;
       };
-      const fails = (error: unknown): void => take(() => work.throw(error));
+      const onError = (error: unknown): void => resume(() => work.throw(error));
       try {
-        result.value((value) => take(() => work.next(value)), fails);
+        result.value((value) => resume(() => work.next(value)), onError);
       } catch (error) {
-        fails(error);
+        onError(error);
       }
       returned = true;
     }
   };
-  goOn(() => work.next());
+  advance(() => work.next());
 }
 
-export function promiseOf<T>(work: Work<T>): Promise<T> {
-  return new Promise((resolve, reject) => carryOut(work, resolve, reject));
+export function toPromise<T>(work: Work<T>): Promise<T> {
+  return new Promise((resolve, reject) => runWork(work, resolve, reject));
 }
 
 /** Runs the works concurrently, like `Promise.allSettled`. */
-export function settled<T>(works: readonly Work<T>[]): Work<readonly PromiseSettledResult<T>[]> {
-  return told((done) => {
+export function allSettled<T>(works: readonly Work<T>[]): Work<readonly PromiseSettledResult<T>[]> {
+  return fromCallback((done) => {
     const results: PromiseSettledResult<T>[] = [];
-    let open = works.length;
-    if (open === 0) return done(results);
-    const over = (i: number, result: PromiseSettledResult<T>): void => {
+    let pending = works.length;
+    if (pending === 0) return done(results);
+    const onSettled = (i: number, result: PromiseSettledResult<T>): void => {
       results[i] = result;
-      if (--open === 0) done(results);
+      if (--pending === 0) done(results);
     };
     for (const [i, work] of works.entries())
-      carryOut(
+      runWork(
         work,
-        (value) => over(i, { status: 'fulfilled', value }),
-        (reason) => over(i, { status: 'rejected', reason }),
+        (value) => onSettled(i, { status: 'fulfilled', value }),
+        (reason) => onSettled(i, { status: 'rejected', reason }),
       );
   });
 }
 
 /** Runs the works concurrently and waits for all of them. If any failed, throws the error of the first in the list. */
 export function* all<T>(works: readonly Work<T>[]): Work<readonly T[]> {
-  return (yield* settled(works)).map((result) => {
+  return (yield* allSettled(works)).map((result) => {
     if (result.status === 'rejected') throw result.reason;
     return result.value;
   });

@@ -1,19 +1,19 @@
 /** Selects the build of a third-party system: local, on remote hosts, or in a container image. */
 import { UserError } from '../../base/user-error.ts';
 import { buildOnHosts } from '../cluster/hosts/far-build.ts';
-import { buildInImage, type PlaceSettings } from '../cluster/runtimes.ts';
-import { type Build, chosenBuild } from '../target/find-program.ts';
-import { usedAs } from '../target/used-as.ts';
+import { buildInImage, type PlacementSettings } from '../cluster/runtimes.ts';
+import { type Build, resolveBuild } from '../target/find-program.ts';
+import { configureTarget } from '../target/used-as.ts';
 import type { Target } from '../target.ts';
 
 /** Returns undefined if the target names no executables. Throws a `UserError` if the build does not exist. */
 export function buildFor(
   runtime: string,
   target: Target,
-  { bin, hosts, ...containers }: PlaceSettings & { readonly bin?: string | undefined },
+  { bin, hosts, ...containers }: PlacementSettings & { readonly bin?: string | undefined },
 ): Promise<Build | undefined> {
   if (hosts !== undefined) return buildOnHosts(hosts, target, bin);
-  if (runtime !== 'docker') return chosenBuild(target, bin);
+  if (runtime !== 'docker') return resolveBuild(target, bin);
   if (bin === undefined) return buildInImage(target, containers);
   throw new UserError(
     `--bin ${bin} is a local file, which containers cannot access.`,
@@ -22,11 +22,14 @@ export function buildFor(
 }
 
 /** Returns the target configured for a mode and build. */
-export function usedIn(
+export function configureForRuntime(
   runtime: string,
   target: Target,
-  chosen: Parameters<typeof usedAs>[1],
+  settings: Parameters<typeof configureTarget>[1],
 ): Target {
   // Inside an image, the target locates its own executable.
-  return usedAs(target, runtime === 'docker' ? { ...chosen, build: undefined } : chosen);
+  return configureTarget(
+    target,
+    runtime === 'docker' ? { ...settings, build: undefined } : settings,
+  );
 }

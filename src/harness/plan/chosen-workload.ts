@@ -11,32 +11,34 @@ import type { Subject } from '../subject.ts';
  * For a subject with `strictWorkloads`, throws a `UserError` if an operation is unsupported, unless `--mix` says what
  * to omit. Silently dropping half of a workload would overstate what was tested.
  */
-export async function chosenWorkload(
+export async function resolveWorkload(
   request: PlanRequest,
   subject: Subject,
 ): Promise<Loaded<Workload>> {
   const needed = planBugs(request.bugs ?? [], subject).flatMap(({ run }) => run?.workload ?? []);
   const name = request.workload ?? needed[0];
   if (subject.strictWorkloads !== true) return loadWorkload(name ?? (WORKLOADS[0] as string));
-  const isServed = (f: string): boolean => subject.target.operations.includes(f);
-  if (name === undefined) return firstOf(isServed);
+  const isSupported = (f: string): boolean => subject.target.operations.includes(f);
+  if (name === undefined) return firstSupported(isSupported);
   const found = await loadWorkload(name);
-  const missing = found.value.needs.filter((f) => !isServed(f));
+  const missing = found.value.needs.filter((f) => !isSupported(f));
   if (missing.length === 0 || request.mix !== undefined) return found;
-  const fitting = (await allOf(isServed)).map(({ value }) => value.name);
+  const supported = (await listSupported(isSupported)).map(({ value }) => value.name);
   throw new UserError(
     `the workload ${found.value.name} needs ${missing.join(', ')}, which ${subject.target.name} does not support.`,
-    `Choose a supported one with --workload: ${fitting.join(', ')}.`,
+    `Choose a supported one with --workload: ${supported.join(', ')}.`,
   );
 }
 
-async function allOf(isServed: (f: string) => boolean): Promise<Loaded<Workload>[]> {
+async function listSupported(isSupported: (f: string) => boolean): Promise<Loaded<Workload>[]> {
   const all = await Promise.all(WORKLOADS.map(loadWorkload));
-  return all.filter(({ value }) => value.needs.every(isServed));
+  return all.filter(({ value }) => value.needs.every(isSupported));
 }
 
 /** Returns the default workload if it is supported, or else the first one that is. */
-async function firstOf(isServed: (f: string) => boolean): Promise<Loaded<Workload>> {
-  const usual = await loadWorkload(WORKLOADS[0] as string);
-  return usual.value.needs.every(isServed) ? usual : ((await allOf(isServed))[0] ?? usual);
+async function firstSupported(isSupported: (f: string) => boolean): Promise<Loaded<Workload>> {
+  const defaultWorkload = await loadWorkload(WORKLOADS[0] as string);
+  return defaultWorkload.value.needs.every(isSupported)
+    ? defaultWorkload
+    : ((await listSupported(isSupported))[0] ?? defaultWorkload);
 }

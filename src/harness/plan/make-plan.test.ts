@@ -7,7 +7,7 @@ import type { Capabilities } from '../target.ts';
 import rmw from '../../../workloads/rmw.ts';
 import { makePlan } from './make-plan.ts';
 import type { PlanContext } from './plan-context.ts';
-import { againLine, type PlanRequest } from './plan-request.ts';
+import { formatRepeatCommand, type PlanRequest } from './plan-request.ts';
 import { resolveSubject } from './resolve-subject.ts';
 
 const workload: Workload = {
@@ -249,16 +249,16 @@ test('the repeat command contains the requested flags, quoted for a shell', () =
     concurrency: '2n',
     rate: 'max',
   };
-  expect(againLine(request, 7)).toBe(
+  expect(formatRepeatCommand(request, 7)).toBe(
     "hermes fuzz --bug M1,M2 --nodes 3 --workload './my work.ts' --concurrency 2n --rate max --nemesis 'partition:[one,bridge]' --seed 7",
   );
-  expect(againLine({}, 7)).toBe('hermes fuzz --seed 7');
+  expect(formatRepeatCommand({}, 7)).toBe('hermes fuzz --seed 7');
   const manner = {
     allowMissingFaults: true,
     stopOnViolation: true,
     check: { timeLimitS: 5, memoryMb: undefined },
   };
-  expect(againLine({}, 7, manner)).toBe(
+  expect(formatRepeatCommand({}, 7, manner)).toBe(
     'hermes fuzz --check-time-limit 5 --allow-missing-faults --stop-on-violation --seed 7',
   );
 });

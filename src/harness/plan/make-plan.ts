@@ -10,16 +10,16 @@ import { UserError } from '../../base/user-error.ts';
 import { CHECKER_NAMES } from '../../checkers/check-names.ts';
 import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
 import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
-import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
+import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { given } from '../../base/given.ts';
 import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import { planNemesis } from './plan-nemesis.ts';
-import { positive, whole } from './plan-numbers.ts';
+import { requirePositive, requireInteger } from './plan-numbers.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
 import {
   checkNeeds,
-  joins,
+  usesTransactions,
   planDistribution,
   planMix,
   planTxnLength,
@@ -48,12 +48,12 @@ const OPS_PER_SECOND = 100;
 const MANY_OPS = 1_000_000;
 
 /** Throws a `UserError` for an invalid request. */
-export function makePlan(asked: PlanRequest, seed: number, context: PlanContext): Plan {
+export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanContext): Plan {
   const { subject } = context;
-  const bugs = planBugs(asked.bugs ?? [], subject);
-  const request = withNeeds(withoutSecrets(asked), bugs);
+  const bugs = planBugs(rawRequest.bugs ?? [], subject);
+  const request = withBugDefaults(withoutSecrets(rawRequest), bugs);
   const nodes = context.nodes ?? planNodes(request.nodes ?? context.usualNodes);
-  const scale = positive('--time-scale', request.timeScale ?? 1);
+  const scale = requirePositive('--time-scale', request.timeScale ?? 1);
   const count = planClients(request.concurrency, nodes.length);
   const nemesis = planNemesis(request, bugs, context, nodes, count, random(seed));
   const faults = nemesis.schedule.faults;
@@ -87,11 +87,16 @@ export function makePlan(asked: PlanRequest, seed: number, context: PlanContext)
     workload: {
       name: workload.name,
       ...given({ module: module?.path, sha256: module?.sha256 }),
-      keys: whole('--keys', request.keys ?? DEFAULT_KEYS, 1, 1_000_000),
-      opsPerKey: whole('--ops-per-key', request.opsPerKey ?? DEFAULT_OPS_PER_KEY, 0, MANY_OPS),
+      keys: requireInteger('--keys', request.keys ?? DEFAULT_KEYS, 1, 1_000_000),
+      opsPerKey: requireInteger(
+        '--ops-per-key',
+        request.opsPerKey ?? DEFAULT_OPS_PER_KEY,
+        0,
+        MANY_OPS,
+      ),
       distribution: planDistribution(request.keyDistribution ?? 'uniform'),
       mix,
-      valueBytes: whole('--value-size', request.valueBytes ?? 0, 0, 1_000_000),
+      valueBytes: requireInteger('--value-size', request.valueBytes ?? 0, 0, 1_000_000),
       shortValues: true,
       ...planTxnLength(request.maxTxnLength, workload, context),
     },
@@ -103,7 +108,7 @@ export function makePlan(asked: PlanRequest, seed: number, context: PlanContext)
     ops: planOps(
       request,
       pacing,
-      faults.length > 0 ? (asked.timeLimitS ?? 0) : undefined,
+      faults.length > 0 ? (rawRequest.timeLimitS ?? 0) : undefined,
       scheduleEndNs(faults),
     ),
     timeLimitMs: planTimeLimit(request.timeLimitS, scheduleEndNs(faults)),
@@ -118,7 +123,7 @@ export function makePlan(asked: PlanRequest, seed: number, context: PlanContext)
     ...(isReal &&
       needsInitialCheck(request, context) && {
         initialCheck: {
-          operations: usedOperations(workload, mix, joins(workload, context)),
+          operations: usedOperations(workload, mix, usesTransactions(workload, context)),
           timeoutMs: Math.round(INITIAL_CHECK_MS * scale),
         },
       }),
@@ -146,13 +151,13 @@ export function planMode(
   name: string | undefined,
   { modes, system }: Pick<PlanContext, 'modes' | 'system'>,
 ): Pick<Plan, 'mode'> {
-  const mode = name === undefined ? modes[0] : modes.find((one) => one.name === name);
+  const mode = name === undefined ? modes[0] : modes.find((candidate) => candidate.name === name);
   if (mode === undefined && name !== undefined)
     throw new UserError(
       `--mode ${name}: ${system} has no such mode.`,
       modes.length === 0
         ? 'Remove the flag.'
-        : `Available modes: ${modes.map((one) => `${one.name} (${one.about})`).join('; ')}.`,
+        : `Available modes: ${modes.map((candidate) => `${candidate.name} (${candidate.about})`).join('; ')}.`,
     );
   const plain =
     mode === modes[0] && mode?.promises.every((name) => name === 'linearizable') === true;
@@ -163,14 +168,14 @@ export function planMode(
 /** Says where the check goes beyond what the system promises, so that documented behaviour is not taken for a bug. */
 function planCaveat(request: PlanRequest, context: PlanContext): string | undefined {
   const name = request.mode ?? context.mode;
-  const mode = context.modes.find((one) => one.name === name) ?? context.modes[0];
+  const mode = context.modes.find((candidate) => candidate.name === name) ?? context.modes[0];
   if (mode === undefined) return undefined;
   const { promises } = mode;
   const other = request.expect?.filter((check) => !promises.includes(check)) ?? [];
-  const asked =
+  const rawRequest =
     other.length > 0 &&
     `--expect asks for ${other.join(', ')}; in the mode ${mode.name}, ${context.system} is normally checked for ${promises.join(', ')}.`;
-  const sentences = [asked, mode.caveat, mode.workloadCaveats?.[context.workload.name]];
+  const sentences = [rawRequest, mode.caveat, mode.workloadCaveats?.[context.workload.name]];
   return sentences.filter(Boolean).join(' ') || undefined;
 }
 
@@ -194,24 +199,26 @@ function planStoreWide(
 
 function planPanicPatterns(texts: readonly string[] | undefined): Pick<Plan, 'panicPatterns'> {
   if (texts === undefined) return {};
-  patternsOf(texts, '--panic-pattern');
+  compilePatterns(texts, '--panic-pattern');
   return { panicPatterns: texts.filter((text) => text !== 'none') };
 }
 
 /** Throws a `UserError` for an unknown checker or model. */
 function planExpect(names: readonly string[] | undefined): Pick<Plan, 'expect'> {
   if (names === undefined || names.length === 0) return {};
-  const odd = names.find((name) => !CHECKER_NAMES.includes(name) && !isConsistencyModel(name));
-  if (odd === undefined) return { expect: names };
+  const unknownName = names.find(
+    (name) => !CHECKER_NAMES.includes(name) && !isConsistencyModel(name),
+  );
+  if (unknownName === undefined) return { expect: names };
   const known = [...CHECKER_NAMES, ...MODEL_NAMES];
   throw new UserError(
-    `--expect ${odd}: unknown checker or consistency model.`,
-    `${didYouMean(odd, known)}Choose a checker such as linearizable, or a consistency model; docs/reference/checkers.md lists them.`,
+    `--expect ${unknownName}: unknown checker or consistency model.`,
+    `${didYouMean(unknownName, known)}Choose a checker such as linearizable, or a consistency model; docs/reference/checkers.md lists them.`,
   );
 }
 
 /** Fills unset fields of the request with the settings that the injected bugs need. */
-function withNeeds(request: PlanRequest, bugs: readonly InjectableBug[]): PlanRequest {
+function withBugDefaults(request: PlanRequest, bugs: readonly InjectableBug[]): PlanRequest {
   const needs = bugs.flatMap(({ run }) => (run === undefined ? [] : [run]));
   type Need = (typeof needs)[number];
   const first = <K extends keyof Need>(name: K): Need[K] | undefined =>
@@ -232,30 +239,30 @@ function withNeeds(request: PlanRequest, bugs: readonly InjectableBug[]): PlanRe
   };
 }
 
-function planNodes(wanted: PlanRequest['nodes']): readonly NodeName[] {
-  if (wanted === undefined || typeof wanted === 'number') {
-    const count = whole('--nodes', wanted ?? DEFAULT_NODES, 1, MAX_NODES);
+function planNodes(requested: PlanRequest['nodes']): readonly NodeName[] {
+  if (requested === undefined || typeof requested === 'number') {
+    const count = requireInteger('--nodes', requested ?? DEFAULT_NODES, 1, MAX_NODES);
     return Array.from({ length: count }, (_, id) => nodeName(id));
   }
-  const ids = wanted.map((name) => nodeId(name));
-  if (new Set(wanted).size !== wanted.length || ids.some((id, i) => id !== i)) {
+  const ids = requested.map((name) => nodeId(name));
+  if (new Set(requested).size !== requested.length || ids.some((id, i) => id !== i)) {
     throw new UserError(
-      `Invalid --nodes "${wanted.join(',')}": expected n1, n2, … without gaps.`,
+      `Invalid --nodes "${requested.join(',')}": expected n1, n2, … without gaps.`,
       'You can also give a count: --nodes 5.',
     );
   }
-  return wanted;
+  return requested;
 }
 
-function planClients(wanted: string | undefined, nodes: number): number {
-  const text = wanted ?? String(DEFAULT_CLIENTS);
+function planClients(requested: string | undefined, nodes: number): number {
+  const text = requested ?? String(DEFAULT_CLIENTS);
   const [, number, perNode] = /^(\d+)(n?)$/.exec(text) ?? [];
   if (number === undefined)
     throw new UserError(
       `Invalid --concurrency "${text}": expected a number of clients.`,
       'For example: 5, or 2n for two per node.',
     );
-  return whole('--concurrency', Number(number) * (perNode === 'n' ? nodes : 1), 1, 10_000);
+  return requireInteger('--concurrency', Number(number) * (perNode === 'n' ? nodes : 1), 1, 10_000);
 }
 
 function planPacing(rate: string | undefined, faults: boolean): Plan['clients']['pacing'] {
@@ -276,7 +283,7 @@ function planOps(
   faultSeconds: number | undefined,
   endNs: number,
 ): number {
-  if (request.ops !== undefined) return whole('--ops', request.ops, 1, 90_000_000);
+  if (request.ops !== undefined) return requireInteger('--ops', request.ops, 1, 90_000_000);
   if (typeof pacing === 'object') {
     const seconds = request.timeLimitS ?? Math.max(10, endNs / 1e9);
     return Math.max(1, Math.ceil(pacing.opsPerSecond * seconds));
@@ -289,7 +296,7 @@ function planOps(
 function planTimeLimit(seconds: number | undefined, endNs: number): number {
   if (seconds === undefined)
     return Math.ceil(endNs / 1e6) + (endNs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS);
-  return Math.round(positive('--time-limit', seconds) * 1000);
+  return Math.round(requirePositive('--time-limit', seconds) * 1000);
 }
 
 export function planOptions(
@@ -297,7 +304,7 @@ export function planOptions(
   bugs: readonly InjectableBug[],
   known: readonly string[],
 ): Plan['options'] {
-  const chosen: Record<string, boolean | number> = Object.assign(
+  const values: Record<string, boolean | number> = Object.assign(
     {},
     ...bugs.map(({ options }) => options ?? {}),
   );
@@ -309,7 +316,7 @@ export function planOptions(
         `Options: ${known.join(', ') || 'none for this system'}.`,
       );
     }
-    chosen[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value);
+    values[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value);
   }
-  return chosen;
+  return values;
 }

@@ -1,11 +1,11 @@
 /** Decides where a run's nodes are: in a new cluster, in an existing one, or in the simulator. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Workload } from '../clients/workload.ts';
-import { refuseSettings } from '../cluster/docker/docker-settings.ts';
-import { refuseHosts } from '../cluster/hosts/host-names.ts';
-import { AT_CAPABILITIES, nodesAt, openAt } from '../cluster/open-at.ts';
+import { rejectDockerSettings } from '../cluster/docker/docker-settings.ts';
+import { rejectHosts } from '../cluster/hosts/host-names.ts';
+import { UNMANAGED_CAPABILITIES, parseAddresses, openUnmanaged } from '../cluster/open-at.ts';
 import { attachCluster } from '../cluster/open-cluster.ts';
-import { runtimeOf } from '../cluster/runtimes.ts';
+import { resolveRuntime } from '../cluster/runtimes.ts';
 import type { Capabilities, System, Target } from '../target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -24,7 +24,7 @@ export interface OpenOptions {
 }
 
 /** The location of the nodes, and the faults that it supports. */
-export interface Place {
+export interface Deployment {
   readonly runtime: string;
   readonly able: Capabilities;
   readonly nodes: readonly NodeName[] | undefined;
@@ -32,38 +32,38 @@ export interface Place {
 }
 
 /** Throws a `UserError` if the requested runtime or cluster is unavailable. */
-export async function placeOf(
+export async function resolveDeployment(
   request: PlanRequest,
   { target: probe, simulator }: Subject,
   workload: Workload,
-): Promise<Place> {
-  if (request.address !== undefined) return othersCluster(request.address, probe);
+): Promise<Deployment> {
+  if (request.address !== undefined) return externalCluster(request.address, probe);
   if (request.cluster !== undefined) return runningCluster(request.cluster, probe);
   if (isSimulated(request)) return simulatedCluster(request, workload, simulator);
-  return ownCluster(request, probe);
+  return newCluster(request, probe);
 }
 
 /** Returns the runtime that the flag or the environment requests. */
-function askedRuntime(request: PlanRequest): string {
+function requestedRuntime(request: PlanRequest): string {
   return request.runtime ?? process.env['HERMES_RUNTIME'] ?? 'auto';
 }
 
 export function isSimulated(request: PlanRequest): boolean {
-  return request.cluster === undefined && askedRuntime(request) === 'sim';
+  return request.cluster === undefined && requestedRuntime(request) === 'sim';
 }
 
 function simulatedCluster(
   request: PlanRequest,
   workload: Workload,
   simulator: Subject['simulator'],
-): Place {
+): Deployment {
   if (simulator === undefined)
     throw new UserError(
       `--runtime sim cannot run ${request.system}: it simulates only the built-in store.`,
       'Remove --target, or choose the runtime process, netns or docker.',
     );
-  refuseSettings(request, 'sim');
-  refuseHosts(request.hosts, 'sim');
+  rejectDockerSettings(request, 'sim');
+  rejectHosts(request.hosts, 'sim');
   return {
     runtime: 'sim',
     able: simulator.capabilities,
@@ -73,13 +73,13 @@ function simulatedCluster(
   };
 }
 
-async function ownCluster(request: PlanRequest, target: Target): Promise<Place> {
-  const { runtime } = await runtimeOf(askedRuntime(request), request);
+async function newCluster(request: PlanRequest, target: Target): Promise<Deployment> {
+  const { runtime } = await resolveRuntime(requestedRuntime(request), request);
   return {
     runtime: runtime.name,
     able: await runtime.probe(target),
     nodes: undefined,
-    open: (plan, own, { run, logDir, onPhase, signal }) => {
+    open: (plan, runTarget, { run, logDir, onPhase, signal }) => {
       const settings = {
         name: run,
         nodes: plan.nodes,
@@ -89,30 +89,35 @@ async function ownCluster(request: PlanRequest, target: Target): Promise<Place> 
         detached: false,
         clientTimeoutMs: plan.clients.timeoutMs,
       } as const;
-      return runtime.open(own, settings, onPhase, signal);
+      return runtime.open(runTarget, settings, onPhase, signal);
     },
   };
 }
 
-async function runningCluster(name: string, target: Target): Promise<Place> {
-  const look = await attachCluster(name, target);
-  const { nodes, capabilities } = look;
-  await look.stop();
+async function runningCluster(name: string, target: Target): Promise<Deployment> {
+  const attached = await attachCluster(name, target);
+  const { nodes, capabilities } = attached;
+  await attached.stop();
   return {
     runtime: `cluster ${name}`,
     able: capabilities,
     nodes,
-    open: (plan, own, { run }) => attachCluster(name, own, plan.clients.timeoutMs, run),
+    open: (plan, runTarget, { run }) => attachCluster(name, runTarget, plan.clients.timeoutMs, run),
   };
 }
 
 /** Uses nodes that hermes did not start. */
-function othersCluster(addresses: string, target: Target): Place {
+function externalCluster(addresses: string, target: Target): Deployment {
   return {
     runtime: `address ${redactAddresses(addresses)}`,
-    able: AT_CAPABILITIES,
-    nodes: nodesAt(addresses, '', target).map(({ name }) => name),
-    open: (plan, own, { run, signal }) =>
-      openAt(nodesAt(addresses, run, own), own, plan.clients.timeoutMs, signal),
+    able: UNMANAGED_CAPABILITIES,
+    nodes: parseAddresses(addresses, '', target).map(({ name }) => name),
+    open: (plan, runTarget, { run, signal }) =>
+      openUnmanaged(
+        parseAddresses(addresses, run, runTarget),
+        runTarget,
+        plan.clients.timeoutMs,
+        signal,
+      ),
   };
 }

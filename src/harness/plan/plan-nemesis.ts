@@ -3,11 +3,11 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FaultKind, Nemesis, Schedule } from '../nemesis/fault.ts';
-import { customSchedule, makeSchedule } from '../nemesis/fault-schedule.ts';
-import { type FaultChoice, nemesisText, parseNemesis } from '../nemesis/nemesis.ts';
+import { customSchedule, buildSchedule } from '../nemesis/fault-schedule.ts';
+import { type FaultChoice, formatNemesis, parseNemesis } from '../nemesis/nemesis.ts';
 import type { PlanContext } from './plan-context.ts';
-import { positive } from './plan-numbers.ts';
-import { joins } from './plan-workload.ts';
+import { requirePositive } from './plan-numbers.ts';
+import { usesTransactions } from './plan-workload.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { InjectableBug } from '../subject.ts';
 
@@ -15,16 +15,16 @@ import type { InjectableBug } from '../subject.ts';
 export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
 
 /** The default faults for a single durable node. */
-const ALONE = ['pause:all', 'kill:all'] as const;
+const SINGLE_NODE_NEMESIS = ['pause:all', 'kill:all'] as const;
 
-/** The approximate default length of a schedule from `makeSchedule`. */
+/** The approximate default length of a schedule from `buildSchedule`. */
 const DEFAULT_SCHEDULE_NS = 12e9;
 
 /** The estimated operations per second of one client between faults, on a moderately busy machine. */
 const OPS_PER_CLIENT_SECOND = 50;
 
 /** Estimates the duration of the workload in nanoseconds. Returns undefined if the default schedule is long enough. */
-export function workNs(
+export function estimateWorkloadNs(
   { ops, rate, timeLimitS }: Pick<PlanRequest, 'ops' | 'rate' | 'timeLimitS'>,
   clients: number,
 ): number | undefined {
@@ -47,40 +47,40 @@ export function planNemesis(
   const words = request.nemesis?.flatMap((text) =>
     context.nemeses.has(text) ? [text] : text.split(/,(?![^[]*\])/),
   );
-  const own = (words ?? []).filter((word) => context.nemeses.has(word));
-  const plain = words?.filter((word) => !context.nemeses.has(word));
-  const durationNs = workNs(request, clients);
+  const customNames = (words ?? []).filter((word) => context.nemeses.has(word));
+  const builtInNames = words?.filter((word) => !context.nemeses.has(word));
+  const durationNs = estimateWorkloadNs(request, clients);
   const mix =
-    plain === undefined
-      ? fitting(defaultMix(bugs, context, nodes), durationNs, context, source)
-      : own.length > 0 && plain.length === 0
+    builtInNames === undefined
+      ? fitToDuration(defaultMix(bugs, context, nodes), durationNs, context, source)
+      : customNames.length > 0 && builtInNames.length === 0
         ? []
-        : parseNemesis(plain).map((choice) => forOne(choice, context, nodes));
+        : parseNemesis(builtInNames).map((choice) => adaptToSingleNode(choice, context, nodes));
   const intervalNs =
     request.nemesisIntervalS === undefined
       ? undefined
-      : positive('--nemesis-interval', request.nemesisIntervalS) * 1e9;
+      : requirePositive('--nemesis-interval', request.nemesisIntervalS) * 1e9;
   const { failoverMs } = context;
-  const built = makeSchedule(source.split('faults'), mix, nodes, context.able, {
+  const built = buildSchedule(source.split('faults'), mix, nodes, context.able, {
     durationNs,
     intervalNs,
     ...(failoverMs !== undefined && { failoverNs: failoverMs * 1e6 }),
   });
-  const custom = own.flatMap((word) =>
+  const custom = customNames.flatMap((word) =>
     customSchedule(context.nemeses.get(word) as Nemesis, source.split('faults'), nodes, {
       durationNs: durationNs ?? DEFAULT_SCHEDULE_NS,
       intervalNs,
     }),
   );
   const schedule: Schedule = {
-    faults: aimed(inOrder([...built.faults, ...custom]), request, context),
+    faults: withTrigger(sortAndNumber([...built.faults, ...custom]), request, context),
     skipped: built.skipped,
   };
   return {
     words:
-      mix.length > 0 || own.length === 0
-        ? [...nemesisText(mix).split(/,(?![^[]*\])/), ...own]
-        : own,
+      mix.length > 0 || customNames.length === 0
+        ? [...formatNemesis(mix).split(/,(?![^[]*\])/), ...customNames]
+        : customNames,
     schedule,
   };
 }
@@ -89,29 +89,29 @@ export function planNemesis(
  * Makes each fault wait for the `--nemesis-after` operation. Throws a `UserError` if the workload has no such
  * operation.
  */
-function aimed(
+function withTrigger(
   faults: Schedule['faults'],
   { nemesisAfter: after }: PlanRequest,
   context: PlanContext,
 ): Schedule['faults'] {
   if (after === undefined) return faults;
   const { name, needs, mix } = context.workload;
-  const made = joins(context.workload, context)
+  const operations = usesTransactions(context.workload, context)
     ? ['txn']
     : [...new Set([...needs, ...Object.keys(mix)])];
-  if (made.includes(after)) return faults.map((fault) => ({ ...fault, after }));
+  if (operations.includes(after)) return faults.map((fault) => ({ ...fault, after }));
   throw new UserError(
     `--nemesis-after ${after}: the workload ${name} has no such operation.`,
-    `Its operations are: ${made.join(', ')}.`,
+    `Its operations are: ${operations.join(', ')}.`,
   );
 }
 
-function inOrder(faults: Schedule['faults']): Schedule['faults'] {
+function sortAndNumber(faults: Schedule['faults']): Schedule['faults'] {
   return [...faults].sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
 }
 
 /** Keeps only as many kinds of faults as fit into the run, given that each must outlast a failover. */
-function fitting(
+function fitToDuration(
   mix: FaultChoice[],
   durationNs: number | undefined,
   { failoverMs }: PlanContext,
@@ -124,13 +124,13 @@ function fitting(
 }
 
 /** A single durable node may be killed, because it keeps its data. */
-function forOne(
+function adaptToSingleNode(
   choice: FaultChoice,
   { subject }: PlanContext,
   nodes: readonly NodeName[],
 ): FaultChoice {
-  const dies = choice.kind === 'kill' && !choice.shapesNamed;
-  return dies && nodes.length === 1 && subject.volatile !== true
+  const isDefaultKill = choice.kind === 'kill' && !choice.shapesNamed;
+  return isDefaultKill && nodes.length === 1 && subject.volatile !== true
     ? { ...choice, shapes: ['all'] }
     : choice;
 }
@@ -146,8 +146,12 @@ function defaultMix(
     const wanted = needed.filter((text) => text !== 'none');
     return parseNemesis(wanted.length === 0 ? ['none'] : wanted);
   }
-  const usual =
-    nodes.length > 1 ? DEFAULT_NEMESIS : subject.volatile === true ? ['pause:all'] : ALONE;
-  const kinds = usual.filter((word) => able[word.split(':', 1)[0] as FaultKind] === true);
+  const defaults =
+    nodes.length > 1
+      ? DEFAULT_NEMESIS
+      : subject.volatile === true
+        ? ['pause:all']
+        : SINGLE_NODE_NEMESIS;
+  const kinds = defaults.filter((word) => able[word.split(':', 1)[0] as FaultKind] === true);
   return parseNemesis(kinds.length === 0 ? ['none'] : kinds);
 }

@@ -2,7 +2,7 @@
 import { UserError } from '../../base/user-error.ts';
 
 /** Throws a `UserError` that names the flag unless `x` is an integer in range. */
-export function whole(flag: string, x: number, low: number, high: number): number {
+export function requireInteger(flag: string, x: number, low: number, high: number): number {
   if (Number.isInteger(x) && x >= low && x <= high) return x;
   throw new UserError(
     `${flag} ${x} is out of range.`,
@@ -11,7 +11,7 @@ export function whole(flag: string, x: number, low: number, high: number): numbe
 }
 
 /** Throws a `UserError` that names the flag unless `x` is positive. */
-export function positive(flag: string, x: number): number {
+export function requirePositive(flag: string, x: number): number {
   if (Number.isFinite(x) && x > 0) return x;
   throw new UserError(`${flag} ${x} is out of range.`, 'Expected a number greater than 0.');
 }

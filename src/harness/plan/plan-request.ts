@@ -3,7 +3,7 @@
  * command that repeats the run.
  */
 import { redactAddresses, redactArguments } from '../../base/secrets.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-word.ts';
 import type { NodeName } from '../../base/operation.ts';
 
 export interface PlanRequest {
@@ -121,7 +121,7 @@ export function withoutSecrets(request: PlanRequest): PlanRequest {
 }
 
 /** The flags that affect a run but are not part of its plan. */
-export interface RunManner {
+export interface RunSettings {
   readonly allowMissingFaults?: boolean | undefined;
   readonly stopOnViolation?: boolean | undefined;
   /** Regular expressions that no line of the nodes' logs may match. */
@@ -133,31 +133,31 @@ export interface RunManner {
 }
 
 /** Builds the command that repeats a run or a batch (`1..20`). Paths are kept as given, and secrets are masked. */
-export function againLine(
-  asked: PlanRequest,
+export function formatRepeatCommand(
+  rawRequest: PlanRequest,
   seed: number | string,
-  { allowMissingFaults, stopOnViolation, logPatterns = [], check }: RunManner = {},
+  { allowMissingFaults, stopOnViolation, logPatterns = [], check }: RunSettings = {},
 ): string {
-  const request = withoutSecrets(asked);
-  const words: string[] = ['hermes', 'fuzz'];
+  const request = withoutSecrets(rawRequest);
+  const args: string[] = ['hermes', 'fuzz'];
   const add = (flag: string, value: string | number | undefined): void => {
-    if (value !== undefined) words.push(flag, shellWord(String(value)));
+    if (value !== undefined) args.push(flag, shellQuote(String(value)));
   };
   for (const [field, flag] of Object.entries(FLAGS)) {
     const value = request[field as keyof PlanRequest];
     // The "=" form is needed because most server arguments start with a dash.
     if (field === 'args')
-      for (const arg of request.args ?? []) words.push(shellWord(`--arg=${arg}`));
+      for (const arg of request.args ?? []) args.push(shellQuote(`--arg=${arg}`));
     else if (field === 'panicPatterns')
       for (const pattern of request.panicPatterns ?? []) add(`--${flag}`, pattern);
-    else if (typeof value === 'boolean') words.push(...(value ? [`--${flag}`] : []));
+    else if (typeof value === 'boolean') args.push(...(value ? [`--${flag}`] : []));
     else add(`--${flag}`, typeof value === 'object' ? value.join(',') : value);
   }
   add('--check-time-limit', check?.timeLimitS);
   add('--check-memory', check?.memoryMb);
-  if (allowMissingFaults === true) words.push('--allow-missing-faults');
+  if (allowMissingFaults === true) args.push('--allow-missing-faults');
   for (const pattern of logPatterns) add('--log-pattern', pattern);
-  if (stopOnViolation === true) words.push('--stop-on-violation');
+  if (stopOnViolation === true) args.push('--stop-on-violation');
   add(typeof seed === 'number' ? '--seed' : '--seeds', seed);
-  return words.join(' ');
+  return args.join(' ');
 }

@@ -5,7 +5,7 @@ import listAppend from '../../../workloads/list-append.ts';
 import rmw from '../../../workloads/rmw.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { PlanContext } from './plan-context.ts';
-import { againLine } from './plan-request.ts';
+import { formatRepeatCommand } from './plan-request.ts';
 import { planMix, planTxnLength } from './plan-workload.ts';
 
 const lists = listAppend as Workload;
@@ -53,7 +53,7 @@ describe('--max-txn-length', () => {
   });
 
   test('appears in the repeat command', () => {
-    expect(againLine({ workload: 'list-append', maxTxnLength: 3 }, 7)).toBe(
+    expect(formatRepeatCommand({ workload: 'list-append', maxTxnLength: 3 }, 7)).toBe(
       'hermes fuzz --workload list-append --max-txn-length 3 --seed 7',
     );
   });

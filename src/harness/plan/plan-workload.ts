@@ -5,7 +5,7 @@ import type { Workload } from '../clients/workload.ts';
 import type { Target } from '../target.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
-import { whole } from './plan-numbers.ts';
+import { requireInteger } from './plan-numbers.ts';
 
 /** Throws a `UserError` if the system lacks an operation that the workload cannot do without. */
 export function checkNeeds(workload: Workload, { operations, system }: PlanContext): void {
@@ -26,10 +26,10 @@ export function planMix(
 ): Readonly<Record<string, number>> {
   const { system } = context;
   // In a transactional run, the workload's operations become micro-operations, so the system needs only `txn`.
-  const operations = joins(workload, context)
+  const operations = usesTransactions(workload, context)
     ? (Object.keys(workload.mix) as OpName[])
     : context.operations;
-  const mix = text === undefined ? ownMix(workload, operations) : askedMix(text, workload);
+  const mix = text === undefined ? defaultWeights(workload, operations) : parseMix(text, workload);
   // A workload without weights chooses its operations itself.
   if (Object.keys(workload.mix).length === 0) return mix;
   const used = Object.keys(mix).filter((f) => mix[f] !== 0);
@@ -56,7 +56,7 @@ export function usedOperations(
 }
 
 /** Whether the system can run the workload. */
-export function fits(
+export function supportsWorkload(
   workload: Workload,
   { name: system, operations }: Pick<Target, 'name' | 'operations'>,
 ): boolean {
@@ -75,39 +75,39 @@ const DEFAULT_TXN_LENGTH = 4;
 const TXN_LENGTH_MAX = 1000;
 
 /** Whether both the workload and the system use transactions. */
-export function joins({ transactions }: Workload, { operations }: PlanContext): boolean {
+export function usesTransactions({ transactions }: Workload, { operations }: PlanContext): boolean {
   return transactions === true && operations.includes('txn');
 }
 
 /** Throws a `UserError` if several micro-operations are requested without transactions. */
 export function planTxnLength(
-  asked: number | undefined,
+  requested: number | undefined,
   workload: Workload,
   context: PlanContext,
 ): Pick<Plan['workload'], 'txnLength'> {
-  if (joins(workload, context)) {
-    const longest = asked ?? DEFAULT_TXN_LENGTH;
-    return { txnLength: whole('--max-txn-length', longest, 1, TXN_LENGTH_MAX) };
+  if (usesTransactions(workload, context)) {
+    const longest = requested ?? DEFAULT_TXN_LENGTH;
+    return { txnLength: requireInteger('--max-txn-length', longest, 1, TXN_LENGTH_MAX) };
   }
-  if (asked === undefined || asked === 1) return {};
+  if (requested === undefined || requested === 1) return {};
   if (workload.transactions !== true)
     throw new UserError(
-      `--max-txn-length ${asked}: the workload ${workload.name} has no transactions.`,
+      `--max-txn-length ${requested}: the workload ${workload.name} has no transactions.`,
       'Choose --workload list-append or rw-register.',
     );
   throw new UserError(
-    `--max-txn-length ${asked}: ${context.system} does not support multi-key transactions.`,
+    `--max-txn-length ${requested}: ${context.system} does not support multi-key transactions.`,
     'Use a length of 1, or test a target whose operations include txn.',
   );
 }
 
-function ownMix({ mix }: Workload, operations: readonly OpName[]): Record<string, number> {
+function defaultWeights({ mix }: Workload, operations: readonly OpName[]): Record<string, number> {
   return Object.fromEntries(
     Object.entries(mix).map(([f, weight]) => [f, operations.includes(f) ? weight : 0]),
   );
 }
 
-function askedMix(text: string, workload: Workload): Record<string, number> {
+function parseMix(text: string, workload: Workload): Record<string, number> {
   const known = Object.keys(workload.mix);
   const mix: Record<string, number> = Object.fromEntries(known.map((f) => [f, 0]));
   for (const part of text.split(',')) {
@@ -115,7 +115,7 @@ function askedMix(text: string, workload: Workload): Record<string, number> {
     if (weight === undefined || !known.includes(f)) {
       throw new UserError(
         `--mix ${part.trim()}: the workload ${workload.name} has no such operation.`,
-        `Its operations and default weights are ${mixText(workload.mix)}.`,
+        `Its operations and default weights are ${formatMix(workload.mix)}.`,
       );
     }
     mix[f] = Number(weight);
@@ -123,12 +123,12 @@ function askedMix(text: string, workload: Workload): Record<string, number> {
   if (Object.values(mix).every((weight) => weight === 0))
     throw new UserError(
       '--mix gives every operation the weight 0.',
-      `Give at least one a positive weight, as in ${mixText(workload.mix)}.`,
+      `Give at least one a positive weight, as in ${formatMix(workload.mix)}.`,
     );
   return mix;
 }
 
-function mixText(mix: Readonly<Record<string, number>>): string {
+function formatMix(mix: Readonly<Record<string, number>>): string {
   return Object.entries(mix)
     .map(([f, weight]) => `${f}=${weight}`)
     .join(',');

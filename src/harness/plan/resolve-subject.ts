@@ -4,7 +4,7 @@ import { UNKNOWN_SYSTEM } from '../runner/client-program.ts';
 import type { Subject } from '../subject.ts';
 import type { Target } from '../target.ts';
 import { loadBuiltInStore } from '../target/built-in-store.ts';
-import { buildFor, usedIn } from './build-for.ts';
+import { buildFor, configureForRuntime } from './build-for.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
 import { loadTarget } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
@@ -30,7 +30,7 @@ function wrapTarget({ value: target, module }: Loaded<Target>, request: PlanRequ
     modes: target.modes ?? [],
     findBuild: (runtime) => buildFor(runtime, target, request),
     createTarget: (plan) =>
-      usedIn(plan.runtime, target, {
+      configureForRuntime(plan.runtime, target, {
         ...plan,
         args: request.args ?? plan.args,
         mode: plan.mode?.name,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { prepareTest } from './test-setup.ts';
-import { parseShard, seedsOfShard, shardInfo } from './shard.ts';
+import { parseShard, selectShardSeeds, shardInfo } from './shard.ts';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => 5 + i);
 
@@ -10,7 +10,7 @@ test('assigns each seed to exactly one shard, in order, with sizes that differ b
     fc.property(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: 300 }), (count, of) => {
       fc.pre(of <= count);
       const seeds = range(count);
-      const parts = range(of).map((_, i) => seedsOfShard(seeds, { part: i + 1, of }));
+      const parts = range(of).map((_, i) => selectShardSeeds(seeds, { part: i + 1, of }));
       expect(parts.flat()).toEqual(seeds);
       const sizes = parts.map(({ length }) => length);
       expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
@@ -20,7 +20,9 @@ test('assigns each seed to exactly one shard, in order, with sizes that differ b
 
 test('rejects more shards than seeds, in every shard', () => {
   for (const part of [1, 4])
-    expect(() => seedsOfShard(range(3), { part, of: 4 })).toThrow('3 seeds cannot be split into 4');
+    expect(() => selectShardSeeds(range(3), { part, of: 4 })).toThrow(
+      '3 seeds cannot be split into 4',
+    );
 });
 
 test('parses --shard as an index and a count', () => {

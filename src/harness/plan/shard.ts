@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { plural } from '../../base/figures.ts';
 import { UserError } from '../../base/user-error.ts';
 import { makePlan } from './make-plan.ts';
-import { againLine, type RunManner } from './plan-request.ts';
+import { formatRepeatCommand, type RunSettings } from './plan-request.ts';
 import type { TestSetup } from './test-setup.ts';
 
 /** Shard number `part` out of `of`, counted from 1. */
@@ -49,7 +49,7 @@ export function parseShard(text: string): Shard {
  * Returns a shard's seeds. They are consecutive, so that merged shards have the order of a single process, and shard
  * sizes differ by at most one. Throws a `UserError` if a shard would be empty.
  */
-export function seedsOfShard(seeds: readonly number[], { part, of }: Shard): readonly number[] {
+export function selectShardSeeds(seeds: readonly number[], { part, of }: Shard): readonly number[] {
   if (of > seeds.length)
     throw new UserError(
       `--shard ${part}/${of}: ${plural(seeds.length, 'seed')} cannot be split into ${of} parts.`,
@@ -64,12 +64,12 @@ export function shardInfo(
   shard: Shard,
   all: readonly number[],
   { request, context }: Pick<TestSetup, 'request' | 'context'>,
-  manner: RunManner,
+  settings: RunSettings,
 ): Omit<ShardInfo, 'lines' | 'text'> {
   const [first = 0] = all;
   const seeds = `${first}..${all.at(-1) ?? first}`;
   const { version, commit, ...plan } = makePlan(request, first, context);
-  const same = {
+  const normalized = {
     ...plan,
     // Fields that may differ between shards, such as the hosts, are omitted or normalized.
     runtime: plan.runtime.split(' ')[0],
@@ -78,17 +78,17 @@ export function shardInfo(
     build: plan.build?.sha256,
     client: plan.client !== undefined,
     workload: { ...plan.workload, module: undefined },
-    logPatterns: manner.logPatterns,
-    check: manner.check,
+    logPatterns: settings.logPatterns,
+    check: settings.check,
   };
   return {
     ...shard,
     seeds,
-    count: seedsOfShard(all, shard).length,
-    again: againLine(request, seeds, manner),
-    plan: createHash('sha256').update(JSON.stringify(same)).digest('hex').slice(0, 16),
+    count: selectShardSeeds(all, shard).length,
+    again: formatRepeatCommand(request, seeds, settings),
+    plan: createHash('sha256').update(JSON.stringify(normalized)).digest('hex').slice(0, 16),
     version,
     commit,
-    allowMissingFaults: manner.allowMissingFaults === true,
+    allowMissingFaults: settings.allowMissingFaults === true,
   };
 }

@@ -7,7 +7,7 @@ export type Span = readonly [from: number, over: number];
 export type Ratio = readonly [numerator: number, denominator: number];
 
 /** The error of a node's clock at the start of a run. */
-export interface ClockLaw {
+export interface ClockModel {
   /** The clock's initial reading, in microseconds. */
   readonly offsetUs: number;
   /** The drift in parts per million. A negative value makes the clock slow. */
@@ -23,5 +23,5 @@ export interface SimConditions {
   /** The time from the start of a process until its state machine boots, in milliseconds. */
   readonly startMs: Span;
   /** The clocks of the initial members. Nodes that join later have exact clocks. */
-  readonly clocks: readonly ClockLaw[];
+  readonly clocks: readonly ClockModel[];
 }

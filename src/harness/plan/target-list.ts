@@ -1,8 +1,8 @@
 /** Lists the third-party targets for `hermes targets`, with their installation status, modes and workloads. */
 import type { Mode } from '../../base/mode.ts';
-import { findProgram, installLine, versionOf } from '../target/find-program.ts';
+import { findProgram, installCommand, queryVersion } from '../target/find-program.ts';
 import type { Target } from '../target.ts';
-import { fits } from './plan-workload.ts';
+import { supportsWorkload } from './plan-workload.ts';
 import { TARGETS, WORKLOADS, loadTarget, loadWorkload } from './user-modules.ts';
 
 export interface ListedTarget {
@@ -16,30 +16,32 @@ export interface ListedTarget {
   readonly workloads: readonly string[];
 }
 
-export async function targetList(): Promise<readonly ListedTarget[]> {
+export async function listTargets(): Promise<readonly ListedTarget[]> {
   const workloads = await Promise.all(
     WORKLOADS.map(async (name) => (await loadWorkload(name)).value),
   );
   return Promise.all(
     TARGETS.map(async (name) => {
       const { value } = await loadTarget(name);
-      const fitting = workloads.filter((workload) => fits(workload, value));
+      const supported = workloads.filter((workload) => supportsWorkload(workload, value));
       return {
         name,
-        ...(await installed(value)),
-        install: installLine(value.needs ?? []),
+        ...(await findInstallation(value)),
+        install: installCommand(value.needs ?? []),
         modes: value.modes ?? [],
-        workloads: fitting.map((workload) => workload.name),
+        workloads: supported.map((workload) => workload.name),
       };
     }),
   );
 }
 
-async function installed({ needs = [] }: Target): Promise<Pick<ListedTarget, 'path' | 'version'>> {
+async function findInstallation({
+  needs = [],
+}: Target): Promise<Pick<ListedTarget, 'path' | 'version'>> {
   const found = needs.map(findProgram);
   const [path] = found;
   if (path === undefined || found.includes(undefined)) return { path: null, version: null };
-  const version = await versionOf(path, needs[0]?.version ?? ['--version']);
+  const version = await queryVersion(path, needs[0]?.version ?? ['--version']);
   return { path, version: version ?? null };
 }
 

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { MASK, redactAddresses, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
-import { engineOf, isHere } from '../cluster/docker/engine.ts';
+import { resolveEngine, isLocalEngine } from '../cluster/docker/engine.ts';
 import type { Build } from '../target/find-program.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
@@ -14,10 +14,10 @@ import type { System } from '../target.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
 import { type BuildInfo, buildInfo } from '../runner/build-info.ts';
 import { given } from '../../base/given.ts';
-import { CLIENT_OPERATIONS, driveBy } from '../runner/client-program.ts';
-import { chosenWorkload } from './chosen-workload.ts';
-import { type Made, madeAs } from './made-as.ts';
-import { type OpenOptions, type Place, placeOf } from './place.ts';
+import { CLIENT_OPERATIONS, withClientProgram } from '../runner/client-program.ts';
+import { resolveWorkload } from './chosen-workload.ts';
+import { type ClusterFlags, readClusterFlags } from './made-as.ts';
+import { type OpenOptions, type Deployment, resolveDeployment } from './place.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -37,77 +37,99 @@ export interface TestSetup {
 /** Throws a `UserError` for unknown names. */
 export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
   rememberSecrets(process.env);
-  refuseMasks([request.address, ...(request.args ?? [])]);
+  rejectMaskedSecrets([request.address, ...(request.args ?? [])]);
   const build = await buildInfo();
-  const made = request.cluster === undefined ? {} : await madeAs(request.cluster);
+  const clusterFlags = request.cluster === undefined ? {} : await readClusterFlags(request.cluster);
   const subject = await resolveSubject({
     ...request,
-    system: request.system ?? made.system,
-    protocol: request.protocol ?? made.protocol,
+    system: request.system ?? clusterFlags.system,
+    protocol: request.protocol ?? clusterFlags.protocol,
   });
-  if (subject.module === undefined) refuseUrls(request.address);
-  const workload = await chosenWorkload(request, subject);
-  const place = await placeOf(request, subject, workload.value);
+  if (subject.module === undefined) rejectUrls(request.address);
+  const workload = await resolveWorkload(request, subject);
+  const deployment = await resolveDeployment(request, subject, workload.value);
   const isRunning = (request.cluster ?? request.address) !== undefined;
-  const program = isRunning ? undefined : await subject.findBuild?.(place.runtime);
+  const program = isRunning ? undefined : await subject.findBuild?.(deployment.runtime);
   const client =
     request.client === undefined ? undefined : await resolveBin(request.client, '--client');
-  const found = { build, workload, subject, place, made, program, client };
-  const context = await contextOf(request, found);
+  const resolved = {
+    build,
+    workload,
+    subject,
+    place: deployment,
+    made: clusterFlags,
+    program,
+    client,
+  };
+  const context = await buildContext(request, resolved);
   return {
     request,
     context,
     open: async (plan, options) => {
-      refuseMasks(request.args ?? plan.args ?? []);
-      refuseStoreWide(plan, context);
+      rejectMaskedSecrets(request.args ?? plan.args ?? []);
+      rejectStoreWide(plan, context);
       const traced =
         options.trace !== false && (await canTrace(subject, plan, request, options.trace));
       const traceDir = traced ? resolve(options.logDir) : undefined;
       // Other runs on a shared cluster, earlier or from other machines, may have the same process id.
       const run = isRunning ? `${options.run}-${randomBytes(4).toString('hex')}` : options.run;
-      const own = subject.createTarget(plan, { name: run, workload: workload.value, traceDir });
+      const runTarget = subject.createTarget(plan, {
+        name: run,
+        workload: workload.value,
+        traceDir,
+      });
       const log = join(options.logDir, 'clients.log');
-      const asked =
-        plan.client === undefined ? own : driveBy(own, plan.client, plan.mode?.name, log);
-      return place.open(plan, asked, { ...options, run });
+      const clientTarget =
+        plan.client === undefined
+          ? runTarget
+          : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
+      return deployment.open(plan, clientTarget, { ...options, run });
     },
   };
 }
 
-interface Found {
+interface Resolved {
   readonly build: BuildInfo;
   readonly workload: Loaded<Workload>;
   readonly subject: Subject;
-  readonly place: Place;
-  readonly made: Made;
+  readonly place: Deployment;
+  readonly made: ClusterFlags;
   readonly program: Build | undefined;
   readonly client: string | undefined;
 }
 
-async function contextOf(request: PlanRequest, found: Found): Promise<PlanContext> {
-  const { build, workload, subject, place, made, program, client } = found;
+async function buildContext(request: PlanRequest, resolved: Resolved): Promise<PlanContext> {
+  const {
+    build,
+    workload,
+    subject,
+    place: deployment,
+    made: clusterFlags,
+    program,
+    client,
+  } = resolved;
   const nemeses = await loadNemeses(request.nemesis ?? []);
   const { modes, target } = subject;
   const { name: system, operations, usualNodes, failoverMs, storeWide, panicPatterns } = target;
   return {
     ...build,
-    runtime: place.runtime,
+    runtime: deployment.runtime,
     system,
     operations: client === undefined ? operations : CLIENT_OPERATIONS,
     modes,
-    ...(modes.some(({ name }) => name === made.mode) && { mode: made.mode }),
+    ...(modes.some(({ name }) => name === clusterFlags.mode) && { mode: clusterFlags.mode }),
     subject,
-    able: place.able,
+    able: deployment.able,
     workload: workload.value,
     nemeses,
     ...given({ hosts: request.hosts, target: subject.module, build: program, client }),
     ...given({ panicPatterns, storeWide: request.address === undefined ? undefined : storeWide }),
-    ...given({ usualNodes, failoverMs, module: workload.module, nodes: place.nodes }),
+    ...given({ usualNodes, failoverMs, module: workload.module, nodes: deployment.nodes }),
   };
 }
 
 /** A built-in client would treat a URL as a host name, and send its password to the DNS resolver. */
-function refuseUrls(address: string | undefined): void {
+function rejectUrls(address: string | undefined): void {
   if (address === undefined || !/[@/]/.test(address)) return;
   throw new UserError(
     `Invalid --address "${redactAddresses(address)}": expected host:port, not a URL.`,
@@ -116,7 +138,7 @@ function refuseUrls(address: string | undefined): void {
 }
 
 /** Plans and printed commands hold a mask in place of each secret, so they cannot be run as they are. */
-function refuseMasks(values: readonly (string | undefined)[]): void {
+function rejectMaskedSecrets(values: readonly (string | undefined)[]): void {
   const masked = values.find((value) => value?.includes(MASK) === true);
   if (masked === undefined) return;
   throw new UserError(
@@ -126,7 +148,7 @@ function refuseMasks(values: readonly (string | undefined)[]): void {
 }
 
 /** This is checked for each plan, because a stored one may be older than the flag. */
-function refuseStoreWide(plan: Plan, { storeWide = [], workload, system }: PlanContext): void {
+function rejectStoreWide(plan: Plan, { storeWide = [], workload, system }: PlanContext): void {
   const used = usedOperations(workload, plan.workload.mix, false);
   const f = storeWide.find((name) => used.includes(name));
   if (f === undefined || plan.allowStoreWide === true) return;
@@ -151,11 +173,12 @@ async function canTrace(
   { dockerHost }: PlanRequest,
   wanted: true | 'if possible',
 ): Promise<boolean> {
-  const far =
-    hosts !== undefined || (runtime === 'docker' && !isHere((await engineOf(dockerHost)).address));
-  if (!far && subject.gatherTrace !== undefined) return true;
+  const isRemote =
+    hosts !== undefined ||
+    (runtime === 'docker' && !isLocalEngine((await resolveEngine(dockerHost)).address));
+  if (!isRemote && subject.gatherTrace !== undefined) return true;
   if (wanted === 'if possible') return false;
-  const why = far
+  const why = isRemote
     ? "remote nodes do not share this machine's clock"
     : 'third-party systems do not write traces';
   throw new UserError(

@@ -2,11 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { loadNemesis, loadTarget, loadWorkload, WORKLOADS } from './user-modules.ts';
 import { loadChecker, loadModel } from '../../checkers/analyze/user-modules.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 
 function file(name: string, text: string): string {
   const path = join(dir, name);

@@ -60,13 +60,13 @@ export async function loadWorkload(name: string): Promise<Loaded<Workload>> {
 }
 
 /** Loads a target by name or path. The link proxy loads the same file in its own process to get the frame format. */
-export async function loadTarget(named: string): Promise<Loaded<Target>> {
-  if (!isPath(named) && !TARGETS.includes(named))
+export async function loadTarget(nameOrPath: string): Promise<Loaded<Target>> {
+  if (!isPath(nameOrPath) && !TARGETS.includes(nameOrPath))
     throw new UserError(
-      `unknown target "${named}".`,
-      `${didYouMean(named, TARGETS)}Choose ${TARGETS.join(', ')}, give the path of a file (--target ./mine.ts), or omit the flag to test the built-in store.`,
+      `unknown target "${nameOrPath}".`,
+      `${didYouMean(nameOrPath, TARGETS)}Choose ${TARGETS.join(', ')}, give the path of a file (--target ./mine.ts), or omit the flag to test the built-in store.`,
     );
-  const path = isPath(named) ? named : fileOfTarget(named);
+  const path = isPath(nameOrPath) ? nameOrPath : builtInTargetPath(nameOrPath);
   const loaded = await loadFile<Target>(path, 'target', {
     name: 'string',
     operations: 'object',
@@ -77,19 +77,19 @@ export async function loadTarget(named: string): Promise<Loaded<Target>> {
   const { withSpec } = await import('../target/target-spec.ts');
   withSpec(loaded.value, { kind: 'module', path: resolve(path), name });
   // Built-in targets are recorded by name, so that plans do not depend on where hermes is installed.
-  return isPath(named) ? loaded : { ...loaded, module: undefined };
+  return isPath(nameOrPath) ? loaded : { ...loaded, module: undefined };
 }
 
-function fileOfTarget(name: string): string {
+function builtInTargetPath(name: string): string {
   return fileURLToPath(
     new URL(`../../../targets/${name}${extname(import.meta.url)}`, import.meta.url),
   );
 }
 
 /** Returns the `--target` argument for a target: its name if it is built in, or else its path. */
-export function wordOfTarget(target: { readonly name: string; readonly path: string }): string {
+export function toTargetArgument(target: { readonly name: string; readonly path: string }): string {
   const { name, path } = target;
-  return TARGETS.includes(name) && path === fileOfTarget(name) ? name : path;
+  return TARGETS.includes(name) && path === builtInTargetPath(name) ? name : path;
 }
 
 export function loadNemesis(path: string): Promise<Loaded<Nemesis>> {

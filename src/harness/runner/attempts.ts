@@ -2,10 +2,10 @@
  * Runs work that the verdict does not depend on, such as writing files or cleaning up. A failure is reported alongside
  * the verdict instead of replacing it.
  */
-import { reasonOf } from '../../base/file-error.ts';
+import { errorReason } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
 
-export class Attempts {
+export class BestEffort {
   /** A sentence for each failure, without its final full stop. */
   readonly failed: string[] = [];
 
@@ -14,13 +14,13 @@ export class Attempts {
     try {
       return await work();
     } catch (error) {
-      const told = error instanceof UserError ? error.message : `${what}: ${reasonOf(error)}`;
-      this.failed.push(told.replace(/\.$/, ''));
+      const message = error instanceof UserError ? error.message : `${what}: ${errorReason(error)}`;
+      this.failed.push(message.replace(/\.$/, ''));
       return undefined;
     }
   }
   /** Returns whether the work succeeded. */
-  async done(what: string, work: () => Promise<void>): Promise<boolean> {
+  async succeeds(what: string, work: () => Promise<void>): Promise<boolean> {
     const all = async (): Promise<true> => work().then(() => true);
     return (await this.try(what, all)) ?? false;
   }

@@ -3,15 +3,15 @@ import type { NodeStatus } from '../../base/operation.ts';
 import { MapSystem } from '../clients/map-system.case.ts';
 import { awaitServing, type NotRecovered } from './await-serving.ts';
 
-type Said = NodeStatus['state'] | 'silent';
+type Reported = NodeStatus['state'] | 'silent';
 
 /** Waits on a system whose nodes report the given status at each time, in milliseconds. */
-async function wait(said: (node: string, ms: number) => Said, withinMs = 2000) {
+async function wait(report: (node: string, ms: number) => Reported, withinMs = 2000) {
   const system = new MapSystem({ seed: 1, nodes: 3 });
   let looks = 0;
   const status = (node: string, done: (status: NodeStatus | undefined) => void): void => {
     looks += 1;
-    const state = said(node, system.nowNs() / 1e6);
+    const state = report(node, system.nowNs() / 1e6);
     system.at(system.nowNs() + 1e6, () => done(state === 'silent' ? undefined : statusOf(state)));
   };
   let result: readonly NotRecovered[] | undefined;

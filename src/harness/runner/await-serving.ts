@@ -21,7 +21,7 @@ export interface AwaitServingOptions {
   readonly untilNs: number;
 }
 
-const AGAIN_NS = 100e6;
+const POLL_NS = 100e6;
 
 /**
  * Calls `done` with the nodes that are not serving. It does so at once if all have lost their data, because only an
@@ -35,24 +35,24 @@ export function awaitServing(
   if (nodes.length === 0 || [...known.values()].every((status) => status === undefined))
     return done([]);
   const states = new Map<NodeName, NotRecovered['state']>();
-  let open = nodes.length;
-  const look = (node: NodeName): void => {
+  let pending = nodes.length;
+  const poll = (node: NodeName): void => {
     system.status(node, (status) => {
       states.set(node, status?.state ?? 'silent');
-      open -= 1;
-      if (open === 0) judge();
+      pending -= 1;
+      if (pending === 0) evaluate();
     });
   };
-  const judge = (): void => {
+  const evaluate = (): void => {
     const missing = nodes.flatMap((node) => {
       const state = states.get(node) ?? 'silent';
       return state === 'serving' ? [] : [{ node, state }];
     });
-    const hopeless =
+    const allLost =
       missing.length === nodes.length && missing.every(({ state }) => state === 'lost');
-    if (missing.length === 0 || hopeless || system.nowNs() > untilNs) return done(missing);
-    open = missing.length;
-    system.at(system.nowNs() + AGAIN_NS, () => missing.forEach(({ node }) => look(node)));
+    if (missing.length === 0 || allLost || system.nowNs() > untilNs) return done(missing);
+    pending = missing.length;
+    system.at(system.nowNs() + POLL_NS, () => missing.forEach(({ node }) => poll(node)));
   };
-  nodes.forEach(look);
+  nodes.forEach(poll);
 }

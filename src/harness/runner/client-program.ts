@@ -6,10 +6,10 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { Definite, type Op, Unavailable, type Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { secretOf, specOf, withSpec } from '../target/target-spec.ts';
+import { getSecret, getSpec, withSpec } from '../target/target-spec.ts';
 import { NodeProcess } from '../wire/node-protocol/node-process.ts';
 import { KEY_DOES_NOT_EXIST, RpcError } from '../wire/node-protocol/errors.ts';
-import { checkedAnswer } from '../wire/node-protocol/form.ts';
+import { validateResponse } from '../wire/node-protocol/form.ts';
 import { type Body, readMessage } from '../wire/node-protocol/message.ts';
 import type { Ask } from '../wire/node-protocol/requests.ts';
 import type { Client, NodeInfo, Target } from '../target.ts';
@@ -38,7 +38,7 @@ export const UNKNOWN_SYSTEM: Target = {
 };
 
 /** Returns the target with the program as its client. The program's standard error goes to the file `log`. */
-export function driveBy(
+export function withClientProgram(
   target: Target,
   bin: string,
   mode: string | undefined,
@@ -46,7 +46,7 @@ export function driveBy(
 ): Target {
   // The program chooses its own key names, so the target's peek would not find its writes.
   const { peek: _, ...rest } = target;
-  const driven: Target = {
+  const wrapped: Target = {
     ...rest,
     operations: CLIENT_OPERATIONS,
     connect: (node) => ProgramClient.open(bin, node, mode, log),
@@ -56,16 +56,16 @@ export function driveBy(
       await (await ProgramClient.open(bin, nodes[0] as NodeInfo, mode, log)).close();
     },
   };
-  return withSpec(driven, specOf(target), secretOf(target));
+  return withSpec(wrapped, getSpec(target), getSecret(target));
 }
 
 class ProgramClient implements Client {
   readonly closed: Promise<void>;
   readonly #process: NodeProcess;
   readonly #node: string;
-  #last = 0;
-  #take: (body: Body) => void = () => {};
-  #end = '';
+  #lastId = 0;
+  #onResponse: (body: Body) => void = () => {};
+  #exitMessage = '';
 
   private constructor(bin: string, node: NodeInfo, mode: string | undefined, log: string) {
     this.#node = node.name;
@@ -75,14 +75,14 @@ class ProgramClient implements Client {
       logFile: log,
       env: {
         ...process.env,
-        ...addressesOf(node),
+        ...addressVariables(node),
         ...(mode !== undefined && { HERMES_MODE: mode }),
       },
       onLine: (line) => this.#read(line),
       onError: () => {},
       onExit: (how) => {
-        this.#end = `the client program ended ${how}`;
-        this.#take({ type: 'error', code: 13, text: this.#end });
+        this.#exitMessage = `the client program ended ${how}`;
+        this.#onResponse({ type: 'error', code: 13, text: this.#exitMessage });
       },
     });
     this.closed = this.#process.ended;
@@ -96,24 +96,24 @@ class ProgramClient implements Client {
     log: string,
   ): Promise<ProgramClient> {
     const client = new ProgramClient(bin, node, mode, log);
-    const late = setTimeout(() => void client.close(), INIT_MS);
+    const timer = setTimeout(() => void client.close(), INIT_MS);
     const names = node.places?.map(({ name }) => name) ?? [node.name];
     try {
       const ended = client.closed.then(() => {
-        throw new Error(client.#end || `no response to init within ${INIT_MS / 1000} s`);
+        throw new Error(client.#exitMessage || `no response to init within ${INIT_MS / 1000} s`);
       });
       const fields = { node_id: node.name, node_ids: names };
-      await Promise.race([client.#ask('init', fields, { type: 'init_ok' }), ended]);
+      await Promise.race([client.#request('init', fields, { type: 'init_ok' }), ended]);
       ended.catch(() => {});
       return client;
     } catch (error) {
       await client.close();
-      const last = client.#process.logged.slice(-5).map((line) => `\n  ${line}`);
+      const last = client.#process.stderrTail.slice(-5).map((line) => `\n  ${line}`);
       throw new UserError(
         `--client ${bin}: ${(error instanceof RpcError ? error.text : undefined) ?? (error as Error).message}.${last.join('')}`,
       );
     } finally {
-      clearTimeout(late);
+      clearTimeout(timer);
     }
   }
 
@@ -134,36 +134,36 @@ class ProgramClient implements Client {
   }
 
   async #invoke({ f, key, value }: Op): Promise<Value> {
-    if (f !== 'txn') return (await requestRegister(this.#ask, [f, key, value])) as Value;
+    if (f !== 'txn') return (await requestRegister(this.#request, [f, key, value])) as Value;
     const txn = value as readonly MicroOperation[];
     const write = txn.some(([step]) => step === 'w') ? 'w' : 'append';
-    return (await requestTransaction(this.#ask, txn, write)) as Value;
+    return (await requestTransaction(this.#request, txn, write)) as Value;
   }
 
   /** This has no timeout, because the session enforces one and then closes the client. */
-  readonly #ask: Ask = async (type, fields, form) => {
-    const request = { type, ...fields, msg_id: ++this.#last };
-    const answer = await new Promise<Body>((resolve) => {
-      this.#take = resolve;
-      if (this.#end !== '') resolve({ type: 'error', code: 13, text: this.#end });
+  readonly #request: Ask = async (type, fields, form) => {
+    const request = { type, ...fields, msg_id: ++this.#lastId };
+    const response = await new Promise<Body>((resolve) => {
+      this.#onResponse = resolve;
+      if (this.#exitMessage !== '') resolve({ type: 'error', code: 13, text: this.#exitMessage });
       this.#process.write(JSON.stringify({ src: 'c1', dest: this.#node, body: request }));
     });
-    return checkedAnswer('the client program', request, answer, form);
+    return validateResponse('the client program', request, response, form);
   };
 
   #read(line: string): void {
     const message = readMessage(line);
     if (typeof message === 'string') {
       const text = `the client program printed ${line.slice(0, 80)}: ${message}`;
-      this.#take({ type: 'error', code: 13, text });
-    } else if (message.body.in_reply_to === this.#last) this.#take(message.body);
+      this.#onResponse({ type: 'error', code: 13, text });
+    } else if (message.body.in_reply_to === this.#lastId) this.#onResponse(message.body);
   }
 }
 
 /**
  * Returns the environment variables with the address of the program's node, and those of all nodes if they are known.
  */
-function addressesOf(node: NodeInfo): Readonly<Record<string, string>> {
+function addressVariables(node: NodeInfo): Readonly<Record<string, string>> {
   const { run, name, host, port, places } = node;
   const all = places?.map((place) => `${place.name}=${place.outside}:${place.ports['client']}`);
   return {

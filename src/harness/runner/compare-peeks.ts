@@ -16,82 +16,82 @@ export interface ComparePeeksOptions {
   readonly deadline: () => number;
 }
 
-type Look = Peek | { readonly error: string };
+type Reading = Peek | { readonly error: string };
 
-const AGAIN_NS = 100e6;
+const RETRY_NS = 100e6;
 
 /** Peeks at every key on every node and calls `done` once everything is recorded. */
 export function comparePeeks(options: ComparePeeksOptions, done: () => void): void {
   if (options.system.peek === undefined || options.nodes.length === 0) return done();
-  lookAt(options, options.keys, (differing, looks) =>
-    again({ ...options, untilNs: options.deadline() }, differing, looks, done),
+  peekAll(options, options.keys, (differing, readings) =>
+    retryDiffering({ ...options, untilNs: options.deadline() }, differing, readings, done),
   );
 }
 
-function again(
+function retryDiffering(
   options: ComparePeeksOptions & { readonly untilNs: number },
   keys: readonly number[],
-  looks: ReadonlyMap<number, ReadonlyMap<NodeName, Look>>,
+  readings: ReadonlyMap<number, ReadonlyMap<NodeName, Reading>>,
   done: () => void,
 ): void {
   const { system } = options;
   if (keys.length === 0 || system.nowNs() > options.untilNs) {
-    record(options, looks);
+    record(options, readings);
     return done();
   }
-  system.at(system.nowNs() + AGAIN_NS, () => {
-    lookAt(options, keys, (differing, newer) =>
-      again(options, differing, new Map([...looks, ...newer]), done),
+  system.at(system.nowNs() + RETRY_NS, () => {
+    peekAll(options, keys, (differing, newer) =>
+      retryDiffering(options, differing, new Map([...readings, ...newer]), done),
     );
   });
 }
 
 /** Reads from all nodes in parallel, one key at a time on each. */
-function lookAt(
+function peekAll(
   { system, nodes }: ComparePeeksOptions,
   keys: readonly number[],
-  done: (differing: number[], looks: Map<number, Map<NodeName, Look>>) => void,
+  done: (differing: number[], readings: Map<number, Map<NodeName, Reading>>) => void,
 ): void {
-  const looks = new Map(keys.map((key) => [key, new Map<NodeName, Look>()]));
-  let open = nodes.length;
+  const readings = new Map(keys.map((key) => [key, new Map<NodeName, Reading>()]));
+  let pending = nodes.length;
   const step = (node: NodeName, i: number): void => {
     const key = keys[i];
     if (key !== undefined) {
-      system.peek?.(node, key, (look) => {
-        looks.get(key)?.set(node, look);
+      system.peek?.(node, key, (reading) => {
+        readings.get(key)?.set(node, reading);
         step(node, i + 1);
       });
       return;
     }
-    open -= 1;
-    if (open === 0)
+    pending -= 1;
+    if (pending === 0)
       done(
-        keys.filter((own) => differ([...(looks.get(own)?.values() ?? [])])),
-        looks,
+        keys.filter((candidate) => differ([...(readings.get(candidate)?.values() ?? [])])),
+        readings,
       );
   };
   for (const node of nodes) step(node, 0);
 }
 
 /** Whether the replicas hold different values, or one could not be read. */
-function differ(looks: readonly Look[]): boolean {
-  const held = looks.map((look) =>
-    'error' in look ? undefined : JSON.stringify([look.value, look.ts]),
+function differ(readings: readonly Reading[]): boolean {
+  const values = readings.map((reading) =>
+    'error' in reading ? undefined : JSON.stringify([reading.value, reading.ts]),
   );
-  return held.some((text) => text === undefined || text !== held[0]);
+  return values.some((text) => text === undefined || text !== values[0]);
 }
 
 function record(
   { recorder, keys, nodes }: ComparePeeksOptions,
-  looks: ReadonlyMap<number, ReadonlyMap<NodeName, Look>>,
+  readings: ReadonlyMap<number, ReadonlyMap<NodeName, Reading>>,
 ): void {
   for (const key of keys) {
     for (const node of nodes) {
-      const look = looks.get(key)?.get(node);
-      if (look === undefined) continue;
-      if ('error' in look)
-        recorder.final({ type: 'fail', key, node, value: null, error: look.error });
-      else recorder.final({ type: 'ok', key, node, ...look });
+      const reading = readings.get(key)?.get(node);
+      if (reading === undefined) continue;
+      if ('error' in reading)
+        recorder.final({ type: 'fail', key, node, value: null, error: reading.error });
+      else recorder.final({ type: 'ok', key, node, ...reading });
     }
   }
 }

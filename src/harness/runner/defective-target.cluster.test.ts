@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Fault } from '../nemesis/fault.ts';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { SERVER_ARGS } from './defective-target.case.ts';
 import { fuzzRun } from './fuzz-run.ts';
 import { makePlan } from '../plan/make-plan.ts';
@@ -15,7 +15,7 @@ import type { PlanRequest } from '../plan/plan-request.ts';
 import type { Plan } from '../plan/plan.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 process.env['HERMES_STATE'] = join(dir, 'state');
 
 const KILL: Fault = {
@@ -119,7 +119,7 @@ describe.concurrent('a defective client', () => {
   });
 
   test('that throws on every write gives unknown, and its password is stored nowhere', async () => {
-    const { results, history, folder } = await run('throws');
+    const { results, history, directory: folder } = await run('throws');
     const error = 'cannot log in at postgres://app:***@db/shop';
     expect(results).toMatchObject({ valid: 'unknown', reason: 'no-response' });
     expect(results.why).toMatch(
@@ -182,7 +182,10 @@ describe.concurrent('a defective server', () => {
   test('that panics on restart is invalid, with the panic', async () => {
     const clients = { count: 1, timeoutMs: 100, pacing: { opsPerSecond: 50 } };
     const request = { args: ['--password=letmein'] };
-    const { results, folder } = await run('panics on restart', request, { ...withKill, clients });
+    const { results, directory: folder } = await run('panics on restart', request, {
+      ...withKill,
+      clients,
+    });
     expect(filesIn(folder.dir)).not.toContain('letmein');
     expect(results.anomalies).toMatchObject([
       {
@@ -225,7 +228,11 @@ describe.concurrent('a defective server', () => {
 });
 
 test('a password in an argument reaches the server and no file of the run', async () => {
-  const { results, plan, folder } = await run('has a password', {
+  const {
+    results,
+    plan,
+    directory: folder,
+  } = await run('has a password', {
     args: ['--password=opensesame'],
   });
   expect(results.valid).toBe(true);
@@ -259,7 +266,12 @@ describe('on a server that hermes did not start', () => {
     const hooks = `ready: async () => {}, peek: undefined,
       connect: (node) => defectiveTarget('none').connect({ ...node, host: '127.0.0.1' }),
       teardown: async ([node]) => { throw new Error('denied for ' + node.host); }`;
-    const { results, folder } = await run('url', { address: `app:s3cr3t@${address}` }, {}, hooks);
+    const { results, directory: folder } = await run(
+      'url',
+      { address: `app:s3cr3t@${address}` },
+      {},
+      hooks,
+    );
     expect(results.valid).toBe(true);
     expect(results.left).toEqual([expect.stringContaining('denied for app:***@127.0.0.1')]);
     expect(filesIn(folder.dir)).not.toContain('s3cr3t');

@@ -2,22 +2,22 @@
 import { count } from '../../base/figures.ts';
 import type { Unknown } from '../../checkers/verdict.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
-import type { Broken, Crash, Driven, Gone } from './driven.ts';
+import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './driven.ts';
 
-type Doubt = Pick<Unknown, 'reason' | 'why' | 'detail'>;
+type UnknownReason = Pick<Unknown, 'reason' | 'why' | 'detail'>;
 
 /** The events of a run, other than its history, that affect the verdict. */
-export type Ended = Pick<Driven, 'broken' | 'crashes' | 'gone' | 'violation'> &
-  Clients &
-  Waiting &
-  Struck;
-type Clients = Pick<Driven, 'wrongResponse' | 'finalWrite'> & {
-  readonly tally?: Pick<Driven['tally'], 'unanswered' | 'connectError' | 'invoked'>;
+export type RunEvents = Pick<RunRecord, 'broken' | 'crashes' | 'gone' | 'violation'> &
+  ClientEvents &
+  RecoveryEvents &
+  FaultEvents;
+type ClientEvents = Pick<RunRecord, 'wrongResponse' | 'finalWrite'> & {
+  readonly tally?: Pick<RunRecord['tally'], 'unanswered' | 'connectError' | 'invoked'>;
 };
-export type Waiting = Pick<Driven, 'notRecovered' | 'notServed'>;
-type Struck = Pick<Driven, 'faults' | 'interrupted'>;
+export type RecoveryEvents = Pick<RunRecord, 'notRecovered' | 'notServed'>;
+type FaultEvents = Pick<RunRecord, 'faults' | 'interrupted'>;
 
-export function contradicted({ violation }: Ended): Doubt {
+export function contradicted({ violation }: RunEvents): UnknownReason {
   return {
     reason: 'crashed-check',
     why: `The online check found no valid order for the operation of event ${violation?.invoke.index}, but the final check found one. This is a bug in the checker.`,
@@ -31,7 +31,7 @@ export function lostItsPort({ log }: Crash): boolean {
   );
 }
 
-export function portTaken({ crashes }: Ended): Doubt | undefined {
+export function portTaken({ crashes }: RunEvents): UnknownReason | undefined {
   const node = crashes.find(lostItsPort)?.node;
   if (node === undefined) return undefined;
   return {
@@ -41,10 +41,10 @@ export function portTaken({ crashes }: Ended): Doubt | undefined {
   };
 }
 
-export function wrongResponse({ wrongResponse: wrong }: Clients): Doubt | undefined {
+export function wrongResponse({ wrongResponse: wrong }: ClientEvents): UnknownReason | undefined {
   if (wrong === undefined) return undefined;
   const { node, steps, expected, actual } = wrong;
-  const before = steps.length > 1 ? `, after ${list(steps.slice(0, -1))}` : '';
+  const before = steps.length > 1 ? `, after ${joinList(steps.slice(0, -1))}` : '';
   return {
     reason: 'initial-check',
     why: `${steps.at(-1)} gave a wrong response on a fresh key${before}: expected ${expected}, got ${actual}. No fault and no other client was active on ${node}, so suspect the client first: docs/reference/targets.md lists what invoke() must return. If the client is right, --skip-initial-check runs the test anyway.`,
@@ -52,7 +52,7 @@ export function wrongResponse({ wrongResponse: wrong }: Clients): Doubt | undefi
   };
 }
 
-export function noResponse({ tally }: Clients): Doubt | undefined {
+export function noResponse({ tally }: ClientEvents): UnknownReason | undefined {
   if (tally?.invoked === 0 && tally.connectError !== undefined)
     return { reason: 'no-response', why: `No client could connect: ${tally.connectError}` };
   const silent = tally?.unanswered ?? [];
@@ -63,12 +63,12 @@ export function noResponse({ tally }: Clients): Doubt | undefined {
   );
   return {
     reason: 'no-response',
-    why: `${list(each)}. The run says nothing about ${silent.length === 1 ? 'this operation' : 'these operations'}. Check the client first, then the nodes' logs.`,
+    why: `${joinList(each)}. The run says nothing about ${silent.length === 1 ? 'this operation' : 'these operations'}. Check the client first, then the nodes' logs.`,
     detail: { operations: silent.map(({ operation }) => operation) },
   };
 }
 
-export function notWritable({ finalWrite }: Clients): Doubt | undefined {
+export function notWritable({ finalWrite }: ClientEvents): UnknownReason | undefined {
   if (finalWrite?.node !== null) return undefined;
   return {
     reason: 'not-recovered',
@@ -77,13 +77,13 @@ export function notWritable({ finalWrite }: Clients): Doubt | undefined {
   };
 }
 
-export function notReplicated({ finalWrite }: Clients): Doubt | undefined {
+export function notReplicated({ finalWrite }: ClientEvents): UnknownReason | undefined {
   const { node, failures = {} } = finalWrite ?? {};
   const lagging = Object.keys(failures);
   if (lagging.length === 0) return undefined;
   return {
     reason: 'not-recovered',
-    why: `${list(lagging)} did not catch up: the final write, which ${node} accepted, never appeared there (${byNode(failures)}). Only the other replicas were compared.`,
+    why: `${joinList(lagging)} did not catch up: the final write, which ${node} accepted, never appeared there (${byNode(failures)}). Only the other replicas were compared.`,
     detail: { nodes: Object.entries(failures) },
   };
 }
@@ -95,7 +95,7 @@ function byNode(errors: Readonly<Record<string, string>>): string {
 }
 
 /** A livelock proves no violation: on real nodes, limited bandwidth and processor time may end it. */
-export function livelock({ text, timeNs }: Broken): Doubt {
+export function livelock({ text, timeNs }: InternalViolation): UnknownReason {
   return {
     reason: 'livelock',
     why: `The simulation was stopped ${(timeNs / 1e9).toFixed(3)} s into the run by a livelock or message storm. ${text}`,
@@ -103,7 +103,7 @@ export function livelock({ text, timeNs }: Broken): Doubt {
 }
 
 /** The supervisor exited, so later responses prove nothing and the replicas could not be compared. */
-export function holderGone({ text, log, timeNs }: Gone): Doubt {
+export function supervisorExited({ text, log, timeNs }: SupervisorExit): UnknownReason {
   const last = log.at(-1);
   return {
     reason: 'holder-gone',
@@ -113,31 +113,31 @@ export function holderGone({ text, log, timeNs }: Gone): Doubt {
 }
 
 /** Total data loss takes precedence over every other reason. */
-export function allLost({ notRecovered: nodes }: Waiting): Doubt | undefined {
+export function allLost({ notRecovered: nodes }: RecoveryEvents): UnknownReason | undefined {
   const lost = nodes.filter(({ state }) => state === 'lost').map(({ node }) => node);
   if (lost.length === 0) return undefined;
   return {
     reason: 'lost',
-    why: `${list(lost)} ${lost.length === 1 ? 'reports' : 'report'} that the data is lost: all members were down at the same time, and the protocol keeps data only in memory. The replicas now reject every operation instead of serving an empty store. On a running cluster, hermes cluster reset starts again with an empty store.`,
+    why: `${joinList(lost)} ${lost.length === 1 ? 'reports' : 'report'} that the data is lost: all members were down at the same time, and the protocol keeps data only in memory. The replicas now reject every operation instead of serving an empty store. On a running cluster, hermes cluster reset starts again with an empty store.`,
     detail: { nodes: lost },
   };
 }
 
-export function notRecovered({ notRecovered: nodes }: Waiting): Doubt | undefined {
+export function notRecovered({ notRecovered: nodes }: RecoveryEvents): UnknownReason | undefined {
   if (nodes.length === 0) return undefined;
-  const said = nodes.map(({ node, state }) => `${node} (${state})`);
+  const states = nodes.map(({ node, state }) => `${node} (${state})`);
   return {
     reason: 'not-recovered',
-    why: `${list(said)} did not serve again after all faults were healed, so keys were read only on the other nodes. The nodes' logs and events.jsonl may show why.`,
+    why: `${joinList(states)} did not serve again after all faults were healed, so keys were read only on the other nodes. The nodes' logs and events.jsonl may show why.`,
     detail: { nodes: nodes.map(({ node, state }) => [node, state]) },
   };
 }
 
-function list(words: readonly string[]): string {
+function joinList(words: readonly string[]): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }
 
-export function notServed({ notServed: missing }: Waiting): Doubt | undefined {
+export function notServed({ notServed: missing }: RecoveryEvents): UnknownReason | undefined {
   const [first] = missing;
   if (first === undefined) return undefined;
   const more = missing.length === 1 ? '' : `, and ${missing.length - 1} more reads failed`;
@@ -149,13 +149,13 @@ export function notServed({ notServed: missing }: Waiting): Doubt | undefined {
 }
 
 /** Returns the kinds of faults that never took effect. In an interrupted run, only faults that started count. */
-function missingKinds({ faults, interrupted }: Struck): FaultKind[] {
+function missingKinds({ faults, interrupted }: FaultEvents): FaultKind[] {
   const begun = interrupted ? faults.filter(({ startNs }) => startNs !== undefined) : faults;
   const kinds = [...new Set(begun.map(({ fault }) => fault.kind))];
   return kinds.filter((kind) => !begun.some(({ fault, bitten }) => fault.kind === kind && bitten));
 }
 
-export function notApplied(driven: Struck): Doubt | undefined {
+export function notApplied(driven: FaultEvents): UnknownReason | undefined {
   const missing = missingKinds(driven);
   if (missing.length === 0) return undefined;
   const error = driven.faults.find(

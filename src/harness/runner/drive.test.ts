@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeStatus } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
-import { Follower } from '../../checkers/online/follower.ts';
+import { OnlineChecker } from '../../checkers/online/follower.ts';
 import { MapSystem, type MapOptions } from '../clients/map-system.case.ts';
 import type { Workload } from '../clients/workload.ts';
-import { makeSchedule } from '../nemesis/fault-schedule.ts';
+import { buildSchedule } from '../nemesis/fault-schedule.ts';
 import { parseNemesis } from '../nemesis/nemesis.ts';
 import { openRecorder } from '../../history/recorder.ts';
 import rmw from '../../../workloads/rmw.ts';
 import type { System } from '../target.ts';
-import { Drive, type DriveOptions } from './drive.ts';
+import { Runner, type RunnerOptions } from './drive.ts';
 import type { Progress } from './driven.ts';
 import type { Plan } from '../plan/plan.ts';
 import { RunClock } from './run-clock.ts';
-import { measureService } from './service.ts';
+import { measureAvailability } from './service.ts';
 
 const ABLE = new MapSystem({ seed: 0, nodes: 1 }).capabilities;
 
@@ -53,15 +53,15 @@ function planOf(overrides: Partial<Plan> = {}): Plan {
 function withFaults(nemesis: string): Partial<Plan> {
   const options = { durationNs: undefined, intervalNs: undefined };
   const mix = parseNemesis([nemesis]);
-  const { faults } = makeSchedule(random(1), mix, ['n1', 'n2', 'n3'], ABLE, options);
+  const { faults } = buildSchedule(random(1), mix, ['n1', 'n2', 'n3'], ABLE, options);
   return { faults, clients: { count: 5, timeoutMs: 1500, pacing: 'bursts' } };
 }
 
 async function driveMap(
   plan: Plan,
   map: Partial<MapOptions> = {},
-  before?: (system: MapSystem, drive: Drive) => void,
-  more: Pick<DriveOptions, 'follower' | 'stopOnViolation'> = {},
+  before?: (system: MapSystem, drive: Runner) => void,
+  more: Pick<RunnerOptions, 'follower' | 'stopOnViolation'> = {},
   tamper?: (system: MapSystem) => void,
 ) {
   const system = new MapSystem({ seed: plan.seed, nodes: 3, ...map });
@@ -70,7 +70,7 @@ async function driveMap(
   const recorder = await openRecorder({ nowNs: () => clock.nowNs() });
   const samples: Record<string, unknown>[] = [];
   const looks: (() => Progress)[] = [];
-  const drive = new Drive({
+  const drive = new Runner({
     plan,
     system,
     workload: rmw as Workload,
@@ -117,14 +117,14 @@ describe('a run with an online check', () => {
   };
 
   test("runs to the end without a violation, and reports the check's progress", async () => {
-    const more = { follower: new Follower(), stopOnViolation: true };
+    const more = { follower: new OnlineChecker(), stopOnViolation: true };
     const { driven, looks } = await driveMap(planOf(), {}, undefined, more);
     expect(driven).toMatchObject({ violation: undefined, notes: [] });
     expect(looks[0]?.().followed).toEqual({ judged: 800, waiting: 0, left: 0 });
   });
 
   test('stops at the first violation on request, and names the operation', async () => {
-    const more = { follower: new Follower(), stopOnViolation: true };
+    const more = { follower: new OnlineChecker(), stopOnViolation: true };
     const { driven, history } = await driveMap(planOf({ ops: 4000 }), {}, undefined, more, forget);
     expect(driven.tally.invoked).toBeLessThan(1000);
     expect(driven.interrupted).toBe(false);
@@ -134,7 +134,7 @@ describe('a run with an online check', () => {
   });
 
   test('otherwise continues and reports the violation', async () => {
-    const more = { follower: new Follower() };
+    const more = { follower: new OnlineChecker() };
     const { driven } = await driveMap(planOf(), {}, undefined, more, forget);
     expect(driven.tally.invoked).toBe(400);
     expect(driven.violation).toMatchObject({ stopped: false });
@@ -157,7 +157,7 @@ describe('a run with faults', () => {
     expect(samples.filter(({ type }) => type === 'fault')).toHaveLength(2 * plan.faults.length);
     const last = Math.max(...plan.faults.map(({ atNs, forNs }) => atNs + forNs));
     expect(driven.durationNs).toBeGreaterThan(last);
-    const service = measureService(history.events, driven.faults, driven.changes);
+    const service = measureAvailability(history.events, driven.faults, driven.changes);
     expect(service.longestGapMs).toBeGreaterThan(0);
     expect(Object.keys(service.faults)).toHaveLength(plan.faults.length);
   });
@@ -193,7 +193,7 @@ describe('a run with faults', () => {
 
   test('retries an ineffective fault only once, and never after an interruption', async () => {
     const plan = planOf({ ...withFaults('pause'), ops: 300 });
-    const never = (map: MapSystem): void => void (map.bites = false);
+    const never = (map: MapSystem): void => void (map.faultsTakeEffect = false);
     const whole = await driveMap(plan, {}, never);
     expect(whole.driven.faults).toHaveLength(plan.faults.length + 1);
     const cut = await driveMap(plan, {}, (map, drive) => {

@@ -7,12 +7,12 @@ import { describeError, isProgrammingError, targetError } from '../../base/clien
 import type { NodeName, NodeStatus, Op, Value } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { random } from '../../base/random.ts';
-import { Crew } from '../clients/crew.ts';
-import { finalReads, type NotServed } from '../clients/final-reads.ts';
+import { ClientPool } from '../clients/crew.ts';
+import { runFinalReads, type FailedRead } from '../clients/final-reads.ts';
 import { KeyPool } from '../clients/key-pool.ts';
 import type { Workload } from '../clients/workload.ts';
 import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
-import type { Follower } from '../../checkers/online/follower.ts';
+import type { OnlineChecker } from '../../checkers/online/follower.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { System, SystemEvent } from '../target.ts';
@@ -24,11 +24,19 @@ import { LostHosts, lostText } from './lost-hosts.ts';
 import { NemesisRun } from './nemesis-run.ts';
 import { NodeChanges, type TimedChange } from './node-changes.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Broken, Crash, Driven, Gone, Phase, Progress, SeenViolation } from './driven.ts';
+import type {
+  InternalViolation,
+  Crash,
+  RunRecord,
+  SupervisorExit,
+  Phase,
+  Progress,
+  OnlineViolation,
+} from './driven.ts';
 import type { RunClock } from './run-clock.ts';
 import { Tally } from './tally.ts';
 
-export interface DriveOptions {
+export interface RunnerOptions {
   readonly plan: Plan;
   readonly system: System;
   readonly workload: Workload;
@@ -37,7 +45,7 @@ export interface DriveOptions {
   /** It must take its timestamps from `clock`. */
   readonly recorder: Recorder;
   /** The online checker, which receives each client event as it is recorded. */
-  readonly follower?: Follower | undefined;
+  readonly follower?: OnlineChecker | undefined;
   /** The limitations of the plan, which are repeated in the notes of the result. */
   readonly warnings?: readonly string[];
   /** See `Subject.independentKeys`. */
@@ -49,7 +57,7 @@ export interface DriveOptions {
   /** Called once at the start, with a function that returns the current progress. */
   readonly onProgress?: (look: () => Progress) => void;
   /** Called for the first violation, as soon as it is found. */
-  readonly onViolation?: (seen: SeenViolation) => void;
+  readonly onViolation?: (seen: OnlineViolation) => void;
 }
 
 const MS = 1e6;
@@ -58,28 +66,28 @@ const SAMPLE_NS = 100 * MS;
 const LINGER_NS = 3000 * MS;
 const SETTLE_NS = 200 * MS;
 
-export class Drive {
-  readonly #o: DriveOptions;
+export class Runner {
+  readonly #options: RunnerOptions;
   readonly #tally = new Tally();
   readonly #keys: KeyPool;
-  readonly #crew: Crew;
+  readonly #clients: ClientPool;
   readonly #nemesis: NemesisRun;
   readonly #status = new Map<NodeName, NodeStatus | undefined>();
   /** The last status that each node actually reported. */
-  readonly #described = new Map<NodeName, NodeStatus>();
-  readonly #looks = new NodeChanges();
+  readonly #lastReported = new Map<NodeName, NodeStatus>();
+  readonly #statusChanges = new NodeChanges();
   readonly #changes: TimedChange[] = [];
   readonly #crashes: Crash[] = [];
   readonly #lost = new LostHosts();
   readonly #notes: string[] = [];
   readonly #state: unknown;
   #phase: Phase = 'working';
-  #crewDone = false;
+  #clientsDone = false;
   #nemesisDone = false;
   #interrupted = false;
-  #gone: Gone | undefined;
-  #broken: Broken | undefined;
-  #violation: SeenViolation | undefined;
+  #supervisorExit: SupervisorExit | undefined;
+  #broken: InternalViolation | undefined;
+  #violation: OnlineViolation | undefined;
   #notRecovered: readonly NotRecovered[] = [];
   #wrongResponse: WrongResponse | undefined;
   /** The final write repeats an operation of the workload. */
@@ -87,18 +95,18 @@ export class Drive {
   #finalWrite: FinalWrite | undefined;
   #clientBug: Error | undefined;
   #stopping = false;
-  #end: ((driven: Driven) => void) | undefined;
+  #end: ((driven: RunRecord) => void) | undefined;
 
-  constructor(options: DriveOptions) {
-    this.#o = options;
+  constructor(options: RunnerOptions) {
+    this.#options = options;
     const { plan, system, recorder, workload } = options;
     this.#notes.push(...(options.warnings ?? []));
     const { keys, opsPerKey, distribution, mix, valueBytes, txnLength, shortValues } =
       plan.workload;
     this.#keys = new KeyPool({ keys, opsPerKey, distribution });
-    const asked = { keys, ops: plan.ops, mix, valueBytes, txnLength, shortValues };
-    this.#state = workload.init(asked);
-    this.#crew = new Crew({
+    const workloadOptions = { keys, ops: plan.ops, mix, valueBytes, txnLength, shortValues };
+    this.#state = workload.init(workloadOptions);
+    this.#clients = new ClientPool({
       system,
       recorder,
       workload,
@@ -114,20 +122,20 @@ export class Drive {
       random: random(plan.seed).split('clients'),
       onEvent: (event, invocation) => {
         this.#tally.take(event, invocation);
-        this.#follow(event);
+        this.#checkOnline(event);
         if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
         if (event.type === 'ok') this.#nemesis.after(event.f);
       },
       onDone: () => {
-        this.#crewDone = true;
-        this.#checkWorked();
+        this.#clientsDone = true;
+        this.#healWhenDone();
       },
     });
     this.#nemesis = new NemesisRun({
       system,
       recorder,
       faults: plan.faults,
-      onAgain: (kind) =>
+      onRetry: (kind) =>
         this.#notes.push(`${kind} did not take effect as scheduled and was retried at the end`),
       onChange: ({ fault, nodes, links, counters, bitten, error }, phase) => {
         const { id, kind, shape } = fault;
@@ -136,7 +144,7 @@ export class Drive {
       },
       onDone: () => {
         this.#nemesisDone = true;
-        this.#checkWorked();
+        this.#healWhenDone();
       },
     });
   }
@@ -145,10 +153,10 @@ export class Drive {
    * Runs to the end, and returns what went wrong as part of the result. It rejects only if the user's target throws a
    * programming error before the first fault.
    */
-  async run(): Promise<Driven> {
-    const { system, plan } = this.#o;
-    system.onEvent((event) => this.#take(event));
-    const ended = new Promise<Driven>((resolve) => {
+  async run(): Promise<RunRecord> {
+    const { system, plan } = this.#options;
+    system.onEvent((event) => this.#onSystemEvent(event));
+    const ended = new Promise<RunRecord>((resolve) => {
       this.#end = resolve;
     });
     // A run that ends during the check cancels the timers that the check waits for.
@@ -163,7 +171,7 @@ export class Drive {
   }
 
   async #check({ operations, timeoutMs }: NonNullable<Plan['initialCheck']>): Promise<void> {
-    const { system, recorder } = this.#o;
+    const { system, recorder } = this.#options;
     const { wrong, notes } = await initialCheck({
       system,
       nodes: system.nodes,
@@ -179,11 +187,11 @@ export class Drive {
   }
 
   #start(): void {
-    const { system, plan, clock } = this.#o;
+    const { system, plan, clock } = this.#options;
     clock.begin();
-    this.#o.onProgress?.(() => this.#progress());
+    this.#options.onProgress?.(() => this.#progress());
     this.#sampleAll();
-    this.#crew.start();
+    this.#clients.start();
     this.#nemesis.start();
     system.at(clock.systemNs(plan.timeLimitMs * MS), () => this.#stopWork());
   }
@@ -205,39 +213,40 @@ export class Drive {
   #progress(): Progress {
     return {
       phase: this.#phase,
-      timeNs: this.#o.clock.nowNs(),
+      timeNs: this.#options.clock.nowNs(),
       tally: this.#tally,
       faults: this.#nemesis.records,
       status: this.#status,
-      followed: this.#o.follower?.idle === false ? this.#o.follower.progress : undefined,
+      followed:
+        this.#options.follower?.idle === false ? this.#options.follower.progress : undefined,
       violation: this.#violation,
     };
   }
 
-  #follow(event: HistoryEvent): void {
-    const { follower, stopOnViolation } = this.#o;
+  #checkOnline(event: HistoryEvent): void {
+    const { follower, stopOnViolation } = this.#options;
     if (follower === undefined || this.#violation !== undefined) return;
     follower.take(event);
     const found = follower.violation;
     if (found === undefined) return;
     const stopped = stopOnViolation === true && this.#phase === 'working';
-    this.#violation = { ...found, timeNs: this.#o.clock.nowNs(), stopped };
-    this.#o.onViolation?.(this.#violation);
+    this.#violation = { ...found, timeNs: this.#options.clock.nowNs(), stopped };
+    this.#options.onViolation?.(this.#violation);
     if (stopped) this.#stopWork();
   }
 
   #stopWork(): void {
     if (this.#phase !== 'working') return;
-    const { system, plan } = this.#o;
+    const { system, plan } = this.#options;
     this.#stopping = true;
-    this.#crew.stop();
+    this.#clients.stop();
     this.#nemesis.stop();
     const lingerNs = plan.clients.timeoutMs * MS + LINGER_NS;
     system.at(system.nowNs() + lingerNs, () => this.#heal());
   }
 
-  #checkWorked(): void {
-    if (this.#crewDone && this.#nemesisDone) this.#heal();
+  #healWhenDone(): void {
+    if (this.#clientsDone && this.#nemesisDone) this.#heal();
   }
 
   #enter(phase: Phase): void {
@@ -248,34 +257,34 @@ export class Drive {
   #heal(): void {
     if (this.#phase !== 'working') return;
     this.#enter('healing');
-    this.#crew.close();
-    const { system } = this.#o;
-    system.at(system.nowNs() + SETTLE_NS, () => this.#awaitAll());
+    this.#clients.close();
+    const { system } = this.#options;
+    system.at(system.nowNs() + SETTLE_NS, () => this.#awaitRecovery());
   }
 
-  #awaitAll(): void {
+  #awaitRecovery(): void {
     if (this.#phase === 'done') return;
     this.#enter('rejoining');
-    const { system, plan } = this.#o;
+    const { system, plan } = this.#options;
     const untilNs = system.nowNs() + plan.final.rejoinMs * MS;
     const status: System['status'] = (node, done) =>
-      system.status(node, (said) => {
-        this.#saw(node, said);
-        done(said);
+      system.status(node, (reported) => {
+        this.#recordStatus(node, reported);
+        done(reported);
       });
-    const looked = { nowNs: () => system.nowNs(), at: system.at.bind(system), status };
-    const options = { system: looked, nodes: this.#alive(), known: this.#described, untilNs };
+    const observed = { nowNs: () => system.nowNs(), at: system.at.bind(system), status };
+    const options = { system: observed, nodes: this.#alive(), known: this.#lastReported, untilNs };
     awaitServing(options, (notRecovered) => {
       this.#notRecovered = notRecovered;
-      this.#awaitRest(untilNs);
+      this.#awaitSettled(untilNs);
     });
   }
 
   /**
    * Some systems report when they have stabilized after faults; for example, a replica may still be switching leaders.
    */
-  #awaitRest(untilNs: number): void {
-    const { system } = this.#o;
+  #awaitSettled(untilNs: number): void {
+    const { system } = this.#options;
     if (system.settled === undefined) return this.#readAll();
     const leftMs = Math.max(1, Math.round((untilNs - system.nowNs()) / MS));
     system.settled(leftMs, (why) => {
@@ -287,28 +296,28 @@ export class Drive {
   #readAll(): void {
     if (this.#phase === 'done') return;
     this.#enter('reading');
-    const { system, recorder, plan, workload } = this.#o;
+    const { system, recorder, plan, workload } = this.#options;
     const ops: readonly Op[] =
       workload.final?.(this.#state) ??
       this.#keys.used.map((key) => ({ f: 'read', key, value: null }));
     const timeoutNs = plan.final.timeoutMs * MS;
     const untilNs = system.nowNs() + timeoutNs;
     const firstProcess =
-      Math.max(0, ...this.#crew.workers.map(({ process }) => process)) + plan.clients.count;
+      Math.max(0, ...this.#clients.workers.map(({ process }) => process)) + plan.clients.count;
     const options = { system, recorder, nodes: this.#alive(), ops, firstProcess, timeoutNs };
-    finalReads(options, (notServed) => {
+    runFinalReads(options, (notServed) => {
       const { writeMs } = plan.final;
       if (writeMs === undefined) this.#compare(notServed, this.#alive(), () => untilNs);
       else void this.#writeAndCompare(notServed, writeMs);
     });
   }
 
-  async #writeAndCompare(notServed: readonly NotServed[], writeMs: number): Promise<void> {
+  async #writeAndCompare(notServed: readonly FailedRead[], writeMs: number): Promise<void> {
     if (this.#phase === 'done') return;
-    const { system, plan } = this.#o;
+    const { system, plan } = this.#options;
     const deadline = (): number => system.nowNs() + plan.final.timeoutMs * MS;
     const nodes = this.#alive();
-    const awaitReplicas = this.#o.independentKeys !== true;
+    const awaitReplicas = this.#options.independentKeys !== true;
     // If the run cannot pass anyway, it does not wait for a write that may never succeed.
     const canPass = nodes.length > 0 && this.#crashes.length + this.#tally.unanswered.length === 0;
     if (this.#write !== undefined && canPass) {
@@ -332,25 +341,25 @@ export class Drive {
   #alive(): readonly NodeName[] {
     const failed = [...this.#crashes, ...this.#notRecovered].map(({ node }) => node);
     const gone = new Set([...failed, ...this.#lost.nodes]);
-    return this.#o.system.nodes.filter((node) => !gone.has(node));
+    return this.#options.system.nodes.filter((node) => !gone.has(node));
   }
 
   #compare(
-    notServed: readonly NotServed[],
+    notServed: readonly FailedRead[],
     nodes: readonly NodeName[],
     deadline: () => number,
   ): void {
     if (this.#phase === 'done') return;
     this.#enter('comparing');
-    const { system, recorder } = this.#o;
+    const { system, recorder } = this.#options;
     const options = { system, recorder, nodes, keys: this.#keys.used, deadline };
     comparePeeks(options, () => this.#finish(notServed));
   }
 
-  #finish(notServed: readonly NotServed[]): void {
+  #finish(notServed: readonly FailedRead[]): void {
     if (this.#phase === 'done') return;
     this.#enter('done');
-    const { system } = this.#o;
+    const { system } = this.#options;
     this.#end?.({
       faults: this.#nemesis.records,
       tally: this.#tally,
@@ -361,26 +370,26 @@ export class Drive {
       crashes: this.#crashes,
       ...(this.#lost.all.length > 0 && { lostHosts: this.#lost.all }),
       changes: this.#changes,
-      gone: this.#gone,
+      gone: this.#supervisorExit,
       broken: this.#broken,
       interrupted: this.#interrupted,
       violation: this.#violation,
-      judgedLate: this.#o.follower?.left ?? [],
-      durationNs: this.#o.clock.nowNs(),
+      judgedLate: this.#options.follower?.left ?? [],
+      durationNs: this.#options.clock.nowNs(),
       notes: [...this.#notes, ...this.#lost.all.map(lostText)],
     });
     system.finish();
   }
 
-  #take(raw: SystemEvent): void {
+  #onSystemEvent(raw: SystemEvent): void {
     if (this.#phase === 'done') return;
     const event = 'log' in raw ? { ...raw, log: raw.log.map(redact) } : raw;
     if (event.type === 'client-error') return this.#takeClientError(event);
     this.#sample(event);
-    const timeNs = this.#o.clock.nowNs();
+    const timeNs = this.#options.clock.nowNs();
     if (event.type === 'note') this.#notes.push(event.text);
-    if (event.type === 'status') this.#saw(event.node, event.status);
-    if (event.type === 'gone') this.#gone = { ...event, timeNs };
+    if (event.type === 'status') this.#recordStatus(event.node, event.status);
+    if (event.type === 'gone') this.#supervisorExit = { ...event, timeNs };
     if (event.type === 'broken') this.#broken = { ...event, timeNs };
     if (event.type === 'gone' || event.type === 'broken') this.#giveUp();
     if (event.type !== 'exit' || this.#lost.take(event, timeNs)) return;
@@ -395,7 +404,7 @@ export class Drive {
   #takeClientError({ hook, error }: Extract<SystemEvent, { type: 'client-error' }>): void {
     if (hook === 'connect') this.#tally.takeConnectError(describeError(error));
     const hadFault = this.#nemesis.records.some(({ startNs }) => startNs !== undefined);
-    if (this.#o.plan.target === undefined || hadFault || !isProgrammingError(error)) return;
+    if (this.#options.plan.target === undefined || hadFault || !isProgrammingError(error)) return;
     this.#clientBug = targetError(hook, error);
     this.#giveUp();
   }
@@ -403,30 +412,30 @@ export class Drive {
   /** Ends the run at once, without the final reads. */
   #giveUp(): void {
     this.#stopping = true;
-    this.#crew.close();
+    this.#clients.close();
     this.#nemesis.abandon();
     this.#finish([]);
   }
 
   /** Samples every node's status every 100 ms until the run ends. */
   #sampleAll(): void {
-    const { system } = this.#o;
+    const { system } = this.#options;
     if (this.#phase === 'done') return;
     for (const node of system.nodes) {
       system.status(node, (status) => {
         this.#sample({ type: 'status', node, status: status ?? null });
-        this.#saw(node, status);
+        this.#recordStatus(node, status);
       });
     }
     system.at(system.nowNs() + SAMPLE_NS, () => this.#sampleAll());
   }
 
-  #saw(node: NodeName, status: NodeStatus | undefined): void {
+  #recordStatus(node: NodeName, status: NodeStatus | undefined): void {
     if (this.#phase === 'done') return;
     this.#status.set(node, status);
-    if (status !== undefined) this.#described.set(node, status);
-    for (const change of this.#looks.of(node, status)) {
-      this.#changes.push({ ...change, timeNs: this.#o.clock.nowNs() });
+    if (status !== undefined) this.#lastReported.set(node, status);
+    for (const change of this.#statusChanges.of(node, status)) {
+      this.#changes.push({ ...change, timeNs: this.#options.clock.nowNs() });
       this.#sample({ ...change });
     }
     if (status?.state === 'lost') this.#giveUpIfLost();
@@ -434,11 +443,12 @@ export class Drive {
 
   /** Once all nodes report that the data is lost, no further operation can succeed. */
   #giveUpIfLost(): void {
-    const { nodes } = this.#o.system;
+    const { nodes } = this.#options.system;
     if (nodes.every((node) => this.#status.get(node)?.state === 'lost')) this.#stopWork();
   }
 
   #sample(line: Readonly<Record<string, unknown>>): void {
-    if (this.#phase !== 'done') this.#o.sample?.({ time: this.#o.clock.nowNs(), ...line });
+    if (this.#phase !== 'done')
+      this.#options.sample?.({ time: this.#options.clock.nowNs(), ...line });
   }
 }

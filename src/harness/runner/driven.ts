@@ -1,8 +1,8 @@
 /** The state of a run in progress, and the record of a finished one. */
-import type { FollowProgress } from '../../checkers/online/follower.ts';
+import type { OnlineProgress } from '../../checkers/online/follower.ts';
 import type { FoundViolation } from '../../checkers/online/follows.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import type { NotServed } from '../clients/final-reads.ts';
+import type { FailedRead } from '../clients/final-reads.ts';
 import type { SystemEvent } from '../target.ts';
 import type { NotRecovered } from './await-serving.ts';
 import type { FinalWrite } from './final-write.ts';
@@ -16,13 +16,15 @@ import type { Tally } from './tally.ts';
 export type Crash = Extract<SystemEvent, { type: 'exit' }> & { readonly timeNs: number };
 
 /** The cluster's supervisor exited during the run. */
-export type Gone = Extract<SystemEvent, { type: 'gone' }> & { readonly timeNs: number };
+export type SupervisorExit = Extract<SystemEvent, { type: 'gone' }> & { readonly timeNs: number };
 
 /** A violation that a monitor inside the system detected. */
-export type Broken = Extract<SystemEvent, { type: 'broken' }> & { readonly timeNs: number };
+export type InternalViolation = Extract<SystemEvent, { type: 'broken' }> & {
+  readonly timeNs: number;
+};
 
 /** A violation that the online check detected, with its time. */
-export interface SeenViolation extends FoundViolation {
+export interface OnlineViolation extends FoundViolation {
   readonly timeNs: number;
   /** Whether the run was stopped because of it. */
   readonly stopped: boolean;
@@ -45,17 +47,17 @@ export interface Progress {
   readonly faults: readonly FaultRecord[];
   readonly status: ReadonlyMap<NodeName, NodeStatus | undefined>;
   /** The progress of the online check, if the workload has one. */
-  readonly followed?: FollowProgress | undefined;
+  readonly followed?: OnlineProgress | undefined;
   /** The first violation that the online check found. */
-  readonly violation?: SeenViolation | undefined;
+  readonly violation?: OnlineViolation | undefined;
 }
 
-export interface Driven {
+export interface RunRecord {
   readonly faults: readonly FaultRecord[];
   readonly tally: Tally;
   /** The nodes that did not serve again after all faults were healed. */
   readonly notRecovered: readonly NotRecovered[];
-  readonly notServed: readonly NotServed[];
+  readonly notServed: readonly FailedRead[];
   /** It is absent if the plan has no final write, or if the run did not get that far. */
   readonly finalWrite?: FinalWrite | undefined;
   /** The initial check found this response, and the workload never started. */
@@ -66,13 +68,13 @@ export interface Driven {
   /** The changes in the nodes' states, views and leases. */
   readonly changes: readonly TimedChange[];
   /** If the supervisor exited, the history proves nothing. */
-  readonly gone?: Gone | undefined;
+  readonly gone?: SupervisorExit | undefined;
   /** A monitor inside the system detected a violation, which ended the run. */
-  readonly broken?: Broken | undefined;
+  readonly broken?: InternalViolation | undefined;
   /** Whether the user stopped the run early. */
   readonly interrupted: boolean;
   /** The violation that the online check found. */
-  readonly violation?: SeenViolation | undefined;
+  readonly violation?: OnlineViolation | undefined;
   /** Descriptions of what the online check deferred to the final check. */
   readonly judgedLate: readonly string[];
   /** The time from the first operation to the end of the replica comparison. */

@@ -1,21 +1,21 @@
 /** Tests what the database targets do to a server that is given by `--address`. */
 import { afterAll, expect, test } from 'vitest';
 import type { Op } from '../../base/operation.ts';
-import { ownStateFolder } from '../cluster/lab.case.ts';
+import { usePrivateStateDirectory } from '../cluster/lab.case.ts';
 import type { ClusterSystem } from '../cluster/cluster-system.ts';
-import { nodesAt } from '../cluster/open-at.ts';
+import { parseAddresses } from '../cluster/open-at.ts';
 import { processRuntime } from '../cluster/runtimes.ts';
-import { chosenBuild } from '../target/find-program.ts';
+import { resolveBuild } from '../target/find-program.ts';
 import { withConnection } from '../../../targets/shared/message-client.ts';
 import { MongoClient } from '../../../targets/mongodb/mongodb-client.ts';
 import { MysqlClient } from '../../../targets/mysql/client.ts';
 import { PostgresClient } from '../../../targets/postgres/client.ts';
-import { usedAs } from '../target/used-as.ts';
-import { targetList } from '../plan/target-list.ts';
+import { configureTarget } from '../target/used-as.ts';
+import { listTargets } from '../plan/target-list.ts';
 import { loadTarget } from '../plan/user-modules.ts';
 import type { NodeInfo } from '../target.ts';
 
-const state = ownStateFolder();
+const state = usePrivateStateDirectory();
 afterAll(() => state.remove());
 const signal = new AbortController().signal;
 
@@ -36,13 +36,13 @@ const CATALOGS: Readonly<Record<string, (node: NodeInfo) => Promise<unknown>>> =
     }),
 };
 
-const installed = (await targetList())
+const installed = (await listTargets())
   .filter(({ name, path }) => name in CATALOGS && path !== null)
   .map(({ name }) => name);
 
 test.each(installed)('%s: concurrent runs remove their own data and nothing else', async (name) => {
   const { value: loaded } = await loadTarget(name);
-  const target = usedAs(loaded, { build: await chosenBuild(loaded, undefined) });
+  const target = configureTarget(loaded, { build: await resolveBuild(loaded, undefined) });
   const options = { name, nodes: ['n1'], links: 'direct' } as const;
   const system = (await processRuntime.open(target, options, () => {}, signal)) as ClusterSystem;
   const invoke = (node: NodeInfo, op: Op): Promise<unknown> =>
@@ -56,7 +56,7 @@ test.each(installed)('%s: concurrent runs remove their own data and nothing else
     const before = await CATALOGS[name]?.(existing);
 
     const external = (run: string): NodeInfo =>
-      nodesAt(`${existing.host}:${existing.port}`, run, target)[0] as NodeInfo;
+      parseAddresses(`${existing.host}:${existing.port}`, run, target)[0] as NodeInfo;
     const [a, b] = [external('fuzz-a-1'), external('fuzz-b-1')];
     const key = 1_000_000_000;
     await Promise.all([a, b].map(async (node) => target.setup?.([node], signal)));

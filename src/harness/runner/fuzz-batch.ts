@@ -6,7 +6,7 @@ import type { Results } from './results.ts';
 import type { ShardInfo } from '../plan/shard.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 
-export interface Batch extends RunsJudged {
+export interface Batch extends BatchVerdict {
   /** The runs in seed order. Only the last one can be invalid or unknown. */
   readonly runs: readonly FuzzResult[];
   readonly shard?: ShardInfo;
@@ -30,17 +30,17 @@ export async function fuzzBatch(
     onResult(result, index);
     if (result.verdict.valid !== true || result.results.interrupted) break;
   }
-  const asked = options.several && !options.allowMissingFaults;
+  const requireFaults = options.several && !options.allowMissingFaults;
   return {
-    ...judgeRuns(
+    ...combineRuns(
       runs.map(({ results }) => results),
-      asked,
+      requireFaults,
     ),
     runs,
   };
 }
 
-export interface RunsJudged {
+export interface BatchVerdict {
   /** The worst verdict of all runs. */
   readonly valid: Verdict['valid'];
   /** The requested kinds of faults that took effect in none of the runs. */
@@ -48,30 +48,33 @@ export interface RunsJudged {
 }
 
 /** Combines the verdicts of several runs. With `requireFaults`, each kind of fault must take effect in at least one. */
-export function judgeRuns(
+export function combineRuns(
   runs: readonly Pick<Results, 'valid' | 'interrupted' | 'faults'>[],
-  asked: boolean,
-): RunsJudged {
-  const cut = runs.some(({ interrupted }) => interrupted);
-  const faults = asked && !cut ? runs.flatMap((run) => run.faults) : [];
-  const bitten = new Set(faults.flatMap((fault) => (fault.bitten ? fault.kind : [])));
-  const toothless = [...new Set(faults.map(({ kind }) => kind))].filter(
-    (kind) => !bitten.has(kind),
+  requireFaults: boolean,
+): BatchVerdict {
+  const wasInterrupted = runs.some(({ interrupted }) => interrupted);
+  const faults = requireFaults && !wasInterrupted ? runs.flatMap((run) => run.faults) : [];
+  const effective = new Set(faults.flatMap((fault) => (fault.bitten ? fault.kind : [])));
+  const ineffective = [...new Set(faults.map(({ kind }) => kind))].filter(
+    (kind) => !effective.has(kind),
   );
   const valid = worst(runs);
-  return { valid: valid === true && toothless.length > 0 ? 'unknown' : valid, toothless };
+  return {
+    valid: valid === true && ineffective.length > 0 ? 'unknown' : valid,
+    toothless: ineffective,
+  };
 }
 
-const MOST_SEEDS = 1_000_000;
+const MAX_SEEDS = 1_000_000;
 
 /** Returns the seeds in the range `a..b`, or else `runs` seeds starting at `first`. */
-export function seedsOf(range: string | undefined, first: number, runs: number): number[] {
+export function parseSeeds(range: string | undefined, first: number, runs: number): number[] {
   if (range === undefined) return Array.from({ length: runs }, (_, i) => first + i);
   const [, from, to] = /^(\d+)\.\.(\d+)$/.exec(range) ?? [];
   const count = Number(to) - Number(from) + 1;
   if (
     from === undefined ||
-    !(count >= 1 && count <= MOST_SEEDS) ||
+    !(count >= 1 && count <= MAX_SEEDS) ||
     Number(to) > Number.MAX_SAFE_INTEGER
   ) {
     throw new UserError(

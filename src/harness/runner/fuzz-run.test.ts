@@ -1,11 +1,11 @@
 /** Tests that a verdict survives failures in reporting. */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { type FuzzRunOptions, fuzzRun } from './fuzz-run.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 
-const store = testFolder();
+const store = testDirectory();
 
 const setup = await prepareTest({
   runtime: 'sim',
@@ -51,7 +51,7 @@ describe('the verdict is kept', () => {
 
   test('when the run directory is removed before the check', async () => {
     const whole = await run({});
-    expect(existsSync(whole.folder.results)).toBe(true);
+    expect(existsSync(whole.directory.results)).toBe(true);
     const gone = await run({}, (dir) => rmSync(dir, { recursive: true }));
     expect(gone.verdict).toMatchObject({ valid: false, operations: whole.verdict.operations });
     expect(gone.results.anomalies).toEqual(whole.results.anomalies);

@@ -5,36 +5,36 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { aborted } from '../../base/aborted.ts';
 import { checkHistory, joinVerdicts } from '../../checkers/check.ts';
-import { Follower } from '../../checkers/online/follower.ts';
+import { OnlineChecker } from '../../checkers/online/follower.ts';
 import type { Limits, Verdict } from '../../checkers/verdict.ts';
 import { openWriter } from '../../history/batch-writer.ts';
 import { openRecorder, type Recorder } from '../../history/recorder.ts';
-import { createRun, type RunFolder } from '../../history/store.ts';
-import { writeWhole } from '../../history/write-whole.ts';
+import { createRun, type RunDirectory } from '../../history/store.ts';
+import { writeAtomically } from '../../history/write-whole.ts';
 import type { History } from '../../history/event.ts';
 import type { System } from '../target.ts';
-import { Attempts } from './attempts.ts';
+import { BestEffort } from './attempts.ts';
 import { type CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
-import { Drive } from './drive.ts';
-import type { Driven, Progress, SeenViolation } from './driven.ts';
-import { headerOf } from './history-header.ts';
-import { judge } from './judge.ts';
-import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
+import { Runner } from './drive.ts';
+import type { RunRecord, Progress, OnlineViolation } from './driven.ts';
+import { buildHeader } from './history-header.ts';
+import { decideRunVerdict } from './judge.ts';
+import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { DEFAULT_PANIC_PATTERNS, type Panic } from './panics.ts';
 import { findPanics, logTails, redactLogs } from './run-logs.ts';
-import { shapeOf } from '../nemesis/kinds.ts';
+import { getShapeSpec } from '../nemesis/kinds.ts';
 import { makePlan } from '../plan/make-plan.ts';
-import { judgeNodeLogs } from '../../checkers/analyze/node-logs.ts';
+import { checkNodeLogs } from '../../checkers/analyze/node-logs.ts';
 import type { Plan } from '../plan/plan.ts';
-import { againLine } from '../plan/plan-request.ts';
+import { formatRepeatCommand } from '../plan/plan-request.ts';
 import { readSamples } from './read-samples.ts';
 import { type LoopDelay, makeResults, type Results } from './results.ts';
 import { RunClock } from './run-clock.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
-import type { Stops } from './stops.ts';
+import type { StopSignals } from './stops.ts';
 import { listWarnings } from '../plan/plan-warnings.ts';
 
-export interface FuzzRunOptions extends Stops {
+export interface FuzzRunOptions extends StopSignals {
   readonly store: string;
   /** When to leave the cluster running. `on-failure` means whenever the run is not valid. */
   readonly keep: 'never' | 'on-failure' | 'always';
@@ -54,13 +54,13 @@ export interface FuzzRunOptions extends Stops {
    */
   readonly trace?: boolean | 'if possible' | undefined;
   /** Renders `throughput.svg`. */
-  readonly draw?: ((run: DrawnRun) => string) | undefined;
+  readonly draw?: ((run: ChartInput) => string) | undefined;
   /** Renders `report.html`. */
   readonly page?: ((run: PagedRun) => string) | undefined;
 }
 
 /** The input for a run's chart. */
-export interface DrawnRun {
+export interface ChartInput {
   readonly plan: Plan;
   readonly history: History;
   /** The lines of `events.jsonl`, except for the status samples. */
@@ -68,19 +68,19 @@ export interface DrawnRun {
 }
 
 /** The input for a run's report. */
-export interface PagedRun extends DrawnRun {
+export interface PagedRun extends ChartInput {
   readonly results: Results;
 }
 
 /** Callbacks that report the progress of a run. */
 export interface FuzzObserver {
-  onPlan?(plan: Plan, folder: RunFolder, warnings: readonly string[]): void;
+  onPlan?(plan: Plan, directory: RunDirectory, warnings: readonly string[]): void;
   /** Called when a set-up step starts. */
   onPhase?(phase: string): void;
   /** Called just before the first operation, with a function that returns the current progress. */
   onRunning?(look: () => Progress): void;
   /** Called when the online check finds a violation, which makes the run invalid. */
-  onViolation?(seen: SeenViolation): void;
+  onViolation?(seen: OnlineViolation): void;
   onChecking?(): void;
 }
 
@@ -89,7 +89,7 @@ export interface FuzzResult {
   readonly results: Results;
   readonly verdict: Verdict;
   readonly history: History;
-  readonly folder: RunFolder;
+  readonly directory: RunDirectory;
 }
 
 /** Throws a `UserError` for problems that the user can fix. A failed run is a result, not an error. */
@@ -101,29 +101,29 @@ export async function fuzzRun(
 ): Promise<FuzzResult> {
   const plan = options.plan ?? makePlan(setup.request, seed, setup.context);
   const { store } = options;
-  const folder = await createRun({
+  const directory = await createRun({
     store,
     workload: plan.workload.name,
     seed,
     startedAt: new Date(),
   });
-  await writeWhole(folder.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
-  observer.onPlan?.(plan, folder, listWarnings(plan, setup.context.subject));
+  await writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
+  observer.onPlan?.(plan, directory, listWarnings(plan, setup.context.subject));
   const opening = AbortSignal.any([options.interrupt, options.abort]);
   const run = runName();
   let system: System | undefined;
   try {
     system = await setup.open(plan, {
       run,
-      logDir: folder.nodes,
+      logDir: directory.nodes,
       trace: options.trace ?? false,
       onPhase: (phase) => observer.onPhase?.(phase),
       signal: opening,
     });
-    return await runOn(system, { name: run, setup, plan, folder, options, observer });
+    return await runOn(system, { name: run, setup, plan, directory, options, observer });
   } catch (error) {
     await system?.stop();
-    await redactLogs(folder.nodes).catch(() => {});
+    await redactLogs(directory.nodes).catch(() => {});
     throw error;
   }
 }
@@ -132,29 +132,29 @@ interface Run {
   readonly name: string;
   readonly setup: TestSetup;
   readonly plan: Plan;
-  readonly folder: RunFolder;
+  readonly directory: RunDirectory;
   readonly options: FuzzRunOptions;
   readonly observer: FuzzObserver;
 }
 
 async function runOn(system: System, run: Run): Promise<FuzzResult> {
-  const { plan, folder, options, observer } = run;
+  const { plan, directory, options, observer } = run;
   const recorded = await record(system, run);
-  const { driven, recorder, loopDelay, beganUs, attempts } = recorded;
+  const { driven: runRecord, recorder, loopDelay, beganUs, attempts } = recorded;
   const { traceHash } = system;
   observer.onChecking?.();
   // The logs are read while the nodes still run, because hermes' own shutdown of the cluster is not under test.
-  const panics = await attempts.try("reading the nodes' logs", () => panicsIn(run, driven));
-  const tails = await logTails(folder.nodes);
+  const panics = await attempts.try("reading the nodes' logs", () => collectPanics(run, runRecord));
+  const tails = await logTails(directory.nodes);
   const stop = (): Promise<{ readonly left: readonly string[] } | undefined> =>
     attempts.try('stopping the cluster', () => system.stop());
   const early = options.keep === 'never' ? stop() : undefined;
   const checked = await Promise.race([check(recorded, run), aborted(options.abort)]);
   // Nodes may still write to their logs while they stop.
   await early;
-  await attempts.try('masking secrets in the logs', () => redactLogs(folder.nodes));
-  const logs = await judgeNodeLogs(folder.history, options.logPatterns);
-  const verdict = judge(joinVerdicts([checked, ...logs]), driven, {
+  await attempts.try('masking secrets in the logs', () => redactLogs(directory.nodes));
+  const logs = await checkNodeLogs(directory.history, options.logPatterns);
+  const verdict = decideRunVerdict(joinVerdicts([checked, ...logs]), runRecord, {
     allowMissingFaults: options.allowMissingFaults || options.several === true,
     mustServe: plan.sim !== undefined,
     panics: panics ?? [],
@@ -166,44 +166,47 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
   // A simulated run writes its trace as it goes.
   if ((options.trace ?? false) !== false && plan.sim === undefined) {
     await attempts.try('gathering the trace', async () =>
-      run.setup.context.subject.gatherTrace?.(folder, { name: run.name, beganUs, history }),
+      run.setup.context.subject.gatherTrace?.(directory, { name: run.name, beganUs, history }),
     );
   }
   const { draw, page } = options;
   const wanted = draw !== undefined || page !== undefined;
-  const samples = wanted ? await readSamples(folder.events).catch(() => []) : [];
-  const shown: DrawnRun = { plan, history, samples };
+  const samples = wanted ? await readSamples(directory.events).catch(() => []) : [];
+  const chartInput: ChartInput = { plan, history, samples };
   const results = makeResults({
     plan,
     verdict,
-    driven,
+    driven: runRecord,
     events: history.events,
     // There is no event loop delay in virtual time.
     loopDelay: plan.sim === undefined ? loopDelay : { p50Ms: 0, p99Ms: 0, maxMs: 0 },
     traceHash,
-    folder,
+    directory,
     again:
       options.plan === undefined
-        ? againLine(run.setup.request, plan.seed, options)
-        : `hermes replay ${folder.dir}`,
+        ? formatRepeatCommand(run.setup.request, plan.seed, options)
+        : `hermes replay ${directory.dir}`,
     left: stopped?.left ?? [],
     logs: verdict.valid === 'unknown' && NOT_RECOVERED.has(verdict.reason) ? tails : undefined,
   });
-  const written = await writeRun(results, shown, run, attempts);
-  return { plan, results: written, verdict, history, folder };
+  const written = await writeRun(results, chartInput, run, attempts);
+  return { plan, results: written, verdict, history, directory };
 }
 
 const NOT_RECOVERED: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);
 
-async function panicsIn({ plan, setup, folder }: Run, { faults }: Driven): Promise<Panic[]> {
+async function collectPanics(
+  { plan, setup, directory }: Run,
+  { faults }: RunRecord,
+): Promise<Panic[]> {
   const patterns =
     plan.panicPatterns === undefined
       ? (setup.context.panicPatterns ?? DEFAULT_PANIC_PATTERNS)
-      : patternsOf(plan.panicPatterns);
+      : compilePatterns(plan.panicPatterns);
   const diskErrors = faults
-    .filter(({ fault, startNs }) => startNs !== undefined && shapeOf(fault)?.ends === true)
+    .filter(({ fault, startNs }) => startNs !== undefined && getShapeSpec(fault)?.mayCrash === true)
     .flatMap(({ nodes }) => nodes);
-  return findPanics(folder.nodes, patterns, diskErrors);
+  return findPanics(directory.nodes, patterns, diskErrors);
 }
 
 /**
@@ -211,68 +214,75 @@ async function panicsIn({ plan, setup, folder }: Run, { faults }: Driven): Promi
  * written.
  */
 async function writeRun(
-  made: Results,
-  shown: DrawnRun,
-  { folder, options: { draw, page } }: Run,
-  attempts: Attempts,
+  initial: Results,
+  chartInput: ChartInput,
+  { directory, options: { draw, page } }: Run,
+  attempts: BestEffort,
 ): Promise<Results> {
-  const files: Record<string, string> = { ...made.files };
-  const results = (): Results => ({ ...made, files, notes: [...made.notes, ...attempts.failed] });
+  const files: Record<string, string> = { ...initial.files };
+  const results = (): Results => ({
+    ...initial,
+    files,
+    notes: [...initial.notes, ...attempts.failed],
+  });
   const write = async (name: 'throughput' | 'report' | 'results', text: () => string) => {
-    files[name] = folder[name];
-    const whole = async (): Promise<void> => writeWhole(folder[name], [text()]);
-    if (!(await attempts.done(`writing ${folder[name]}`, whole))) delete files[name];
+    files[name] = directory[name];
+    const whole = async (): Promise<void> => writeAtomically(directory[name], [text()]);
+    if (!(await attempts.succeeds(`writing ${directory[name]}`, whole))) delete files[name];
   };
-  if (draw !== undefined) await write('throughput', () => draw(shown));
-  if (page !== undefined) await write('report', () => page({ ...shown, results: results() }));
+  if (draw !== undefined) await write('throughput', () => draw(chartInput));
+  if (page !== undefined) await write('report', () => page({ ...chartInput, results: results() }));
   await write('results', () => `${JSON.stringify(results(), null, 2)}\n`);
   return results();
 }
 
 /** Checks the history on disk, or the one in memory if the file is incomplete. */
-async function check({ recorder, whole, attempts }: Recorded, run: Run): Promise<Verdict> {
-  const { folder, options } = run;
-  const judged = whole
+async function check(
+  { recorder, complete: whole, attempts }: Recorded,
+  run: Run,
+): Promise<Verdict> {
+  const { directory, options } = run;
+  const result = whole
     ? await attempts.try('reading the history back', () =>
-        checkFile({ path: folder.history, request: {} }, options.check),
+        checkFile({ path: directory.history, request: {} }, options.check),
       )
     : undefined;
-  return judged?.verdict ?? checkHistory(recorder.history, { limits: IN_MEMORY });
+  return result?.verdict ?? checkHistory(recorder.history, { limits: IN_MEMORY });
 }
 
 /** The limits for an in-process check, which has no worker that could be terminated. */
 const IN_MEMORY: Limits = { steps: 5_000_000 };
 
 interface Recorded {
-  readonly driven: Driven;
+  readonly driven: RunRecord;
   readonly recorder: Recorder;
   readonly loopDelay: LoopDelay;
   /** The monotonic time at which the run started, in microseconds. */
   readonly beganUs: number;
   /** Whether the whole history reached the disk. */
-  readonly whole: boolean;
-  readonly attempts: Attempts;
+  readonly complete: boolean;
+  readonly attempts: BestEffort;
 }
 
 /** Runs the plan on a started system. */
 async function record(system: System, run: Run): Promise<Recorded> {
-  const { plan, folder, options, observer, setup } = run;
+  const { plan, directory, options, observer, setup } = run;
   const clock = new RunClock(system);
   const recorder = await openRecorder({
-    path: folder.history,
-    header: headerOf(plan, setup.context.workload),
+    path: directory.history,
+    header: buildHeader(plan, setup.context.workload),
     nowNs: () => clock.nowNs(),
-    onError: () => drive.interrupt(),
+    onError: () => runner.interrupt(),
   });
-  const events = await openWriter(folder.events);
+  const events = await openWriter(directory.events);
   const { workload } = setup.context;
-  const drive = new Drive({
+  const runner = new Runner({
     plan,
     system,
     workload,
     clock,
     recorder,
-    follower: new Follower(recorder.history.header),
+    follower: new OnlineChecker(recorder.history.header),
     warnings: listWarnings(plan, setup.context.subject),
     independentKeys: setup.context.subject.independentKeys,
     stopOnViolation: options.stopOnViolation,
@@ -283,14 +293,21 @@ async function record(system: System, run: Run): Promise<Recorded> {
   const delay = monitorEventLoopDelay({ resolution: 5 });
   delay.enable();
   if (plan.initialCheck !== undefined) observer.onPhase?.('initial check of the client');
-  const undo = onAbort(options, drive);
+  const undo = onAbort(options, runner);
   try {
-    const driven = await Promise.race([drive.run(), aborted(options.abort)]);
+    const runRecord = await Promise.race([runner.run(), aborted(options.abort)]);
     const beganUs = Number(process.hrtime.bigint() / 1000n) - Math.round(clock.nowNs() / 1000);
-    const attempts = new Attempts();
-    const whole = await attempts.done('writing the history', () => recorder.close());
+    const attempts = new BestEffort();
+    const whole = await attempts.succeeds('writing the history', () => recorder.close());
     await attempts.try('writing the node events', () => events.close());
-    return { driven, recorder, loopDelay: delayOf(delay), beganUs, whole, attempts };
+    return {
+      driven: runRecord,
+      recorder,
+      loopDelay: summarizeDelay(delay),
+      beganUs,
+      complete: whole,
+      attempts,
+    };
   } finally {
     undo();
     delay.disable();
@@ -298,15 +315,15 @@ async function record(system: System, run: Run): Promise<Recorded> {
   }
 }
 
-function onAbort({ interrupt }: FuzzRunOptions, drive: Drive): () => void {
-  const stop = (): void => drive.interrupt();
+function onAbort({ interrupt }: FuzzRunOptions, runner: Runner): () => void {
+  const stop = (): void => runner.interrupt();
   if (interrupt.aborted) stop();
   interrupt.addEventListener('abort', stop, { once: true });
   return () => interrupt.removeEventListener('abort', stop);
 }
 
 /** The monitor samples every 5 ms, so only the time beyond that is delay. */
-function delayOf(delay: { percentile(p: number): number; readonly max: number }): LoopDelay {
+function summarizeDelay(delay: { percentile(p: number): number; readonly max: number }): LoopDelay {
   const ms = (ns: number): number => Math.max(0, Math.round(ns / 1e4 - 500) / 100);
   return { p50Ms: ms(delay.percentile(50)), p99Ms: ms(delay.percentile(99)), maxMs: ms(delay.max) };
 }

@@ -1,9 +1,9 @@
 /** The library form of `hermes fuzz`. */
 import { randomInt } from 'node:crypto';
 import type { Verdict } from '../../checkers/verdict.ts';
-import { DEFAULT_STORE, expectStore } from '../../history/store.ts';
+import { DEFAULT_STORE, checkStoreWritable } from '../../history/store.ts';
 import { fuzzRun } from './fuzz-run.ts';
-import { patternsOf } from '../../checkers/analyze/log-patterns.ts';
+import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 
@@ -30,9 +30,9 @@ export interface FuzzOptions extends PlanRequest {
  * that the caller can fix, such as an unknown name or missing privileges; a failed run resolves to a verdict.
  */
 export async function fuzz(request: FuzzOptions = {}): Promise<{ verdict: Verdict; dir: string }> {
-  patternsOf(request.logPatterns);
+  compilePatterns(request.logPatterns);
   const store = request.store ?? DEFAULT_STORE;
-  expectStore(store);
+  checkStoreWritable(store);
   const setup = await prepareTest(request);
   const seed = request.seed ?? randomInt(1, 10_000_000);
   const options = {
@@ -45,6 +45,6 @@ export async function fuzz(request: FuzzOptions = {}): Promise<{ verdict: Verdic
     interrupt: new AbortController().signal,
     abort: request.signal ?? new AbortController().signal,
   } as const;
-  const { verdict, folder } = await fuzzRun(setup, seed, options, {});
+  const { verdict, directory: folder } = await fuzzRun(setup, seed, options, {});
   return { verdict, dir: folder.dir };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Plan } from '../plan/plan.ts';
 import { loadWorkload } from '../plan/user-modules.ts';
-import { headerOf } from './history-header.ts';
+import { buildHeader } from './history-header.ts';
 
 const mode = { name: 'local', promises: ['session-guarantees'] };
 
@@ -14,5 +14,7 @@ test.each([
   ['lock', undefined, ['linearizable', 'stats']],
 ])('with stale reads, %s (--expect %s) is checked for %j', async (name, expected, checks) => {
   const { value } = await loadWorkload(name);
-  expect(headerOf({ mode, expect: expected } as unknown as Plan, value)['checks']).toEqual(checks);
+  expect(buildHeader({ mode, expect: expected } as unknown as Plan, value)['checks']).toEqual(
+    checks,
+  );
 });

@@ -12,31 +12,31 @@ const PROMISES: ReadonlySet<string> = new Set(['linearizable', 'session-guarante
  * Returns the workload's checks. A mode that is weaker than linearizability is checked only for what it promises:
  * consistency models for transactions, and checkers for single operations.
  */
-function checksFor(
+function selectChecks(
   { mode, expect }: Plan,
   { checks, needs }: Workload,
 ): Pick<HistoryHeader, 'checks' | 'consistencyModels'> {
-  const asked = expect ?? mode?.promises;
-  if (asked === undefined) return { checks };
-  const models = asked.filter(isConsistencyModel);
+  const expected = expect ?? mode?.promises;
+  if (expected === undefined) return { checks };
+  const models = expected.filter(isConsistencyModel);
   if (checks.includes('elle'))
     return { checks, ...(models.length > 0 && { consistencyModels: models }) };
-  if (asked.includes('linearizable')) return { checks };
-  const own = checks.filter((name) => !PROMISES.has(name));
+  if (expected.includes('linearizable')) return { checks };
+  const remaining = checks.filter((name) => !PROMISES.has(name));
   // Session guarantees are about reads. A workload without reads keeps its own checks, if it has any left.
   if (expect === undefined && !needs.includes('read'))
-    return { checks: own.some((name) => name !== 'stats') ? own : checks };
-  const promised = asked.filter((name) => !isConsistencyModel(name));
+    return { checks: remaining.some((name) => name !== 'stats') ? remaining : checks };
+  const promised = expected.filter((name) => !isConsistencyModel(name));
   return {
-    checks: [...new Set([...promised, ...own])],
+    checks: [...new Set([...promised, ...remaining])],
   };
 }
 
-export function headerOf(plan: Plan, workload: Workload): Omit<HistoryHeader, 'hermes'> {
+export function buildHeader(plan: Plan, workload: Workload): Omit<HistoryHeader, 'hermes'> {
   const { name, model, initial, elementBytes } = workload;
   return {
     workload: name,
-    ...checksFor(plan, workload),
+    ...selectChecks(plan, workload),
     ...given({ model, initial, elementBytes }),
     seed: plan.seed,
     nodes: plan.nodes,

@@ -2,13 +2,13 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, expect, test } from 'vitest';
 import { listClusters } from '../cluster/supervisor/holder-client.ts';
-import { eventually, ownStateFolder, processesOf } from '../cluster/lab.case.ts';
-import { testFolder } from '../../history/folder.case.ts';
+import { eventually, usePrivateStateDirectory, findClusterProcesses } from '../cluster/lab.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { fuzzRun } from './fuzz-run.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 
-const state = ownStateFolder();
-const store = testFolder();
+const state = usePrivateStateDirectory();
+const store = testDirectory();
 afterAll(() => state.remove());
 
 test('ends as unknown with the reason as soon as the supervisor is killed', async () => {
@@ -21,7 +21,12 @@ test('ends as unknown with the reason as soon as the supervisor is killed', asyn
     process.kill(cluster.pid, 'SIGKILL');
     killedMs = performance.now();
   };
-  const { verdict, results, folder, history } = await fuzzRun(
+  const {
+    verdict,
+    results,
+    directory: folder,
+    history,
+  } = await fuzzRun(
     setup,
     1,
     {
@@ -45,6 +50,6 @@ test('ends as unknown with the reason as soon as the supervisor is killed', asyn
   expect(results.durationMs).toBeLessThan(30_000);
   expect(history.final ?? []).toEqual([]);
   expect(readFileSync(folder.events, 'utf8')).toContain('"type":"gone"');
-  expect(await eventually(() => processesOf(state.root).length === 0, 20_000)).toBe(true);
+  expect(await eventually(() => findClusterProcesses(state.root).length === 0, 20_000)).toBe(true);
   expect(await listClusters()).toEqual([]);
 });

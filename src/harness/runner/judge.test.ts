@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { Fault, FaultKind } from '../nemesis/fault.ts';
-import type { Crash, SeenViolation } from './driven.ts';
-import { judge } from './judge.ts';
+import type { Crash, OnlineViolation } from './driven.ts';
+import { decideRunVerdict } from './judge.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 
 const VALID: Verdict = { valid: true, checker: 'zones', operations: 10, keys: 2, checkMs: 1 };
@@ -30,7 +30,7 @@ const CRASH: Crash = {
   log: ['a', 'boom'],
   timeNs: 1.5e9,
 };
-function seen(key: number | undefined, index: number): SeenViolation {
+function seen(key: number | undefined, index: number): OnlineViolation {
   const invoke = { index, process: 0, type: 'invoke', f: 'read', value: null, time: 0 } as const;
   return { key, invoke, timeNs: 1e9, stopped: false };
 }
@@ -55,23 +55,26 @@ function record(kind: FaultKind, bitten: boolean, begun = true): FaultRecord {
 
 describe('the verdict of a run', () => {
   test("keeps the history's verdict when nothing else went wrong", () => {
-    expect(judge(VALID, quiet, strict)).toBe(VALID);
-    expect(judge(UNKNOWN, quiet, strict)).toBe(UNKNOWN);
-    expect(judge(INVALID, quiet, strict)).toMatchObject({ valid: false, anomalies: [{ key: 1 }] });
+    expect(decideRunVerdict(VALID, quiet, strict)).toBe(VALID);
+    expect(decideRunVerdict(UNKNOWN, quiet, strict)).toBe(UNKNOWN);
+    expect(decideRunVerdict(INVALID, quiet, strict)).toMatchObject({
+      valid: false,
+      anomalies: [{ key: 1 }],
+    });
   });
 
   test("uses the online check's violation when the final check is undecided", () => {
     const violation = seen(3, 70);
-    const found = judge(UNKNOWN, { ...quiet, violation }, strict);
+    const found = decideRunVerdict(UNKNOWN, { ...quiet, violation }, strict);
     expect(found).toMatchObject({ valid: false, anomalies: [{ key: 3, operations: [70] }] });
-    expect(judge(INVALID, { ...quiet, violation }, strict)).toMatchObject({
+    expect(decideRunVerdict(INVALID, { ...quiet, violation }, strict)).toMatchObject({
       anomalies: INVALID.anomalies,
     });
   });
 
   test('is unknown when the two checks contradict each other', () => {
     const violation = seen(undefined, 70);
-    expect(judge(VALID, { ...quiet, violation }, strict)).toMatchObject({
+    expect(decideRunVerdict(VALID, { ...quiet, violation }, strict)).toMatchObject({
       valid: 'unknown',
       reason: 'crashed-check',
       why: expect.stringContaining('event 70'),
@@ -87,7 +90,7 @@ describe('the verdict of a run', () => {
     } as const;
     for (const checked of [VALID, UNKNOWN, INVALID])
       for (const crashes of [[], [CRASH]])
-        expect(judge(checked, { ...quiet, crashes, gone }, strict)).toMatchObject({
+        expect(decideRunVerdict(checked, { ...quiet, crashes, gone }, strict)).toMatchObject({
           valid: 'unknown',
           reason: 'holder-gone',
           why: expect.stringMatching(/gone \(SIGKILL\), 4\.2 s into the run; .*: last words\./),
@@ -97,7 +100,7 @@ describe('the verdict of a run', () => {
 
   test('is invalid after a crash, and includes the last log line', () => {
     for (const checked of [VALID, UNKNOWN]) {
-      const verdict = judge(checked, { ...quiet, crashes: [CRASH] }, strict);
+      const verdict = decideRunVerdict(checked, { ...quiet, crashes: [CRASH] }, strict);
       expect(verdict).toMatchObject({
         valid: false,
         anomalies: [{ type: 'crash', detail: { node: 'n2', log: ['a', 'boom'] } }],
@@ -106,7 +109,7 @@ describe('the verdict of a run', () => {
         /n2 exited unexpectedly with code 1.*boom/,
       );
     }
-    const both = judge(INVALID, { ...quiet, crashes: [CRASH] }, strict);
+    const both = decideRunVerdict(INVALID, { ...quiet, crashes: [CRASH] }, strict);
     expect(both.valid === false && both.anomalies.map(({ type }) => type)).toEqual([
       'nonlinearizable',
       'crash',
@@ -114,24 +117,27 @@ describe('the verdict of a run', () => {
   });
 
   test('is unknown after a failed final read, and names the key and node', () => {
-    const driven = { ...quiet, notServed: [{ node: 'n3', key: 4, error: 'EXPIRED' }] };
-    expect(judge(VALID, driven, strict)).toMatchObject({ valid: 'unknown', reason: 'not-served' });
-    expect(judge(VALID, driven, strict)).toHaveProperty(
+    const runRecord = { ...quiet, notServed: [{ node: 'n3', key: 4, error: 'EXPIRED' }] };
+    expect(decideRunVerdict(VALID, runRecord, strict)).toMatchObject({
+      valid: 'unknown',
+      reason: 'not-served',
+    });
+    expect(decideRunVerdict(VALID, runRecord, strict)).toHaveProperty(
       'why',
       expect.stringMatching(/key 4 was not served by n3/),
     );
-    expect(judge(INVALID, driven, strict).valid).toBe(false);
+    expect(decideRunVerdict(INVALID, runRecord, strict).valid).toBe(false);
   });
 
   test('is unknown if a node did not recover, and includes its state', () => {
-    const driven = {
+    const runRecord = {
       ...quiet,
       notRecovered: [
         { node: 'n2', state: 'joining' as const },
         { node: 'n3', state: 'silent' as const },
       ],
     };
-    expect(judge(VALID, driven, strict)).toMatchObject({
+    expect(decideRunVerdict(VALID, runRecord, strict)).toMatchObject({
       valid: 'unknown',
       reason: 'not-recovered',
       why: expect.stringMatching(/^n2 \(joining\) and n3 \(silent\) did not serve again/),
@@ -142,36 +148,36 @@ describe('the verdict of a run', () => {
         ],
       },
     });
-    expect(judge(UNKNOWN, driven, strict)).toBe(UNKNOWN);
-    expect(judge(INVALID, driven, strict).valid).toBe(false);
+    expect(decideRunVerdict(UNKNOWN, runRecord, strict)).toBe(UNKNOWN);
+    expect(decideRunVerdict(INVALID, runRecord, strict).valid).toBe(false);
   });
 
   test('reports data loss before other reasons, but never excuses a wrong response with it', () => {
     const notRecovered = ['n1', 'n2', 'n3'].map((node) => ({ node, state: 'lost' as const }));
-    const driven = { ...quiet, notRecovered };
+    const runRecord = { ...quiet, notRecovered };
     for (const checked of [VALID, UNKNOWN])
-      expect(judge(checked, driven, strict)).toMatchObject({
+      expect(decideRunVerdict(checked, runRecord, strict)).toMatchObject({
         valid: 'unknown',
         reason: 'lost',
         why: expect.stringMatching(/^n1, n2 and n3 report that the data is lost/),
       });
-    expect(judge(INVALID, driven, strict).valid).toBe(false);
+    expect(decideRunVerdict(INVALID, runRecord, strict).valid).toBe(false);
   });
 
   test('is unknown unless each kind of fault took effect at least once', () => {
     const none = { ...quiet, faults: [record('pause', true), record('partition', false)] };
-    expect(judge(VALID, none, strict)).toMatchObject({
+    expect(decideRunVerdict(VALID, none, strict)).toMatchObject({
       reason: 'fault-not-applied',
       detail: { missing: ['partition'] },
     });
-    expect(judge(VALID, none, { allowMissingFaults: true })).toBe(VALID);
+    expect(decideRunVerdict(VALID, none, { allowMissingFaults: true })).toBe(VALID);
     const some = { ...quiet, faults: [record('partition', true), record('partition', false)] };
-    expect(judge(VALID, some, strict)).toBe(VALID);
+    expect(decideRunVerdict(VALID, some, strict)).toBe(VALID);
   });
 
   test('ignores faults that an interrupted run did not reach', () => {
     const faults = [record('pause', true), record('partition', false, false)];
-    expect(judge(VALID, { ...quiet, faults, interrupted: true }, strict)).toBe(VALID);
-    expect(judge(VALID, { ...quiet, faults }, strict).valid).toBe('unknown');
+    expect(decideRunVerdict(VALID, { ...quiet, faults, interrupted: true }, strict)).toBe(VALID);
+    expect(decideRunVerdict(VALID, { ...quiet, faults }, strict).valid).toBe('unknown');
   });
 });

@@ -4,14 +4,14 @@
  * kind of fault that never took effect makes it unknown. Invalid outranks unknown, which outranks valid. If the
  * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
  */
-import { capital } from '../../base/figures.ts';
+import { capitalize } from '../../base/figures.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
-import type { Broken, Crash } from './driven.ts';
+import type { InternalViolation, Crash } from './driven.ts';
 import {
   allLost,
   contradicted,
-  type Ended,
-  holderGone,
+  type RunEvents,
+  supervisorExited,
   livelock,
   lostItsPort,
   noResponse,
@@ -21,13 +21,13 @@ import {
   notServed,
   notWritable,
   portTaken,
-  type Waiting,
+  type RecoveryEvents,
   wrongResponse,
 } from './doubts.ts';
 import type { Panic } from './panics.ts';
 import { given } from '../../base/given.ts';
 
-export interface JudgeOptions {
+export interface RunVerdictOptions {
   /** Set by `--allow-missing-faults`. */
   readonly allowMissingFaults: boolean;
   /**
@@ -39,47 +39,49 @@ export interface JudgeOptions {
   readonly panics?: readonly Panic[];
 }
 
-export function judge(checked: Verdict, driven: Ended, options: JudgeOptions): Verdict {
+export function decideRunVerdict(
+  checked: Verdict,
+  run: RunEvents,
+  options: RunVerdictOptions,
+): Verdict {
   const { checker, operations, keys, checkMs, consistency, properties, onlyProperties } = checked;
   const more = given({ checkMs, consistency, properties, onlyProperties });
-  const judged = { checker, operations, keys, ...more };
-  if (driven.gone !== undefined) return { ...judged, valid: 'unknown', ...holderGone(driven.gone) };
+  const common = { checker, operations, keys, ...more };
+  if (run.gone !== undefined) return { ...common, valid: 'unknown', ...supervisorExited(run.gone) };
   const { panics = [] } = options;
-  const crashes = driven.crashes.filter((crash) => !lostItsPort(crash));
+  const crashes = run.crashes.filter((crash) => !lostItsPort(crash));
   const anomalies = [
-    ...anomaliesOf(checked, driven),
+    ...collectAnomalies(checked, run),
     ...crashes.map((crash) => crashAnomaly(crash, panics)),
     ...panics
-      .filter(({ node }) => !driven.crashes.some((crash) => crash.node === node))
+      .filter(({ node }) => !run.crashes.some((crash) => crash.node === node))
       .map(panicAnomaly),
-    ...(driven.broken === undefined || driven.broken.kind === 'livelock'
+    ...(run.broken === undefined || run.broken.kind === 'livelock'
       ? []
-      : [brokenAnomaly(driven.broken)]),
+      : [internalAnomaly(run.broken)]),
   ];
-  if (anomalies.length > 0) return { ...judged, valid: false, anomalies };
-  if (driven.broken !== undefined)
-    return { ...judged, valid: 'unknown', ...livelock(driven.broken) };
-  const lost = allLost(driven);
-  const stuck = lost === undefined && options.mustServe === true ? whoIsStuck(driven) : undefined;
-  if (stuck !== undefined) return { ...judged, valid: false, anomalies: [stuck] };
-  if (lost !== undefined) return { ...judged, valid: 'unknown', ...lost };
+  if (anomalies.length > 0) return { ...common, valid: false, anomalies };
+  if (run.broken !== undefined) return { ...common, valid: 'unknown', ...livelock(run.broken) };
+  const lost = allLost(run);
+  const stuck = lost === undefined && options.mustServe === true ? stuckAnomaly(run) : undefined;
+  if (stuck !== undefined) return { ...common, valid: false, anomalies: [stuck] };
+  if (lost !== undefined) return { ...common, valid: 'unknown', ...lost };
   // These causes explain why the checker may have had nothing to check, so they come first.
-  const cause = wrongResponse(driven) ?? portTaken(driven) ?? noResponse(driven);
-  if (cause !== undefined) return { ...judged, valid: 'unknown', ...cause };
+  const cause = wrongResponse(run) ?? portTaken(run) ?? noResponse(run);
+  if (cause !== undefined) return { ...common, valid: 'unknown', ...cause };
   if (checked.valid === 'unknown') return checked;
-  if (driven.violation !== undefined)
-    return { ...judged, valid: 'unknown', ...contradicted(driven) };
-  const doubt =
-    notRecovered(driven) ??
-    notWritable(driven) ??
-    notServed(driven) ??
-    notReplicated(driven) ??
-    (options.allowMissingFaults ? undefined : notApplied(driven));
-  return doubt === undefined ? checked : { ...judged, valid: 'unknown', ...doubt };
+  if (run.violation !== undefined) return { ...common, valid: 'unknown', ...contradicted(run) };
+  const reason =
+    notRecovered(run) ??
+    notWritable(run) ??
+    notServed(run) ??
+    notReplicated(run) ??
+    (options.allowMissingFaults ? undefined : notApplied(run));
+  return reason === undefined ? checked : { ...common, valid: 'unknown', ...reason };
 }
 
 /** Returns the anomalies of the final check or, if it was undecided, the violation that the online check found. */
-function anomaliesOf(checked: Verdict, { violation }: Ended): readonly Anomaly[] {
+function collectAnomalies(checked: Verdict, { violation }: RunEvents): readonly Anomaly[] {
   if (checked.valid === false) return checked.anomalies;
   if (checked.valid !== 'unknown' || violation === undefined) return [];
   const { key, invoke } = violation;
@@ -125,9 +127,9 @@ function panicText({ node, line, excerpt }: Panic): string {
   return `Line ${line} of nodes/${node}.log reports a panic: ${excerpt[0]}`;
 }
 
-function brokenAnomaly({ kind, name, text, means, timeNs }: Broken): Anomaly {
+function internalAnomaly({ kind, name, text, means, timeNs }: InternalViolation): Anomaly {
   const when = `${(timeNs / 1e9).toFixed(3)} s into the run`;
-  const first = means === undefined ? '' : `${capital(means)}. `;
+  const first = means === undefined ? '' : `${capitalize(means)}. `;
   return {
     type: kind === 'invariant' ? 'invariant' : 'crash',
     why:
@@ -140,8 +142,8 @@ function brokenAnomaly({ kind, name, text, means, timeNs }: Broken): Anomaly {
 }
 
 /** Returns an anomaly if a node or a key is still unavailable after all faults were healed. */
-function whoIsStuck(driven: Waiting): Anomaly | undefined {
-  const doubt = notRecovered(driven) ?? notServed(driven);
-  if (doubt === undefined) return undefined;
-  return { type: 'stuck', why: doubt.why, operations: [], detail: { reason: doubt.reason } };
+function stuckAnomaly(run: RecoveryEvents): Anomaly | undefined {
+  const reason = notRecovered(run) ?? notServed(run);
+  if (reason === undefined) return undefined;
+  return { type: 'stuck', why: reason.why, operations: [], detail: { reason: reason.reason } };
 }

@@ -16,7 +16,7 @@ const CUT: Fault = {
 const STILL_ON: Partial<FaultReport> = { bitten: false, left: true, error: 'it is still on: busy' };
 
 /** Builds a system in virtual time whose first `stuck` attempts to heal a fault fail. */
-function lab(stuck: number, ...faults: readonly Fault[]) {
+function createFixture(stuck: number, ...faults: readonly Fault[]) {
   let now = 0;
   let timers: { ns: number; fn: () => void }[] = [];
   const undos: number[] = [];
@@ -64,7 +64,7 @@ function lab(stuck: number, ...faults: readonly Fault[]) {
 }
 
 test('retries healing a fault, and reports no error once it succeeds', () => {
-  const { run, undos, events, untilIdle } = lab(2);
+  const { run, undos, events, untilIdle } = createFixture(2);
   run.start();
   expect(untilIdle()).toBe(3e9);
   expect(undos).toEqual([2e9, 2.5e9, 3e9]);
@@ -74,7 +74,7 @@ test('retries healing a fault, and reports no error once it succeeds', () => {
 });
 
 test('reports a fault that cannot be healed, and finishes the run', () => {
-  const { run, undos, untilIdle } = lab(100);
+  const { run, undos, untilIdle } = createFixture(100);
   run.start();
   expect(untilIdle()).toBe(4e9);
   expect(undos).toHaveLength(5);
@@ -83,22 +83,22 @@ test('reports a fault that cannot be healed, and finishes the run', () => {
 
 test('injects a triggered fault right after the next matching operation', () => {
   const waiting = { ...CUT, after: 'compact' };
-  const struck = (...told: readonly (readonly [ns: number, f: string])[]) => {
-    const { run, system, untilIdle } = lab(0, waiting);
+  const injected = (...told: readonly (readonly [ns: number, f: string])[]) => {
+    const { run, system, untilIdle } = createFixture(0, waiting);
     run.start();
     for (const [ns, f] of told) system.at(ns, () => run.after(f));
     untilIdle();
     return [run.records[0]?.startNs, run.records[0]?.endNs];
   };
   expect(
-    struck([0.5e9, 'compact'], [1.1e9, 'put'], [1.2e9, 'compact'], [1.3e9, 'compact']),
+    injected([0.5e9, 'compact'], [1.1e9, 'put'], [1.2e9, 'compact'], [1.3e9, 'compact']),
   ).toEqual([1.2e9, 2.2e9]);
-  expect(struck([1.1e9, 'put'])).toEqual([2e9, 3e9]);
+  expect(injected([1.1e9, 'put'])).toEqual([2e9, 3e9]);
 });
 
 test('never overlaps triggered faults, whether or not their operation occurs', () => {
   const waiting = { ...CUT, after: 'compact' };
-  const { run, system, untilIdle } = lab(0, waiting, { ...waiting, id: 2, atNs: 2.2e9 });
+  const { run, system, untilIdle } = createFixture(0, waiting, { ...waiting, id: 2, atNs: 2.2e9 });
   run.start();
   for (const ns of [1.9e9, 2.5e9]) system.at(ns, () => run.after('compact'));
   untilIdle();
@@ -107,7 +107,7 @@ test('never overlaps triggered faults, whether or not their operation occurs', (
     [1.9e9, 2.9e9],
     [3.2e9, 4.2e9],
   ]);
-  const late = lab(0, waiting, { ...waiting, id: 2, atNs: 1.5e9 });
+  const late = createFixture(0, waiting, { ...waiting, id: 2, atNs: 1.5e9 });
   late.run.start();
   late.untilIdle();
   expect(late.run.records.map(({ startNs }) => startNs)).toEqual([2e9, 3e9]);
@@ -115,7 +115,7 @@ test('never overlaps triggered faults, whether or not their operation occurs', (
 
 test('neither injects nor heals anything after the system is gone', () => {
   for (const begun of [false, true]) {
-    const { run, undos, events, untilIdle } = lab(0);
+    const { run, undos, events, untilIdle } = createFixture(0);
     run.start();
     if (begun) run.stop();
     run.abandon();

@@ -5,7 +5,7 @@
  */
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Fault, FaultKind, FaultReport, Link } from '../nemesis/fault.ts';
-import { shapeOf } from '../nemesis/kinds.ts';
+import { getShapeSpec } from '../nemesis/kinds.ts';
 import type { NemesisEvent } from '../../history/event.ts';
 import type { System } from '../target.ts';
 
@@ -26,7 +26,7 @@ export interface FaultRecord {
   readonly error: string | undefined;
 }
 
-type Draft = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
+type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
   /**
    * `operation` means that the fault is due and waits for its trigger. `turn` means that the trigger never came, so it
@@ -41,7 +41,7 @@ export interface NemesisRunOptions {
   readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): NemesisEvent };
   readonly faults: readonly Fault[];
   /** Called when an ineffective kind of fault is retried. */
-  readonly onAgain?: (kind: FaultKind) => void;
+  readonly onRetry?: (kind: FaultKind) => void;
   /** Called when a fault starts or ends. */
   readonly onChange?: (record: FaultRecord, phase: 'start' | 'stop') => void;
   /** Called once, when every injected fault has been healed. */
@@ -49,14 +49,14 @@ export interface NemesisRunOptions {
 }
 
 /** A process may exit this long after its disk was healed, because of an earlier failed write. */
-const LATE_NS = 2e9;
+const EXIT_GRACE_NS = 2e9;
 /** The number of attempts to heal a fault. */
 const UNDO_TRIES = 5;
-const UNDO_AGAIN_NS = 500e6;
+const UNDO_RETRY_NS = 500e6;
 /** The delay before a retry, which lets affected nodes recover. */
-const AGAIN_NS = 3e9;
+const RETRY_DELAY_NS = 3e9;
 
-function draftOf(fault: Fault): Draft {
+function initialState(fault: Fault): FaultState {
   return {
     fault,
     nodes: fault.nodes === 'leader' ? [] : fault.nodes,
@@ -74,22 +74,22 @@ function draftOf(fault: Fault): Draft {
 }
 
 export class NemesisRun {
-  readonly #o: NemesisRunOptions;
-  readonly #drafts: Draft[];
+  readonly #options: NemesisRunOptions;
+  readonly #entries: FaultState[];
   #startNs = 0;
   #stopped = false;
   #done = false;
   /** Whether the ineffective kinds have already been retried. */
-  #tried = false;
+  #retried = false;
   readonly #cancels: (() => void)[] = [];
 
   constructor(options: NemesisRunOptions) {
-    this.#o = options;
-    this.#drafts = options.faults.map(draftOf);
+    this.#options = options;
+    this.#entries = options.faults.map(initialState);
   }
 
   get records(): readonly FaultRecord[] {
-    return this.#drafts;
+    return this.#entries;
   }
 
   /**
@@ -97,37 +97,37 @@ export class NemesisRun {
    * incarnation that hermes kills is never reported, so a reported one is that of its successor.
    */
   explains(node: NodeName): boolean {
-    const lately = this.#now() - LATE_NS;
-    return this.#drafts.some(
+    const graceStartNs = this.#now() - EXIT_GRACE_NS;
+    return this.#entries.some(
       ({ fault, nodes, state, stopNs }) =>
-        shapeOf(fault)?.ends === true &&
+        getShapeSpec(fault)?.mayCrash === true &&
         nodes.includes(node) &&
         state !== 'planned' &&
-        (state !== 'off' || (stopNs ?? 0) > lately),
+        (state !== 'off' || (stopNs ?? 0) > graceStartNs),
     );
   }
 
   /** Starts the schedule, taking the system's current time as time 0. */
   start(): void {
-    this.#startNs = this.#o.system.nowNs();
-    for (const draft of this.#drafts) this.#at(draft.fault.atNs, () => this.#await(draft));
+    this.#startNs = this.#options.system.nowNs();
+    for (const entry of this.#entries) this.#at(entry.fault.atNs, () => this.#awaitTrigger(entry));
     this.#checkDone();
   }
 
   /** Reports a successful operation, which triggers the faults that wait for it. */
   after(f: OpName): void {
     if (this.#stopped) return;
-    for (const draft of this.#drafts)
-      if (draft.waits !== undefined && draft.fault.after === f) this.#beginAlone(draft);
+    for (const entry of this.#entries)
+      if (entry.waits !== undefined && entry.fault.after === f) this.#beginIfIdle(entry);
   }
 
   /** Stops injecting faults and heals the active ones. It is idempotent. */
   stop(): void {
     this.#stopped = true;
     for (const cancel of this.#cancels.splice(0)) cancel();
-    for (const draft of this.#drafts) {
-      draft.cutShort = true;
-      if (draft.state === 'on') this.#end(draft);
+    for (const entry of this.#entries) {
+      entry.cutShort = true;
+      if (entry.state === 'on') this.#end(entry);
     }
     this.#checkDone();
   }
@@ -140,14 +140,14 @@ export class NemesisRun {
   }
 
   /** A triggered fault is injected anyway if its operation does not occur within its duration. */
-  #await(draft: Draft): void {
-    const { after, atNs, forNs } = draft.fault;
-    if (after === undefined) return this.#begin(draft);
-    draft.waits = 'operation';
+  #awaitTrigger(entry: FaultState): void {
+    const { after, atNs, forNs } = entry.fault;
+    if (after === undefined) return this.#begin(entry);
+    entry.waits = 'operation';
     this.#at(atNs + forNs, () => {
-      if (draft.waits === undefined) return;
-      draft.waits = 'turn';
-      this.#beginAlone(draft);
+      if (entry.waits === undefined) return;
+      entry.waits = 'turn';
+      this.#beginIfIdle(entry);
     });
   }
 
@@ -155,117 +155,124 @@ export class NemesisRun {
    * A triggered fault starts off schedule, so it must not overlap another. The schedule avoids overlaps that would
    * destroy all data.
    */
-  #beginAlone(draft: Draft): void {
-    if (this.#drafts.every(({ state }) => state === 'planned' || state === 'off'))
-      this.#begin(draft);
+  #beginIfIdle(entry: FaultState): void {
+    if (this.#entries.every(({ state }) => state === 'planned' || state === 'off'))
+      this.#begin(entry);
   }
 
-  #begin(draft: Draft): void {
-    if (draft.state !== 'planned') return;
-    draft.waits = undefined;
-    draft.state = 'starting';
+  #begin(entry: FaultState): void {
+    if (entry.state !== 'planned') return;
+    entry.waits = undefined;
+    entry.state = 'starting';
     const startNs = this.#now();
-    draft.startNs = startNs;
-    this.#record('start', draft);
-    this.#o.system.inject(draft.fault, (report) => {
-      draft.state = 'on';
-      this.#take(draft, report);
-      this.#o.onChange?.(draft, 'start');
-      if (draft.cutShort) this.#end(draft);
+    entry.startNs = startNs;
+    this.#record('start', entry);
+    this.#options.system.inject(entry.fault, (report) => {
+      entry.state = 'on';
+      this.#applyReport(entry, report);
+      this.#options.onChange?.(entry, 'start');
+      if (entry.cutShort) this.#end(entry);
       else
-        this.#at((draft.fault.after ? startNs : draft.fault.atNs) + draft.fault.forNs, () =>
-          this.#end(draft),
+        this.#at((entry.fault.after ? startNs : entry.fault.atNs) + entry.fault.forNs, () =>
+          this.#end(entry),
         );
     });
   }
 
-  #end(draft: Draft): void {
-    if (draft.state !== 'on') return;
-    draft.state = 'stopping';
-    draft.endNs = this.#now();
-    this.#undo(draft, UNDO_TRIES);
+  #end(entry: FaultState): void {
+    if (entry.state !== 'on') return;
+    entry.state = 'stopping';
+    entry.endNs = this.#now();
+    this.#undo(entry, UNDO_TRIES);
   }
 
   /** Heals the fault and retries on failure, so that it does not stay active for the rest of the run. */
-  #undo(draft: Draft, tries: number): void {
-    const { system } = this.#o;
-    system.undo(draft.fault.id, (report) => {
+  #undo(entry: FaultState, tries: number): void {
+    const { system } = this.#options;
+    system.undo(entry.fault.id, (report) => {
       if (report.left === true && tries > 1) {
-        system.at(system.nowNs() + UNDO_AGAIN_NS, () => this.#undo(draft, tries - 1));
+        system.at(system.nowNs() + UNDO_RETRY_NS, () => this.#undo(entry, tries - 1));
         return;
       }
-      draft.state = 'off';
-      draft.stopNs = this.#now();
-      this.#take(draft, report);
-      this.#record('stop', draft);
-      this.#o.onChange?.(draft, 'stop');
-      const next = this.#drafts.find(({ waits }) => waits === 'turn');
-      if (next !== undefined && !this.#stopped) this.#beginAlone(next);
+      entry.state = 'off';
+      entry.stopNs = this.#now();
+      this.#applyReport(entry, report);
+      this.#record('stop', entry);
+      this.#options.onChange?.(entry, 'stop');
+      const next = this.#entries.find(({ waits }) => waits === 'turn');
+      if (next !== undefined && !this.#stopped) this.#beginIfIdle(next);
       this.#checkDone();
     });
   }
 
-  #take(draft: Draft, report: FaultReport): void {
-    draft.nodes = report.nodes.length > 0 ? report.nodes : draft.nodes;
-    draft.links = report.links.length > 0 ? report.links : draft.links;
-    draft.counters = { ...draft.counters, ...report.counters };
-    draft.bitten ||= report.bitten;
-    draft.error ??= report.error;
+  #applyReport(entry: FaultState, report: FaultReport): void {
+    entry.nodes = report.nodes.length > 0 ? report.nodes : entry.nodes;
+    entry.links = report.links.length > 0 ? report.links : entry.links;
+    entry.counters = { ...entry.counters, ...report.counters };
+    entry.bitten ||= report.bitten;
+    entry.error ??= report.error;
   }
 
-  #record(phase: 'start' | 'stop', draft: Draft): void {
-    const { id, kind, shape, params } = draft.fault;
-    const { nodes, links, counters, bitten, error } = draft;
+  #record(phase: 'start' | 'stop', entry: FaultState): void {
+    const { id, kind, shape, params } = entry.fault;
+    const { nodes, links, counters, bitten, error } = entry;
     const measured =
       phase === 'stop'
-        ? { endedNs: draft.endNs, counters, bitten, ...(error !== undefined && { error }) }
+        ? { endedNs: entry.endNs, counters, bitten, ...(error !== undefined && { error }) }
         : {};
-    this.#o.recorder.nemesis(`${phase} ${kind}`, { id, shape, nodes, links, params, ...measured });
+    this.#options.recorder.nemesis(`${phase} ${kind}`, {
+      id,
+      shape,
+      nodes,
+      links,
+      params,
+      ...measured,
+    });
   }
 
   #now(): number {
-    return this.#o.system.nowNs() - this.#startNs;
+    return this.#options.system.nowNs() - this.#startNs;
   }
 
   #at(sinceStartNs: number, fn: () => void): void {
     if (this.#stopped) return;
-    this.#cancels.push(this.#o.system.at(this.#startNs + sinceStartNs, fn));
+    this.#cancels.push(this.#options.system.at(this.#startNs + sinceStartNs, fn));
   }
 
   #checkDone(): void {
-    const over = this.#drafts.every(
+    const over = this.#entries.every(
       ({ state }) => state === 'off' || (this.#stopped && state === 'planned'),
     );
     if (!over || this.#done) return;
-    if (!this.#stopped && !this.#tried && this.#again()) return;
+    if (!this.#stopped && !this.#retried && this.#scheduleRetries()) return;
     this.#done = true;
-    this.#o.onDone();
+    this.#options.onDone();
   }
 
   /** Schedules one retry for each kind that never took effect, and returns whether there is any. */
-  #again(): boolean {
-    this.#tried = true;
-    const toothless = [...new Set(this.#drafts.map(({ fault }) => fault.kind))].filter(
-      (kind) => !this.#drafts.some(({ fault, bitten }) => fault.kind === kind && bitten),
+  #scheduleRetries(): boolean {
+    this.#retried = true;
+    const ineffective = [...new Set(this.#entries.map(({ fault }) => fault.kind))].filter(
+      (kind) => !this.#entries.some(({ fault, bitten }) => fault.kind === kind && bitten),
     );
-    let atNs = this.#now() + AGAIN_NS;
-    let id = Math.max(0, ...this.#drafts.map(({ fault }) => fault.id));
-    const drafts = toothless.map((kind) => {
-      const own = this.#drafts.flatMap(({ fault }) => (fault.kind === kind ? [fault] : []));
+    let atNs = this.#now() + RETRY_DELAY_NS;
+    let id = Math.max(0, ...this.#entries.map(({ fault }) => fault.id));
+    const retries = ineffective.map((kind) => {
+      const sameKind = this.#entries.flatMap(({ fault }) => (fault.kind === kind ? [fault] : []));
       // A disk fault takes effect only when its node writes, which may take long without other faults. `atOnce` forces
       // a write.
-      const fault = own.find(({ params }) => 'atOnce' in params) ?? (own[0] as Fault);
+      const fault = sameKind.find(({ params }) => 'atOnce' in params) ?? (sameKind[0] as Fault);
       const params = 'atOnce' in fault.params ? { ...fault.params, atOnce: 1 } : fault.params;
-      const again = draftOf({ ...fault, params, id: ++id, atNs });
-      atNs += fault.forNs + AGAIN_NS;
-      return again;
+      const retry = initialState({ ...fault, params, id: ++id, atNs });
+      atNs += fault.forNs + RETRY_DELAY_NS;
+      return retry;
     });
-    this.#drafts.push(...drafts);
-    for (const draft of drafts)
-      this.#at(draft.fault.atNs, () => {
-        this.#o.onAgain?.(draft.fault.kind);
-        this.#begin(draft);
+    this.#entries.push(...retries);
+    for (const entry of retries)
+      this.#at(entry.fault.atNs, () => {
+        this.#options.onRetry?.(entry.fault.kind);
+        this.#begin(entry);
       });
-    return drafts.length > 0;
+    return retries.length > 0;
   }
 }

@@ -39,25 +39,27 @@ export class NodeChanges {
   of(node: NodeName, status: NodeStatus | undefined): NodeChange[] {
     const changes: NodeChange[] = [];
     const state = status?.state ?? 'silent';
-    if (differs(this.#states, node, state)) changes.push({ type: 'state', node, state });
+    if (storeIfChanged(this.#states, node, state)) changes.push({ type: 'state', node, state });
     if (status === undefined) return changes;
     const { epoch, members, leaseLeftUs } = status;
-    if (differs(this.#epochs, node, epoch)) changes.push({ type: 'view', node, epoch, members });
+    if (storeIfChanged(this.#epochs, node, epoch))
+      changes.push({ type: 'view', node, epoch, members });
     const held = leaseLeftUs === null || leaseLeftUs > 0;
     // A node that never had a lease needs none.
     const isLeased = leaseLeftUs !== null || this.#leases.has(node);
-    if (isLeased && differs(this.#leases, node, held)) changes.push({ type: 'lease', node, held });
+    if (isLeased && storeIfChanged(this.#leases, node, held))
+      changes.push({ type: 'lease', node, held });
     const { role, facts = {} } = status;
     const [fact] = Object.entries(facts);
     const of = role === 'leader' && fact !== undefined ? fact.join(' ') : undefined;
-    if (differs(this.#roles, node, `${role} ${of}`))
+    if (storeIfChanged(this.#roles, node, `${role} ${of}`))
       changes.push({ type: 'role', node, role, ...(of !== undefined && { of }) });
     return changes;
   }
 }
 
 /** Stores the value and returns whether it differs from the previous one. */
-function differs<T>(seen: Map<NodeName, T>, node: NodeName, value: T): boolean {
+function storeIfChanged<T>(seen: Map<NodeName, T>, node: NodeName, value: T): boolean {
   const same = seen.get(node) === value;
   seen.set(node, value);
   return !same;

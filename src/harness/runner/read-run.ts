@@ -1,12 +1,12 @@
 /** Reads a recorded run's plan, and its results if it finished. */
 import { readFile } from 'node:fs/promises';
 import { UserError } from '../../base/user-error.ts';
-import { locate, type RunFolder } from '../../history/store.ts';
+import { locate, type RunDirectory } from '../../history/store.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Results } from './results.ts';
 
 export interface RecordedRun {
-  readonly folder: RunFolder;
+  readonly directory: RunDirectory;
   readonly plan: Plan;
   /** It is undefined if the run did not finish. */
   readonly results: Results | undefined;
@@ -14,19 +14,19 @@ export interface RecordedRun {
 
 /** `argument` may have any form that `locate` accepts. Throws a `UserError` if there is no run with a plan. */
 export async function readRun(argument: string | undefined, store: string): Promise<RecordedRun> {
-  const { run: folder, history } = await locate(argument, store);
-  if (folder === undefined)
+  const { run: directory, history } = await locate(argument, store);
+  if (directory === undefined)
     throw new UserError(
       `${history} is a standalone history, not a run.`,
       "Give a run's directory or its seed.",
     );
-  const plan = await readDocument<Plan>(folder.plan);
+  const plan = await readDocument<Plan>(directory.plan);
   if (plan?.format !== 'hermes-plan/1')
     throw new UserError(
-      `${folder.plan} is missing or is not a plan in a supported format.`,
+      `${directory.plan} is missing or is not a plan in a supported format.`,
       'Give the directory of a run that hermes fuzz recorded.',
     );
-  return { folder, plan, results: await readDocument<Results>(folder.results) };
+  return { directory, plan, results: await readDocument<Results>(directory.results) };
 }
 
 /** Reads a JSON file of a run. Returns undefined if it is missing or corrupt. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { RunFolder } from '../../history/store.ts';
+import type { RunDirectory } from '../../history/store.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type ResultParts, makeResults } from './results.ts';
@@ -60,7 +60,7 @@ const record = (more: Partial<FaultRecord>): FaultRecord => ({
   ...more,
 });
 
-function partsOf(verdict: Verdict, faults: readonly FaultRecord[] = []): ResultParts {
+function buildParts(verdict: Verdict, faults: readonly FaultRecord[] = []): ResultParts {
   const tally = new Tally();
   const open = new Map<unknown, HistoryEvent>();
   for (const e of EVENTS) {
@@ -99,7 +99,7 @@ function partsOf(verdict: Verdict, faults: readonly FaultRecord[] = []): ResultP
     },
     events: EVENTS,
     loopDelay: { p50Ms: 1, p99Ms: 2, maxMs: 3 },
-    folder: {
+    directory: {
       dir: 'd',
       plan: 'p',
       history: 'h',
@@ -108,23 +108,23 @@ function partsOf(verdict: Verdict, faults: readonly FaultRecord[] = []): ResultP
       throughput: 't',
       report: 'page',
       nodes: 'n',
-    } as RunFolder,
+    } as RunDirectory,
     again: 'hermes fuzz --seed 7',
     left: [],
   };
 }
 
-const JUDGED = { checker: 'zones 1 key', operations: 3, keys: 1 } as const;
+const CHECKED = { checker: 'zones 1 key', operations: 3, keys: 1 } as const;
 
 test('a valid result includes the self-check, the metrics and the repeat command', () => {
   const verdict: Verdict = {
     valid: true,
-    ...JUDGED,
+    ...CHECKED,
     checkMs: 4,
     power: { planted: 4, found: 4 },
     weak: true,
   };
-  expect(makeResults(partsOf(verdict))).toMatchObject({
+  expect(makeResults(buildParts(verdict))).toMatchObject({
     valid: true,
     anomalies: [],
     evidence: [],
@@ -141,17 +141,17 @@ test('a valid result includes the self-check, the metrics and the repeat command
 });
 
 test('omits absent fields, and gives the reason for an unknown result', () => {
-  const bare = makeResults(partsOf({ valid: true, ...JUDGED }));
+  const bare = makeResults(buildParts({ valid: true, ...CHECKED }));
   expect(bare).not.toHaveProperty('power');
   expect(bare).not.toHaveProperty('weak');
   expect(bare.checkMs).toBeNull();
-  const unknown: Verdict = { valid: 'unknown', ...JUDGED, reason: 'time', why: 'too long' };
-  expect(makeResults(partsOf(unknown))).toMatchObject({ reason: 'time', why: 'too long' });
+  const unknown: Verdict = { valid: 'unknown', ...CHECKED, reason: 'time', why: 'too long' };
+  expect(makeResults(buildParts(unknown))).toMatchObject({ reason: 'time', why: 'too long' });
 });
 
 test('an invalid result includes the offending operations with their completions', () => {
   const anomaly = { type: 'nonlinearizable', key: 1, why: 'so', operations: [0], optional: [4] };
-  const results = makeResults(partsOf({ valid: false, ...JUDGED, anomalies: [anomaly] }));
+  const results = makeResults(buildParts({ valid: false, ...CHECKED, anomalies: [anomaly] }));
   expect(results.anomalies).toEqual([anomaly]);
   expect(results.evidence.map((e) => e.index)).toEqual([0, 2, 4, 5]);
   expect(evidenceOf([{ ...anomaly, optional: [] }], EVENTS).map((e) => e.index)).toEqual([0, 2]);
@@ -159,7 +159,7 @@ test('an invalid result includes the offending operations with their completions
 
 test("reports each fault's timing and effect, and faults that never started", () => {
   const faults = [record({}), record({ startNs: undefined, stopNs: undefined, error: 'refused' })];
-  const results = makeResults(partsOf({ valid: true, ...JUDGED }, faults));
+  const results = makeResults(buildParts({ valid: true, ...CHECKED }, faults));
   const [first, second] = results.faults;
   expect(results.faultKinds).toEqual([
     {
@@ -179,7 +179,7 @@ test("reports each fault's timing and effect, and faults that never started", ()
 });
 
 test('counts errors by message, ignoring numbers', () => {
-  const { errors, operations } = makeResults(partsOf({ valid: true, ...JUDGED }));
+  const { errors, operations } = makeResults(buildParts({ valid: true, ...CHECKED }));
   expect(errors).toHaveLength(1);
   expect(errors[0]?.count).toBe(1);
   expect(operations['cas']).toMatchObject({ mismatch: 1 });

@@ -4,15 +4,20 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { Fault } from '../nemesis/fault.ts';
-import { faultText } from '../nemesis/fault-text.ts';
+import { formatFault } from '../nemesis/fault-text.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { RunFolder } from '../../history/store.ts';
-import type { Driven } from './driven.ts';
+import type { RunDirectory } from '../../history/store.ts';
+import type { RunRecord } from './driven.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import { given } from '../../base/given.ts';
 import type { Plan } from '../plan/plan.ts';
-import { type FaultService, type KindService, measureService, serviceByKind } from './service.ts';
-import type { OperationFigures } from './tally.ts';
+import {
+  type FaultAvailability,
+  type KindAvailability,
+  measureAvailability,
+  availabilityByKind,
+} from './service.ts';
+import type { OperationMetrics } from './tally.ts';
 import {
   evidenceOf,
   type VerdictDocument,
@@ -43,7 +48,7 @@ export interface LoopDelay {
 }
 
 /** The first violation that the online check detected. */
-export interface SeenResult {
+export interface OnlineViolationResult {
   /** The time since the start of the run. */
   readonly atMs: number;
   /** The operation whose invocation or completion proved the violation. */
@@ -54,9 +59,9 @@ export interface SeenResult {
   readonly stopped: boolean;
 }
 
-type Planned = 'seed' | 'system' | 'build' | 'protocol' | 'bugs' | 'runtime' | 'hosts' | 'nodes';
+type PlanFields = 'seed' | 'system' | 'build' | 'protocol' | 'bugs' | 'runtime' | 'hosts' | 'nodes';
 
-export interface Results extends VerdictDocument, Pick<Plan, Planned | 'skipped' | 'caveat'> {
+export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipped' | 'caveat'> {
   readonly workload: string;
   readonly clients: number;
   readonly durationMs: number;
@@ -67,13 +72,13 @@ export interface Results extends VerdictDocument, Pick<Plan, Planned | 'skipped'
   /** The number of final reads, which cover every key on every node after healing. */
   readonly finalReads: number;
   /** The write that ended the run. It is absent if the run had none. */
-  readonly finalWrite?: Driven['finalWrite'];
-  readonly operations: Readonly<Record<string, OperationFigures>>;
+  readonly finalWrite?: RunRecord['finalWrite'];
+  readonly operations: Readonly<Record<string, OperationMetrics>>;
   /** Client errors, most frequent first. `#` stands for a number that varies. */
   readonly errors: readonly { readonly error: string; readonly count: number }[];
   readonly faults: readonly FaultResult[];
   /** The fault metrics, aggregated by kind. */
-  readonly faultKinds: readonly KindService[];
+  readonly faultKinds: readonly KindAvailability[];
   readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
   /** The first and last view epochs that nodes reported, or null if none did. */
   readonly epochs: { readonly first: number; readonly last: number } | null;
@@ -83,12 +88,12 @@ export interface Results extends VerdictDocument, Pick<Plan, Planned | 'skipped'
   /** For a simulated run, a hash of all its events. Equal plans give equal hashes. */
   readonly traceHash?: string;
   /** The violation that the online check detected, if any. */
-  readonly seen: SeenResult | null;
+  readonly seen: OnlineViolationResult | null;
   /** The checks and keys that the online check deferred to the final check, with the reasons. */
   readonly judgedLate: readonly string[];
   readonly notes: readonly string[];
   /** The hosts that became unreachable during the run, with their nodes. */
-  readonly lostHosts?: Driven['lostHosts'];
+  readonly lostHosts?: RunRecord['lostHosts'];
   /** The last lines of each node's log, if the cluster did not recover. */
   readonly logs?: Readonly<Record<NodeName, readonly string[]>>;
   /** The resources that could not be cleaned up. */
@@ -107,26 +112,27 @@ export type RunOutcome = Pick<
 export interface ResultParts {
   readonly plan: Plan;
   readonly verdict: Verdict;
-  readonly driven: Driven;
+  readonly driven: RunRecord;
   readonly events: readonly HistoryEvent[];
   readonly loopDelay: LoopDelay;
   readonly traceHash?: string | undefined;
-  readonly folder: RunFolder;
+  readonly directory: RunDirectory;
   readonly again: string;
   readonly left: readonly string[];
   readonly logs?: Results['logs'];
 }
 
 export function makeResults(parts: ResultParts): Results {
-  const { plan, verdict, driven, events, folder } = parts;
-  const lost = driven.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
-  const stayed = ({ node = '' }: { readonly node?: NodeName }): boolean => !lost.includes(node);
-  const service = measureService(
-    events.filter(stayed),
-    driven.faults,
-    driven.changes.filter(stayed),
+  const { plan, verdict, driven: runRecord, events, directory } = parts;
+  const lost = runRecord.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
+  const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
+    !lost.includes(node);
+  const service = measureAvailability(
+    events.filter(isOnLiveHost),
+    runRecord.faults,
+    runRecord.changes.filter(isOnLiveHost),
   );
-  const { tally } = driven;
+  const { tally } = runRecord;
   return {
     ...verdictPart(verdict),
     evidence: verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [],
@@ -141,55 +147,57 @@ export function makeResults(parts: ResultParts): Results {
     ...(plan.hosts !== undefined && { hosts: plan.hosts }),
     nodes: plan.nodes,
     clients: plan.clients.count,
-    durationMs: Math.round(driven.durationNs / 1e6),
-    interrupted: driven.interrupted,
+    durationMs: Math.round(runRecord.durationNs / 1e6),
+    interrupted: runRecord.interrupted,
     outcomes: tally.outcomes,
     finalReads: events.filter(({ type }) => type === 'invoke').length - tally.invoked,
-    ...given({ finalWrite: driven.finalWrite }),
+    ...given({ finalWrite: runRecord.finalWrite }),
     operations: tally.figures(),
     errors: [...tally.errors]
       .map(([error, count]) => ({ error, count }))
       .sort((a, b) => b.count - a.count),
-    faults: driven.faults.map((record) => faultResult(record, plan.nodes, service.faults)),
-    faultKinds: serviceByKind(driven.faults, service),
+    faults: runRecord.faults.map((record) => faultResult(record, plan.nodes, service.faults)),
+    faultKinds: availabilityByKind(runRecord.faults, service),
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
-    epochs: epochsOf(driven),
-    ...leadersOf(driven),
+    epochs: epochRange(runRecord),
+    ...listLeaders(runRecord),
     recorder: { loopDelay: parts.loopDelay },
     ...(parts.traceHash !== undefined && { traceHash: parts.traceHash }),
-    seen: seenOf(driven),
-    judgedLate: driven.judgedLate,
-    notes: driven.notes,
-    ...(driven.lostHosts !== undefined && { lostHosts: driven.lostHosts }),
+    seen: describeViolation(runRecord),
+    judgedLate: runRecord.judgedLate,
+    notes: runRecord.notes,
+    ...(runRecord.lostHosts !== undefined && { lostHosts: runRecord.lostHosts }),
     ...given({ logs: parts.logs }),
     left: parts.left,
     files: {
-      dir: folder.dir,
-      plan: folder.plan,
-      history: folder.history,
-      results: folder.results,
-      events: folder.events,
-      nodes: folder.nodes,
+      dir: directory.dir,
+      plan: directory.plan,
+      history: directory.history,
+      results: directory.results,
+      events: directory.events,
+      nodes: directory.nodes,
     },
     again: parts.again,
   };
 }
 
-function seenOf({ violation }: Pick<Driven, 'violation'>): SeenResult | null {
+function describeViolation({
+  violation,
+}: Pick<RunRecord, 'violation'>): OnlineViolationResult | null {
   if (violation === undefined) return null;
   const { key = null, invoke, timeNs, stopped } = violation;
   return { atMs: Math.round(timeNs / 1e6), f: invoke.f, key, event: invoke.index, stopped };
 }
 
-function leadersOf({ changes }: Driven): Pick<Results, 'leaders'> {
+function listLeaders({ changes }: RunRecord): Pick<Results, 'leaders'> {
   const leaders = changes.flatMap((change) =>
     change.type === 'role' && change.of !== undefined ? [{ node: change.node, of: change.of }] : [],
   );
   return leaders.length === 0 ? {} : { leaders };
 }
 
-function epochsOf({ changes }: Pick<Driven, 'changes'>): Results['epochs'] {
+function epochRange({ changes }: Pick<RunRecord, 'changes'>): Results['epochs'] {
   const epochs = changes.flatMap((change) =>
     // Epoch 0 means that the node has not learned a view yet.
     change.type === 'view' && change.epoch > 0 ? [change.epoch] : [],
@@ -200,7 +208,7 @@ function epochsOf({ changes }: Pick<Driven, 'changes'>): Results['epochs'] {
 function faultResult(
   record: FaultRecord,
   nodes: readonly NodeName[],
-  service: Readonly<Record<number, FaultService>>,
+  service: Readonly<Record<number, FaultAvailability>>,
 ): FaultResult {
   const { fault, startNs, stopNs, bitten, counters, links, error } = record;
   const ms = (ns: number | undefined): number | null =>
@@ -209,7 +217,7 @@ function faultResult(
     id: fault.id,
     kind: fault.kind,
     shape: fault.shape,
-    text: faultText({ ...fault, nodes: record.nodes, links }, nodes),
+    text: formatFault({ ...fault, nodes: record.nodes, links }, nodes),
     nodes: record.nodes,
     links,
     startMs: ms(startNs),

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { lastLines } from '../cluster/testbed/node-process.ts';
-import { writeWhole } from '../../history/write-whole.ts';
+import { writeAtomically } from '../../history/write-whole.ts';
 import { findPanic, type Panic } from './panics.ts';
 
 const NODE_LOG = /^(n\d+)\.log$/;
@@ -41,7 +41,7 @@ export async function logTails(directory: string): Promise<Record<NodeName, stri
 export async function redactLogs(directory: string): Promise<void> {
   for (const name of await listLogs(directory)) {
     const file = join(directory, name);
-    if (await hasSecret(file)) await writeWhole(file, redactedLines(file, '\n'));
+    if (await hasSecret(file)) await writeAtomically(file, redactedLines(file, '\n'));
   }
 }
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { EventType, HistoryEvent } from '../../history/event.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
 import type { FaultRecord } from './nemesis-run.ts';
-import { measureService, serviceByKind } from './service.ts';
+import { measureAvailability, availabilityByKind } from './service.ts';
 
 let index = 0;
 const event = (ms: number, type: EventType, node: string): HistoryEvent => ({
@@ -57,7 +57,7 @@ describe('service', () => {
       event(150, 'invoke', 'n1'),
       event(210, 'ok', 'n1'),
     ];
-    expect(measureService(events, [], [])).toMatchObject({
+    expect(measureAvailability(events, [], [])).toMatchObject({
       longestGapMs: 200,
       longestGapNode: 'n1',
     });
@@ -71,11 +71,13 @@ describe('service', () => {
       event(500, 'ok', 'n1'),
     ];
     const paused = fault(1, 'pause', 10, 480, ['n1']);
-    expect(measureService(events, [paused], [])).toMatchObject({
+    expect(measureAvailability(events, [paused], [])).toMatchObject({
       longestGapMs: 40,
       longestGapNode: 'n2',
     });
-    expect(measureService(events, [fault(1, 'partition', 10, 480, [])], []).longestGapMs).toBe(500);
+    expect(measureAvailability(events, [fault(1, 'partition', 10, 480, [])], []).longestGapMs).toBe(
+      500,
+    );
   });
 
   test("measures recovery from the end of a fault to the last node's first response", () => {
@@ -91,13 +93,13 @@ describe('service', () => {
       fault(2, 'partition', 160, 200, []),
       fault(3, 'pause', 210, 300, ['n1']),
     ];
-    const service = measureService(events, faults, []);
+    const service = measureAvailability(events, faults, []);
     expect(service.faults).toEqual({
       1: { gapMs: 140, recoveryMs: 50 },
       2: { gapMs: 0, recoveryMs: 0 },
       3: { gapMs: 0, recoveryMs: null },
     });
-    expect(serviceByKind(faults, service)).toEqual([
+    expect(availabilityByKind(faults, service)).toEqual([
       {
         kind: 'partition',
         begun: 2,
@@ -137,7 +139,7 @@ describe('service', () => {
       change(700, 'n1', 'silent'),
     ];
     const recoveryOf = (kill: FaultRecord): unknown =>
-      measureService(events, [kill], changes).faults[1]?.recoveryMs;
+      measureAvailability(events, [kill], changes).faults[1]?.recoveryMs;
     expect(recoveryOf(fault(1, 'kill', 50, 200, ['n2']))).toBe(300);
     expect(recoveryOf(fault(1, 'kill', 600, 800, ['n1']))).toBeNull();
     // For a system that reports no status, only the clients' responses count.

@@ -4,21 +4,21 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
-import { type FaultKind, KINDS, shapeOf } from '../nemesis/kinds.ts';
+import { type FaultKind, KINDS, getShapeSpec } from '../nemesis/kinds.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import type { TimedChange } from './node-changes.ts';
 
-export interface Service {
+export interface Availability {
   /** The longest time for which the clients of a running node got no response. */
   readonly longestGapMs: number;
   readonly longestGapNode: NodeName | undefined;
   /** The measurements by fault id. */
-  readonly faults: Readonly<Record<number, FaultService>>;
+  readonly faults: Readonly<Record<number, FaultAvailability>>;
 }
 
 /** The availability during one fault. Overlapping faults share their measurements. */
-export interface FaultService {
+export interface FaultAvailability {
   /** The longest gap at a running node that overlaps the fault. */
   readonly gapMs: number;
   /**
@@ -29,7 +29,7 @@ export interface FaultService {
 }
 
 /** The measurements of all faults of one kind. */
-export interface KindService {
+export interface KindAvailability {
   readonly kind: FaultKind;
   readonly begun: number;
   readonly bitten: number;
@@ -52,14 +52,14 @@ interface Gap {
 }
 
 /** `events` and `changes` must be in time order. */
-export function measureService(
+export function measureAvailability(
   events: readonly HistoryEvent[],
   faults: readonly FaultRecord[],
   changes: readonly TimedChange[],
-): Service {
+): Availability {
   const gaps = findGaps(events);
   const live = [
-    ...gaps.filter((gap) => !faults.some((fault) => strikesProcess(fault, gap))),
+    ...gaps.filter((gap) => !faults.some((fault) => stopsProcess(fault, gap))),
     ...faults.flatMap((fault) => totalOutage(fault, events)),
   ];
   const longest = longestOf(live);
@@ -68,25 +68,27 @@ export function measureService(
     longestGapNode: longest?.node,
     faults: Object.fromEntries(
       faults.flatMap((fault) =>
-        fault.startNs === undefined ? [] : [[fault.fault.id, ofFault(fault, gaps, live, changes)]],
+        fault.startNs === undefined
+          ? []
+          : [[fault.fault.id, measureFault(fault, gaps, live, changes)]],
       ),
     ),
   };
 }
 
 /** Aggregates by kind, in the order in which the kinds first started. */
-export function serviceByKind(
+export function availabilityByKind(
   faults: readonly FaultRecord[],
-  service: Pick<Service, 'faults'>,
-): KindService[] {
+  service: Pick<Availability, 'faults'>,
+): KindAvailability[] {
   const begun = faults.filter(({ startNs }) => startNs !== undefined);
-  return [...Map.groupBy(begun, ({ fault }) => fault.kind)].map(([kind, own]) => {
-    const seen = own.flatMap(({ fault }) => service.faults[fault.id] ?? []);
+  return [...Map.groupBy(begun, ({ fault }) => fault.kind)].map(([kind, records]) => {
+    const seen = records.flatMap(({ fault }) => service.faults[fault.id] ?? []);
     const times = seen.flatMap(({ recoveryMs }) => recoveryMs ?? []).toSorted((a, b) => a - b);
     return {
       kind,
-      begun: own.length,
-      bitten: own.filter(({ bitten }) => bitten).length,
+      begun: records.length,
+      bitten: records.filter(({ bitten }) => bitten).length,
       gapMs: Math.max(0, ...seen.map(({ gapMs }) => gapMs)),
       recoveryMedianMs: times[Math.floor((times.length - 1) / 2)] ?? null,
       recoveryWorstMs: times.at(-1) ?? null,
@@ -102,12 +104,12 @@ const longestOf = (gaps: readonly Gap[]): Gap | undefined =>
   gaps.toSorted((a, b) => length(b) - length(a))[0];
 const lengthMs = (gap: Gap | undefined): number => (gap === undefined ? 0 : ms(length(gap)));
 
-function ofFault(
+function measureFault(
   fault: FaultRecord,
   gaps: readonly Gap[],
   live: readonly Gap[],
   changes: readonly TimedChange[],
-): FaultService {
+): FaultAvailability {
   const { startNs = 0, endNs, stopNs } = fault;
   const during = live.filter(
     (gap) => gap.toNs > startNs && gap.fromNs <= (stopNs ?? Number.POSITIVE_INFINITY),
@@ -140,8 +142,8 @@ function totalOutage(
   return [{ node, fromNs: startNs, toNs: Math.max(time, endNs), open: response === undefined }];
 }
 
-function strikesProcess({ fault, nodes, startNs, stopNs }: FaultRecord, gap: Gap): boolean {
-  const silences = KINDS[fault.kind].silences ?? shapeOf(fault)?.silences;
+function stopsProcess({ fault, nodes, startNs, stopNs }: FaultRecord, gap: Gap): boolean {
+  const silences = KINDS[fault.kind].silences ?? getShapeSpec(fault)?.silences;
   if (silences !== true || startNs === undefined) return false;
   return (
     nodes.includes(gap.node) &&
@@ -152,20 +154,20 @@ function strikesProcess({ fault, nodes, startNs, stopNs }: FaultRecord, gap: Gap
 
 /** A gap starts with the first invocation after a response and ends with the next response. */
 function findGaps(events: readonly HistoryEvent[]): Gap[] {
-  const asked = new Map<NodeName, number>();
+  const waitingSince = new Map<NodeName, number>();
   const gaps: Gap[] = [];
   for (const { node, type, time, observed } of events) {
     if (node === undefined) continue;
-    const from = asked.get(node);
+    const from = waitingSince.get(node);
     if (type === 'invoke') {
-      if (from === undefined) asked.set(node, time);
+      if (from === undefined) waitingSince.set(node, time);
     } else if ((type === 'ok' || observed !== undefined) && from !== undefined) {
       gaps.push({ node, fromNs: from, toNs: time, open: false });
-      asked.delete(node);
+      waitingSince.delete(node);
     }
   }
   const end = events.at(-1)?.time ?? 0;
-  for (const [node, from] of asked) gaps.push({ node, fromNs: from, toNs: end, open: true });
+  for (const [node, from] of waitingSince) gaps.push({ node, fromNs: from, toNs: end, open: true });
   return gaps;
 }
 
@@ -193,8 +195,8 @@ function untilServing(
     change.type === 'state' && change.state === 'serving';
   const before = states.findLast(({ timeNs }) => timeNs <= endNs);
   if (!states.some(serves) || before === undefined || serves(before)) return 0;
-  const again = states.find((change) => change.timeNs > endNs && serves(change));
-  return again === undefined ? null : ms(again.timeNs - endNs);
+  const recovered = states.find((change) => change.timeNs > endNs && serves(change));
+  return recovered === undefined ? null : ms(recovered.timeNs - endNs);
 }
 
 function latest(times: readonly (number | null)[]): number | null {

@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { makePlan } from '../plan/make-plan.ts';
-import { setupOf } from './setup-of.ts';
+import { restoreSetup } from './setup-of.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 
 test("repeats a run of a user's target without being given its path", async () => {
@@ -9,8 +9,8 @@ test("repeats a run of a user's target without being given its path", async () =
   const { request, context } = await prepareTest({ system, runtime: 'process' });
   const plan = makePlan(request, 1, context);
   expect(plan.target?.path).toBe(system);
-  expect((await setupOf(plan, undefined)).context.system).toBe('counter');
+  expect((await restoreSetup(plan, undefined)).context.system).toBe('counter');
   const { target: _, ...old } = plan;
-  await expect(setupOf(old, undefined)).rejects.toThrow('does not record the path');
-  expect((await setupOf(old, system)).context.system).toBe('counter');
+  await expect(restoreSetup(old, undefined)).rejects.toThrow('does not record the path');
+  expect((await restoreSetup(old, system)).context.system).toBe('counter');
 });

@@ -8,7 +8,7 @@ import { prepareTest, type TestSetup } from '../plan/test-setup.ts';
 /**
  * `system` overrides the plan's target. Throws a `UserError` if the cluster is down or the target's file is unknown.
  */
-export async function setupOf(plan: Plan, system: string | undefined): Promise<TestSetup> {
+export async function restoreSetup(plan: Plan, system: string | undefined): Promise<TestSetup> {
   const builtIn = builtInSystem(plan);
   const needsNoTarget = plan.client !== undefined && plan.system === UNKNOWN_SYSTEM.name;
   if (plan.protocol === '' && !needsNoTarget && (system ?? plan.target ?? builtIn) === undefined)

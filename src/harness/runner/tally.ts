@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import { count } from '../../base/figures.ts';
 import { Histogram } from '../../base/histogram.ts';
 import { isResponse } from '../../base/outcomes.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 
 /** A `mismatch` is a compare-and-set that found a different value, and so acts as a read. */
 const OUTCOMES = ['ok', 'mismatch', 'fail', 'info'] as const;
@@ -20,7 +20,7 @@ export interface OperationTally extends Outcomes {
 }
 
 /** The metrics of one operation, as stored in `results.json`. */
-export interface OperationFigures extends Readonly<Outcomes> {
+export interface OperationMetrics extends Readonly<Outcomes> {
   /** Latencies cover `ok` and `mismatch` outcomes, and are null if there were none. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
@@ -85,7 +85,7 @@ export class Tally {
   }
 
   /** Returns the metrics by operation, in order of first appearance. */
-  figures(): Record<string, OperationFigures> {
+  figures(): Record<string, OperationMetrics> {
     return Object.fromEntries(
       [...this.byOperation].map(([f, { ok, mismatch, fail, info, latency }]) => {
         const ms = (ns: number): number | null =>
@@ -99,7 +99,7 @@ export class Tally {
 
   #operation(f: string): OperationTally {
     const make = () => ({ ok: 0, mismatch: 0, fail: 0, info: 0, latency: new Histogram() });
-    return within(this.byOperation, f, make);
+    return getOrCreate(this.byOperation, f, make);
   }
 
   /** Transactions that write are counted separately, so that successful read-only ones cannot hide their failure. */
@@ -118,7 +118,7 @@ export class Tally {
 
   #error(text: string): void {
     const kind = text.replaceAll(NUMBER_OR_MARK, '#');
-    const entry = within(this.#errors, kind, () => ({ text, count: 0 }));
+    const entry = getOrCreate(this.#errors, kind, () => ({ text, count: 0 }));
     entry.count += 1;
     if (entry.text === text) return;
     const numbers = entry.text.match(NUMBER_OR_MARK) ?? [];

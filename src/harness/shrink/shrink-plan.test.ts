@@ -4,9 +4,9 @@ import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import {
   type ExplicitPlan,
-  explicit,
+  makeExplicit,
   onlyKeys,
-  onlyThese,
+  onlyEvidence,
   shrinkPlan,
   sizeOf,
   until,
@@ -139,8 +139,10 @@ describe('a plan shrinks to what its failure needs', () => {
       ...{ index: 0, process: client, type: 'invoke', time: atNs },
       ...op,
     });
-    expect(values(onlyThese([event(operation(17)), event(operation(20))])(plan))).toEqual([17, 20]);
-    expect(onlyThese([{ ...event(operation(17)), time: 1 }])(plan)).toBe(plan);
+    expect(values(onlyEvidence([event(operation(17)), event(operation(20))])(plan))).toEqual([
+      17, 20,
+    ]);
+    expect(onlyEvidence([{ ...event(operation(17)), time: 1 }])(plan)).toBe(plan);
   });
 
   test('moves the remaining events to the start', async () => {
@@ -174,7 +176,7 @@ test("extracts the workload's operations from a history, without the final reads
     time: index * 10,
   });
   const { operations: _, ...generated } = { ...plan, clients: { ...plan.clients, count: 2 } };
-  const { operations, ops } = explicit(generated, [
+  const { operations, ops } = makeExplicit(generated, [
     event(0, 0, 'invoke'),
     event(1, 0, 'info'),
     event(2, 1, 'invoke'),

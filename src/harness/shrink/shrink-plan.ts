@@ -33,7 +33,7 @@ export interface ShrinkPlanOptions {
 }
 
 /** Returns the plan with the operations that clients actually invoked, instead of a workload that generates them. */
-export function explicit(plan: Plan, events: readonly HistoryEvent[]): ExplicitPlan {
+export function makeExplicit(plan: Plan, events: readonly HistoryEvent[]): ExplicitPlan {
   if (plan.operations !== undefined) return { ...plan, operations: plan.operations };
   const { count } = plan.clients;
   // Only client processes count; the final reads have their own. After an indeterminate outcome, a client continues
@@ -52,16 +52,18 @@ export function explicit(plan: Plan, events: readonly HistoryEvent[]): ExplicitP
 /** Returns a hint that removes everything after `endNs`, the time of the last evidence. */
 export function until(endNs: number): (plan: ExplicitPlan) => ExplicitPlan {
   return (plan) => ({
-    ...keeping(plan, ({ atNs }) => atNs <= endNs),
+    ...filterOperations(plan, ({ atNs }) => atNs <= endNs),
     faults: plan.faults.filter(({ atNs }) => atNs <= endNs),
   });
 }
 
 /** Returns a hint that keeps only the operations in the evidence. */
-export function onlyThese(evidence: readonly HistoryEvent[]): (plan: ExplicitPlan) => ExplicitPlan {
+export function onlyEvidence(
+  evidence: readonly HistoryEvent[],
+): (plan: ExplicitPlan) => ExplicitPlan {
   const times = new Set(evidence.map(({ time }) => time));
   return (plan) => {
-    const kept = keeping(plan, ({ atNs }) => times.has(atNs));
+    const kept = filterOperations(plan, ({ atNs }) => times.has(atNs));
     // The evidence may consist only of final reads, which are not part of the plan.
     return kept.ops === 0 ? plan : kept;
   };
@@ -69,7 +71,7 @@ export function onlyThese(evidence: readonly HistoryEvent[]): (plan: ExplicitPla
 
 /** Returns a hint that keeps only these keys. */
 export function onlyKeys(keys: ReadonlySet<number>): (plan: ExplicitPlan) => ExplicitPlan {
-  return (plan) => keeping(plan, ({ key }) => keys.has(key));
+  return (plan) => filterOperations(plan, ({ key }) => keys.has(key));
 }
 
 export function sizeOf(plan: ExplicitPlan): PlanSize {
@@ -88,7 +90,7 @@ export async function shrinkPlan(
   options: ShrinkPlanOptions,
 ): Promise<ExplicitPlan> {
   const search = new PlanSearch(first, options);
-  for (const hint of options.hints ?? []) await search.follow(hint);
+  for (const hint of options.hints ?? []) await search.tryHint(hint);
   for (let before = ''; before !== JSON.stringify(sizeOf(search.best));) {
     before = JSON.stringify(sizeOf(search.best));
     await search.without((plan) => plan.faults, withoutFaults);
@@ -96,9 +98,9 @@ export async function shrinkPlan(
     await search.without((plan) => distinct(plan.operations.map(({ key }) => key)), withoutKeys);
     await search.without(clientsOf, withoutClients);
     await search.without((plan) => plan.nodes, withoutNodes);
-    await search.sooner();
+    await search.removeIdleStart();
   }
-  await search.plainer();
+  await search.simplifyConditions();
   return search.best;
 }
 
@@ -111,7 +113,7 @@ class PlanSearch {
     this.#options = options;
   }
 
-  async follow(hint: (plan: ExplicitPlan) => ExplicitPlan): Promise<void> {
+  async tryHint(hint: (plan: ExplicitPlan) => ExplicitPlan): Promise<void> {
     const candidate = hint(this.best);
     if (JSON.stringify(sizeOf(candidate)) !== JSON.stringify(sizeOf(this.best)))
       await this.#try(candidate);
@@ -120,20 +122,20 @@ class PlanSearch {
   /** Removes as many units (faults, operations, keys, …) as possible. */
   async without<T>(
     units: (plan: ExplicitPlan) => readonly T[],
-    leaveOut: (plan: ExplicitPlan, out: ReadonlySet<T>) => ExplicitPlan | undefined,
+    remove: (plan: ExplicitPlan, out: ReadonlySet<T>) => ExplicitPlan | undefined,
   ): Promise<void> {
     const walk = reductions(() => units(this.best));
     for (let next = walk.next(); !next.done;) {
-      const candidate = leaveOut(this.best, new Set(next.value));
+      const candidate = remove(this.best, new Set(next.value));
       next = walk.next(candidate !== undefined && (await this.#try(candidate)));
     }
   }
 
   /** Shifts all events earlier to remove the idle time at the start. */
-  async sooner(): Promise<void> {
+  async removeIdleStart(): Promise<void> {
     const { operations, faults } = this.best;
     const first = Math.min(...[...operations, ...faults].map(({ atNs }) => atNs));
-    if (!Number.isFinite(first) || first < SOON_NS) return;
+    if (!Number.isFinite(first) || first < MIN_IDLE_NS) return;
     await this.#try({
       ...this.best,
       operations: operations.map((op) => ({ ...op, atNs: op.atNs - first })),
@@ -142,7 +144,7 @@ class PlanSearch {
   }
 
   /** Removes clock errors and slow messages from a simulated plan, unless the failure needs them. */
-  async plainer(): Promise<void> {
+  async simplifyConditions(): Promise<void> {
     const { sim } = this.best;
     if (sim === undefined) return;
     const clocks = sim.clocks.map(() => ({ offsetUs: 0, ppm: 0 }));
@@ -161,17 +163,20 @@ class PlanSearch {
 }
 
 /** An idle start shorter than this is not worth removing. */
-const SOON_NS = 1e6;
+const MIN_IDLE_NS = 1e6;
 
 function withoutFaults(plan: ExplicitPlan, out: ReadonlySet<Fault>): ExplicitPlan {
   return { ...plan, faults: plan.faults.filter((fault) => !out.has(fault)) };
 }
 
 function withoutOperations(plan: ExplicitPlan, out: ReadonlySet<PlannedOperation>): ExplicitPlan {
-  return keeping(plan, (op) => !out.has(op));
+  return filterOperations(plan, (op) => !out.has(op));
 }
 
-function keeping(plan: ExplicitPlan, stays: (op: PlannedOperation) => boolean): ExplicitPlan {
+function filterOperations(
+  plan: ExplicitPlan,
+  stays: (op: PlannedOperation) => boolean,
+): ExplicitPlan {
   return withOperations(plan, plan.operations.filter(stays));
 }
 
@@ -180,7 +185,7 @@ function withOperations(plan: ExplicitPlan, operations: readonly PlannedOperatio
 }
 
 function withoutKeys(plan: ExplicitPlan, out: ReadonlySet<number>): ExplicitPlan {
-  return keeping(plan, ({ key }) => !out.has(key));
+  return filterOperations(plan, ({ key }) => !out.has(key));
 }
 
 /** Lists the clients that have operations. Idle clients disappear when the first of these is removed. */
@@ -191,7 +196,7 @@ function clientsOf(plan: ExplicitPlan): number[] {
 /** The remaining clients keep their nodes. A client's node is its number modulo the node count. */
 function withoutClients(plan: ExplicitPlan, out: ReadonlySet<number>): ExplicitPlan {
   const kept = clientsOf(plan).filter((client) => !out.has(client));
-  return placed(plan, plan.nodes, (client) => kept.includes(client));
+  return renumberClients(plan, plan.nodes, (client) => kept.includes(client));
 }
 
 /** Returns undefined if fewer than two nodes would remain. */
@@ -201,7 +206,7 @@ function withoutNodes(plan: ExplicitPlan, out: ReadonlySet<NodeName>): ExplicitP
   const names = new Map(kept.map((node, i) => [node, plan.nodes[i] as NodeName]));
   const nodes = plan.nodes.slice(0, kept.length);
   const at = (client: number): NodeName => plan.nodes[client % plan.nodes.length] as NodeName;
-  const moved = placed(
+  const moved = renumberClients(
     plan,
     nodes,
     (client) => names.has(at(client)),
@@ -210,13 +215,13 @@ function withoutNodes(plan: ExplicitPlan, out: ReadonlySet<NodeName>): ExplicitP
   const clocks = plan.sim?.clocks.filter((_, i) => !out.has(plan.nodes[i] as NodeName));
   return {
     ...moved,
-    faults: plan.faults.flatMap((fault) => renamed(fault, names)),
+    faults: plan.faults.flatMap((fault) => renameNodes(fault, names)),
     ...(plan.sim && { sim: { ...plan.sim, clocks: clocks ?? [] } }),
   };
 }
 
 /** Keeps some clients and renumbers them so that each uses the node that `nodeOf` returns. */
-function placed(
+function renumberClients(
   plan: ExplicitPlan,
   nodes: readonly NodeName[],
   stays: (client: number) => boolean,
@@ -238,15 +243,15 @@ function placed(
 }
 
 /** Renames the nodes in a fault, and drops the fault if none of its nodes remain. */
-function renamed(fault: Fault, names: ReadonlyMap<NodeName, NodeName>): Fault[] {
+function renameNodes(fault: Fault, names: ReadonlyMap<NodeName, NodeName>): Fault[] {
   const nodes =
     fault.nodes === 'leader' ? fault.nodes : fault.nodes.flatMap((node) => names.get(node) ?? []);
   const links = fault.links.flatMap(([a, b]) => {
     const [from, into] = [names.get(a), names.get(b)];
     return from === undefined || into === undefined ? [] : [[from, into] as const];
   });
-  const struck = nodes === 'leader' || nodes.length > 0 || links.length > 0;
-  return struck ? [{ ...fault, nodes, links }] : [];
+  const hasTarget = nodes === 'leader' || nodes.length > 0 || links.length > 0;
+  return hasTarget ? [{ ...fault, nodes, links }] : [];
 }
 
 function distinct<T>(items: readonly T[]): T[] {

@@ -1,7 +1,7 @@
 /** The interface through which the shrinker runs and presents plans, whether simulated or real. */
 import type { Verdict } from '../../checkers/verdict.ts';
-import type { RunFolder } from '../../history/store.ts';
-import type { Attempts } from '../runner/attempts.ts';
+import type { RunDirectory } from '../../history/store.ts';
+import type { BestEffort } from '../runner/attempts.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { ExplicitPlan, PlanSize } from './shrink-plan.ts';
 
@@ -25,7 +25,7 @@ export interface ShrinkResult {
   readonly notes: readonly string[];
 }
 
-export type Shown = Pick<
+export type Presentation = Pick<
   ShrinkResult,
   'reproduction' | 'steps' | 'why' | 'files' | 'diagram' | 'page'
 >;
@@ -38,7 +38,7 @@ export interface Trial {
   /** Finds a starting plan from a fresh run of `plan`, for when the recorded operations do not fail again. */
   again?(plan: Plan): Promise<ExplicitPlan | undefined>;
   /** Writes the files that present the smallest plan. One failed write does not prevent the others. */
-  show(plan: ExplicitPlan, into: RunFolder, attempts: Attempts): Promise<Shown>;
+  present(plan: ExplicitPlan, into: RunDirectory, attempts: BestEffort): Promise<Presentation>;
 }
 
 export function hasAnomaly(verdict: Verdict, type: string): boolean {

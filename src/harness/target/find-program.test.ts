@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { NodeInfo, StartOptions, Target } from '../target.ts';
-import { chosenBuild, findProgram, installLine, withBuild } from './find-program.ts';
+import { resolveBuild, findProgram, installCommand, withBuild } from './find-program.ts';
 
 let dir = '';
 const need = (program: string) => ({
@@ -34,7 +34,7 @@ test('finds the newest of several versions and reports its version', async () =>
   const newest = join(dir, '15', 'bin', 'hermes-some-db');
   expect(findProgram(need('hermes-some-db'))).toBe(newest);
   expect(findProgram(need('hermes-no-db'))).toBeUndefined();
-  const build = await chosenBuild(target('hermes-some-db'), undefined);
+  const build = await resolveBuild(target('hermes-some-db'), undefined);
   expect(build).toEqual({
     path: newest,
     version: '15.2-rc.1',
@@ -43,16 +43,16 @@ test('finds the newest of several versions and reports its version', async () =>
 });
 
 test('names a missing program and the command that installs it', async () => {
-  await expect(chosenBuild(target('hermes-no-db'), undefined)).rejects.toMatchObject({
+  await expect(resolveBuild(target('hermes-no-db'), undefined)).rejects.toMatchObject({
     message: expect.stringContaining('hermes-no-db'),
-    hint: expect.stringContaining(installLine([need('hermes-no-db')])),
+    hint: expect.stringContaining(installCommand([need('hermes-no-db')])),
   });
 });
 
 test('looks for a non-Debian package in its own directory', () => {
   const mongod = { program: 'mongod', package: 'mongodb', from: 'conda-forge' } as const;
-  expect(installLine([mongod])).toBe('micromamba create -p /opt/mongodb -c conda-forge mongodb');
-  expect(installLine([need('a'), need('b'), mongod], 'apt-get')).toMatch(
+  expect(installCommand([mongod])).toBe('micromamba create -p /opt/mongodb -c conda-forge mongodb');
+  expect(installCommand([need('a'), need('b'), mongod], 'apt-get')).toMatch(
     /^apt-get install some-db && micro/,
   );
 });
@@ -67,24 +67,24 @@ test.each([
     { program: 'mariadbd', package: 'mariadb-server' },
     { program: 'libgalera_smm.so', package: 'galera-4' },
   ];
-  expect(installLine(needs, manager)).toBe(line);
+  expect(installCommand(needs, manager)).toBe(line);
 });
 
 test('prefers an earlier directory pattern to a later one', () => {
-  const folders = [join(dir, '9', 'bin'), join(dir, '*', 'bin')];
-  const found = findProgram({ ...need('hermes-some-db'), folders });
+  const directories = [join(dir, '9', 'bin'), join(dir, '*', 'bin')];
+  const found = findProgram({ ...need('hermes-some-db'), folders: directories });
   expect(found).toBe(join(dir, '9', 'bin', 'hermes-some-db'));
 });
 
 test("uses the user's build instead of the installed one", async () => {
   const own = join(dir, '9', 'bin', 'hermes-some-db');
-  const build = await chosenBuild(target('hermes-some-db'), own);
+  const build = await resolveBuild(target('hermes-some-db'), own);
   expect(build?.version).toBe('9.2-rc.1');
-  const made = withBuild(target('hermes-some-db'), build);
-  const started = made.program?.({} as NodeInfo, {} as StartOptions);
+  const created = withBuild(target('hermes-some-db'), build);
+  const started = created.program?.({} as NodeInfo, {} as StartOptions);
   expect(started?.command).toBe(own);
   expect(started?.env?.['PATH']).toContain(join(dir, '9', 'bin'));
-  await expect(chosenBuild(target('hermes-some-db'), join(dir, 'nope'))).rejects.toThrow(
+  await expect(resolveBuild(target('hermes-some-db'), join(dir, 'nope'))).rejects.toThrow(
     'is not an executable file',
   );
 });

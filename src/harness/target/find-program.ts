@@ -18,15 +18,15 @@ export interface Build {
   readonly sha256: string;
 }
 
-const VERSION_WITHIN_MS = 10_000;
+const VERSION_TIMEOUT_MS = 10_000;
 
 /** Returns the path of a program, or undefined if it is not installed. */
 export function findProgram(need: NeededProgram): string | undefined {
   const { program, folders = [] } = need;
-  const patterns = need.from === undefined ? folders : [...folders, `${folderOf(need)}/bin`];
+  const patterns = need.from === undefined ? folders : [...folders, `${installPrefix(need)}/bin`];
   // Earlier patterns take precedence, and within a pattern the newest version does.
-  const own = patterns.flatMap((pattern) => globSync(pattern).sort(byNumber).toReversed());
-  return findTool(program, own);
+  const directories = patterns.flatMap((pattern) => globSync(pattern).sort(byNumber).toReversed());
+  return findTool(program, directories);
 }
 
 function byNumber(a: string, b: string): number {
@@ -34,32 +34,32 @@ function byNumber(a: string, b: string): number {
 }
 
 /** Identifies the build of an executable by its version and checksum. */
-export async function buildOf(path: string, { version }: NeededProgram): Promise<Build> {
+export async function identifyBuild(path: string, { version }: NeededProgram): Promise<Build> {
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash);
-  const said = version === undefined ? undefined : await versionOf(path, version);
-  return { path, ...(said !== undefined && { version: said }), sha256: hash.digest('hex') };
+  const output = version === undefined ? undefined : await queryVersion(path, version);
+  return { path, ...(output !== undefined && { version: output }), sha256: hash.digest('hex') };
 }
 
-export async function versionOf(
+export async function queryVersion(
   path: string,
   args: readonly string[],
 ): Promise<string | undefined> {
-  const limits = { timeout: VERSION_WITHIN_MS };
-  const said = await promisify(execFile)(path, [...args], limits).catch(() => undefined);
-  return versionIn(`${said?.stdout ?? ''}${said?.stderr ?? ''}`);
+  const limits = { timeout: VERSION_TIMEOUT_MS };
+  const output = await promisify(execFile)(path, [...args], limits).catch(() => undefined);
+  return parseVersion(`${output?.stdout ?? ''}${output?.stderr ?? ''}`);
 }
 
 /** Extracts the first dotted version number from a program's output. */
-export function versionIn(said: string): string | undefined {
-  return /\d+(?:\.\d+)+[-\w.]*/.exec(said)?.[0];
+export function parseVersion(output: string): string | undefined {
+  return /\d+(?:\.\d+)+[-\w.]*/.exec(output)?.[0];
 }
 
 /**
  * Returns the build under test, which is `bin` or else the installed one, or undefined if the target needs no programs.
  * If a program is missing, throws a `UserError` with the command that installs it.
  */
-export async function chosenBuild(
+export async function resolveBuild(
   { name, needs = [] }: Target,
   bin: string | undefined,
 ): Promise<Build | undefined> {
@@ -80,11 +80,11 @@ export async function chosenBuild(
   if (missing.length > 0)
     throw new UserError(
       `${name} needs ${missing.map(({ program }) => program).join(', ')}, which is not installed.`,
-      `${installLine(missing)}${missing.includes(main) ? ', or select your own build with --bin PATH' : ''}`,
+      `${installCommand(missing)}${missing.includes(main) ? ', or select your own build with --bin PATH' : ''}`,
     );
   if (bin !== undefined && !isTool(bin))
     throw new UserError(`${bin} is not an executable file.`, `Give the path of ${main.program}.`);
-  return buildOf(resolve(bin ?? (found[0] as string)), main);
+  return identifyBuild(resolve(bin ?? (found[0] as string)), main);
 }
 
 const PACKAGE_MANAGERS = ['apt-get', 'dnf', 'brew'] as const;
@@ -109,7 +109,7 @@ function findPackageManager(): PackageManager | null {
 }
 
 /** Returns the command line that installs the programs, or advice for those without a known package. */
-export function installLine(
+export function installCommand(
   needs: readonly NeededProgram[],
   manager: PackageManager | null = findPackageManager(),
 ): string {
@@ -120,7 +120,7 @@ export function installLine(
     const name =
       manager === 'apt-get' ? need.package : manager && EQUIVALENTS[need.package]?.[manager];
     if (need.from !== undefined)
-      conda.push(`micromamba create -p ${folderOf(need)} -c ${need.from} ${need.package}`);
+      conda.push(`micromamba create -p ${installPrefix(need)} -c ${need.from} ${need.package}`);
     else if (name) packages.add(name);
     else manual.push(need.program);
   }
@@ -131,7 +131,7 @@ export function installLine(
 }
 
 /** Returns the installation prefix of a non-Debian package and its dependencies. */
-function folderOf(need: NeededProgram): string {
+function installPrefix(need: NeededProgram): string {
   return `/opt/${need.package}`;
 }
 
@@ -142,7 +142,7 @@ function folderOf(need: NeededProgram): string {
 export function withBuild(target: Target, build: Build | undefined): Target {
   const [main] = target.needs ?? [];
   if (main === undefined || build === undefined) return target;
-  const chosen = ([name = '', ...args]: readonly string[]): readonly [string, ...string[]] => [
+  const substitute = ([name = '', ...args]: readonly string[]): readonly [string, ...string[]] => [
     name === main.program ? build.path : name,
     ...args,
   ];
@@ -152,16 +152,21 @@ export function withBuild(target: Target, build: Build | undefined): Target {
     program === undefined || version === undefined
       ? target
       : { ...target, program: (node, start) => program.call(target, node, { ...start, version }) };
-  return withProgram(versioned, (asked) => {
-    const [command] = chosen([asked.command]);
-    const beside = asked.beside?.map(chosen);
+  return withProgram(versioned, (original) => {
+    const [command] = substitute([original.command]);
+    const beside = original.beside?.map(substitute);
     const path = [dirname(build.path), process.env['PATH'], '/usr/sbin', '/sbin'].join(delimiter);
-    return { ...asked, command, ...(beside && { beside }), env: { PATH: path, ...asked.env } };
+    return {
+      ...original,
+      command,
+      ...(beside && { beside }),
+      env: { PATH: path, ...original.env },
+    };
   });
 }
 
 /** Returns the target with its program transformed by `change`. */
-export function withProgram(target: Target, change: (asked: Program) => Program): Target {
+export function withProgram(target: Target, change: (original: Program) => Program): Target {
   const { program } = target;
   if (program === undefined) return target;
   return { ...target, program: (node, start) => change(program.call(target, node, start)) };

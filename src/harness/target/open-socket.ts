@@ -8,22 +8,22 @@ import { connect, type NetConnectOpts, type Socket } from 'node:net';
 export function openSocket(
   address: NetConnectOpts,
   signal: AbortSignal,
-  tooLate: () => Error,
+  timeoutError: () => Error,
 ): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect(address);
-    const give = (error: Error): void => {
-      signal.removeEventListener('abort', late);
+    const fail = (error: Error): void => {
+      signal.removeEventListener('abort', onAbort);
       socket.destroy();
       reject(error);
     };
-    const late = (): void => give(tooLate());
-    signal.addEventListener('abort', late);
-    if (signal.aborted) return late();
-    socket.once('error', give);
+    const onAbort = (): void => fail(timeoutError());
+    signal.addEventListener('abort', onAbort);
+    if (signal.aborted) return onAbort();
+    socket.once('error', fail);
     socket.once('connect', () => {
-      signal.removeEventListener('abort', late);
-      socket.off('error', give);
+      signal.removeEventListener('abort', onAbort);
+      socket.off('error', fail);
       socket.setNoDelay(true);
       resolve(socket);
     });
@@ -39,15 +39,15 @@ export async function closeOnFailure<T>(
   signal: AbortSignal,
   use: () => Promise<T>,
 ): Promise<T> {
-  const late = (): void => connection.close();
-  signal.addEventListener('abort', late);
+  const onAbort = (): void => connection.close();
+  signal.addEventListener('abort', onAbort);
   try {
-    if (signal.aborted) late();
+    if (signal.aborted) onAbort();
     return await use();
   } catch (error) {
     connection.close();
     throw error;
   } finally {
-    signal.removeEventListener('abort', late);
+    signal.removeEventListener('abort', onAbort);
   }
 }

@@ -4,13 +4,13 @@ import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo, Target } from '../target.ts';
 import { exposeDataDirectory } from '../cluster/state/data-directory.ts';
 import type { Programs } from '../cluster/testbed/testbed.ts';
-import { asOneCommand } from './shell-program.ts';
+import { toSingleCommand } from './shell-program.ts';
 
 /** Throws a `UserError` if the target has no program. */
-export function programsOf(
+export function buildNodeCommands(
   target: Target,
   info: NodeInfo,
-  founders: readonly NodeName[],
+  initialMembers: readonly NodeName[],
 ): Programs {
   if (target.program === undefined) {
     throw new UserError(
@@ -19,15 +19,18 @@ export function programsOf(
     );
   }
   // Only initial members bootstrap the cluster. Later nodes join the existing one.
-  const bootstrap = founders.includes(info.name);
-  const first = target.program(info, { bootstrap, founders });
+  const bootstrap = initialMembers.includes(info.name);
+  const first = target.program(info, { bootstrap, founders: initialMembers });
   const node = first.notAsRoot === true ? withoutRoot(info) : info;
   return {
-    first: asOneCommand(
-      node === info ? first : target.program(node, { bootstrap, founders }),
+    first: toSingleCommand(
+      node === info ? first : target.program(node, { bootstrap, founders: initialMembers }),
       node,
     ),
-    again: asOneCommand(target.program(node, { bootstrap: false, founders }), node),
+    again: toSingleCommand(
+      target.program(node, { bootstrap: false, founders: initialMembers }),
+      node,
+    ),
   };
 }
 

@@ -1,5 +1,5 @@
 /** An error response to an administrative command. Retrying the command will not help. */
-export class Refused extends Error {
+export class ReplicaError extends Error {
   /** The message without its error code. */
   readonly reason: string;
 

@@ -4,10 +4,10 @@ import { encodeRequest, ReplyParser, type Reply } from '../wire/resp.ts';
 import { openSocket } from './open-socket.ts';
 
 /** Validates a reply. Returns an error if it is invalid. */
-type Judge = (reply: Reply) => Error | undefined;
+type ReplyValidator = (reply: Reply) => Error | undefined;
 
-interface Waiting {
-  readonly judge: Judge;
+interface PendingRequest {
+  readonly validate: ReplyValidator;
   readonly resolve: (reply: Reply) => void;
   readonly reject: (error: Error) => void;
 }
@@ -18,17 +18,18 @@ export class RespClient {
   readonly #socket: Socket;
   /** Bulk strings are returned as `Buffer`s, because users' targets rely on that. */
   readonly #parser = new ReplyParser(Buffer.concat);
-  #waiting: Waiting[] = [];
-  #why = 'closed';
+  #pending: PendingRequest[] = [];
+  #closeReason = 'closed';
 
   private constructor(socket: Socket) {
     this.#socket = socket;
     socket.on('data', (chunk: Buffer) => this.#read(chunk));
-    socket.on('error', (error) => (this.#why = error.message));
+    socket.on('error', (error) => (this.#closeReason = error.message));
     this.closed = new Promise((resolve) => {
       socket.on('close', () => {
-        for (const { reject } of this.#waiting) reject(new Error(`connection lost: ${this.#why}`));
-        this.#waiting = [];
+        for (const { reject } of this.#pending)
+          reject(new Error(`connection lost: ${this.#closeReason}`));
+        this.#pending = [];
         resolve();
       });
     });
@@ -36,18 +37,21 @@ export class RespClient {
 
   /** Connects to a server. Rejects if the connection fails or `signal` aborts first. */
   static async open(address: NetConnectOpts, signal: AbortSignal): Promise<RespClient> {
-    const tooLate = (): Error => new Error('connection timed out');
-    return new RespClient(await openSocket(address, signal, tooLate));
+    const timeoutError = (): Error => new Error('connection timed out');
+    return new RespClient(await openSocket(address, signal, timeoutError));
   }
 
   /**
    * Sends a request. Rejects if the connection is lost before the reply arrives. If `validate` returns an error,
    * rejects with it and closes the connection, since later replies cannot be trusted.
    */
-  request(args: readonly (string | Uint8Array)[], judge: Judge = () => undefined): Promise<Reply> {
+  request(
+    args: readonly (string | Uint8Array)[],
+    validate: ReplyValidator = () => undefined,
+  ): Promise<Reply> {
     if (this.#socket.destroyed) return Promise.reject(new Error('connection lost'));
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ judge, resolve, reject });
+      this.#pending.push({ validate, resolve, reject });
       this.#socket.write(encodeRequest(args));
     });
   }
@@ -63,18 +67,18 @@ export class RespClient {
         const reply = this.#parser.next();
         if (reply === undefined) return;
         // A RESP3 push message is not the reply to any request.
-        if (reply.type !== 'push') this.#answer(reply);
+        if (reply.type !== 'push') this.#handleReply(reply);
       }
     } catch (error) {
       this.#socket.destroy(error as Error);
     }
   }
 
-  #answer(reply: Reply): void {
-    const waiting = this.#waiting.shift();
-    const wrong = waiting?.judge(reply);
-    if (wrong === undefined) return waiting?.resolve(reply);
-    waiting?.reject(wrong);
-    throw wrong;
+  #handleReply(reply: Reply): void {
+    const waiting = this.#pending.shift();
+    const invalid = waiting?.validate(reply);
+    if (invalid === undefined) return waiting?.resolve(reply);
+    waiting?.reject(invalid);
+    throw invalid;
   }
 }

@@ -4,20 +4,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { NodeInfo, Program } from '../target.ts';
-import { asOneCommand } from './shell-program.ts';
+import { toSingleCommand } from './shell-program.ts';
 
 let dataDir = '';
 beforeEach(() => (dataDir = mkdtempSync(join(tmpdir(), "hermes it's "))));
 afterEach(() => rmSync(dataDir, { recursive: true, force: true }));
 
 const run = (program: Program): string => {
-  const { command, args } = asOneCommand(program, { dataDir } as NodeInfo);
+  const { command, args } = toSingleCommand(program, { dataDir } as NodeInfo);
   return execFileSync(command, [...args], { encoding: 'utf8' });
 };
 
 test('leaves a plain program unchanged', () => {
   const program = { command: 'etcd', args: ['--name', 'n1'] };
-  expect(asOneCommand(program, { dataDir } as NodeInfo)).toEqual(program);
+  expect(toSingleCommand(program, { dataDir } as NodeInfo)).toEqual(program);
 });
 
 test("writes files and runs set-up commands once, in the node's directory", () => {
@@ -41,6 +41,6 @@ test('does not start the program if a set-up command fails, and retries it next 
 
 test('needs no shell to drop root', () => {
   const program = { command: 'etcd', args: ['--name', 'n1'] };
-  const command = asOneCommand({ ...program, notAsRoot: true }, { dataDir } as NodeInfo);
+  const command = toSingleCommand({ ...program, notAsRoot: true }, { dataDir } as NodeInfo);
   expect(command).toMatchObject({ ...program, unprivileged: { dataDir } });
 });

@@ -2,15 +2,15 @@
  * Reduces a program with set-up commands to one command line: a shell that runs them if the node's directory is new and
  * then execs the program. Every runtime can then start it like any other command.
  */
-import { shellWord } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-word.ts';
 import type { NodeInfo, Program } from '../target.ts';
 import type { Command } from '../cluster/testbed/node-handle.ts';
 
 /** This marker file exists once the set-up commands have succeeded. */
-const MADE = '.hermes-made';
+const SETUP_MARKER = '.hermes-made';
 
 /** A program without `files`, `before` and `beside` needs no shell, which a container image may lack. */
-export function asOneCommand(program: Program, { dataDir }: NodeInfo): Command {
+export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Command {
   const { files, before, beside, notAsRoot, ...rest } = program;
   const argv = [program.command, ...program.args];
   const plain = notAsRoot === true ? { ...rest, unprivileged: { dataDir, argv } } : rest;
@@ -19,20 +19,20 @@ export function asOneCommand(program: Program, { dataDir }: NodeInfo): Command {
     // Remove whatever an interrupted set-up left behind.
     'rm -rf ./*',
     ...Object.entries(files ?? {}).map(
-      ([name, text]) => `printf %s ${shellWord(text)} > ${shellWord(name)}`,
+      ([name, text]) => `printf %s ${shellQuote(text)} > ${shellQuote(name)}`,
     ),
-    ...(before ?? []).map(line),
-    `touch ${MADE}`,
+    ...(before ?? []).map(quoteCommand),
+    `touch ${SETUP_MARKER}`,
   ];
-  const others = (beside ?? []).map((other) => `${line(other)} & `).join('');
+  const background = (beside ?? []).map((other) => `${quoteCommand(other)} & `).join('');
   const script = [
-    `cd ${shellWord(dataDir)}`,
-    `{ [ -e ${MADE} ] || { ${steps.join(' && ')}; }; }`,
-    `{ ${others}exec ${line(argv)}; }`,
+    `cd ${shellQuote(dataDir)}`,
+    `{ [ -e ${SETUP_MARKER} ] || { ${steps.join(' && ')}; }; }`,
+    `{ ${background}exec ${quoteCommand(argv)}; }`,
   ].join(' && ');
   return { ...plain, command: 'sh', args: ['-c', script] };
 }
 
-function line(argv: readonly string[]): string {
-  return argv.map(shellWord).join(' ');
+function quoteCommand(argv: readonly string[]): string {
+  return argv.map(shellQuote).join(' ');
 }

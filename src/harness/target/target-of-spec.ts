@@ -1,7 +1,7 @@
 /** Recreates the target of a running cluster from the description that its first process stored. */
 import type { Target } from '../target.ts';
 import { importFile } from '../../base/modules/import-file.ts';
-import { usedAs } from './used-as.ts';
+import { configureTarget } from './used-as.ts';
 import { isReplica, type TargetSecret, type TargetSpec } from './target-spec.ts';
 import { loadBuiltInStore } from './built-in-store.ts';
 
@@ -9,7 +9,7 @@ import { loadBuiltInStore } from './built-in-store.ts';
  * Returns undefined if the target cannot be recreated or the user's file no longer exports it. Without the cluster's
  * `secret`, the target can talk to running nodes but cannot start any.
  */
-export async function targetOfSpec(
+export async function restoreTarget(
   spec: TargetSpec,
   secret?: TargetSecret,
 ): Promise<Target | undefined> {
@@ -18,7 +18,7 @@ export async function targetOfSpec(
   const loaded = (await importFile(spec.path).catch(() => ({}))) as {
     default?: Target;
   };
-  return loaded.default === undefined ? undefined : usedAs(loaded.default, spec);
+  return loaded.default === undefined ? undefined : configureTarget(loaded.default, spec);
 }
 
 /** Returns the target's display name. */

@@ -42,12 +42,12 @@ export function withSpec<T extends Target>(target: T, spec: TargetSpec, secret?:
   return target;
 }
 
-export function secretOf(target: Target): TargetSecret | undefined {
+export function getSecret(target: Target): TargetSecret | undefined {
   return secrets.get(target);
 }
 
 /** Returns the identity that the cluster's nodes use, if they have one. */
-export function clusterOf(secret: TargetSecret | undefined): string | undefined {
+export function getClusterId(secret: TargetSecret | undefined): string | undefined {
   return secret?.['cluster'];
 }
 
@@ -58,14 +58,14 @@ export function isReplica(spec: TargetSpec): spec is ReplicaSpec {
   return spec.kind === 'replica' || spec.kind === 'hermes';
 }
 
-export function specOf(target: Target): TargetSpec {
+export function getSpec(target: Target): TargetSpec {
   return specs.get(target) ?? { kind: 'other', name: target.name };
 }
 
 /** Describes the target's frame format for a link proxy in another process. */
-export function framesOf(target: Target): Frames {
+export function getFramesSpec(target: Target): Frames {
   if (target.frames === undefined) return null;
   if (target.frames === FRAME_FORMAT) return 'replica';
-  const spec = specOf(target);
+  const spec = getSpec(target);
   return spec.kind === 'module' ? { module: spec.path } : null;
 }

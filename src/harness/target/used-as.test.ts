@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { NodeInfo, Target } from '../target.ts';
-import { specOf, withSpec } from './target-spec.ts';
-import { usedAs } from './used-as.ts';
+import { getSpec, withSpec } from './target-spec.ts';
+import { configureTarget } from './used-as.ts';
 
 const BUILD = { path: '/mine/some-db', sha256: 'ab' };
 
@@ -24,18 +24,18 @@ function db(mode = 'strict'): Target {
 test('combines mode, build and arguments and records them for later processes', () => {
   const own = withSpec(db(), { kind: 'module', path: '/some-db.ts', name: 'some-db' });
   const chosen = { mode: 'loose', build: BUILD, args: ['--fast'] };
-  const used = usedAs(own, chosen);
+  const used = configureTarget(own, chosen);
   const start = { bootstrap: true, founders: [] };
   expect(used.program?.({} as NodeInfo, start)).toMatchObject({
     command: BUILD.path,
     args: ['loose', '--fast'],
   });
-  expect(specOf(used)).toEqual({ ...specOf(own), ...chosen });
-  expect(usedAs(own, {}).program?.({} as NodeInfo, start).args).toEqual(['strict']);
+  expect(getSpec(used)).toEqual({ ...getSpec(own), ...chosen });
+  expect(configureTarget(own, {}).program?.({} as NodeInfo, start).args).toEqual(['strict']);
 });
 
 test('drops an environment variable that a flag overrides', () => {
-  const used = usedAs(db(), { args: ['--log-level=3', '--kind', 'size'] });
+  const used = configureTarget(db(), { args: ['--log-level=3', '--kind', 'size'] });
   const program = used.program?.({} as NodeInfo, { bootstrap: true, founders: [] });
   expect(program?.env).toEqual({ LOG_LEVEL: '2' });
 });

@@ -1,9 +1,9 @@
 /** The user's choice of mode, build and arguments for an external system. */
 import type { Target } from '../target.ts';
 import { type Build, withBuild, withProgram } from './find-program.ts';
-import { type ModuleSpec, specOf, withSpec } from './target-spec.ts';
+import { type ModuleSpec, getSpec, withSpec } from './target-spec.ts';
 
-interface Chosen {
+interface TargetChoices {
   readonly mode?: string | undefined;
   readonly build?: Build | undefined;
   readonly args?: readonly string[] | undefined;
@@ -13,24 +13,24 @@ interface Chosen {
  * Returns the target in the chosen mode, with the chosen build and extra arguments. The choices are recorded in its
  * spec, so that later processes can reproduce them.
  */
-export function usedAs(target: Target, { mode, build, args }: Chosen): Target {
+export function configureTarget(target: Target, { mode, build, args }: TargetChoices): Target {
   const inMode = mode === undefined ? target : (target.inMode?.(mode) ?? target);
   const built = withBuild(inMode, build);
-  const used =
+  const configured =
     args === undefined
       ? built
-      : withProgram(built, (own) => ({
-          ...own,
-          args: [...own.args, ...args],
-          ...(own.env && { env: withoutFlags(own.env, target.name, args) }),
+      : withProgram(built, (program) => ({
+          ...program,
+          args: [...program.args, ...args],
+          ...(program.env && { env: withoutFlags(program.env, target.name, args) }),
         }));
-  const spec = specOf(target);
+  const spec = getSpec(target);
   const chosen: Partial<ModuleSpec> = {
     ...(mode !== undefined && { mode }),
     ...(build !== undefined && { build }),
     ...(args !== undefined && { args }),
   };
-  return withSpec(used, spec.kind === 'module' ? { ...spec, ...chosen } : spec);
+  return withSpec(configured, spec.kind === 'module' ? { ...spec, ...chosen } : spec);
 }
 
 /**
@@ -43,10 +43,10 @@ function withoutFlags(
   args: readonly string[],
 ): Readonly<Record<string, string>> {
   const flags = args.filter((arg) => arg.startsWith('-'));
-  const set = new Set(
+  const overridden = new Set(
     flags.map((flag) =>
       `${system}-${flag.replace(/^-+|=.*/gs, '')}`.replaceAll('-', '_').toUpperCase(),
     ),
   );
-  return Object.fromEntries(Object.entries(env).filter(([name]) => !set.has(name)));
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !overridden.has(name)));
 }

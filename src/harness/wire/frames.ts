@@ -4,7 +4,7 @@
  * have no sequence number or MAC, because those would mask the faults that the link proxy injects.
  */
 import { readU32, type Writer, writeU32 } from '../../base/bytes.ts';
-import { joined } from '../../base/memory.ts';
+import { concatBytes } from '../../base/memory.ts';
 
 export const PROTOCOL_KIND = 16;
 
@@ -68,8 +68,8 @@ export class FrameReader {
   readonly #onFrame: OnFrame;
   #maxBytes: number;
   #pieces: Uint8Array[] = [];
-  #have = 0;
-  #want = HEADER_BYTES;
+  #buffered = 0;
+  #needed = HEADER_BYTES;
   #stopped = false;
 
   constructor(onFrame: OnFrame, maxBytes = MAX_FRAME_BYTES) {
@@ -81,7 +81,7 @@ export class FrameReader {
   stop(): void {
     this.#stopped = true;
     this.#pieces = [];
-    this.#have = 0;
+    this.#buffered = 0;
   }
 
   /** Sets the maximum frame length, which is kept low until the peer has authenticated. */
@@ -92,30 +92,30 @@ export class FrameReader {
   /** Consumes the next chunk. Returns false on invalid data, after which the stream is unreadable. */
   push(piece: Uint8Array): boolean {
     if (this.#stopped) return true;
-    this.#have += piece.length;
+    this.#buffered += piece.length;
     this.#pieces.push(piece);
-    if (this.#have < this.#want) return true;
-    const bytes = this.#pieces.length === 1 ? piece : joined(this.#pieces);
+    if (this.#buffered < this.#needed) return true;
+    const bytes = this.#pieces.length === 1 ? piece : concatBytes(this.#pieces);
     this.#pieces = [];
     return this.#cut(bytes);
   }
 
   #cut(bytes: Uint8Array): boolean {
     let at = 0;
-    this.#want = HEADER_BYTES;
+    this.#needed = HEADER_BYTES;
     while (bytes.length - at >= HEADER_BYTES) {
-      const whole = frameBytes(bytes, at, this.#maxBytes);
-      if (whole === undefined) return false;
-      if (bytes.length - at < whole) {
-        this.#want = whole;
+      const length = frameBytes(bytes, at, this.#maxBytes);
+      if (length === undefined) return false;
+      if (bytes.length - at < length) {
+        this.#needed = length;
         break;
       }
-      this.#onFrame(bytes[at + 4] as number, bytes, at + HEADER_BYTES, at + whole);
+      this.#onFrame(bytes[at + 4] as number, bytes, at + HEADER_BYTES, at + length);
       if (this.#stopped) return true;
-      at += whole;
+      at += length;
     }
-    this.#have = bytes.length - at;
-    if (this.#have > 0) this.#pieces.push(bytes.subarray(at));
+    this.#buffered = bytes.length - at;
+    if (this.#buffered > 0) this.#pieces.push(bytes.subarray(at));
     return true;
   }
 }

@@ -50,18 +50,18 @@ export function readHello(bytes: Uint8Array, start: number, end: number): Hello 
   const version = r.u8();
   const cluster = r.utf8();
   const from = { id: r.u8(), inc: r.uint() };
-  const nonce = r.kept();
-  const sound =
+  const nonce = r.copiedBytes();
+  const isValid =
     r.done() &&
     version === LINK_VERSION &&
     nonce.length === NONCE_BYTES &&
     cluster.length <= MAX_CLUSTER_CHARS;
-  return sound ? { cluster, from, nonce } : undefined;
+  return isValid ? { cluster, from, nonce } : undefined;
 }
 
 export function readAuth(bytes: Uint8Array, start: number, end: number): Uint8Array | undefined {
   const r = new Reader(bytes, start, end);
-  const proof = r.kept();
+  const proof = r.copiedBytes();
   return r.done() && proof.length === PROOF_BYTES ? proof : undefined;
 }
 

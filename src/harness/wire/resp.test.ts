@@ -3,9 +3,9 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import type { Result, StringCommand } from '../../base/operation.ts';
-import { argsOf, resultOf } from '../../kv/resp/resp-command.ts';
+import { toRespArgs, parseResult } from '../../kv/resp/resp-command.ts';
 import { encodeRequest, MAX_BULK_BYTES, type Reply, ReplyParser, RespError } from './resp.ts';
-import { replyOf, writeReply } from '../../kv/resp/resp-write.ts';
+import { toReply, writeReply } from '../../kv/resp/resp-write.ts';
 
 const leaf: fc.Arbitrary<Reply> = fc.oneof(
   fc.record({ type: fc.constant('simple' as const), text: fc.string({ unit: 'grapheme-ascii' }) }),
@@ -84,7 +84,7 @@ describe('replies', () => {
   });
 
   test('are parsed the same one byte at a time', () => {
-    const list = [replyOf({ a: ['x', 1, null], b: 'long'.repeat(30) }), replyOf('end')];
+    const list = [toReply({ a: ['x', 1, null], b: 'long'.repeat(30) }), toReply('end')];
     const pieces = Array.from(write(list, 3), (byte) => Buffer.from([byte]));
     expect(read(pieces)).toEqual(list);
   });
@@ -94,8 +94,8 @@ describe('replies', () => {
       { type: 'null' },
       { type: 'boolean', value: true },
       { type: 'double', value: 1.5 },
-      replyOf({ a: 1 }),
-      { type: 'set', items: [replyOf(1)] },
+      toReply({ a: 1 }),
+      { type: 'set', items: [toReply(1)] },
     ];
     expect(write(list, 2).toString()).toBe(
       '$-1\r\n:1\r\n$3\r\n1.5\r\n*2\r\n$1\r\na\r\n:1\r\n*1\r\n:1\r\n',
@@ -157,34 +157,34 @@ describe('client commands', () => {
   ];
 
   test.each(spoken)('%o is %s', (command, words) => {
-    const said = argsOf(command).map((arg) => Buffer.from(arg).toString('latin1'));
-    expect(said.join(' ').replace(key, 'K')).toBe(words);
+    const output = toRespArgs(command).map((arg) => Buffer.from(arg).toString('latin1'));
+    expect(output.join(' ').replace(key, 'K')).toBe(words);
   });
 
   test('encodes requests as arrays of strings and keeps keys byte for byte', () => {
-    expect(latin1Text(encodeRequest(argsOf({ f: 'get', key })))).toBe(
+    expect(latin1Text(encodeRequest(toRespArgs({ f: 'get', key })))).toBe(
       '*2\r\n$3\r\nGET\r\n$2\r\nk\u00ff\r\n',
     );
   });
 
   const cas: StringCommand = { f: 'cas', key, expected: bytes('o'), value: bytes('v') };
   const fresh: StringCommand = { f: 'cas', key, expected: null, value: bytes('v') };
-  const heard: [StringCommand, Reply, Result][] = [
+  const received: [StringCommand, Reply, Result][] = [
     [{ f: 'get', key }, { type: 'null' }, { type: 'value', value: null }],
-    [{ f: 'get', key }, replyOf('x'), { type: 'value', value: bytes('x') }],
+    [{ f: 'get', key }, toReply('x'), { type: 'value', value: bytes('x') }],
     [{ f: 'set', key, value: bytes('v') }, { type: 'simple', text: 'OK' }, { type: 'done' }],
-    [cas, replyOf('o'), { type: 'value', value: bytes('o') }],
-    [cas, replyOf('p'), { type: 'mismatch', observed: bytes('p') }],
+    [cas, toReply('o'), { type: 'value', value: bytes('o') }],
+    [cas, toReply('p'), { type: 'mismatch', observed: bytes('p') }],
     [cas, { type: 'null' }, { type: 'mismatch', observed: null }],
     [fresh, { type: 'null' }, { type: 'value', value: null }],
-    [fresh, replyOf('p'), { type: 'mismatch', observed: bytes('p') }],
+    [fresh, toReply('p'), { type: 'mismatch', observed: bytes('p') }],
     [
       { f: 'setxx', key, value: bytes('v') },
       { type: 'null' },
       { type: 'mismatch', observed: null },
     ],
-    [{ f: 'getset', key, value: bytes('v') }, replyOf('o'), { type: 'value', value: bytes('o') }],
-    [{ f: 'add', key, delta: 1n }, replyOf(7), { type: 'integer', value: 7n }],
+    [{ f: 'getset', key, value: bytes('v') }, toReply('o'), { type: 'value', value: bytes('o') }],
+    [{ f: 'add', key, delta: 1n }, toReply(7), { type: 'integer', value: 7n }],
     [
       cas,
       { type: 'error', code: 'TRYLATER', message: 'x' },
@@ -192,13 +192,13 @@ describe('client commands', () => {
     ],
   ];
 
-  test.each(heard)('maps %o with the reply %o to %o', (command, reply, result) => {
-    expect(resultOf(command, reply)).toEqual(result);
+  test.each(received)('maps %o with the reply %o to %o', (command, reply, result) => {
+    expect(parseResult(command, reply)).toEqual(result);
   });
 
   test('rejects a reply of the wrong type instead of guessing', () => {
-    expect(() => resultOf({ f: 'set', key, value: bytes('v') }, replyOf(1))).toThrow(RespError);
-    expect(() => resultOf({ f: 'get', key }, replyOf(1))).toThrow(RespError);
-    expect(() => resultOf({ f: 'delete', key }, replyOf('x'))).toThrow(RespError);
+    expect(() => parseResult({ f: 'set', key, value: bytes('v') }, toReply(1))).toThrow(RespError);
+    expect(() => parseResult({ f: 'get', key }, toReply(1))).toThrow(RespError);
+    expect(() => parseResult({ f: 'delete', key }, toReply('x'))).toThrow(RespError);
   });
 });

@@ -4,7 +4,7 @@
  */
 
 import { utf8Bytes, utf8Text } from '../../base/encodings.ts';
-import { joined } from '../../base/memory.ts';
+import { concatBytes } from '../../base/memory.ts';
 
 /** The protocol version, which is 2 until the client sends `HELLO 3`. */
 export type RespVersion = 2 | 3;
@@ -45,7 +45,7 @@ export function encodeRequest(args: readonly (string | Uint8Array)[]): Uint8Arra
     const bytes = typeof arg === 'string' ? utf8Bytes(arg) : arg;
     parts.push(utf8Bytes(`$${bytes.length}\r\n`), bytes, CRLF);
   }
-  return joined(parts);
+  return concatBytes(parts);
 }
 
 const CRLF = utf8Bytes('\r\n');
@@ -55,36 +55,36 @@ export class ReplyParser {
   #buffer: Uint8Array = new Uint8Array();
   #at = 0;
   #pieces: Uint8Array[] = [];
-  #have = 0;
+  #buffered = 0;
   /** The number of bytes from `#at` that are needed before parsing can succeed. */
-  #want = 1;
+  #needed = 1;
   readonly #join: (parts: readonly Uint8Array[]) => Uint8Array;
 
   /** `join` concatenates byte arrays. Strings in replies are views of its result. */
-  constructor(join = joined) {
+  constructor(join = concatBytes) {
     this.#join = join;
   }
 
   push(piece: Uint8Array): void {
     this.#pieces.push(piece);
-    this.#have += piece.length;
+    this.#buffered += piece.length;
   }
 
   /** Returns the next complete reply, or undefined if more bytes are needed. Throws `RespError` on invalid data. */
   next(): Reply | undefined {
     if (this.#pieces.length > 0) {
       const rest = this.#buffer.length - this.#at;
-      if (rest + this.#have < this.#want) return undefined;
+      if (rest + this.#buffered < this.#needed) return undefined;
       this.#buffer = this.#join([this.#buffer.subarray(this.#at), ...this.#pieces]);
       this.#at = 0;
       this.#pieces = [];
-      this.#have = 0;
+      this.#buffered = 0;
     }
     const start = this.#at;
-    this.#want = 1;
+    this.#needed = 1;
     const reply = this.#value(0);
     if (reply === undefined) {
-      this.#want = Math.max(this.#want - start, this.#buffer.length - start + 1);
+      this.#needed = Math.max(this.#needed - start, this.#buffer.length - start + 1);
       this.#at = start;
     }
     return reply;
@@ -100,16 +100,16 @@ export class ReplyParser {
       case '+':
         return { type: 'simple', text: line };
       case '-':
-        return errorOf(line);
+        return parseErrorReply(line);
       case ':':
       case '(':
-        return { type: 'integer', value: bigintOf(line) };
+        return { type: 'integer', value: parseBigInt(line) };
       case '_':
         return { type: 'null' };
       case '#':
         return { type: 'boolean', value: line === 't' };
       case ',':
-        return { type: 'double', value: doubleOf(line) };
+        return { type: 'double', value: parseDouble(line) };
       case '$':
         return this.#bulk(line);
       case '!':
@@ -146,10 +146,10 @@ export class ReplyParser {
   }
 
   #bytes(line: string): Uint8Array | undefined {
-    const length = countOf(line, MAX_BULK_BYTES * 2);
+    const length = parseLength(line, MAX_BULK_BYTES * 2);
     const end = this.#at + length;
     if (this.#buffer.length < end + 2) {
-      this.#want = end + 2; // This is relative to the start of the buffer, and `next` adjusts it.
+      this.#needed = end + 2; // This is relative to the start of the buffer, and `next` adjusts it.
       return undefined;
     }
     if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF)
@@ -167,7 +167,7 @@ export class ReplyParser {
 
   #blobError(line: string): Reply | undefined {
     const bytes = this.#bytes(line);
-    return bytes && errorOf(utf8Text(bytes));
+    return bytes && parseErrorReply(utf8Text(bytes));
   }
 
   /** Parses a verbatim string and strips its four-byte format prefix, such as `txt:`. */
@@ -179,7 +179,7 @@ export class ReplyParser {
   #items(type: 'array' | 'set' | 'push', line: string, depth: number): Reply | undefined {
     if (line === '-1') return { type: 'null' };
     const items: Reply[] = [];
-    for (let left = countOf(line, MAX_REPLY_ITEMS); left > 0; left--) {
+    for (let left = parseLength(line, MAX_REPLY_ITEMS); left > 0; left--) {
       const item = this.#value(depth + 1);
       if (item === undefined) return undefined;
       items.push(item);
@@ -189,7 +189,7 @@ export class ReplyParser {
 
   #map(line: string, depth: number): Reply | undefined {
     const entries: [Reply, Reply][] = [];
-    for (let left = countOf(line, MAX_REPLY_ITEMS); left > 0; left--) {
+    for (let left = parseLength(line, MAX_REPLY_ITEMS); left > 0; left--) {
       const key = this.#value(depth + 1);
       const value = key && this.#value(depth + 1);
       if (key === undefined || value === undefined) return undefined;
@@ -200,25 +200,25 @@ export class ReplyParser {
 }
 
 /** Parses an error line, whose first word is the code. */
-export function errorOf(line: string): Reply {
+export function parseErrorReply(line: string): Reply {
   const space = line.indexOf(' ');
   return space < 0
     ? { type: 'error', code: line, message: '' }
     : { type: 'error', code: line.slice(0, space), message: line.slice(space + 1) };
 }
 
-function countOf(line: string, most: number): number {
+function parseLength(line: string, max: number): number {
   const count = /^\d{1,9}$/.test(line) ? Number(line) : Number.NaN;
-  if (!(count <= most)) throw new RespError(`invalid length: ${line.slice(0, 32)}`);
+  if (!(count <= max)) throw new RespError(`invalid length: ${line.slice(0, 32)}`);
   return count;
 }
 
-function bigintOf(line: string): bigint {
+function parseBigInt(line: string): bigint {
   if (!/^[+-]?\d{1,64}$/.test(line)) throw new RespError(`invalid integer: ${line.slice(0, 32)}`);
   return BigInt(line.startsWith('+') ? line.slice(1) : line);
 }
 
-function doubleOf(line: string): number {
+function parseDouble(line: string): number {
   const named: Record<string, number> = { inf: Infinity, '-inf': -Infinity, nan: Number.NaN };
   return named[line] ?? Number(line);
 }

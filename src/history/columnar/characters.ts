@@ -22,7 +22,7 @@ for (const c of Buffer.from(' ,\t\r\n()[]{}";')) DELIMITER[c] = 1;
  * Returns the offset after the quoted string at `from`. Returns 0 if the string has escapes, is unterminated, or starts
  * with a colon and may therefore represent a keyword.
  */
-export function textEnd(b: Buffer, from: number): number {
+export function stringEnd(b: Buffer, from: number): number {
   if (b[from + 1] === COLON) return 0;
   for (let p = from + 1; ; p++) {
     const c = b[p];
@@ -43,10 +43,10 @@ const IN_LABEL = Uint8Array.from({ length: 256 }, (_, code) => {
  * both letters and digits, so it is neither a number nor a reserved word.
  */
 export function labelEnd(b: Buffer, from: number): number {
-  let [p, met] = [from, MARK];
+  let [p, classes] = [from, MARK];
   for (; p < b.length && IN_LABEL[b[p] as number] !== 0; p++)
-    met |= IN_LABEL[b[p] as number] as number;
-  return met === (MARK | DIGIT | LETTER) && b[from] !== COLON ? p : 0;
+    classes |= IN_LABEL[b[p] as number] as number;
+  return classes === (MARK | DIGIT | LETTER) && b[from] !== COLON ? p : 0;
 }
 
 export function isDigit(c: number | undefined): boolean {

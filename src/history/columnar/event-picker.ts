@@ -2,14 +2,14 @@
 import { HistoryParser } from '../history-parser.ts';
 import type { HistoryEvent } from '../event.ts';
 import { OpenOperations } from './open-operations.ts';
-import { INVOKE, type Scanned } from './scanned.ts';
+import { INVOKE, type ScannedEvent } from './scanned.ts';
 
 export class EventPicker {
   readonly #wanted: ReadonlySet<number>;
   readonly #parser: HistoryParser;
   readonly #open = new OpenOperations();
   /** The number of wanted invocations not yet seen, and of wanted operations not yet complete. */
-  #unmet: number;
+  #unseen: number;
   #missing: number;
 
   /**
@@ -18,13 +18,13 @@ export class EventPicker {
    */
   constructor(wanted: ReadonlySet<number>, name: string) {
     this.#wanted = wanted;
-    this.#unmet = this.#missing = wanted.size;
-    this.#parser = new HistoryParser({ name, foreign: true });
+    this.#unseen = this.#missing = wanted.size;
+    this.#parser = new HistoryParser({ name, external: true });
   }
 
   /** Whether all wanted invocations have been seen. */
   get complete(): boolean {
-    return this.#unmet === 0;
+    return this.#unseen === 0;
   }
 
   /** Whether all wanted operations have been collected, including their completions. */
@@ -33,11 +33,11 @@ export class EventPicker {
   }
 
   /** Returns whether the event is wanted. It must be called exactly once per event, in order. */
-  wants({ process, type }: Scanned, event: number): boolean {
+  wants({ process, type }: ScannedEvent, event: number): boolean {
     if (type === INVOKE) {
       if (!this.#wanted.has(event)) return false;
       this.#open.open(process, event);
-      this.#unmet--;
+      this.#unseen--;
       return true;
     }
     if (this.#open.of(process) < 0) return false;

@@ -4,18 +4,24 @@
  * is declined, and the general reader then handles it or reports the error.
  */
 import type { FinalSample, HistoryHeader } from '../event.ts';
-import { isSample, isValue, liftedNote, nemesisEvent } from '../history-parser.ts';
+import { isSample, isValue, clampedTimesNote, nemesisEvent } from '../history-parser.ts';
 import { timedOutNote } from '../timed-out.ts';
 import { valueEnd } from './characters.ts';
 import type { EventPicker } from './event-picker.ts';
-import { learnShape } from './learn-shape.ts';
+import { learnTemplate } from './learn-shape.ts';
 import { MicroReader } from './micro-reader.ts';
 import { FAIL, INFO } from './operations.ts';
-import type { Packer } from './packer.ts';
-import { INVOKE, type Scanned, noEvent, scannedOf, stampsOf } from './scanned.ts';
-import { SLACK, Shapes } from './shapes.ts';
+import type { ColumnBuilder } from './packer.ts';
+import {
+  INVOKE,
+  type ScannedEvent,
+  emptyEvent,
+  toScannedEvent,
+  readIndexAndTime,
+} from './scanned.ts';
+import { SLACK, TemplateMatcher } from './shapes.ts';
 import type { TxnBuilder } from './txn-builder.ts';
-import { TxnIntake } from './txn-intake.ts';
+import { TxnPairer } from './txn-intake.ts';
 import { NIL, NONE } from './values.ts';
 
 /**
@@ -26,7 +32,7 @@ const LEARNED_AT_ONCE = 200;
 
 export interface ReaderOptions {
   readonly notation: 'json' | 'edn' | 'table';
-  readonly packer: Packer;
+  readonly packer: ColumnBuilder;
   /** The destination for a transactional history. */
   readonly columns?: TxnBuilder | undefined;
   /** If set, only the events that the picker selects are kept. */
@@ -36,9 +42,9 @@ export interface ReaderOptions {
 export abstract class EventReader {
   protected readonly isEdn: boolean;
   readonly #isTable: boolean;
-  readonly packer: Packer;
+  readonly packer: ColumnBuilder;
   /** The destination for the micro-operations of a transactional history. */
-  readonly txns: TxnIntake | undefined;
+  readonly txns: TxnPairer | undefined;
   protected bytes: Buffer = Buffer.alloc(0);
   protected at = 0;
   /** Whether templates are learned. */
@@ -46,14 +52,14 @@ export abstract class EventReader {
   /** The length of one time unit in nanoseconds. Defaults to 1. */
   protected tick: number | undefined;
   readonly #picker: EventPicker | undefined;
-  readonly #event = noEvent();
-  readonly #shapes: Shapes;
+  readonly #event = emptyEvent();
+  readonly #templates: TemplateMatcher;
   #learned = 0;
   #wait = 0;
   #lastIndex = -1;
   #lastTime = 0;
-  #lifted = 0;
-  #timeOuts = 0;
+  #clampedTimes = 0;
+  #timeouts = 0;
 
   constructor({ notation, packer, columns, picker }: ReaderOptions) {
     this.isEdn = notation === 'edn';
@@ -61,8 +67,8 @@ export abstract class EventReader {
     this.packer = packer;
     this.#picker = picker;
     const micros = columns && new MicroReader(this.isEdn, columns);
-    this.txns = columns && micros && new TxnIntake(columns, micros);
-    this.#shapes = new Shapes(
+    this.txns = columns && micros && new TxnPairer(columns, micros);
+    this.#templates = new TemplateMatcher(
       packer,
       micros ? (b, from) => micros.read(b, from) : valueEnd,
       !this.#isTable,
@@ -78,16 +84,17 @@ export abstract class EventReader {
    * Consumes all complete events and returns the number of bytes used, or −1 if the input is unsupported. If `last` is
    * set, no more input follows, and an incomplete event counts as a truncated tail.
    */
-  scan(given: Buffer, last: boolean): number {
-    const bytes = withSlack(given);
+  scan(input: Buffer, last: boolean): number {
+    const bytes = withSlack(input);
     this.bytes = bytes;
-    this.#shapes.look(bytes);
+    this.#templates.setBuffer(bytes);
     this.at = 0;
     const taken = this.events(last);
     if (taken < 0) return -1;
-    if (last && this.#lifted > 0) this.packer.notes.push(liftedNote(this.#lifted));
-    if (last && this.#timeOuts > 0)
-      this.packer.notes.push(timedOutNote(this.#timeOuts, this.packer.timedOut));
+    if (last && this.#clampedTimes > 0)
+      this.packer.notes.push(clampedTimesNote(this.#clampedTimes));
+    if (last && this.#timeouts > 0)
+      this.packer.notes.push(timedOutNote(this.#timeouts, this.packer.timedOut));
     return taken;
   }
 
@@ -96,7 +103,7 @@ export abstract class EventReader {
   /** Parses one event with the format's full parser, or returns undefined if the text is not an event. */
   protected abstract parse(text: string): Record<string, unknown> | undefined;
 
-  protected torn(line: number): void {
+  protected noteTruncated(line: number): void {
     this.packer.notes.push(
       `line ${line} is truncated (the recorder was stopped while writing it) and was skipped`,
     );
@@ -106,12 +113,12 @@ export abstract class EventReader {
    * Consumes the next event if it matches a template, and returns the number of newlines in it. Returns −1 if no
    * template matches and −2 if the event is unsupported.
    */
-  protected known(): number {
+  protected matchTemplate(): number {
     const from = this.at;
-    const end = this.#shapes.match(from, this.#event);
+    const end = this.#templates.match(from, this.#event);
     if (end < 0) return -1;
     this.at = end;
-    return this.take(this.#event, from) ? this.#shapes.lines : -2;
+    return this.take(this.#event, from) ? this.#templates.lines : -2;
   }
 
   /** Consumes the event in the given range with the full parser. Returns false if it is unsupported. */
@@ -124,15 +131,19 @@ export abstract class EventReader {
   /** Consumes an event that has already been parsed. Returns false if it is unsupported. */
   protected record(record: Record<string, unknown>, from: number, to: number): boolean {
     const { process, value = null } = record;
-    if (process === 'nemesis' || process === 'final') return this.#other(record);
+    if (process === 'nemesis' || process === 'final') return this.#consumeNonClient(record);
     // Micro-operations are read in place, and the picker does not need values.
-    const apart =
+    const valueInPlace =
       (this.#picker !== undefined && !this.#isTable) || (this.txns !== undefined && value !== null);
-    const event = scannedOf(apart ? { ...record, value: null } : record, this.packer, this.packer);
+    const event = toScannedEvent(
+      valueInPlace ? { ...record, value: null } : record,
+      this.packer,
+      this.packer,
+    );
     if (event === undefined) return false;
-    if (apart && this.txns !== undefined) {
+    if (valueInPlace && this.txns !== undefined) {
       this.at = from;
-      return this.#learn(from, to, event) && this.known() >= 0;
+      return this.#learn(from, to, event) && this.matchTemplate() >= 0;
     }
     const same = { ...event };
     if (!this.take(event, from)) return false;
@@ -143,22 +154,22 @@ export abstract class EventReader {
     return true;
   }
 
-  #learn(from: number, to: number, event: Scanned): boolean {
-    const shape = learnShape(this.bytes.subarray(from, to), event, {
+  #learn(from: number, to: number, event: ScannedEvent): boolean {
+    const template = learnTemplate(this.bytes.subarray(from, to), event, {
       txns: !this.#isTable && (this.txns !== undefined || this.#picker !== undefined),
       isTable: this.#isTable,
       parse: (text) => this.parse(text),
-      scanned: (record, numbering) => scannedOf(record, numbering, this.packer),
+      scanned: (record, numbering) => toScannedEvent(record, numbering, this.packer),
     });
-    return shape !== undefined && this.#shapes.add(shape);
+    return template !== undefined && this.#templates.add(template);
   }
 
   /** Processes a fully scanned event. Returns false if it is unsupported. */
-  protected take(event: Scanned, from: number): boolean {
+  protected take(event: ScannedEvent, from: number): boolean {
     if (!this.#stamp(event.index, event.time)) return false;
     const { txns, packer } = this;
     if (event.timedOut && event.type === FAIL && packer.header === undefined) {
-      if (packer.words[event.f] !== 'read') this.#timeOuts++;
+      if (packer.words[event.f] !== 'read') this.#timeouts++;
       if (packer.timedOut === 'unknown') event.type = INFO;
     }
     if (this.#picker !== undefined) return this.#pick(this.#picker, event, from);
@@ -170,11 +181,11 @@ export abstract class EventReader {
   }
 
   /** Parses the event that was just scanned from offset `from` into a record. */
-  protected recordAt(from: number, _event: Scanned): Record<string, unknown> | undefined {
+  protected recordAt(from: number, _event: ScannedEvent): Record<string, unknown> | undefined {
     return this.parse(this.bytes.toString('utf8', from, this.at));
   }
 
-  #pick(picker: EventPicker, event: Scanned, from: number): boolean {
+  #pick(picker: EventPicker, event: ScannedEvent, from: number): boolean {
     if (!picker.wants(event, this.#lastIndex)) return true;
     const record = this.recordAt(from, event);
     if (record === undefined) return false;
@@ -198,14 +209,14 @@ export abstract class EventReader {
     else if (!Number.isNaN(time)) {
       // A table whose times decrease has to be sorted, which only the general reader does.
       if (!foreign || this.#isTable) return false;
-      this.#lifted++;
+      this.#clampedTimes++;
     }
     return true;
   }
 
   /** Handles a nemesis event or a replica's final state. */
-  #other(json: Record<string, unknown>): boolean {
-    const stamps = stampsOf(json, this.packer.foreign, this.packer.longTimes);
+  #consumeNonClient(json: Record<string, unknown>): boolean {
+    const stamps = readIndexAndTime(json, this.packer.foreign, this.packer.longTimes);
     if (stamps === undefined || !this.#stamp(...stamps) || isSample(json)) return false;
     const stamped = { ...json, index: this.#lastIndex, time: this.#time };
     if (json['process'] === 'nemesis') {

@@ -1,8 +1,8 @@
 /** Reads a sequence of maps, in Jepsen's EDN or in the JSON that elle-cli accepts, ignoring any enclosing brackets. */
-import { ednRecord, isTorn } from '../formats/edn-events.ts';
-import { formAt } from '../formats/edn.ts';
+import { ednRecord, isTruncatedTail } from '../formats/edn-events.ts';
+import { parseFormAt } from '../formats/edn.ts';
 import { jsonRecord, parseRecord } from '../formats/json-events.ts';
-import { hasOurNames } from '../formats/named-fields.ts';
+import { hasStandardNames } from '../formats/named-fields.ts';
 import {
   BACKSLASH,
   CLOSE_LIST,
@@ -20,10 +20,10 @@ const HASH = 0x23;
 /** Longer events are left to the general reader, because an incomplete event is rescanned with every new block. */
 const LENGTH_MAX = 1 << 24;
 /** The bytes other than comments that may appear between events: whitespace and the enclosing brackets. */
-const AROUND = new Uint8Array(256);
-for (const c of Buffer.from(' ,\t\r\n[]')) AROUND[c] = 1;
-const AROUND_EDN = AROUND.slice();
-for (const c of Buffer.from('()')) AROUND_EDN[c] = 1;
+const SEPARATORS = new Uint8Array(256);
+for (const c of Buffer.from(' ,\t\r\n[]')) SEPARATORS[c] = 1;
+const EDN_SEPARATORS = SEPARATORS.slice();
+for (const c of Buffer.from('()')) EDN_SEPARATORS[c] = 1;
 /** Maps each closing bracket to its opening bracket. */
 const OPENED: Readonly<Record<number, number>> = {
   [CLOSE_LIST]: OPEN_LIST,
@@ -40,10 +40,10 @@ export class FormReader extends EventReader {
     const whole = last ? bytes.length : bytes.lastIndexOf(CLOSE_MAP);
     packer.line ||= 1;
     for (;;) {
-      this.#toForm(last);
+      this.#skipToForm(last);
       const start = this.at;
       if (start >= bytes.length || start > whole) return start;
-      const known = this.known();
+      const known = this.matchTemplate();
       if (known < -1) return -1;
       if (known >= 0) {
         packer.line += known;
@@ -58,21 +58,21 @@ export class FormReader extends EventReader {
       if (end === 0 || bytes.length - start > LENGTH_MAX) return -1;
       if (!last) return start;
       // Leave malformed JSON to the general reader, which reports the error.
-      if (!this.isEdn || !isTorn(bytes.toString('latin1', start))) return -1;
-      this.torn(packer.line);
+      if (!this.isEdn || !isTruncatedTail(bytes.toString('latin1', start))) return -1;
+      this.noteTruncated(packer.line);
       return bytes.length;
     }
   }
 
   /** Declines the file if its first event uses nonstandard field names such as `:k`. */
   protected override record(record: Record<string, unknown>, from: number, to: number): boolean {
-    return (this.lastIndex >= 0 || hasOurNames(record)) && super.record(record, from, to);
+    return (this.lastIndex >= 0 || hasStandardNames(record)) && super.record(record, from, to);
   }
 
   /** Skips whitespace, comments and the enclosing brackets. */
-  #toForm(last: boolean): void {
+  #skipToForm(last: boolean): void {
     const b = this.bytes;
-    const around = this.isEdn ? AROUND_EDN : AROUND;
+    const around = this.isEdn ? EDN_SEPARATORS : SEPARATORS;
     for (; this.at < b.length; this.at++) {
       const c = b[this.at] as number;
       if (c === SEMICOLON && this.isEdn) {
@@ -117,7 +117,7 @@ export class FormReader extends EventReader {
       const json = parseRecord(text);
       return json && jsonRecord(json);
     }
-    const found = formAt(text);
+    const found = parseFormAt(text);
     return found?.isLast === true ? ednRecord(found.form) : undefined;
   }
 

@@ -8,7 +8,7 @@ import { NamedFields } from '../formats/named-fields.ts';
 import type { RecordSink } from '../formats/record-sink.ts';
 import { CLOSE_MAP, OPEN_MAP, valueEnd } from './characters.ts';
 import type { EventPicker } from './event-picker.ts';
-import type { Packer } from './packer.ts';
+import type { ColumnBuilder } from './packer.ts';
 import { type Table, TableReader } from './table-reader.ts';
 
 /** A longer object may be a wrapper around the whole history rather than a row. */
@@ -18,11 +18,11 @@ export class JsonRowReader extends TableReader {
   #isFirst = true;
 
   constructor(
-    packer: Packer,
+    packer: ColumnBuilder,
     picker: EventPicker | undefined,
-    { map, room }: { readonly map: ColumnMap | undefined; readonly room: number },
+    { map, room: capacity }: { readonly map: ColumnMap | undefined; readonly room: number },
   ) {
-    super(packer, picker, { table: (sink) => tableOf(sink, map), room });
+    super(packer, picker, { table: (sink) => createTable(sink, map), room: capacity });
   }
 
   protected override rows(last: boolean): number {
@@ -34,7 +34,7 @@ export class JsonRowReader extends TableReader {
       this.#isFirst = false;
     }
     for (const whole = bytes.lastIndexOf(CLOSE_MAP); this.at < whole;) {
-      const known = this.known();
+      const known = this.matchTemplate();
       const lines = known === -1 ? this.#next() : known;
       if (lines === -1) break;
       if (lines < 0) return -1;
@@ -60,7 +60,7 @@ export class JsonRowReader extends TableReader {
   }
 }
 
-function tableOf(sink: RecordSink, map: ColumnMap | undefined): Table {
+function createTable(sink: RecordSink, map: ColumnMap | undefined): Table {
   const fields = new NamedFields(sink, map);
   return {
     rows: fields.rows,
@@ -68,7 +68,7 @@ function tableOf(sink: RecordSink, map: ColumnMap | undefined): Table {
     line(text, line = 1) {
       const { count } = fields;
       new JsonObjects(fields, { line }).push(text);
-      if (fields.count !== count + 1) sink.refuse('expected exactly one row.', text, line);
+      if (fields.count !== count + 1) sink.reject('expected exactly one row.', text, line);
     },
     finish: () => fields.finish(),
   };

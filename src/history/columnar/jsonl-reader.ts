@@ -8,7 +8,7 @@ export class JsonlReader extends LineReader {
     const json = this.parse(text);
     if (json === undefined) {
       const isTorn = !text.endsWith('\n');
-      if (isTorn) this.torn(this.packer.line);
+      if (isTorn) this.noteTruncated(this.packer.line);
       return isTorn;
     }
     return 'hermes' in json && !('type' in json) ? this.header(json) : this.record(json, from, to);

@@ -4,10 +4,10 @@
  */
 import { ScratchFile } from '../scratch-file.ts';
 import { EVENT, KEY, Operations, STRIDE } from './operations.ts';
-import type { PackedHistory } from './packed-history.ts';
+import type { ColumnarHistory } from './packed-history.ts';
 
 /** The number of integers in a chunk of the file. */
-const PIECE = STRIDE << 11;
+const CHUNK_SIZE = STRIDE << 11;
 /** With more groups, their partially filled chunks would use more memory than spilling saves. */
 const GROUPS_MAX = 1024;
 
@@ -30,7 +30,7 @@ export class KeyGroups {
   constructor(groups: number) {
     this.#groups = Array.from({ length: Math.min(GROUPS_MAX, Math.ceil(groups)) }, () => ({
       pieces: [],
-      last: new Int32Array(PIECE),
+      last: new Int32Array(CHUNK_SIZE),
       n: 0,
       event: -1,
       late: [],
@@ -52,7 +52,7 @@ export class KeyGroups {
     const { last, n } = group;
     for (let each = 0; each < STRIDE; each++) last[n + each] = ops[at + each] as number;
     group.n = n + STRIDE;
-    if (group.n < PIECE) return;
+    if (group.n < CHUNK_SIZE) return;
     group.pieces.push(this.#file.add(last));
     group.n = 0;
   }
@@ -62,7 +62,7 @@ export class KeyGroups {
   }
 
   /** Returns the history restricted to the keys of one group. Any operations still in memory are spilled first. */
-  part(group: number, whole: PackedHistory): PackedHistory {
+  part(group: number, whole: ColumnarHistory): ColumnarHistory {
     for (const [ops] of whole.operations.pieces(true))
       for (let at = 0; at < ops.length; at += STRIDE) this.put(ops, at);
     const operations = this.#operations(group);
@@ -100,10 +100,10 @@ export class KeyGroups {
         operations.copy(ops, at);
       }
     };
-    const piece = new Int32Array(PIECE);
+    const chunk = new Int32Array(CHUNK_SIZE);
     for (const number of pieces) {
-      this.#file.read(number, piece);
-      add(piece, PIECE);
+      this.#file.read(number, chunk);
+      add(chunk, CHUNK_SIZE);
     }
     add(last, n);
     addLate(Infinity);

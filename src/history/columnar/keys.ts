@@ -1,11 +1,11 @@
 /** Assigns IDs to keys, starting at 0, in order of first appearance. */
 import { LargeMap } from './large-map.ts';
-import { wider } from './wider.ts';
+import { growColumn } from './wider.ts';
 
 /** Integer keys below this limit are looked up in an array. */
 const DIRECT = 1 << 24;
 
-export class Keys {
+export class KeyTable {
   readonly names: (number | string)[] = [];
   readonly #ids = new LargeMap<number | string>();
   /** The ID of each small integer key, plus one. */
@@ -15,7 +15,7 @@ export class Keys {
   id(key: number | string): number {
     if (typeof key !== 'number' || key < 0 || key >= DIRECT || !Number.isInteger(key))
       return this.#ids.get(key) ?? this.#ids.add(key, this.names.push(key) - 1);
-    if (key >= this.#direct.length) this.#direct = wider(this.#direct, key);
+    if (key >= this.#direct.length) this.#direct = growColumn(this.#direct, key);
     return (this.#direct[key] ||= this.names.push(key)) - 1;
   }
 }

@@ -2,11 +2,11 @@
 export class LargeMap<K> {
   /** The underlying maps, newest first. */
   readonly #maps = [new Map<K, number>()];
-  readonly #each: number;
+  readonly #entriesPerMap: number;
 
   /** `entriesPerMap` is the capacity of each underlying `Map`. */
-  constructor(each = 1 << 23) {
-    this.#each = each;
+  constructor(entriesPerMap = 1 << 23) {
+    this.#entriesPerMap = entriesPerMap;
   }
 
   get(key: K): number | undefined {
@@ -19,7 +19,7 @@ export class LargeMap<K> {
 
   /** Adds a key that is not yet present and returns its number. */
   add(key: K, number: number): number {
-    if (this.#maps[0]?.set(key, number).size === this.#each) this.#maps.unshift(new Map());
+    if (this.#maps[0]?.set(key, number).size === this.#entriesPerMap) this.#maps.unshift(new Map());
     return number;
   }
 }

@@ -16,22 +16,22 @@ import {
   fractionEnd,
   isDigit,
   labelEnd,
-  textEnd,
+  stringEnd,
   valueEnd,
 } from './characters.ts';
 import { LongTimes } from './long-times.ts';
-import type { Numbering, Scanned } from './scanned.ts';
+import type { IdAssigner, ScannedEvent } from './scanned.ts';
 import {
   FILLED,
   type Field,
-  HELD,
+  FROM_HOLE,
   type HoleKind,
   LABEL,
   MICROS,
   NEGATIVE,
   NUMBER,
-  type Shape,
-  type ShapePart,
+  type Template,
+  type TemplatePart,
   TEXT,
 } from './shapes.ts';
 import { Values } from './values.ts';
@@ -46,10 +46,10 @@ interface Hole {
 }
 
 /** The parsing functions and options for the current format. */
-export interface Reading {
+export interface FormatParser {
   /** Parses one event with the full parser, or returns undefined if the text is not an event. */
   parse(text: string): Json | undefined;
-  scanned(record: Json, numbering: Numbering): Scanned | undefined;
+  scanned(record: Json, numbering: IdAssigner): ScannedEvent | undefined;
   /** Whether micro-operations have their own reader, in which case they form a single hole. */
   readonly txns: boolean;
   /** Whether the text is a table row, where labels are the only string holes and a number may be a status code. */
@@ -63,39 +63,43 @@ export interface Reading {
 const CELL_HOLES_MAX = 64;
 
 /** Learns the template of `text`, which was parsed as `event`. Returns undefined if there is no reliable template. */
-export function learnShape(text: Buffer, event: Scanned, reading: Reading): Shape | undefined {
-  const all = holesOf(text, reading);
-  if (all === undefined || (reading.isTable && all.length > CELL_HOLES_MAX)) return undefined;
-  const found = all.filter((hole) => !reading.isTable || mayChange(text, hole, reading));
-  const records = [0, 1].map((round) => reading.parse(replaced(text, found, round)));
+export function learnTemplate(
+  text: Buffer,
+  event: ScannedEvent,
+  parser: FormatParser,
+): Template | undefined {
+  const all = findHoles(text, parser);
+  if (all === undefined || (parser.isTable && all.length > CELL_HOLES_MAX)) return undefined;
+  const found = all.filter((hole) => !parser.isTable || mayChange(text, hole, parser));
+  const records = [0, 1].map((round) => parser.parse(substituteMarkers(text, found, round)));
   const [first, second] = records;
   if (first === undefined || second === undefined) return undefined;
   // Strings that determine the type, function or process stay literal.
   const words = [first['type'], first['f'], first['process']];
-  const holes = found.filter((hole) => hole.kind !== TEXT || !words.includes(markOf(hole, 0)));
+  const holes = found.filter((hole) => hole.kind !== TEXT || !words.includes(marker(hole, 0)));
   const fields = holes.length < found.length ? undefined : [first, second];
-  const again: (Json | undefined)[] =
-    fields ?? [0, 1].map((round) => reading.parse(replaced(text, holes, round)));
-  if (again.includes(undefined)) return undefined;
-  return shapeOf(text, holes, again as [Json, Json], event, reading);
+  const reparsed: (Json | undefined)[] =
+    fields ?? [0, 1].map((round) => parser.parse(substituteMarkers(text, holes, round)));
+  if (reparsed.includes(undefined)) return undefined;
+  return buildTemplate(text, holes, reparsed as [Json, Json], event, parser);
 }
 
 /** Returns whether a hole can vary. A status code such as 200 or 404 determines the outcome, so it stays literal. */
-function mayChange(text: Buffer, hole: Hole, { parse }: Reading): boolean {
-  const { error, ...event } = parse(replaced(text, [hole], 0)) ?? {};
-  const mark = String(markOf(hole, 0));
+function mayChange(text: Buffer, hole: Hole, { parse }: FormatParser): boolean {
+  const { error, ...event } = parse(substituteMarkers(text, [hole], 0)) ?? {};
+  const mark = String(marker(hole, 0));
   if (event['type'] === undefined || String(error).includes(mark)) return false;
   if (hole.kind === LABEL) return event['f'] !== mark;
   return hole.to - hole.from > 3 || JSON.stringify(event).includes(mark);
 }
 
-function shapeOf(
+function buildTemplate(
   text: Buffer,
   holes: readonly Hole[],
   records: readonly [Json, Json],
-  event: Scanned,
-  { scanned }: Reading,
-): Shape | undefined {
+  event: ScannedEvent,
+  { scanned }: FormatParser,
+): Template | undefined {
   const values = new Values();
   const numbering = {
     values,
@@ -105,19 +109,19 @@ function shapeOf(
   const micros = holes.find(({ kind }) => kind === MICROS);
   if (micros !== undefined)
     for (const [round, record] of records.entries()) {
-      if (record['value'] !== markOf(micros, round)) return undefined;
+      if (record['value'] !== marker(micros, round)) return undefined;
       record['value'] = null;
     }
-  const [one, two] = records.map((record) => scanned(record, numbering));
-  if (one === undefined || two === undefined) return undefined;
+  const [scanned1, scanned2] = records.map((record) => scanned(record, numbering));
+  if (scanned1 === undefined || scanned2 === undefined) return undefined;
   // Whether a string hole indicates a timeout is determined for each event.
-  const fixed = { ...event, timedOut: one.timedOut };
+  const fixed = { ...event, timedOut: scanned1.timedOut };
   const held = new Set<Field>();
-  const steps: ShapePart[] = [];
+  const steps: TemplatePart[] = [];
   let at = 0;
   for (const hole of holes) {
-    const ids = [0, 1].map((round) => values.id(markOf(hole, round)));
-    const field = hole === micros ? 'micros' : fieldOf(hole, one, two, ids, records);
+    const ids = [0, 1].map((round) => values.id(marker(hole, round)));
+    const field = hole === micros ? 'micros' : findField(hole, scanned1, scanned2, ids, records);
     if (held.has(field) && field !== 'nowhere' && field !== 'error') return undefined;
     held.add(field);
     steps.push(...text.subarray(at, hole.from), { kind: hole.kind, field });
@@ -125,10 +129,10 @@ function shapeOf(
   }
   steps.push(...text.subarray(at));
   for (const field of FILLED) {
-    if (held.has(field)) fixed[field] = HELD;
-    else if (!Object.is(one[field], two[field])) return undefined;
+    if (held.has(field)) fixed[field] = FROM_HOLE;
+    else if (!Object.is(scanned1[field], scanned2[field])) return undefined;
   }
-  if (one.timedOut !== two.timedOut || one.type !== event.type) return undefined;
+  if (scanned1.timedOut !== scanned2.timedOut || scanned1.type !== event.type) return undefined;
   // Without a hole, these fields would be constant across events, so leave them to the full parser.
   if (!held.has('index') && event.index >= 0) return undefined;
   if (!held.has('time') && !Number.isNaN(event.time)) return undefined;
@@ -137,33 +141,33 @@ function shapeOf(
 }
 
 /** Returns the field in which a hole's contents appear. */
-function fieldOf(
+function findField(
   hole: Hole,
-  one: Scanned,
-  two: Scanned,
+  scanned1: ScannedEvent,
+  scanned2: ScannedEvent,
   [first, second]: readonly number[],
   [{ error }]: readonly [Json, Json],
 ): Field {
-  if (hole.kind === LABEL && one.process === markOf(hole, 0)) return 'process';
-  const found = FILLED.find((field) => one[field] === first && two[field] === second);
+  if (hole.kind === LABEL && scanned1.process === marker(hole, 0)) return 'process';
+  const found = FILLED.find((field) => scanned1[field] === first && scanned2[field] === second);
   if (found !== undefined) return found;
-  const inError = JSON.stringify(error ?? '').includes(String(markOf(hole, 0)));
+  const inError = JSON.stringify(error ?? '').includes(String(marker(hole, 0)));
   return hole.kind === TEXT && inError ? 'error' : 'nowhere';
 }
 
 /** Returns the unique marker for a hole in the given round. */
-function markOf({ kind, from }: Hole, round: number): number | string {
+function marker({ kind, from }: Hole, round: number): number | string {
   const number = 1_000_000_007 + 500_000_000 * round + from;
   if (kind === LABEL) return `x${number}`;
   if (kind === TEXT) return `some text ${number}`;
   return kind === NEGATIVE ? -number : number;
 }
 
-function replaced(text: Buffer, holes: readonly Hole[], round: number): string {
+function substituteMarkers(text: Buffer, holes: readonly Hole[], round: number): string {
   let other = '';
   let at = 0;
   for (const hole of holes) {
-    const mark = markOf(hole, round);
+    const mark = marker(hole, round);
     other += text.toString('utf8', at, hole.from) + (hole.kind === TEXT ? `"${mark}"` : mark);
     at = hole.to;
   }
@@ -171,8 +175,8 @@ function replaced(text: Buffer, holes: readonly Hole[], round: number): string {
 }
 
 /** Finds the variable parts of a text. Returns undefined if it contains something that always needs the full parser. */
-function holesOf(b: Buffer, { txns, isTable }: Reading): Hole[] | undefined {
-  const parts = (c: number | undefined): boolean =>
+function findHoles(b: Buffer, { txns, isTable }: FormatParser): Hole[] | undefined {
+  const isDelimiter = (c: number | undefined): boolean =>
     DELIMITER[c as number] === 1 || (isTable && c === BAR);
   const holes: Hole[] = [];
   let inWord = false;
@@ -181,7 +185,7 @@ function holesOf(b: Buffer, { txns, isTable }: Reading): Hole[] | undefined {
     let end = p + 1;
     if ((c === SEMICOLON && !isTable) || c === BACKSLASH) return undefined;
     if (c === QUOTE && !isTable) {
-      end = textEnd(b, p);
+      end = stringEnd(b, p);
       // A field name is followed by a colon. Strings with escapes or a leading colon always need the full parser.
       if (end === 0) return undefined;
       if (b[end] !== COLON) holes.push({ kind: TEXT, from: p, to: end });
@@ -195,10 +199,10 @@ function holesOf(b: Buffer, { txns, isTable }: Reading): Hole[] | undefined {
     } else if (!inWord && (isDigit(c) || (c === MINUS && isDigit(b[end])))) {
       while (isDigit(b[end])) end++;
       if (!isTable) end = fractionEnd(b, end);
-      if (!parts(b[end])) return undefined;
+      if (!isDelimiter(b[end])) return undefined;
       holes.push({ kind: c === MINUS ? NEGATIVE : NUMBER, from: p, to: end });
     }
-    inWord = !parts(c) && c !== COLON;
+    inWord = !isDelimiter(c) && c !== COLON;
     p = end;
   }
   return holes;
@@ -211,11 +215,11 @@ function isListOfLists(b: Buffer, from: number): boolean {
 }
 
 /** The bytes that can delimit a cell or a JSON string. */
-const AROUND_CELL = Buffer.from('",;|\t\r\n');
+const CELL_DELIMITERS = Buffer.from('",;|\t\r\n');
 
 /** Returns whether a label starts at `from` that fills a whole cell or string and is not a field name. */
 function isLabel(b: Buffer, from: number): boolean {
-  if (!AROUND_CELL.includes(b[from - 1] ?? NEWLINE)) return false;
+  if (!CELL_DELIMITERS.includes(b[from - 1] ?? NEWLINE)) return false;
   const to = labelEnd(b, from);
-  return to > 0 && AROUND_CELL.includes(b[to] ?? 0) && !/^"\s*:/.test(b.toString('latin1', to));
+  return to > 0 && CELL_DELIMITERS.includes(b[to] ?? 0) && !/^"\s*:/.test(b.toString('latin1', to));
 }

@@ -10,7 +10,7 @@ export abstract class LineReader extends EventReader {
     packer.line ||= 1;
     while (this.at < length) {
       const from = this.at;
-      const known = this.known();
+      const known = this.matchTemplate();
       if (known < -1) return -1;
       if (known < 0 && !this.#next(from, length)) return -1;
       packer.line++;

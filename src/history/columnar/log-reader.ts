@@ -4,17 +4,17 @@
  */
 import { LogEvents, logRecord } from '../formats/log-events.ts';
 import { NamedFields } from '../formats/named-fields.ts';
-import { saysTimedOut } from '../timed-out.ts';
+import { isTimeoutError } from '../timed-out.ts';
 import { BLANK, COLON, NEWLINE } from './characters.ts';
 import { LineReader } from './line-reader.ts';
-import { asks, refusingSink } from './refusing-sink.ts';
-import type { Scanned } from './scanned.ts';
+import { tryParse, rejectingSink } from './refusing-sink.ts';
+import type { ScannedEvent } from './scanned.ts';
 import { NIL, NONE } from './values.ts';
 
 type Json = Record<string, unknown>;
 
 export class LogReader extends LineReader {
-  readonly #sink = refusingSink();
+  readonly #sink = rejectingSink();
   readonly #fields = new NamedFields(this.#sink, undefined);
   /** Receives all other lines. If it finds events in another format, the file needs the general reader. */
   readonly #others = new LogEvents(this.#fields);
@@ -24,32 +24,34 @@ export class LogReader extends LineReader {
     return last && this.lastIndex < 0 ? -1 : taken;
   }
 
-  protected override known(): number {
+  protected override matchTemplate(): number {
     this.at = processAt(this.bytes, this.at);
-    return super.known();
+    return super.matchTemplate();
   }
 
   protected override line(text: string, from: number, to: number): boolean {
     const record = this.parse(text);
     if (record === undefined)
-      return asks(() => this.#others.line(text.trimEnd())) && this.#fields.count === 0;
+      return tryParse(() => this.#others.line(text.trimEnd())) && this.#fields.count === 0;
     if (record['process'] === 'nemesis') return this.record(record, from, to);
     const begin = processAt(this.bytes, from);
-    const alone = this.parse(this.bytes.toString('utf8', begin, to));
-    return JSON.stringify(alone) === JSON.stringify(record) && this.record(record, begin, to);
+    const withoutPrefix = this.parse(this.bytes.toString('utf8', begin, to));
+    return (
+      JSON.stringify(withoutPrefix) === JSON.stringify(record) && this.record(record, begin, to)
+    );
   }
 
   /** A string in the value position may be an error message, which a template cannot detect. */
-  protected override take(event: Scanned, from: number): boolean {
+  protected override take(event: ScannedEvent, from: number): boolean {
     const { value } = event;
-    if (value < NIL && value !== NONE && saysTimedOut(this.packer.values.of(value))) return false;
+    if (value < NIL && value !== NONE && isTimeoutError(this.packer.values.of(value))) return false;
     return super.take(event, from);
   }
 
   protected override parse(text: string): Json | undefined {
     let record: Json | undefined;
     // Lines with terminal color codes are left to the general reader.
-    if (!text.includes('\u001B')) asks(() => (record = logRecord(text, 0, this.#sink)));
+    if (!text.includes('\u001B')) tryParse(() => (record = logRecord(text, 0, this.#sink)));
     return record;
   }
 }

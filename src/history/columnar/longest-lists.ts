@@ -8,10 +8,10 @@ import type { Txns } from './txns.ts';
 export class LongestLists {
   readonly #start = new IntList(1024);
   readonly #length = new IntList(1024);
-  readonly #room = new IntList(1024);
+  readonly #capacity = new IntList(1024);
   readonly #items = new IntList(1024);
-  readonly #odd: Int32Array[] = [];
-  readonly #oddKey: number[] = [];
+  readonly #divergent: Int32Array[] = [];
+  readonly #divergentKey: number[] = [];
 
   /** The number of keys. */
   get keys(): number {
@@ -22,7 +22,7 @@ export class LongestLists {
   addKey(): void {
     this.#start.push(0);
     this.#length.push(0);
-    this.#room.push(0);
+    this.#capacity.push(0);
   }
 
   /**
@@ -36,8 +36,8 @@ export class LongestLists {
     const both = n < length ? n : length;
     for (let i = 0; i < both; i++)
       if (items[start + i] !== ids[from + i]) {
-        this.#oddKey.push(key);
-        return -this.#odd.push(ids.slice(from, from + n));
+        this.#divergentKey.push(key);
+        return -this.#divergent.push(ids.slice(from, from + n));
       }
     if (n > length) this.#extend(key, ids, from, n);
     return n;
@@ -54,7 +54,7 @@ export class LongestLists {
       const end = from + (this.#length.a[k] as number);
       for (let at = from; at < end; at++) listItems[to++] = this.#items.a[at] as number;
     }
-    return { listStart, listItems, odd: this.#odd };
+    return { listStart, listItems, odd: this.#divergent };
   }
 
   /**
@@ -63,8 +63,8 @@ export class LongestLists {
    */
   relist(isRead: (m: number) => boolean, key: Int32Array, v: Int32Array): void {
     const longest = new Map<number, Int32Array>();
-    for (const [i, list] of this.#odd.entries()) {
-      const k = this.#oddKey[i] as number;
+    for (const [i, list] of this.#divergent.entries()) {
+      const k = this.#divergentKey[i] as number;
       const best = longest.get(k)?.length ?? (this.#length.a[k] as number);
       if (list.length > best) longest.set(k, list);
     }
@@ -81,9 +81,9 @@ export class LongestLists {
       const read =
         seen >= 0
           ? (before.get(key[m] as number) as Int32Array).subarray(0, seen)
-          : (this.#odd[-1 - seen] as Int32Array);
+          : (this.#divergent[-1 - seen] as Int32Array);
       if (isPrefix(read, list)) v[m] = read.length;
-      else if (seen >= 0) v[m] = -this.#odd.push(read.slice());
+      else if (seen >= 0) v[m] = -this.#divergent.push(read.slice());
     }
   }
 
@@ -94,20 +94,20 @@ export class LongestLists {
 
   #extend(key: number, ids: Int32Array, from: number, n: number): void {
     const length = this.#length.a[key] as number;
-    if (n > (this.#room.a[key] as number)) this.#move(key, Math.max(8, 2 * n));
+    if (n > (this.#capacity.a[key] as number)) this.#move(key, Math.max(8, 2 * n));
     const { a } = this.#items;
     const start = this.#start.a[key] as number;
     for (let i = length; i < n; i++) a[start + i] = ids[from + i] as number;
     this.#length.a[key] = n;
   }
 
-  #move(key: number, room: number): void {
+  #move(key: number, capacity: number): void {
     const from = this.#start.a[key] as number;
     const length = this.#length.a[key] as number;
-    const to = this.#items.grow(room);
+    const to = this.#items.grow(capacity);
     this.#items.a.copyWithin(to, from, from + length);
     this.#start.a[key] = to;
-    this.#room.a[key] = room;
+    this.#capacity.a[key] = capacity;
   }
 }
 

@@ -11,7 +11,7 @@ import {
   NEWLINE,
   OPEN_LIST,
   QUOTE,
-  textEnd,
+  stringEnd,
 } from './characters.ts';
 import { Micros } from './micros.ts';
 import type { TxnBuilder } from './txn-builder.ts';
@@ -19,7 +19,7 @@ import { READ, WRITE } from './txns.ts';
 import { NIL, PLAIN_MAX } from './values.ts';
 
 /** A sentinel that is not a valid value ID. */
-const WRONG = 0x7fff_ffff;
+const INVALID_ID = 0x7fff_ffff;
 const [ZERO, SPACE, LETTER_R] = [0x30, 0x20, 0x72];
 const DIGITS_MAX = 15;
 
@@ -69,8 +69,8 @@ export class MicroReader {
     if (!this.#enter()) return 0;
     if (bytes[this.#at] === CLOSE_LIST) return this.#at + 1;
     for (;;) {
-      if (!this.#usual() && !this.#unusual()) return 0;
-      const more = this.#more();
+      if (!this.#readFast() && !this.#readSlow()) return 0;
+      const more = this.#nextItem();
       if (more <= 0) return more === 0 ? this.#at : 0;
     }
   }
@@ -78,7 +78,7 @@ export class MicroReader {
   /**
    * The fast path for a micro-operation on small integers in the usual formatting. Returns false if it does not apply.
    */
-  #usual(): boolean {
+  #readFast(): boolean {
     const b = this.#bytes;
     const start = this.#at;
     let p = start;
@@ -125,14 +125,14 @@ export class MicroReader {
   }
 
   /** The slow path for any other micro-operation. */
-  #unusual(): boolean {
+  #readSlow(): boolean {
     if (!this.#enter()) return false;
     const f = this.#f();
-    if (f < 0 || this.#more() !== 1) return false;
+    if (f < 0 || this.#nextItem() !== 1) return false;
     const x = this.#natural();
     const name = x < 0 ? this.#scalar() : x;
     if (typeof name !== 'number' && typeof name !== 'string') return false;
-    if (this.#more() !== 1) return false;
+    if (this.#nextItem() !== 1) return false;
     const key = this.#columns.keyId(name);
     if (f === READ && this.#isList) {
       const n = this.#list();
@@ -140,10 +140,10 @@ export class MicroReader {
       this.micros.add(f, key, this.micros.free, n);
     } else {
       const v = this.#item();
-      if (v === WRONG) return false;
+      if (v === INVALID_ID) return false;
       this.micros.add(f, key, v);
     }
-    return this.#more() === 0;
+    return this.#nextItem() === 0;
   }
 
   /** Reads the function name and returns READ or WRITE, or −1 if it is neither. */
@@ -166,10 +166,10 @@ export class MicroReader {
   #list(): number {
     if (!this.#enter()) return this.#scalar() === null ? 0 : -1;
     let n = this.#numbers();
-    let more = this.#bytes[this.#at] === CLOSE_LIST ? this.#more() : 1;
-    for (; more === 1; more = this.#more()) {
+    let more = this.#bytes[this.#at] === CLOSE_LIST ? this.#nextItem() : 1;
+    for (; more === 1; more = this.#nextItem()) {
       const v = this.#item();
-      if (v === WRONG) return -1;
+      if (v === INVALID_ID) return -1;
       this.micros.put(n++, v);
     }
     return more === 0 ? n : -1;
@@ -206,14 +206,14 @@ export class MicroReader {
     const x = this.#natural();
     if (x >= 0) return x <= PLAIN_MAX ? x : this.#columns.valueId(x);
     const value = this.#scalar();
-    return value === undefined ? WRONG : this.#columns.valueId(value);
+    return value === undefined ? INVALID_ID : this.#columns.valueId(value);
   }
 
   /** Skips the opening bracket of a list. Returns false if there is none. */
   #enter(): boolean {
     if (this.#bytes[this.#at] !== OPEN_LIST) return false;
     this.#at++;
-    this.#blank();
+    this.#skipWhitespace();
     return true;
   }
 
@@ -221,8 +221,8 @@ export class MicroReader {
    * Skips the separator after a list item. Returns 1 if another item follows, 0 after consuming the end of the list,
    * and −1 otherwise.
    */
-  #more(): number {
-    this.#blank();
+  #nextItem(): number {
+    this.#skipWhitespace();
     const c = this.#bytes[this.#at];
     if (c === CLOSE_LIST) {
       this.#at++;
@@ -231,12 +231,12 @@ export class MicroReader {
     if (this.#edn) return 1;
     if (c !== COMMA) return -1;
     this.#at++;
-    this.#blank();
+    this.#skipWhitespace();
     return 1;
   }
 
   /** Skips whitespace. In JSON Lines a newline ends the event, so it is not skipped. */
-  #blank(): void {
+  #skipWhitespace(): void {
     const b = this.#bytes;
     let p = this.#at;
     let c = b[p];
@@ -274,7 +274,7 @@ export class MicroReader {
       return x < 0 ? undefined : -x;
     }
     if (c === QUOTE) {
-      const end = textEnd(b, from);
+      const end = stringEnd(b, from);
       this.#at = end;
       return end === 0 ? undefined : b.toString('utf8', from + 1, end - 1);
     }

@@ -1,5 +1,5 @@
 /** A reusable buffer for the micro-operations of one event. */
-import { wider } from './wider.ts';
+import { growColumn } from './wider.ts';
 
 export class Micros {
   n = 0;
@@ -22,10 +22,10 @@ export class Micros {
   add(f: number, key: number, v: number, length = 0): void {
     const { n } = this;
     if (n === this.f.length) {
-      this.f = wider(this.f);
-      this.key = wider(this.key);
-      this.v = wider(this.v);
-      this.length = wider(this.length);
+      this.f = growColumn(this.f);
+      this.key = growColumn(this.key);
+      this.v = growColumn(this.v);
+      this.length = growColumn(this.length);
     }
     this.f[n] = f;
     this.key[n] = key;
@@ -37,7 +37,7 @@ export class Micros {
 
   /** Stores a value ID as item `at` of the next list. */
   put(at: number, item: number): void {
-    if (this.free + at === this.items.length) this.items = wider(this.items);
+    if (this.free + at === this.items.length) this.items = growColumn(this.items);
     this.items[this.free + at] = item;
   }
 }

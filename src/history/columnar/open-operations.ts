@@ -1,5 +1,5 @@
 /** Tracks the open operation of each process. Processes are identified by numbers, or by names in some histories. */
-import { wider } from './wider.ts';
+import { growColumn } from './wider.ts';
 
 type Process = number | string;
 
@@ -19,7 +19,7 @@ export class OpenOperations {
 
   open(process: Process, operation: number): void {
     if (!isDirect(process)) return void this.#others.set(process, operation);
-    if (process >= this.#direct.length) this.#direct = wider(this.#direct, process);
+    if (process >= this.#direct.length) this.#direct = growColumn(this.#direct, process);
     this.#direct[process] = operation + 1;
   }
 

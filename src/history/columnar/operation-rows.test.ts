@@ -3,12 +3,12 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../../base/random.ts';
-import { packedColumns } from '../../checkers/packed-columns.ts';
-import { testFolder } from '../folder.case.ts';
+import { splitColumnsByKey } from '../../checkers/packed-columns.ts';
+import { testDirectory } from '../folder.case.ts';
 import { parseHistory } from '../read.ts';
-import { packText } from './pack-text.case.ts';
-import type { PackedHistory } from './packed-history.ts';
-import { readEvents, readPacked } from './read-packed.ts';
+import { textToColumns } from './pack-text.case.ts';
+import type { ColumnarHistory } from './packed-history.ts';
+import { readEvents, readColumnar } from './read-packed.ts';
 
 const HEAD = 'client,op,key,value,start,end\n';
 
@@ -37,8 +37,8 @@ function rows(r: Random, n: number, ticks: number): Row[] {
 const written = (all: readonly Row[]): string => HEAD + all.map(({ text }) => text).join('');
 
 /** Describes the operations on each key. */
-function told(packed: PackedHistory | undefined): string[] {
-  const keys = packed && packedColumns(packed, 0, {});
+function describeKeys(packed: ColumnarHistory | undefined): string[] {
+  const keys = packed && splitColumnsByKey(packed, 0, {});
   if (keys === undefined) throw new Error('the columnar reader declined');
   return keys.map(({ key, columns: { n, f, a, b, call, ret, values } }) =>
     JSON.stringify([
@@ -58,25 +58,28 @@ describe.each([300, 3000, 30_000])('3,000 operations in %i ticks', (ticks) => {
       const all = rows(random(`pieces/${i}`), 3000, ticks);
       const known = all.filter(({ end }) => order === 'begin' || end < Infinity);
       const text = written(known.toSorted((x, y) => x[order] - y[order]));
-      const whole = packText(text);
-      const pieces = packText(text, { rows: room });
-      expect(told(pieces)).toEqual(told(whole));
+      const whole = textToColumns(text);
+      const pieces = textToColumns(text, { rows: room });
+      expect(describeKeys(pieces)).toEqual(describeKeys(whole));
       expect(pieces?.notes.toSorted()).toEqual(whole?.notes.toSorted());
     }
   });
 });
 
 describe('from a file', () => {
-  const dir = testFolder();
+  const dir = testDirectory();
   const all = rows(random('parts'), 150_000, 1_000_000);
 
-  async function inParts(table: readonly Row[]): Promise<PackedHistory[]> {
+  async function inParts(table: readonly Row[]): Promise<ColumnarHistory[]> {
     const path = join(dir, 'table.csv');
     await writeFile(path, written(table));
-    const parts: PackedHistory[] = [];
-    const take = async (part: PackedHistory): Promise<void> => void parts.push(part);
+    const parts: ColumnarHistory[] = [];
+    const take = async (part: ColumnarHistory): Promise<void> => void parts.push(part);
     const knows = (): boolean => true;
-    const rest = await readPacked(path, { rows: 5000, parts: { knows, take, room: 20_000 } });
+    const rest = await readColumnar(path, {
+      rows: 5000,
+      parts: { supports: knows, take, capacity: 20_000 },
+    });
     return rest === undefined ? [] : [...parts, rest];
   }
 
@@ -84,8 +87,8 @@ describe('from a file', () => {
     const parts = await inParts(all);
     expect(parts.length).toBeGreaterThan(3);
     expect(Math.max(...parts.map(({ n }) => n))).toBeLessThan(all.length / 2);
-    expect(parts.flatMap((part) => told(part)).toSorted()).toEqual(
-      told(packText(written(all))).toSorted(),
+    expect(parts.flatMap((part) => describeKeys(part)).toSorted()).toEqual(
+      describeKeys(textToColumns(written(all))).toSorted(),
     );
   });
 
@@ -121,7 +124,7 @@ describe('from a file', () => {
     const lines = written(all.slice(0, 2000)).trimEnd().split('\n');
     const more = lines.map((line, i) => `${line},${i === 0 ? column : i < 1500 ? '' : cell}\n`);
     await writeFile(path, more.join(''));
-    expect((await readPacked(path, { rows: 500 }))?.reordered).toBe(together);
+    expect((await readColumnar(path, { rows: 500 }))?.reordered).toBe(together);
   });
 
   test.each([
@@ -130,8 +133,8 @@ describe('from a file', () => {
   ])('reads all rows before checking any: %s', async (_, compare) => {
     const table = all.toSorted(compare);
     const parts = await inParts(table);
-    expect(parts.flatMap((part) => told(part)).toSorted()).toEqual(
-      told(packText(written(table))).toSorted(),
+    expect(parts.flatMap((part) => describeKeys(part)).toSorted()).toEqual(
+      describeKeys(textToColumns(written(table))).toSorted(),
     );
   });
 });

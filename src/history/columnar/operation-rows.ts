@@ -5,10 +5,10 @@
  */
 import { plural } from '../../base/figures.ts';
 import { IntList } from '../../base/int-list.ts';
-import { within } from '../../base/within.ts';
-import { inTime } from '../formats/in-time.ts';
-import { ASKING } from '../formats/row-record.ts';
-import { INVOKE, NO_END, type Scanned, noEvent } from './scanned.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { orderByTime } from '../formats/in-time.ts';
+import { READ_OPERATIONS } from '../formats/row-record.ts';
+import { INVOKE, NO_END, type ScannedEvent, emptyEvent } from './scanned.ts';
 import { NIL, NONE } from './values.ts';
 
 /** The offsets of the fields of a buffered operation. */
@@ -16,20 +16,20 @@ const [PROCESS, LANE, KIND, KEY, VALUE, SECOND, RESULT, CLIENT] = [0, 1, 2, 3, 4
 const STRIDE = 8;
 
 /** Thrown if a row starts before events that were already emitted. All rows must then be sorted together. */
-export class LateRow extends Error {}
+export class OutOfOrderRow extends Error {}
 
 interface Receiver {
   /** The operation names. */
   readonly words: readonly string[];
   /** Consumes the next event. Returns false if it is unsupported. */
-  take(event: Scanned): boolean;
+  take(event: ScannedEvent): boolean;
 }
 
 export class OperationRows {
   readonly #receiver: Receiver;
   #begins = new Float64Array(1024);
   #ends = new Float64Array(1024);
-  readonly #told = new IntList();
+  readonly #fields = new IntList();
   readonly #processes = new Map<number | string, number>();
   #names: readonly (number | string)[] = [];
   /** The offset of the operation whose event is being emitted. */
@@ -37,12 +37,12 @@ export class OperationRows {
   /** The idle virtual clients, out of `#clients` in total. Each emitted operation is assigned to one of them. */
   readonly #idle: number[] = [];
   #clients = 0;
-  readonly #event = noEvent();
+  readonly #event = emptyEvent();
   readonly #notes: string[] = [];
   #n = 0;
-  readonly #least: number;
+  readonly #minCapacity: number;
   /** The number of rows to buffer before emitting events. */
-  #room: number;
+  #capacity: number;
   /** All events before this time have been emitted. */
   #since = Number.NEGATIVE_INFINITY;
   #first: number | undefined;
@@ -50,13 +50,13 @@ export class OperationRows {
   /** The number of rows that use a sentinel value for a missing end time. */
   endless = 0;
 
-  constructor(receiver: Receiver, room: number) {
+  constructor(receiver: Receiver, capacity: number) {
     this.#receiver = receiver;
-    this.#least = this.#room = room;
+    this.#minCapacity = this.#capacity = capacity;
   }
 
   /** Adds a row, given as a completion event with both times. Returns false if it is unsupported. */
-  add(event: Scanned): boolean {
+  add(event: ScannedEvent): boolean {
     const { process, type, f, key, value, second, third, result, time, timedOut } = event;
     if (Number.isNaN(time) || f < 0 || type === INVOKE || third !== NONE) return false;
     let { ends } = event;
@@ -65,16 +65,16 @@ export class OperationRows {
       this.endless++;
     }
     if (ends < time) return false;
-    if (time < this.#since) throw new LateRow();
+    if (time < this.#since) throw new OutOfOrderRow();
     this.#ended ||= !Number.isNaN(ends);
     if (this.#n === this.#begins.length) {
-      this.#begins = wide(this.#begins);
-      this.#ends = wide(this.#ends);
+      this.#begins = growColumn(this.#begins);
+      this.#ends = growColumn(this.#ends);
     }
     this.#begins[this.#n] = time;
     this.#ends[this.#n++] = ends;
-    const at = this.#told.grow(STRIDE);
-    const { a } = this.#told;
+    const at = this.#fields.grow(STRIDE);
+    const { a } = this.#fields;
     a[at + PROCESS] = this.#idOf(process);
     a[at + LANE] = -1;
     a[at + KIND] = 8 * f + 4 * Number(timedOut) + type;
@@ -82,19 +82,19 @@ export class OperationRows {
     a[at + VALUE] = value;
     a[at + SECOND] = second;
     a[at + RESULT] = result;
-    return this.#n < this.#room || this.#makeRoom();
+    return this.#n < this.#capacity || this.#flushPrefix();
   }
 
   /** The process of the event being emitted, named as the general reader would name it. */
   get process(): number | string {
-    const { a } = this.#told;
+    const { a } = this.#fields;
     const name = this.#names[a[this.#at + PROCESS] as number] as number | string;
     const lane = a[this.#at + LANE] as number;
     return lane === 0 ? name : `${name}/${lane + 1}`;
   }
 
   /** Whether any events were emitted before the last row was read. */
-  get areInPieces(): boolean {
+  get isStreaming(): boolean {
     return this.#since > Number.NEGATIVE_INFINITY;
   }
 
@@ -103,42 +103,42 @@ export class OperationRows {
    * completed.
    */
   finish(): readonly string[] | undefined {
-    return this.#ended && this.#handOn(Infinity) ? together(this.#notes) : undefined;
+    return this.#ended && this.#emitUntil(Infinity) ? mergeNotes(this.#notes) : undefined;
   }
 
   /** Emits the events that precede every start time in the last quarter of the buffer, if that frees most of it. */
-  #makeRoom(): boolean {
+  #flushPrefix(): boolean {
     const begins = this.#begins.subarray(0, this.#n);
     let until = Infinity;
     for (const begin of begins.subarray(0.75 * this.#n)) if (begin < until) until = begin;
     let before = 0;
     for (const begin of begins) if (begin < until) before++;
     if (2 * before > this.#n) {
-      if (!this.#handOn(until)) return false;
-      this.#forget(until);
+      if (!this.#emitUntil(until)) return false;
+      this.#discardUntil(until);
     }
-    this.#room = Math.max(this.#least, 2 * this.#n);
+    this.#capacity = Math.max(this.#minCapacity, 2 * this.#n);
     return true;
   }
 
   /** Emits all events before `until` in order. Returns false if one is unsupported. */
-  #handOn(until: number): boolean {
+  #emitUntil(until: number): boolean {
     const [begins, ends] = [this.#begins.subarray(0, this.#n), this.#ends.subarray(0, this.#n)];
-    const { a } = this.#told;
+    const { a } = this.#fields;
     this.#names = [...this.#processes.keys()];
     const process = new Int32Array(this.#n);
     const known = new Int32Array(this.#n);
     // Operations that start later are ordered in a later round, so give each a distinct process for now.
     for (let i = 0, other = this.#processes.size; i < this.#n; i++) {
-      const own = a[STRIDE * i + PROCESS] as number;
-      process[i] = (begins[i] as number) >= until ? other++ : own;
+      const processId = a[STRIDE * i + PROCESS] as number;
+      process[i] = (begins[i] as number) >= until ? other++ : processId;
       known[i] = a[STRIDE * i + LANE] as number;
     }
-    const { events, lanes, notes } = inTime({ begins, ends, process, lanes: known });
+    const { events, lanes, notes } = orderByTime({ begins, ends, process, lanes: known });
     this.#notes.push(...notes);
     // 64-bit times are relative to the first row, so earlier rows can have negative times.
     this.#first ??= Math.min(0, begins[(events[0] as number) >> 1] as number);
-    const asks = this.#receiver.words.map((f) => ASKING.has(f));
+    const isQuery = this.#receiver.words.map((f) => READ_OPERATIONS.has(f));
     for (const event of events) {
       const i = event >> 1;
       const isEnd = (event & 1) === 1;
@@ -146,14 +146,14 @@ export class OperationRows {
       if (time >= until) break;
       if (time < this.#since) continue;
       if (!isEnd) a[STRIDE * i + LANE] = lanes[i] as number;
-      if (!this.#tell(STRIDE * i, isEnd, time, asks)) return false;
+      if (!this.#emit(STRIDE * i, isEnd, time, isQuery)) return false;
     }
     return true;
   }
 
   /** Emits the invocation or completion of the operation at offset `at`. */
-  #tell(at: number, isEnd: boolean, time: number, asks: readonly boolean[]): boolean {
-    const { a } = this.#told;
+  #emit(at: number, isEnd: boolean, time: number, isQuery: readonly boolean[]): boolean {
+    const { a } = this.#fields;
     const event = this.#event;
     const kind = a[at + KIND] as number;
     event.f = kind >> 3;
@@ -161,9 +161,9 @@ export class OperationRows {
     event.timedOut = isEnd && (kind & 4) !== 0;
     event.time = time - (this.#first as number);
     event.key = a[at + KEY] as number;
-    const isQuestion = !isEnd && asks[event.f] === true;
-    event.value = isQuestion ? NIL : (a[at + VALUE] as number);
-    event.second = isQuestion ? NONE : (a[at + SECOND] as number);
+    const isQueryInvocation = !isEnd && isQuery[event.f] === true;
+    event.value = isQueryInvocation ? NIL : (a[at + VALUE] as number);
+    event.second = isQueryInvocation ? NONE : (a[at + SECOND] as number);
     event.result = isEnd ? (a[at + RESULT] as number) : NONE;
     if (!isEnd) a[at + CLIENT] = this.#idle.pop() ?? this.#clients++;
     event.process = a[at + CLIENT] as number;
@@ -173,8 +173,8 @@ export class OperationRows {
   }
 
   /** Discards the operations that completed before `until`. */
-  #forget(until: number): void {
-    const { a } = this.#told;
+  #discardUntil(until: number): void {
+    const { a } = this.#fields;
     this.#processes.clear();
     let n = 0;
     for (let i = 0; i < this.#n; i++) {
@@ -186,17 +186,17 @@ export class OperationRows {
       a[at + PROCESS] = this.#idOf(this.#names[a[at + PROCESS] as number] as number | string);
     }
     this.#n = n;
-    this.#told.n = STRIDE * n;
+    this.#fields.n = STRIDE * n;
     this.#since = until;
   }
 
   #idOf(process: number | string): number {
-    return within(this.#processes, process, () => this.#processes.size);
+    return getOrCreate(this.#processes, process, () => this.#processes.size);
   }
 }
 
 /** Merges the notes of several chunks by summing their counts. */
-function together(notes: readonly string[]): string[] {
+function mergeNotes(notes: readonly string[]): string[] {
   const counts = new Map<string, number>();
   for (const note of notes) {
     const [, n = '', what = ''] = /^([\d,]+) operations? (.*)$/.exec(note) ?? [];
@@ -205,7 +205,7 @@ function together(notes: readonly string[]): string[] {
   return [...counts].map(([what, n]) => `${plural(n, 'operation')} ${what}`);
 }
 
-function wide(column: Float64Array<ArrayBuffer>): Float64Array<ArrayBuffer> {
+function growColumn(column: Float64Array<ArrayBuffer>): Float64Array<ArrayBuffer> {
   const grown = new Float64Array(2 * column.length);
   grown.set(column);
   return grown;

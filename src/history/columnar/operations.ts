@@ -2,7 +2,7 @@
  * The operations of a register history in invocation order. Each one is eight adjacent integers, so that it fits in a
  * cache line. They are stored in chunks that never move and can be freed individually.
  */
-import { wider } from './wider.ts';
+import { growColumn } from './wider.ts';
 
 /** The completion states of an operation. */
 export const OPEN = 0;
@@ -37,52 +37,52 @@ export const SECOND = 6;
  * The field that holds the value of a successful read, the `result` of another success, or the `observed` value of a
  * failure. It is `NONE` if there is none.
  */
-export const ANSWER = 7;
+export const RESULT = 7;
 
 /** A chunk holds 2^BITS operations. */
 const BITS = 15;
-const PIECE = 1 << BITS;
+const CHUNK_SIZE = 1 << BITS;
 
 export class Operations {
-  readonly #pieces: Int32Array<ArrayBuffer>[] = [new Int32Array(STRIDE * 64)];
+  readonly #chunks: Int32Array<ArrayBuffer>[] = [new Int32Array(STRIDE * 64)];
   n = 0;
 
   /** Allocates an operation and returns its index. */
   add(): number {
-    const at = (this.n & (PIECE - 1)) * STRIDE;
-    if (at === 0 && this.n > 0) this.#pieces.push(new Int32Array(STRIDE * PIECE));
-    else if (at === this.#pieces[0]?.length) this.#pieces[0] = wider(this.#pieces[0]);
+    const at = (this.n & (CHUNK_SIZE - 1)) * STRIDE;
+    if (at === 0 && this.n > 0) this.#chunks.push(new Int32Array(STRIDE * CHUNK_SIZE));
+    else if (at === this.#chunks[0]?.length) this.#chunks[0] = growColumn(this.#chunks[0]);
     return this.n++;
   }
 
   /** Appends a copy of the operation at offset `at` and returns its index. */
   copy(ops: Int32Array, at: number): number {
     const i = this.add();
-    const to = placeOf(i);
-    const piece = this.pieceOf(i);
-    for (let each = 0; each < STRIDE; each++) piece[to + each] = ops[at + each] as number;
+    const to = chunkOffset(i);
+    const chunk = this.chunkFor(i);
+    for (let each = 0; each < STRIDE; each++) chunk[to + each] = ops[at + each] as number;
     return i;
   }
 
   /** Returns the chunk that holds an operation. `chunkOffset` gives its offset in the chunk. */
-  pieceOf(i: number): Int32Array {
-    return this.#pieces[i >>> BITS] as Int32Array;
+  chunkFor(i: number): Int32Array {
+    return this.#chunks[i >>> BITS] as Int32Array;
   }
 
   /**
    * Yields each chunk with the index of its first operation. If `consume` is set, each chunk is freed after it is
    * yielded.
    */
-  *pieces(last = false): Iterable<readonly [Int32Array, number]> {
-    for (let p = 0; p < this.#pieces.length; p++) {
-      const length = STRIDE * Math.min(PIECE, this.n - p * PIECE);
-      yield [(this.#pieces[p] as Int32Array).subarray(0, length), p * PIECE];
-      if (last) this.#pieces[p] = new Int32Array(0);
+  *pieces(consume = false): Iterable<readonly [Int32Array, number]> {
+    for (let p = 0; p < this.#chunks.length; p++) {
+      const length = STRIDE * Math.min(CHUNK_SIZE, this.n - p * CHUNK_SIZE);
+      yield [(this.#chunks[p] as Int32Array).subarray(0, length), p * CHUNK_SIZE];
+      if (consume) this.#chunks[p] = new Int32Array(0);
     }
   }
 }
 
 /** Returns the offset of an operation within its chunk. */
-export function placeOf(i: number): number {
-  return (i & (PIECE - 1)) * STRIDE;
+export function chunkOffset(i: number): number {
+  return (i & (CHUNK_SIZE - 1)) * STRIDE;
 }

@@ -7,15 +7,15 @@ import type { Operations } from './operations.ts';
 import type { Txns } from './txns.ts';
 import type { Values } from './values.ts';
 
-export interface PackedHistory {
+export interface ColumnarHistory {
   readonly header: HistoryHeader;
   /** Whether the file starts with a hermes header. In other files, numeric strings are converted to numbers. */
   readonly headed: boolean;
   /** For files without a header, whether every value was a string, and how many events contained a numeric string. */
-  readonly textsOnly: boolean;
+  readonly stringsOnly: boolean;
   readonly numbersAsText: number;
   /** Whether the file was written by another tool. */
-  readonly foreign: boolean;
+  readonly external: boolean;
   /** Whether the operations were reordered, so that they can only be reread all at once. */
   readonly reordered: boolean;
   /** The default meaning of a read of nil. */
@@ -29,7 +29,7 @@ export interface PackedHistory {
   /** The number of operations. */
   readonly n: number;
   readonly operations: Operations;
-  readonly words: readonly string[];
+  readonly operationNames: readonly string[];
   readonly keys: readonly (number | string)[];
   /** If this is a part of a history, the number of keys in the whole history. */
   readonly allKeys?: number;
@@ -40,7 +40,7 @@ export interface PackedHistory {
   readonly reads: number;
   readonly nils: number;
   /** Whether the results of reads may be stored in a field other than `value`. */
-  readonly answersElsewhere: boolean;
+  readonly resultsElsewhere: boolean;
   readonly nemesis: readonly NemesisEvent[];
   readonly final: readonly FinalSample[];
 }

@@ -6,18 +6,18 @@ import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FinalSample, HistoryHeader, NemesisEvent } from '../event.ts';
 import { isOutcome } from '../formats/row-record.ts';
-import { nameOf } from '../formats/words.ts';
+import { normalizeOperationName } from '../formats/words.ts';
 import { type Independent, asKey } from '../independent.ts';
-import { meaningOf } from '../normalize/known-names.ts';
-import { mixesText } from '../normalize/same-text.ts';
-import type { TimedOut } from '../timed-out.ts';
+import { canonicalName } from '../normalize/known-names.ts';
+import { hasMixedForms } from '../normalize/same-text.ts';
+import type { TimeoutPolicy } from '../timed-out.ts';
 import { contradicts, isWriting } from '../written.ts';
 import type { KeyGroups } from './key-groups.ts';
-import { Keys } from './keys.ts';
+import { KeyTable } from './keys.ts';
 import { LongTimes } from './long-times.ts';
 import { OpenOperations } from './open-operations.ts';
 import {
-  ANSWER,
+  RESULT,
   CALL,
   EVENT,
   FAIL,
@@ -32,14 +32,14 @@ import {
   SECOND,
   STRIDE,
   VALUE,
-  placeOf,
+  chunkOffset,
 } from './operations.ts';
-import type { PackedHistory } from './packed-history.ts';
-import { INVOKE, type Scanned } from './scanned.ts';
+import type { ColumnarHistory } from './packed-history.ts';
+import { INVOKE, type ScannedEvent } from './scanned.ts';
 import type { Txns } from './txns.ts';
-import { ValueForms } from './value-forms.ts';
+import { ValueNormalizer } from './value-forms.ts';
 import { NIL, NONE, Values } from './values.ts';
-import { wider } from './wider.ts';
+import { growColumn } from './wider.ts';
 
 /** The maximum number of distinct operation names. */
 const WORDS_MAX = 256;
@@ -50,24 +50,24 @@ const INDEX_MAX = 0x7fff_ffff;
 const [EVENTS, OPERATIONS] = [0, 1];
 const COUNTS = 2;
 
-export interface PackerOptions {
+export interface ColumnBuilderOptions {
   /** Whether the file was written by another tool. */
   readonly foreign: boolean;
   /** Whether values are `[key value]` tuples. Defaults to `no` for files with a hermes header and `auto` otherwise. */
   readonly independent?: Independent | undefined;
   /** How to interpret a failure caused by a timeout in files without a hermes header. Defaults to `failed`. */
-  readonly timedOut?: TimedOut | undefined;
+  readonly timedOut?: TimeoutPolicy | undefined;
 }
 
-export class Packer {
+export class ColumnBuilder {
   readonly values = new Values();
   readonly words: string[] = [];
   readonly nemesis: NemesisEvent[] = [];
   readonly final: FinalSample[] = [];
   readonly foreign: boolean;
-  readonly timedOut: TimedOut;
+  readonly timedOut: TimeoutPolicy;
   /** Whether reads in this file have results, so that a read without one means that the key was absent. */
-  answered: boolean;
+  readsHaveResults: boolean;
   /** Whether the operations were reordered, so that they can only be reread all at once. */
   reordered = false;
   /** The reader's notes for the user. */
@@ -76,32 +76,32 @@ export class Packer {
   /** The current line number. */
   line = 0;
   readonly longTimes = new LongTimes();
-  readonly #forms = new ValueForms(this.values);
-  readonly #keys = new Keys();
+  readonly #forms = new ValueNormalizer(this.values);
+  readonly #keys = new KeyTable();
   readonly #open = new OpenOperations();
   #operations = new Operations();
   /** For each operation name, its standard name, whether it writes its value, and whether it is a read. */
-  readonly #meant: string[] = [];
+  readonly #standardNames: string[] = [];
   readonly #writes: boolean[] = [];
   readonly #isRead: boolean[] = [];
   /** Whether operations have been spilled, which means that the history is too large for the general reader. */
-  #isPutAway = false;
+  #hasSpilled = false;
   #reads = 0;
   #nils = 0;
-  #answersElsewhere = false;
+  #resultsElsewhere = false;
   /** Whether, among invocations without a key field, any read had an argument and any write had a composite value. */
-  #asksWith = false;
-  #writesParts = false;
+  #readHasArgument = false;
+  #writeIsComposite = false;
   readonly #independent: Independent | undefined;
   /** Whether values are key-value tuples. It is undefined until the first invocation decides. */
   #split: boolean | undefined;
   /** `COUNTS` counters per key, indexed by key ID plus one. Index 0 is for operations without a key. */
   #counts = new Int32Array(64 * COUNTS);
 
-  constructor({ foreign, independent, timedOut = 'failed' }: PackerOptions) {
+  constructor({ foreign, independent, timedOut = 'failed' }: ColumnBuilderOptions) {
     this.foreign = foreign;
     this.timedOut = timedOut;
-    this.answered = !foreign;
+    this.readsHaveResults = !foreign;
     this.#independent = independent;
     this.#split = independent === 'yes' || (independent === 'no' ? false : undefined);
   }
@@ -117,20 +117,20 @@ export class Packer {
   }
 
   /** Returns the ID of an operation name, or −1 if there are too many names. */
-  word(told: string): number {
-    const f = this.header === undefined ? nameOf(told) : told;
+  word(name: string): number {
+    const f = this.header === undefined ? normalizeOperationName(name) : name;
     const known = this.words.indexOf(f);
     if (known >= 0 || this.words.length === WORDS_MAX) return known;
-    const meant = meaningOf(f);
-    this.#meant.push(meant);
-    this.#writes.push(meant === 'txn' || isWriting(meant));
-    this.#isRead.push(meant === 'read');
+    const standardName = canonicalName(f);
+    this.#standardNames.push(standardName);
+    this.#writes.push(standardName === 'txn' || isWriting(standardName));
+    this.#isRead.push(standardName === 'read');
     return this.words.push(f) - 1;
   }
 
   /** Whether a key or string may occur in two representations, which only the general reader reconciles. */
   get mayMixText(): boolean {
-    return this.header === undefined && (this.#forms.decomposed || mixesText(this.#keys.names));
+    return this.header === undefined && (this.#forms.decomposed || hasMixedForms(this.#keys.names));
   }
 
   /**
@@ -142,8 +142,8 @@ export class Packer {
   }
 
   /** Adds an event with its index. Returns false if it is unsupported. */
-  add(event: Scanned, index: number): boolean {
-    if (index > INDEX_MAX && this.#isPutAway) throw tooLong();
+  add(event: ScannedEvent, index: number): boolean {
+    if (index > INDEX_MAX && this.#hasSpilled) throw indexOverflowError();
     if (index > INDEX_MAX) return false;
     const open = this.#open.of(event.process);
     if (event.type === INVOKE) {
@@ -154,8 +154,8 @@ export class Packer {
       return true;
     }
     if (open < 0) return false;
-    const ops = this.#operations.pieceOf(open);
-    const at = placeOf(open);
+    const ops = this.#operations.chunkFor(open);
+    const at = chunkOffset(open);
     const word = (ops[at + KIND] as number) >> 2;
     if (event.f >= 0 && event.f !== word) return false;
     const key = ops[at + KEY] as number;
@@ -169,13 +169,13 @@ export class Packer {
     // The pair may be a key-value tuple, which can only be decided from the whole history.
     else if (key < 0 && event.second !== NONE && this.#isRead[word] === true && this.#mayHoldKeys)
       return false;
-    this.#settle(event);
-    if (event.type === OK && !this.#saysTheSame(ops, at, word, event)) return false;
+    this.#normalizeValues(event);
+    if (event.type === OK && !this.#matchesInvocation(ops, at, word, event)) return false;
     this.#open.close(event.process);
     ops[at + KIND] = 4 * word + event.type;
     if (event.type === INFO) return true;
     ops[at + RET] = this.#rank(key);
-    ops[at + ANSWER] = event.type === FAIL ? event.observed : this.#answer(word, event);
+    ops[at + RESULT] = event.type === FAIL ? event.observed : this.#resultId(word, event);
     return true;
   }
 
@@ -185,12 +185,12 @@ export class Packer {
   }
 
   /** Inspects an invocation without a key field, and returns whether its value may contain keys or a transaction. */
-  #mayNameKeys({ f, value, second }: Scanned): boolean {
+  #mayNameKeys({ f, value, second }: ScannedEvent): boolean {
     if (value === NIL && second === NONE) return false;
-    if (this.#isRead[f] === true) this.#asksWith = true;
-    else if (second !== NONE ? this.#meant[f] !== 'cas' : value < NIL)
-      this.#writesParts ||= second !== NONE || Array.isArray(this.values.of(value));
-    return this.#asksWith && this.#writesParts && this.header === undefined;
+    if (this.#isRead[f] === true) this.#readHasArgument = true;
+    else if (second !== NONE ? this.#standardNames[f] !== 'cas' : value < NIL)
+      this.#writeIsComposite ||= second !== NONE || Array.isArray(this.values.of(value));
+    return this.#readHasArgument && this.#writeIsComposite && this.header === undefined;
   }
 
   /** The number of operations in memory. */
@@ -199,7 +199,7 @@ export class Packer {
   }
 
   /** Spills all completed operations and keeps only the open ones in memory. */
-  putAway(groups: KeyGroups): void {
+  spill(groups: KeyGroups): void {
     const open = new Operations();
     const busy = this.#open.busy();
     let next = 0;
@@ -208,25 +208,25 @@ export class Packer {
         if (((ops[at + KIND] as number) & 3) !== OPEN) groups.put(ops, at);
         else this.#open.open(busy[next++] as number | string, open.copy(ops, at));
     this.#operations = open;
-    this.#isPutAway = true;
+    this.#hasSpilled = true;
   }
 
   /** Returns the history after the last event has been added. */
-  finish(txns?: Txns): PackedHistory {
+  finish(txns?: Txns): ColumnarHistory {
     const keys = this.#keys.names;
     return {
       header: this.header ?? { hermes: 1 },
       headed: this.header !== undefined,
-      foreign: this.foreign,
-      textsOnly: this.#forms.textsOnly,
+      external: this.foreign,
+      stringsOnly: this.#forms.textsOnly,
       numbersAsText: this.#forms.numbersAsText,
       reordered: this.reordered,
-      nilRead: this.answered ? 'unset' : 'any',
+      nilRead: this.readsHaveResults ? 'unset' : 'any',
       split: this.#split === true && keys.length > 0,
       notes: this.notes,
       n: this.#operations.n,
       operations: this.#operations,
-      words: this.words,
+      operationNames: this.words,
       keys,
       perKey: Int32Array.from(
         { length: keys.length + 1 },
@@ -235,9 +235,9 @@ export class Packer {
       values: this.values,
       reads: this.#reads,
       nils: this.#nils,
-      answersElsewhere:
+      resultsElsewhere:
         this.header === undefined &&
-        (this.#answersElsewhere || (this.#nils > 0 && this.#nils === this.#reads)),
+        (this.#resultsElsewhere || (this.#nils > 0 && this.#nils === this.#reads)),
       nemesis: this.nemesis,
       final: this.final,
       ...(txns !== undefined && { txns }),
@@ -248,7 +248,7 @@ export class Packer {
    * Extracts the key from a tuple. The first invocation decides whether the history uses tuples. If a later one
    * disagrees, the file is left to the general reader, which considers all events.
    */
-  #splitInvocation(event: Scanned): boolean {
+  #splitInvocation(event: ScannedEvent): boolean {
     const pair =
       event.key < 0 &&
       event.second !== NONE &&
@@ -264,20 +264,24 @@ export class Packer {
   }
 
   /** Returns whether the completion of a write is consistent with its invocation. */
-  #saysTheSame(ops: Int32Array, at: number, word: number, event: Scanned): boolean {
+  #matchesInvocation(ops: Int32Array, at: number, word: number, event: ScannedEvent): boolean {
     const value = ops[at + VALUE] as number;
     const second = ops[at + SECOND] as number;
     if (event.value === value && event.second === second) return true;
     if (event.value === NONE || this.#writes[word] !== true) return true;
-    const f = this.#meant[word] as string;
-    return !contradicts(f, this.#whole(value, second), this.#whole(event.value, event.second));
+    const f = this.#standardNames[word] as string;
+    return !contradicts(
+      f,
+      this.#decodeValue(value, second),
+      this.#decodeValue(event.value, event.second),
+    );
   }
 
-  #invoke(event: Scanned, index: number): number {
-    this.#settle(event);
+  #invoke(event: ScannedEvent, index: number): number {
+    this.#normalizeValues(event);
     const i = this.#operations.add();
-    const ops = this.#operations.pieceOf(i);
-    const at = placeOf(i);
+    const ops = this.#operations.chunkFor(i);
+    const at = chunkOffset(i);
     ops[at + KIND] = 4 * event.f + OPEN;
     ops[at + KEY] = event.key;
     ops[at + EVENT] = index;
@@ -285,36 +289,36 @@ export class Packer {
     ops[at + RET] = NEVER_RETURNED;
     ops[at + VALUE] = event.value === NONE ? NIL : event.value;
     ops[at + SECOND] = event.second;
-    ops[at + ANSWER] = NONE;
+    ops[at + RESULT] = NONE;
     const counts = COUNTS * (event.key + 1);
     this.#counts[counts + OPERATIONS] = (this.#counts[counts + OPERATIONS] as number) + 1;
     return i;
   }
 
   /** Returns the ID of the result of a successful operation. */
-  #answer(word: number, event: Scanned): number {
+  #resultId(word: number, event: ScannedEvent): number {
     if (this.#isRead[word] !== true) return event.result;
     this.#reads++;
-    if (event.second !== NONE) return this.values.id(this.#whole(event.value, event.second));
+    if (event.second !== NONE) return this.values.id(this.#decodeValue(event.value, event.second));
     if (event.value !== NONE && event.value !== NIL) return event.value;
     const found = this.values.of(event.result === NONE ? NIL : event.result);
-    this.#answersElsewhere ||=
+    this.#resultsElsewhere ||=
       found !== null && this.words[word] !== 'read' && !isOutcome(found, null);
     this.#nils++;
     return NIL;
   }
 
   /** Normalizes the values of an event, after its key has been extracted, for storage. */
-  #settle(event: Scanned): void {
+  #normalizeValues(event: ScannedEvent): void {
     if (event.third !== NONE) {
       // If `[a [b c]]` is not a key with a pair, it is a pair whose second element is a single value.
-      event.second = this.values.id(this.#whole(event.second, event.third));
+      event.second = this.values.id(this.#decodeValue(event.second, event.third));
       event.third = NONE;
     }
     if (this.header === undefined) this.#forms.take(event);
   }
 
-  #whole(first: number, second: number): Value {
+  #decodeValue(first: number, second: number): Value {
     const value = this.values.of(first);
     return second === NONE ? value : [value, this.values.of(second)];
   }
@@ -322,14 +326,14 @@ export class Packer {
   /** Returns the rank of the current event among the events of its key. */
   #rank(key: number): number {
     const at = COUNTS * (key + 1) + EVENTS;
-    if (at + COUNTS > this.#counts.length) this.#counts = wider(this.#counts, at + COUNTS);
+    if (at + COUNTS > this.#counts.length) this.#counts = growColumn(this.#counts, at + COUNTS);
     const rank = this.#counts[at] as number;
     this.#counts[at] = rank + 1;
     return rank;
   }
 }
 
-function tooLong(): UserError {
+function indexOverflowError(): UserError {
   return new UserError(
     'this history has event indices above 2,147,483,647, the maximum for a history of this size.',
     'Keys are checked independently, so split them across several files, each indexed from 0.',
@@ -337,7 +341,7 @@ function tooLong(): UserError {
 }
 
 /** Shifts the event's values left to drop the key. */
-function unpair(event: Scanned): void {
+function unpair(event: ScannedEvent): void {
   event.value = event.second;
   event.second = event.third;
   event.third = NONE;

@@ -10,27 +10,27 @@ import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { callsByKey } from '../../checkers/calls.ts';
-import { type Columns, isUnfit, registerColumns } from '../../checkers/columns.ts';
+import { type Columns, isInapplicable, registerColumns } from '../../checkers/columns.ts';
 import { storeEvents } from '../../checkers/elle/store.case.ts';
-import { columnsOf } from '../../checkers/elle/txns.ts';
-import { packedColumns } from '../../checkers/packed-columns.ts';
+import { toTxnColumns } from '../../checkers/elle/txns.ts';
+import { splitColumnsByKey } from '../../checkers/packed-columns.ts';
 import { randomEvents, registerFamily } from '../../checkers/random-history.case.ts';
 import type { History, HistoryEvent } from '../event.ts';
-import { testFolder } from '../folder.case.ts';
-import { writtenHistory } from '../formats/write-history.ts';
+import { testDirectory } from '../folder.case.ts';
+import { serializeHistory } from '../formats/write-history.ts';
 import { splitKeys } from '../independent.ts';
 import { parseHistory } from '../read.ts';
 import { readOperations } from '../read-operations.ts';
-import { packBlocks, packText } from './pack-text.case.ts';
-import type { PackedHistory } from './packed-history.ts';
-import { readEvents, readPacked } from './read-packed.ts';
+import { blocksToColumns, textToColumns } from './pack-text.case.ts';
+import type { ColumnarHistory } from './packed-history.ts';
+import { readEvents, readColumnar } from './read-packed.ts';
 import { TXN_KINDS, type Txns } from './txns.ts';
 
 const FORMATS = ['jsonl', 'edn', 'elle'] as const;
 type Format = (typeof FORMATS)[number];
 
 const text = (history: History, format: Format): string =>
-  [...writtenHistory(history, format)].join('');
+  [...serializeHistory(history, format)].join('');
 
 /** The table dialects: standard CSV, and the variant that European spreadsheets export. */
 const TABLES = {
@@ -115,16 +115,16 @@ function plain({ n, f, a, b, call, ret, values }: Columns): unknown {
 }
 
 /** Returns the columns from both readers, or undefined for a history that is not of registers. */
-function bothWays(written: string, packed: PackedHistory): [unknown, unknown] {
+function readBothWays(written: string, columnar: ColumnarHistory): [unknown, unknown] {
   const read = parseHistory(written);
-  const { history, split } = splitKeys(read.history, read.foreign ? 'auto' : 'no');
-  expect(packed.split).toBe(split);
-  expect(packed.foreign).toBe(read.foreign);
+  const { history, split } = splitKeys(read.history, read.external ? 'auto' : 'no');
+  expect(columnar.split).toBe(split);
+  expect(columnar.external).toBe(read.external);
   const calls = callsByKey(history.events);
   const slow = calls.map(({ calls: each }) => registerColumns(each, 0));
-  const fast = packedColumns(packed, 0, {});
+  const fast = splitColumnsByKey(columnar, 0, {});
   return [
-    slow.some(isUnfit) ? undefined : slow.map((columns) => plain(columns as Columns)),
+    slow.some(isInapplicable) ? undefined : slow.map((columns) => plain(columns as Columns)),
     fast?.map(({ columns }) => plain(columns)),
   ];
 }
@@ -138,9 +138,9 @@ describe.each(WRITERS)('registers as %s', (_, write) => {
   test('yield the same columns as the general reader', () => {
     for (let i = 0; i < 100; i++) {
       const written = write(registers(random(`scan/${i}`)));
-      const packed = packText(written);
-      if (packed === undefined) throw new Error(`seed ${i} was declined by the columnar reader`);
-      const [slow, fast] = bothWays(written, packed);
+      const columnar = textToColumns(written);
+      if (columnar === undefined) throw new Error(`seed ${i} was declined by the columnar reader`);
+      const [slow, fast] = readBothWays(written, columnar);
       expect(inOrder(fast)).toEqual(inOrder(slow));
     }
   });
@@ -148,25 +148,25 @@ describe.each(WRITERS)('registers as %s', (_, write) => {
   test('yield the same columns for any block size', () => {
     for (let i = 0; i < 30; i++) {
       const written = write(registers(random(`scan/${i}`)));
-      const packed = packBlocks(inBlocks(written, random(`blocks/${i}`)));
-      expect(packed).toEqual(packText(written));
+      const columnar = blocksToColumns(inBlocks(written, random(`blocks/${i}`)));
+      expect(columnar).toEqual(textToColumns(written));
     }
   });
 
   test('are accepted after corruption only if the result matches the general reader', () => {
-    let packedAnyway = 0;
+    let acceptedCorrupt = 0;
     for (let i = 0; i < 800; i++) {
       const r = random(`damage/${i}`);
       const damaged = damage(r, write(registers(r)));
-      const packed = packText(damaged);
-      if (packed === undefined) continue;
-      const [slow, fast] = bothWays(damaged, packed);
+      const columnar = textToColumns(damaged);
+      if (columnar === undefined) continue;
+      const [slow, fast] = readBothWays(damaged, columnar);
       // Unknown operation names fall back to the general pipeline.
       if (fast === undefined) continue;
-      packedAnyway++;
+      acceptedCorrupt++;
       expect(inOrder(fast)).toEqual(inOrder(slow));
     }
-    expect(packedAnyway).toBeGreaterThan(20);
+    expect(acceptedCorrupt).toBeGreaterThan(20);
   });
 });
 
@@ -185,16 +185,16 @@ test.each<[string, (time: number) => string, string?]>([
 ])('reads a table of operations with %s', (_, write, none) => {
   for (let i = 0; i < 30; i++) {
     const written = tableOfOperations(registers(random(`scan/${i}`)), write, none);
-    const packed = packText(written);
-    if (packed === undefined) throw new Error(`seed ${i} was declined by the columnar reader`);
-    const [slow, fast] = bothWays(written, packed);
+    const columnar = textToColumns(written);
+    if (columnar === undefined) throw new Error(`seed ${i} was declined by the columnar reader`);
+    const [slow, fast] = readBothWays(written, columnar);
     expect(inOrder(fast)).toEqual(inOrder(slow));
   }
 });
 
 test('leaves a table in which only some times have a fraction to the general reader', () => {
   const write = (time: number): string => String(1_700_000_000 + time + (time > 9 ? 0.5 : 0));
-  expect(packText(tableOfOperations(registers(random('scan/1')), write))).toBeUndefined();
+  expect(textToColumns(tableOfOperations(registers(random('scan/1')), write))).toBeUndefined();
 });
 
 /** Keys are numbered in order of first appearance, which may differ from the order of their first events. */
@@ -273,28 +273,28 @@ describe.each(TXN_KINDS)('transactions of %s', (kind) => {
   test.each(FORMATS)('are read as %s with any block size', (format) => {
     for (let i = 0; i < 30; i++) {
       const written = text(history(`txn/${i}`, i % 2 === 0 ? 'serial' : 'rc'), format);
-      const packed = packBlocks(inBlocks(written, random(`blocks/${i}`)));
-      if (packed?.txns === undefined)
+      const columnar = blocksToColumns(inBlocks(written, random(`blocks/${i}`)));
+      if (columnar?.txns === undefined)
         throw new Error(`seed ${i} was declined by the columnar reader`);
       const events = parseHistory(written).history.events;
-      expect(columns(packed.txns)).toEqual(columns(columnsOf(events, kind)));
+      expect(columns(columnar.txns)).toEqual(columns(toTxnColumns(events, kind)));
     }
   });
 
   test.each(FORMATS)(
     'are accepted as corrupted %s only if the result matches the general reader',
     (format) => {
-      let packedAnyway = 0;
+      let acceptedCorrupt = 0;
       for (let i = 0; i < 500; i++) {
         const r = random(`damaged txn/${i}`);
         const damaged = damage(r, text(history(`txn/${i % 50}`, 'rc'), format));
-        const packed = packText(damaged, { model: kind });
-        if (packed?.txns === undefined) continue;
-        packedAnyway++;
+        const columnar = textToColumns(damaged, { model: kind });
+        if (columnar?.txns === undefined) continue;
+        acceptedCorrupt++;
         const events = parseHistory(damaged).history.events;
-        expect(columns(packed.txns)).toEqual(columns(columnsOf(events, kind)));
+        expect(columns(columnar.txns)).toEqual(columns(toTxnColumns(events, kind)));
       }
-      expect(packedAnyway).toBeGreaterThan(4);
+      expect(acceptedCorrupt).toBeGreaterThan(4);
     },
   );
 });
@@ -305,11 +305,11 @@ test.each([
 ])('reports %s in the same way as the general reader', (written) => {
   const { nemesis } = parseHistory(written).history;
   expect(nemesis).toHaveLength(1);
-  expect(packText(written)?.nemesis).toEqual(nemesis);
+  expect(textToColumns(written)?.nemesis).toEqual(nemesis);
 });
 
 describe('from files', () => {
-  const dir = testFolder();
+  const dir = testDirectory();
 
   test.each(FORMATS)(
     'rereads selected operations from %s, with or without gzip',
@@ -334,7 +334,7 @@ describe('from files', () => {
       for (const all of [wanted.size, 100 * wanted.size])
         expect(await readOperations(path, wanted, all)).toEqual(expected);
       await expect(readOperations(path, new Set([...wanted, 1e6]), 1)).rejects.toThrow(UserError);
-      expect((await readPacked(`${path}.gz`))?.n).toBe((await readPacked(path))?.n);
+      expect((await readColumnar(`${path}.gz`))?.n).toBe((await readColumnar(path))?.n);
       await writeFile(path, `${written.slice(0, 200)}\n[nonsense`);
       await expect(readEvents(path, wanted)).rejects.toThrow(UserError);
     },
@@ -346,14 +346,14 @@ describe('from files', () => {
       path,
       '{"hermes":1}\n{"process":0,"type":"invoke","f":"read"}\n{"process":0,"ty',
     );
-    expect((await readPacked(path))?.notes).toEqual([
+    expect((await readColumnar(path))?.notes).toEqual([
       'line 3 is truncated (the recorder was stopped while writing it) and was skipped',
     ]);
     await writeFile(path, '{:process 0 :type :invoke :f :write :value 1}\n{:process 0');
-    expect((await readPacked(path))?.notes[0]).toContain('line 2 is truncated');
-    expect(await readPacked(join(dir, 'none'))).toBeUndefined();
+    expect((await readColumnar(path))?.notes[0]).toContain('line 2 is truncated');
+    expect(await readColumnar(join(dir, 'none'))).toBeUndefined();
     await writeFile(`${path}.gz`, gzipSync('{"hermes":1}\n').subarray(0, 20));
-    expect(await readPacked(`${path}.gz`)).toBeUndefined();
+    expect(await readColumnar(`${path}.gz`)).toBeUndefined();
   });
 });
 
@@ -364,21 +364,23 @@ test.skipIf(!existsSync(corpus))(
   'agrees with the general reader on all public and generated histories',
   () => {
     const files = globSync('**/*.{edn,edn.gz,jsonl,json}', { cwd: corpus });
-    let packedOnes = 0;
+    let accepted = 0;
     for (const file of files) {
       const bytes = readFileSync(join(corpus, file));
       const written = (file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString();
-      const packed = packText(written);
-      if (packed === undefined) continue;
-      packedOnes++;
-      if (packed.txns !== undefined) {
+      const columnar = textToColumns(written);
+      if (columnar === undefined) continue;
+      accepted++;
+      if (columnar.txns !== undefined) {
         const { events } = parseHistory(written).history;
-        expect(columns(packed.txns), file).toEqual(columns(columnsOf(events, packed.txns.kind)));
+        expect(columns(columnar.txns), file).toEqual(
+          columns(toTxnColumns(events, columnar.txns.kind)),
+        );
       } else {
-        const [slow, fast] = bothWays(written, packed);
+        const [slow, fast] = readBothWays(written, columnar);
         if (fast !== undefined) expect(fast, file).toEqual(slow);
       }
     }
-    expect(packedOnes).toBeGreaterThan(100);
+    expect(accepted).toBeGreaterThan(100);
   },
 );

@@ -6,14 +6,14 @@ import { basename } from 'node:path';
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { HistoryEvent } from '../event.ts';
-import type { Take } from '../feeding.ts';
+import type { BlockConsumer } from '../feeding.ts';
 import { CsvEvents } from '../formats/csv-events.ts';
 import type { ColumnMap } from '../formats/fields.ts';
-import { formatIn, isOurs } from '../formats/sniff.ts';
+import { detectFileFormat, isNativeJson } from '../formats/sniff.ts';
 import type { Independent } from '../independent.ts';
-import { mixesText } from '../normalize/same-text.ts';
+import { hasMixedForms } from '../normalize/same-text.ts';
 import { eachText } from '../text-blocks.ts';
-import type { TimedOut } from '../timed-out.ts';
+import type { TimeoutPolicy } from '../timed-out.ts';
 import { EventPicker } from './event-picker.ts';
 import type { EventReader } from './event-reader.ts';
 import { FormReader } from './form-reader.ts';
@@ -21,24 +21,24 @@ import { JsonRowReader } from './json-row-reader.ts';
 import { JsonlReader } from './jsonl-reader.ts';
 import { KeyGroups } from './key-groups.ts';
 import { LogReader } from './log-reader.ts';
-import type { PackedHistory } from './packed-history.ts';
-import { LateRow } from './operation-rows.ts';
-import { Packer } from './packer.ts';
+import type { ColumnarHistory } from './packed-history.ts';
+import { OutOfOrderRow } from './operation-rows.ts';
+import { ColumnBuilder } from './packer.ts';
 import { TableReader } from './table-reader.ts';
 import { TxnBuilder } from './txn-builder.ts';
 import { NIL, READ, type TxnKind, type Txns, UNKNOWN, isTxnKind } from './txns.ts';
 
-export interface PackedOptions {
+export interface ColumnarOptions {
   /** See `splitKeys`. Defaults to `no` for files with a hermes header and `auto` otherwise. */
   readonly independent?: Independent | undefined;
   /** The column mapping for a table. By default it is inferred from the first row. */
   readonly map?: ColumnMap | undefined;
   /** How to interpret a failure caused by a timeout. Defaults to `failed`. */
-  readonly timedOut?: TimedOut | undefined;
+  readonly timedOut?: TimeoutPolicy | undefined;
   /** The requested model. Defaults to the one in the header, or else is inferred from the operations. */
   readonly model?: string | undefined;
   /** Receives the parts of a history that is too large to check at once. */
-  readonly parts?: Parts;
+  readonly parts?: PartConsumer;
   /** The number of operation rows to buffer before emitting events, if the rows are sorted. Defaults to one million. */
   readonly rows?: number;
   /** Called with the number of bytes read so far and the size of the file. */
@@ -47,36 +47,36 @@ export interface PackedOptions {
   readonly onUnsupported?: ((reason: string, line?: number) => void) | undefined;
 }
 
-export interface Parts {
+export interface PartConsumer {
   /** Returns whether operations with this name can be checked in parts. */
-  readonly knows: (f: string) => boolean;
+  readonly supports: (f: string) => boolean;
   /**
    * Consumes a subset of the keys with all their operations. The last part is returned by `readColumnar` instead.
    */
-  take(part: PackedHistory): Promise<void>;
+  take(part: ColumnarHistory): Promise<void>;
   /** The number of operations to keep in memory. Defaults to 12 million. */
-  readonly room?: number;
+  readonly capacity?: number;
 }
 
 /** This many operations take about 400 MB while reading and 900 MB while checking. */
-const ROOM = 12_000_000;
+const DEFAULT_CAPACITY = 12_000_000;
 /** The number of parts to create for each multiple of the memory capacity. */
 const PARTS = 8;
 /** The memory that checking one key takes, expressed as a number of operations. */
 const KEY_WEIGHT = 24;
 /** Once spilling has started, operations use at most this fraction of the capacity. */
-const KEPT = 1 / 32;
+const RETAINED_FRACTION = 1 / 32;
 const ROWS = 1_000_000;
 
 /** The number of bytes inspected to detect the format and the transaction kind. */
-const SNIFFED = 1 << 16;
+const SNIFF_BYTES = 1 << 16;
 
 /** Returns undefined if the file is unsupported or unreadable. */
-export async function readPacked(
+export async function readColumnar(
   path: string,
-  options: PackedOptions = {},
-): Promise<PackedHistory | undefined> {
-  const reading = new Reading(options, { path });
+  options: ColumnarOptions = {},
+): Promise<ColumnarHistory | undefined> {
+  const reading = new ColumnarRead(options, { path });
   const between = (read: number, of: number): void => {
     options.onRead?.(read, of);
     reading.expect(read / of);
@@ -85,7 +85,8 @@ export async function readPacked(
     const whole = (await eachText(path, reading.take, { between })) ? reading.finish() : undefined;
     return await inParts(whole, reading.groups, options.parts);
   } catch (error) {
-    if (error instanceof LateRow) return await readPacked(path, { ...options, rows: Infinity });
+    if (error instanceof OutOfOrderRow)
+      return await readColumnar(path, { ...options, rows: Infinity });
     if ((error as NodeJS.ErrnoException).code === undefined) throw error;
     return undefined;
   } finally {
@@ -95,10 +96,10 @@ export async function readPacked(
 
 /** Passes all parts but the last to `parts`, and returns the last. Returns the whole history if it was not split. */
 async function inParts(
-  whole: PackedHistory | undefined,
+  whole: ColumnarHistory | undefined,
   groups: KeyGroups | undefined,
-  parts: Parts | undefined,
-): Promise<PackedHistory | undefined> {
+  parts: PartConsumer | undefined,
+): Promise<ColumnarHistory | undefined> {
   if (whole === undefined || groups === undefined) return whole;
   for (let part = 0; part < groups.count - 1; part++) await parts?.take(groups.part(part, whole));
   return groups.part(groups.count - 1, whole);
@@ -111,22 +112,22 @@ async function inParts(
 export async function readEvents(
   path: string,
   events: ReadonlySet<number>,
-  options: Pick<PackedOptions, 'map' | 'rows' | 'timedOut'> = {},
+  options: Pick<ColumnarOptions, 'map' | 'rows' | 'timedOut'> = {},
 ): Promise<readonly HistoryEvent[]> {
   const picker = new EventPicker(events, basename(path));
-  const { take } = new Reading(options, { path, picker });
+  const { take } = new ColumnarRead(options, { path, picker });
   const read = await eachText(path, (bytes, last) => (picker.done ? -1 : take(bytes, last))).catch(
     (error: unknown) => {
-      if (error instanceof LateRow) return false;
+      if (error instanceof OutOfOrderRow) return false;
       throw error;
     },
   );
-  if (!(read || picker.done) || !picker.complete) throw changed(path);
+  if (!(read || picker.done) || !picker.complete) throw fileChangedError(path);
   return picker.events();
 }
 
 /** Returns the error for a file that changed between two reads. */
-export function changed(path: string): UserError {
+export function fileChangedError(path: string): UserError {
   return new UserError(
     `${basename(path)} was modified while it was being checked.`,
     'Run the check again.',
@@ -134,7 +135,7 @@ export function changed(path: string): UserError {
 }
 
 /** Infers the transaction kind from the first writing micro-operation. */
-function kindOf(begin: string, model: string | undefined): TxnKind | undefined {
+function inferTxnKind(begin: string, model: string | undefined): TxnKind | undefined {
   if (model !== undefined) return isTxnKind(model) ? model : undefined;
   const [, name] = /\[(?:"|:)(append|w)"?[ ,]/.exec(begin) ?? [];
   if (name === undefined) return undefined;
@@ -145,7 +146,7 @@ const MIXED_TYPES = 'the values may mix numbers and numeric strings';
 
 const READERS = { jsonl: JsonlReader, edn: FormReader, json: FormReader, log: LogReader } as const;
 
-interface Part {
+interface ReadTarget {
   /** The path of the file, whose extension may identify the format. */
   readonly path?: string;
   /** If set, only the events that the picker selects are kept. */
@@ -153,45 +154,49 @@ interface Part {
 }
 
 /** The state of one pass over a history file. */
-export class Reading {
-  readonly #options: PackedOptions;
-  readonly #part: Part;
+export class ColumnarRead {
+  readonly #options: ColumnarOptions;
+  readonly #part: ReadTarget;
   /** The reader is created when the first block arrives. */
   #reader: EventReader | undefined;
   /** The spill file, which is undefined while everything fits in memory. */
   groups: KeyGroups | undefined;
   /** The number of open operations that stayed in memory after the last spill. */
   #open = 0;
-  #refused = false;
+  #declined = false;
   /** Whether capacity has been reserved for the whole file. */
-  #expects = false;
+  #reserved = false;
 
-  constructor(options: PackedOptions, part: Part = {}) {
+  constructor(options: ColumnarOptions, part: ReadTarget = {}) {
     this.#options = options;
     this.#part = part;
   }
 
   /** Reserves capacity or spills to disk, given the fraction of the file read so far. */
   expect(share: number): void {
-    if (!this.#expects) this.#reader?.txns?.columns.expect(share);
-    this.#expects = true;
+    if (!this.#reserved) this.#reader?.txns?.columns.expect(share);
+    this.#reserved = true;
     const { parts } = this.#options;
-    const packer = this.#reader?.packer;
-    if (parts === undefined || packer === undefined) return;
-    const { room = ROOM, knows } = parts;
-    this.#refused = this.#reader?.txns === undefined && !packer.words.every(knows);
-    if (this.#refused) return this.#giveUp('not all operations are register operations');
-    const load = packer.size + KEY_WEIGHT * packer.keys.length;
-    if (this.groups === undefined ? load < room : packer.size < 2 * this.#open + KEPT * room)
+    const builder = this.#reader?.packer;
+    if (parts === undefined || builder === undefined) return;
+    const { capacity = DEFAULT_CAPACITY, supports: knows } = parts;
+    this.#declined = this.#reader?.txns === undefined && !builder.words.every(knows);
+    if (this.#declined) return this.#giveUp('not all operations are register operations');
+    const load = builder.size + KEY_WEIGHT * builder.keys.length;
+    if (
+      this.groups === undefined
+        ? load < capacity
+        : builder.size < 2 * this.#open + RETAINED_FRACTION * capacity
+    )
       return;
-    this.groups ??= new KeyGroups(((load / room) * PARTS) / share);
-    packer.putAway(this.groups);
-    this.#open = packer.size;
+    this.groups ??= new KeyGroups(((load / capacity) * PARTS) / share);
+    builder.spill(this.groups);
+    this.#open = builder.size;
   }
 
   /** Consumes a block, or returns −1 if the input is unsupported. */
-  readonly take: Take = (bytes, last) => {
-    if (this.#refused) return -1;
+  readonly take: BlockConsumer = (bytes, last) => {
+    if (this.#declined) return -1;
     this.#reader ??= this.#begin(bytes);
     const taken = this.#reader?.scan(bytes, last) ?? -1;
     const line = this.#reader?.packer.line ?? 1;
@@ -200,14 +205,14 @@ export class Reading {
   };
 
   /** Returns the history after all input has been consumed, or undefined if it needs the general reader. */
-  finish(): PackedHistory | undefined {
-    const { packer, txns } = this.#reader as EventReader;
-    const { header } = packer;
-    if (header === undefined && !packer.foreign)
-      packer.notes.push('no header line; the model and initial value are taken from the flags');
-    if (packer.mayMixText) return this.#giveUp(MIXED_TYPES);
-    if (packer.onlyReads) return this.#giveUp('the history contains only reads');
-    if (txns === undefined) return packer.finish();
+  finish(): ColumnarHistory | undefined {
+    const { packer: builder, txns } = this.#reader as EventReader;
+    const { header } = builder;
+    if (header === undefined && !builder.foreign)
+      builder.notes.push('no header line; the model and initial value are taken from the flags');
+    if (builder.mayMixText) return this.#giveUp(MIXED_TYPES);
+    if (builder.onlyReads) return this.#giveUp('the history contains only reads');
+    if (txns === undefined) return builder.finish();
     const model = this.#options.model ?? header?.model;
     if (model !== undefined && model !== txns.columns.kind)
       return this.#giveUp('the model differs from the kind of the transactions');
@@ -215,7 +220,7 @@ export class Reading {
     if (columns === undefined) return this.#giveUp('the transactions are irregular');
     if (header === undefined && txnsMixText(columns, txns.columns.isPlain))
       return this.#giveUp(MIXED_TYPES);
-    return packer.finish(columns);
+    return builder.finish(columns);
   }
 
   #giveUp(reason: string, line?: number): undefined {
@@ -223,26 +228,29 @@ export class Reading {
   }
 
   #begin(first: Buffer): EventReader | undefined {
-    const begin = first.toString('latin1', 0, SNIFFED);
-    const { model, independent, map, timedOut, rows: room = ROWS } = this.#options;
+    const begin = first.toString('latin1', 0, SNIFF_BYTES);
+    const { model, independent, map, timedOut, rows: capacity = ROWS } = this.#options;
     const { path = '', picker } = this.#part;
-    const format = formatIn(path, begin.slice(0, 4096), map);
-    const kind = picker === undefined ? kindOf(begin, model) : undefined;
+    const format = detectFileFormat(path, begin.slice(0, 4096), map);
+    const kind = picker === undefined ? inferTxnKind(begin, model) : undefined;
     const foreign = format !== 'jsonl';
-    const packer = new Packer({ foreign, independent, timedOut });
-    const isNamed = format === 'json' && (map !== undefined || !isOurs(begin));
+    const builder = new ColumnBuilder({ foreign, independent, timedOut });
+    const isNamed = format === 'json' && (map !== undefined || !isNativeJson(begin));
     // Transactions in tables are rare, so they are left to the general reader.
     if (format === 'csv' || isNamed) {
       if (kind !== undefined) return undefined;
-      if (isNamed) return new JsonRowReader(packer, picker, { map, room });
-      return new TableReader(packer, picker, { table: (sink) => new CsvEvents(sink, map), room });
+      if (isNamed) return new JsonRowReader(builder, picker, { map, room: capacity });
+      return new TableReader(builder, picker, {
+        table: (sink) => new CsvEvents(sink, map),
+        room: capacity,
+      });
     }
     if (!(format in READERS) || map !== undefined) return undefined;
     const Reader = READERS[format as keyof typeof READERS];
     const columns = kind && new TxnBuilder(kind);
     return new Reader({
       notation: format.startsWith('json') ? 'json' : 'edn',
-      packer,
+      packer: builder,
       columns,
       picker,
     });
@@ -251,7 +259,7 @@ export class Reading {
 
 /** Returns whether the transactions may mix numbers and numeric strings, which only the general reader reconciles. */
 function txnsMixText(txns: Txns, isPlain: boolean): boolean {
-  return mixesText(txns.keyNames) || (!isPlain && mixesText([...valuesOf(txns)]));
+  return hasMixedForms(txns.keyNames) || (!isPlain && hasMixedForms([...valuesOf(txns)]));
 }
 
 /** Yields every string value and, only if there is one, every numeric value. Most histories contain only numbers. */

@@ -5,23 +5,23 @@
 import type { RecordSink } from '../formats/record-sink.ts';
 
 /** Thrown in place of the general reader's error. */
-class Refused extends Error {}
+class Rejected extends Error {}
 
 /** Returns a sink that accepts notes and throws on everything else. */
-export function refusingSink(note: (what: string) => void = () => {}): RecordSink {
+export function rejectingSink(note: (action: string) => void = () => {}): RecordSink {
   const refuse = (): never => {
-    throw new Refused();
+    throw new Rejected();
   };
-  return { record: refuse, torn: refuse, refuse, note, answered() {} };
+  return { record: refuse, truncated: refuse, reject: refuse, note, markReadsHaveResults() {} };
 }
 
 /** Runs `action`, and returns false if a rejecting sink threw. */
-export function asks(what: () => void): boolean {
+export function tryParse(action: () => void): boolean {
   try {
-    what();
+    action();
     return true;
   } catch (error) {
-    if (error instanceof Refused) return false;
+    if (error instanceof Rejected) return false;
     throw error;
   }
 }

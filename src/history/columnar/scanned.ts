@@ -2,7 +2,7 @@
 import type { Value } from '../../base/operation.ts';
 import { isMicros, withCasPair } from '../normalize/customs.ts';
 import { isValue } from '../history-parser.ts';
-import { saysTimedOut } from '../timed-out.ts';
+import { isTimeoutError } from '../timed-out.ts';
 import type { LongTimes } from './long-times.ts';
 import { FAIL, INFO, OK } from './operations.ts';
 import { NONE, type Values } from './values.ts';
@@ -14,7 +14,7 @@ export const INVOKE = 4;
 export const NO_END = Number.NEGATIVE_INFINITY;
 
 /** An absent field is -1, and an absent value is `NONE`. */
-export interface Scanned {
+export interface ScannedEvent {
   process: number | string;
   /** One of `INVOKE`, `OK`, `FAIL` or `INFO`. */
   type: number;
@@ -40,7 +40,7 @@ export interface Scanned {
   micros: number;
 }
 
-export function noEvent(): Scanned {
+export function emptyEvent(): ScannedEvent {
   return {
     ...{ process: -1, type: -1, f: -1, key: -1 },
     ...{ value: NONE, second: NONE, third: NONE, result: NONE, observed: NONE },
@@ -49,7 +49,7 @@ export function noEvent(): Scanned {
 }
 
 /** Assigns IDs to values and keys. */
-export interface Numbering {
+export interface IdAssigner {
   readonly values: Pick<Values, 'id'>;
   readonly longTimes: LongTimes;
   key(key: number | string): number;
@@ -66,12 +66,12 @@ export interface Receiver {
  * Returns the index and time of a record, using -1 and NaN for missing ones. Returns undefined if they are invalid in a
  * native history.
  */
-export function stampsOf(
-  { index, time: given }: Record<string, unknown>,
+export function readIndexAndTime(
+  { index, time: raw }: Record<string, unknown>,
   foreign: boolean,
   longTimes: LongTimes,
 ): [number, number] | undefined {
-  const time = longTimes.read(given);
+  const time = longTimes.read(raw);
   const whole = Number.isSafeInteger(index) && (index as number) >= 0;
   const finite = typeof time === 'number' && Number.isFinite(time);
   if (!foreign && !((whole || index === undefined) && (finite || time === undefined)))
@@ -83,16 +83,16 @@ const TYPES: Readonly<Record<string, number>> = { ok: OK, fail: FAIL, info: INFO
 
 const TYPE_NAMES = new Map(Object.entries(TYPES).map(([name, type]) => [type, name]));
 
-interface Named {
+interface IdTables {
   readonly words: readonly string[];
   readonly keys: readonly (number | string)[];
   readonly values: Pick<Values, 'of'>;
 }
 
 /** Converts a scanned table event back into a record. */
-export function recordOf(
-  { process, type, f, key, value, second, result, timedOut }: Scanned,
-  { words, values, keys }: Named,
+export function toRecord(
+  { process, type, f, key, value, second, result, timedOut }: ScannedEvent,
+  { words, values, keys }: IdTables,
 ): Record<string, unknown> {
   const first = values.of(value);
   return {
@@ -107,20 +107,20 @@ export function recordOf(
 }
 
 /** Converts a client record into a scanned event, or returns undefined if it is unsupported. */
-export function scannedOf(
-  given: Record<string, unknown>,
-  numbering: Numbering,
+export function toScannedEvent(
+  raw: Record<string, unknown>,
+  numbering: IdAssigner,
   receiver: Receiver,
-): Scanned | undefined {
-  const record = withCasPair(given);
+): ScannedEvent | undefined {
+  const record = withCasPair(raw);
   const { process, type, f, key, error } = record;
-  const stamps = stampsOf(record, receiver.foreign, numbering.longTimes);
+  const stamps = readIndexAndTime(record, receiver.foreign, numbering.longTimes);
   if (stamps === undefined) return undefined;
-  const e = noEvent();
+  const e = emptyEvent();
   [e.index, e.time] = stamps;
   const ends = numbering.longTimes.read(record['ends']);
   if (typeof ends === 'number') e.ends = ends;
-  e.timedOut = saysTimedOut(error);
+  e.timedOut = isTimeoutError(error);
   if (typeof process !== 'string' && !(Number.isSafeInteger(process) && (process as number) >= 0))
     return undefined;
   e.process = process as number | string;
@@ -136,8 +136,8 @@ export function scannedOf(
 
 function hasValues(
   { value = null, result, observed }: Record<string, unknown>,
-  e: Scanned,
-  values: Numbering['values'],
+  e: ScannedEvent,
+  values: IdAssigner['values'],
 ): boolean {
   if (![value, result ?? null, observed ?? null].every((x) => isValue(x))) return false;
   if (result !== undefined) e.result = values.id(result as Value);

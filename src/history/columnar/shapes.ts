@@ -8,12 +8,12 @@
  * try if it does not match.
  */
 import { exactNumber } from '../exact-numbers.ts';
-import { saysTimedOut } from '../timed-out.ts';
-import { MINUS, OPEN_LIST, POINT, QUOTE, fractionEnd, labelEnd, textEnd } from './characters.ts';
-import { LOW, type LongTimes } from './long-times.ts';
-import { NO_END, type Scanned } from './scanned.ts';
+import { isTimeoutError } from '../timed-out.ts';
+import { MINUS, OPEN_LIST, POINT, QUOTE, fractionEnd, labelEnd, stringEnd } from './characters.ts';
+import { LOW_DIGITS, type LongTimes } from './long-times.ts';
+import { NO_END, type ScannedEvent } from './scanned.ts';
 import { PLAIN_MAX, type Values } from './values.ts';
-import { wider } from './wider.ts';
+import { growColumn } from './wider.ts';
 
 /**
  * The kinds of holes: a non-negative number, a negative number, a quoted string, a list of micro-operations and a
@@ -47,15 +47,15 @@ const [ZERO, NINE] = [0x30, 0x39];
 const STEPS_MAX = 1 << 18;
 
 /** A literal byte, or a hole with its field. */
-export type ShapePart = number | { readonly kind: HoleKind; readonly field: Field };
+export type TemplatePart = number | { readonly kind: HoleKind; readonly field: Field };
 
 /** The placeholder for a field that a hole fills. */
-export const HELD = -0x7fff_fffd;
+export const FROM_HOLE = -0x7fff_fffd;
 
-export interface Shape {
-  readonly steps: readonly ShapePart[];
+export interface Template {
+  readonly steps: readonly TemplatePart[];
   /** The fields that are constant across events. The others are `FROM_HOLE`. */
-  readonly fixed: Scanned;
+  readonly fixed: ScannedEvent;
   /** The number of newlines in the template. */
   readonly lines: number;
 }
@@ -66,11 +66,11 @@ interface Numbers {
   key(key: number | string): number;
 }
 
-export class Shapes {
+export class TemplateMatcher {
   readonly #numbers: Numbers;
   readonly #micros: (bytes: Buffer, from: number) => number;
   readonly #fractions: boolean;
-  readonly #shapes: Shape[] = [];
+  readonly #templates: Template[] = [];
   #code = new Int32Array(1 << 12);
   #other = new Int32Array(1 << 12);
   /** Step 0 is reserved to mean no step. */
@@ -95,13 +95,13 @@ export class Shapes {
   }
 
   /** Sets the buffer to match against. It must be followed by `SLACK` readable bytes. */
-  look(bytes: Buffer): void {
+  setBuffer(bytes: Buffer): void {
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset);
   }
 
   /** Reads the event at `from` into `event`. Returns the offset after it, or −1 if no template matches. */
-  match(from: number, event: Scanned): number {
+  match(from: number, event: ScannedEvent): number {
     const [code, other, view, bytes] = [this.#code, this.#other, this.#view, this.#bytes];
     let p = from;
     let s = 1;
@@ -119,7 +119,7 @@ export class Shapes {
       } else if (c === END) {
         // Bytes past the end of the buffer are stale and must not match.
         if (p > bytes.length) return -1;
-        this.#complete(event, this.#shapes[other[s] as number] as Shape);
+        this.#complete(event, this.#templates[other[s] as number] as Template);
         return p;
       } else {
         const end = c > HOLE ? p + 1 : this.#fill(bytes, p, HOLE - c, event);
@@ -135,9 +135,9 @@ export class Shapes {
   }
 
   /** Adds a template. Returns false if there are too many. */
-  add({ steps, ...shape }: Shape): boolean {
+  add({ steps, ...template }: Template): boolean {
     if (this.#size + steps.length + 1 > STEPS_MAX) return false;
-    const codes = codesOf(steps);
+    const codes = encodeSteps(steps);
     let s = this.#size > 1 ? 1 : 0;
     let last = 0;
     let i = 0;
@@ -154,39 +154,39 @@ export class Shapes {
     }
     if (last > 0) this.#other[last] = this.#size;
     for (; i < codes.length; i++) this.#push(codes[i] as number);
-    this.#other[this.#size - 1] = this.#shapes.push({ steps: [], ...shape }) - 1;
+    this.#other[this.#size - 1] = this.#templates.push({ steps: [], ...template }) - 1;
     return true;
   }
 
   #push(code: number): void {
     if (this.#size === this.#code.length) {
-      this.#code = wider(this.#code);
-      this.#other = wider(this.#other);
+      this.#code = growColumn(this.#code);
+      this.#other = growColumn(this.#other);
     }
     this.#code[this.#size++] = code;
   }
 
   /** Fills a hole and returns the offset after it, or 0 if the text does not match. */
-  #fill(b: Buffer, from: number, hole: number, e: Scanned): number {
-    return hole < 16 ? this.#number(b, from, hole, e) : this.#rare(b, from, hole, e);
+  #fill(b: Buffer, from: number, hole: number, e: ScannedEvent): number {
+    return hole < 16 ? this.#number(b, from, hole, e) : this.#fillOther(b, from, hole, e);
   }
 
-  #complete(e: Scanned, { fixed, lines }: Shape): void {
+  #complete(e: ScannedEvent, { fixed, lines }: Template): void {
     e.type = fixed.type;
     e.f = fixed.f;
-    if (fixed.process !== HELD) e.process = fixed.process;
-    if (fixed.key !== HELD) e.key = fixed.key;
-    if (fixed.value !== HELD) e.value = fixed.value;
-    if (fixed.second !== HELD) e.second = fixed.second;
-    if (fixed.third !== HELD) e.third = fixed.third;
-    if (fixed.result !== HELD) e.result = fixed.result;
-    if (fixed.observed !== HELD) e.observed = fixed.observed;
+    if (fixed.process !== FROM_HOLE) e.process = fixed.process;
+    if (fixed.key !== FROM_HOLE) e.key = fixed.key;
+    if (fixed.value !== FROM_HOLE) e.value = fixed.value;
+    if (fixed.second !== FROM_HOLE) e.second = fixed.second;
+    if (fixed.third !== FROM_HOLE) e.third = fixed.third;
+    if (fixed.result !== FROM_HOLE) e.result = fixed.result;
+    if (fixed.observed !== FROM_HOLE) e.observed = fixed.observed;
     if (fixed.timedOut) e.timedOut = true;
     this.lines = lines;
   }
 
   /** Reads a non-negative integer into a field and returns the offset after it, or 0 if there is none. */
-  #number(b: Buffer, from: number, field: number, e: Scanned): number {
+  #number(b: Buffer, from: number, field: number, e: ScannedEvent): number {
     let p = from;
     let x = 0;
     let c = (b[p] as number) - ZERO;
@@ -205,7 +205,7 @@ export class Shapes {
   }
 
   /** Reads a number with a fraction, which is supported only for times and ignored fields. */
-  #fraction(b: Buffer, from: number, to: number, field: number, e: Scanned): number {
+  #fraction(b: Buffer, from: number, to: number, field: number, e: ScannedEvent): number {
     if (!this.#fractions) return 0;
     if (field === NOWHERE) return to;
     const time = field === TIME ? exactNumber(b.toString('latin1', from, to)) : undefined;
@@ -218,13 +218,16 @@ export class Shapes {
    * Stores a time whose digits are in the given range and whose numeric value is `x`. Returns false if it needs the
    * full parser.
    */
-  #time(b: Buffer, from: number, to: number, field: number, x: number, e: Scanned): boolean {
+  #time(b: Buffer, from: number, to: number, field: number, x: number, e: ScannedEvent): boolean {
     const { longTimes } = this.#numbers;
     let time = x;
     if (x > Number.MAX_SAFE_INTEGER) {
       // The largest 64-bit integer may be a placeholder for a missing end time.
-      if (to - from > DIGITS_MAX + LOW || (field === ENDS && b[from] === NINE)) return false;
-      time = longTimes.since(natural(b, from, to - LOW), natural(b, to - LOW, to));
+      if (to - from > DIGITS_MAX + LOW_DIGITS || (field === ENDS && b[from] === NINE)) return false;
+      time = longTimes.since(
+        parseDigits(b, from, to - LOW_DIGITS),
+        parseDigits(b, to - LOW_DIGITS, to),
+      );
     } else if (field === ENDS && x === 0) time = NO_END;
     else if (longTimes.began) return false;
     if (field === TIME) e.time = time;
@@ -232,7 +235,7 @@ export class Shapes {
     return true;
   }
 
-  #put(field: number, x: number, e: Scanned): void {
+  #put(field: number, x: number, e: ScannedEvent): void {
     switch (field) {
       case PROCESS:
         e.process = x;
@@ -256,7 +259,7 @@ export class Shapes {
     }
   }
 
-  #value(field: number, id: number, e: Scanned): void {
+  #value(field: number, id: number, e: ScannedEvent): void {
     if (field === VALUE) e.value = id;
     else if (field === SECOND) e.second = id;
     else if (field === THIRD) e.third = id;
@@ -265,7 +268,7 @@ export class Shapes {
   }
 
   /** Fills the less common kinds of holes. */
-  #rare(b: Buffer, from: number, hole: number, e: Scanned): number {
+  #fillOther(b: Buffer, from: number, hole: number, e: ScannedEvent): number {
     const kind = hole >> 4;
     const field = hole & 15;
     if (kind === NEGATIVE) {
@@ -282,7 +285,7 @@ export class Shapes {
       return end;
     }
     if (kind === TEXT) {
-      const end = b[from] === QUOTE ? textEnd(b, from) : 0;
+      const end = b[from] === QUOTE ? stringEnd(b, from) : 0;
       if (end > 0) this.#text(field, b, from + 1, end - 1, e);
       return end;
     }
@@ -291,24 +294,24 @@ export class Shapes {
     return this.#micros(b, from);
   }
 
-  #text(field: number, b: Buffer, from: number, to: number, e: Scanned): void {
+  #text(field: number, b: Buffer, from: number, to: number, e: ScannedEvent): void {
     if (field === NOWHERE) return;
     const text = b.toString('utf8', from, to);
     if (field === PROCESS) e.process = text;
     else if (field === KEY) e.key = this.#numbers.key(text);
-    else if (field === ERROR) e.timedOut ||= saysTimedOut(text);
+    else if (field === ERROR) e.timedOut ||= isTimeoutError(text);
     else this.#value(field, this.#numbers.values.id(text), e);
   }
 }
 
 /** Parses the digits in the given range. */
-function natural(b: Buffer, from: number, to: number): number {
+function parseDigits(b: Buffer, from: number, to: number): number {
   let x = 0;
   for (let p = from; p < to; p++) x = x * 10 + (b[p] as number) - ZERO;
   return x;
 }
 
-function codesOf(steps: readonly ShapePart[]): number[] {
+function encodeSteps(steps: readonly TemplatePart[]): number[] {
   const codes: number[] = [];
   let text: number[] = [];
   const flush = (): void => {

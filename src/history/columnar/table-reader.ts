@@ -3,16 +3,16 @@
  * decreasing event times or multi-line strings are left to the general reader.
  */
 import type { Operation, Row } from '../formats/in-time.ts';
-import type { Moment } from '../formats/moments.ts';
+import type { Timestamp } from '../formats/moments.ts';
 import type { RecordSink } from '../formats/record-sink.ts';
-import { ASKING } from '../formats/row-record.ts';
+import { READ_OPERATIONS } from '../formats/row-record.ts';
 import type { Rows } from '../formats/rows.ts';
 import type { EventPicker } from './event-picker.ts';
 import { LineReader } from './line-reader.ts';
 import { OperationRows } from './operation-rows.ts';
-import type { Packer } from './packer.ts';
-import { asks, refusingSink } from './refusing-sink.ts';
-import { type Scanned, recordOf } from './scanned.ts';
+import type { ColumnBuilder } from './packer.ts';
+import { tryParse, rejectingSink } from './refusing-sink.ts';
+import { type ScannedEvent, toRecord } from './scanned.ts';
 
 type Json = Record<string, unknown>;
 
@@ -35,22 +35,25 @@ export class TableReader extends LineReader {
   /** The buffer for rows that hold whole operations. */
   #operations: OperationRows | undefined;
   /** The first timestamp in the table. */
-  #first: Moment | undefined;
+  #first: Timestamp | undefined;
   #begun = false;
   /** Whether rows have fields that the columns do not retain. */
-  #saysMore = false;
-  readonly #room: number;
+  #hasExtraFields = false;
+  readonly #capacity: number;
 
   /** `capacity` is the number of operation rows to buffer before emitting events. */
   constructor(
-    packer: Packer,
+    builder: ColumnBuilder,
     picker: EventPicker | undefined,
-    { table, room }: { readonly table: (sink: RecordSink) => Table; readonly room: number },
+    {
+      table,
+      room: capacity,
+    }: { readonly table: (sink: RecordSink) => Table; readonly room: number },
   ) {
-    super({ notation: 'table', packer, picker });
-    this.#room = room;
-    this.#table = table(refusingSink((note) => packer.notes.push(note)));
-    this.#trial = table(refusingSink());
+    super({ notation: 'table', packer: builder, picker });
+    this.#capacity = capacity;
+    this.#table = table(rejectingSink((note) => builder.notes.push(note)));
+    this.#trial = table(rejectingSink());
   }
 
   protected override events(last: boolean): number {
@@ -58,13 +61,13 @@ export class TableReader extends LineReader {
     if (taken < 0 || !last) return taken;
     const { rows } = this.#table;
     rows.endless += this.#operations?.endless ?? 0;
-    if (!asks(() => this.#table.finish())) return -1;
+    if (!tryParse(() => this.#table.finish())) return -1;
     const notes = this.#operations === undefined ? [] : this.#operations.finish();
     this.packer.notes.push(...(notes ?? []));
     this.packer.reordered =
       this.#operations !== undefined &&
       this.lastIndex < READ_AGAIN_MAX &&
-      (this.#saysMore || !this.#operations.areInPieces);
+      (this.#hasExtraFields || !this.#operations.isStreaming);
     return notes === undefined ? -1 : taken;
   }
 
@@ -73,37 +76,40 @@ export class TableReader extends LineReader {
     return super.events(last);
   }
 
-  protected override take(event: Scanned, from: number): boolean {
+  protected override take(event: ScannedEvent, from: number): boolean {
     return this.#operations?.add(event) ?? super.take(event, from);
   }
 
   /** The row of a buffered operation is no longer available, so its record is reconstructed. */
-  protected override recordAt(from: number, event: Scanned): Json | undefined {
+  protected override recordAt(from: number, event: ScannedEvent): Json | undefined {
     if (this.#operations === undefined) return super.recordAt(from, event);
-    return { ...recordOf(event, this.packer), process: this.#operations.process };
+    return { ...toRecord(event, this.packer), process: this.#operations.process };
   }
 
   protected override line(text: string, from: number, to: number): boolean {
     const row = text.replace(/\n$/, '');
-    if (!asks(() => this.#table.line(row, this.packer.line)) || this.#table.isOpen) return false;
-    if (!this.#begun) asks(() => this.#trial.line(row));
-    const found = this.#table.rows.handOn();
+    if (!tryParse(() => this.#table.line(row, this.packer.line)) || this.#table.isOpen)
+      return false;
+    if (!this.#begun) tryParse(() => this.#trial.line(row));
+    const found = this.#table.rows.popLast();
     if (found === undefined) return true;
     if (!this.#begun) this.#begin(found);
     if ('begins' in found !== (this.#operations !== undefined)) return false;
-    this.packer.answered ||= this.#table.rows.answered;
+    this.packer.readsHaveResults ||= this.#table.rows.readsHaveResults;
     const times = 'begins' in found ? [found.begins, found.ends] : [found.at];
-    if (!times.every((time) => isAlike(this.#first, time))) return false;
+    if (!times.every((time) => isSameRepresentation(this.#first, time))) return false;
     if ('begins' in found && isFault(found.invoke)) return false;
-    const record = this.#recordOf(found);
-    this.#saysMore ||= 'node' in record || 'error' in record;
+    const record = this.#toRecord(found);
+    this.#hasExtraFields ||= 'node' in record || 'error' in record;
     // The meaning of an empty string can only be decided from the whole table.
-    return record['value'] !== '' && !this.#table.rows.isUnsure && this.record(record, from, to);
+    return (
+      record['value'] !== '' && !this.#table.rows.needsAllRows && this.record(record, from, to)
+    );
   }
 
   #begin(found: Row | Operation): void {
     this.#begun = true;
-    this.#trial.rows.handOn();
+    this.#trial.rows.popLast();
     this.#first = 'begins' in found ? found.begins : found.at;
     this.tick = this.#first && this.#table.rows.tick(this.#first);
     if ('begins' in found) this.#operations = this.#operationRows();
@@ -115,9 +121,9 @@ export class TableReader extends LineReader {
   }
 
   #operationRows(): OperationRows {
-    const { packer } = this;
-    const take = (event: Scanned): boolean => super.take(event, 0);
-    return new OperationRows({ words: packer.words, take }, this.#room);
+    const { packer: builder } = this;
+    const take = (event: ScannedEvent): boolean => super.take(event, 0);
+    return new OperationRows({ words: builder.words, take }, this.#capacity);
   }
 
   get #hasFractions(): boolean {
@@ -125,21 +131,21 @@ export class TableReader extends LineReader {
   }
 
   protected override parse(text: string): Json | undefined {
-    if (!asks(() => this.#trial.line(text.replace(/\n$/, '')))) return undefined;
-    const found = this.#trial.rows.handOn();
+    if (!tryParse(() => this.#trial.line(text.replace(/\n$/, '')))) return undefined;
+    const found = this.#trial.rows.popLast();
     // The run ID has to be checked in every row, so it must not become a hole.
-    return this.#trial.rows.runs.isOther ? undefined : found && this.#recordOf(found);
+    return this.#trial.rows.runs.isOther ? undefined : found && this.#toRecord(found);
   }
 
   /** Converts a row to a record with its original times. An operation row becomes its completion. */
-  #recordOf(found: Row | Operation): Json {
+  #toRecord(found: Row | Operation): Json {
     if (!('begins' in found)) return { ...withNil(found.record), ...this.#time('time', found.at) };
     const { begins, ends, end } = found;
     return { ...(end && withNil(end)), ...this.#time('time', begins), ...this.#time('ends', ends) };
   }
 
   /** Converts a time to a record field, using a digit string for 64-bit times. */
-  #time(name: string, at: Moment | undefined): Json {
+  #time(name: string, at: Timestamp | undefined): Json {
     if (at === undefined) return {};
     const { whole, rest } = at;
     if (!this.#hasFractions)
@@ -150,7 +156,7 @@ export class TableReader extends LineReader {
 }
 
 /** Returns whether two times in a column use the same representation, so that they can be compared numerically. */
-function isAlike(first: Moment | undefined, time: Moment | undefined): boolean {
+function isSameRepresentation(first: Timestamp | undefined, time: Timestamp | undefined): boolean {
   if (time === undefined) return true;
   if (first === undefined) return false;
   if (first.whole > Number.MAX_SAFE_INTEGER !== time.whole > Number.MAX_SAFE_INTEGER) return false;
@@ -162,7 +168,7 @@ function isAlike(first: Moment | undefined, time: Moment | undefined): boolean {
 
 /** Treats an empty string returned by a read as nil, because some languages use it for an absent value. */
 function withNil(event: Json): Json {
-  return event['value'] === '' && ASKING.has(String(event['f']))
+  return event['value'] === '' && READ_OPERATIONS.has(String(event['f']))
     ? { ...event, value: null }
     : event;
 }

@@ -1,19 +1,19 @@
 /** Builds the columns of a transactional history event by event. */
 import { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { asKey } from '../independent.ts';
-import { Keys } from './keys.ts';
+import { KeyTable } from './keys.ts';
 import { LongestLists } from './longest-lists.ts';
 import type { Micros } from './micros.ts';
 import { INFO, OK, READ, type TxnKind, type Txns, UNKNOWN, WRITE } from './txns.ts';
 import { Values } from './values.ts';
 
 /** The end offset of a transaction whose invocation does not list its micro-operations. */
-const NOT_SAID = -1;
+const UNSPECIFIED = -1;
 
 /** The maximum number of integers to reserve at once. Unused capacity costs address space but no memory. */
-const ROOM_MAX = 1 << 26;
+const MAX_RESERVE = 1 << 26;
 
 /** Transactions are added in invocation order. The caller tracks which ones are open. */
 export class TxnBuilder {
@@ -30,7 +30,7 @@ export class TxnBuilder {
   readonly #f = new IntList();
   readonly #key = new IntList();
   readonly #v = new IntList();
-  readonly #keys = new Keys();
+  readonly #keys = new KeyTable();
   readonly #lists = new LongestLists();
   readonly #values = new Values();
   readonly #processes = new Map<number | string, number>();
@@ -49,20 +49,20 @@ export class TxnBuilder {
   expect(share: number): void {
     const perTxn = [this.#type, this.#lane, this.#invoked, this.#completed, this.#first, this.#end];
     for (const list of [...perTxn, this.#barrierOf, this.#of, this.#f, this.#key, this.#v])
-      list.reserve(Math.min(ROOM_MAX, Math.ceil((1.05 * list.n) / share)));
+      list.reserve(Math.min(MAX_RESERVE, Math.ceil((1.05 * list.n) / share)));
   }
 
   /** Adds a transaction with its requested micro-operations, if known, and returns its index. */
-  invoke(process: number | string, event: number, asked: Micros | undefined): number {
+  invoke(process: number | string, event: number, requested: Micros | undefined): number {
     const t = this.#n++;
     if (this.#waiting.n > 0) this.#closeBarrier(t);
-    this.#lane.push(within(this.#processes, process, () => this.#processes.size));
+    this.#lane.push(getOrCreate(this.#processes, process, () => this.#processes.size));
     this.#type.push(INFO);
     this.#invoked.push(event);
     this.#completed.push(-1);
     this.#first.push(this.#f.n);
-    if (asked !== undefined) this.#add(t, asked);
-    this.#end.push(asked === undefined ? NOT_SAID : this.#f.n);
+    if (requested !== undefined) this.#add(t, requested);
+    this.#end.push(requested === undefined ? UNSPECIFIED : this.#f.n);
     this.#barrierOf.push(-1);
     return t;
   }
@@ -81,19 +81,19 @@ export class TxnBuilder {
    * Completes a transaction. `event` is the index of the completion or −1, and `reported` holds its micro-operations.
    * Returns false if they differ from those of the invocation.
    */
-  complete(t: number, type: number, event: number, said?: Micros): boolean {
-    if (this.#end.a[t] === NOT_SAID) {
+  complete(t: number, type: number, event: number, reported?: Micros): boolean {
+    if (this.#end.a[t] === UNSPECIFIED) {
       this.#first.a[t] = this.#f.n;
-      if (type === OK && said !== undefined) this.#add(t, said);
+      if (type === OK && reported !== undefined) this.#add(t, reported);
       this.#end.a[t] = this.#f.n;
     }
     this.#type.a[t] = type;
     this.#completed.a[t] = event;
     if (type === OK) this.#waiting.push(t);
-    return said === undefined || this.#did(t, said, type === OK);
+    return reported === undefined || this.#applyResults(t, reported, type === OK);
   }
 
-  #did(t: number, { n, f, key, v, items, length }: Micros, isKnown: boolean): boolean {
+  #applyResults(t: number, { n, f, key, v, items, length }: Micros, isKnown: boolean): boolean {
     const first = this.#first.a[t] as number;
     if ((this.#end.a[t] as number) - first !== n) return false;
     const [fs, keys, vs] = [this.#f.a, this.#key.a, this.#v.a];

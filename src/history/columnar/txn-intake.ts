@@ -2,11 +2,11 @@
 import type { MicroReader } from './micro-reader.ts';
 import { OpenOperations } from './open-operations.ts';
 import { INFO as INFO_EVENT, OK as OK_EVENT } from './operations.ts';
-import { INVOKE, type Scanned } from './scanned.ts';
+import { INVOKE, type ScannedEvent } from './scanned.ts';
 import type { TxnBuilder } from './txn-builder.ts';
 import { FAIL, INFO, OK, type Txns } from './txns.ts';
 
-export class TxnIntake {
+export class TxnPairer {
   readonly columns: TxnBuilder;
   /** The reader that holds the micro-operations of the current event. */
   readonly reader: MicroReader;
@@ -18,17 +18,17 @@ export class TxnIntake {
   }
 
   /** Adds the event that was just read. Returns false if it cannot be paired or does not match its invocation. */
-  add({ process, type, micros }: Scanned, event: number): boolean {
+  add({ process, type, micros }: ScannedEvent, event: number): boolean {
     const t = this.#open.of(process);
-    const said = micros < 0 ? undefined : this.reader.micros;
+    const reported = micros < 0 ? undefined : this.reader.micros;
     if ((type === INVOKE) !== t < 0) return false;
     if (type === INVOKE) {
-      this.#open.open(process, this.columns.invoke(process, event, said));
+      this.#open.open(process, this.columns.invoke(process, event, reported));
       return true;
     }
     this.#open.close(process);
     const end = type === OK_EVENT ? OK : type === INFO_EVENT ? INFO : FAIL;
-    return this.columns.complete(t, end, event, said);
+    return this.columns.complete(t, end, event, reported);
   }
 
   /** Marks the transactions that never completed as indeterminate, and returns the columns. */

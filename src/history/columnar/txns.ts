@@ -71,12 +71,12 @@ export interface Txns {
 }
 
 /** Returns the longest list read from a key. */
-export function longestOf({ listStart, listItems }: Txns, key: number): Int32Array {
+export function longestList({ listStart, listItems }: Txns, key: number): Int32Array {
   return listItems.subarray(listStart[key] as number, listStart[key + 1] as number);
 }
 
 /** Returns the list that a read observed. */
-export function listOf(txns: Txns, m: number): Int32Array {
+export function observedList(txns: Txns, m: number): Int32Array {
   const v = txns.v[m] as number;
   if (v < 0) return txns.odd[-1 - v] as Int32Array;
   const start = txns.listStart[txns.key[m] as number] as number;

@@ -2,11 +2,11 @@
  * Converts numeric strings to numbers event by event. It is the streaming equivalent of `normalize/canonical-text.ts`.
  */
 import { IntList } from '../../base/int-list.ts';
-import { usualForm } from '../normalize/same-text.ts';
-import type { Scanned } from './scanned.ts';
+import { canonicalForm } from '../normalize/same-text.ts';
+import type { ScannedEvent } from './scanned.ts';
 import { NIL, NONE, type Values } from './values.ts';
 
-export class ValueForms {
+export class ValueNormalizer {
   /** Whether every value so far was a string. */
   textsOnly = true;
   /** The number of events that contained a numeric string. */
@@ -15,13 +15,13 @@ export class ValueForms {
   decomposed = false;
   readonly #values: Values;
   /** The normalized ID for each value in the table. */
-  readonly #meant = new IntList();
+  readonly #normalizedIds = new IntList();
 
   constructor(values: Values) {
     this.#values = values;
   }
 
-  take(event: Scanned): void {
+  take(event: ScannedEvent): void {
     const { value, second } = event;
     if (this.textsOnly && value !== NIL && value !== NONE)
       this.textsOnly = second === NONE && typeof this.#values.of(value) === 'string';
@@ -35,15 +35,16 @@ export class ValueForms {
 
   #of(id: number): number {
     if (id >= NIL || id === NONE) return id;
-    const meant = this.#meant;
+    const normalizedIds = this.#normalizedIds;
     // Table IDs count downward from just below nil.
-    while (meant.n < NIL - id) meant.push(this.#look(NIL - 1 - meant.n));
-    return meant.a[NIL - 1 - id] as number;
+    while (normalizedIds.n < NIL - id)
+      normalizedIds.push(this.#normalize(NIL - 1 - normalizedIds.n));
+    return normalizedIds.a[NIL - 1 - id] as number;
   }
 
-  #look(id: number): number {
+  #normalize(id: number): number {
     const value = this.#values.of(id);
-    const form = typeof value === 'string' ? usualForm(value) : undefined;
+    const form = typeof value === 'string' ? canonicalForm(value) : undefined;
     this.decomposed ||= typeof form === 'string';
     return typeof form === 'number' ? this.#values.number(form) : id;
   }

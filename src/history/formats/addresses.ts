@@ -1,10 +1,10 @@
 /** Derives keys from request URLs. For example, `http://n1:80/kv?key=a&quorum=true` becomes `/kv?key=a`. */
-import { ASKING } from './row-record.ts';
+import { READ_OPERATIONS } from './row-record.ts';
 
 type Json = Record<string, unknown>;
 
 /** An event with the query parameters of its URL. */
-interface Called {
+interface Request {
   readonly event: Json;
   readonly parameters: readonly string[];
 }
@@ -14,30 +14,38 @@ interface Called {
  * request has and whose values occur in both reads and writes, because others carry the written value or read options.
  * Returns a note if any parameters are kept.
  */
-export function keysIn(events: readonly Json[]): string[] {
-  const calls = events.map((event): Called => ({ event, parameters: parametersIn(event['key']) }));
-  const [asked = new Set<string>(), given = new Set<string>()] = [true, false].map(
-    (asks) =>
+export function deriveKeysFromUrls(events: readonly Json[]): string[] {
+  const calls = events.map((event): Request => ({
+    event,
+    parameters: queryParameters(event['key']),
+  }));
+  const [readParameters = new Set<string>(), writeParameters = new Set<string>()] = [
+    true,
+    false,
+  ].map(
+    (isRead) =>
       new Set(
         calls
-          .filter(({ event }) => ASKING.has(String(event['f'])) === asks)
+          .filter(({ event }) => READ_OPERATIONS.has(String(event['f'])) === isRead)
           .flatMap(({ parameters }) => parameters),
       ),
   );
   // A parameter that reads and writes never share is a request ID, an optional one is an option, and one that is
   // constant per client identifies the client.
-  const common = new Set([...asked].filter((each) => given.has(each)).map(nameOf));
+  const common = new Set(
+    [...readParameters].filter((each) => writeParameters.has(each)).map(parameterName),
+  );
   const names = [...common].filter(
     (name) =>
-      calls.every(({ parameters }) => parameters.some((each) => nameOf(each) === name)) &&
-      !isOfClients(calls, name),
+      calls.every(({ parameters }) => parameters.some((each) => parameterName(each) === name)) &&
+      !identifiesClient(calls, name),
   );
   const shared = new Set<string>();
   for (const { event, parameters } of calls) {
     const { key } = event;
     if (typeof key !== 'string') continue;
-    const left = parameters.filter((each) => names.includes(nameOf(each)));
-    for (const each of left) shared.add(nameOf(each));
+    const left = parameters.filter((each) => names.includes(parameterName(each)));
+    for (const each of left) shared.add(parameterName(each));
     const path = key.replace(/^\w+:\/\/[^/]*/, '').replace(/[?#].*$/, '');
     event['key'] = left.length === 0 ? path : `${path}?${left.toSorted().join('&')}`;
   }
@@ -48,23 +56,23 @@ export function keysIn(events: readonly Json[]): string[] {
 }
 
 /** Returns whether this parameter has a distinct, constant value for each client. */
-function isOfClients(calls: readonly Called[], name: string): boolean {
+function identifiesClient(calls: readonly Request[], name: string): boolean {
   if (/^(?:k|key|name|object|register|variable)$/i.test(name)) return false;
-  const said = new Map<unknown, string>();
+  const valueByProcess = new Map<unknown, string>();
   for (const { event, parameters } of calls) {
     const { process } = event;
-    for (const each of parameters.filter((one) => nameOf(one) === name))
-      if (said.get(process) === undefined) said.set(process, each);
-      else if (said.get(process) !== each) return false;
+    for (const each of parameters.filter((parameter) => parameterName(parameter) === name))
+      if (valueByProcess.get(process) === undefined) valueByProcess.set(process, each);
+      else if (valueByProcess.get(process) !== each) return false;
   }
-  return said.size > 1 && new Set(said.values()).size === said.size;
+  return valueByProcess.size > 1 && new Set(valueByProcess.values()).size === valueByProcess.size;
 }
 
-function parametersIn(key: unknown): string[] {
+function queryParameters(key: unknown): string[] {
   const [, all = ''] = typeof key === 'string' ? (/\?([^#]*)/.exec(key) ?? []) : [];
   return all.split('&').filter((each) => each !== '');
 }
 
-function nameOf(parameter: string): string {
+function parameterName(parameter: string): string {
   return parameter.replace(/=.*$/, '');
 }

@@ -3,41 +3,41 @@
  * one row per operation with its start and end times. Without a header, `--map` identifies the columns by number.
  */
 import { exactNumber, parseJson } from '../exact-numbers.ts';
-import { ednValue, formAt } from './edn.ts';
+import { ednValue, parseFormAt } from './edn.ts';
 import {
   type ColumnMap,
-  type Columns,
-  columnsIn,
-  columnsOf,
-  fieldsIn,
-  numbered,
-  toldMap,
+  type FieldColumns,
+  mappedColumns,
+  resolveColumns,
+  countKnownFields,
+  columnIndex,
+  formatColumnMap,
 } from './fields.ts';
-import { momentOf } from './moments.ts';
-import { Numerals, THOUSANDS } from './numerals.ts';
+import { parseTimestamp } from './moments.ts';
+import { LocalizedNumbers, THOUSANDS } from './numerals.ts';
 import { parsePrinted } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
 import { Rows } from './rows.ts';
-import { isOperation, outcomeOf, typeOf } from './words.ts';
+import { isOperation, parseOutcome, parseEventType } from './words.ts';
 
 const SEPARATORS = ['\t', ';', ',', '|'];
 /**
  * The separators of space-aligned columns. A single space is accepted only if every word in the header is a known field
  * name.
  */
-const BLANKS = ['  ', ' '];
+const SPACE_SEPARATORS = ['  ', ' '];
 /** The maximum number of rows that may precede the header. */
-const ABOVE = 20;
+const MAX_PREAMBLE_ROWS = 20;
 
 /** Returns whether the text starts with a recognizable header row. */
 export function isCsv(begin: string): boolean {
   return begin
-    .split(/\r?\n/, ABOVE)
-    .some((row) => typeof headerOf(row, [...SEPARATORS, ...BLANKS], {}) === 'object');
+    .split(/\r?\n/, MAX_PREAMBLE_ROWS)
+    .some((row) => typeof parseHeader(row, [...SEPARATORS, ...SPACE_SEPARATORS], {}) === 'object');
 }
 
 interface Header {
-  readonly columns: Columns;
+  readonly columns: FieldColumns;
   readonly separator: string;
   /** The column names, or undefined if the first row is an event rather than a header. */
   readonly names: readonly string[] | undefined;
@@ -51,14 +51,14 @@ export class CsvEvents {
   readonly #sink: RecordSink;
   readonly #map: ColumnMap;
   readonly rows: Rows;
-  #separators = [...SEPARATORS, ...BLANKS];
+  #separators = [...SEPARATORS, ...SPACE_SEPARATORS];
   #header: Header | undefined;
   /** The most plausible header row so far, and the reason why it was rejected. */
-  #refused: { why: string; row: string; line: number; fields: number } | undefined;
+  #rejectedHeader: { why: string; row: string; line: number; fields: number } | undefined;
   /** The start of a row that continues on the next line because a quote is open. */
   #open = '';
   #line = 0;
-  #numerals = new Numerals('');
+  #numerals = new LocalizedNumbers('');
   /** A cache of the values of cells without digits. */
   readonly #words = new Map<string, string | null>();
 
@@ -72,8 +72,8 @@ export class CsvEvents {
   line(text: string, number = this.#line + 1): void {
     this.#line = number;
     const row = this.#open + text.replace(/\r$/, '');
-    if (this.#header === undefined) return this.#above(row);
-    const cells = cellsOf(row, this.#header.separator);
+    if (this.#header === undefined) return this.#readPreamble(row);
+    const cells = splitRow(row, this.#header.separator);
     this.#open = cells === undefined ? `${row}\n` : '';
     if (cells !== undefined) this.#take(cells, row);
   }
@@ -84,59 +84,73 @@ export class CsvEvents {
   }
 
   finish(): void {
-    if (this.#open !== '') this.#sink.torn(this.#line);
-    if (this.#header === undefined) this.#refuseNames();
-    const { unclear } = this.#numerals;
-    if (unclear !== undefined) this.#sink.refuse(unclear.why, '', unclear.at);
+    if (this.#open !== '') this.#sink.truncated(this.#line);
+    if (this.#header === undefined) this.#rejectHeader();
+    const { ambiguity: unclear } = this.#numerals;
+    if (unclear !== undefined) this.#sink.reject(unclear.why, '', unclear.at);
     this.rows.finish();
   }
 
   /** Handles a row that is either the header or precedes it. */
-  #above(row: string): void {
+  #readPreamble(row: string): void {
     const [, separator] = /^"?sep=(.)"?$/i.exec(row.trim()) ?? [];
     if (separator !== undefined) {
       this.#separators = [separator];
       return;
     }
     if (row.trim() === '' || /^[\s;,|]*$/.test(row)) return;
-    const found = headerOf(row, this.#separators, this.#map);
+    const found = parseHeader(row, this.#separators, this.#map);
     // A data row after an ambiguous header must not be taken for a headerless table.
-    if (typeof found === 'object' && found.names === undefined && (this.#refused?.fields ?? 0) > 1)
-      this.#refuseNames();
+    if (
+      typeof found === 'object' &&
+      found.names === undefined &&
+      (this.#rejectedHeader?.fields ?? 0) > 1
+    )
+      this.#rejectHeader();
     if (typeof found === 'string') {
-      const fields = Math.max(...this.#separators.map((s) => fieldsIn(cellsOf(row, s) ?? [])));
-      if (this.#refused === undefined || fields > this.#refused.fields)
-        this.#refused = { why: found, row, line: this.#line, fields };
-      if (this.#line > ABOVE) this.#refuseNames();
+      const fields = Math.max(
+        ...this.#separators.map((s) => countKnownFields(splitRow(row, s) ?? [])),
+      );
+      if (this.#rejectedHeader === undefined || fields > this.#rejectedHeader.fields)
+        this.#rejectedHeader = { why: found, row, line: this.#line, fields };
+      if (this.#line > MAX_PREAMBLE_ROWS) this.#rejectHeader();
       return;
     }
     this.#header = found;
-    this.#numerals = new Numerals(found.separator);
+    this.#numerals = new LocalizedNumbers(found.separator);
     const { columns, names, separator: by } = found;
     if (names !== undefined) this.rows.named(names, columns);
-    if (names === undefined) this.#take(cellsOf(row, by) ?? [], row);
+    if (names === undefined) this.#take(splitRow(row, by) ?? [], row);
     else if (Object.keys(this.#map).length === 0)
       this.#sink.note(
-        `columns: ${toldMap(columns, names).join(',')} (from the ${this.#line === 1 ? 'first row' : `header on line ${this.#line}`}; override with --map)`,
+        `columns: ${formatColumnMap(columns, names).join(',')} (from the ${this.#line === 1 ? 'first row' : `header on line ${this.#line}`}; override with --map)`,
       );
-    else if (numbered(this.#map['start'] ?? this.#map['type'] ?? '', names.length) !== -1)
+    else if (columnIndex(this.#map['start'] ?? this.#map['type'] ?? '', names.length) !== -1)
       this.#sink.note(`line ${this.#line} was read as the header, not as an operation`);
   }
 
-  #refuseNames(): void {
-    const { why, row, line } = this.#refused ?? { why: 'the table is empty.', row: '', line: 1 };
-    this.#sink.refuse(why, row, line);
+  #rejectHeader(): void {
+    const { why, row, line } = this.#rejectedHeader ?? {
+      why: 'the table is empty.',
+      row: '',
+      line: 1,
+    };
+    this.#sink.reject(why, row, line);
   }
 
   #take(cells: readonly string[], row: string): void {
-    if (cells.every((cell) => RULE.test(cell.trim()))) return;
+    if (cells.every((cell) => SEPARATOR_CELL.test(cell.trim()))) return;
     const { columns, separator, names } = this.#header as Header;
     // The header is repeated where files were concatenated.
     if (names?.every((name, i) => name === cells[i]?.trim()) === true) return;
-    if (names !== undefined && BLANKS.includes(separator) && cells.length !== names.length) {
+    if (
+      names !== undefined &&
+      SPACE_SEPARATORS.includes(separator) &&
+      cells.length !== names.length
+    ) {
       // pandas adds an unnamed index column.
       if (cells.length === names.length + 1) return this.#take(cells.slice(1), row);
-      this.#sink.refuse(
+      this.#sink.reject(
         `the row has ${cells.length} cells but the header has ${names.length}, so the columns are ambiguous. Save the table with tabs or commas.`,
         row,
         this.#line,
@@ -144,12 +158,12 @@ export class CsvEvents {
     }
     const { time, start, end } = columns;
     const values = cells.map((cell, i) => {
-      const number = naturalIn(cell);
+      const number = parseNatural(cell);
       if (number >= 0) return number;
       const word = this.#words.get(cell);
       if (word !== undefined) return word;
       const isTime = i === time || i === start || i === end;
-      const value = this.#value(plainWidth(cell.trim()), separator !== ',', isTime, row);
+      const value = this.#value(toHalfWidth(cell.trim()), separator !== ',', isTime, row);
       const isWord = value === null || (typeof value === 'string' && !/\d/.test(cell));
       if (isWord && this.#words.size < WORDS_MAX) this.#words.set(cell, value);
       return value;
@@ -165,19 +179,19 @@ export class CsvEvents {
     if (/^(nil|null|none|nan)?$/i.test(cell)) return null;
     if (/^[-+]?\d/.test(cell)) return this.#number(cell, loose, isTime, row);
     if (/^:[\w-]+$/.test(cell)) return cell.slice(1);
-    return /^[["{]|^\(\s*[-\d'"]/.test(cell) ? formOf(cell) : cell;
+    return /^[["{]|^\(\s*[-\d'"]/.test(cell) ? parseList(cell) : cell;
   }
 
   /** Parses a number. Anything else stays a string, as do long fractions, which a double would round. */
   #number(cell: string, loose: boolean, isTime: boolean, row: string): unknown {
     const plain =
       loose || isTime || THOUSANDS.test(cell)
-        ? this.#numerals.plain(cell, this.#line, isTime)
+        ? this.#numerals.normalize(cell, this.#line, isTime)
         : cell;
     const [, digits = '', exponent] = /^\d(?:[.,](\d+))?e\+(\d\d)$/i.exec(cell) ?? [];
     if (exponent !== undefined) {
       if (digits.length >= Number(exponent)) return Number(plain.replace(',', '.'));
-      this.#sink.refuse(
+      this.#sink.reject(
         `"${cell}" was rounded by a spreadsheet and has lost its last digits. Export the table again with that column formatted as text.`,
         row,
         this.#line,
@@ -188,7 +202,7 @@ export class CsvEvents {
 }
 
 /** Parses a plain non-negative integer. Returns −1 for anything else, including very long numbers. */
-function naturalIn(cell: string): number {
+function parseNatural(cell: string): number {
   const { length } = cell;
   if (length === 0 || length > 15 || (length > 1 && cell.startsWith('0'))) return -1;
   let x = 0;
@@ -201,21 +215,21 @@ function naturalIn(cell: string): number {
 }
 
 /** Matches an empty cell or the separator row of a Markdown table. */
-const RULE = /^[-:=+]*$/;
+const SEPARATOR_CELL = /^[-:=+]*$/;
 
 /** Converts full-width letters and digits to their ASCII forms. */
-function plainWidth(cell: string): string {
+function toHalfWidth(cell: string): string {
   return /[\uFF01-\uFF5E]/.test(cell) ? cell.normalize('NFKC') : cell;
 }
 
 /** Parses a list in JSON, Python or EDN syntax, or returns the text unchanged. */
-function formOf(cell: string): unknown {
+function parseList(cell: string): unknown {
   try {
     return /^\(|'/.test(cell) ? parsePrinted(cell) : parseJson(cell);
   } catch {
     // Fall through and try EDN.
   }
-  const found = formAt(cell);
+  const found = parseFormAt(cell);
   return found?.isLast === true ? ednValue(found.form) : cell;
 }
 
@@ -223,20 +237,20 @@ function formOf(cell: string): unknown {
  * Parses a row as a header, or as the first event of a table with numbered columns. Returns an error message if it is
  * neither.
  */
-function headerOf(row: string, separators: readonly string[], map: ColumnMap): Header | string {
+function parseHeader(row: string, separators: readonly string[], map: ColumnMap): Header | string {
   let why: { text: string; fields: number } | undefined;
   for (const separator of separators) {
-    const names = cellsOf(row, separator)?.map((name) => name.trim());
+    const names = splitRow(row, separator)?.map((name) => name.trim());
     if (names === undefined || (names.length < 2 && separators.length > 1)) continue;
-    if (separator === ' ' && fieldsIn(names) < names.length) continue;
-    const columns = asTold(names) ?? unnamed(names, map);
+    if (separator === ' ' && countKnownFields(names) < names.length) continue;
+    const columns = jepsenTxtColumns(names) ?? headerlessColumns(names, map);
     if (columns !== undefined) return { columns, separator, names: undefined };
-    const found = columnsOf(names, map);
+    const found = resolveColumns(names, map);
     if (typeof found === 'object') return { columns: found, separator, names };
-    const fields = fieldsIn(names);
+    const fields = countKnownFields(names);
     if (why === undefined || fields > why.fields) why = { text: found, fields };
   }
-  const alone = columnsOf([row.trim()], map);
+  const alone = resolveColumns([row.trim()], map);
   return why?.text ?? (typeof alone === 'string' ? alone : 'it has only one column.');
 }
 
@@ -244,19 +258,24 @@ function headerOf(row: string, separators: readonly string[], map: ColumnMap): H
  * Recognizes Jepsen's `history.txt` as saved by a spreadsheet, with the columns process, type, operation, value and
  * error.
  */
-function asTold([process = '', type = '', f = '']: readonly string[]): Columns | undefined {
-  const told = /^:\w/.test(f) || isOperation(f);
-  return /^:?[\w.-]+$/.test(process) && told && typeOf(type) !== undefined
+function jepsenTxtColumns([process = '', type = '', f = '']: readonly string[]):
+  | FieldColumns
+  | undefined {
+  const isKnown = /^:\w/.test(f) || isOperation(f);
+  return /^:?[\w.-]+$/.test(process) && isKnown && parseEventType(type) !== undefined
     ? { process: 0, type: 1, f: 2, value: 3, error: 4, isJepsens: true }
     : undefined;
 }
 
 /** Returns the columns of a headerless table if `--map` numbers all of them and the first row matches. */
-function unnamed(cells: readonly string[], map: ColumnMap): Columns | undefined {
+function headerlessColumns(cells: readonly string[], map: ColumnMap): FieldColumns | undefined {
   // A row may omit trailing empty cells, so allow any column number.
-  const places = columnsIn(map).map(([field, told]) => [field, numbered(told, Infinity)]);
-  if (places.length === 0 || places.some(([, at]) => at === -1)) return undefined;
-  const { outcome, ...others } = Object.fromEntries(places) as Columns;
+  const indices = mappedColumns(map).map(([field, isKnown]) => [
+    field,
+    columnIndex(isKnown, Infinity),
+  ]);
+  if (indices.length === 0 || indices.some(([, at]) => at === -1)) return undefined;
+  const { outcome, ...others } = Object.fromEntries(indices) as FieldColumns;
   const columns = {
     ...others,
     ...(outcome !== undefined && { [others.type === undefined ? 'type' : 'outcome']: outcome }),
@@ -264,20 +283,24 @@ function unnamed(cells: readonly string[], map: ColumnMap): Columns | undefined 
   const { process, f = -1, type = -1, start } = columns;
   if ((process ?? start) === undefined || cells[f] === undefined) return undefined;
   const fits =
-    start === undefined ? outcomeOf(cells[type]) !== undefined : tellsTime(cells[start] ?? '');
+    start === undefined
+      ? parseOutcome(cells[type]) !== undefined
+      : looksLikeTime(cells[start] ?? '');
   return fits ? columns : undefined;
 }
 
 /** Returns whether the cell looks like a time, with any digit separators. */
-function tellsTime(cell: string): boolean {
+function looksLikeTime(cell: string): boolean {
   return (
-    /^[-+]?\d[\d\s.,'’]*(?:e[-+]?\d+)?$/i.test(plainWidth(cell)) || momentOf(cell) !== undefined
+    /^[-+]?\d[\d\s.,'’]*(?:e[-+]?\d+)?$/i.test(toHalfWidth(cell)) ||
+    parseTimestamp(cell) !== undefined
   );
 }
 
 /** Splits a row into cells, or returns undefined if it ends inside quotes. */
-function cellsOf(row: string, separator: string): string[] | undefined {
-  if (BLANKS.includes(separator)) return row.trim().split(separator === ' ' ? /\s+/ : /\s{2,}/);
+function splitRow(row: string, separator: string): string[] | undefined {
+  if (SPACE_SEPARATORS.includes(separator))
+    return row.trim().split(separator === ' ' ? /\s+/ : /\s{2,}/);
   if (!row.includes('"')) return row.split(separator);
   const cells: string[] = [];
   let cell = '';

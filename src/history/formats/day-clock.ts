@@ -1,40 +1,44 @@
 /** Handles timestamps without a date, such as a time of day, which can wrap around during a run. */
-import type { Place } from './in-time.ts';
-import { type Moment, later, passed } from './moments.ts';
+import type { SourceLocation } from './in-time.ts';
+import { type Timestamp, addTime, elapsedBetween } from './moments.ts';
 
 /** The client and times of one row. */
-export interface Shown extends Place {
+export interface TimedRow extends SourceLocation {
   readonly who: unknown;
-  readonly begins: Moment;
-  readonly ends: Moment | undefined;
+  readonly begins: Timestamp;
+  readonly ends: Timestamp | undefined;
 }
 
 /**
  * Returns the time at which the run started, so that earlier times belong to the next period, or undefined if the clock
  * did not wrap. Returns a row instead if the times jump backward there and a wraparound cannot be confirmed.
  */
-export function beginOf(rows: readonly Shown[], round: number): number | Shown | undefined {
-  const goesBack = (far: number): Shown | undefined =>
+export function findRunStart(
+  rows: readonly TimedRow[],
+  period: number,
+): number | TimedRow | undefined {
+  const findBackwardJump = (threshold: number): TimedRow | undefined =>
     rows.find(
       ({ begins, ends = begins }, i) =>
-        passed((rows[i - 1] ?? { begins }).begins, begins) < -far || passed(begins, ends) < -far,
+        elapsedBetween((rows[i - 1] ?? { begins }).begins, begins) < -threshold ||
+        elapsedBetween(begins, ends) < -threshold,
     );
-  if (goesBack(0) === undefined) return undefined;
+  if (findBackwardJump(0) === undefined) return undefined;
   const times = rows
     .flatMap(({ begins, ends = begins }) => [Number(begins.whole), Number(ends.whole)])
     .toSorted((a, b) => a - b);
   // If the times leave most of the period unused, the run started at the end of that gap.
-  const first = times.find((at, i) => at - (times[i - 1] ?? at) > 0.75 * round);
-  return first ?? (isByClient(rows) ? undefined : goesBack(0.4 * round));
+  const first = times.find((at, i) => at - (times[i - 1] ?? at) > 0.75 * period);
+  return first ?? (isGroupedByClient(rows) ? undefined : findBackwardJump(0.4 * period));
 }
 
 /** Adds one period to a time that comes after the wraparound. */
-export function inRound(at: Moment, first: number, round: number): Moment {
-  return Number(at.whole) < first ? later(at, round) : at;
+export function unwrapTime(at: Timestamp, first: number, period: number): Timestamp {
+  return Number(at.whole) < first ? addTime(at, period) : at;
 }
 
 /** Returns whether the rows are grouped by client and all clients overlap in time. */
-function isByClient(rows: readonly Shown[]): boolean {
+function isGroupedByClient(rows: readonly TimedRow[]): boolean {
   const spans = new Map<unknown, [first: number, latest: number]>();
   let last: unknown;
   for (const { who, begins } of rows) {

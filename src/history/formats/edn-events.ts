@@ -6,7 +6,7 @@ import { type Edn, EdnError, EdnMap, EdnReader, ednValue } from './edn.ts';
 import type { NamedFields } from './named-fields.ts';
 
 /** Matches the start of a map that wraps a history, up to the bracket before the events. */
-const AROUND =
+const WRAPPER =
   /\{(?:(?!:type|:process)[^]){0,2000}?:(?:history|operations|ops|events)\s*(?=\[\s*[{#])/y;
 
 /** Parses chunks that consist of whole lines. */
@@ -16,11 +16,11 @@ export class EdnEvents {
   #rest = '';
   #line = 1;
   /** Whether the history is nested in a map or in code such as `(def h (h/history […]))`. */
-  #hasMore = false;
+  #isNested = false;
 
   /** Whether events have been found at the top level of the file. */
   get #isFlat(): boolean {
-    return !this.#hasMore && this.#fields.count > 0;
+    return !this.#isNested && this.#fields.count > 0;
   }
 
   constructor(fields: NamedFields) {
@@ -44,11 +44,11 @@ export class EdnEvents {
       // Skip the brackets that enclose all events.
       if ('[]()'.includes(c) && !isCall(all, reader.at)) {
         reader.at++;
-        this.#hasMore ||= c === '(' && /[a-z]/.test(reader.peek());
+        this.#isNested ||= c === '(' && /[a-z]/.test(reader.peek());
         continue;
       }
-      if (c === '{' && !this.#isFlat && this.#isAround(reader, all)) continue;
-      if (c === '}' && this.#hasMore) {
+      if (c === '{' && !this.#isFlat && this.#skipWrapper(reader, all)) continue;
+      if (c === '}' && this.#isNested) {
         reader.at++;
         continue;
       }
@@ -65,18 +65,18 @@ export class EdnEvents {
   finish(): void {
     const { sink } = this.#fields;
     if (this.#rest.trim() !== '') {
-      if (!isTorn(this.#rest))
-        sink.refuse('the form that starts here is never closed.', this.#rest, this.#line);
-      sink.torn(this.#line);
+      if (!isTruncatedTail(this.#rest))
+        sink.reject('the form that starts here is never closed.', this.#rest, this.#line);
+      sink.truncated(this.#line);
     }
     this.#fields.finish();
   }
 
-  #isAround(reader: EdnReader, all: string): boolean {
-    AROUND.lastIndex = reader.at;
-    if (!AROUND.test(all)) return false;
-    reader.at = AROUND.lastIndex;
-    this.#hasMore = true;
+  #skipWrapper(reader: EdnReader, all: string): boolean {
+    WRAPPER.lastIndex = reader.at;
+    if (!WRAPPER.test(all)) return false;
+    reader.at = WRAPPER.lastIndex;
+    this.#isNested = true;
     return true;
   }
 
@@ -85,7 +85,7 @@ export class EdnEvents {
       return reader.next();
     } catch (error) {
       if (!(error instanceof EdnError)) throw error;
-      return this.#fields.sink.refuse(
+      return this.#fields.sink.reject(
         `${error.message} (column ${error.at - all.lastIndexOf('\n', error.at - 1)}).`,
         all.slice(Math.max(0, error.at - 40), error.at + 40),
         this.#line,
@@ -95,11 +95,11 @@ export class EdnEvents {
 
   #event(form: Edn, text: string): void {
     const record = ednRecord(form);
-    if (this.#hasMore && record?.['type'] === undefined) return;
+    if (this.#isNested && record?.['type'] === undefined) return;
     // Jepsen's generators also emit these pseudo-operations.
     if (record?.['type'] === 'log' || record?.['type'] === 'sleep') return;
     if (record === undefined)
-      return this.#fields.sink.refuse('expected an event map.', text, this.#line);
+      return this.#fields.sink.reject('expected an event map.', text, this.#line);
     this.#fields.record(record, text, this.#line);
   }
 }
@@ -113,13 +113,14 @@ function isCall(text: string, at: number): boolean {
 }
 
 /** Returns whether the text is a truncated tail. If more events start inside it, a bracket is missing instead. */
-export function isTorn(rest: string): boolean {
+export function isTruncatedTail(rest: string): boolean {
   return !/\n\s*[{#]/.test(rest);
 }
 
 /** Converts a form to an event record, or returns undefined if it is not an event. */
 export function ednRecord(form: Edn): Record<string, unknown> | undefined {
-  if (Array.isArray(form)) return inPlaces(form) ?? madeBy((form as readonly Edn[]).map(ednValue));
+  if (Array.isArray(form))
+    return fromVector(form) ?? fromConstructorCall((form as readonly Edn[]).map(ednValue));
   if (!(form instanceof EdnMap)) return undefined;
   const record: Record<string, unknown> = {};
   const { items } = form;
@@ -128,12 +129,13 @@ export function ednRecord(form: Edn): Record<string, unknown> | undefined {
     if (typeof key === 'string') record[key] = key === 'error' ? errorText(value) : ednValue(value);
   }
   const what = form.get('value');
-  if (record['process'] === 'nemesis' && what instanceof EdnMap) record['value'] = fieldsOf(what);
+  if (record['process'] === 'nemesis' && what instanceof EdnMap)
+    record['value'] = toNemesisValue(what);
   return record;
 }
 
 /** Converts a vector with the fields in the order of `history.txt`. */
-function inPlaces([process, type, f, value = null, error]: readonly Edn[]):
+function fromVector([process, type, f, value = null, error]: readonly Edn[]):
   | Record<string, unknown>
   | undefined {
   if (typeof f !== 'string' || typeof type !== 'string' || !TYPES.has(type)) return undefined;
@@ -143,7 +145,7 @@ function inPlaces([process, type, f, value = null, error]: readonly Edn[]):
 const TYPES = new Set(['invoke', 'ok', 'fail', 'info']);
 
 /** Converts a call to a Knossos constructor, or returns undefined for any other list. */
-function madeBy([name, process, f, value = null]: readonly unknown[]):
+function fromConstructorCall([name, process, f, value = null]: readonly unknown[]):
   | Record<string, unknown>
   | undefined {
   const [, type] = /^(?:[\w.]+\/)?(invoke|ok|fail|info)(?:-op)?$/.exec(String(name)) ?? [];
@@ -151,11 +153,13 @@ function madeBy([name, process, f, value = null]: readonly unknown[]):
 }
 
 /** Converts a nemesis value, representing maps as objects rather than lists of pairs. */
-function fieldsOf(form: Edn): unknown {
+function toNemesisValue(form: Edn): unknown {
   if (form === 'true' || form === 'false') return form === 'true';
-  if (!(form instanceof EdnMap)) return Array.isArray(form) ? form.map(fieldsOf) : form;
+  if (!(form instanceof EdnMap)) return Array.isArray(form) ? form.map(toNemesisValue) : form;
   const names = form.items.filter((_, i) => i % 2 === 0);
-  return Object.fromEntries(names.map((name, i) => [name, fieldsOf(form.items[2 * i + 1] as Edn)]));
+  return Object.fromEntries(
+    names.map((name, i) => [name, toNemesisValue(form.items[2 * i + 1] as Edn)]),
+  );
 }
 
 function errorText(form: Edn): string {

@@ -193,7 +193,7 @@ export class EdnReader {
     this.at++;
     const c = this.#text[this.at];
     if (c === undefined) throw new Incomplete();
-    if (c === '{') return inOneOrder(this.#list('}', depth));
+    if (c === '{') return sortMembers(this.#list('}', depth));
     if (c === '_') {
       this.at++;
       this.#form(depth + 1);
@@ -260,7 +260,7 @@ export class EdnReader {
  * Parses the form at `from`, and returns it with its end offset and whether it is the last. Returns undefined if it is
  * incomplete or malformed.
  */
-export function formAt(
+export function parseFormAt(
   text: string,
   from = 0,
 ): { readonly form: Edn; readonly end: number; readonly isLast: boolean } | undefined {
@@ -287,28 +287,28 @@ function atom(token: string): Edn {
 
 /** Converts a form to a history value. */
 export function ednValue(form: Edn): Value {
-  if (form instanceof EdnMap) return pairsOf(form);
+  if (form instanceof EdnMap) return mapToPairs(form);
   if (typeof form !== 'object' || form === null) return form;
   return form.map(ednValue);
 }
 
-function pairsOf({ items }: EdnMap): Value {
+function mapToPairs({ items }: EdnMap): Value {
   const pairs: (readonly [Value, Value])[] = [];
   for (let i = 0; i < items.length; i += 2)
     pairs.push([ednValue(items[i] as Edn), ednValue(items[i + 1] as Edn)]);
-  return pairsByName(pairs);
+  return sortPairs(pairs);
 }
 
 /** Sorts the members of a set, which may have been printed in any order. */
-function inOneOrder(members: readonly Edn[]): readonly Edn[] {
+function sortMembers(members: readonly Edn[]): readonly Edn[] {
   if (members.every((member) => typeof member === 'number'))
     return members.toSorted((a, b) => a - b);
   const named = members.map((member) => [JSON.stringify(ednValue(member)), member] as const);
-  return pairsByName(named).map(([, member]) => member);
+  return sortPairs(named).map(([, member]) => member);
 }
 
 /** Sorts the entries of a map by key, so that equal maps have equal values. */
-export function pairsByName<Pair extends readonly [unknown, unknown]>(
+export function sortPairs<Pair extends readonly [unknown, unknown]>(
   pairs: readonly Pair[],
 ): readonly Pair[] {
   return pairs.toSorted((a, b) => (String(a[0]) < String(b[0]) ? -1 : 1));

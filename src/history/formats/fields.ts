@@ -3,7 +3,7 @@
  * unambiguous.
  */
 import { UserError } from '../../base/user-error.ts';
-import { isOperation, typeOf } from './words.ts';
+import { isOperation, parseEventType } from './words.ts';
 
 /** The event fields, each with the column names that identify it. */
 const FIELDS = {
@@ -34,15 +34,16 @@ const FIELD_NAMES = Object.keys(FIELDS) as Field[];
 export const RESULT_NAMES: readonly string[] = FIELDS.result;
 
 /** The key column may be named after the kind of object. */
-const THING = /^(?:register|variable|lock|mutex|resource|queue|topic|list|set|counter|account)$/;
+const OBJECT_KIND =
+  /^(?:register|variable|lock|mutex|resource|queue|topic|list|set|counter|account)$/;
 /** Fallback names, such as `threadId` or `Operation Type`, which are used if there is no better match. */
-const ALSO: Readonly<Partial<Record<Field, RegExp>>> = {
+const FALLBACK_NAMES: Readonly<Partial<Record<Field, RegExp>>> = {
   process:
     /^(?:process|client|thread|worker|session)(?:id|name|no|number)$|^(?:conn|connection|tid|pid|user|owner|holder|actor|goroutine)(?:id)?$/,
   outcome:
     /^(?:ok|succeeded|successful|acked|acknowledged|applied|swapped|acquired|granted|(?:http|status|response|httpstatus|grpc|result)?code)$/,
   f: /^(?:op|operation|command|method|function)(?:type|name)$/,
-  key: THING,
+  key: OBJECT_KIND,
   value:
     /^(?:body|payload|data|args|arguments|update|updated|desired|delta|amount|element|item|member)$/,
   result: /^(?:reply|answer|retval|returnvalue|got)$/,
@@ -55,24 +56,24 @@ const ALSO: Readonly<Partial<Record<Field, RegExp>>> = {
     /^(?:err|exception|failure|message|errormessage|errmsg|errno|err(?:or)?code|sqlstate|exit(?:code|status)|returncode|rc|failed|timeout|timedout|aborted|crashed)$/,
 };
 /** Ambiguous names, which are used only if nothing in the file contradicts that interpretation. */
-const UNSURE: Readonly<Partial<Record<Field, RegExp>>> = {
+const AMBIGUOUS_NAMES: Readonly<Partial<Record<Field, RegExp>>> = {
   outcome: /code$/,
-  key: new RegExp(`^(?:path|uri|url)$|${THING.source}`),
-  result: ALSO.result as RegExp,
+  key: new RegExp(`^(?:path|uri|url)$|${OBJECT_KIND.source}`),
+  result: FALLBACK_NAMES.result as RegExp,
   error: /^(?:message|timeout)$/,
   run: /^(?:seed|iteration|round|rep)/,
 };
 /** If no client is named, an operation ID pairs an invocation with its completion. */
-const OWN_NAME = /^(?:op|operation|call|request|req)?id$/;
+const OPERATION_ID = /^(?:op|operation|call|request|req)?id$/;
 /** A column with one of these names is the event type if its values are event types. */
-const ANY_KIND = ['kind', 'msg', 'message'];
+const POSSIBLE_TYPE_COLUMNS = ['kind', 'msg', 'message'];
 /** Matches the names of boolean success columns. */
-const TRUTH =
+const SUCCESS_COLUMN =
   /^(?:success|ok|succeeded|successful|acked|acknowledged|applied|swapped|acquired|granted)$/;
 
 /** Returns whether 1 and 0 in a column with this name mean success and failure. */
-export function isTruth(name: string): boolean {
-  return TRUTH.test(bareName(name));
+export function isSuccessColumn(name: string): boolean {
+  return SUCCESS_COLUMN.test(normalizeName(name));
 }
 
 /**
@@ -82,21 +83,21 @@ export function isTruth(name: string): boolean {
 export type ColumnMap = Readonly<Record<string, string>>;
 
 /** Returns the entries of the map that assign columns. */
-export function columnsIn(map: ColumnMap): readonly (readonly [Field, string])[] {
+export function mappedColumns(map: ColumnMap): readonly (readonly [Field, string])[] {
   return Object.entries(map).filter((pair): pair is [Field, string] =>
     Object.hasOwn(FIELDS, pair[0]),
   );
 }
 
 /** Returns the operations that the map renames, keyed by their name in the file. */
-export function operationsIn(map: ColumnMap): ReadonlyMap<unknown, string> {
+export function mappedOperations(map: ColumnMap): ReadonlyMap<unknown, string> {
   return new Map(
     Object.entries(map).flatMap(([name, called]) => (isOperation(name) ? [[called, name]] : [])),
   );
 }
 
 /** The zero-based column index of each field. */
-export type Columns = Readonly<Partial<Record<Field, number>>> & {
+export type FieldColumns = Readonly<Partial<Record<Field, number>>> & {
   /** The fields that were matched by an ambiguous name. */
   readonly unsure?: ReadonlySet<Field>;
   /** Whether these are Jepsen's field names, in which case reads of nil are ignored as in its other formats. */
@@ -104,7 +105,7 @@ export type Columns = Readonly<Partial<Record<Field, number>>> & {
 };
 
 /** Parses a `--map` argument such as `process=client,f=op`. Throws a `UserError` if it is invalid. */
-export function columnMap(text: string): ColumnMap {
+export function parseColumnMap(text: string): ColumnMap {
   const pairs = text.split(',').map((part) => {
     const [, field = '', column = ''] = /^\s*(\w+)\s*=\s*(.+?)\s*$/.exec(part) ?? [];
     if (Object.hasOwn(FIELDS, field) || isOperation(field)) return [field, column] as const;
@@ -120,42 +121,42 @@ export function columnMap(text: string): ColumnMap {
  * Hints in addition to the names: the values of the first row, and whether an earlier event already named the
  * operation.
  */
-interface Known {
+interface ColumnHints {
   readonly values?: readonly unknown[];
   readonly isLater?: boolean;
 }
 
 /** Locates each field among the column names, or returns an error message if that is ambiguous. */
-export function columnsOf(
+export function resolveColumns(
   names: readonly string[],
   map: ColumnMap,
-  { values, isLater = false }: Known = {},
-): Columns | string {
+  { values, isLater = false }: ColumnHints = {},
+): FieldColumns | string {
   const columns: Partial<Record<Field, number>> = {};
   const unsure = new Set<Field>();
-  for (const [field, told] of columnsIn(map)) {
-    const at = placeOf(told, names);
+  for (const [field, specified] of mappedColumns(map)) {
+    const at = findColumn(specified, names);
     if (at === -1)
-      return `there is no column "${told}" for --map ${field}=${told}; the columns are ${names.join(', ')}.`;
+      return `there is no column "${specified}" for --map ${field}=${specified}; the columns are ${names.join(', ')}.`;
     columns[field] = at;
   }
   const taken = new Set(Object.values(columns));
-  const found = guessed(names, values);
+  const found = guessFields(names, values);
   // A file that uses all three of Jepsen's core names is assumed to follow its conventions.
-  const jepsens = OURS.every((name) => names.includes(name));
+  const isJepsen = CORE_FIELDS.every((name) => names.includes(name));
   for (const field of FIELD_NAMES) {
     const all = (found[field] ?? []).filter((at) => !taken.has(at));
     // Two timestamps of one event imply the same order, so either will do.
-    const own = jepsens || field === 'time' ? all.find((at) => names[at] === field) : undefined;
+    const exact = isJepsen || field === 'time' ? all.find((at) => names[at] === field) : undefined;
     // A top-level field takes precedence over fields of nested objects.
     const outer = all.filter((at) => names[at]?.includes('.') === false);
-    const places = own !== undefined ? [own] : outer.length === 1 ? outer : all;
-    if (columns[field] !== undefined || places.length === 0) continue;
-    if (places.length > 1)
-      return `the columns ${places.map((at) => names[at]).join(' and ')} could both be "${field}": choose one with --map ${field}=COLUMN.`;
-    const [at = 0] = places;
+    const candidates = exact !== undefined ? [exact] : outer.length === 1 ? outer : all;
+    if (columns[field] !== undefined || candidates.length === 0) continue;
+    if (candidates.length > 1)
+      return `the columns ${candidates.map((at) => names[at]).join(' and ')} could both be "${field}": choose one with --map ${field}=COLUMN.`;
+    const [at = 0] = candidates;
     columns[field] = at;
-    if (UNSURE[field]?.test(bareName(names[at] ?? '')) === true) unsure.add(field);
+    if (AMBIGUOUS_NAMES[field]?.test(normalizeName(names[at] ?? '')) === true) unsure.add(field);
   }
   // An event is instantaneous, so a row with a duration is a whole operation.
   const { type, duration, start, time } = columns;
@@ -173,10 +174,14 @@ export function columnsOf(
     delete columns.outcome;
     if (unsure.has('outcome')) unsure.add('type');
   }
-  return missing(columns, names, isLater) ?? { ...columns, unsure, isJepsens: jepsens };
+  return findMissingField(columns, names, isLater) ?? { ...columns, unsure, isJepsens: isJepsen };
 }
 
-function missing(columns: Columns, names: readonly string[], isLater: boolean): string | undefined {
+function findMissingField(
+  columns: FieldColumns,
+  names: readonly string[],
+  isLater: boolean,
+): string | undefined {
   const { start, end, duration, value, result, txn } = columns;
   // Operations with start and end times need no process, and statements of transactions need no times either.
   const alone =
@@ -190,44 +195,46 @@ function missing(columns: Columns, names: readonly string[], isLater: boolean): 
     : undefined;
 }
 
-const OURS = ['process', 'type', 'f'];
+const CORE_FIELDS = ['process', 'type', 'f'];
 
 /** Returns whether the key, value or time field has a nonstandard name. */
-export function speaksOtherwise(names: readonly string[]): boolean {
-  const found = guessed(names);
+export function hasNonstandardNames(names: readonly string[]): boolean {
+  const found = guessFields(names);
   const others = ['key', 'value', 'time'] as const;
   return others.some((field) => found[field] !== undefined && !names.includes(field));
 }
 
 /** Counts the fields that these names identify. */
-export function fieldsIn(names: readonly string[]): number {
-  return Object.keys(guessed(names)).length;
+export function countKnownFields(names: readonly string[]): number {
+  return Object.keys(guessFields(names)).length;
 }
 
 /** Formats the column assignments in `--map` syntax. */
-export function toldMap(
-  { unsure: _, isJepsens: __, ...columns }: Columns,
+export function formatColumnMap(
+  { unsure: _, isJepsens: __, ...columns }: FieldColumns,
   names: readonly string[],
 ): string[] {
   return Object.entries(columns).map(([field, at]) => `${field}=${names[at]}`);
 }
 
-function guessed(
+function guessFields(
   names: readonly string[],
   values: readonly unknown[] = [],
 ): Partial<Record<Field, number[]>> {
   const found: Partial<Record<Field, number[]>> = {};
-  const bare = names.map(bareName);
+  const bare = names.map(normalizeName);
   for (const [at, name] of bare.entries()) {
     const field = FIELD_NAMES.find((each) => (FIELDS[each] as readonly string[]).includes(name));
     if (field !== undefined) (found[field] ??= []).push(at);
   }
-  const kind = ANY_KIND.map((name) => bare.indexOf(name)).find((at) => typeOf(values[at]));
+  const kind = POSSIBLE_TYPE_COLUMNS.map((name) => bare.indexOf(name)).find((at) =>
+    parseEventType(values[at]),
+  );
   // If there is a start time, a `msg` or `message` column is only a comment.
   if (kind !== undefined && (found.start === undefined || bare[kind] === 'kind'))
     found.type ??= [kind];
-  for (const [field, also] of Object.entries(ALSO) as [Field, RegExp][]) {
-    const at = bare.findIndex((name, i) => i !== found.type?.[0] && also.test(name));
+  for (const [field, pattern] of Object.entries(FALLBACK_NAMES) as [Field, RegExp][]) {
+    const at = bare.findIndex((name, i) => i !== found.type?.[0] && pattern.test(name));
     if (at !== -1) found[field] ??= [at];
   }
   // A date column is the timestamp if there is no separate time.
@@ -236,9 +243,12 @@ function guessed(
   // Only an HTTP URL is a key. Other URLs may name the operation instead.
   const address = bare.findIndex((name) => /^(?:path|uri|url)$/.test(name));
   if (address !== -1 && bare.includes('method')) found.key ??= [address];
-  const moments = MOMENTS.map(([, moment]) => bare.findIndex((name) => moment.test(name)));
+  const moments = REQUEST_RESPONSE_TIMES.map(([, moment]) =>
+    bare.findIndex((name) => moment.test(name)),
+  );
   if (!moments.includes(-1) && (found.start ?? found.end ?? found.type) === undefined)
-    for (const [i, [field]] of MOMENTS.entries()) found[field] = [moments[i] as number];
+    for (const [i, [field]] of REQUEST_RESPONSE_TIMES.entries())
+      found[field] = [moments[i] as number];
   // Numbered times such as `t0` and `t1` are the start and the end.
   const [first, second] = found.time ?? [];
   if (first !== undefined && second !== undefined && /\d$/.test(names[first] ?? '')) {
@@ -247,17 +257,17 @@ function guessed(
     delete found.time;
   }
   const isWhole = (found.start ?? found.duration) !== undefined;
-  for (const [field, says] of [
-    ['type', typeOf],
+  for (const [field, recognize] of [
+    ['type', parseEventType],
     ['f', operationIn],
   ] as const) {
-    const told = new Set(Object.values(found).flat());
-    const at = values.findIndex((value, i) => !told.has(i) && says(value) !== undefined);
+    const specified = new Set(Object.values(found).flat());
+    const at = values.findIndex((value, i) => !specified.has(i) && recognize(value) !== undefined);
     if (at !== -1 && !(field === 'type' && isWhole)) found[field] ??= [at];
   }
   if (values[bare.indexOf('kind')] !== undefined) found.f ??= [bare.indexOf('kind')];
-  const own = bare.findIndex((name) => OWN_NAME.test(name));
-  if (own !== -1) found.process ??= [own];
+  const exact = bare.findIndex((name) => OPERATION_ID.test(name));
+  if (exact !== -1) found.process ??= [exact];
   return found;
 }
 
@@ -269,11 +279,11 @@ function operationIn(value: unknown): string | undefined {
 
 /** Matches the unit suffix of a time column, as in `t_ns`, `startMs` or `time (µs)`. */
 const UNIT = /[_ (]+(?:ns|us|µs|ms|s|sec|seconds|nanos|micros|millis)\)?$/i;
-const UNIT_IN_CAPITALS = /(?:Ns|Us|Ms|(?:Unix)?Nanos?|Micros|Millis)$/;
+const CAMEL_CASE_UNIT = /(?:Ns|Us|Ms|(?:Unix)?Nanos?|Micros|Millis)$/;
 
 /** Returns the unit in the name of a time column, if any. */
-export function unitOf(name: string): string | undefined {
-  const [unit] = UNIT.exec(name) ?? UNIT_IN_CAPITALS.exec(name) ?? [];
+export function unitFromName(name: string): string | undefined {
+  const [unit] = UNIT.exec(name) ?? CAMEL_CASE_UNIT.exec(name) ?? [];
   return unit?.replaceAll(/[_ ()]/g, '').toLowerCase();
 }
 
@@ -281,7 +291,7 @@ export function unitOf(name: string): string | undefined {
  * Names such as `request_time` and `response_time`, which are used as start and end if both exist and there is no
  * better match.
  */
-const MOMENTS = [
+const REQUEST_RESPONSE_TIMES = [
   [
     'start',
     /^(?:sent|issued|submitted|inv)$|^(?:req|request|sent|invocation)(?:at|ts|time|timestamp)$/,
@@ -296,11 +306,11 @@ const MOMENTS = [
  * Reduces a column name to lowercase letters. A nested name such as `input.key` uses its last part, except that
  * `output.value` is the result.
  */
-function bareName(name: string): string {
+function normalizeName(name: string): string {
   const [, around = '', inner = name] = /^(\w+)\.(?:.*\.)?([^.]+)$/.exec(name) ?? [];
   const bare = inner
     .replace(UNIT, '')
-    .replace(UNIT_IN_CAPITALS, '')
+    .replace(CAMEL_CASE_UNIT, '')
     .toLowerCase()
     .replaceAll(/[^a-z]/g, '');
   const moment = /^(\w{3,})(?:at|ts|time|timestamp)$/.exec(bare)?.[1];
@@ -317,16 +327,16 @@ function bareName(name: string): string {
 }
 
 /** Finds a column by name or else by number. Returns −1 if there is none. */
-export function placeOf(column: string, names: readonly string[]): number {
+export function findColumn(column: string, names: readonly string[]): number {
   const named = names.indexOf(column);
   if (named !== -1) return named;
   const bare = column.trim().toLowerCase();
   const alike = names.findIndex((name) => name.trim().toLowerCase() === bare);
-  return alike === -1 ? numbered(column, names.length) : alike;
+  return alike === -1 ? columnIndex(column, names.length) : alike;
 }
 
 /** Converts a 1-based column number to an index, or returns −1 if it is not valid. */
-export function numbered(column: string, count: number): number {
+export function columnIndex(column: string, count: number): number {
   const number = Number(column);
   return Number.isInteger(number) && number >= 1 && number <= count ? number - 1 : -1;
 }

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { testFolder } from '../folder.case.ts';
+import { testDirectory } from '../folder.case.ts';
 import { parseHistory, readHistory } from '../read.ts';
-import { columnMap } from './fields.ts';
+import { parseColumnMap } from './fields.ts';
 import { EdnReader, ednValue } from './edn.ts';
 
 const value = (text: string) => {
@@ -120,7 +120,7 @@ test('reads a Jepsen log, with errors in the value position and unrelated lines'
   expect(nemesis).toHaveLength(1);
 });
 
-const dir = testFolder();
+const dir = testDirectory();
 test('reads every format from a gzipped file', async () => {
   const path = join(dir, 'h.edn.gz');
   await writeFile(path, gzipSync(EDN.join('\n')));
@@ -193,7 +193,7 @@ a line break"
 b;read;1;5;7;
 c;write;2;6;;
 `;
-    const map = columnMap('process=who,f=2,value=what,start=began,end=ended');
+    const map = parseColumnMap('process=who,f=2,value=what,start=began,end=ended');
     const { history, notes } = parseHistory(rows, 'h.txt', { map });
     expect(notes).toEqual([]);
     expect(history.events.map(({ process, type, time }) => [process, type, time])).toEqual([
@@ -218,9 +218,9 @@ c;write;2;6;;
   });
 
   test('requires --map to name existing fields and columns', () => {
-    expect(() => columnMap('process')).toThrow('expected FIELD=COLUMN');
-    expect(() => columnMap('colour=red')).toThrow('unknown field "colour"');
-    const map = columnMap('process=who');
+    expect(() => parseColumnMap('process')).toThrow('expected FIELD=COLUMN');
+    expect(() => parseColumnMap('colour=red')).toThrow('unknown field "colour"');
+    const map = parseColumnMap('process=who');
     expect(() => parseHistory(events, 'h.csv', { map })).toThrow('there is no column "who"');
   });
 });

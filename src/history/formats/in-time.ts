@@ -6,34 +6,34 @@
  * ordered by the clock, is split into several clients.
  */
 import { plural } from '../../base/figures.ts';
-import { type Moment, compareMoments } from './moments.ts';
+import { type Timestamp, compareTimestamps } from './moments.ts';
 
 type Json = Record<string, unknown>;
 
 /** The source text and line number of a record. */
-export interface Place {
+export interface SourceLocation {
   readonly text: string;
   readonly line: number;
 }
 
 /** One event, with its time if it has one. */
-export interface Row extends Place {
+export interface Row extends SourceLocation {
   readonly record: Json;
-  at: Moment | undefined;
+  at: Timestamp | undefined;
   readonly run: unknown;
 }
 
-export interface Operation extends Place {
-  begins: Moment;
+export interface Operation extends SourceLocation {
+  begins: Timestamp;
   /** The end time, or undefined for an indeterminate operation. */
-  ends: Moment | undefined;
+  ends: Timestamp | undefined;
   readonly run: unknown;
   readonly invoke: Json;
   readonly end: Json | undefined;
 }
 
 /** The times of operations, in file order. */
-export interface Spans {
+export interface OperationTimes {
   /** The start times, in any unit and from any origin. */
   readonly begins: Float64Array;
   /** The end times, with NaN for an indeterminate operation. */
@@ -44,7 +44,7 @@ export interface Spans {
   readonly lanes?: Int32Array;
 }
 
-export interface Ordered {
+export interface EventOrder {
   /** The events in order, encoded as twice the operation index plus 1 for a completion. */
   readonly events: Int32Array;
   /** The zero-based lane of each operation within its process. */
@@ -55,14 +55,14 @@ export interface Ordered {
 /** The sort order of events within one clock tick. */
 const [BEGIN, LAST_END, NEXT_BEGIN, END] = [0, 1, 2, 3];
 
-export function inTime(spans: Spans): Ordered {
+export function orderByTime(spans: OperationTimes): EventOrder {
   const { begins, ends } = spans;
   const sorted = new Int32Array(begins.length);
   for (let i = 0; i < sorted.length; i++) sorted[i] = i;
   sortNearly(sorted, (a, b) =>
     begins[a] === begins[b] ? a < b : (begins[a] as number) < (begins[b] as number),
   );
-  const { places, lanes, notes } = placed(spans, sorted);
+  const { places: tickOrder, lanes, notes } = assignLanes(spans, sorted);
   const events = new Int32Array(2 * sorted.length);
   let n = 0;
   for (let at = 0; at < sorted.length; at++) {
@@ -74,65 +74,71 @@ export function inTime(spans: Spans): Ordered {
     ((event & 1) === 0 ? begins : ends)[event >> 1] as number;
   const known = events.subarray(0, n);
   sortNearly(known, (a, b) => {
-    const [one, other] = [timeOf(a), timeOf(b)];
-    if (one !== other) return one < other;
-    return places[a] === places[b] ? a < b : (places[a] as number) < (places[b] as number);
+    const [timeA, other] = [timeOf(a), timeOf(b)];
+    if (timeA !== other) return timeA < other;
+    return tickOrder[a] === tickOrder[b]
+      ? a < b
+      : (tickOrder[a] as number) < (tickOrder[b] as number);
   });
   return { events: known, lanes, notes };
 }
 
 /** Assigns each operation to a lane of its process, and orders its events within their ticks. */
-function placed(
-  { begins, ends, process, lanes: known }: Spans,
+function assignLanes(
+  { begins, ends, process, lanes: known }: OperationTimes,
   sorted: Int32Array,
-): Omit<Ordered, 'events'> & { places: Uint8Array } {
-  const places = new Uint8Array(2 * sorted.length);
+): Omit<EventOrder, 'events'> & { places: Uint8Array } {
+  const tickOrder = new Uint8Array(2 * sorted.length);
   const lanes = new Int32Array(sorted.length);
   /** The last operation in each lane of each process. */
   const last: (number | undefined)[][] = [];
   /** For each process, the number of leading lanes that are blocked forever by an indeterminate operation. */
-  const lostOf: number[] = [];
+  const blockedLanes: number[] = [];
   let [overlapping, coarse] = [0, 0];
   /** The last tick in which a process completed one operation and invoked the next. */
   let handover = Number.NaN;
   for (let at = 0; at < sorted.length; at++) {
     const i = sorted[at] as number;
     const begin = begins[i] as number;
-    const own = (last[process[i] as number] ??= []);
-    const [first] = own;
-    const told = known?.[i] ?? -1;
-    let lost = lostOf[process[i] as number] ?? 0;
-    while (own[lost] !== undefined && Number.isNaN(ends[own[lost] as number])) lost++;
-    lostOf[process[i] as number] = lost;
-    let lane = told < 0 ? freeIn(own, ends, begin, lost) : told;
-    places[2 * i] = BEGIN;
-    places[2 * i + 1] = END;
-    if (told < 0 && lane !== 0 && first !== undefined) {
+    const processLanes = (last[process[i] as number] ??= []);
+    const [first] = processLanes;
+    const assigned = known?.[i] ?? -1;
+    let blocked = blockedLanes[process[i] as number] ?? 0;
+    while (
+      processLanes[blocked] !== undefined &&
+      Number.isNaN(ends[processLanes[blocked] as number])
+    )
+      blocked++;
+    blockedLanes[process[i] as number] = blocked;
+    let lane = assigned < 0 ? findIdleLane(processLanes, ends, begin, blocked) : assigned;
+    tickOrder[2 * i] = BEGIN;
+    tickOrder[2 * i + 1] = END;
+    if (assigned < 0 && lane !== 0 && first !== undefined) {
       if (ends[first] !== begin) overlapping++;
       else if (handover === begin) coarse++;
       else {
         handover = begin;
         lane = 0;
-        places[2 * i] = NEXT_BEGIN;
-        places[2 * first + 1] = LAST_END;
+        tickOrder[2 * i] = NEXT_BEGIN;
+        tickOrder[2 * first + 1] = LAST_END;
       }
     }
-    if (lane === -1) lane = own.length;
+    if (lane === -1) lane = processLanes.length;
     lanes[i] = lane;
-    own[lane] = i;
+    processLanes[lane] = i;
   }
-  return { places, lanes, notes: notesOn(overlapping, coarse) };
+  return { places: tickOrder, lanes, notes: orderingNotes(overlapping, coarse) };
 }
 
 /** Returns the first lane at or after `from` that is idle at time `begin`, or −1. */
-function freeIn(
-  own: readonly (number | undefined)[],
+function findIdleLane(
+  processLanes: readonly (number | undefined)[],
   ends: Float64Array,
   begin: number,
   from: number,
 ): number {
-  for (let lane = from; lane < own.length; lane++) {
-    const last = own[lane];
+  for (let lane = from; lane < processLanes.length; lane++) {
+    const last = processLanes[lane];
     if (last === undefined || (ends[last] as number) < begin) return lane;
   }
   return -1;
@@ -156,7 +162,7 @@ function sortNearly(all: Int32Array, isBefore: (a: number, b: number) => boolean
   }
 }
 
-function notesOn(overlapping: number, coarse: number): string[] {
+function orderingNotes(overlapping: number, coarse: number): string[] {
   const notes: string[] = [];
   if (overlapping > 0)
     notes.push(
@@ -173,23 +179,23 @@ function notesOn(overlapping: number, coarse: number): string[] {
  * Pairs events whose lines are not in time order into operations. Returns undefined if a process's times are
  * inconsistent, so that an invocation would follow its completion.
  */
-export function pairedByTime(rows: readonly Row[]): Operation[] | undefined {
+export function pairByTime(rows: readonly Row[]): Operation[] | undefined {
   const open = new Map<unknown, Row>();
-  const last = new Map<unknown, Moment>();
+  const last = new Map<unknown, Timestamp>();
   const operations: Operation[] = [];
   const add = ({ record: invoke, at, ...row }: Row, end: Row | undefined): void => {
-    operations.push({ ...row, begins: at as Moment, ends: end?.at, invoke, end: end?.record });
+    operations.push({ ...row, begins: at as Timestamp, ends: end?.at, invoke, end: end?.record });
   };
   for (const row of rows) {
     const { process, type } = row.record;
     const before = last.get(process);
-    if (row.at === undefined || (before && compareMoments(row.at, before) < 0)) return undefined;
+    if (row.at === undefined || (before && compareTimestamps(row.at, before) < 0)) return undefined;
     last.set(process, row.at);
-    const asked = open.get(process);
-    if ((type === 'invoke') === (asked !== undefined)) return undefined;
-    if (asked === undefined) open.set(process, row);
+    const invocation = open.get(process);
+    if ((type === 'invoke') === (invocation !== undefined)) return undefined;
+    if (invocation === undefined) open.set(process, row);
     else {
-      add(asked, row);
+      add(invocation, row);
       open.delete(process);
     }
   }

@@ -2,7 +2,7 @@
  * Extracts events from a JSON object that wraps them: a list next to other fields, one list per client, the columns of
  * a data frame, or Porcupine's visualization data.
  */
-import { fieldsIn } from './fields.ts';
+import { countKnownFields } from './fields.ts';
 import { LABELS, isObject } from './unfolded.ts';
 import { isOperation } from './words.ts';
 
@@ -19,54 +19,60 @@ const isKind = (name: string): boolean => isOperation(name.toLowerCase().replace
  * Returns the events inside an object, or undefined if it is not a wrapper. `isEvent` recognizes an event, and
  * `parentName` is the name of the list that contains the object.
  */
-export function eventsIn(
+export function unwrapEvents(
   json: Json,
   isEvent: (json: Json) => boolean,
-  around = '',
+  parentName = '',
 ): readonly Json[] | undefined {
-  const rows = drawn(json) ?? ofPorcupine(json) ?? wrapped(json, isEvent) ?? rowsOf(json);
+  const rows =
+    fromPorcupineVisualization(json) ??
+    fromPorcupineEvent(json) ??
+    fromLogString(json, isEvent) ??
+    fromDataFrame(json);
   if (rows !== undefined) return rows;
   if (['type', ':type', 'f', 'op'].some((name) => name in json)) return undefined;
   const lists = Object.entries(json).filter(
     (entry): entry is [string, Json[]] => isList(entry[1]) && !LABELS.test(entry[0]),
   );
   const [first] = lists;
-  if (first === undefined) return enclosed(json, isEvent);
-  const whose = json['client'] ?? json['process'];
-  if (whose !== undefined && isEvent(json)) return undefined;
+  if (first === undefined) return unwrapNested(json, isEvent);
+  const client = json['client'] ?? json['process'];
+  if (client !== undefined && isEvent(json)) return undefined;
   const [name, list] = first;
   const areGroups = list.every((item) => Object.values(item).some(isList) && !isEvent(item));
   if (lists.length === 1 && !areGroups)
-    return ofWhom(
-      list.flatMap((one) => wrapped(one, isEvent) ?? [one]),
-      whose ?? (CLIENTS.test(around) ? (json['id'] ?? json['name']) : undefined),
+    return assignClient(
+      list.flatMap((item) => fromLogString(item, isEvent) ?? [item]),
+      client ?? (CLIENTS.test(parentName) ? (json['id'] ?? json['name']) : undefined),
       name,
     );
   const [only, ...others] = list;
-  if (lists.length === 1 && others.length === 0) return eventsIn(only as Json, isEvent, name);
+  if (lists.length === 1 && others.length === 0) return unwrapEvents(only as Json, isEvent, name);
   // Any other lists may be separate runs.
   const isTrace = TRACES.some((part) => list.every((item) => part in item));
   if (!isTrace && !lists.every(([each]) => CLIENTS.test(each) || isKind(each))) return undefined;
   const groups = lists.map(([client, each]) =>
-    each.flatMap((item) => eventsIn(item, isEvent, client) ?? ofWhom([item], undefined, client)),
+    each.flatMap(
+      (item) => unwrapEvents(item, isEvent, client) ?? assignClient([item], undefined, client),
+    ),
   );
-  return groups.every((group) => group.every(isWhole)) ? groups.flat() : undefined;
+  return groups.every((group) => group.every(isWholeOperation)) ? groups.flat() : undefined;
 }
 
 /** Returns the events in the only nested object that has any, as in `{"history":{"events":[…]}}`. */
-function enclosed(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
+function unwrapNested(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
   const [only, ...others] = Object.entries(json).filter(
     ([, x]) => isObject(x) && holdsEvents(x, isEvent),
   );
   if (only === undefined || others.length > 0) return undefined;
-  return eventsIn(only[1] as Json, isEvent, only[0]);
+  return unwrapEvents(only[1] as Json, isEvent, only[0]);
 }
 
 /** Returns whether the object's lists, or lists nested in them, contain events. */
 export function holdsEvents(json: Json, isEvent: (json: Json) => boolean, depth = 2): boolean {
   if (depth === 0) return false;
   return Object.values(json).some(
-    (x) => isList(x) && x.some((one) => isEvent(one) || holdsEvents(one, isEvent, depth - 1)),
+    (x) => isList(x) && x.some((item) => isEvent(item) || holdsEvents(item, isEvent, depth - 1)),
   );
 }
 
@@ -75,28 +81,30 @@ function isList(x: unknown): x is Json[] {
 }
 
 /** Returns whether the object has enough known fields to be a whole operation. */
-function isWhole(json: Json): boolean {
-  return fieldsIn(Object.keys(json)) > 2;
+function isWholeOperation(json: Json): boolean {
+  return countKnownFields(Object.keys(json)) > 2;
 }
 
 /** Assigns a client to operations that lack one, using the list's ID or else its name. */
-function ofWhom(list: readonly Json[], id: unknown, name: string): readonly Json[] {
-  const given = id ?? (CLIENTS.test(name) ? name : undefined);
+function assignClient(list: readonly Json[], id: unknown, name: string): readonly Json[] {
+  const client = id ?? (CLIENTS.test(name) ? name : undefined);
   return list.map((event) =>
-    typeof given === 'object' || given === undefined || !isAlone(event)
+    typeof client === 'object' || client === undefined || !lacksClient(event)
       ? event
-      : { process: given, ...event },
+      : { process: client, ...event },
   );
 }
 
 /** Returns whether the object is a whole operation without a client. */
-function isAlone(event: Json): boolean {
+function lacksClient(event: Json): boolean {
   const names = Object.keys(event);
-  return fieldsIn(names) > 2 && fieldsIn([...names, 'process']) > fieldsIn(names);
+  return (
+    countKnownFields(names) > 2 && countKnownFields([...names, 'process']) > countKnownFields(names)
+  );
 }
 
 /** Extracts the operations from Porcupine's visualization data, in which each partition was checked independently. */
-function drawn({ Partitions: partitions }: Json): readonly Json[] | undefined {
+function fromPorcupineVisualization({ Partitions: partitions }: Json): readonly Json[] | undefined {
   if (!Array.isArray(partitions)) return undefined;
   const histories = (partitions as readonly Json[]).map((partition) => partition['History']);
   return histories.flatMap((history, i) =>
@@ -113,7 +121,7 @@ function drawn({ Partitions: partitions }: Json): readonly Json[] | undefined {
 }
 
 /** Converts a Porcupine event, which is the input or the output of the operation with that ID. */
-function ofPorcupine({ Kind, Value, Id }: Json): readonly Json[] | undefined {
+function fromPorcupineEvent({ Kind, Value, Id }: Json): readonly Json[] | undefined {
   if (typeof Kind !== 'boolean' || Id === undefined) return undefined;
   return [{ process: Id, type: Kind ? 'ok' : 'invoke', [Kind ? 'output' : 'input']: Value }];
 }
@@ -122,7 +130,7 @@ function ofPorcupine({ Kind, Value, Id }: Json): readonly Json[] | undefined {
  * Unwraps an event that a container or service log stores as a string. In an object that is itself an event, such a
  * string is only a comment.
  */
-function wrapped(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
+function fromLogString(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
   for (const name of ['log', 'message', 'msg', 'MESSAGE', 'textPayload']) {
     const text = json[name];
     if (typeof text !== 'string' || !/^\s*\{\s*"/.test(text)) continue;
@@ -137,7 +145,7 @@ function wrapped(json: Json, isEvent: (json: Json) => boolean): readonly Json[] 
 }
 
 /** Converts a pandas data frame in the columns, index or split orientation to rows. */
-function rowsOf(json: Json): readonly Json[] | undefined {
+function fromDataFrame(json: Json): readonly Json[] | undefined {
   const { columns, data } = json;
   if (Array.isArray(columns) && Array.isArray(data) && data.every(Array.isArray))
     return data.map((row: unknown[]) =>
@@ -150,7 +158,7 @@ function rowsOf(json: Json): readonly Json[] | undefined {
   const places = Object.keys(inner[0] as object);
   if (entries.every(([name, x]) => /^\d+$/.test(name) && isObject(x))) return inner as Json[];
   const alike = inner.every((x) => Object.keys(x as object).length === places.length);
-  if (!alike || !places.every((at) => /^\d+$/.test(at)) || fieldsIn(Object.keys(json)) < 3)
+  if (!alike || !places.every((at) => /^\d+$/.test(at)) || countKnownFields(Object.keys(json)) < 3)
     return undefined;
   return places.map((at) =>
     Object.fromEntries(entries.map(([name, column]) => [name, (column as Json)[at]])),

@@ -3,8 +3,8 @@
  * converted from.
  */
 import { parseJson } from '../exact-numbers.ts';
-import { pairsByName } from './edn.ts';
-import { isObject, unfolded, untyped } from './unfolded.ts';
+import { sortPairs } from './edn.ts';
+import { isObject, flattenEvent, unwrapTyped } from './unfolded.ts';
 
 type Json = Record<string, unknown>;
 
@@ -12,9 +12,9 @@ type Json = Record<string, unknown>;
 export function jsonRecord(event: Json): Json | undefined {
   if (isDeep(event)) return undefined;
   const { error = null, ...rest } = event;
-  const record = plain(unfolded(rest)) as Json;
+  const record = normalizeJson(flattenEvent(rest)) as Json;
   for (const [name, value] of Object.entries(rest)) {
-    const micros = microsOf(value);
+    const micros = parseNamedMicros(value);
     if (micros !== undefined) record[name] = micros;
   }
   if (error !== null) record['error'] = typeof error === 'string' ? error : JSON.stringify(error);
@@ -27,12 +27,12 @@ export function jsonRecord(event: Json): Json | undefined {
  * Converts micro-operations with named fields, such as `{"f":"append","k":"x","v":1}`. Returns undefined for any other
  * value.
  */
-function microsOf(value: unknown): unknown[] | undefined {
+function parseNamedMicros(value: unknown): unknown[] | undefined {
   if (!Array.isArray(value) || value.length === 0 || !value.every(isObject)) return undefined;
-  const micros = value.map(({ f, op = f, type = op, k, key = k, v = null, value: own = v }) => [
+  const micros = value.map(({ f, op = f, type = op, k, key = k, v = null, value = v }) => [
     type,
     key,
-    own,
+    value,
   ]);
   return micros.every(([f, key]) => f !== undefined && key !== undefined) ? micros : undefined;
 }
@@ -46,14 +46,16 @@ function isDeep(x: unknown, depth = 0): boolean {
 }
 
 /** Strips keyword colons from strings and field names, and converts nested objects to lists of pairs. */
-function plain(told: unknown, inside = false): unknown {
-  const x = untyped(told);
+function normalizeJson(raw: unknown, inside = false): unknown {
+  const x = unwrapTyped(raw);
   if (typeof x === 'string') return x.startsWith(':') ? x.slice(1) : x;
   if (typeof x === 'boolean') return String(x);
-  if (Array.isArray(x)) return x.map((item) => plain(item, true));
+  if (Array.isArray(x)) return x.map((item) => normalizeJson(item, true));
   if (typeof x !== 'object' || x === null || (inside && 'b64' in x)) return x;
-  const pairs = Object.entries(x).map(([k, v]) => [plain(k), plain(v, true)] as const);
-  return inside ? pairsByName(pairs) : Object.fromEntries(pairs);
+  const pairs = Object.entries(x).map(
+    ([k, v]) => [normalizeJson(k), normalizeJson(v, true)] as const,
+  );
+  return inside ? sortPairs(pairs) : Object.fromEntries(pairs);
 }
 
 /** Parses one JSON object, or returns undefined if the text is not one. */

@@ -4,23 +4,23 @@
  */
 import { plural } from '../../base/figures.ts';
 import { parseJson } from '../exact-numbers.ts';
-import { fieldsIn } from './fields.ts';
-import { eventsIn, holdsEvents } from './json-around.ts';
+import { countKnownFields } from './fields.ts';
+import { unwrapEvents, holdsEvents } from './json-around.ts';
 import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
-import { bracketIn, isPrinted, parsePrinted } from './printed.ts';
+import { dataClassBracket, isPrinted, parsePrinted } from './printed.ts';
 
 type Json = Record<string, unknown>;
 
 const [QUOTE, APOSTROPHE, BACKSLASH] = [0x22, 0x27, 0x5c];
 const [OPEN, CLOSE, NEWLINE] = [0x7b, 0x7d, 0x0a];
 /** The brackets of `Op(client=1, …)` and `Op[client=1, …]`. */
-const OTHERS: Readonly<Record<string, readonly [number, number]>> = {
+const OTHER_BRACKETS: Readonly<Record<string, readonly [number, number]>> = {
   '(': [0x28, 0x29],
   '[': [0x5b, 0x5d],
 };
 /** The characters that may appear between objects. */
-const AROUND = /[\s,[\]]/;
+const SEPARATOR = /[\s,[\]]/;
 const COMMENT = /(?:\/\/|#).*/y;
 /** Matches the start of an object in other text. Its first field name may be in the next chunk. */
 const IN_TEXT = /\{\s*(?:$|["'])/y;
@@ -40,7 +40,7 @@ export class JsonObjects {
   #beginLine = 1;
   #brackets: readonly [number, number] | undefined;
   /** The line numbers of skipped objects that may have been events. */
-  readonly #left: number[] = [];
+  readonly #skippedLines: number[] = [];
   /** Whether the objects are embedded in other text, which may also contain unrelated objects. */
   readonly #amongText: boolean;
 
@@ -60,7 +60,10 @@ export class JsonObjects {
   push(piece: string): void {
     this.#text += piece;
     const text = this.#text;
-    const [open, close] = (this.#brackets ??= OTHERS[bracketIn(text) ?? ''] ?? [OPEN, CLOSE]);
+    const [open, close] = (this.#brackets ??= OTHER_BRACKETS[dataClassBracket(text) ?? ''] ?? [
+      OPEN,
+      CLOSE,
+    ]);
     for (; this.#at < text.length; this.#at++) {
       const c = text.charCodeAt(this.#at);
       if (c === NEWLINE) this.#line++;
@@ -68,10 +71,11 @@ export class JsonObjects {
         if (this.#depth++ > 0) continue;
         this.#begin = this.#at;
         this.#beginLine = this.#line;
-      } else if (this.#depth === 0) this.#between(text);
+      } else if (this.#depth === 0) this.#skipSeparator(text);
       else if (c === QUOTE || c === APOSTROPHE) this.#at = stringEnd(text, this.#at, c);
       else if (c === close && --this.#depth === 0)
-        if (!this.#object(text.slice(this.#begin, this.#at + 1), this.#beginLine)) this.#pass();
+        if (!this.#object(text.slice(this.#begin, this.#at + 1), this.#beginLine))
+          this.#backtrack();
     }
     const done = this.#depth === 0 ? this.#at : this.#begin;
     this.#text = text.slice(done);
@@ -80,23 +84,23 @@ export class JsonObjects {
   }
 
   finish(): void {
-    const [first] = this.#left;
+    const [first] = this.#skippedLines;
     if (first !== undefined)
       this.#fields.sink.note(
-        `skipped ${plural(this.#left.length, 'object')} without a complete event, the first on line ${first}`,
+        `skipped ${plural(this.#skippedLines.length, 'object')} without a complete event, the first on line ${first}`,
       );
     for (let tries = 0; this.#amongText && this.isOpen && tries < TRIES; tries++) {
-      this.#pass();
+      this.#backtrack();
       this.#at++;
       this.push('');
     }
-    if (this.isOpen) this.#fields.sink.torn(this.#beginLine);
+    if (this.isOpen) this.#fields.sink.truncated(this.#beginLine);
     this.#fields.finish();
   }
 
   /** Discards the open object as truncated. */
-  giveUp(): void {
-    this.#left.push(this.#beginLine);
+  discardOpen(): void {
+    this.#skippedLines.push(this.#beginLine);
     this.#text = '';
     this.#at = 0;
     this.#depth = 0;
@@ -109,16 +113,16 @@ export class JsonObjects {
   }
 
   /** Backtracks after a bracket that did not start an object, because the text after it may contain some. */
-  #pass(): void {
+  #backtrack(): void {
     this.#at = this.#begin;
     this.#line = this.#beginLine;
     this.#depth = 0;
   }
 
-  #between(text: string): void {
+  #skipSeparator(text: string): void {
     if (this.#amongText) return;
     if (text[this.#at] === '[') this.#fields.runs.nextList();
-    if (AROUND.test(text[this.#at] as string)) return;
+    if (SEPARATOR.test(text[this.#at] as string)) return;
     COMMENT.lastIndex = this.#at;
     const [comment = ''] = COMMENT.exec(text) ?? [];
     if (comment !== '') {
@@ -131,7 +135,7 @@ export class JsonObjects {
       this.#at += name.trimEnd().length - 1;
       return;
     }
-    this.#fields.sink.refuse(
+    this.#fields.sink.reject(
       'expected a JSON object for each event.',
       text.slice(this.#at, this.#at + 100),
       this.#line,
@@ -147,27 +151,28 @@ export class JsonObjects {
     } catch (error) {
       if (this.#amongText) return false;
       const why = `invalid JSON: ${(error as Error).message}.`;
-      return this.#fields.sink.refuse(why, text, line);
+      return this.#fields.sink.reject(why, text, line);
     }
     if (isVerdict(json))
-      this.#fields.sink.refuse(
+      this.#fields.sink.reject(
         'this is the output of a checker, not a history: pass the history.edn or history.jsonl from the same run instead.',
         text,
         line,
       );
-    const isEvent = (one: Json): boolean => this.#fields.isEvent(jsonRecord(one) ?? {});
-    const inside = eventsIn(json, isEvent);
+    const isEvent = (item: Json): boolean => this.#fields.isEvent(jsonRecord(item) ?? {});
+    const inside = unwrapEvents(json, isEvent);
     if (inside === undefined) {
       if (holdsEvents(json, isEvent) && !isEvent(json)) {
         // After the events in a log, this is probably a summary of them.
-        if (!this.#amongText || this.#fields.count === 0) this.#fields.refuseRuns(text, line);
-        this.#left.push(line);
+        if (!this.#amongText || this.#fields.count === 0)
+          this.#fields.rejectMultipleRuns(text, line);
+        this.#skippedLines.push(line);
         return true;
       }
       this.#event(json, text, line);
       return true;
     }
-    if (this.#fields.runs.isOther(json)) this.#fields.refuseRuns(text, line);
+    if (this.#fields.runs.isOther(json)) this.#fields.rejectMultipleRuns(text, line);
     if (inside.length > 1) this.#fields.runs.nextList(json);
     for (const event of inside) this.#event(event, JSON.stringify(event), line);
     return true;
@@ -176,9 +181,9 @@ export class JsonObjects {
   #event(json: Json, text: string, line: number): void {
     const record = jsonRecord(json);
     if (record === undefined)
-      return this.#fields.sink.refuse('it is nested too deeply.', '[[[…', line);
+      return this.#fields.sink.reject('it is nested too deeply.', '[[[…', line);
     if (!this.#amongText || this.#fields.isEvent(record)) this.#fields.record(record, text, line);
-    else if (fieldsIn(Object.keys(record)) > 2) this.#left.push(line);
+    else if (countKnownFields(Object.keys(record)) > 2) this.#skippedLines.push(line);
   }
 }
 

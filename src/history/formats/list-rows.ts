@@ -2,11 +2,11 @@
  * Reads events written as JSON arrays or Python tuples, such as `[(0, 'invoke', 'write', 1), …]`, in one list or one
  * per line.
  */
-import { type ColumnMap, type Columns, columnsIn, numbered } from './fields.ts';
+import { type ColumnMap, type FieldColumns, mappedColumns, columnIndex } from './fields.ts';
 import { parsePrinted } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
 import { Rows } from './rows.ts';
-import { typeOf } from './words.ts';
+import { parseEventType } from './words.ts';
 
 /** Returns whether the text starts with a flat list that contains an event type. */
 export function isListRows(begin: string): boolean {
@@ -15,19 +15,19 @@ export function isListRows(begin: string): boolean {
 }
 
 function isType(cell: string): boolean {
-  return typeOf(cell.replaceAll(/['"]/g, '')) !== undefined;
+  return parseEventType(cell.replaceAll(/['"]/g, '')) !== undefined;
 }
 
 /** Parses a whole text. */
 export function readLists(text: string, sink: RecordSink, map: ColumnMap = {}): void {
   const rows = new Rows(sink, map);
-  const all = listsIn(text, sink);
+  const all = parseLists(text, sink);
   const [first] = all;
   const lists = all.length === 1 && Array.isArray(first) && Array.isArray(first[0]) ? first : all;
   for (const [i, list] of lists.entries()) {
-    const columns = Array.isArray(list) ? columnsOf(list, map) : undefined;
+    const columns = Array.isArray(list) ? listLayout(list, map) : undefined;
     if (columns === undefined)
-      return sink.refuse(
+      return sink.reject(
         'expected an event such as [0, "invoke", "write", 1]. For another layout, use --map process=1,type=2,f=3,value=4.',
         JSON.stringify(list),
         i + 1,
@@ -37,19 +37,19 @@ export function readLists(text: string, sink: RecordSink, map: ColumnMap = {}): 
   rows.finish();
 }
 
-function listsIn(text: string, sink: RecordSink): unknown[] {
+function parseLists(text: string, sink: RecordSink): unknown[] {
   try {
     return parsePrinted(`[${text}]`) as unknown[];
   } catch (error) {
-    return sink.refuse(`${(error as Error).message}.`, text, 1);
+    return sink.reject(`${(error as Error).message}.`, text, 1);
   }
 }
 
 /** Returns the layout from `--map`, or else the default of process, type, operation, optional key and value. */
-function columnsOf(list: readonly unknown[], map: ColumnMap): Columns | undefined {
-  const told = columnsIn(map).map(([f, at]) => [f, numbered(at, list.length)]);
-  if (told.length > 0) return Object.fromEntries(told) as Columns;
-  if (typeOf(list[1]) === undefined || typeof list[2] !== 'string' || list.length > 5)
+function listLayout(list: readonly unknown[], map: ColumnMap): FieldColumns | undefined {
+  const mapped = mappedColumns(map).map(([f, at]) => [f, columnIndex(at, list.length)]);
+  if (mapped.length > 0) return Object.fromEntries(mapped) as FieldColumns;
+  if (parseEventType(list[1]) === undefined || typeof list[2] !== 'string' || list.length > 5)
     return undefined;
   const value = list.length === 5 ? { key: 3, value: 4 } : { value: 3 };
   return { process: 0, type: 1, f: 2, ...value, isJepsens: true };

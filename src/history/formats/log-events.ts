@@ -8,10 +8,10 @@ import { EdnError, EdnReader, ednValue } from './edn.ts';
 import { JsonObjects } from './json-objects.ts';
 import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
-import { wordValue } from './printed.ts';
+import { parseWord } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
 import { isOperation } from './words.ts';
-import { saysTimedOut } from '../timed-out.ts';
+import { isTimeoutError } from '../timed-out.ts';
 
 /** Matches a Jepsen log line with any prefix before the process, such as a date, thread or line number. */
 const LINE =
@@ -47,7 +47,7 @@ const PAIR = /(?:^|\s)([\w.]+)=(?:"((?:[^"\\]|\\.)*)"|(\S*))(?=\s|$)/g;
 const OBJECT = /\{\s*(?:$|["'])/;
 
 /** Matches a line ending that suggests that an object continues on the next line. */
-const GOES_ON = /[[{,]\s*$/;
+const CONTINUES = /[[{,]\s*$/;
 
 /** Extracts events from log lines. */
 export class LogEvents {
@@ -57,44 +57,45 @@ export class LogEvents {
   #events = 0;
   #first = '';
   #held = '';
-  #room = 1 << 12;
+  #flushSize = 1 << 12;
 
   constructor(fields: NamedFields) {
     this.#fields = fields;
     this.#objects = new JsonObjects(fields, { amongText: true });
   }
 
-  line(given: string): void {
+  line(raw: string): void {
     this.#line++;
-    const text = unquoted(given);
+    const text = stripDecoration(raw);
     if (this.#first === '') this.#first = text.trim();
     const record = logRecord(text, this.#line, this.#fields.sink);
     if (record !== undefined) {
       this.#fields.logged(record, text, this.#line);
-      return this.#pass();
+      return this.#afterEvent();
     }
     const isObject = OBJECT.test(text);
     // A string inside an open object may contain anything, so it must not be parsed as pairs.
     const isMember = this.#objects.isOpen && /^\s*"/.test(text);
-    if (!isObject && !isMember && text.includes('=') && this.#pairs(text)) return this.#pass();
+    if (!isObject && !isMember && text.includes('=') && this.#pairs(text))
+      return this.#afterEvent();
     if (this.#objects.isOpen) return this.#hold(text);
     this.#objects.push(isObject ? `${text}\n` : '\n');
-    if (this.#objects.isOpen && !GOES_ON.test(text)) this.#objects.giveUp();
+    if (this.#objects.isOpen && !CONTINUES.test(text)) this.#objects.discardOpen();
   }
 
   /** Handles a line that is an event but not an object. Any object that is still open was truncated. */
-  #pass(): void {
+  #afterEvent(): void {
     this.#events++;
     this.#release();
-    if (this.#objects.isOpen) this.#objects.giveUp();
+    if (this.#objects.isOpen) this.#objects.discardOpen();
     this.#objects.push('\n');
   }
 
   /** Buffers the lines of a multi-line object, and flushes them where it may end or else in chunks of doubling size. */
   #hold(text: string): void {
     this.#held += `${text}\n`;
-    if (!/^[}\]]/.test(text) && this.#held.length < this.#room) return;
-    this.#room *= 2;
+    if (!/^[}\]]/.test(text) && this.#held.length < this.#flushSize) return;
+    this.#flushSize *= 2;
     this.#release();
   }
 
@@ -108,14 +109,14 @@ export class LogEvents {
   finish(why: string): void {
     this.#release();
     this.#objects.finish();
-    if (this.#events + this.#fields.count === 0) this.#fields.sink.refuse(why, this.#first, 1);
+    if (this.#events + this.#fields.count === 0) this.#fields.sink.reject(why, this.#first, 1);
   }
 
   /** Parses a line of `name=value` pairs. Returns false if it is not an event. */
   #pairs(text: string): boolean {
     const pairs = [...text.matchAll(PAIR)].map(([, name = '', quoted, word = '']) => [
       name,
-      quoted === undefined ? wordValue(word) : quoted,
+      quoted === undefined ? parseWord(word) : quoted,
     ]);
     const record = pairs.length < 3 ? undefined : jsonRecord(Object.fromEntries(pairs));
     if (record === undefined || !this.#fields.isEvent(record)) return false;
@@ -125,7 +126,7 @@ export class LogEvents {
 }
 
 /** Strips email quote markers and terminal color codes. */
-function unquoted(line: string): string {
+function stripDecoration(line: string): string {
   // eslint-disable-next-line no-control-regex -- color codes start with an escape character
   return line.replace(/^\s*(?:>\s?)+/, '').replaceAll(/\u001B\[[\d;]*m/g, '');
 }
@@ -139,25 +140,26 @@ export function logRecord(
   const [, process, type, f, rest = 'nil'] = LINE.exec(withColons(line.trimEnd())) ?? [];
   if (process === undefined || type === undefined) return undefined;
   const reader = new EdnReader(rest);
-  const value = nextOf(reader, line, number, sink);
+  const value = readValue(reader, line, number, sink);
   // The error follows the value, or sometimes replaces it.
-  const instead = type !== 'invoke' && typeof value === 'string' && saysTimedOut(value);
-  const error = instead ? value : rest.slice(reader.at).trim().replace(/^:/, '');
+  const errorReplacesValue =
+    type !== 'invoke' && typeof value === 'string' && isTimeoutError(value);
+  const error = errorReplacesValue ? value : rest.slice(reader.at).trim().replace(/^:/, '');
   return {
     process: /^\d+$/.test(process) ? Number(process) : process,
     type,
     f,
-    value: instead ? null : ednValue(value),
+    value: errorReplacesValue ? null : ednValue(value),
     ...(error !== '' && { error }),
   };
 }
 
 /** Parses the value on a line, treating one that spans several lines as nil. */
-function nextOf(reader: EdnReader, line: string, number: number, sink: RecordSink): Edn {
+function readValue(reader: EdnReader, line: string, number: number, sink: RecordSink): Edn {
   try {
     return reader.next() ?? null;
   } catch (error) {
     if (!(error instanceof EdnError)) throw error;
-    return sink.refuse(`${error.message}.`, line, number);
+    return sink.reject(`${error.message}.`, line, number);
   }
 }

@@ -4,7 +4,7 @@
  */
 
 /** A timestamp, split into its integer and fractional parts because a double could not hold both. */
-export interface Moment {
+export interface Timestamp {
   readonly whole: number | bigint;
   readonly rest: number;
 }
@@ -19,14 +19,14 @@ const LOCAL =
   /^(\d{1,2})([./])(\d{1,2})\2(\d{4}),?\s+(\d{1,2})(:\d\d(?::\d\d(?:[.,]\d+)?)?)(?:\s*([ap]\.?m\.?))?$/i;
 /** Matches a time of day. Spreadsheets may omit the hours, in which case a fraction is required. */
 const TIME_OF_DAY = /^(?:(\d{1,2}):)?(\d\d):(\d\d)(?:[.,](\d{1,9})\d*)?(?:\s*([ap])\.?m\.?)?$/i;
-const NO_MOMENT: Moment = { whole: 0, rest: 0 };
+const ZERO_TIME: Timestamp = { whole: 0, rest: 0 };
 const LONG = /^\d{16,}$/;
 const DECIMAL = /^(\d{1,15})(\.\d+)$/;
 
 /** Parses a timestamp, or returns undefined if the value is not one. */
-export function momentOf(value: unknown): Moment | undefined {
+export function parseTimestamp(value: unknown): Timestamp | undefined {
   if (typeof value === 'number') return split(value);
-  if (Array.isArray(value)) return ofPair(value);
+  if (Array.isArray(value)) return parseHrtime(value);
   if (typeof value !== 'string') return undefined;
   const text = value.trim();
   if (LONG.test(text)) return { whole: BigInt(text), rest: 0 };
@@ -34,11 +34,11 @@ export function momentOf(value: unknown): Moment | undefined {
   if (whole !== undefined) return { whole: Number(whole), rest: Number(rest) };
   const number = Number(text);
   if (text !== '' && Number.isFinite(number)) return split(number);
-  return dated(text) ?? ofDay(text);
+  return parseDate(text) ?? parseTimeOfDay(text);
 }
 
 /** Parses the `[seconds, nanoseconds]` pair of Node's `process.hrtime()`. */
-function ofPair([seconds, nanos, ...others]: readonly unknown[]): Moment | undefined {
+function parseHrtime([seconds, nanos, ...others]: readonly unknown[]): Timestamp | undefined {
   const isTime = Number.isInteger(seconds) && Number.isInteger(nanos) && others.length === 0;
   return isTime ? { whole: seconds as number, rest: (nanos as number) / 1e9 } : undefined;
 }
@@ -47,7 +47,7 @@ function ofPair([seconds, nanos, ...others]: readonly unknown[]): Moment | undef
  * Splits a number and adds `whole` to it. The fraction is rounded to nine decimals, so that a sum equals the same time
  * when written out.
  */
-function split(number: number, whole = 0): Moment {
+function split(number: number, whole = 0): Timestamp {
   const floor = Math.floor(number);
   const billionths = Math.round((number - floor) * 1e9);
   const carry = billionths === 1e9 ? 1 : 0;
@@ -55,7 +55,7 @@ function split(number: number, whole = 0): Moment {
 }
 
 /** Parses a date to nanoseconds. UTC is assumed if there is no zone, because only differences matter. */
-function dated(text: string): Moment | undefined {
+function parseDate(text: string): Timestamp | undefined {
   const [, year, month, day, time, fraction = '', zone = 'Z'] = DATE.exec(yearFirst(text)) ?? [];
   const ms = NAMED.test(text)
     ? Date.parse(`${text} UTC`) || Date.parse(text)
@@ -72,13 +72,13 @@ function yearFirst(text: string): string {
   const [, a = '', mark, b = '', year, hour = '', rest, half] = LOCAL.exec(text) ?? [];
   if (mark === undefined) return text;
   const [day, month] = mark === '/' && Number(b) > 12 ? [b, a] : [a, b];
-  const hours = hourOf(Number(hour), half);
+  const hours = to24Hour(Number(hour), half);
   const two = (x: number | string): string => String(x).padStart(2, '0');
   return `${year}-${two(month)}-${two(day)} ${two(hours)}${rest}`;
 }
 
 /** Converts an hour to the 24-hour clock. `half` is the AM or PM marker, if any. */
-function hourOf(hour: number, half: string | undefined): number {
+function to24Hour(hour: number, half: string | undefined): number {
   return half === undefined ? hour : (hour % 12) + (/p/i.test(half) ? 12 : 0);
 }
 
@@ -89,28 +89,29 @@ export function slashDay(value: unknown): string | undefined {
 }
 
 /** Returns whether the day and month could be swapped. */
-export function isUnclearDay(day: string): boolean {
+export function isAmbiguousDate(day: string): boolean {
   const [a, b] = day.split('/').map(Number) as [number, number];
   return a !== b && a <= 12 && b <= 12;
 }
 
-function ofDay(text: string): Moment | undefined {
+function parseTimeOfDay(text: string): Timestamp | undefined {
   const [, hour, minutes, seconds, fraction = '', half] = TIME_OF_DAY.exec(text) ?? [];
   if (minutes === undefined || (hour === undefined && fraction === '')) return undefined;
-  const hours = hourOf(Number(hour ?? 0), half);
+  const hours = to24Hour(Number(hour ?? 0), half);
   const whole = (hours * 60 + Number(minutes)) * 60 + Number(seconds);
   return { whole: whole * 1e9 + Number(fraction.padEnd(9, '0')), rest: 0 };
 }
 
 /** Matches a duration such as `1m2.5s`, `150 ms` or Java's `PT1.5S`. */
-const SPAN = /^(?:PT)?(?:(\d+)h)?\s*(?:(\d+)m(?!s))?\s*(?:(\d+(?:\.\d+)?)\s*([nuµμm]?s))?$/i;
+const DURATION = /^(?:PT)?(?:(\d+)h)?\s*(?:(\d+)m(?!s))?\s*(?:(\d+(?:\.\d+)?)\s*([nuµμm]?s))?$/i;
 
 /** Parses a duration with units to nanoseconds, or returns undefined if the value is not one. */
-export function spanOf(value: unknown): number | undefined {
+export function parseDuration(value: unknown): number | undefined {
   const text = typeof value === 'string' ? value.trim() : '';
-  const [, hours = 0, minutes = 0, rest = 0, unit = 's'] = SPAN.exec(text) ?? [];
-  if (!/\d/.test(text) || !SPAN.test(text)) return ofDay(text)?.whole as number | undefined;
-  const scale = nanosecondsOf(unit.toLowerCase().replace('μ', 'µ'), NO_MOMENT);
+  const [, hours = 0, minutes = 0, rest = 0, unit = 's'] = DURATION.exec(text) ?? [];
+  if (!/\d/.test(text) || !DURATION.test(text))
+    return parseTimeOfDay(text)?.whole as number | undefined;
+  const scale = unitInNanoseconds(unit.toLowerCase().replace('μ', 'µ'), ZERO_TIME);
   return (Number(hours) * 60 + Number(minutes)) * 60e9 + Number(rest) * scale;
 }
 
@@ -118,24 +119,24 @@ export function spanOf(value: unknown): number | undefined {
  * Returns the period in nanoseconds after which this kind of timestamp wraps around: a day, an hour, or 0 if it never
  * does.
  */
-export function roundOf(value: unknown): number {
+export function wrapPeriod(value: unknown): number {
   const text = typeof value === 'string' ? value.trim() : '';
-  if (ofDay(text) === undefined) return 0;
+  if (parseTimeOfDay(text) === undefined) return 0;
   return (TIME_OF_DAY.exec(text)?.[1] === undefined ? 1 : 24) * 3600e9;
 }
 
-export function compareMoments(a: Moment, b: Moment): number {
+export function compareTimestamps(a: Timestamp, b: Timestamp): number {
   return a.whole < b.whole ? -1 : a.whole > b.whole ? 1 : a.rest - b.rest;
 }
 
 /** Adds an offset, in the timestamp's own unit. */
-export function later({ whole, rest }: Moment, by: number): Moment {
+export function addTime({ whole, rest }: Timestamp, by: number): Timestamp {
   if (typeof whole === 'bigint') return { whole: whole + BigInt(Math.round(by)), rest };
   return split(rest + by, whole);
 }
 
 /** Returns the time elapsed between two timestamps, in their own unit. */
-export function passed(from: Moment, to: Moment): number {
+export function elapsedBetween(from: Timestamp, to: Timestamp): number {
   const [a, b] = [from.whole, to.whole];
   const whole =
     typeof a === 'number' && typeof b === 'number' ? b - a : Number(BigInt(b) - BigInt(a));
@@ -143,7 +144,7 @@ export function passed(from: Moment, to: Moment): number {
 }
 
 /** Converts a timestamp to a number. 64-bit timestamps become offsets from the first. */
-export function sinceFirst({ whole, rest }: Moment, first: Moment): number {
+export function sinceFirst({ whole, rest }: Timestamp, first: Timestamp): number {
   return typeof whole === 'bigint' ? Number(whole - BigInt(first.whole)) : whole + rest;
 }
 
@@ -156,7 +157,7 @@ const UNITS: Readonly<Record<string, number>> = {
  * Returns the length of one unit in nanoseconds. Without a named unit, it is inferred from the magnitude as an epoch
  * time, and fractional times are taken as seconds.
  */
-export function nanosecondsOf(unit: string | undefined, { whole, rest }: Moment): number {
+export function unitInNanoseconds(unit: string | undefined, { whole, rest }: Timestamp): number {
   if (unit !== undefined) return UNITS[unit] ?? 1;
   const since1970 = Number(whole) / 1e9;
   for (const scale of [1, 1e3, 1e6])

@@ -5,48 +5,48 @@
 import { isMicros } from '../normalize/customs.ts';
 import {
   type ColumnMap,
-  type Columns,
-  columnsIn,
-  columnsOf,
-  placeOf,
-  speaksOtherwise,
-  toldMap,
+  type FieldColumns,
+  mappedColumns,
+  resolveColumns,
+  findColumn,
+  hasNonstandardNames,
+  formatColumnMap,
 } from './fields.ts';
 import type { RecordSink } from './record-sink.ts';
 import { Rows } from './rows.ts';
-import { SeveralRuns } from './several-runs.ts';
-import { type ToldCall, callOf, withCall } from './told-call.ts';
-import { typeOf } from './words.ts';
+import { MultipleRunDetector } from './several-runs.ts';
+import { type ParsedCall, fromArguments, withCall } from './told-call.ts';
+import { parseEventType } from './words.ts';
 
 type Json = Record<string, unknown>;
 
 export class NamedFields {
   /** The destination of the events. */
   readonly sink: RecordSink;
-  readonly runs = new SeveralRuns();
+  readonly runs = new MultipleRunDetector();
   readonly #map: ColumnMap | undefined;
   readonly rows: Rows;
   /** The resolved columns, keyed by a record's field names. There are only a few distinct layouts. */
-  readonly #columns = new Map<string, Columns>();
+  readonly #columns = new Map<string, FieldColumns>();
   /** The fields in `--map` that no record has had yet. */
-  readonly #unmet: Set<string>;
+  readonly #unseenFields: Set<string>;
   /** The field names of the first record. */
   #names: readonly string[] = [];
   /** The inferred field assignments, in `--map` syntax. */
-  readonly #told = new Set<string>();
+  readonly #inferred = new Set<string>();
   /** Whether the file uses the standard names, as determined by its first record. */
-  #ours: boolean | undefined;
+  #isStandard: boolean | undefined;
 
   constructor(sink: RecordSink, map: ColumnMap | undefined) {
     this.sink = sink;
     this.#map = map;
-    this.#unmet = new Set(columnsIn(map ?? {}).map(([field]) => field));
+    this.#unseenFields = new Set(mappedColumns(map ?? {}).map(([field]) => field));
     this.rows = new Rows(sink, map);
   }
 
   /** Consumes an event from a Jepsen log, whose fields are positional. */
   logged(record: Json, text: string, line: number): void {
-    const f = this.rows.called.get(record['f']);
+    const f = this.rows.aliases.get(record['f']);
     this.sink.record(f === undefined ? record : { ...record, f }, text, line);
   }
 
@@ -54,12 +54,12 @@ export class NamedFields {
   isEvent(record: Json): boolean {
     const names = Object.keys(record);
     if (this.#map !== undefined)
-      return columnsIn(this.#map).some(([, name]) => placeOf(name, names) !== -1);
+      return mappedColumns(this.#map).some(([, name]) => findColumn(name, names) !== -1);
     if (isMicros(record['value'])) return true;
     const values = Object.values(record);
-    const columns = columnsOf(names, {}, { values, isLater: this.count > 0 });
+    const columns = resolveColumns(names, {}, { values, isLater: this.count > 0 });
     if (typeof columns === 'string') return false;
-    return columns.f !== undefined || typeOf(values[columns.type ?? -1]) !== undefined;
+    return columns.f !== undefined || parseEventType(values[columns.type ?? -1]) !== undefined;
   }
 
   /** The number of events consumed. */
@@ -67,24 +67,24 @@ export class NamedFields {
 
   record(record: Json, text: string, line: number): void {
     this.count++;
-    this.#ours ??= this.#map === undefined && hasOurNames(record);
-    if (this.#ours) return this.sink.record(record, text, line);
+    this.#isStandard ??= this.#map === undefined && hasStandardNames(record);
+    if (this.#isStandard) return this.sink.record(record, text, line);
     const names = Object.keys(record);
     const form = names.join('\n');
     let columns = this.#columns.get(form);
     if (columns === undefined) {
-      columns = this.#columnsOf(record, text, line);
+      columns = this.#resolveColumns(record, text, line);
       this.#columns.set(form, columns);
     }
     const values = Object.values(record);
-    if (this.runs.isBack(columns, values)) this.refuseRuns(text, line);
-    const call = callAmong(columns, values, names);
+    if (this.runs.goesBackInTime(columns, values)) this.rejectMultipleRuns(text, line);
+    const call = findCall(columns, values, names);
     if (call === undefined) return this.rows.take(columns, values, text, line);
     this.rows.take(...withCall(columns, values, call), text, line);
   }
 
-  refuseRuns(text: string, line: number): never {
-    return this.sink.refuse(
+  rejectMultipleRuns(text: string, line: number): never {
+    return this.sink.reject(
       'its lists may be separate runs or contain more than operations: save the operations of one run as a single list in its own file.',
       text,
       line,
@@ -92,63 +92,71 @@ export class NamedFields {
   }
 
   finish(): void {
-    const [field = ''] = this.#unmet;
+    const [field = ''] = this.#unseenFields;
     const name = this.#map?.[field];
     if (name !== undefined)
-      this.sink.refuse(
+      this.sink.reject(
         `there is no field "${name}" for --map ${field}=${name}; the fields are ${this.#names.join(', ')}.`,
         '',
         1,
       );
-    if (this.#told.size > 0)
+    if (this.#inferred.size > 0)
       this.sink.note(
-        `fields: ${[...this.#told].join(',')} (inferred from their names; override with --map)`,
+        `fields: ${[...this.#inferred].join(',')} (inferred from their names; override with --map)`,
       );
     this.rows.finish();
   }
 
-  #columnsOf(record: Json, text: string, line: number): Columns {
+  #resolveColumns(record: Json, text: string, line: number): FieldColumns {
     const names = Object.keys(record);
     const map = this.#map ?? {};
     // A field that this event lacks may be present in others.
-    const there = columnsIn(map).filter(([, name]) => placeOf(name, names) !== -1);
-    for (const [field] of there) this.#unmet.delete(field);
+    const present = mappedColumns(map).filter(([, name]) => findColumn(name, names) !== -1);
+    for (const [field] of present) this.#unseenFields.delete(field);
     const first = this.#columns.size === 0;
     if (first) this.#names = names;
     if (first && names.includes('valid?'))
-      this.sink.refuse(
+      this.sink.reject(
         "this is the output of a Jepsen checker, not a history: pass that test's history.edn instead.",
         text,
         line,
       );
     const values = Object.values(record);
     const txn = names[values.findIndex(isMicros)];
-    const told = { ...(txn !== undefined && { value: txn }), ...Object.fromEntries(there) };
-    const columns = columnsOf(names, told, { values, isLater: !first || txn !== undefined });
-    if (typeof columns === 'string') return this.sink.refuse(columns, text, line);
+    const effectiveMap = {
+      ...(txn !== undefined && { value: txn }),
+      ...Object.fromEntries(present),
+    };
+    const columns = resolveColumns(names, effectiveMap, {
+      values,
+      isLater: !first || txn !== undefined,
+    });
+    if (typeof columns === 'string') return this.sink.reject(columns, text, line);
     if (first) this.rows.named(names, columns);
-    if (this.#map === undefined) for (const one of toldMap(columns, names)) this.#told.add(one);
+    if (this.#map === undefined)
+      for (const entry of formatColumnMap(columns, names)) this.#inferred.add(entry);
     return columns;
   }
 }
 
 /** Recognizes an operation name with an argument list, or a transaction without a name. */
-function callAmong(
-  { f = -1, value = -1 }: Columns,
+function findCall(
+  { f = -1, value = -1 }: FieldColumns,
   values: readonly unknown[],
   names: readonly string[],
-): ToldCall | undefined {
-  const [name, given] = [values[f], values[value]];
-  if (f === -1 && isMicros(given)) return { f: 'txn', value: given };
-  const listed = Array.isArray(given) && /^(?:args|arguments)$/i.test(names[value] ?? '');
-  return listed && typeof name === 'string' ? callOf(name, given) : undefined;
+): ParsedCall | undefined {
+  const [name, args] = [values[f], values[value]];
+  if (f === -1 && isMicros(args)) return { f: 'txn', value: args };
+  const listed = Array.isArray(args) && /^(?:args|arguments)$/i.test(names[value] ?? '');
+  return listed && typeof name === 'string' ? fromArguments(name, args) : undefined;
 }
 
 /** Returns whether the record uses the standard field names, or has no other recognizable ones. */
-export function hasOurNames(record: Json): boolean {
+export function hasStandardNames(record: Json): boolean {
   const { process, type, f, time } = record;
   const names = Object.keys(record);
-  if (typeOf(type) === undefined || (typeof time === 'string' && !/^\d+$/.test(time))) return false;
-  if (process !== undefined && f !== undefined) return !speaksOtherwise(names);
-  return typeof columnsOf(names, {}) === 'string';
+  if (parseEventType(type) === undefined || (typeof time === 'string' && !/^\d+$/.test(time)))
+    return false;
+  if (process !== undefined && f !== undefined) return !hasNonstandardNames(names);
+  return typeof resolveColumns(names, {}) === 'string';
 }

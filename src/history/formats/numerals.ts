@@ -1,5 +1,5 @@
 /** A cell whose separator may be a thousands separator, and its line. */
-interface Unclear {
+interface AmbiguousCell {
   readonly cell: string;
   readonly at: number;
   readonly isTime: boolean;
@@ -9,14 +9,14 @@ interface Unclear {
  * Parses localized numbers, with decimal commas and thousands separators. The role of a separator may only become clear
  * from other cells, and until then it is treated as a decimal separator.
  */
-export class Numerals {
+export class LocalizedNumbers {
   /** The decimal separator that the cell separator implies, if any. */
   readonly #comma: ',' | '.' | undefined;
   /** The characters that have been seen as decimal separators and as thousands separators. */
-  readonly #met = new Set<string>();
+  readonly #decimalMarks = new Set<string>();
   readonly #thousands = new Set<string>();
   /** The ambiguous cells, keyed by their separator. */
-  readonly #unclear = new Map<string, Unclear>();
+  readonly #ambiguous = new Map<string, AmbiguousCell>();
 
   /** `separator` is the cell separator. A semicolon implies that commas are decimal separators. */
   constructor(separator: string) {
@@ -27,7 +27,7 @@ export class Numerals {
    * Rewrites a number in plain notation and returns anything else unchanged. `at` is its line. Times often have exactly
    * three decimals.
    */
-  plain(cell: string, at: number, isTime: boolean): string {
+  normalize(cell: string, at: number, isTime: boolean): string {
     const text = cell.replaceAll(/(?<=\d)[ \u00A0\u202F'’](?=\d{3}(?!\d))/g, '');
     const [, thousands] = GROUPED.exec(text) ?? [];
     if (thousands !== undefined) {
@@ -38,21 +38,23 @@ export class Numerals {
     if (mark === undefined) return text;
     if (/^[-+]?[1-9]\d{0,2}[.,]\d{3}$/.test(text)) {
       if (mark === ',' && this.#comma === '.') return text.replace(',', '');
-      if (mark === '.' || this.#comma === undefined) this.#unclear.set(mark, { cell, at, isTime });
-    } else this.#met.add(mark);
+      if (mark === '.' || this.#comma === undefined)
+        this.#ambiguous.set(mark, { cell, at, isTime });
+    } else this.#decimalMarks.add(mark);
     return text.replace(mark, '.');
   }
 
   /** A cell that could be either a grouped integer or a fraction, with an explanation, if there is one. */
-  get unclear(): { readonly why: string; readonly at: number } | undefined {
-    for (const [mark, { cell, at, isTime }] of this.#unclear) {
+  get ambiguity(): { readonly why: string; readonly at: number } | undefined {
+    for (const [mark, { cell, at, isTime }] of this.#ambiguous) {
       const other = mark === ',' ? '.' : ',';
       const alike = this.#thousands.has(mark);
-      const point = mark === '.' && (isTime || this.#comma !== ',') && !this.#met.has(other);
-      if (!alike && (this.#met.has(mark) || point)) continue;
+      const point =
+        mark === '.' && (isTime || this.#comma !== ',') && !this.#decimalMarks.has(other);
+      if (!alike && (this.#decimalMarks.has(mark) || point)) continue;
       const since = alike
         ? ', as other cells do'
-        : this.#met.has(other)
+        : this.#decimalMarks.has(other)
           ? `, because other cells use a decimal ${other === ',' ? 'comma' : 'point'}`
           : ' or a decimal separator';
       const why = `"${cell}" may contain a thousands separator${since}. Save the table without thousands separators.`;

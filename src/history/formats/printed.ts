@@ -23,17 +23,17 @@ const FIELDS_FOLLOW = /(?=[([]\s*[A-Za-z_]\w*=)/y;
 const CLOSED: Readonly<Record<string, string>> = { '{': '}', '[': ']', '(': ')' };
 
 /** Returns the opening bracket if the text starts with a data class. */
-export function bracketIn(begin: string): string | undefined {
+export function dataClassBracket(begin: string): string | undefined {
   return /^\s*\[?\s*\w[\w.$]*([{([])\s*[A-Za-z_]\w*=\S/.exec(begin)?.[1];
 }
 
 export function isPrinted(begin: string): boolean {
-  return BEGIN.test(begin) || RUBY.test(begin) || bracketIn(begin) !== undefined;
+  return BEGIN.test(begin) || RUBY.test(begin) || dataClassBracket(begin) !== undefined;
 }
 
 /** Parses a printed object. Throws a `SyntaxError` if it is malformed. */
 export function parsePrinted(text: string): unknown {
-  const reader = new Printed(text);
+  const reader = new PrintedParser(text);
   const value = reader.value(0);
   if (reader.peek() !== '') throw new SyntaxError(`unexpected "${reader.peek()}"`);
   return value;
@@ -42,7 +42,7 @@ export function parsePrinted(text: string): unknown {
 /** The maximum nesting depth of a history value. */
 const DEPTH_MAX = 100;
 
-class Printed {
+class PrintedParser {
   readonly #text: string;
   #at = 0;
 
@@ -65,14 +65,14 @@ class Printed {
     if (c === '"' || c === "'") return this.#string(c);
     const word = (this.#match(BARE)?.[0] ?? '').trim();
     const next = this.#text[this.#at];
-    if (word === '' || (next !== '{' && next !== '(')) return wordValue(word);
+    if (word === '' || (next !== '{' && next !== '(')) return parseWord(word);
     const inner = next === '{' ? this.#object(depth) : this.#list(next, depth);
-    const given =
+    const payload =
       next === '(' && (inner as unknown[]).length === 1 ? (inner as unknown[])[0] : inner;
     // A type name is irrelevant, whereas the name of an enum variant identifies the operation.
     return word === 'Some' || word.includes('.') || word.startsWith('&')
-      ? given
-      : { [word]: given };
+      ? payload
+      : { [word]: payload };
   }
 
   #object(depth: number, close = '}'): Record<string, unknown> {
@@ -127,7 +127,7 @@ class Printed {
 }
 
 /** Interprets an unquoted word as null, a boolean, a number or a string. */
-export function wordValue(word: string): unknown {
+export function parseWord(word: string): unknown {
   if (Object.hasOwn(WORDS, word)) return WORDS[word];
   if (/^-?(0|[1-9]\d*)(\.\d+)?(e[-+]?\d+)?$/i.test(word)) return exactNumber(word);
   return /^0x[\da-f]+$/i.test(word) ? exactNumber(String(BigInt(word))) : word;

@@ -1,6 +1,6 @@
 /** Converts the cells of one row to an event, with its argument, result and outcome. */
-import type { Columns, Field } from './fields.ts';
-import { typeOf } from './words.ts';
+import type { FieldColumns, Field } from './fields.ts';
+import { parseEventType } from './words.ts';
 
 type Json = Record<string, unknown>;
 
@@ -14,15 +14,15 @@ export interface TxnStep {
 }
 
 /** A row with its resolved columns. */
-export interface Told {
+export interface ParsedRow {
   readonly of: Cells;
   /** Whether the row is a read of an absent key. */
   readonly isAbsent: boolean;
-  readonly columns: Columns;
+  readonly columns: FieldColumns;
 }
 
 /** The operations that take no argument and return what they find. */
-export const ASKING = new Set(['read', 'r', 'get', 'dequeue', 'pop', 'generate']);
+export const READ_OPERATIONS = new Set(['read', 'r', 'get', 'dequeue', 'pop', 'generate']);
 /** Matches the ways in which programs say that there was no error. */
 export const NO_ERROR = /^(?:|false|no|none|null|nil|<nil>|ok|success|0+|\[\]|\{\})$/i;
 /** Matches words that mark a message as an error rather than a comment. */
@@ -45,59 +45,60 @@ const NO_KEY =
  * the error text.
  */
 export function isAbsence(of: Cells): boolean {
-  if (!ASKING.has(worded(of('f')).trim().toLowerCase())) return false;
-  const told = [of('type'), of('outcome')];
-  const isAnswered = told.every((x) => x === null || typeOf(x) === 'ok');
-  if (told.some((x) => ABSENT.test(worded(x)))) return true;
-  const error = worded(of('error'));
-  const isMissed = of('error') === null && /^(?:false|no)$/i.test(worded(of('found')));
-  return isAnswered && (isMissed || ABSENT.test(error) || NO_KEY.test(error));
+  if (!READ_OPERATIONS.has(cellText(of('f')).trim().toLowerCase())) return false;
+  const outcome = [of('type'), of('outcome')];
+  const succeeded = outcome.every((x) => x === null || parseEventType(x) === 'ok');
+  if (outcome.some((x) => ABSENT.test(cellText(x)))) return true;
+  const error = cellText(of('error'));
+  const isMissed = of('error') === null && /^(?:false|no)$/i.test(cellText(of('found')));
+  return succeeded && (isMissed || ABSENT.test(error) || NO_KEY.test(error));
 }
 
 /** Returns the outcome if the result field holds one, or undefined if it holds a real result. */
-export function toldBy(result: unknown, f: string): string | undefined {
-  const type = typeOf(result);
-  if (ASKING.has(f)) return /^(error|fail|timeout)/i.test(String(result)) ? type : undefined;
+export function outcomeInResult(result: unknown, f: string): string | undefined {
+  const type = parseEventType(result);
+  if (READ_OPERATIONS.has(f))
+    return /^(error|fail|timeout)/i.test(String(result)) ? type : undefined;
   // An add may return false to say that it changed nothing.
-  const refused = result !== 'false' || /^(cas|compare|acquire|release|lock)/i.test(f);
+  const meansFailure = result !== 'false' || /^(cas|compare|acquire|release|lock)/i.test(f);
   if (type === undefined && typeof result === 'string' && FAILURE.test(result)) return 'info';
-  return type === 'invoke' || !refused ? undefined : type;
+  return type === 'invoke' || !meansFailure ? undefined : type;
 }
 
 /** Builds the fields that all events of a row share. */
-export function common(of: Cells, type: string | undefined): Json {
+export function baseEvent(of: Cells, type: string | undefined): Json {
   const [f, key, node, error, txn] = [of('f'), of('key'), of('node'), of('error'), of('txn')];
   const name = typeof f === 'string' ? f.trim().toLowerCase() : f;
   const record: Json = { process: of('process'), type, f: name, value: null };
   if (key !== null) record['key'] = typeof key === 'object' ? JSON.stringify(key) : key;
-  if (node !== null) record['node'] = worded(node);
+  if (node !== null) record['node'] = cellText(node);
   if (txn !== null && f !== 'txn') record['txn'] = txn;
-  if (error !== null) record['error'] = worded(error);
+  if (error !== null) record['error'] = cellText(error);
   return record;
 }
 
 /** Returns the operation's argument. For a cas with a separate column for the old value, it is the pair. */
-export function askedOf({ of, columns }: Told): unknown {
+export function rowArgument({ of, columns }: ParsedRow): unknown {
   const [old, value] = [of('old'), of('value')];
-  const isTold = old !== null || (columns.old !== undefined && value !== null);
-  const apart = isTold && !Array.isArray(value) && /^(cas|compare)/i.test(String(of('f')));
+  const hasOld = old !== null || (columns.old !== undefined && value !== null);
+  const apart = hasOld && !Array.isArray(value) && /^(cas|compare)/i.test(String(of('f')));
   return apart ? [old, value] : value;
 }
 
 /** Sets the value and result of an event. The response to a read becomes its value, whichever column holds it. */
-export function answer(record: Json, row: Told, answered: boolean): void {
+export function setResult(record: Json, row: ParsedRow, isCompletion: boolean): void {
   const { of, isAbsent, columns } = row;
   // A result column with an ambiguous name may hold something else.
   const isUnsure = columns.unsure?.has('result') === true;
   const result = of('result');
-  const asks = ASKING.has(String(record['f']));
-  const asked = askedOf(row);
-  const isAnswer = !isOutcome(result, asked) && (asked === null || !isUnsure);
-  const told = result !== null && answered && asks && isAnswer;
+  const isRead = READ_OPERATIONS.has(String(record['f']));
+  const argument = rowArgument(row);
+  const isResult = !isOutcome(result, argument) && (argument === null || !isUnsure);
+  const outcome = result !== null && isCompletion && isRead && isResult;
   // A read's invocation has no value, unless it is a key-value tuple.
-  const silent = isAbsent || (asks && !answered && !Array.isArray(asked));
-  record['value'] = silent ? null : told ? result : asked;
-  if (result !== null && !told && !isUnsure) record['result'] = result;
+  const silent = isAbsent || (isRead && !isCompletion && !Array.isArray(argument));
+  record['value'] = silent ? null : outcome ? result : argument;
+  if (result !== null && !outcome && !isUnsure) record['result'] = result;
 }
 
 const OUTCOME = /^(?:ok|success|succeeded|successful|error|fail|failed|failure|timeout)$/i;
@@ -107,16 +108,16 @@ const OUTCOME = /^(?:ok|success|succeeded|successful|error|fail|failed|failure|t
  * is also a value.
  */
 export function isOutcome(result: unknown, value: unknown): boolean {
-  const word = worded(result);
+  const word = cellText(result);
   return OUTCOME.test(word) || ((value ?? '') !== '' && /^(?:true|false)$/.test(word));
 }
 
 /** Converts a cell to a string. */
-export function worded(x: unknown): string {
+export function cellText(x: unknown): string {
   return typeof x === 'string' ? x : JSON.stringify(x);
 }
 
 /** Formats a cell for an error message. */
-export function shown(x: unknown): string {
+export function quoteCell(x: unknown): string {
   return typeof x === 'string' ? `"${x}"` : JSON.stringify(x);
 }

@@ -1,13 +1,13 @@
 /** Handles tables that contain several independent runs, each with its own keys and clients. */
-import type { Shown } from './day-clock.ts';
-import type { Columns } from './fields.ts';
-import { compareMoments } from './moments.ts';
-import { type TxnStep, worded } from './row-record.ts';
+import type { TimedRow } from './day-clock.ts';
+import type { FieldColumns } from './fields.ts';
+import { compareTimestamps } from './moments.ts';
+import { type TxnStep, cellText } from './row-record.ts';
 
 type Json = Record<string, unknown>;
 
 /** A row with its events and its run, which is null if the row has none. */
-export interface Ran extends Partial<Shown> {
+export interface RunRow extends Partial<TimedRow> {
   readonly run: unknown;
   readonly events: readonly Json[];
 }
@@ -27,13 +27,13 @@ export class RowRuns {
   /** The run column, if it contains several runs. */
   several: RunColumn | undefined;
 
-  named(names: readonly string[], { run = -1, unsure }: Columns): void {
+  named(names: readonly string[], { run = -1, unsure }: FieldColumns): void {
     const name = names[run];
     this.#column = name === undefined ? undefined : { name, isSure: unsure?.has('run') !== true };
   }
 
   /** Observes a row's run, which is null if it has none. */
-  look(run: unknown): void {
+  observe(run: unknown): void {
     this.#first ??= run;
     this.isOther = run !== null && run !== this.#first;
     if (this.isOther) this.several = this.#column;
@@ -41,14 +41,14 @@ export class RowRuns {
 }
 
 /** Gives each run its own keys and clients. */
-export function partRuns(rows: readonly Ran[]): void {
+export function separateRuns(rows: readonly RunRow[]): void {
   for (const { run, events } of rows)
     for (const event of run === null ? [] : events) {
       const { key, process } = event;
-      event['key'] = key === undefined ? `run ${run}` : `${worded(key)} of run ${run}`;
+      event['key'] = key === undefined ? `run ${run}` : `${cellText(key)} of run ${run}`;
       const txn = event['txn'] as TxnStep | undefined;
       if (txn !== undefined) event['txn'] = { ...txn, name: `${txn.name} of run ${run}` };
-      if (process !== 'nemesis') event['process'] = `${worded(process)} of run ${run}`;
+      if (process !== 'nemesis') event['process'] = `${cellText(process)} of run ${run}`;
     }
 }
 
@@ -56,19 +56,19 @@ export function partRuns(rows: readonly Ran[]): void {
  * Returns whether a client returns to a run that it had left, or is in two at once. The runs are then independent
  * rather than rounds of one history.
  */
-export function areAnew(rows: readonly Ran[]): boolean {
-  const last = new Map<unknown, Shown & Ran>();
+export function areIndependentRuns(rows: readonly RunRow[]): boolean {
+  const last = new Map<unknown, TimedRow & RunRow>();
   const left = new Set<string>();
   return rows
-    .filter((row): row is Shown & Ran => row.begins !== undefined && row.run !== null)
-    .toSorted((a, b) => compareMoments(a.begins, b.begins))
+    .filter((row): row is TimedRow & RunRow => row.begins !== undefined && row.run !== null)
+    .toSorted((a, b) => compareTimestamps(a.begins, b.begins))
     .some((row) => {
       const { who, run, begins } = row;
       const before = last.get(who);
       last.set(who, row);
       if (before === undefined || before.run === run) return false;
       left.add(`${who}\n${before.run}`);
-      const isOpen = before.ends !== undefined && compareMoments(begins, before.ends) < 0;
+      const isOpen = before.ends !== undefined && compareTimestamps(begins, before.ends) < 0;
       return isOpen || left.has(`${who}\n${run}`);
     });
 }

@@ -3,32 +3,38 @@
  * operation.
  */
 import { plural } from '../../base/figures.ts';
-import { type ColumnMap, type Columns, type Field, isTruth, operationsIn } from './fields.ts';
-import type { Operation, Place, Row } from './in-time.ts';
-import { type Moment, compareMoments } from './moments.ts';
+import {
+  type ColumnMap,
+  type FieldColumns,
+  type Field,
+  isSuccessColumn,
+  mappedOperations,
+} from './fields.ts';
+import type { Operation, SourceLocation, Row } from './in-time.ts';
+import { type Timestamp, compareTimestamps } from './moments.ts';
 import type { RecordSink } from './record-sink.ts';
 import {
-  ASKING,
+  READ_OPERATIONS,
   type Cells,
   ERROR,
   FAILURE,
   NO_ERROR,
-  type Told,
-  answer,
-  askedOf,
-  common,
+  type ParsedRow,
+  setResult,
+  rowArgument,
+  baseEvent,
   isAbsence,
   isOutcome,
-  shown,
-  toldBy,
-  worded,
+  quoteCell,
+  outcomeInResult,
+  cellText,
 } from './row-record.ts';
-import { RowHabits, isAnswered } from './row-habits.ts';
+import { RowConventions, isReadWithResult } from './row-habits.ts';
 import { RowOrder } from './row-order.ts';
 import { RowRuns } from './row-runs.ts';
-import { RowTimes, type Timed } from './row-times.ts';
-import { callIn, withCall } from './told-call.ts';
-import { nameOf, outcomeOf } from './words.ts';
+import { RowTimes, type LocatedRow } from './row-times.ts';
+import { parseCall, withCall } from './told-call.ts';
+import { normalizeOperationName, parseOutcome } from './words.ts';
 
 type Json = Record<string, unknown>;
 
@@ -41,7 +47,7 @@ const SUCCESS = /^:?(?:ok|success|true|2\d\d$)/i;
 
 const SUM = /^(?:(?:grand )?total|sum|average):?$/i;
 
-interface Given extends Timed, Told {
+interface SourceRow extends LocatedRow, ParsedRow {
   readonly cells: readonly unknown[];
 }
 
@@ -49,122 +55,130 @@ interface Given extends Timed, Told {
 export class Rows {
   readonly #sink: RecordSink;
   /** The standard operation names, keyed by their names in the file. */
-  readonly called: ReadonlyMap<unknown, string>;
+  readonly aliases: ReadonlyMap<unknown, string>;
   /** Whether `--map` specifies the result column. */
-  readonly #isTold: boolean;
+  readonly #hasMappedResult: boolean;
   readonly #times: RowTimes;
   readonly #order: RowOrder;
   /** The current operation of each process, because a completion may not repeat it. */
-  readonly #doing = new Map<unknown, unknown>();
+  readonly #currentOperation = new Map<unknown, unknown>();
   #isJepsens = false;
   /** Whether the rows may be statements of transactions. */
   #hasSteps = false;
   /** Whether 1 and 0 in the outcome column mean success and failure. */
-  #truth = false;
+  #hasSuccessColumn = false;
   /** The numbers of operations read, of those without a client, and of those with a placeholder end time. */
   #count = 0;
-  #alone = 0;
+  #withoutClient = 0;
   endless = 0;
   /** A note on how the first operation written as a call was parsed. */
   #call: string | undefined;
   /** A note on a failure that was found in an unmapped field. */
   #failed: string | undefined;
-  readonly #habits = new RowHabits();
+  readonly #conventions = new RowConventions();
   readonly runs = new RowRuns();
 
   constructor(sink: RecordSink, map: ColumnMap = {}) {
     this.#sink = sink;
     this.#times = new RowTimes(sink);
     this.#order = new RowOrder(sink, this.#times);
-    this.called = operationsIn(map);
-    this.#isTold = 'result' in map;
+    this.aliases = mappedOperations(map);
+    this.#hasMappedResult = 'result' in map;
   }
 
   /** Receives the column names, which may contain a time unit. */
-  named(names: readonly string[], columns: Columns): void {
+  named(names: readonly string[], columns: FieldColumns): void {
     const { type, outcome } = columns;
-    this.#truth = isTruth(names[outcome ?? type ?? -1] ?? '');
+    this.#hasSuccessColumn = isSuccessColumn(names[outcome ?? type ?? -1] ?? '');
     this.runs.named(names, columns);
     this.#times.named(names, columns);
   }
 
   /** Consumes one row. Empty cells are null. */
-  take(columns: Columns, cells: readonly unknown[], text: string, line: number): void {
+  take(columns: FieldColumns, cells: readonly unknown[], text: string, line: number): void {
     const name = cells[columns.f ?? -1];
-    const call = this.called.has(name) ? undefined : callIn(name);
-    const given = cells[columns.value ?? -1] ?? null;
+    const call = this.aliases.has(name) ? undefined : parseCall(name);
+    const valueCell = cells[columns.value ?? -1] ?? null;
     // A name such as `write value` next to a different value is not a call.
-    if (call !== undefined && (given === null || given === (call.value ?? given))) {
-      this.#call ??= `operations are written as calls: ${shown(name)} was parsed as ${Object.entries(
+    if (call !== undefined && (valueCell === null || valueCell === (call.value ?? valueCell))) {
+      this.#call ??= `operations are written as calls: ${quoteCell(name)} was parsed as ${Object.entries(
         call,
       )
-        .map(([field, told]) => `${field}=${worded(told)}`)
+        .map(([field, reported]) => `${field}=${cellText(reported)}`)
         .join(',')}; use --map read=NAME if it is an operation name`;
       return this.take(...withCall(columns, cells, call), text, line);
     }
-    const who = cells[columns.process ?? -1];
-    const cell: unknown = name ?? (isEnd(columns, cells) ? this.#doing.get(who) : null) ?? null;
-    const f = this.called.get(String(cell)) ?? (typeof cell === 'string' ? nameOf(cell) : cell);
-    if (cell !== null) this.#doing.set(who, cell);
-    const own = columns.process === undefined && columns.start !== undefined;
+    const client = cells[columns.process ?? -1];
+    const cell: unknown =
+      name ?? (isEnd(columns, cells) ? this.#currentOperation.get(client) : null) ?? null;
+    const f =
+      this.aliases.get(String(cell)) ??
+      (typeof cell === 'string' ? normalizeOperationName(cell) : cell);
+    if (cell !== null) this.#currentOperation.set(client, cell);
+    const lacksProcess = columns.process === undefined && columns.start !== undefined;
     const number = this.#count++;
     const of: Cells = (field) => {
       const at = columns[field];
       if (field === 'f') return f;
-      if (field === 'process' && own) return number;
+      if (field === 'process' && lacksProcess) return number;
       const cell = at === undefined ? null : (cells[at] ?? null);
       // Each client may number its transactions independently.
       if (field === 'txn' && cell !== null)
-        return { name: JSON.stringify([who, cell]), row: number };
-      return field === 'error' && NO_ERROR.test(worded(cell)) ? null : cell;
+        return { name: JSON.stringify([client, cell]), row: number };
+      return field === 'error' && NO_ERROR.test(cellText(cell)) ? null : cell;
     };
     const row = { of, isAbsent: isAbsence(of), cells, columns, text, line };
     this.#isJepsens ||= columns.isJepsens === true;
-    if (own) this.#alone++;
+    if (lacksProcess) this.#withoutClient++;
     this.#hasSteps ||= columns.txn !== undefined && f !== 'txn';
     const isNamed = f !== null && typeof f !== 'number' && f !== 'true' && f !== 'false';
     // Skip totals and comments below a table, which have no operation and no time, or are labeled as totals.
     if (!isNamed && of('type') === null && (of('start') === null || SUM.test(String(cells[0]))))
       return this.#sink.note(`line ${line} contains no operation and was skipped`);
     if (!isNamed && f !== null)
-      this.#refuse(
+      this.#reject(
         row,
         `the operation is ${f}: specify what it means, as in --map read=0,write=1.`,
       );
-    this.runs.look(of('run'));
+    this.runs.observe(of('run'));
     if (columns.start === undefined) this.#event(row);
     else this.#operation(row);
   }
 
   /** Removes and returns the last row, for callers that order the events themselves. */
-  handOn(): Row | Operation | undefined {
+  popLast(): Row | Operation | undefined {
     return this.#order.events.pop() ?? this.#order.operations.pop();
   }
 
   /** Whether the meaning of some rows depends on seeing all of them. */
-  get isUnsure(): boolean {
+  get needsAllRows(): boolean {
     const { several } = this.runs;
-    return this.#hasSteps || this.#habits.isUnsure || this.#times.isUnsure || several !== undefined;
+    return (
+      this.#hasSteps ||
+      this.#conventions.needsAllRows ||
+      this.#times.isUnsure ||
+      several !== undefined
+    );
   }
 
   /** Returns the length of one time unit in nanoseconds, inferred from the first time. */
-  tick(first: Moment): number {
+  tick(first: Timestamp): number {
     return this.#times.tick(first);
   }
 
   /** Whether any read so far had a result, so that a read without one means that the key was absent. */
-  get answered(): boolean {
-    return this.#habits.answered && !this.#isJepsens;
+  get readsHaveResults(): boolean {
+    return this.#conventions.readsHaveResults && !this.#isJepsens;
   }
 
   finish(): void {
-    for (const note of this.#habits.settle()) this.#sink.note(note);
-    if (this.answered) this.#sink.answered();
-    const { idle } = this.#habits;
+    for (const note of this.#conventions.resolve()) this.#sink.note(note);
+    if (this.readsHaveResults) this.#sink.markReadsHaveResults();
+    const { valuelessWrite: idle } = this.#conventions;
     if (idle !== undefined)
-      this.#refuse(idle, 'no write has a value: specify the field with --map value=FIELD.');
+      this.#reject(idle, 'no write has a value: specify the field with --map value=FIELD.');
     for (const note of [this.#call, this.#failed]) if (note !== undefined) this.#sink.note(note);
-    if (this.#alone > 0)
+    if (this.#withoutClient > 0)
       this.#sink.note('no client is specified, so each operation is assigned to its own client');
     if (this.endless > 0)
       this.#sink.note(
@@ -173,26 +187,26 @@ export class Rows {
     this.#order.finish(this.runs.several);
   }
 
-  #refuse({ text, line }: Place, why: string): never {
-    return this.#sink.refuse(why, text, line);
+  #reject({ text, line }: SourceLocation, why: string): never {
+    return this.#sink.reject(why, text, line);
   }
 
   /** Returns the type of an event, preferring the outcome column for a completion. */
-  #type(row: Given): string | undefined {
+  #type(row: SourceRow): string | undefined {
     if (row.isAbsent) return 'ok';
     const type = this.#word(row, 'type');
     return type === 'invoke' ? type : (this.#word(row, 'outcome') ?? type);
   }
 
-  #look(record: Json, row: Given): void {
+  #observe(record: Json, row: SourceRow): void {
     const { of, isAbsent, columns } = row;
-    if (columns.unsure?.has('key') === true) this.#habits.lookAtKey(record);
-    const answers = columns.result !== undefined && !isOutcome(of('result'), of('value'));
-    this.#habits.look(record, row, answers || isAbsent);
+    if (columns.unsure?.has('key') === true) this.#conventions.observeKey(record);
+    const hasResult = columns.result !== undefined && !isOutcome(of('result'), of('value'));
+    this.#conventions.observe(record, row, hasResult || isAbsent);
   }
 
   /** Marks the operation as indeterminate if an unmapped field indicates a failure. */
-  #lookAtOthers(end: Json, { cells, columns, line }: Given): void {
+  #checkUnmappedFields(end: Json, { cells, columns, line }: SourceRow): void {
     const taken = Object.entries(columns).flatMap(([field, at]) =>
       field !== 'key' && columns.unsure?.has(field as Field) === true ? [] : [at],
     );
@@ -201,84 +215,84 @@ export class Rows {
     );
     if (word === undefined) return;
     end['type'] = 'info';
-    this.#failed ??= `line ${line} has ${shown(word)} in an unmapped field: such operations are treated as indeterminate; use --map type=FIELD if that field is the outcome`;
+    this.#failed ??= `line ${line} has ${quoteCell(word)} in an unmapped field: such operations are treated as indeterminate; use --map type=FIELD if that field is the outcome`;
   }
 
-  #lookAtAnswer(end: Json, of: Cells): void {
+  #observeResult(end: Json, of: Cells): void {
     const other = of('value');
-    if (other !== null && other !== '' && !this.#isTold)
-      this.#habits.lookAtAnswer(end, of('result'), other);
+    if (other !== null && other !== '' && !this.#hasMappedResult)
+      this.#conventions.observeResult(end, of('result'), other);
   }
 
-  #word(row: Given, field: Field): string | undefined {
+  #word(row: SourceRow, field: Field): string | undefined {
     const cell = row.of(field);
     if (cell === null) return undefined;
     return (
-      outcomeOf(cell, this.#truth) ??
+      parseOutcome(cell, this.#hasSuccessColumn) ??
       (row.columns.unsure?.has(field) === true
         ? undefined
-        : this.#refuse(
+        : this.#reject(
             row,
-            `the type is ${shown(cell)}; expected invoke, ok, fail or info, or a synonym.`,
+            `the type is ${quoteCell(cell)}; expected invoke, ok, fail or info, or a synonym.`,
           ))
     );
   }
 
-  #event(row: Given): void {
+  #event(row: SourceRow): void {
     const { of, text, line } = row;
     const isTyped = row.columns.type !== undefined;
-    const told = isTyped ? this.#type(row) : 'ok';
-    const isSure = told !== 'ok' || SUCCESS.test(worded(of('outcome') ?? of('type')));
-    const type = isSure || !hasError(row) ? told : 'info';
+    const reported = isTyped ? this.#type(row) : 'ok';
+    const isSure = reported !== 'ok' || SUCCESS.test(cellText(of('outcome') ?? of('type')));
+    const type = isSure || !hasError(row) ? reported : 'info';
     const index = of('index');
     const at = this.#times.of(row, 'time');
-    const record = common(of, type);
-    answer(record, row, type !== 'invoke');
-    this.#lookAtAnswer(record, of);
-    this.#look(record, row);
+    const record = baseEvent(of, type);
+    setResult(record, row, type !== 'invoke');
+    this.#observeResult(record, of);
+    this.#observe(record, row);
     if (index !== null) record['index'] = index;
     this.#order.events.push({ record, at, run: of('run'), text, line });
   }
 
   /** Converts one row to two events. An operation without an end time is indeterminate. */
-  #operation(row: Given): void {
+  #operation(row: SourceRow): void {
     const { of, columns, text, line } = row;
-    const begins = this.#times.of(row, 'start') ?? this.#refuse(row, 'the start is missing.');
+    const begins = this.#times.of(row, 'start') ?? this.#reject(row, 'the start is missing.');
     let ends = this.#times.of(row, 'end') ?? this.#times.endOf(begins, row);
-    const last = worded(of('end'));
-    if (ends && (compareMoments(ends, begins) < 0 ? NO_END : NEVER).test(last)) {
+    const last = cellText(of('end'));
+    if (ends && (compareTimestamps(ends, begins) < 0 ? NO_END : NEVER).test(last)) {
       ends = undefined;
       this.endless++;
     }
     const f = String(of('f')).trim().toLowerCase();
-    const told = this.#type(row) ?? toldBy(of('result'), f);
-    const type = told ?? (hasError(row) ? 'info' : 'ok');
-    const invoke = common(of, 'invoke');
-    invoke['value'] = ASKING.has(f) ? null : askedOf(row);
-    this.#look(invoke, row);
-    const end = common(of, type);
-    answer(end, row, true);
-    this.#lookAtAnswer(end, of);
-    this.#look(end, row);
-    if (told === undefined && type === 'ok') {
-      this.#habits.lookAtRemark(end);
-      if (!isAnswered(end)) this.#lookAtOthers(end, row);
+    const reported = this.#type(row) ?? outcomeInResult(of('result'), f);
+    const type = reported ?? (hasError(row) ? 'info' : 'ok');
+    const invoke = baseEvent(of, 'invoke');
+    invoke['value'] = READ_OPERATIONS.has(f) ? null : rowArgument(row);
+    this.#observe(invoke, row);
+    const end = baseEvent(of, type);
+    setResult(end, row, true);
+    this.#observeResult(end, of);
+    this.#observe(end, row);
+    if (reported === undefined && type === 'ok') {
+      this.#conventions.observeMessage(end);
+      if (!isReadWithResult(end)) this.#checkUnmappedFields(end, row);
     }
     const code = (['type', 'outcome'] as const).find((field) => columns.unsure?.has(field));
-    if (code !== undefined) this.#habits.lookAtCode(end, of(code));
+    if (code !== undefined) this.#conventions.observeCode(end, of(code));
     this.#order.operations.push({ begins, ends, run: of('run'), invoke, end, text, line });
   }
 }
 
 /** Returns whether the row has an error. An error without an explicit status makes the operation indeterminate. */
-function hasError({ of, columns }: Given): boolean {
+function hasError({ of, columns }: SourceRow): boolean {
   const error = of('error');
-  const isRemark = columns.unsure?.has('error') === true && !ERROR.test(worded(error));
+  const isRemark = columns.unsure?.has('error') === true && !ERROR.test(cellText(error));
   return error !== null && !isRemark;
 }
 
 /** Returns whether a row is a completion event rather than a whole operation. */
-function isEnd({ start, type = -1 }: Columns, cells: readonly unknown[]): boolean {
-  const told = cells[type] ?? null;
-  return start === undefined && told !== null && outcomeOf(told) !== 'invoke';
+function isEnd({ start, type = -1 }: FieldColumns, cells: readonly unknown[]): boolean {
+  const reported = cells[type] ?? null;
+  return start === undefined && reported !== null && parseOutcome(reported) !== 'invoke';
 }

@@ -1,6 +1,6 @@
 /** Detects the format of a history from its first bytes. */
 import { isCsv } from './csv-events.ts';
-import { type ColumnMap, columnsIn, speaksOtherwise } from './fields.ts';
+import { type ColumnMap, mappedColumns, hasNonstandardNames } from './fields.ts';
 import { isLog } from './log-events.ts';
 import { isListRows } from './list-rows.ts';
 import { isPrinted } from './printed.ts';
@@ -16,7 +16,7 @@ export function sniffFormat(begin: string): Format {
   const text = begin.replace(/^\uFEFF/, '').trimStart();
   if (TEXT_KEY.test(text)) return 'edn';
   if (/^(?:\[\s*)*\{\s*["}]/.test(text) || /^\[\s*\]/.test(text))
-    return text.startsWith('[') || isParted(text) || !isOurs(text) ? 'json' : 'jsonl';
+    return text.startsWith('[') || isCommaSeparated(text) || !isNativeJson(text) ? 'json' : 'jsonl';
   if (text === '') return 'jsonl';
   if (isPrinted(text)) return 'json';
   if (isListRows(text)) return 'lists';
@@ -30,7 +30,7 @@ export function sniffFormat(begin: string): Format {
 const TEXT_KEY = /^[[(]?\s*\{\s*"\w+"\s+(?:["\d]|:(?!null|true|false)[a-z])/;
 
 /** Detects lines copied from an array with their commas, or objects without line breaks between them. */
-function isParted(text: string): boolean {
+function isCommaSeparated(text: string): boolean {
   return /^.*\},\s*\n/.test(text) || /^\{[^{}]*\}[\s,]*?\{/.test(text.split('\n', 1)[0] ?? '');
 }
 
@@ -38,35 +38,35 @@ function isParted(text: string): boolean {
 const OBJECT = /\{\s*["'][\w:]+["']\s*:/;
 
 /** Detects the format given `--map`, with which anything that is not an object is a table. */
-export function formatOf(begin: string, map: ColumnMap | undefined): Format {
+export function detectFormat(begin: string, map: ColumnMap | undefined): Format {
   const format = sniffFormat(begin);
   if (map === undefined) return format;
   if (format === 'jsonl') return 'json';
-  const isJepsens = columnsIn(map).length === 0 && isLog(begin);
+  const isJepsens = mappedColumns(map).length === 0 && isLog(begin);
   return format === 'log' && !isJepsens && !OBJECT.test(begin) ? 'csv' : format;
 }
 
 /** Detects the format of a file, also considering its extension. */
-export function formatIn(path: string, begin: string, map: ColumnMap | undefined): Format {
-  return /\.[ct]sv(\.gz)?$/.test(path) ? 'csv' : formatOf(begin, map);
+export function detectFileFormat(path: string, begin: string, map: ColumnMap | undefined): Format {
+  return /\.[ct]sv(\.gz)?$/.test(path) ? 'csv' : detectFormat(begin, map);
 }
 
 /** Matches a key inside the value, as in `"value":{"key":"a","value":1}`. */
 const KEY_IN_VALUE = /"value"\s*:\s*\{\s*"key"\s*:[^,}]*(?:\}|,\s*"value")/;
 
 /** Returns whether the first object is a header or an event with the standard field names. */
-export function isOurs(text: string): boolean {
-  const names = namesIn(text);
+export function isNativeJson(text: string): boolean {
+  const names = fieldNames(text);
   if (names.includes('hermes')) return true;
   const dated = /"time"\s*:\s*"\d+[-:/ ]/.test(text.slice(0, text.indexOf('}')));
-  const ours = ['process', 'type', 'f'].every((name) => names.includes(name));
+  const isStandard = ['process', 'type', 'f'].every((name) => names.includes(name));
   // A list of all processes indicates a data frame.
   if (/^\{[^[{}]*"process"\s*:\s*\[/.test(text)) return false;
   if (KEY_IN_VALUE.test(text.slice(0, text.indexOf('}') + 1))) return false;
-  return ours && !dated && !speaksOtherwise(names);
+  return isStandard && !dated && !hasNonstandardNames(names);
 }
 
-function namesIn(text: string): string[] {
+function fieldNames(text: string): string[] {
   const [object = ''] = /\{[^{}]*/.exec(text) ?? [];
   return [...object.matchAll(/"([^"\s]+)"\s*:/g)].map(([, name = '']) => name);
 }

@@ -2,10 +2,10 @@
  * Extracts Jepsen events embedded in other text, such as an issue, a chat or REPL output. It accepts event maps and old
  * Knossos vectors such as `[3 :ok :read 1]`, and ignores everything else.
  */
-import { formAt } from './edn.ts';
+import { parseFormAt } from './edn.ts';
 import { ednRecord } from './edn-events.ts';
 import type { NamedFields } from './named-fields.ts';
-import { typeOf } from './words.ts';
+import { parseEventType } from './words.ts';
 
 /** Matches the start of an event vector. */
 const VECTOR = /\[\s*:?[\w.-]+\s+:(?:invoke|ok|fail|info)\s+:/;
@@ -22,11 +22,11 @@ export function readSnippets(text: string, fields: NamedFields): void {
   for (let begin = begins.exec(text); begin !== null; begin = begins.exec(text)) {
     const at = begin.index;
     for (; counted < at; counted++) if (text[counted] === '\n') line++;
-    const found = formAt(text, at);
+    const found = parseFormAt(text, at);
     const record = found && ednRecord(found.form);
     // If the form is not an event, skip only its opening bracket.
     const end = (record && found?.end) ?? at + 1;
-    if (record !== undefined && typeOf(record['type']) !== undefined) {
+    if (record !== undefined && parseEventType(record['type']) !== undefined) {
       fields.record(record, text.slice(at, end), line);
       events++;
     }

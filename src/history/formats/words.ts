@@ -17,21 +17,21 @@ const TYPE_OF: ReadonlyMap<string, EventType> = new Map(
  * Converts a word or HTTP status code to an event type, or returns undefined if it is neither. `isBoolean` means that 1
  * and 0 stand for success and failure.
  */
-export function outcomeOf(word: unknown, isTruth = false): EventType | undefined {
+export function parseOutcome(word: unknown, isBoolean = false): EventType | undefined {
   const code = /^\d{3}$/.test(String(word)) ? Number(word) : 0;
-  if (isTruth && (word === 1 || word === 0)) return word === 1 ? 'ok' : 'fail';
-  if (code < 200 || code > 599) return typeOf(word);
+  if (isBoolean && (word === 1 || word === 0)) return word === 1 ? 'ok' : 'fail';
+  if (code < 200 || code > 599) return parseEventType(word);
   if (code < 300) return 'ok';
   return code === 408 || code >= 500 ? 'info' : 'fail';
 }
 
 /** Matches the prefixes to strip from `:ok`, Python's `Type.INVOKE` and `write_ok`. */
-const AROUND = /^:|^\w+(?:\.|::)(?=\w+$)|^(?!not)\w+_(?=ok$)/i;
+const TYPE_PREFIX = /^:|^\w+(?:\.|::)(?=\w+$)|^(?!not)\w+_(?=ok$)/i;
 
 /** Converts a word to an event type, or returns undefined if it is not one. */
-export function typeOf(word: unknown): EventType | undefined {
+export function parseEventType(word: unknown): EventType | undefined {
   if (typeof word !== 'string') return undefined;
-  return TYPE_OF.get(word) ?? TYPE_OF.get(word.trim().replace(AROUND, '').toLowerCase());
+  return TYPE_OF.get(word) ?? TYPE_OF.get(word.trim().replace(TYPE_PREFIX, '').toLowerCase());
 }
 
 /** The standard operation names, which mean the same in every model. */
@@ -47,7 +47,7 @@ export function isOperation(word: string): boolean {
 }
 
 /** Trims and lowercases a standard operation name. Other names are unchanged, because a custom model may use them. */
-export function nameOf(word: string): string {
+export function normalizeOperationName(word: string): string {
   if (NAMES.has(word)) return word;
   const bare = word.trim().toLowerCase();
   return NAMES.has(bare) ? bare : word;

@@ -7,10 +7,10 @@ import type { History } from '../event.ts';
 import type { ReadHistory } from '../history-parser.ts';
 import { splitKeys } from '../independent.ts';
 import { parseHistory, readHistory } from '../read.ts';
-import { FORMATS, type WrittenFormat, writtenHistory } from './write-history.ts';
+import { FORMATS, type OutputFormat, serializeHistory } from './write-history.ts';
 
-const beside = fileURLToPath(new URL('../../../../shared/corpus/checkers', import.meta.url));
-const corpus = process.env['HERMES_CORPUS'] ?? beside;
+const defaultCorpus = fileURLToPath(new URL('../../../../shared/corpus/checkers', import.meta.url));
+const corpus = process.env['HERMES_CORPUS'] ?? defaultCorpus;
 const manifest = join(corpus, 'manifest.json');
 const entries = (): { file: string; events: number }[] =>
   JSON.parse(readFileSync(manifest, 'utf8')) as { file: string; events: number }[];
@@ -26,8 +26,8 @@ const TXN = `{"hermes":1}
 {"index":1,"process":0,"type":"info","f":"txn","value":[["append",5,1],["r",6,null]],"time":2}
 `;
 
-const again = (history: History, format: WrittenFormat): History =>
-  splitKeys(parseHistory([...writtenHistory(history, format)].join('')).history, 'auto').history;
+const again = (history: History, format: OutputFormat): History =>
+  splitKeys(parseHistory([...serializeHistory(history, format)].join('')).history, 'auto').history;
 
 test.each(FORMATS)('%s: round-trips a history', (format) => {
   for (const text of [JSONL, TXN]) {
@@ -53,11 +53,11 @@ test.each(FORMATS)('%s preserves faults and their positions', (format) => {
 
 test('matches the formats that the other tools expect', () => {
   const { history } = parseHistory(TXN);
-  expect([...writtenHistory(history, 'edn')][0]).toBe(
+  expect([...serializeHistory(history, 'edn')][0]).toBe(
     '{:process 0, :type :invoke, :f :txn, :value [[:append 5 1] [:r 6 nil]], :time 1, :index 0}\n',
   );
-  expect(JSON.parse([...writtenHistory(history, 'elle')].join(''))).toHaveLength(2);
-  expect([...writtenHistory({ ...history, events: [] }, 'elle')].join('')).toBe('[]\n');
+  expect(JSON.parse([...serializeHistory(history, 'elle')].join(''))).toHaveLength(2);
+  expect([...serializeHistory({ ...history, events: [] }, 'elle')].join('')).toBe('[]\n');
 });
 
 test('writes single-key operations of a transactional history as transactions', () => {
@@ -67,7 +67,7 @@ test('writes single-key operations of a transactional history as transactions', 
 {"index":2,"process":0,"type":"invoke","f":"read","key":5,"value":null,"time":3}
 {"index":3,"process":0,"type":"ok","f":"read","key":5,"value":[1],"time":4}
 `);
-  const values = [...writtenHistory(history, 'edn')].map(
+  const values = [...serializeHistory(history, 'edn')].map(
     (line) => /:value \[.*?\]\]+/.exec(line)?.[0],
   );
   expect(values).toEqual([
@@ -76,7 +76,7 @@ test('writes single-key operations of a transactional history as transactions', 
     ':value [[:r 5 nil]]',
     ':value [[:r 5 [1]]]',
   ]);
-  expect([...writtenHistory(history, 'jsonl')].join('')).toContain('"f":"append"');
+  expect([...serializeHistory(history, 'jsonl')].join('')).toContain('"f":"append"');
   const { events } = again(history, 'elle');
   expect(events.map(({ f }) => f)).toEqual(['txn', 'txn', 'txn', 'txn']);
 });

@@ -8,27 +8,27 @@ import type { FinalSample, History, HistoryEvent, NemesisEvent } from '../event.
 import { edn, keyword } from './write-edn.ts';
 
 export const FORMATS = ['jsonl', 'edn', 'elle'] as const;
-export type WrittenFormat = (typeof FORMATS)[number];
+export type OutputFormat = (typeof FORMATS)[number];
 
 /** Yields the serialized history in chunks. */
-export function* writtenHistory(given: History, format: WrittenFormat): Iterable<string> {
-  const history = format === 'jsonl' ? given : withTransactions(given);
+export function* serializeHistory(source: History, format: OutputFormat): Iterable<string> {
+  const history = format === 'jsonl' ? source : withTransactions(source);
   const { header, events, nemesis, final = [] } = history;
-  const others = merged(nemesis, final.map(asDeed));
+  const others = mergeByIndex(nemesis, final.map(toNemesisEvent));
   const keyed = events.some((event) => event.key !== undefined);
   switch (format) {
     case 'jsonl':
       yield `${JSON.stringify(header)}\n`;
-      for (const event of merged(events, merged(nemesis, final)))
+      for (const event of mergeByIndex(events, mergeByIndex(nemesis, final)))
         yield `${JSON.stringify(event)}\n`;
       return;
     case 'edn':
-      for (const event of merged(events, others)) yield `${ednLine(event, keyed)}\n`;
+      for (const event of mergeByIndex(events, others)) yield `${ednLine(event, keyed)}\n`;
       return;
     case 'elle': {
       let first = true;
-      for (const event of merged(events, others)) {
-        yield `${first ? '[' : ','}\n${JSON.stringify(isFault(event) ? event : fieldsOf(event, keyed))}`;
+      for (const event of mergeByIndex(events, others)) {
+        yield `${first ? '[' : ','}\n${JSON.stringify(isFault(event) ? event : exportFields(event, keyed))}`;
         first = false;
       }
       yield first ? '[]\n' : '\n]\n';
@@ -53,22 +53,23 @@ function asTransaction({ key, ...event }: HistoryEvent): HistoryEvent {
 }
 
 /** Converts a final sample to a nemesis event. The reader recognizes it by its `f`. */
-function asDeed({ index, time, f, process: _, ...value }: FinalSample): NemesisEvent {
+function toNemesisEvent({ index, time, f, process: _, ...value }: FinalSample): NemesisEvent {
   return { index, time, f, process: 'nemesis', type: 'info', value } as unknown as NemesisEvent;
 }
 
 type Numbered = HistoryEvent | NemesisEvent | FinalSample;
 
 /** Merges two sequences by event index. */
-function* merged<A extends Numbered, B extends Numbered>(
+function* mergeByIndex<A extends Numbered, B extends Numbered>(
   some: Iterable<A>,
   others: Iterable<B>,
 ): Iterable<A | B> {
   const rest = others[Symbol.iterator]();
   let next = rest.next();
-  for (const one of some) {
-    for (; next.done !== true && next.value.index < one.index; next = rest.next()) yield next.value;
-    yield one;
+  for (const event of some) {
+    for (; next.done !== true && next.value.index < event.index; next = rest.next())
+      yield next.value;
+    yield event;
   }
   for (; next.done !== true; next = rest.next()) yield next.value;
 }
@@ -81,7 +82,7 @@ function isFault(event: HistoryEvent | NemesisEvent): event is NemesisEvent {
  * Returns the fields under the names that other tools use. The key moves into the value, except in transactions, whose
  * micro-operations name their own keys.
  */
-function fieldsOf(event: HistoryEvent, keyed: boolean) {
+function exportFields(event: HistoryEvent, keyed: boolean) {
   const { index, type, process, f, key = null, value, time, node, final } = event;
   const { result, observed, error } = event;
   const held: Value = keyed && f !== 'txn' ? [key, value] : value;
@@ -102,7 +103,7 @@ function fieldsOf(event: HistoryEvent, keyed: boolean) {
 
 function ednLine(event: HistoryEvent | NemesisEvent, keyed: boolean): string {
   if (isFault(event)) return edn(withKeywords(event));
-  const { process, type, f, value, result, observed, ...rest } = fieldsOf(event, keyed);
+  const { process, type, f, value, result, observed, ...rest } = exportFields(event, keyed);
   return edn({
     process: typeof process === 'number' ? process : keyword(process),
     type: keyword(type),

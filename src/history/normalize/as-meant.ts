@@ -2,15 +2,15 @@
 import type { History } from '../event.ts';
 import type { ReadHistory } from '../history-parser.ts';
 import { type Independent, splitKeys, withoutVersions } from '../independent.ts';
-import { refuseSetsByName, withKeyPairs } from './key-forms.ts';
-import { withAnswers, withShortNames } from './known-names.ts';
-import { withoutAbsenceWords } from './not-found.ts';
+import { rejectMapsOfSets, withKeyPairs } from './key-forms.ts';
+import { withReadResults, withShortNames } from './known-names.ts';
+import { withoutNilPlaceholders } from './not-found.ts';
 import { isTxnKind } from '../columnar/txns.ts';
-import { inOneForm } from './same-text.ts';
+import { unifyForms } from './same-text.ts';
 import { withMapsAsTransactions, withMicroNames, withoutOuterKeys } from './txn-forms.ts';
-import { withStepsJoined } from './txn-steps.ts';
+import { withStatementsJoined } from './txn-steps.ts';
 
-interface Asked {
+interface NormalizeOptions {
   /** Defaults to `no` if the history has a hermes header, and to `auto` otherwise. */
   readonly independent?: Independent | undefined;
   /** The model that the user specified. */
@@ -21,10 +21,10 @@ interface Asked {
    * The kind of custom code that checks the history. Custom code receives the values unchanged, and a custom model also
    * knows which field holds a result.
    */
-  readonly own?: 'model' | 'checker' | undefined;
+  readonly custom?: 'model' | 'checker' | undefined;
 }
 
-export interface Meant {
+export interface NormalizedHistory {
   readonly history: History;
   /** Whether the values contained keys. */
   readonly split: boolean;
@@ -34,49 +34,56 @@ export interface Meant {
 }
 
 /** The result of one normalization step, with a note that describes it. */
-interface Changed {
+interface StepResult {
   readonly history: History;
   readonly note?: string;
 }
 
 /** Normalizes a history. Throws a `UserError` if `independent` is `yes` and the values contain no keys. */
-export function asMeant(
+export function normalizeHistory(
   read: ReadHistory,
-  { independent, model, initial, own }: Asked = {},
-): Meant {
-  const { headed, foreign } = read;
+  { independent, model, initial, custom: own }: NormalizeOptions = {},
+): NormalizedHistory {
+  const { headed, external: foreign } = read;
   const notes: string[] = [];
   let { history, nilRead } = read;
-  const take = (changed: Changed | undefined): void => {
+  const apply = (changed: StepResult | undefined): void => {
     history = changed?.history ?? history;
     if (changed?.note !== undefined) notes.push(changed.note);
   };
-  const isOpen = !headed && own === undefined;
-  if (isOpen) take(withShortNames(history));
-  if (!headed && own !== 'model') take(withAnswers(history));
-  if (isOpen && independent !== 'no') take(withKeyPairs(history));
+  const mayReinterpret = !headed && own === undefined;
+  if (mayReinterpret) apply(withShortNames(history));
+  if (!headed && own !== 'model') apply(withReadResults(history));
+  if (mayReinterpret && independent !== 'no') apply(withKeyPairs(history));
   const mayBeTxns =
-    isOpen && (model === undefined || model === 'multi-register' || isTxnKind(model));
-  if (!headed) take(withStepsJoined(history, mayBeTxns));
-  if (mayBeTxns) take(withMapsAsTransactions(history) ?? withMicroNames(history));
+    mayReinterpret && (model === undefined || model === 'multi-register' || isTxnKind(model));
+  if (!headed) apply(withStatementsJoined(history, mayBeTxns));
+  if (mayBeTxns) apply(withMapsAsTransactions(history) ?? withMicroNames(history));
   const outer =
     mayBeTxns && independent !== 'no'
       ? withoutOuterKeys(history, model === 'multi-register')
       : undefined;
-  take(outer);
+  apply(outer);
   const keyed = splitKeys(history, outer ? 'no' : (independent ?? (headed ? 'no' : 'auto')));
-  take({ history: keyed.history, ...(keyed.inDoubt === true && { note: PAIRS }) });
-  if (isOpen) refuseSetsByName(history);
+  apply({ history: keyed.history, ...(keyed.inDoubt === true && { note: PAIRS_NOTE }) });
+  if (mayReinterpret) rejectMapsOfSets(history);
   const plain = foreign ? withoutVersions(history) : undefined;
-  take(
+  apply(
     plain && { history: plain, note: 'values are [version value]: the versions are not checked' },
   );
-  const absent = isOpen ? withoutAbsenceWords(history, JSON.stringify(initial)) : undefined;
-  take(absent);
+  const absent = mayReinterpret
+    ? withoutNilPlaceholders(history, JSON.stringify(initial))
+    : undefined;
+  apply(absent);
   if (absent?.isOnlyWay === true) nilRead = 'unset';
-  const alike = inOneForm(history, headed);
-  return { history: alike.history, split: keyed.split, nilRead, notes: [...notes, ...alike.notes] };
+  const canonical = unifyForms(history, headed);
+  return {
+    history: canonical.history,
+    split: keyed.split,
+    nilRead,
+    notes: [...notes, ...canonical.notes],
+  };
 }
 
-const PAIRS =
+const PAIRS_NOTE =
   'each pair is checked as one value; use --independent yes if the pairs are [key value]';

@@ -11,34 +11,35 @@ import type { History, HistoryEvent } from '../event.ts';
  * Selects the checker that the original tool would use, and renames the operations for it. Other histories are returned
  * unchanged.
  */
-export function withCustomaryCheck(history: History): {
+export function withDefaultChecker(history: History): {
   history: History;
   notes: readonly string[];
 } {
   const { events } = history;
-  const check = checkFor(events);
+  const check = checkerFor(events);
   if (check === undefined) return { history, notes: [] };
   const note = `checked with ${check}, as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)`;
   const header = { ...history.header, checks: [check] };
   if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
-  let doubled = 0;
+  let duplicateReads = 0;
   const plain = events.map((event): HistoryEvent => {
     if (event.f === 'broadcast') return { ...event, f: 'add' };
     if (event.f !== 'read' || event.type !== 'ok') return event;
     // Some languages serialize an empty list as null.
     const elements = event.value === null ? [] : event.value;
-    const value = Array.isArray(elements) ? once(elements as readonly Value[]) : elements;
-    if (Array.isArray(elements) && (value as readonly Value[]).length < elements.length) doubled++;
+    const value = Array.isArray(elements) ? deduplicate(elements as readonly Value[]) : elements;
+    if (Array.isArray(elements) && (value as readonly Value[]).length < elements.length)
+      duplicateReads++;
     return { ...event, value };
   });
-  const twice = `${plural(doubled, 'read')} ${doubled === 1 ? 'contains' : 'contain'} a duplicate element, which Maelstrom allows`;
+  const duplicateNote = `${plural(duplicateReads, 'read')} ${duplicateReads === 1 ? 'contains' : 'contain'} a duplicate element, which Maelstrom allows`;
   return {
     history: { ...history, header, events: plain },
-    notes: doubled > 0 ? [note, twice] : [note],
+    notes: duplicateReads > 0 ? [note, duplicateNote] : [note],
   };
 }
 
-function checkFor(events: readonly HistoryEvent[]): string | undefined {
+function checkerFor(events: readonly HistoryEvent[]): string | undefined {
   const fs = new Set(events.map(({ f }) => f));
   if (fs.has('echo')) return fs.size === 1 ? 'echo' : undefined;
   if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
@@ -67,7 +68,7 @@ function isOnly(fs: ReadonlySet<string>, ...names: readonly string[]): boolean {
   return [...fs].every((f) => names.includes(f));
 }
 
-function once(elements: readonly Value[]): readonly Value[] {
+function deduplicate(elements: readonly Value[]): readonly Value[] {
   const seen = new Map(elements.map((element) => [JSON.stringify(element), element]));
   return seen.size === elements.length ? elements : [...seen.values()];
 }

@@ -4,36 +4,36 @@
  */
 import { plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
-import { nameOf, typeOf } from '../formats/words.ts';
+import { normalizeOperationName, parseEventType } from '../formats/words.ts';
 import { numberIn } from './same-text.ts';
-import { type TimedOut, saysTimedOut, timedOutNote } from '../timed-out.ts';
+import { type TimeoutPolicy, isTimeoutError, timedOutNote } from '../timed-out.ts';
 import { contradicts } from '../written.ts';
 
 type Json = Record<string, unknown>;
 
 /** A deferred event and its position in the input. */
-export interface Held {
+export interface DeferredEvent {
   readonly json: Json;
   readonly text: string;
   readonly line: number;
 }
 
 /** Normalizes events one at a time, before they are validated. */
-export class Customs {
-  readonly #timedOutIs: TimedOut;
+export class EventNormalizer {
+  readonly #timeoutPolicy: TimeoutPolicy;
   #timedOut = 0;
   /** The completions that precede the first invocation. */
-  #lone: Held[] = [];
-  readonly #clients = new Clients();
+  #deferred: DeferredEvent[] = [];
+  readonly #clients = new ProcessAssigner();
   #invoked = false;
 
   /** `timedOut` specifies how to interpret a failure that reports a timeout. */
-  constructor(timedOut: TimedOut) {
-    this.#timedOutIs = timedOut;
+  constructor(timedOut: TimeoutPolicy) {
+    this.#timeoutPolicy = timedOut;
   }
 
   /** Normalizes an event in place. Returns false if the event is deferred until `deferredEvents` is called. */
-  takes(json: Json, text: string, line: number): boolean {
+  normalize(json: Json, text: string, line: number): boolean {
     for (const field of NUMBERS) {
       const text = json[field];
       // A process name such as 1.2 is not a number.
@@ -44,17 +44,17 @@ export class Customs {
     }
     const { process, error } = json;
     if (process === 'nemesis' || process === 'final') return true;
-    json['type'] = typeOf(json['type']) ?? json['type'];
-    if (typeof json['f'] === 'string') json['f'] = nameOf(json['f']);
+    json['type'] = parseEventType(json['type']) ?? json['type'];
+    if (typeof json['f'] === 'string') json['f'] = normalizeOperationName(json['f']);
     json['value'] = withCasPair(json)['value'];
     if (isMicros(json['value'])) {
       json['value'] = json['value'].map(([f, ...rest]) => [MICROS[f as string], ...rest]);
       // In Jepsen, a transaction can have any `f`.
-      if (PLAIN.has(json['f'])) json['f'] = 'txn';
+      if (GENERIC_NAMES.has(json['f'])) json['f'] = 'txn';
     } else if (json['f'] === undefined && json['type'] === 'invoke' && isTriples(json['value']))
       json['f'] = 'txn';
-    if (json['type'] === 'fail' && saysTimedOut(error)) {
-      if (this.#timedOutIs === 'unknown') json['type'] = 'info';
+    if (json['type'] === 'fail' && isTimeoutError(error)) {
+      if (this.#timeoutPolicy === 'unknown') json['type'] = 'info';
       if (json['f'] !== 'read') this.#timedOut++;
     }
     const { 'final?': last = json['final'], key } = json;
@@ -63,7 +63,7 @@ export class Customs {
     if (typeof key === 'object' && key !== null) json['key'] = JSON.stringify(key);
     if (json['type'] === 'invoke') this.#invoked = true;
     else if (!this.#invoked && isMicros(json['value'])) {
-      this.#lone.push({ json, text, line });
+      this.#deferred.push({ json, text, line });
       return false;
     }
     if (process === undefined || process === null) json['process'] = this.#clients.of(json);
@@ -71,42 +71,42 @@ export class Customs {
   }
 
   /** The first deferred completion, if the history turned out to contain invocations. */
-  get odd(): Held | undefined {
-    return this.#invoked ? this.#lone[0] : undefined;
+  get firstUnpaired(): DeferredEvent | undefined {
+    return this.#invoked ? this.#deferred[0] : undefined;
   }
 
   /**
    * Yields the deferred transactions, of which only the completions were recorded. They are all treated as concurrent,
    * because their invocation times are unknown.
    */
-  *rest(): Iterable<Held> {
-    for (const [process, { json, text, line }] of this.#lone.entries())
+  *deferredEvents(): Iterable<DeferredEvent> {
+    for (const [process, { json, text, line }] of this.#deferred.entries())
       yield {
         json: { type: 'invoke', f: 'txn', process, value: asked(json['value']) },
         text,
         line,
       };
-    for (const [process, { json, text, line }] of this.#lone.entries())
+    for (const [process, { json, text, line }] of this.#deferred.entries())
       yield { json: { ...json, f: 'txn', process }, text, line };
   }
 
   notes(): string[] {
     const notes: string[] = [];
-    if (this.#timedOut > 0) notes.push(timedOutNote(this.#timedOut, this.#timedOutIs));
+    if (this.#timedOut > 0) notes.push(timedOutNote(this.#timedOut, this.#timeoutPolicy));
     if (this.#clients.some)
       notes.push(
         'the events have no process: completions were matched to invocations by their operations',
       );
-    if (this.#lone.length > 0)
+    if (this.#deferred.length > 0)
       notes.push(
-        `${plural(this.#lone.length, 'transaction')} without invocations: the real-time order and the process order are unknown`,
+        `${plural(this.#deferred.length, 'transaction')} without invocations: the real-time order and the process order are unknown`,
       );
     return notes;
   }
 }
 
 /** Assigns processes to events that have none. A completion belongs to the only pending operation that it matches. */
-class Clients {
+class ProcessAssigner {
   readonly #open: (Json | undefined)[] = [];
 
   get some(): boolean {
@@ -121,20 +121,20 @@ class Clients {
       this.#open[client] = json;
       return client;
     }
-    const fitting = [...this.#open.keys()].filter((client) => fits(this.#open[client], json));
-    const [client] = fitting;
-    if (client === undefined || fitting.length > 1) return undefined;
+    const matching = [...this.#open.keys()].filter((client) => matches(this.#open[client], json));
+    const [client] = matching;
+    if (client === undefined || matching.length > 1) return undefined;
     this.#open[client] = undefined;
     return client;
   }
 }
 
-function fits(asked: Json | undefined, end: Json): boolean {
-  if (asked === undefined || (end['f'] ?? asked['f']) !== asked['f']) return false;
+function matches(asked: Json | undefined, completion: Json): boolean {
+  if (asked === undefined || (completion['f'] ?? asked['f']) !== asked['f']) return false;
   return !contradicts(
     String(asked['f']),
     (asked['value'] ?? null) as Value,
-    (end['value'] ?? null) as Value,
+    (completion['value'] ?? null) as Value,
   );
 }
 
@@ -159,7 +159,7 @@ function isTriples(value: unknown): boolean {
 const NUMBERS = ['process', 'time', 'index'] as const;
 
 /** Operation names that are ignored if the value is a transaction. */
-const PLAIN = new Set<unknown>([undefined, null, 'read', 'write']);
+const GENERIC_NAMES = new Set<unknown>([undefined, null, 'read', 'write']);
 /** Maps the names that other tools use to the names of micro-operations. */
 const MICROS: Readonly<Record<string, Value>> = {
   ...{ r: 'r', w: 'w', append: 'append' },
@@ -185,8 +185,8 @@ export function withCasPair(event: Record<string, unknown>): Record<string, unkn
   if (typeof value !== 'object' || value === null || !/^(?:cas|compare)/i.test(String(f)))
     return event;
   const [key, inner] = Array.isArray(value) && value.length === 2 ? (value as unknown[]) : [];
-  const [alone, behindKey] = [casPair(value), casPair(inner)];
-  const pair = alone ?? (behindKey && [key, behindKey]);
+  const [alone, keyed] = [casPair(value), casPair(inner)];
+  const pair = alone ?? (keyed && [key, keyed]);
   return pair === undefined ? event : { ...event, value: pair };
 }
 

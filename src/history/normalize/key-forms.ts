@@ -7,7 +7,7 @@ import { UserError } from '../../base/user-error.ts';
 import { casPair } from './customs.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { asPair } from '../independent.ts';
-import { meaningOf } from './known-names.ts';
+import { canonicalName } from './known-names.ts';
 import { itemsOf } from '../written.ts';
 
 export type Pair = readonly [Value, Value];
@@ -17,44 +17,45 @@ export type Pair = readonly [Value, Value];
  * a value while reads have only a key. Returns `undefined` if neither applies.
  */
 export function withKeyPairs(history: History): { readonly history: History } | undefined {
-  const asked = history.events.filter(({ type }) => type === 'invoke');
-  if (asked.length === 0 || asked.some(({ key }) => key !== undefined)) return undefined;
-  if (asked.every((event) => namedPair(event) !== undefined))
+  const invocations = history.events.filter(({ type }) => type === 'invoke');
+  if (invocations.length === 0 || invocations.some(({ key }) => key !== undefined))
+    return undefined;
+  if (invocations.every((event) => namedPair(event) !== undefined))
     return withValues(history, (event) => namedPair(event) ?? event.value);
-  if (!asksWithKeys(asked)) return undefined;
+  if (!readsHaveKeys(invocations)) return undefined;
   const keys = new Map<HistoryEvent['process'], Value>();
   return withValues(history, ({ type, process, f, value }) => {
-    if (!isBare(f)) return value;
-    if (type === 'invoke') keys.set(process, keyAlone(value) ?? null);
+    if (!takesOnlyKey(f)) return value;
+    if (type === 'invoke') keys.set(process, soleKey(value) ?? null);
     const key = keys.get(process) ?? null;
-    if (type !== 'ok' || meaningOf(f) !== 'read') return [key, null];
+    if (type !== 'ok' || canonicalName(f) !== 'read') return [key, null];
     return asPair(value)?.[0] === key ? value : [key, value];
   });
 }
 
 /** Returns whether the operation takes only a key. */
-function isBare(f: string): boolean {
-  return ['read', 'delete'].includes(meaningOf(f));
+function takesOnlyKey(f: string): boolean {
+  return ['read', 'delete'].includes(canonicalName(f));
 }
 
 /**
  * Returns whether all writes have a key and further arguments, all reads have one argument, and some read names a key
  * that is written.
  */
-function asksWithKeys(asked: readonly HistoryEvent[]): boolean {
+function readsHaveKeys(invocations: readonly HistoryEvent[]): boolean {
   const [written, wanted] = [new Set<Value | undefined>(), new Set<Value | undefined>()];
-  for (const { f, value } of asked) {
+  for (const { f, value } of invocations) {
     const [key, ...more] = itemsOf(value);
-    if (isBare(f)) wanted.add(keyAlone(value));
-    else written.add(more.length > 0 ? keyAlone(key ?? null) : undefined);
+    if (takesOnlyKey(f)) wanted.add(soleKey(value));
+    else written.add(more.length > 0 ? soleKey(key ?? null) : undefined);
     if (wanted.has(undefined) || written.has(undefined)) return false;
   }
-  const writes = asked.some(({ f }) => meaningOf(f) !== 'cas' && !isBare(f));
+  const writes = invocations.some(({ f }) => canonicalName(f) !== 'cas' && !takesOnlyKey(f));
   return writes && [...wanted].some((key) => written.has(key));
 }
 
 /** Extracts the key from `"a"` or `["a"]`. */
-function keyAlone(value: Value): number | string | undefined {
+function soleKey(value: Value): number | string | undefined {
   const [key, ...more] = Array.isArray(value) ? (value as readonly Value[]) : [value];
   return more.length === 0 && (typeof key === 'string' || typeof key === 'number')
     ? key
@@ -78,14 +79,14 @@ function namedPair({ value }: HistoryEvent): Pair | undefined {
 }
 
 /** Throws a `UserError` if single elements are added but a read returns a map of sets, such as one set per node. */
-export function refuseSetsByName({ events }: History): void {
-  const isByName = ({ f, type, value }: HistoryEvent): boolean =>
+export function rejectMapsOfSets({ events }: History): void {
+  const isMapOfSets = ({ f, type, value }: HistoryEvent): boolean =>
     f === 'read' &&
     type === 'ok' &&
     fieldsOf(value)?.every(([, set]) => Array.isArray(set)) === true;
-  const isOfSet = ({ f, value }: HistoryEvent): boolean =>
+  const isSetOperation = ({ f, value }: HistoryEvent): boolean =>
     f === 'read' || (f === 'add' && !Array.isArray(value));
-  const read = events.every(isOfSet) ? events.find(isByName) : undefined;
+  const read = events.every(isSetOperation) ? events.find(isMapOfSets) : undefined;
   if (read === undefined || events.every(({ f }) => f === 'read')) return;
   throw new UserError(
     `the read at event ${read.index} returned a map of sets, but the history adds single elements.`,

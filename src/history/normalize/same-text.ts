@@ -20,7 +20,7 @@ function composedOf(text: string): string | undefined {
 }
 
 /** Returns the canonical form of a string, or `undefined` if it is already canonical. */
-export function usualForm(text: string): Value | undefined {
+export function canonicalForm(text: string): Value | undefined {
   return numberIn(text) ?? composedOf(text);
 }
 
@@ -34,58 +34,64 @@ export function hasOtherForm(value: Value): boolean {
  * Returns the value of an `ok` completion in the representation of its invocation, or `undefined` if the two contradict
  * each other.
  */
-export function asAsked(f: string, asked: Value, said: Value): Value | undefined {
-  if (contradicts(f, inUsualForm(asked), inUsualForm(said))) return undefined;
-  if (f !== 'txn') return asked;
-  const micros = asked as readonly (readonly Value[])[];
-  return (said as readonly (readonly Value[])[]).map((micro, i) => {
+export function matchInvocation(f: string, invoked: Value, completed: Value): Value | undefined {
+  if (contradicts(f, canonicalize(invoked), canonicalize(completed))) return undefined;
+  if (f !== 'txn') return invoked;
+  const micros = invoked as readonly (readonly Value[])[];
+  return (completed as readonly (readonly Value[])[]).map((micro, i) => {
     const own = micros[i] as readonly Value[];
     return own[0] === 'r' ? [own[0], own[1] as Value, micro[2] ?? null] : own;
   });
 }
 
 /** Converts the numeric strings in a value to numbers, and all other strings to NFC. */
-export function inUsualForm(value: Value): Value {
-  if (typeof value === 'string') return usualForm(value) ?? value;
-  return Array.isArray(value) ? (value as readonly Value[]).map(inUsualForm) : value;
+export function canonicalize(value: Value): Value {
+  if (typeof value === 'string') return canonicalForm(value) ?? value;
+  return Array.isArray(value) ? (value as readonly Value[]).map(canonicalize) : value;
 }
 
 /** Returns whether some value occurs in two representations. */
-export function mixesText(values: readonly Value[]): boolean {
-  return values.some((value) => typeof value !== 'number') && twinsIn(values, usualForm).size > 0;
+export function hasMixedForms(values: readonly Value[]): boolean {
+  return (
+    values.some((value) => typeof value !== 'number') &&
+    findVariants(values, canonicalForm).size > 0
+  );
 }
 
 /** Finds the strings whose canonical form also occurs among the values. */
-function twinsIn(values: readonly Value[], formOf: typeof usualForm): ReadonlyMap<string, Value> {
+function findVariants(
+  values: readonly Value[],
+  formOf: typeof canonicalForm,
+): ReadonlyMap<string, Value> {
   const forms = new Map<string, Value>();
-  eachPlain(values, (value) => {
+  forEachScalar(values, (value) => {
     const form = typeof value === 'string' ? formOf(value) : undefined;
     if (form !== undefined) forms.set(value as string, form);
   });
   if (forms.size === 0) return forms;
   const wanted = new Set(forms.values());
   const present = new Set<Value>();
-  eachPlain(values, (value) => wanted.has(value) && present.add(value));
+  forEachScalar(values, (value) => wanted.has(value) && present.add(value));
   for (const [text, form] of forms) if (!present.has(form)) forms.delete(text);
   return forms;
 }
 
-function eachPlain(values: readonly Value[], see: (value: Value) => void): void {
+function forEachScalar(values: readonly Value[], visit: (value: Value) => void): void {
   for (const value of values)
-    if (Array.isArray(value)) eachPlain(value as readonly Value[], see);
-    else see(value);
+    if (Array.isArray(value)) forEachScalar(value as readonly Value[], visit);
+    else visit(value);
 }
 
 /**
  * Gives each value and key a single representation, and returns notes about the changes. `hasHeader` is true for hermes
  * histories, which distinguish numbers from strings.
  */
-export function inOneForm(
+export function unifyForms(
   given: History,
-  headed: boolean,
+  hasHeader: boolean,
 ): { readonly history: History; readonly notes: readonly string[] } {
-  const numbers = headed ? { history: given, changed: 0 } : replaced(given, numberIn);
-  const { history, changed } = replaced(numbers.history, composedOf);
+  const numbers = hasHeader ? { history: given, changed: 0 } : replaceVariants(given, numberIn);
+  const { history, changed } = replaceVariants(numbers.history, composedOf);
   const notes = [
     numbers.changed > 0 && numbersNote(numbers.changed),
     changed > 0 &&
@@ -103,20 +109,20 @@ export function numbersNote(events: number): string {
  * Returns a function that converts the value of a flag to the representation that the history uses, for example `--init
  * 0` to "0".
  */
-export function asIn({ events }: History): (value: Value) => Value {
+export function converterFor({ events }: History): (value: Value) => Value {
   const forms = new Map<Value, Value>();
-  eachPlain(valuesOf(events), (value) => forms.set(inUsualForm(value), value));
-  const formed = (value: Value): Value =>
+  forEachScalar(valuesOf(events), (value) => forms.set(canonicalize(value), value));
+  const convert = (value: Value): Value =>
     Array.isArray(value)
-      ? (value as readonly Value[]).map(formed)
-      : (forms.get(inUsualForm(value)) ?? value);
-  return formed;
+      ? (value as readonly Value[]).map(convert)
+      : (forms.get(canonicalize(value)) ?? value);
+  return convert;
 }
 
 /** Returns whether any value in the history contains the text. */
-export function holds({ events }: History, text: string): boolean {
+export function containsText({ events }: History, text: string): boolean {
   let found = false;
-  eachPlain(
+  forEachScalar(
     valuesOf(events),
     (value) => (found ||= typeof value === 'string' && value.includes(text)),
   );
@@ -130,12 +136,12 @@ function eventsText(n: number): string {
 /**
  * Replaces each string with its canonical form if that form also occurs. `changed` is the number of affected events.
  */
-function replaced(
+function replaceVariants(
   history: History,
-  formOf: typeof usualForm,
+  formOf: typeof canonicalForm,
 ): { readonly history: History; readonly changed: number } {
-  const values = twinsIn(valuesOf(history.events), formOf);
-  const keys = twinsIn(
+  const values = findVariants(valuesOf(history.events), formOf);
+  const keys = findVariants(
     history.events.map(({ key }) => key ?? null),
     formOf,
   );

@@ -6,22 +6,22 @@ import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { asKey } from '../independent.ts';
 import { type Pair, fieldsOf, isNamed } from './key-forms.ts';
-import { meaningOf } from './known-names.ts';
+import { canonicalName } from './known-names.ts';
 import { itemsOf } from '../written.ts';
 
 type Micros = readonly (readonly [name: string, key: Value, value: Value])[];
 
 const NAMES: Readonly<Record<string, string>> = { read: 'r', write: 'w', append: 'append' };
-const OURS = new Set(Object.values(NAMES));
+const CANONICAL_NAMES = new Set(Object.values(NAMES));
 
 /** Returns the micro-operations with canonical names, or `undefined` if the value is not a list of micro-operations. */
 function microsOf(value: Value | undefined): Micros | undefined {
   const micros = itemsOf(value).map((micro) => {
-    const [f, key = null, held] = itemsOf(micro);
-    const name = typeof f !== 'string' ? undefined : f === 'a' ? 'append' : NAMES[meaningOf(f)];
-    return typeof name !== 'string' || held === undefined
+    const [f, key = null, argument] = itemsOf(micro);
+    const name = typeof f !== 'string' ? undefined : f === 'a' ? 'append' : NAMES[canonicalName(f)];
+    return typeof name !== 'string' || argument === undefined
       ? undefined
-      : ([name, key, held] as const);
+      : ([name, key, argument] as const);
   });
   return micros.length > 0 && micros.every((micro) => micro !== undefined) ? micros : undefined;
 }
@@ -31,7 +31,8 @@ function microsOf(value: Value | undefined): Micros | undefined {
  * canonical.
  */
 export function withMicroNames(history: History): { readonly history: History } | undefined {
-  const isOther = (micro: Value): boolean => Array.isArray(micro) && !OURS.has(micro[0] as string);
+  const isOther = (micro: Value): boolean =>
+    Array.isArray(micro) && !CANONICAL_NAMES.has(micro[0] as string);
   const hasOthers = ({ f, value }: HistoryEvent): boolean =>
     f === 'txn' && itemsOf(value).some(isOther);
   if (!history.events.some(hasOthers)) return undefined;
@@ -48,20 +49,21 @@ export function withMicroNames(history: History): { readonly history: History } 
  */
 export function withoutOuterKeys(
   history: History,
-  apart: boolean,
+  useKeyField: boolean,
 ): { readonly history: History; readonly note: string } | undefined {
-  const behindKey = ({ value }: HistoryEvent): Micros | undefined =>
+  const innerMicros = ({ value }: HistoryEvent): Micros | undefined =>
     isNamed(value) ? microsOf(value[1]) : undefined;
   const fits = (event: HistoryEvent): boolean =>
-    event.type !== 'invoke' || (event.key === undefined && behindKey(event) !== undefined);
+    event.type !== 'invoke' || (event.key === undefined && innerMicros(event) !== undefined);
   if (history.events.length === 0 || !history.events.every(fits)) return undefined;
   const keys = new Map<HistoryEvent['process'], number | string>();
   const events = history.events.map((event): HistoryEvent => {
     if (event.type === 'invoke') keys.set(event.process, asKey((event.value as Pair)[0]));
     const key = keys.get(event.process) as number | string;
-    const micros = behindKey(event) ?? microsOf(event.value);
-    if (apart) return { ...event, f: 'txn', key, value: micros ?? null };
-    const value = micros?.map(([f, own, held]) => [f, `${key}/${asKey(own)}`, held]) ?? null;
+    const micros = innerMicros(event) ?? microsOf(event.value);
+    if (useKeyField) return { ...event, f: 'txn', key, value: micros ?? null };
+    const value =
+      micros?.map(([f, own, argument]) => [f, `${key}/${asKey(own)}`, argument]) ?? null;
     return { ...event, f: 'txn', value };
   });
   return {
@@ -86,17 +88,17 @@ export function withMapsAsTransactions(
     type === 'invoke'
       ? key === undefined &&
         (f === 'write' || f === 'read') &&
-        fieldsOf(value)?.every(([, held]) => f === 'write' || held === null) === true
+        fieldsOf(value)?.every(([, argument]) => f === 'write' || argument === null) === true
       : type !== 'ok' || f !== 'read' || value === null || isMap(value);
   const { events } = history;
   if (!events.every(fits) || !events.some(({ f }) => f === 'read')) return undefined;
-  const asked = new Map<HistoryEvent['process'], readonly Pair[]>();
+  const invoked = new Map<HistoryEvent['process'], readonly Pair[]>();
   const txns = events.map((event): HistoryEvent => {
     const { type, f, process, value } = event;
     const own = fieldsOf(value) ?? [];
-    if (type === 'invoke') asked.set(process, own);
+    if (type === 'invoke') invoked.set(process, own);
     const found = new Map(own);
-    const micros = (asked.get(process) ?? []).map(([key, given]) =>
+    const micros = (invoked.get(process) ?? []).map(([key, given]) =>
       f === 'read' ? ['r', key, found.get(key) ?? null] : ['w', key, given],
     );
     return { ...event, f: 'txn', value: micros };

@@ -7,11 +7,11 @@ import type { BugExamples } from './bug-page.ts';
 import { isTraceName } from '../replay/named-trace.ts';
 
 /** The directory of shrunk schedules from simulated runs, with file names such as `M1-name.txt`. */
-const FOUND = 'src/kv/sim/found';
+const SHRUNK_DIRECTORY = 'src/kv/sim/found';
 
 /** Returns the command and the link that demonstrate each bug, as Markdown for a page in `docs/`. */
-export async function bugExamples(bugs: readonly ListedBug[]): Promise<BugExamples> {
-  const files = await readdir(join(await packageRoot(), FOUND));
+export async function findBugExamples(bugs: readonly ListedBug[]): Promise<BugExamples> {
+  const files = await readdir(join(await packageRoot(), SHRUNK_DIRECTORY));
   const examples = bugs.map(async ({ zoo, name }) => {
     const file = `${zoo}-${name}.txt`;
     // M3a and M3b are two halves of one trace.
@@ -19,11 +19,11 @@ export async function bugExamples(bugs: readonly ListedBug[]): Promise<BugExampl
     const named = (
       await Promise.all(trace.map(async (t) => ((await isTraceName(t)) ? [t] : [])))
     ).flat();
-    const shown = [
+    const references = [
       ...named.slice(0, 1).map((t) => `\`hermes replay ${t} --rules published\``),
-      ...(files.includes(file) ? [`[shrunk](../${FOUND}/${file})`] : []),
+      ...(files.includes(file) ? [`[shrunk](../${SHRUNK_DIRECTORY}/${file})`] : []),
     ];
-    return [zoo, shown] as const;
+    return [zoo, references] as const;
   });
   return Object.fromEntries(await Promise.all(examples));
 }

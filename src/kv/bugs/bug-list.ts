@@ -1,6 +1,6 @@
 /** The injectable bugs of all protocols, as `hermes bugs` lists them. */
 import type { BugInfo } from '../protocols/bug-info.ts';
-import type { BugNeeds } from '../../harness/subject.ts';
+import type { BugRequirements } from '../../harness/subject.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { given } from '../../base/given.ts';
 import { FLAGS } from '../../harness/plan/plan-request.ts';
@@ -19,13 +19,13 @@ export interface ListedBug extends Pick<
 }
 
 /** Lists the bugs by protocol, in the order of each protocol's bug table. */
-export function bugList(): ListedBug[] {
+export function listBugs(): ListedBug[] {
   return PROTOCOL_NAMES.flatMap((protocol) =>
     (loadProtocol(protocol)?.bugs ?? []).map((bug) => {
       const { name, zoo, breaks, anomaly, smallest, explore } = bug;
-      const told = { name, protocol, zoo, breaks, anomaly, smallest };
+      const summary = { name, protocol, zoo, breaks, anomaly, smallest };
       const explored = given({ explore: typeof explore === 'string' ? explore : undefined });
-      return { ...told, ...explored, needs: flagsOf(bug.run), cannot: reasons(bug) };
+      return { ...summary, ...explored, needs: formatFlags(bug.run), cannot: reasons(bug) };
     }),
   );
 }
@@ -36,26 +36,26 @@ function reasons({ explore, sim, run }: BugInfo): ListedBug['cannot'] {
 }
 
 /** Formats the required settings as command-line flags. */
-function flagsOf(run: BugNeeds = {}): string {
-  return NEEDED.flatMap((name) =>
+function formatFlags(run: BugRequirements = {}): string {
+  return REQUIREMENT_NAMES.flatMap((name) =>
     run[name] === undefined ? [] : [`--${FLAGS[name]} ${run[name]}`],
   ).join(' ');
 }
 
-const NEEDED = [
+const REQUIREMENT_NAMES = [
   ...(['nemesis', 'nemesisIntervalS', 'workload', 'mix', 'nodes', 'keys', 'opsPerKey'] as const),
   ...(['concurrency', 'ops', 'timeLimitS', 'timeScale'] as const),
 ];
 
 /** The display names of the test methods. */
-export const WORLD_NAMES = {
+export const METHOD_NAMES = {
   explore: 'by model checking',
   sim: 'in simulation',
   real: 'on real replicas',
 } as const;
 
 /** Formats one paragraph per bug, followed by an example command. */
-export function bugLines(bugs: readonly ListedBug[]): string[] {
+export function formatBugs(bugs: readonly ListedBug[]): string[] {
   const [first] = bugs.filter(({ cannot }) => cannot.real === undefined);
   const paragraphs = bugs.flatMap(({ name, zoo, protocol, breaks, anomaly, ...bug }) => [
     `${zoo.padEnd(4)} ${name}  (${protocol})`,
@@ -65,8 +65,8 @@ export function bugLines(bugs: readonly ListedBug[]): string[] {
     ...(bug.explore === undefined
       ? []
       : [`     hermes explore --config ${bug.explore} --bug ${zoo}`]),
-    ...worlds(bug.cannot).map(
-      ([world, why]) => `     not detectable ${WORLD_NAMES[world]}: ${why}`,
+    ...unsuitableMethods(bug.cannot).map(
+      ([method, reason]) => `     not detectable ${METHOD_NAMES[method]}: ${reason}`,
     ),
   ]);
   return first === undefined
@@ -75,6 +75,8 @@ export function bugLines(bugs: readonly ListedBug[]): string[] {
 }
 
 /** Returns the test methods that cannot expose a bug, each with the reason. */
-export function worlds(cannot: ListedBug['cannot']): [keyof ListedBug['cannot'], string][] {
+export function unsuitableMethods(
+  cannot: ListedBug['cannot'],
+): [keyof ListedBug['cannot'], string][] {
   return Object.entries(cannot) as [keyof ListedBug['cannot'], string][];
 }

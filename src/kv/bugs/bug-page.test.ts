@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { bugsDoc } from '../../../docs/write.ts';
-import { bugLines, bugList, worlds } from './bug-list.ts';
-import { bugsPage } from './bug-page.ts';
+import { formatBugs, listBugs, unsuitableMethods } from './bug-list.ts';
+import { renderBugsPage } from './bug-page.ts';
 
 test('docs/reference/bugs.md matches the generated table', async () => {
   const page = readFileSync(new URL('../../../docs/reference/bugs.md', import.meta.url), 'utf8');
@@ -10,7 +10,7 @@ test('docs/reference/bugs.md matches the generated table', async () => {
 });
 
 const BASE = { protocol: 'p', breaks: 'a | b', anomaly: 'wrong', smallest: '1 node' };
-const ONE = {
+const MEASURE_SCRIPT = {
   ...BASE,
   name: 'one',
   zoo: 'M1',
@@ -22,8 +22,8 @@ const TWO = { ...BASE, name: 'two', zoo: 'M2', needs: '', cannot: { explore: 'no
 
 test('records for every bug how each method detects it, or why it cannot', () => {
   const found = { effort: 1234, seconds: 0.21, broke: 'I1' };
-  const page = bugsPage(
-    [ONE, TWO],
+  const page = renderBugsPage(
+    [MEASURE_SCRIPT, TWO],
     {
       machine: 'a machine',
       bugs: {
@@ -51,14 +51,14 @@ test('records for every bug how each method detects it, or why it cannot', () =>
 });
 
 test('hermes bugs prints one paragraph per bug and an example command', () => {
-  const bugs = bugList();
-  const lines = bugLines(bugs);
+  const bugs = listBugs();
+  const lines = formatBugs(bugs);
   for (const { name, cannot, explore, zoo } of bugs) {
     expect(lines.some((line) => line.includes(` ${name} `))).toBe(true);
-    for (const [, why] of worlds(cannot)) expect(lines.join('\n')).toContain(`: ${why}`);
+    for (const [, why] of unsuitableMethods(cannot)) expect(lines.join('\n')).toContain(`: ${why}`);
     if (explore !== undefined)
       expect(lines).toContain(`     hermes explore --config ${explore} --bug ${zoo}`);
   }
   expect(lines.at(-1)).toMatch(/^try {2}hermes fuzz --bug /);
-  expect(bugLines([])).toEqual([]);
+  expect(formatBugs([])).toEqual([]);
 });

@@ -1,16 +1,16 @@
 import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { shellWord } from '../../base/shell-word.ts';
-import { testFolder } from '../../history/folder.case.ts';
+import { shellQuote } from '../../base/shell-word.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { findingArguments } from './finding-arguments.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 afterEach(() => void vi.unstubAllEnvs());
 
 test('keeps a quoted path as one argument', async () => {
   const path = "/home/o'neil/my files/nemesis.js";
-  expect(await findingArguments(`--nemesis ${shellWord(path)}`)).toEqual(['--nemesis', path]);
+  expect(await findingArguments(`--nemesis ${shellQuote(path)}`)).toEqual(['--nemesis', path]);
 });
 
 test.each([

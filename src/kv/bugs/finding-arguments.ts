@@ -1,6 +1,6 @@
 /** Converts the command line of a finding into arguments for the locally installed programs. */
 import { etcdSetting } from '../../../targets/etcd/flags.ts';
-import { chosenBuild } from '../../harness/target/find-program.ts';
+import { resolveBuild } from '../../harness/target/find-program.ts';
 import { loadTarget } from '../../harness/plan/user-modules.ts';
 
 /** The line may contain shell-quoted words. Throws a `UserError` if it requires etcd and etcd is not installed. */
@@ -9,6 +9,6 @@ export async function findingArguments(line: string): Promise<readonly string[]>
     word.replaceAll(/'([^']*)'|\\(')/g, '$1$2'),
   );
   if (!line.startsWith('--target etcd ')) return words;
-  const build = await chosenBuild((await loadTarget('etcd')).value, undefined);
+  const build = await resolveBuild((await loadTarget('etcd')).value, undefined);
   return words.map((word) => etcdSetting(word, build?.version));
 }

@@ -18,7 +18,7 @@ export interface Finding {
 }
 
 /** The part of a verdict that `fuzz`, `replay` and `explore` have in common. */
-export interface Judged {
+export interface FindingVerdict {
   readonly valid: boolean | 'unknown';
   readonly anomalies?: readonly { readonly type: string }[];
 }

@@ -7,7 +7,7 @@ import { checkHistory } from '../../checkers/check.ts';
 import { parseHistory } from '../../history/read.ts';
 import { loadNemesis } from '../../harness/plan/user-modules.ts';
 import { findingArguments } from './finding-arguments.ts';
-import { findingNamed, FINDINGS } from './findings.ts';
+import { getFinding, FINDINGS } from './findings.ts';
 import { PROTOCOL_FINDINGS } from './protocol-findings.ts';
 import logGap from './zookeeper-log-gap.ts';
 
@@ -18,21 +18,21 @@ const ANOMALIES: Readonly<Record<string, string>> = {
   'galera-read-skew': 'G-single-item',
 };
 
-const OF_SYSTEMS = FINDINGS.filter((finding) => !PROTOCOL_FINDINGS.includes(finding));
+const SYSTEM_FINDINGS = FINDINGS.filter((finding) => !PROTOCOL_FINDINGS.includes(finding));
 
-test.each(OF_SYSTEMS)('$name', ({ name, anomaly }) => {
-  expect(anomaliesOf(`findings/${name}`)).toContain(
+test.each(SYSTEM_FINDINGS)('$name', ({ name, anomaly }) => {
+  expect(anomalyTypes(`findings/${name}`)).toContain(
     anomaly ?? ANOMALIES[name] ?? 'nonlinearizable',
   );
 });
 
 test('the recorded histories in histories/found', () => {
-  expect(anomaliesOf('found/postgres-serializable')).toEqual(['G2-item']);
-  expect(anomaliesOf('found/zookeeper-lost-writes')).toEqual(['nonlinearizable']);
+  expect(anomalyTypes('found/postgres-serializable')).toEqual(['G2-item']);
+  expect(anomalyTypes('found/zookeeper-lost-writes')).toEqual(['nonlinearizable']);
 });
 
 test('zookeeper-lost-writes uses a nemesis that fits two rounds into the time limit', async () => {
-  const args = await findingArguments(findingNamed('zookeeper-lost-writes').run);
+  const args = await findingArguments(getFinding('zookeeper-lost-writes').run);
   const flag = (name: string): string => args[args.indexOf(name) + 1] as string;
   expect((await loadNemesis(flag('--nemesis'))).value.name).toBe(logGap.name);
   const options = { durationNs: Number(flag('--time-limit')) * 1e9, intervalNs: undefined };
@@ -41,7 +41,7 @@ test('zookeeper-lost-writes uses a nemesis that fits two rounds into the time li
   expect(faults.map(({ nodes }) => nodes)).toEqual([...round, ...round]);
 });
 
-function anomaliesOf(name: string): readonly string[] {
+function anomalyTypes(name: string): readonly string[] {
   const file = new URL(`../../../histories/${name}.jsonl.gz`, import.meta.url);
   const { history } = parseHistory(gunzipSync(readFileSync(file)).toString('utf8'), name);
   const verdict = checkHistory(history, { verify: true });

@@ -5,10 +5,10 @@
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { didYouMean } from '../../base/nearest.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-word.ts';
 import { UserError } from '../../base/user-error.ts';
 import { wrap } from '../../base/wrap.ts';
-import type { Finding, Judged } from './finding.ts';
+import type { Finding, FindingVerdict } from './finding.ts';
 import { PROTOCOL_FINDINGS } from './protocol-findings.ts';
 
 const STALE = '--expect linearizable --workload register';
@@ -24,9 +24,9 @@ const ALL_KILLED =
   '--arg=--innodb-flush-log-at-timeout=60 --workload set --rate 100 --time-limit 6 --nemesis kill:all';
 
 /** Progress notifications are disabled because they have a separate bug. */
-const CHANGES_ALONE =
+const WATCH_WITHOUT_PROGRESS =
   '--target etcd --workload watch --arg=--experimental-watch-progress-notify-interval=1h';
-const LEFT_BEHIND =
+const LAGGING_MEMBER =
   '--mix put=1 --concurrency 12 --rate 60 --time-limit 25 --nemesis partition:restart --nemesis-interval 5';
 const KILLED =
   '--keys 2 --concurrency 6 --rate 30 --time-limit 30 --nemesis kill:all --nemesis-after compact';
@@ -35,7 +35,7 @@ const LOG_GAP_NEMESIS = fileURLToPath(
   new URL(`zookeeper-log-gap${extname(import.meta.url)}`, import.meta.url),
 );
 /** Keys are retired quickly, because a later write to a key would hide the loss. */
-const LOG_GAP = `--workload register --ops-per-key 20 --rate 50 --time-limit 29 --nemesis ${shellWord(LOG_GAP_NEMESIS)}`;
+const LOG_GAP = `--workload register --ops-per-key 20 --rate 50 --time-limit 29 --nemesis ${shellQuote(LOG_GAP_NEMESIS)}`;
 
 export const FINDINGS: readonly Finding[] = [
   {
@@ -88,8 +88,8 @@ export const FINDINGS: readonly Finding[] = [
     seen: 'a watch restarts from its first change when its member catches up by a snapshot, but not when it catches up from the log',
     anomaly: 'disordered-event',
     source: 'https://github.com/etcd-io/etcd/issues/15271',
-    run: `${CHANGES_ALONE} --arg=--snapshot-count=10 ${LEFT_BEHIND}`,
-    holds: `${CHANGES_ALONE} ${LEFT_BEHIND}`,
+    run: `${WATCH_WITHOUT_PROGRESS} --arg=--snapshot-count=10 ${LAGGING_MEMBER}`,
+    holds: `${WATCH_WITHOUT_PROGRESS} ${LAGGING_MEMBER}`,
     found: '8 of 8 runs',
   },
   {
@@ -99,8 +99,8 @@ export const FINDINGS: readonly Finding[] = [
     seen: 'members that are killed just after compacting a deletion reuse its revision for the next change; without compaction they do not',
     anomaly: 'different-event',
     source: 'https://github.com/etcd-io/etcd/issues/17780',
-    run: `${CHANGES_ALONE} --arg=--experimental-compaction-batch-limit=1 --mix put=100,compact=1 ${KILLED}`,
-    holds: `${CHANGES_ALONE} --arg=--experimental-compaction-batch-limit=1 --mix put=1 ${KILLED}`,
+    run: `${WATCH_WITHOUT_PROGRESS} --arg=--experimental-compaction-batch-limit=1 --mix put=100,compact=1 ${KILLED}`,
+    holds: `${WATCH_WITHOUT_PROGRESS} --arg=--experimental-compaction-batch-limit=1 --mix put=1 ${KILLED}`,
     found: '10 of 10 runs',
   },
   {
@@ -211,7 +211,7 @@ export const FINDINGS: readonly Finding[] = [
 ];
 
 /** Throws a `UserError` for an unknown name. */
-export function findingNamed(name: string): Finding {
+export function getFinding(name: string): Finding {
   const found = FINDINGS.find((finding) => finding.name === name);
   if (found !== undefined) return found;
   const names = FINDINGS.map((finding) => finding.name);
@@ -222,7 +222,10 @@ export function findingNamed(name: string): Finding {
 }
 
 /** Checks the anomaly type as well, because several bugs of a system may appear in the same run. */
-export function isShown({ anomaly }: Finding, { valid, anomalies = [] }: Judged): boolean {
+export function isReproduced(
+  { anomaly }: Finding,
+  { valid, anomalies = [] }: FindingVerdict,
+): boolean {
   return (
     valid === false && (anomaly === undefined || anomalies.some(({ type }) => type === anomaly))
   );
@@ -230,11 +233,11 @@ export function isShown({ anomaly }: Finding, { valid, anomalies = [] }: Judged)
 
 const WIDTH = 88;
 
-export function findingLines(findings: readonly Finding[]): readonly string[] {
+export function formatFindings(findings: readonly Finding[]): readonly string[] {
   return findings.flatMap(({ name, system, promise, seen, source, found = 'not measured' }) => [
     name,
-    ...Object.entries({ system, promise, seen, found, source }).flatMap(([what, text]) =>
-      wrap(text, WIDTH - 12).map((line, i) => `  ${(i === 0 ? what : '').padEnd(10)}${line}`),
+    ...Object.entries({ system, promise, seen, found, source }).flatMap(([label, text]) =>
+      wrap(text, WIDTH - 12).map((line, i) => `  ${(i === 0 ? label : '').padEnd(10)}${line}`),
     ),
     '',
   ]);

@@ -8,16 +8,22 @@ import { parseConfiguration } from '../explore/configurations.ts';
 import { explore } from '../explore/explore.ts';
 import { hermesModel } from '../protocols/hermes/model.ts';
 import { hermes } from '../protocols/hermes/hermes.ts';
-import type { HuntedBugs } from './bug-page.ts';
-import { bugExamples } from './bug-examples.ts';
-import { bugList } from './bug-list.ts';
-import { type Catch, type Caught, WORLDS, huntExplored, huntSimulated } from './hunt-bug.ts';
+import type { DetectionResults } from './bug-page.ts';
+import { findBugExamples } from './bug-examples.ts';
+import { listBugs } from './bug-list.ts';
+import {
+  type Detection,
+  type Detections,
+  DETECTION_METHODS,
+  detectByExploration,
+  detectBySimulation,
+} from './hunt-bug.ts';
 
 const { bugs: hunted } = JSON.parse(
   readFileSync(new URL('../../../docs/bugs.json', import.meta.url), 'utf8'),
-) as HuntedBugs;
+) as DetectionResults;
 
-function caught(zoo: string, world: keyof Caught): Catch | undefined {
+function getDetection(zoo: string, world: keyof Detections): Detection | undefined {
   const found = hunted[zoo]?.[world];
   return found !== undefined && 'effort' in found ? found : undefined;
 }
@@ -27,22 +33,22 @@ const CHEAP_SEEDS = 2;
 const { bugs } = hermes;
 
 test('every bug is detected by at least one method or by a dedicated script', async () => {
-  const examples = await bugExamples(bugList());
+  const examples = await findBugExamples(listBugs());
   for (const { zoo } of bugs) {
-    const found = WORLDS.filter((world) => caught(zoo, world) !== undefined);
+    const found = DETECTION_METHODS.filter((world) => getDetection(zoo, world) !== undefined);
     expect([...found, ...(examples[zoo] ?? [])], zoo).not.toEqual([]);
   }
 });
 
 const explored = bugs.filter(
-  ({ zoo }) => (caught(zoo, 'explore')?.effort ?? Infinity) < CHEAP_STATES,
+  ({ zoo }) => (getDetection(zoo, 'explore')?.effort ?? Infinity) < CHEAP_STATES,
 );
 
 describe.each(explored)('$zoo $name', (bug) => {
-  const before = caught(bug.zoo, 'explore') as Catch;
+  const before = getDetection(bug.zoo, 'explore') as Detection;
 
   test('is detected by model checking, as the table states', { timeout: 60_000 }, async () => {
-    const found = await huntExplored(bug, { states: CHEAP_STATES });
+    const found = await detectByExploration(bug, { states: CHEAP_STATES });
     expect(found?.broke).toBe(before.broke);
   });
 
@@ -55,9 +61,11 @@ describe.each(explored)('$zoo $name', (bug) => {
 });
 
 /** The seed that exposes a bug changes whenever the use of the PRNG changes, so a few extra seeds are tried. */
-const simulated = bugs.filter(({ zoo }) => (caught(zoo, 'sim')?.effort ?? Infinity) <= CHEAP_SEEDS);
+const simulated = bugs.filter(
+  ({ zoo }) => (getDetection(zoo, 'sim')?.effort ?? Infinity) <= CHEAP_SEEDS,
+);
 
 test.each(simulated)('$zoo $name is detected in simulation', { timeout: 90_000 }, async (bug) => {
   const limits = { seeds: 10 * CHEAP_SEEDS, seconds: 80, invariants: true };
-  expect(await huntSimulated(bug, limits)).toHaveProperty('effort');
+  expect(await detectBySimulation(bug, limits)).toHaveProperty('effort');
 });

@@ -1,7 +1,7 @@
 /** Searches for an injected bug with the two fast methods: model checking a small configuration, and simulation. */
 import { explore } from '../explore/explore.ts';
 import { parseConfiguration } from '../explore/configurations.ts';
-import { modelOf } from '../explore/model-of.ts';
+import { buildModel } from '../explore/model-of.ts';
 import type { BugInfo } from '../protocols/bug-info.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { protocolWithBug } from '../protocols/protocols.ts';
@@ -11,7 +11,7 @@ import { simulatePlan } from '../simulate/simulate-plan.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 
 /** The effort that it took to detect a bug. */
-export interface Catch {
+export interface Detection {
   /** The number of states, seeds or runs. */
   readonly effort: number;
   readonly seconds: number;
@@ -22,34 +22,34 @@ export interface Catch {
 }
 
 /** The detection methods. `clients` is simulation without invariants, where only the history is checked. */
-export const WORLDS = ['explore', 'sim', 'clients', 'real'] as const;
-export type HuntingWorld = (typeof WORLDS)[number];
+export const DETECTION_METHODS = ['explore', 'sim', 'clients', 'real'] as const;
+export type DetectionMethod = (typeof DETECTION_METHODS)[number];
 
 /** For each method, the effort to detect the bug or the number of unsuccessful attempts. */
-export type Caught = Partial<
-  Record<HuntingWorld, Catch | { readonly tried: number; readonly seconds: number }>
+export type Detections = Partial<
+  Record<DetectionMethod, Detection | { readonly tried: number; readonly seconds: number }>
 >;
 
 /**
  * Explores the bug's configuration breadth first. Returns undefined if it has none or no state violates an invariant.
  */
-export async function huntExplored(
+export async function detectByExploration(
   bug: BugInfo,
   limits: { readonly states: number },
-): Promise<Catch | undefined> {
+): Promise<Detection | undefined> {
   const protocol = protocolWithBug(bug.name) as Protocol;
   const bounds =
     typeof bug.explore === 'string' ? parseConfiguration(bug.explore, protocol) : undefined;
   if (bounds === undefined) return undefined;
   const options = { ...bounds.options, ...bug.options };
-  const model = modelOf(protocol, { ...bounds, options, bugs: [bug.name] });
+  const model = buildModel(protocol, { ...bounds, options, bugs: [bug.name] });
   const { counterexample, search, seconds } = await explore(model, { limits });
   if (counterexample === undefined) return undefined;
   const { violation, steps } = counterexample;
   return { effort: search.distinct, seconds, broke: violation.name, steps: steps.length };
 }
 
-export interface SimulatedHunt {
+export interface SimulationBudget {
   /** The number of seeds to try, starting at 1. */
   readonly seeds: number;
   readonly seconds: number;
@@ -58,22 +58,22 @@ export interface SimulatedHunt {
 }
 
 /** Simulates consecutive seeds until a run is invalid or the time limit is reached. */
-export async function huntSimulated(
+export async function detectBySimulation(
   bug: BugInfo,
-  { seeds, seconds, invariants }: SimulatedHunt,
-): Promise<Catch | { readonly tried: number; readonly seconds: number }> {
+  { seeds, seconds, invariants }: SimulationBudget,
+): Promise<Detection | { readonly tried: number; readonly seconds: number }> {
   const setup = await prepareTest(simulatedRequest(bug));
-  const began = performance.now();
-  const passed = (): number => (performance.now() - began) / 1000;
+  const startedAt = performance.now();
+  const elapsedSeconds = (): number => (performance.now() - startedAt) / 1000;
   for (let seed = 1; seed <= seeds; seed++) {
-    if (passed() > seconds) return { tried: seed - 1, seconds: passed() };
+    if (elapsedSeconds() > seconds) return { tried: seed - 1, seconds: elapsedSeconds() };
     const plan = makePlan(setup.request, seed, setup.context);
     const { verdict, failure } = await simulatePlan(plan, { invariants: invariants ? 1 : 0 });
     if (verdict.valid !== false) continue;
-    const broke = failure?.name ?? verdict.anomalies[0]?.type ?? verdict.checker;
-    return { effort: seed, seconds: passed(), broke };
+    const violation = failure?.name ?? verdict.anomalies[0]?.type ?? verdict.checker;
+    return { effort: seed, seconds: elapsedSeconds(), broke: violation };
   }
-  return { tried: seeds, seconds: passed() };
+  return { tried: seeds, seconds: elapsedSeconds() };
 }
 
 /** Builds a request for short runs with all fault types, unless the bug requires other settings. */

@@ -26,13 +26,13 @@ export function writeCommand(w: Writer, command: Command): void {
 export function readCommand(r: Reader): Command {
   const f = COMMANDS[r.u8()];
   const key = r.latin1();
-  if (f === undefined) return failed(r, { f: 'get', key });
+  if (f === undefined) return markFailed(r, { f: 'get', key });
   switch (f) {
     case 'get':
     case 'delete':
       return { f, key };
     case 'cas':
-      return { f, key, expected: r.maybeKept(), value: r.kept() };
+      return { f, key, expected: r.maybeCopiedBytes(), value: r.copiedBytes() };
     case 'add':
       return { f, key, delta: readInteger(r) };
     case 'set':
@@ -40,7 +40,7 @@ export function readCommand(r: Reader): Command {
     case 'getset':
     case 'append':
     case 'edit':
-      return { f, key, value: r.kept() };
+      return { f, key, value: r.copiedBytes() };
   }
 }
 
@@ -69,28 +69,28 @@ export function writeResult(w: Writer, result: Result): void {
 
 export function readResult(r: Reader): Result {
   const type = RESULTS[r.u8()];
-  if (type === undefined) return failed(r, { type: 'done' });
+  if (type === undefined) return markFailed(r, { type: 'done' });
   switch (type) {
     case 'done':
       return { type };
     case 'value':
-      return { type, value: r.maybeKept() };
+      return { type, value: r.maybeCopiedBytes() };
     case 'integer':
       return { type, value: readInteger(r) };
     case 'mismatch':
-      return { type, observed: r.maybeKept() };
+      return { type, observed: r.maybeCopiedBytes() };
     case 'error':
       return { type, code: r.latin1() as ErrorCode, message: r.utf8() };
   }
 }
 
 /** Marks the input as invalid. Readers set `failed` instead of throwing, and the caller discards the result. */
-function failed<T>(r: Reader, instead: T): T {
+function markFailed<T>(r: Reader, fallback: T): T {
   r.failed = true;
-  return instead;
+  return fallback;
 }
 
 function readInteger(r: Reader): bigint {
   const text = r.latin1();
-  return /^-?\d{1,20}$/.test(text) ? BigInt(text) : failed(r, 0n);
+  return /^-?\d{1,20}$/.test(text) ? BigInt(text) : markFailed(r, 0n);
 }

@@ -11,9 +11,9 @@ export function writeList<T>(
 }
 
 /** Reads a list of at most `maxLength` items. A longer list fails the reader, and a failed reader ends the list. */
-export function readList<T>(r: Reader, read: (r: Reader) => T, most = Infinity): T[] {
+export function readList<T>(r: Reader, read: (r: Reader) => T, maxLength = Infinity): T[] {
   const length = r.uint();
-  if (length > most) r.failed = true;
+  if (length > maxLength) r.failed = true;
   const items: T[] = [];
   while (items.length < length && !r.failed) items.push(read(r));
   return items;
@@ -24,9 +24,9 @@ export function writeMaybe<T>(
   x: T | null | undefined,
   write: (w: Writer, x: T) => void,
 ): void {
-  const there = x !== null && x !== undefined;
-  w.bool(there);
-  if (there) write(w, x);
+  const isPresent = x !== null && x !== undefined;
+  w.bool(isPresent);
+  if (isPresent) write(w, x);
 }
 
 export function readMaybe<T>(r: Reader, read: (r: Reader) => T): T | undefined {

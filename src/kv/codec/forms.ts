@@ -6,18 +6,18 @@ import type { Reader, Writer } from '../../base/bytes.ts';
 import { readList, readMaybe, writeList, writeMaybe } from './compound.ts';
 import { type Random, resumeRandom } from '../../base/random.ts';
 
-export interface Form<T> {
+export interface Codec<T> {
   write(w: Writer, x: T): void;
   read(r: Reader): T;
 }
 
-export const UINT: Form<number> = { write: (w, x) => w.uint(x), read: (r) => r.uint() };
-export const INT32: Form<number> = { write: (w, x) => w.u32(x >>> 0), read: (r) => r.u32() | 0 };
-export const BOOL: Form<boolean> = { write: (w, x) => w.bool(x), read: (r) => r.bool() };
-export const LATIN1: Form<string> = { write: (w, x) => w.latin1(x), read: (r) => r.latin1() };
+export const UINT: Codec<number> = { write: (w, x) => w.uint(x), read: (r) => r.uint() };
+export const INT32: Codec<number> = { write: (w, x) => w.u32(x >>> 0), read: (r) => r.u32() | 0 };
+export const BOOL: Codec<boolean> = { write: (w, x) => w.bool(x), read: (r) => r.bool() };
+export const LATIN1: Codec<string> = { write: (w, x) => w.latin1(x), read: (r) => r.latin1() };
 
 /** Encodes the state of a PRNG. */
-export const RANDOM: Form<Random> = {
+export const RANDOM: Codec<Random> = {
   write(w, random) {
     for (const word of random.state()) w.u32(word >>> 0);
   },
@@ -25,7 +25,7 @@ export const RANDOM: Form<Random> = {
 };
 
 /** Encodes one of the given strings as its index. */
-export function oneOf<W extends string>(...words: readonly [W, ...W[]]): Form<W> {
+export function oneOf<W extends string>(...words: readonly [W, ...W[]]): Codec<W> {
   return {
     write: (w, x) => w.u8(words.indexOf(x)),
     read(r) {
@@ -37,44 +37,49 @@ export function oneOf<W extends string>(...words: readonly [W, ...W[]]): Form<W>
 }
 
 /** Encodes an object as its fields, in the order given. */
-export function struct<T extends object>(fields: { readonly [K in keyof T]: Form<T[K]> }): Form<T> {
+export function struct<T extends object>(fields: {
+  readonly [K in keyof T]: Codec<T[K]>;
+}): Codec<T> {
   const names = Object.keys(fields) as (keyof T)[];
-  const forms = names.map((name) => fields[name]) as Form<T[keyof T]>[];
+  const codecs = names.map((name) => fields[name]) as Codec<T[keyof T]>[];
   return {
     write(w, x) {
-      for (let i = 0; i < names.length; i++) forms[i]!.write(w, x[names[i]!]);
+      for (let i = 0; i < names.length; i++) codecs[i]!.write(w, x[names[i]!]);
     },
     read(r) {
       const x = {} as T;
-      for (let i = 0; i < names.length; i++) x[names[i]!] = forms[i]!.read(r);
+      for (let i = 0; i < names.length; i++) x[names[i]!] = codecs[i]!.read(r);
       return x;
     },
   };
 }
 
 /** Encodes a list. Reading fails if it has more than `maxLength` items. */
-export function list<T>(item: Form<T>, most = Infinity): Form<T[]> {
+export function list<T>(item: Codec<T>, maxLength = Infinity): Codec<T[]> {
   return {
     write: (w, x) => writeList(w, x, item.write),
-    read: (r) => readList(r, item.read, most),
+    read: (r) => readList(r, item.read, maxLength),
   };
 }
 
-export function optional<T>(form: Form<T>): Form<T | undefined> {
+export function optional<T>(codec: Codec<T>): Codec<T | undefined> {
   return {
-    write: (w, x) => writeMaybe(w, x, form.write),
-    read: (r) => readMaybe(r, form.read),
+    write: (w, x) => writeMaybe(w, x, codec.write),
+    read: (r) => readMaybe(r, codec.read),
   };
 }
 
 /** Uses the same encoding as `optional`, for fields that hold null instead of undefined. */
-export function nullable<T>(form: Form<T>): Form<T | null> {
-  const { write, read } = optional(form);
+export function nullable<T>(codec: Codec<T>): Codec<T | null> {
+  const { write, read } = optional(codec);
   return { write: (w, x) => write(w, x ?? undefined), read: (r) => read(r) ?? null };
 }
 
 /** Encodes a map sorted by key, so that equal maps have equal bytes. */
-export function map<K extends number | string, V>(key: Form<K>, value: Form<V>): Form<Map<K, V>> {
+export function map<K extends number | string, V>(
+  key: Codec<K>,
+  value: Codec<V>,
+): Codec<Map<K, V>> {
   const entries = list<[K, V]>({
     write(w, [k, v]) {
       key.write(w, k);
@@ -93,7 +98,7 @@ export function map<K extends number | string, V>(key: Form<K>, value: Form<V>):
 }
 
 /** Encodes a set in sorted order, so that equal sets have equal bytes. */
-export function set<T extends number | string>(item: Form<T>): Form<Set<T>> {
+export function set<T extends number | string>(item: Codec<T>): Codec<Set<T>> {
   const items = list(item);
   return {
     write: (w, x) =>

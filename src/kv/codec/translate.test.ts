@@ -1,11 +1,18 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Op, Result, Value } from '../../base/operation.ts';
-import { commandOf, decodeValue, encodeValue, keyOf, outcomeOf, type Wire } from './translate.ts';
+import {
+  timeCommand,
+  decodeValue,
+  encodeValue,
+  encodeKey,
+  toOutcome,
+  type ValueEncoding,
+} from './translate.ts';
 
-const plain: Wire = { keyPrefix: 'k7:', elementBytes: 0, valueBytes: 0 };
-const lists: Wire = { ...plain, elementBytes: 3 };
-const filled: Wire = { ...plain, valueBytes: 32 };
+const plain: ValueEncoding = { keyPrefix: 'k7:', elementBytes: 0, valueBytes: 0 };
+const lists: ValueEncoding = { ...plain, elementBytes: 3 };
+const filled: ValueEncoding = { ...plain, valueBytes: 32 };
 const b = (text: string) => Buffer.from(text);
 const value = (text: string | null): Result => ({
   type: 'value',
@@ -51,57 +58,61 @@ describe('value encoding', () => {
 
 describe('operations', () => {
   test('translates each operation to its command', () => {
-    expect(keyOf(3, plain)).toBe('k7:3');
-    expect(commandOf(op('read'), plain)).toEqual({ f: 'get', key: 'k7:3' });
-    expect(commandOf(op('write', 5), plain)).toEqual({ f: 'set', key: 'k7:3', value: b('5') });
-    expect(commandOf(op('write', null), plain)).toEqual({ f: 'delete', key: 'k7:3' });
-    expect(commandOf(op('cas', [1, 2]), plain)).toEqual({
+    expect(encodeKey(3, plain)).toBe('k7:3');
+    expect(timeCommand(op('read'), plain)).toEqual({ f: 'get', key: 'k7:3' });
+    expect(timeCommand(op('write', 5), plain)).toEqual({ f: 'set', key: 'k7:3', value: b('5') });
+    expect(timeCommand(op('write', null), plain)).toEqual({ f: 'delete', key: 'k7:3' });
+    expect(timeCommand(op('cas', [1, 2]), plain)).toEqual({
       f: 'cas',
       key: 'k7:3',
       expected: b('1'),
       value: b('2'),
     });
-    expect(commandOf(op('cas', [null, 2]), plain)).toMatchObject({ expected: null });
-    expect(commandOf(op('add', -4), plain)).toEqual({ f: 'add', key: 'k7:3', delta: -4n });
-    expect(commandOf(op('getset', 9), plain)).toEqual({ f: 'getset', key: 'k7:3', value: b('9') });
-    expect(commandOf(op('append', 'abc'), lists)).toMatchObject({ f: 'append', value: b('abc') });
-    expect(commandOf(op('delete'), plain)).toEqual({ f: 'delete', key: 'k7:3' });
-    expect(() => commandOf(op('acquire'), plain)).toThrow('acquire');
-    expect(() => commandOf(op('cas', 1), plain)).toThrow('[old, new]');
+    expect(timeCommand(op('cas', [null, 2]), plain)).toMatchObject({ expected: null });
+    expect(timeCommand(op('add', -4), plain)).toEqual({ f: 'add', key: 'k7:3', delta: -4n });
+    expect(timeCommand(op('getset', 9), plain)).toEqual({
+      f: 'getset',
+      key: 'k7:3',
+      value: b('9'),
+    });
+    expect(timeCommand(op('append', 'abc'), lists)).toMatchObject({ f: 'append', value: b('abc') });
+    expect(timeCommand(op('delete'), plain)).toEqual({ f: 'delete', key: 'k7:3' });
+    expect(() => timeCommand(op('acquire'), plain)).toThrow('acquire');
+    expect(() => timeCommand(op('cas', 1), plain)).toThrow('[old, new]');
   });
 
   test('translates each result to its outcome', () => {
-    expect(outcomeOf(op('read'), value('5'), plain)).toEqual({ type: 'ok', value: 5 });
-    expect(outcomeOf(op('read'), value(null), plain)).toEqual({ type: 'ok', value: null });
-    expect(outcomeOf(op('read'), value('001'), lists)).toEqual({ type: 'ok', value: ['001'] });
-    expect(outcomeOf(op('write', 5), { type: 'done' }, plain)).toEqual({ type: 'ok', value: 5 });
-    expect(outcomeOf(op('cas', [1, 2]), value('1'), plain)).toEqual({ type: 'ok', value: [1, 2] });
-    expect(outcomeOf(op('cas', [1, 2]), { type: 'mismatch', observed: b('7') }, plain)).toEqual({
+    expect(toOutcome(op('read'), value('5'), plain)).toEqual({ type: 'ok', value: 5 });
+    expect(toOutcome(op('read'), value(null), plain)).toEqual({ type: 'ok', value: null });
+    expect(toOutcome(op('read'), value('001'), lists)).toEqual({ type: 'ok', value: ['001'] });
+    expect(toOutcome(op('write', 5), { type: 'done' }, plain)).toEqual({ type: 'ok', value: 5 });
+    expect(toOutcome(op('cas', [1, 2]), value('1'), plain)).toEqual({ type: 'ok', value: [1, 2] });
+    expect(toOutcome(op('cas', [1, 2]), { type: 'mismatch', observed: b('7') }, plain)).toEqual({
       type: 'fail',
       error: 'mismatch',
       observed: 7,
     });
-    expect(outcomeOf(op('cas', [1, 2]), { type: 'mismatch', observed: null }, plain)).toMatchObject(
+    expect(toOutcome(op('cas', [1, 2]), { type: 'mismatch', observed: null }, plain)).toMatchObject(
       {
         observed: null,
       },
     );
-    expect(outcomeOf(op('getset', 9), value('8'), plain)).toEqual({
+    expect(toOutcome(op('getset', 9), value('8'), plain)).toEqual({
       type: 'ok',
       value: 9,
       result: 8,
     });
-    expect(outcomeOf(op('add', 1), { type: 'integer', value: 6n }, plain)).toEqual({
+    expect(toOutcome(op('add', 1), { type: 'integer', value: 6n }, plain)).toEqual({
       type: 'ok',
       value: 1,
       result: 6,
     });
-    expect(outcomeOf(op('append', 'abc'), { type: 'integer', value: 6n }, lists)).toEqual({
+    expect(toOutcome(op('append', 'abc'), { type: 'integer', value: 6n }, lists)).toEqual({
       type: 'ok',
       value: 'abc',
       result: 2,
     });
-    expect(outcomeOf(op('delete'), { type: 'integer', value: 1n }, plain)).toMatchObject({
+    expect(toOutcome(op('delete'), { type: 'integer', value: 1n }, plain)).toMatchObject({
       result: 1,
     });
   });

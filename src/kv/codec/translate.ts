@@ -18,7 +18,7 @@ import type {
 } from '../../base/operation.ts';
 import { outcomeOfError } from '../../base/outcomes.ts';
 
-export interface Wire {
+export interface ValueEncoding {
   /** The prefix of every key. It is unique to the run, so that a run never sees values from earlier runs. */
   readonly keyPrefix: string;
   /** The width in bytes of each element of an append key, or 0 if the workload does not append. */
@@ -30,21 +30,21 @@ export interface Wire {
 }
 
 /** Returns the Redis key for a workload key: `k<run>:<key>`. */
-export function keyOf(key: number | string, wire: Wire): Key {
-  return `${wire.keyPrefix}${key}`;
+export function encodeKey(key: number | string, encoding: ValueEncoding): Key {
+  return `${encoding.keyPrefix}${key}`;
 }
 
 /** Returns the command that executes an operation. Throws a `TypeError` if the operation is not supported. */
-export function commandOf(op: Op, wire: Wire): StringCommand {
-  const key = keyOf(op.key, wire);
-  const bytes = (value: Value): Bytes => encodeValue(value, wire.valueBytes);
+export function timeCommand(op: Op, encoding: ValueEncoding): StringCommand {
+  const key = encodeKey(op.key, encoding);
+  const bytes = (value: Value): Bytes => encodeValue(value, encoding.valueBytes);
   switch (op.f) {
     case 'read':
       return { f: 'get', key };
     case 'write':
       return op.value === null ? { f: 'delete', key } : { f: 'set', key, value: bytes(op.value) };
     case 'cas': {
-      const [expected, value] = pair(op.value);
+      const [expected, value] = toCasPair(op.value);
       return {
         f: 'cas',
         key,
@@ -57,7 +57,7 @@ export function commandOf(op: Op, wire: Wire): StringCommand {
     case 'getset':
       return { f: 'getset', key, value: bytes(op.value) };
     case 'append':
-      return { f: 'append', key, value: encodeElement(op.value, wire) };
+      return { f: 'append', key, value: encodeElement(op.value, encoding) };
     case 'delete':
       return { f: 'delete', key };
     default:
@@ -66,16 +66,20 @@ export function commandOf(op: Op, wire: Wire): StringCommand {
 }
 
 /** Converts the replica's result into the outcome of the operation. */
-export function outcomeOf(op: Op, result: Result, wire: Wire): Outcome {
+export function toOutcome(op: Op, result: Result, encoding: ValueEncoding): Outcome {
   switch (result.type) {
     case 'error':
       return outcomeOfError(op, result.code, result.message);
     case 'mismatch':
-      return { type: 'fail', error: 'mismatch', observed: decodeValue(result.observed, wire, op) };
+      return {
+        type: 'fail',
+        error: 'mismatch',
+        observed: decodeValue(result.observed, encoding, op),
+      };
     case 'done':
       return { type: 'ok', value: op.value };
     case 'value': {
-      const value = decodeValue(result.value, wire, op);
+      const value = decodeValue(result.value, encoding, op);
       if (op.f === 'read') return { type: 'ok', value };
       return op.f === 'getset'
         ? { type: 'ok', value: op.value, result: value }
@@ -83,7 +87,8 @@ export function outcomeOf(op: Op, result: Result, wire: Wire): Outcome {
     }
     case 'integer': {
       const n = Number(result.value);
-      if (op.f === 'append') return { type: 'ok', value: op.value, result: n / wire.elementBytes };
+      if (op.f === 'append')
+        return { type: 'ok', value: op.value, result: n / encoding.elementBytes };
       return { type: 'ok', value: op.value, result: n };
     }
   }
@@ -98,41 +103,43 @@ export function encodeValue(value: Value, valueBytes: number): Bytes {
   }
   const bytes = utf8Bytes(text);
   if (bytes.length >= valueBytes) return bytes;
-  const filled = allocate(valueBytes).fill(FILLER);
-  filled.set(bytes);
-  filled[bytes.length] = DOT;
-  return filled;
+  const padded = allocate(valueBytes).fill(FILLER);
+  padded.set(bytes);
+  padded[bytes.length] = DOT;
+  return padded;
 }
 
-function encodeElement(value: Value, { numbered, elementBytes }: Wire): Bytes {
+function encodeElement(value: Value, { numbered, elementBytes }: ValueEncoding): Bytes {
   const short = numbered === true && typeof value === 'number';
   return encodeValue(short ? String(value).padStart(elementBytes, '0') : value, 0);
 }
 
 /** Decodes a value. A read of an append key yields the list of its elements. */
-export function decodeValue(bytes: Bytes | null, wire: Wire, op?: Op): Value {
-  const lists = wire.elementBytes > 0 && (op === undefined || op.f === 'read' || op.f === 'append');
+export function decodeValue(bytes: Bytes | null, encoding: ValueEncoding, op?: Op): Value {
+  const lists =
+    encoding.elementBytes > 0 && (op === undefined || op.f === 'read' || op.f === 'append');
   if (bytes === null) return lists ? [] : null;
-  if (lists) return elements(bytes, wire);
-  const cut = wire.valueBytes > 0 && bytes.length === wire.valueBytes ? bytes.indexOf(DOT) : -1;
-  return scalar(cut < 0 ? bytes : bytes.subarray(0, cut));
+  if (lists) return decodeElements(bytes, encoding);
+  const paddingStart =
+    encoding.valueBytes > 0 && bytes.length === encoding.valueBytes ? bytes.indexOf(DOT) : -1;
+  return decodeScalar(paddingStart < 0 ? bytes : bytes.subarray(0, paddingStart));
 }
 
 const DOT = 0x2e;
 const FILLER = 0x78;
 
-function elements(bytes: Bytes, { elementBytes: width, numbered }: Wire): Value {
-  if (bytes.length % width !== 0) return scalar(bytes);
+function decodeElements(bytes: Bytes, { elementBytes: width, numbered }: ValueEncoding): Value {
+  if (bytes.length % width !== 0) return decodeScalar(bytes);
   const list: Value[] = [];
   for (let at = 0; at < bytes.length; at += width)
-    list.push(scalar(bytes.subarray(at, at + width)));
+    list.push(decodeScalar(bytes.subarray(at, at + width)));
   if (numbered !== true) return list;
   return list.map((element) =>
     typeof element === 'string' && /^\d+$/.test(element) ? Number(element) : element,
   );
 }
 
-function scalar(bytes: Bytes): Value {
+function decodeScalar(bytes: Bytes): Value {
   const text = exactText(bytes);
   if (text === undefined) return { b64: base64Text(bytes) };
   if (/^-?\d{1,16}$/.test(text) && isShortestDecimal(text)) return Number(text);
@@ -144,7 +151,7 @@ function isShortestDecimal(text: string): boolean {
   return Math.abs(n) <= 2 ** 53 && String(n) === text;
 }
 
-function pair(value: Value): readonly [Value, Value] {
+function toCasPair(value: Value): readonly [Value, Value] {
   if (Array.isArray(value) && value.length === 2)
     return value as unknown as readonly [Value, Value];
   throw new TypeError(`Invalid cas value ${JSON.stringify(value)}: expected [old, new]`);

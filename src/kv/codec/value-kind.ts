@@ -9,24 +9,24 @@ const KINDS = ['list', 'set', 'hash', 'zset', 'stream'] as const;
 export type Kind = (typeof KINDS)[number];
 
 /** The magic prefix. It is random except for the first byte, which never occurs in UTF-8. */
-const MARK = Uint8Array.of(248, 61, 177, 9, 226, 94, 135, 28, 203, 112, 5, 154, 71, 238, 163);
+const MAGIC = Uint8Array.of(248, 61, 177, 9, 226, 94, 135, 28, 203, 112, 5, 154, 71, 238, 163);
 
-export const KIND_BYTES = MARK.length + 1;
+export const KIND_BYTES = MAGIC.length + 1;
 
 export const WRONG_KIND = 'Operation against a key holding the wrong kind of value';
 export const MARKED_STRING = `a string may not begin with the ${KIND_BYTES} bytes that mark a collection`;
 
 /** Returns the type of the collection that starts at offset `at`, or undefined for a string. */
-export function kindOf(value: Bytes, at = 0): Kind | undefined {
-  for (let i = 0; i < MARK.length; i++) if (value[at + i] !== MARK[i]) return undefined;
-  return KINDS[value[at + MARK.length] ?? -1];
+export function readKind(value: Bytes, at = 0): Kind | undefined {
+  for (let i = 0; i < MAGIC.length; i++) if (value[at + i] !== MAGIC[i]) return undefined;
+  return KINDS[value[at + MAGIC.length] ?? -1];
 }
 
 export function isCollection(value: Bytes | null): boolean {
-  return value !== null && kindOf(value) !== undefined;
+  return value !== null && readKind(value) !== undefined;
 }
 
 export function writeKind(bytes: Uint8Array, at: number, kind: Kind): void {
-  bytes.set(MARK, at);
-  bytes[at + MARK.length] = KINDS.indexOf(kind);
+  bytes.set(MAGIC, at);
+  bytes[at + MAGIC.length] = KINDS.indexOf(kind);
 }

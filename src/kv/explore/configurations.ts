@@ -2,7 +2,7 @@
  * Parses configuration names. For example, `3-w110-r001-rem1` means three nodes, one write at each of the first two, a
  * read-modify-write at the third, and one removal.
  */
-import { type Bounds, PLAIN } from '../protocols/model/bounds.ts';
+import { type Bounds, DEFAULT_BOUNDS } from '../protocols/model/bounds.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 
 /**
@@ -15,11 +15,11 @@ export function parseConfiguration(
 ): Bounds | undefined {
   const [nodes = '', ...parts] = name.split('-');
   if (!/^[1-9]$/.test(nodes)) return undefined;
-  let bounds: Bounds = { ...PLAIN, nodes: Number(nodes) };
+  let bounds: Bounds = { ...DEFAULT_BOUNDS, nodes: Number(nodes) };
   for (const part of parts) {
-    const more = parsePart(part, bounds, protocol.options);
-    if (more === undefined) return undefined;
-    bounds = { ...bounds, ...more };
+    const overrides = parsePart(part, bounds, protocol.options);
+    if (overrides === undefined) return undefined;
+    bounds = { ...bounds, ...overrides };
   }
   return bounds;
 }
@@ -30,14 +30,14 @@ function parsePart(
   options: Protocol['options'],
 ): Partial<Bounds> | undefined {
   const [, word = '', digits = ''] = /^([a-z]+)(\d*)$/.exec(part) ?? [];
-  const each = Array.from(digits, Number);
-  const fits = each.length > 0 && each.length <= bounds.nodes;
+  const perNode = Array.from(digits, Number);
+  const fits = perNode.length > 0 && perNode.length <= bounds.nodes;
   if (part === 'orphans') return { replays: 'orphans' };
   if (typeof options[part]?.default === 'boolean')
     return { options: { ...bounds.options, [part]: true } };
-  if (word === 'w' && fits) return { writes: each };
-  if (word === 'r' && fits) return { rmws: each };
-  if (word === 'g' && fits) return { reads: each };
+  if (word === 'w' && fits) return { writes: perNode };
+  if (word === 'r' && fits) return { rmws: perNode };
+  if (word === 'g' && fits) return { reads: perNode };
   if (word === 'rem' && digits !== '') return { removals: Number(digits) };
   if (word === 'rst' && digits !== '') return { restarts: Number(digits) };
   if (word === 'e' && digits !== '') return { resends: Number(digits) };

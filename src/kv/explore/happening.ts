@@ -2,7 +2,7 @@
 import type { Bytes, Key, NodeId, Result } from '../../base/operation.ts';
 import type { ProtocolEvent } from '../protocols/machine.ts';
 
-export type Happening =
+export type Observation =
   | { readonly what: 'event'; readonly node: NodeId; readonly event: ProtocolEvent }
   /** A client sends a request. */
   | { readonly what: 'invoked'; readonly id: number }

@@ -1,10 +1,10 @@
 /** Assigns consecutive ids to values, starting at 0, in the order in which their names first appear. */
 export class Interner<T> {
-  readonly #things: T[];
+  readonly #values: T[];
   readonly #ids = new Map<string, number>();
 
-  constructor(things: T[]) {
-    this.#things = things;
+  constructor(values: T[]) {
+    this.#values = values;
   }
 
   /** Returns the id for `name`, calling `make` to create the value if the name is new. */
@@ -13,7 +13,7 @@ export class Interner<T> {
     if (known !== undefined) return known;
     const id = this.#ids.size;
     this.#ids.set(name, id);
-    this.#things.push(make(id));
+    this.#values.push(make(id));
     return id;
   }
 }

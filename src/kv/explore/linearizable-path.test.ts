@@ -1,8 +1,8 @@
 /** Tests the incremental linearizability check along a path. */
 import { expect, test } from 'vitest';
 import type { Command } from '../../base/operation.ts';
-import type { Happening } from './happening.ts';
-import { PATH_START, follow } from './linearizable-path.ts';
+import type { Observation } from './happening.ts';
+import { PATH_START, applyObservations } from './linearizable-path.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 
@@ -18,8 +18,8 @@ const REQUESTS = new Map<number, Command>([
  * Parses a history: `1` invokes, `1.` completes, `3=a` returns a, `1!` fails, `1?` is indeterminate, `>a` reads a, and
  * `>` reads null.
  */
-function history(text: string): readonly Happening[] {
-  return text.split(' ').map((word): Happening => {
+function history(text: string): readonly Observation[] {
+  return text.split(' ').map((word): Observation => {
     const id = Number(word[0]);
     const rest = word.slice(1);
     if (word.startsWith('>'))
@@ -50,7 +50,7 @@ test.each([
   '1 4 4=a 5 5=a 1.',
   '4 1 1. 4! >a',
 ])('%s is linearizable', (text) => {
-  expect(follow(PATH_START, history(text), REQUESTS)).toBeTypeOf('object');
+  expect(applyObservations(PATH_START, history(text), REQUESTS)).toBeTypeOf('object');
 });
 
 test.each([
@@ -69,5 +69,5 @@ test.each([
   '1 4 4=a 5 5= 1.',
   '4 1 2 2. 4=c',
 ])('%s is not linearizable', (text) => {
-  expect(follow(PATH_START, history(text), REQUESTS)).toBeTypeOf('string');
+  expect(applyObservations(PATH_START, history(text), REQUESTS)).toBeTypeOf('string');
 });

@@ -8,7 +8,7 @@
  */
 import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
 import type { Requests } from '../protocols/model/model.ts';
-import type { Happening } from './happening.ts';
+import type { Observation } from './happening.ts';
 
 /**
  * The canonical, immutable checker state. For each key it lists the possible register states: the value, the pending or
@@ -30,47 +30,52 @@ const EMPTY: Register = { value: null, done: [] };
 export const PATH_START: PathState = { open: [], keys: {} };
 
 /** Applies the observations. Returns the new state, or a message that explains why no linearization exists. */
-export function follow(
+export function applyObservations(
   before: PathState,
-  happened: readonly Happening[],
+  observations: readonly Observation[],
   requests: Requests,
 ): PathState | string {
   let state = before;
-  for (const one of happened) {
-    const next = stepOf(state, one, requests);
+  for (const item of observations) {
+    const next = applyObservation(state, item, requests);
     if (typeof next === 'string') return next;
     state = next;
   }
   return state;
 }
 
-function stepOf(s: PathState, one: Happening, requests: Requests): PathState | string {
-  switch (one.what) {
+function applyObservation(s: PathState, item: Observation, requests: Requests): PathState | string {
+  switch (item.what) {
     case 'invoked':
-      return { ...s, open: [...s.open, one.id].toSorted((a, b) => a - b) };
+      return { ...s, open: [...s.open, item.id].toSorted((a, b) => a - b) };
     case 'told':
-      return told(s, one.id, one.result, requests);
+      return applyResponse(s, item.id, item.result, requests);
     case 'read':
-      return read(s, one.key, one.value, requests);
+      return applyRead(s, item.key, item.value, requests);
     case 'event':
       return s;
   }
 }
 
 /** Returns the reason why a read cannot return this value now, or undefined if it can. */
-export function mayRead(
+export function checkRead(
   s: PathState,
   key: Key,
   value: Bytes | null,
   requests: Requests,
 ): string | undefined {
-  const next = read(s, key, value, requests);
+  const next = applyRead(s, key, value, requests);
   return typeof next === 'string' ? next : undefined;
 }
 
-function read(s: PathState, key: Key, value: Bytes | null, requests: Requests): PathState | string {
-  const text = textOf(value);
-  return keep(
+function applyRead(
+  s: PathState,
+  key: Key,
+  value: Bytes | null,
+  requests: Requests,
+): PathState | string {
+  const text = decodeText(value);
+  return restrictTo(
     s,
     key,
     reachable(s, key, requests).filter((register) => register.value === text),
@@ -79,7 +84,12 @@ function read(s: PathState, key: Key, value: Bytes | null, requests: Requests): 
   );
 }
 
-function told(s: PathState, id: number, result: Result, requests: Requests): PathState | string {
+function applyResponse(
+  s: PathState,
+  id: number,
+  result: Result,
+  requests: Requests,
+): PathState | string {
   const command = requests.get(id);
   if (command === undefined) return s;
   const { key } = command;
@@ -87,23 +97,23 @@ function told(s: PathState, id: number, result: Result, requests: Requests): Pat
   if (unknown) return s;
   const closed = { ...s, open: s.open.filter((op) => op !== id) };
   if (result.type === 'error' && command.f === 'get')
-    return keep(closed, key, registersOf(s, key).map(without(id)), () => '');
+    return restrictTo(closed, key, getRegisters(s, key).map(without(id)), () => '');
   if (result.type === 'error' || result.type === 'mismatch') {
-    const others = registersOf(s, key).filter(({ done }) => !done.some(([op]) => op === id));
-    return keep(closed, key, others, () => `operation ${id} failed but took effect`);
+    const others = getRegisters(s, key).filter(({ done }) => !done.some(([op]) => op === id));
+    return restrictTo(closed, key, others, () => `operation ${id} failed but took effect`);
   }
-  const old = result.type === 'value' ? textOf(result.value) : undefined;
-  const within = reachable(s, key, requests).flatMap((register) => {
-    const own = register.done.find(([op]) => op === id);
-    if (own === undefined || (old !== undefined && own[1] !== old)) return [];
+  const old = result.type === 'value' ? decodeText(result.value) : undefined;
+  const candidates = reachable(s, key, requests).flatMap((register) => {
+    const effect = register.done.find(([op]) => op === id);
+    if (effect === undefined || (old !== undefined && effect[1] !== old)) return [];
     return [without(id)(register)];
   });
-  const answer = old === undefined ? '' : ` with ${old ?? 'nothing'}`;
-  return keep(
+  const resultText = old === undefined ? '' : ` with ${old ?? 'nothing'}`;
+  return restrictTo(
     closed,
     key,
-    within,
-    () => `operation ${id} completed${answer}, which no linearization allows`,
+    candidates,
+    () => `operation ${id} completed${resultText}, which no linearization allows`,
   );
 }
 
@@ -111,32 +121,32 @@ function without(id: number): (register: Register) => Register {
   return ({ value, done }) => ({ value, done: done.filter(([op]) => op !== id) });
 }
 
-function keep(
+function restrictTo(
   s: PathState,
   key: Key,
   registers: readonly Register[],
-  why: () => string,
+  describeFailure: () => string,
 ): PathState | string {
-  if (registers.length === 0) return why();
+  if (registers.length === 0) return describeFailure();
   const distinct = new Map(registers.map((register) => [JSON.stringify(register), register]));
-  const sorted = [...distinct].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one);
+  const sorted = [...distinct].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, item]) => item);
   const keys = Object.entries({ ...s.keys, [key]: sorted });
   return { open: s.open, keys: Object.fromEntries(keys.toSorted(([a], [b]) => (a < b ? -1 : 1))) };
 }
 
-function registersOf(s: PathState, key: Key): readonly Register[] {
+function getRegisters(s: PathState, key: Key): readonly Register[] {
   return s.keys[key] ?? [EMPTY];
 }
 
 /** Returns all register states that are reachable by applying any pending operations in any order. */
 function reachable(s: PathState, key: Key, requests: Requests): readonly Register[] {
-  const found = [...registersOf(s, key)];
+  const found = [...getRegisters(s, key)];
   const seen = new Set(found.map((register) => JSON.stringify(register)));
   for (const { value, done } of found)
     for (const op of s.open) {
       const command = requests.get(op) as Command;
       if (command.key !== key || done.some(([other]) => other === op)) continue;
-      const after = 'value' in command ? textOf(command.value) : value;
+      const after = 'value' in command ? decodeText(command.value) : value;
       const old = command.f === 'set' ? null : value;
       const all = [...done, [op, old] as const].toSorted(([a], [b]) => a - b);
       const next = { value: after, done: all };
@@ -148,6 +158,6 @@ function reachable(s: PathState, key: Key, requests: Requests): readonly Registe
   return found;
 }
 
-function textOf(value: Bytes | null): string | null {
+function decodeText(value: Bytes | null): string | null {
   return value === null ? null : Buffer.from(value).toString('latin1');
 }

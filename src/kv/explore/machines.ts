@@ -4,14 +4,14 @@
  */
 import type { Bytes, Command, NodeId, NodeRef, Result } from '../../base/operation.ts';
 import type { Input } from '../protocols/machine.ts';
-import type { Happening } from './happening.ts';
+import type { Observation } from './happening.ts';
 import { Interner } from './interner.ts';
 import type { Model, NodeInput } from '../protocols/model/model.ts';
-import { textOf } from './plain-data.ts';
-import { FIRST_PROBE, type Kept, StepEffects } from './step-effects.ts';
+import { canonicalKey } from './plain-data.ts';
+import { FIRST_PROBE, type NodeContext, StepEffects } from './step-effects.ts';
 
 /** The step in which a state or message first appeared. */
-export interface Born {
+export interface Origin {
   /** The node's state before the step, or −1 if the step is its first boot. */
   readonly before: number;
   readonly node: NodeId;
@@ -19,15 +19,15 @@ export interface Born {
 }
 
 /** The state of a node between two steps. */
-export interface Local extends Kept {
+export interface LocalState extends NodeContext {
   readonly node: NodeId;
   /** The protocol state, which must not be mutated. */
   readonly state: unknown;
   readonly saved: Uint8Array;
   /** The response to each probe read, or undefined if it is pending or failed. */
-  readonly answers: readonly (Bytes | null | undefined)[];
+  readonly responses: readonly (Bytes | null | undefined)[];
   /** The step that first reached this state. */
-  readonly born: Born;
+  readonly born: Origin;
   /** The error that the state machine threw in that step, if any. */
   readonly crash?: string;
   /** The memoized transitions by input: the transition id + 2, 1 if the input is disabled, or 0 if not yet computed. */
@@ -35,14 +35,14 @@ export interface Local extends Kept {
 }
 
 /** A message in an inbox. */
-export interface Letter {
+export interface Envelope {
   readonly message: unknown;
   readonly from: NodeRef;
   readonly to: NodeId;
   /** The unique key under which the message is interned. */
   readonly name: string;
   /** The step that first sent the message, in which it was the `nth` message to its receiver. */
-  readonly born: Born & { readonly nth: number };
+  readonly origin: Origin & { readonly nth: number };
   /** The name of a message that subsumes this one. */
   readonly stronger: string | undefined;
   /** The id of the message among the receiver's inputs. */
@@ -54,14 +54,14 @@ export interface Transition {
   /** The id of the message list for each receiver, with 0 for no messages. It is empty if the step sends nothing. */
   readonly sends: readonly number[];
   /** The id of the step's list of observations. */
-  readonly happenings: number;
+  readonly observations: number;
 }
 
 /** The observations of one step. */
-interface Happenings {
-  readonly list: readonly Happening[];
+interface Observations {
+  readonly list: readonly Observation[];
   /** The step in which this list first appeared, or undefined for the empty list. */
-  readonly born: Born | undefined;
+  readonly born: Origin | undefined;
 }
 
 const BOOT: NodeInput = { name: 'boot', input: { kind: 'boot' } };
@@ -71,25 +71,25 @@ export const SYNC: NodeInput = { name: 'syncs its disk', input: { kind: 'durable
 
 export class Machines {
   readonly model: Model;
-  readonly locals: Local[] = [];
-  readonly letters: Letter[] = [];
+  readonly locals: LocalState[] = [];
+  readonly envelopes: Envelope[] = [];
   readonly transitions: Transition[] = [];
   /** The lists of messages that one step sends to one receiver, in sending order. */
   readonly lists: (readonly number[])[] = [];
-  readonly happenings: Happenings[] = [];
+  readonly observations: Observations[] = [];
   readonly inputs: readonly NodeInput[][];
   readonly #localIds = new Interner(this.locals);
-  readonly #letterIds = new Interner(this.letters);
+  readonly #envelopeIds = new Interner(this.envelopes);
   readonly #listIds = new Interner(this.lists);
-  readonly #happeningIds = new Interner(this.happenings);
+  readonly #observationIds = new Interner(this.observations);
   readonly #inputIds: readonly Interner<NodeInput>[];
 
   constructor(model: Model) {
     this.model = model;
     this.inputs = model.configs.map(() => []);
-    this.#inputIds = this.inputs.map((own) => new Interner(own));
-    this.#happeningsOf([], undefined);
-    this.listOf([]);
+    this.#inputIds = this.inputs.map((isOwn) => new Interner(isOwn));
+    this.#internObservations([], undefined);
+    this.internList([]);
   }
 
   /** Returns the transition of a node's first boot. */
@@ -98,82 +98,91 @@ export class Machines {
   }
 
   /** Returns the id of an input for a node. */
-  inputOf(node: NodeId, input: NodeInput): number {
+  internInput(node: NodeId, input: NodeInput): number {
     return this.#inputIds[node]!.of(input.name, () => input);
   }
 
   /** Returns the id of a list of messages. */
-  listOf(letters: readonly number[]): number {
-    return this.#listIds.of(letters.join(), () => letters);
+  internList(envelopes: readonly number[]): number {
+    return this.#listIds.of(envelopes.join(), () => envelopes);
   }
 
   /** Returns the id of the transition, or −1 if the input is disabled in this state. */
   step(local: number, input: number): number {
-    const at = this.locals[local] as Local;
-    if (input >= at.row.length) at.row = widened(at.row, input + 1);
+    const at = this.locals[local] as LocalState;
+    if (input >= at.row.length) at.row = grow(at.row, input + 1);
     const known = at.row[input] as number;
     if (known !== 0) return known - 2;
-    const born = { before: local, node: at.node, input };
-    const made = this.#run(born, at, this.inputs[at.node]![input] as NodeInput);
-    const id = made === undefined ? -1 : this.transitions.push(made) - 1;
+    const origin = { before: local, node: at.node, input };
+    const transition = this.#run(origin, at, this.inputs[at.node]![input] as NodeInput);
+    const id = transition === undefined ? -1 : this.transitions.push(transition) - 1;
     at.row[input] = id + 2;
     return id;
   }
 
-  #run(born: Born, before: Local | undefined, given: NodeInput): Transition | undefined {
-    const { node } = born;
+  #run(
+    origin: Origin,
+    before: LocalState | undefined,
+    nodeInput: NodeInput,
+  ): Transition | undefined {
+    const { node } = origin;
     const { machine } = this.model.protocol;
     const config = this.model.configs[node]!;
-    if (before !== undefined && given.when?.(before.state) === false) return undefined;
+    if (before !== undefined && nodeInput.when?.(before.state) === false) return undefined;
     const sink = new StepEffects(node, before);
     let state: unknown;
     let crash: string | undefined;
     try {
-      if (given.input.kind === 'boot') state = sink.begin(this.model);
+      if (nodeInput.input.kind === 'boot') state = sink.begin(this.model);
       else {
-        state = machine.load((before as Local).saved, config);
-        machine.step(state, this.#arriving(sink, given.input, before as Local), 0, sink);
-        if (given === SYNC) sink.release();
+        state = machine.load((before as LocalState).saved, config);
+        machine.step(
+          state,
+          this.#prepareInput(sink, nodeInput.input, before as LocalState),
+          0,
+          sink,
+        );
+        if (nodeInput === SYNC) sink.release();
       }
-      if (sink.wantsRebirth) state = sink.begin(this.model, state);
-      const isFirstBoot = given.input.kind === 'boot' && sink.incarnation === 1;
-      if (isFirstBoot || this.model.fastDisks === true) this.#write(sink, state);
-      if (given.atOnce === true && !sink.begun) return undefined;
-      if (before === undefined || !this.#same(sink, state, before)) this.#probe(sink, state);
+      if (sink.wantsReincarnation) state = sink.begin(this.model, state);
+      const isFirstBoot = nodeInput.input.kind === 'boot' && sink.incarnation === 1;
+      if (isFirstBoot || this.model.fastDisks === true) this.#syncDisk(sink, state);
+      if (nodeInput.atOnce === true && !sink.begun) return undefined;
+      if (before === undefined || !this.#isUnchanged(sink, state, before)) this.#probe(sink, state);
     } catch (error) {
       crash = String(error);
     }
-    return this.#transition(born, sink, state, crash);
+    return this.#transition(origin, sink, state, crash);
   }
 
   /** Syncs the disk within the step: at the end of a first boot, and always with fast disks. */
-  #write(sink: StepEffects, state: unknown): void {
+  #syncDisk(sink: StepEffects, state: unknown): void {
     while (sink.disk !== undefined && sink.disk.lsn > sink.disk.durableLsn) {
-      this.model.protocol.machine.step(state, { kind: 'durable', lsn: sink.written() }, 0, sink);
+      this.model.protocol.machine.step(state, { kind: 'durable', lsn: sink.sync() }, 0, sink);
       sink.release();
     }
   }
 
   /** Reports whether the step left the node unchanged, in which case its probes have the same responses. */
-  #same(sink: StepEffects, state: unknown, before: Local): boolean {
+  #isUnchanged(sink: StepEffects, state: unknown, before: LocalState): boolean {
     if (this.model.probes.length === 0) return true;
-    this.model.abstraction.forget?.(state);
+    this.model.abstraction.normalize?.(state);
     const saved = this.model.protocol.machine.save(state);
     if (sink.incarnation !== before.incarnation || Buffer.compare(saved, before.saved) !== 0)
       return false;
-    for (const [i, value] of before.answers.entries())
-      if (value !== undefined) sink.answers.set(FIRST_PROBE + i, { type: 'value', value });
+    for (const [i, value] of before.responses.entries())
+      if (value !== undefined) sink.responses.set(FIRST_PROBE + i, { type: 'value', value });
     return true;
   }
 
-  #arriving(
+  #prepareInput(
     sink: StepEffects,
     input: Input<unknown, unknown>,
-    before: Local,
+    before: LocalState,
   ): Input<unknown, unknown> {
     if (input.kind === 'timer') sink.timers.delete(input.timer);
     if (input.kind === 'request') sink.ask(input.id);
-    if (input.kind === 'durable') return { kind: 'durable', lsn: sink.written() };
+    if (input.kind === 'durable') return { kind: 'durable', lsn: sink.sync() };
     if (input.kind !== 'message') return input;
     const arrive = this.model.abstraction.arrive;
     return arrive ? { ...input, message: arrive(input.message, before.state) } : input;
@@ -184,23 +193,23 @@ export class Machines {
     for (const [i, command] of probes.entries()) {
       const id = FIRST_PROBE + i;
       if (sink.open.has(id)) continue;
-      const before = sink.happened.splice(0);
+      const before = sink.observed.splice(0);
       sink.ask(id);
       const request = { kind: 'request', id, command, deadlineUs: Infinity } as const;
       protocol.machine.step(state, request, 0, sink);
-      const happened = sink.happened.splice(0, Infinity, ...before);
+      const observed = sink.observed.splice(0, Infinity, ...before);
       if (sink.open.has(id)) {
-        if (probesWait) sink.happened.push(...happened);
+        if (probesWait) sink.observed.push(...observed);
         else {
           protocol.machine.step(state, { kind: 'gone', id }, 0, sink);
           sink.open.delete(id);
         }
-      } else sink.happened.push(...answeredAtOnce(id, command, happened, sink.answers.get(id)));
+      } else sink.observed.push(...collapseProbe(id, command, observed, sink.responses.get(id)));
     }
   }
 
   #transition(
-    born: Born,
+    origin: Origin,
     sink: StepEffects,
     state: unknown,
     crash: string | undefined,
@@ -210,43 +219,61 @@ export class Machines {
       const receivers = this.model.abstraction.receivers?.(message, from, to) ?? [to];
       for (const receiver of receivers) {
         const nth = sends[receiver]?.length ?? 0;
-        const letter = this.#letter(message, from, receiver, { ...born, nth });
-        if (letter !== undefined) (sends[receiver] ??= []).push(letter);
+        const envelope = this.#internEnvelope(message, from, receiver, { ...origin, nth });
+        if (envelope !== undefined) (sends[receiver] ??= []).push(envelope);
       }
     }
-    const next = this.#local(born, sink, state, crash);
-    const happenings = this.#happeningsOf(sink.happened, born);
+    const next = this.#internLocal(origin, sink, state, crash);
+    const observations = this.#internObservations(sink.observed, origin);
     // Receivers without messages are holes in the array.
-    return { next, sends: Array.from(sends, (letters) => this.listOf(letters ?? [])), happenings };
+    return {
+      next,
+      sends: Array.from(sends, (envelopes) => this.internList(envelopes ?? [])),
+      observations,
+    };
   }
 
-  #letter(message: unknown, from: NodeRef, to: NodeId, born: Letter['born']): number | undefined {
+  #internEnvelope(
+    message: unknown,
+    from: NodeRef,
+    to: NodeId,
+    origin: Envelope['origin'],
+  ): number | undefined {
     const { abstraction } = this.model;
     const identity = abstraction.messageIdentity
       ? abstraction.messageIdentity(message, from, to)
-      : textOf(message);
+      : canonicalKey(message);
     if (identity === undefined) return undefined;
     // A model's custom identity includes the sender where it matters; a VAL in the TLA+ specification has none.
     const sender = abstraction.messageIdentity ? '' : `${from.id}/${from.inc}`;
     const link = `${sender}>${to}`;
     const name = `${link} ${identity}`;
-    return this.#letterIds.of(name, (letter) => {
-      const more = abstraction.stronger?.(message);
-      const stronger = more === undefined ? undefined : `${link} ${textOf(more)}`;
-      const input = this.inputOf(to, { name, input: { kind: 'message', from, message }, letter });
-      return { message, from, to, name, born, stronger, input };
+    return this.#envelopeIds.of(name, (envelope) => {
+      const subsuming = abstraction.subsumedBy?.(message);
+      const stronger = subsuming === undefined ? undefined : `${link} ${canonicalKey(subsuming)}`;
+      const input = this.internInput(to, {
+        name,
+        input: { kind: 'message', from, message },
+        messageId: envelope,
+      });
+      return { message, from, to, name, origin, stronger, input };
     });
   }
 
-  #local(born: Born, sink: StepEffects, state: unknown, crash: string | undefined): number {
+  #internLocal(
+    origin: Origin,
+    sink: StepEffects,
+    state: unknown,
+    crash: string | undefined,
+  ): number {
     const { abstraction, protocol } = this.model;
-    if (crash === undefined) abstraction.forget?.(state);
+    if (crash === undefined) abstraction.normalize?.(state);
     const saved = crash === undefined ? protocol.machine.save(state) : Buffer.from(crash);
     const timers = [...sink.timers].filter((t) => this.model.timer(t) !== 'never').toSorted();
     const identity = abstraction.nodeIdentity?.(state) ?? `${timers.join()} ${latin1(saved)}`;
     // With fast disks there are no restarts, so the content of the disk does not matter.
     const isRead = sink.disk !== undefined && this.model.fastDisks !== true;
-    const disk = isRead ? ` ${textOf(sink.disk?.contents)}` : '';
+    const disk = isRead ? ` ${canonicalKey(sink.disk?.contents)}` : '';
     const { node, incarnation } = sink;
     return this.#localIds.of(`${node}/${incarnation}${disk} ${identity}`, () => ({
       node,
@@ -256,36 +283,39 @@ export class Machines {
       timers,
       ...(sink.disk !== undefined && { disk: sink.disk }),
       open: [...sink.open].toSorted((a, b) => a - b),
-      answers: this.model.probes.map((_, i) => {
-        const answer = sink.answers.get(FIRST_PROBE + i);
-        return answer?.type === 'value' ? answer.value : undefined;
+      responses: this.model.probes.map((_, i) => {
+        const response = sink.responses.get(FIRST_PROBE + i);
+        return response?.type === 'value' ? response.value : undefined;
       }),
-      born,
+      born: origin,
       ...(crash !== undefined && { crash }),
       row: new Int32Array(16),
     }));
   }
 
-  #happeningsOf(happened: readonly Happening[], born: Born | undefined): number {
-    return this.#happeningIds.of(textOf(happened), () => ({ list: happened, born }));
+  #internObservations(observed: readonly Observation[], origin: Origin | undefined): number {
+    return this.#observationIds.of(canonicalKey(observed), () => ({
+      list: observed,
+      born: origin,
+    }));
   }
 }
 
 /** Collapses a probe that completed immediately into a single read observation. A rejected probe yields nothing. */
-function answeredAtOnce(
+function collapseProbe(
   id: number,
   { key }: Command,
-  happened: readonly Happening[],
-  answer: Result | undefined,
-): readonly Happening[] {
-  if (answer?.type !== 'value') return [];
-  const own = (one: Happening): boolean =>
-    one.what === 'event' && one.event.op === id && ['invoke', 'reply'].includes(one.event.type);
-  return [...happened.filter((one) => !own(one)), { what: 'read', key, value: answer.value }];
+  observed: readonly Observation[],
+  response: Result | undefined,
+): readonly Observation[] {
+  if (response?.type !== 'value') return [];
+  const isOwn = (item: Observation): boolean =>
+    item.what === 'event' && item.event.op === id && ['invoke', 'reply'].includes(item.event.type);
+  return [...observed.filter((item) => !isOwn(item)), { what: 'read', key, value: response.value }];
 }
 
-function widened(row: Int32Array, least: number): Int32Array {
-  const wider = new Int32Array(Math.max(2 * row.length, least));
+function grow(row: Int32Array, minLength: number): Int32Array {
+  const wider = new Int32Array(Math.max(2 * row.length, minLength));
   wider.set(row);
   return wider;
 }

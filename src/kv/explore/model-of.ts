@@ -4,6 +4,6 @@ import { plainModel } from '../protocols/model/plain-model.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 
 /** Returns the protocol's custom model, or else the generic one. Throws a `UserError` for unsupported bounds. */
-export function modelOf(protocol: Protocol, bounds: Bounds): Model {
+export function buildModel(protocol: Protocol, bounds: Bounds): Model {
   return protocol.models?.of(bounds) ?? plainModel(protocol, bounds);
 }

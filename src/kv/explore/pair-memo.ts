@@ -12,13 +12,13 @@ export class PairMemo {
     return (this.#entries[this.#find(a, b) + 2] as number) - 1;
   }
 
-  set(a: number, b: number, answer: number): void {
+  set(a: number, b: number, value: number): void {
     const at = this.#find(a, b);
     if (this.#entries[at + 2] === 0) this.#count++;
     this.#entries[at] = a;
     this.#entries[at + 1] = b;
-    this.#entries[at + 2] = answer + 1;
-    if (this.#count * 4 > (this.#mask + 1) * 3) this.#widen();
+    this.#entries[at + 2] = value + 1;
+    if (this.#count * 4 > (this.#mask + 1) * 3) this.#grow();
   }
 
   #find(a: number, b: number): number {
@@ -33,7 +33,7 @@ export class PairMemo {
     }
   }
 
-  #widen(): void {
+  #grow(): void {
     const old = this.#entries;
     this.#entries = new Uint32Array(old.length * 2);
     this.#mask = 2 * (this.#mask + 1) - 1;

@@ -6,7 +6,7 @@
 /** Returns a deep copy. Byte arrays are shared because they are never mutated. */
 export function copyData<T>(data: T): T {
   if (typeof data !== 'object' || data === null || data instanceof Uint8Array) return data;
-  if (Array.isArray(data)) return data.map((one) => copyData<unknown>(one)) as T;
+  if (Array.isArray(data)) return data.map((item) => copyData<unknown>(item)) as T;
   if (data instanceof Map) {
     const map = new Map<unknown, unknown>();
     for (const [key, value] of data) map.set(key, copyData(value));
@@ -24,27 +24,27 @@ export function copyData<T>(data: T): T {
 /**
  * Returns the same text for equal data, provided that object fields are always in the same order. Map order is ignored.
  */
-export function textOf(data: unknown): string {
+export function canonicalKey(data: unknown): string {
   if (typeof data === 'string') return `"${data}"`;
   if (typeof data !== 'object' || data === null) return String(data);
   if (data instanceof Uint8Array)
     return `b${data.length}:${Buffer.from(data.buffer, data.byteOffset, data.length).toString('latin1')}`;
   if (Array.isArray(data)) {
     let text = '[';
-    for (let i = 0; i < data.length; i++) text += `${textOf(data[i])},`;
+    for (let i = 0; i < data.length; i++) text += `${canonicalKey(data[i])},`;
     return `${text}]`;
   }
   if (data instanceof Map) return mapText(data);
   let text = '{';
   for (const key in data) {
     const value = (data as Record<string, unknown>)[key];
-    if (value !== undefined) text += `${key}:${textOf(value)},`;
+    if (value !== undefined) text += `${key}:${canonicalKey(value)},`;
   }
   return `${text}}`;
 }
 
 function mapText(map: ReadonlyMap<unknown, unknown>): string {
   const entries: string[] = [];
-  for (const [key, value] of map) entries.push(`${textOf(key)}=${textOf(value)}`);
+  for (const [key, value] of map) entries.push(`${canonicalKey(key)}=${canonicalKey(value)}`);
   return `<${entries.length > 1 ? entries.sort().join() : entries.join()}>`;
 }

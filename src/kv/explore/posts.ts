@@ -18,14 +18,14 @@ export interface Move {
   readonly next: number;
   /** The message list for each receiver, or undefined if the step sends nothing. */
   readonly sends: readonly number[] | undefined;
-  readonly happenings: number;
+  readonly observations: number;
   /** The id of the node's input, or −1 if the move is a message loss. */
   readonly input: number;
   /** The id of the message that is delivered or lost, or −1 for other moves. */
-  readonly letter: number;
+  readonly messageId: number;
 }
 
-export class Posts {
+export class Endpoints {
   /** The local state id and the inbox id of each endpoint. */
   readonly locals: number[] = [];
   readonly inboxes: number[] = [];
@@ -36,8 +36,8 @@ export class Posts {
   readonly #inboxIds = new Interner(this.contents);
   readonly #ids = new PairMemo();
   readonly #moves: (readonly Move[] | undefined)[] = [];
-  readonly #still: (readonly number[])[] = [];
-  readonly #takes = new PairMemo();
+  readonly #silentSends: (readonly number[])[] = [];
+  readonly #enqueued = new PairMemo();
 
   constructor(machines: Machines) {
     this.#machines = machines;
@@ -45,8 +45,8 @@ export class Posts {
   }
 
   /** Returns the endpoint for a local state and inbox, dropping messages that can no longer have an effect. */
-  of(local: number, letters: readonly number[]): number {
-    const alive = this.#alive(local, letters);
+  of(local: number, messageIds: readonly number[]): number {
+    const alive = this.#dropObsolete(local, messageIds);
     const inbox = this.#inboxIds.of(alive.join(), () => alive);
     const known = this.#ids.get(local, inbox);
     if (known >= 0) return known;
@@ -55,140 +55,142 @@ export class Posts {
     return this.locals.push(local) - 1;
   }
 
-  #alive(local: number, letters: readonly number[]): readonly number[] {
-    const { dead, stronger } = this.#machines.model.abstraction;
-    const all = this.#machines.letters;
+  #dropObsolete(local: number, messageIds: readonly number[]): readonly number[] {
+    const { isObsolete: dead, subsumedBy: stronger } = this.#machines.model.abstraction;
+    const all = this.#machines.envelopes;
     const { state, crash } = this.#machines.locals[local]!;
     if (crash !== undefined) return [];
-    let alive = letters;
+    let alive = messageIds;
     if (dead) alive = alive.filter((id) => !dead(all[id]!.message, state));
     if (!stronger || this.#network === 'bag') return alive;
     const names = new Set(alive.map((id) => all[id]!.name));
     return alive.filter((id) => !names.has(all[id]!.stronger ?? ''));
   }
 
-  letters(post: number): readonly number[] {
-    return this.contents[this.inboxes[post] as number] as readonly number[];
+  inbox(endpoint: number): readonly number[] {
+    return this.contents[this.inboxes[endpoint] as number] as readonly number[];
   }
 
   /** Returns the endpoint that results from adding a list of messages to the inbox. */
-  take(post: number, list: number): number {
-    const known = this.#takes.get(post, list);
+  enqueue(endpoint: number, list: number): number {
+    const known = this.#enqueued.get(endpoint, list);
     if (known >= 0) return known;
-    const letters = this.#machines.lists[list] as readonly number[];
-    const all = [...this.letters(post), ...letters].sort((a, b) => a - b);
-    const once = this.#network === 'bag' ? all : all.filter((id, i) => id !== all[i - 1]);
-    const next = this.of(this.locals[post] as number, once);
-    this.#takes.set(post, list, next);
+    const messageIds = this.#machines.lists[list] as readonly number[];
+    const all = [...this.inbox(endpoint), ...messageIds].sort((a, b) => a - b);
+    const merged = this.#network === 'bag' ? all : all.filter((id, i) => id !== all[i - 1]);
+    const next = this.of(this.locals[endpoint] as number, merged);
+    this.#enqueued.set(endpoint, list, next);
     return next;
   }
 
   /** Returns the node's moves that the reduction keeps. */
-  moves(post: number): readonly Move[] {
-    return (this.#moves[post] ??= this.#moving(post));
+  moves(endpoint: number): readonly Move[] {
+    return (this.#moves[endpoint] ??= this.#computeMoves(endpoint));
   }
 
   /** Returns all moves, including those that change only the set of in-flight messages. */
-  all(post: number): readonly Move[] {
-    return [...this.#arrivals(post), ...this.#timers(post)];
+  all(endpoint: number): readonly Move[] {
+    return [...this.#deliveries(endpoint), ...this.#timers(endpoint)];
   }
 
   /** Returns, for each receiver, the list of messages that this node can send without changing its state, or 0. */
-  still(post: number): readonly number[] {
-    this.#moves[post] ??= this.#moving(post);
-    return this.#still[post] as readonly number[];
+  silentSends(endpoint: number): readonly number[] {
+    this.#moves[endpoint] ??= this.#computeMoves(endpoint);
+    return this.#silentSends[endpoint] as readonly number[];
   }
 
-  #moving(post: number): readonly Move[] {
-    const all = this.all(post);
+  #computeMoves(endpoint: number): readonly Move[] {
+    const all = this.all(endpoint);
     const { reduce } = this.#machines.model;
     if (reduce !== true || this.#network === 'bag') return all;
     const moves: Move[] = [];
-    const still: number[][] = [];
+    const silentSends: number[][] = [];
     for (const move of all)
-      if (move.next !== post || move.charge !== undefined || move.happenings !== 0)
+      if (move.next !== endpoint || move.charge !== undefined || move.observations !== 0)
         moves.push(move);
       else
         move.sends?.forEach((list, to) => {
-          if (list !== 0) (still[to] ??= []).push(...(this.#machines.lists[list] as number[]));
+          if (list !== 0)
+            (silentSends[to] ??= []).push(...(this.#machines.lists[list] as number[]));
         });
-    this.#still[post] = Array.from(still, (letters) =>
-      this.#machines.listOf([...new Set(letters)].sort((a, b) => a - b)),
+    this.#silentSends[endpoint] = Array.from(silentSends, (messageIds) =>
+      this.#machines.internList([...new Set(messageIds)].sort((a, b) => a - b)),
     );
     return moves;
   }
 
   /** Returns the move for an input chosen by the environment, or undefined if it is disabled. */
-  choose(post: number, input: number): Move | undefined {
-    return this.#move(post, input, this.letters(post), undefined, -1);
+  choose(endpoint: number, input: number): Move | undefined {
+    return this.#move(endpoint, input, this.inbox(endpoint), undefined, -1);
   }
 
-  *#arrivals(post: number): Generator<Move> {
-    const letters = this.letters(post);
-    for (const [i, id] of letters.entries()) {
-      if (letters[i - 1] === id) continue;
-      const { input } = this.#machines.letters[id]!;
-      if (this.#network === 'set') yield* this.#changing(post, input, letters, undefined, id);
+  *#deliveries(endpoint: number): Generator<Move> {
+    const messageIds = this.inbox(endpoint);
+    for (const [i, id] of messageIds.entries()) {
+      if (messageIds[i - 1] === id) continue;
+      const { input } = this.#machines.envelopes[id]!;
+      if (this.#network === 'set')
+        yield* this.#effectiveMove(endpoint, input, messageIds, undefined, id);
       else {
-        const rest = letters.toSpliced(i, 1);
-        yield* this.#changing(post, input, rest, undefined, id);
-        yield* this.#changing(post, input, letters, 'dup', id);
-        const next = this.of(this.locals[post] as number, rest);
-        yield { charge: 'loss', next, sends: undefined, happenings: 0, input: -1, letter: id };
+        const rest = messageIds.toSpliced(i, 1);
+        yield* this.#effectiveMove(endpoint, input, rest, undefined, id);
+        yield* this.#effectiveMove(endpoint, input, messageIds, 'dup', id);
+        const next = this.of(this.locals[endpoint] as number, rest);
+        yield { charge: 'loss', next, sends: undefined, observations: 0, input: -1, messageId: id };
       }
     }
   }
 
-  *#timers(post: number): Generator<Move> {
+  *#timers(endpoint: number): Generator<Move> {
     const { model, locals } = this.#machines;
-    const { node, timers, disk } = locals[this.locals[post] as number]!;
+    const { node, timers, disk } = locals[this.locals[endpoint] as number]!;
     if (disk !== undefined && disk.lsn > disk.durableLsn)
-      yield* this.#changing(
-        post,
-        this.#machines.inputOf(node, SYNC),
-        this.letters(post),
+      yield* this.#effectiveMove(
+        endpoint,
+        this.#machines.internInput(node, SYNC),
+        this.inbox(endpoint),
         undefined,
         -1,
       );
     for (const timer of timers) {
       const charge = model.timer(timer) === 'charged' ? 'timer' : undefined;
-      const input = this.#machines.inputOf(node, {
+      const input = this.#machines.internInput(node, {
         name: `timer ${timer}`,
         input: { kind: 'timer', timer },
       });
-      yield* this.#changing(post, input, this.letters(post), charge, -1);
+      yield* this.#effectiveMove(endpoint, input, this.inbox(endpoint), charge, -1);
     }
   }
 
   /** Yields the move unless it has no effect. */
-  *#changing(
-    post: number,
+  *#effectiveMove(
+    endpoint: number,
     input: number,
     rest: readonly number[],
     charge: Charge | undefined,
-    letter: number,
+    messageId: number,
   ): Generator<Move> {
-    const move = this.#move(post, input, rest, charge, letter);
-    if (move !== undefined && (move.next !== post || move.sends !== undefined)) yield move;
+    const move = this.#move(endpoint, input, rest, charge, messageId);
+    if (move !== undefined && (move.next !== endpoint || move.sends !== undefined)) yield move;
   }
 
   #move(
-    post: number,
+    endpoint: number,
     input: number,
     rest: readonly number[],
     charge: Charge | undefined,
-    letter: number,
+    messageId: number,
   ): Move | undefined {
-    const id = this.#machines.step(this.locals[post] as number, input);
+    const id = this.#machines.step(this.locals[endpoint] as number, input);
     if (id < 0) return undefined;
-    const { next, sends, happenings } = this.#machines.transitions[id]!;
+    const { next, sends, observations } = this.#machines.transitions[id]!;
     return {
       charge,
       next: this.of(next, rest),
       sends: sends.length > 0 ? sends : undefined,
-      happenings,
+      observations,
       input,
-      letter,
+      messageId,
     };
   }
 }

@@ -26,7 +26,7 @@ export interface Limits {
 }
 
 /** The reason why a search ended. */
-export type End =
+export type SearchEnd =
   | { readonly type: 'complete' }
   | { readonly type: 'violation'; readonly state: number; readonly violation: Violation }
   | { readonly type: 'limit'; readonly limit: keyof Limits };
@@ -41,7 +41,7 @@ export class Search {
   /** The length of the longest path so far. */
   depth = 0;
   walks = 0;
-  end: End | undefined;
+  end: SearchEnd | undefined;
   readonly #states: TupleTable;
   readonly #parents = new IntList(1024);
   /** The depth of each state, which breadth-first search does not need. */
@@ -57,7 +57,7 @@ export class Search {
   #levelEnd = 1;
   readonly #stack = new IntList(1024);
   /** The length of the current random walk, and the successor chosen for its next step. */
-  #walked = 0;
+  #walkLength = 0;
   readonly #chosen: Uint32Array;
 
   constructor(space: Space, order: Order, limits: Limits = {}, seed = 1) {
@@ -69,7 +69,7 @@ export class Search {
     this.#depths = order === 'bfs' ? undefined : new IntList(1024);
     this.#state = new Uint32Array(space.width);
     this.#chosen = new Uint32Array(space.width);
-    this.#found(space.canonical(space.initial.slice()), -1, 0);
+    this.#visit(space.canonical(space.initial.slice()), -1, 0);
     this.#stack.push(0);
   }
 
@@ -87,8 +87,8 @@ export class Search {
   /** Expands up to `expansions` states. Returns true if the search has ended, in which case `end` holds the reason. */
   advance(expansions: number): boolean {
     for (let i = 0; i < expansions && this.end === undefined; i++) {
-      if (this.order === 'bfs') this.#breadth();
-      else if (this.order === 'dfs') this.#deep();
+      if (this.order === 'bfs') this.#stepBreadthFirst();
+      else if (this.order === 'dfs') this.#stepDepthFirst();
       else this.#walk();
     }
     const bytes = this.#limits.bytes;
@@ -118,7 +118,7 @@ export class Search {
     return found.reverse();
   }
 
-  #breadth(): void {
+  #stepBreadthFirst(): void {
     if (this.#next === this.#states.count) {
       this.end ??= this.#hitDepth ? { type: 'limit', limit: 'depth' } : { type: 'complete' };
       return;
@@ -131,7 +131,7 @@ export class Search {
     this.#expand(from, this.depth);
   }
 
-  #deep(): void {
+  #stepDepthFirst(): void {
     if (this.#stack.n === 0) {
       this.end ??= this.#hitDepth ? { type: 'limit', limit: 'depth' } : { type: 'complete' };
       return;
@@ -154,7 +154,7 @@ export class Search {
     this.#states.read(from, this.#state);
     this.space.expand(this.#state, (next) => {
       this.generated++;
-      this.#found(this.space.canonical(next), from, depth + 1);
+      this.#visit(this.space.canonical(next), from, depth + 1);
       return this.end !== undefined;
     });
   }
@@ -164,7 +164,7 @@ export class Search {
     const from = this.#next;
     this.#states.read(from, this.#state);
     let choices = 0;
-    if (this.#walked < (this.#limits.depth ?? WALK_DEPTH))
+    if (this.#walkLength < (this.#limits.depth ?? WALK_DEPTH))
       this.space.expand(this.#state, (next) => {
         // Reservoir sampling chooses each step with equal probability.
         if (this.#random.below(++choices) === 0) this.#chosen.set(next);
@@ -172,16 +172,16 @@ export class Search {
       });
     if (choices === 0) {
       this.#next = 0;
-      this.#walked = 0;
+      this.#walkLength = 0;
       if (++this.walks === this.#limits.walks) this.end = { type: 'limit', limit: 'walks' };
       return;
     }
     this.generated++;
-    this.depth = Math.max(this.depth, ++this.#walked);
-    this.#next = this.#found(this.space.canonical(this.#chosen), from, this.#walked);
+    this.depth = Math.max(this.depth, ++this.#walkLength);
+    this.#next = this.#visit(this.space.canonical(this.#chosen), from, this.#walkLength);
   }
 
-  #found(state: Uint32Array, from: number, depth: number): number {
+  #visit(state: Uint32Array, from: number, depth: number): number {
     const at = this.#states.add(state);
     if (!this.#states.added) return at;
     this.#parents.push(from);

@@ -6,15 +6,15 @@
  */
 import { Ghosts } from './ghosts.ts';
 import { Interner } from './interner.ts';
-import { mayRead } from './linearizable-path.ts';
+import { checkRead } from './linearizable-path.ts';
 import { Machines } from './machines.ts';
 import type { Charge, Choice, NodeStep, Model, Violation } from '../protocols/model/model.ts';
-import { type Move, Posts } from './posts.ts';
+import { type Move, Endpoints } from './posts.ts';
 import { Symmetry } from './symmetry.ts';
 import { TupleTable } from './tuple-table.ts';
 
 /** A step between two states. */
-export type StepTaken =
+export type ExploredStep =
   | { readonly by: 'node'; readonly node: number; readonly move: Move }
   | {
       readonly by: 'environment';
@@ -34,7 +34,7 @@ interface KnownChoice {
 export class Space {
   readonly model: Model;
   readonly machines: Machines;
-  readonly posts: Posts;
+  readonly endpoints: Endpoints;
   readonly ghosts: Ghosts;
   readonly width: number;
   readonly initial: Uint32Array;
@@ -50,12 +50,12 @@ export class Space {
   readonly #checked: TupleTable;
   readonly #part: Uint32Array;
   /** A bitset per ghost state of the messages that have been checked against it. */
-  readonly #lettersChecked: Uint32Array[] = [];
+  readonly #messagesChecked: Uint32Array[] = [];
 
   constructor(model: Model) {
     this.model = model;
     this.machines = new Machines(model);
-    this.posts = new Posts(this.machines);
+    this.endpoints = new Endpoints(this.machines);
     this.ghosts = new Ghosts(model, this.machines);
     this.#nodes = model.configs.length;
     this.width = this.#nodes + 2;
@@ -66,7 +66,7 @@ export class Space {
     this.#symmetry = new Symmetry(
       {
         machines: this.machines,
-        posts: this.posts,
+        endpoints: this.endpoints,
         ghosts: this.ghosts,
         environment: (id, to) => {
           const e = this.environments[id];
@@ -74,7 +74,7 @@ export class Space {
         },
       },
       this.#nodes,
-      model.alike,
+      model.symmetricGroups,
     );
     this.initial = this.#boot();
   }
@@ -93,10 +93,10 @@ export class Space {
   #boot(): Uint32Array {
     const first = new Uint32Array(this.width);
     const moves = this.model.configs.map((_, node) => this.machines.boot(node));
-    for (const [node, { next }] of moves.entries()) first[node] = this.posts.of(next, []);
-    for (const { sends, happenings } of moves) {
+    for (const [node, { next }] of moves.entries()) first[node] = this.endpoints.of(next, []);
+    for (const { sends, observations } of moves) {
       this.#send(first, sends);
-      first[this.#nodes] = this.ghosts.step(first[this.#nodes] as number, happenings);
+      first[this.#nodes] = this.ghosts.step(first[this.#nodes] as number, observations);
     }
     first[this.#nodes + 1] = this.#environment(this.model.environment.initial);
     return first;
@@ -116,7 +116,7 @@ export class Space {
     let nth = 0;
     const next = this.#next;
     for (let node = 0; node < this.#nodes; node++) {
-      const moves = this.posts.moves(state[node] as number);
+      const moves = this.endpoints.moves(state[node] as number);
       for (let i = 0; i < moves.length; i++) {
         const move = moves[i] as Move;
         next.set(state);
@@ -126,7 +126,7 @@ export class Space {
         if (visit(next, nth++)) return;
       }
     }
-    const choices = this.#choicesOf(state[this.#nodes + 1] as number);
+    const choices = this.#getChoices(state[this.#nodes + 1] as number);
     for (let i = 0; i < choices.length; i++)
       if (this.#choose(state, choices[i] as KnownChoice) !== undefined) {
         this.#saturate(next);
@@ -135,18 +135,18 @@ export class Space {
   }
 
   /** Returns every enabled step and its successor, in the order of `expand`, without applying the reduction. */
-  steps(state: Uint32Array): { readonly step: StepTaken; readonly next: Uint32Array }[] {
-    const found: { step: StepTaken; next: Uint32Array }[] = [];
+  steps(state: Uint32Array): { readonly step: ExploredStep; readonly next: Uint32Array }[] {
+    const found: { step: ExploredStep; next: Uint32Array }[] = [];
     const next = this.#next;
     for (let node = 0; node < this.#nodes; node++)
-      for (const move of this.posts.all(state[node] as number)) {
+      for (const move of this.endpoints.all(state[node] as number)) {
         next.set(state);
         if (!this.#charge(next, move.charge)) continue;
         this.#apply(next, node, move);
         if (differs(state, next))
           found.push({ step: { by: 'node', node, move }, next: next.slice() });
       }
-    for (const known of this.#choicesOf(state[this.#nodes + 1] as number)) {
+    for (const known of this.#getChoices(state[this.#nodes + 1] as number)) {
       const moves = this.#choose(state, known);
       if (moves === undefined) continue;
       const step = { by: 'environment', choice: known.choice, moves } as const;
@@ -156,16 +156,16 @@ export class Space {
   }
 
   /** Applies a recorded step to a different state. Returns undefined if the step is disabled there. */
-  again(state: Uint32Array, step: StepTaken): Uint32Array | undefined {
-    const same = (other: StepTaken): boolean =>
+  again(state: Uint32Array, step: ExploredStep): Uint32Array | undefined {
+    const same = (other: ExploredStep): boolean =>
       step.by === 'environment'
         ? other.by === 'environment' && other.choice.name === step.choice.name
         : other.by === 'node' &&
           other.node === step.node &&
           other.move.input === step.move.input &&
-          other.move.letter === step.move.letter &&
+          other.move.messageId === step.move.messageId &&
           other.move.charge === step.move.charge;
-    return this.steps(state).find((one) => same(one.step))?.next;
+    return this.steps(state).find((candidate) => same(candidate.step))?.next;
   }
 
   /** Returns a copy of the state after the silent deliveries that the reduction performs automatically. */
@@ -181,26 +181,26 @@ export class Space {
     for (let again = true; again;) {
       again = false;
       for (let node = 0; node < this.#nodes; node++) {
-        const still = this.posts.still(next[node] as number);
-        for (let to = 0; to < still.length; to++) {
-          const list = still[to] as number;
+        const silentSends = this.endpoints.silentSends(next[node] as number);
+        for (let to = 0; to < silentSends.length; to++) {
+          const list = silentSends[to] as number;
           if (list === 0) continue;
           const before = next[to] as number;
-          next[to] = this.posts.take(before, list);
+          next[to] = this.endpoints.enqueue(before, list);
           again ||= next[to] !== before;
         }
       }
     }
   }
 
-  #charge(next: Uint32Array, what: Charge | undefined): boolean {
-    if (what === undefined) return true;
+  #charge(next: Uint32Array, charge: Charge | undefined): boolean {
+    if (charge === undefined) return true;
     const at = next[this.#nodes + 1] as number;
     const known = (this.#charges[at] ??= {});
-    let charged = known[what];
+    let charged = known[charge];
     if (charged === undefined) {
-      const e = this.model.environment.charge(this.environments[at], what);
-      charged = known[what] = e === undefined ? -1 : this.#environment(e);
+      const e = this.model.environment.charge(this.environments[at], charge);
+      charged = known[charge] = e === undefined ? -1 : this.#environment(e);
     }
     if (charged < 0) return false;
     next[this.#nodes + 1] = charged;
@@ -210,18 +210,18 @@ export class Space {
   #apply(next: Uint32Array, node: number, move: Move): void {
     next[node] = move.next;
     if (move.sends !== undefined) this.#send(next, move.sends);
-    if (move.happenings !== 0)
-      next[this.#nodes] = this.ghosts.step(next[this.#nodes] as number, move.happenings);
+    if (move.observations !== 0)
+      next[this.#nodes] = this.ghosts.step(next[this.#nodes] as number, move.observations);
   }
 
   #send(next: Uint32Array, sends: readonly number[]): void {
     for (let to = 0; to < sends.length; to++) {
       const list = sends[to] as number;
-      if (list !== 0) next[to] = this.posts.take(next[to] as number, list);
+      if (list !== 0) next[to] = this.endpoints.enqueue(next[to] as number, list);
     }
   }
 
-  #choicesOf(environment: number): readonly KnownChoice[] {
+  #getChoices(environment: number): readonly KnownChoice[] {
     return (this.#choices[environment] ??= this.model.environment
       .choices(this.environments[environment])
       .map((choice) => ({
@@ -229,7 +229,7 @@ export class Space {
         next: this.#environment(choice.next),
         steps: choice.steps.map((step) => ({
           node: step.node,
-          input: this.machines.inputOf(step.node, step as NodeStep),
+          input: this.machines.internInput(step.node, step as NodeStep),
         })),
       })));
   }
@@ -240,7 +240,7 @@ export class Space {
     this.#next[this.#nodes + 1] = known.next;
     const moves: [number, Move][] = [];
     for (const { node, input } of known.steps) {
-      const move = this.posts.choose(this.#next[node] as number, input);
+      const move = this.endpoints.choose(this.#next[node] as number, input);
       if (move === undefined) return undefined;
       this.#apply(this.#next, node, move);
       moves.push([node, move]);
@@ -250,19 +250,19 @@ export class Space {
 
   /** Checks a new state. Each combination of local states and ghost state is checked only once. */
   check(state: Uint32Array): Violation | undefined {
-    this.#checked.add(this.#partOf(state));
-    const wrong = this.#checked.added ? this.#checkNodes(this.#part) : undefined;
-    return wrong ?? this.#checkLetters(state, true);
+    this.#checked.add(this.#projectNodes(state));
+    const violation = this.#checked.added ? this.#checkNodes(this.#part) : undefined;
+    return violation ?? this.#checkMessages(state, true);
   }
 
   /** Checks a state even if it has been checked before. */
-  wrong(state: Uint32Array): Violation | undefined {
-    return this.#checkNodes(this.#partOf(state)) ?? this.#checkLetters(state, false);
+  findViolation(state: Uint32Array): Violation | undefined {
+    return this.#checkNodes(this.#projectNodes(state)) ?? this.#checkMessages(state, false);
   }
 
-  #partOf(state: Uint32Array): Uint32Array {
+  #projectNodes(state: Uint32Array): Uint32Array {
     for (let node = 0; node < this.#nodes; node++)
-      this.#part[node] = this.posts.locals[state[node] as number] as number;
+      this.#part[node] = this.endpoints.locals[state[node] as number] as number;
     this.#part[this.#nodes] = state[this.#nodes] as number;
     return this.#part;
   }
@@ -273,16 +273,16 @@ export class Space {
     if (crashed !== undefined) return { name: 'crash', message: crashed.crash as string };
     const ghost = this.ghosts.all[part[this.#nodes] as number]!;
     const nodes = locals.map(({ state }) => state);
-    const wrong = this.#invariants(nodes, [], ghost.ghost);
-    if (wrong !== undefined || !this.model.linearizable) return wrong;
+    const violation = this.#invariants(nodes, [], ghost.ghost);
+    if (violation !== undefined || !this.model.linearizable) return violation;
     const linearizable = (message: string): Violation => ({ name: 'linearizable', message });
-    if (ghost.wrong !== undefined) return linearizable(ghost.wrong);
-    for (const { answers } of locals)
-      for (const [i, value] of answers.entries()) {
+    if (ghost.violation !== undefined) return linearizable(ghost.violation);
+    for (const { responses } of locals)
+      for (const [i, value] of responses.entries()) {
         if (value === undefined) continue;
         const { key } = this.model.probes[i]!;
-        const why = mayRead(ghost.path, key, value, this.model.requests);
-        if (why !== undefined) return linearizable(why);
+        const reason = checkRead(ghost.path, key, value, this.model.requests);
+        if (reason !== undefined) return linearizable(reason);
       }
     return undefined;
   }
@@ -290,25 +290,25 @@ export class Space {
   /**
    * An invariant applies either to nodes or to individual messages, so each message is checked once per ghost state.
    */
-  #checkLetters(state: Uint32Array, once: boolean): Violation | undefined {
+  #checkMessages(state: Uint32Array, once: boolean): Violation | undefined {
     const id = state[this.#nodes] as number;
-    let known = this.#lettersChecked[id];
-    const words = (this.machines.letters.length + 31) >>> 5;
+    let known = this.#messagesChecked[id];
+    const words = (this.machines.envelopes.length + 31) >>> 5;
     if (known === undefined || known.length < words) {
       const wider = new Uint32Array(words + 2);
       if (known !== undefined) wider.set(known);
-      this.#lettersChecked[id] = known = wider;
+      this.#messagesChecked[id] = known = wider;
     }
     for (let node = 0; node < this.#nodes; node++) {
-      const letters = this.posts.letters(state[node] as number);
-      for (let i = 0; i < letters.length; i++) {
-        const letter = letters[i] as number;
-        const word = known[letter >>> 5] as number;
-        if (once && (word >>> (letter & 31)) & 1) continue;
-        known[letter >>> 5] = word | (1 << (letter & 31));
-        const { message } = this.machines.letters[letter]!;
-        const wrong = this.#invariants([], [message], this.ghosts.all[id]!.ghost);
-        if (wrong !== undefined) return wrong;
+      const messageIds = this.endpoints.inbox(state[node] as number);
+      for (let i = 0; i < messageIds.length; i++) {
+        const messageId = messageIds[i] as number;
+        const word = known[messageId >>> 5] as number;
+        if (once && (word >>> (messageId & 31)) & 1) continue;
+        known[messageId >>> 5] = word | (1 << (messageId & 31));
+        const { message } = this.machines.envelopes[messageId]!;
+        const violation = this.#invariants([], [message], this.ghosts.all[id]!.ghost);
+        if (violation !== undefined) return violation;
       }
     }
     return undefined;

@@ -3,7 +3,7 @@ import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
 import { Disk } from '../protocols/disk.ts';
 import type { Effects, ProtocolEvent, TimerId } from '../protocols/machine.ts';
 import type { Model } from '../protocols/model/model.ts';
-import type { Happening } from './happening.ts';
+import type { Observation } from './happening.ts';
 
 /** A message or a response, either of which may be deferred until the disk is synced. */
 type Effect =
@@ -14,7 +14,7 @@ type Effect =
 export const FIRST_PROBE = 1000;
 
 /** The state that the explorer keeps for a node in addition to its protocol state. */
-export interface Kept {
+export interface NodeContext {
   readonly incarnation: number;
   readonly timers: readonly TimerId[];
   /** The node's log, which must not be mutated. It is absent until the first write. */
@@ -29,15 +29,15 @@ export class StepEffects implements Effects<unknown, unknown> {
   readonly timers: Set<TimerId>;
   readonly open: Set<number>;
   readonly sent: { readonly from: NodeRef; readonly to: NodeId; readonly message: unknown }[] = [];
-  readonly answers = new Map<number, Result>();
-  readonly happened: Happening[] = [];
-  wantsRebirth = false;
+  readonly responses = new Map<number, Result>();
+  readonly observed: Observation[] = [];
+  wantsReincarnation = false;
   /** The log, which is created on the first write. */
   disk: Disk<Effect> | undefined;
   /** Whether a request was issued or completed in this step. */
   begun = false;
 
-  constructor(node: NodeId, before: Kept | undefined) {
+  constructor(node: NodeId, before: NodeContext | undefined) {
     this.node = node;
     this.incarnation = before?.incarnation ?? 0;
     this.timers = new Set(before?.timers);
@@ -52,9 +52,9 @@ export class StepEffects implements Effects<unknown, unknown> {
       this.disk.syncAll();
       this.release();
     }
-    this.disk?.lose();
+    this.disk?.dropUnsynced();
     this.incarnation++;
-    this.wantsRebirth = false;
+    this.wantsReincarnation = false;
     this.timers.clear();
     this.open.clear();
     const records = this.disk?.records() ?? [];
@@ -64,15 +64,15 @@ export class StepEffects implements Effects<unknown, unknown> {
 
   ask(id: number): void {
     this.open.add(id);
-    if (id < FIRST_PROBE) this.happened.push({ what: 'invoked', id });
+    if (id < FIRST_PROBE) this.observed.push({ what: 'invoked', id });
   }
 
   send(to: NodeId, message: unknown, after?: number): void {
-    this.#leave({ to, message }, after);
+    this.#emit({ to, message }, after);
   }
 
   reply(id: number, result: Result, after?: number): void {
-    this.#leave({ id, result }, after);
+    this.#emit({ id, result }, after);
   }
 
   append(record: unknown): number {
@@ -83,12 +83,12 @@ export class StepEffects implements Effects<unknown, unknown> {
     return (this.disk ??= new Disk()).checkpoint(records);
   }
 
-  #leave(effect: Effect, after?: number): void {
+  #emit(effect: Effect, after?: number): void {
     const { disk } = this;
-    if (disk === undefined || disk.passes(after ?? disk.lsn, effect)) this.#carryOut(effect);
+    if (disk === undefined || disk.releaseOrDefer(after ?? disk.lsn, effect)) this.#perform(effect);
   }
 
-  #carryOut(effect: Effect): void {
+  #perform(effect: Effect): void {
     if ('message' in effect) {
       const { to, message } = effect;
       this.sent.push({ from: { id: this.node, inc: this.incarnation }, to, message });
@@ -96,24 +96,24 @@ export class StepEffects implements Effects<unknown, unknown> {
     }
     const { id, result } = effect;
     this.open.delete(id);
-    this.answers.set(id, result);
+    this.responses.set(id, result);
     this.begun = true;
-    if (id < FIRST_PROBE) this.happened.push({ what: 'told', id, result });
+    if (id < FIRST_PROBE) this.observed.push({ what: 'told', id, result });
   }
 
   /** Syncs the disk and returns the durable log position. */
-  written(): number {
+  sync(): number {
     this.disk?.syncAll();
     return this.disk?.durableLsn ?? 0;
   }
 
   /** Performs the effects that were waiting for the disk. */
   release(): void {
-    for (const effect of this.disk?.release() ?? []) this.#carryOut(effect);
+    for (const effect of this.disk?.release() ?? []) this.#perform(effect);
   }
 
   reborn(): void {
-    this.wantsRebirth = true;
+    this.wantsReincarnation = true;
   }
 
   setTimer(timer: TimerId): void {
@@ -126,6 +126,6 @@ export class StepEffects implements Effects<unknown, unknown> {
 
   event(event: ProtocolEvent): void {
     if (event.type === 'issue') this.begun = true;
-    this.happened.push({ what: 'event', node: this.node, event });
+    this.observed.push({ what: 'event', node: this.node, event });
   }
 }

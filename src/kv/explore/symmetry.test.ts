@@ -8,12 +8,12 @@ import { explore } from './explore.ts';
 import { hermesModel } from '../protocols/hermes/model.ts';
 import { type Tiny, tinyModel } from './tiny.case.ts';
 
-const boundsOf = (name: string): Bounds => parseConfiguration(name, hermes) as Bounds;
+const parseBounds = (name: string): Bounds => parseConfiguration(name, hermes) as Bounds;
 
 test('merges the states in which exactly one of two symmetric receivers has the message', async () => {
   const counts = await Promise.all(
     [[], [[1, 2]]].map(async (alike) => {
-      const { search } = await explore(tinyModel([1, 0, 0], { alike }));
+      const { search } = await explore(tinyModel([1, 0, 0], { symmetricGroups: alike }));
       return search.distinct;
     }),
   );
@@ -24,7 +24,7 @@ test('merges the states in which exactly one of two symmetric receivers has the 
 test('does not merge asymmetric nodes, so an invariant about one of them is still violated', async () => {
   const second: Invariant<Tiny, unknown, unknown> = ({ nodes }) =>
     nodes.some(({ id, n }) => id !== 0 && n === 1) ? 'somebody has heard it' : undefined;
-  const model = tinyModel([1, 0, 0], { alike: [[1, 2]], invariants: { second } });
+  const model = tinyModel([1, 0, 0], { symmetricGroups: [[1, 2]], invariants: { second } });
   const { counterexample } = await explore(model);
   expect(counterexample?.lines).toHaveLength(2);
 });
@@ -36,7 +36,7 @@ test.each([
 ])('%s has %i states, or %i with symmetry reduction', async (name, states, orbits) => {
   const counts = [];
   for (const symmetry of [false, true]) {
-    const { valid, search } = await explore(hermesModel({ ...boundsOf(name), symmetry }));
+    const { valid, search } = await explore(hermesModel({ ...parseBounds(name), symmetry }));
     expect(valid).toBe(true);
     counts.push(search.distinct);
   }
@@ -50,7 +50,7 @@ test.each([
   const steps = [];
   for (const symmetry of [false, true]) {
     const { counterexample } = await explore(
-      hermesModel({ ...boundsOf(name), bugs: [bug], symmetry }),
+      hermesModel({ ...parseBounds(name), bugs: [bug], symmetry }),
     );
     steps.push(counterexample?.steps.length);
   }
@@ -59,7 +59,9 @@ test.each([
 });
 
 test('finds no symmetry between nodes whose timestamps contain their ids', () => {
-  expect(hermesModel({ ...boundsOf('3-w110'), symmetry: true }).alike).toEqual([]);
-  expect(hermesModel({ ...boundsOf('4-w11'), symmetry: true }).alike).toEqual([[2, 3]]);
-  expect(hermesModel({ ...boundsOf('4-w11-rst1'), symmetry: true }).alike).toEqual([]);
+  expect(hermesModel({ ...parseBounds('3-w110'), symmetry: true }).symmetricGroups).toEqual([]);
+  expect(hermesModel({ ...parseBounds('4-w11'), symmetry: true }).symmetricGroups).toEqual([
+    [2, 3],
+  ]);
+  expect(hermesModel({ ...parseBounds('4-w11-rst1'), symmetry: true }).symmetricGroups).toEqual([]);
 });

@@ -14,14 +14,14 @@ export interface Tiny {
   n: number;
 }
 
-interface Say {
+interface Announcement {
   readonly kind: 'SAY';
   readonly n: number;
 }
 
 type Add = 'add';
 
-const machine: Machine<Tiny, Say, never, Add, { highest: number }> = {
+const machine: Machine<Tiny, Announcement, never, Add, { highest: number }> = {
   init: ({ self, members }) => ({ id: self, others: members.filter((id) => id !== self), n: 0 }),
   step(s, input, _nowUs, out) {
     if (input.kind === 'admin') {
@@ -57,20 +57,24 @@ const protocol = {
   machine,
   messages: { kinds: ['SAY'], encode: () => 16, decode: () => undefined },
   records: { encode() {}, decode: () => undefined },
-  show: (message: Say) => `SAY ${message.n}`,
+  show: (message: Announcement) => `SAY ${message.n}`,
   peek: (s: Tiny) => ({ value: null, ts: String(s.n), state: 'N' }),
-} satisfies Protocol<Tiny, Say, never, Add, { highest: number }>;
+} satisfies Protocol<Tiny, Announcement, never, Add, { highest: number }>;
 
-interface Left {
+interface Budget {
   readonly adds: readonly number[];
   readonly loss: number;
   readonly dup: number;
 }
 
 /** `adds` is the number of increments that each node may perform. */
-export function tinyModel(adds: readonly number[], more: Partial<Model> = {}, budget = 0): Model {
+export function tinyModel(
+  adds: readonly number[],
+  overrides: Partial<Model> = {},
+  budget = 0,
+): Model {
   const members = adds.map((_, id) => id);
-  const environment: Environment<Left, Tiny, Add> = {
+  const environment: Environment<Budget, Tiny, Add> = {
     initial: { adds, loss: budget, dup: budget },
     choices: (e) =>
       members
@@ -102,7 +106,7 @@ export function tinyModel(adds: readonly number[], more: Partial<Model> = {}, bu
     invariants: {},
     linearizable: false,
     abstraction: {},
-    alike: [],
-    ...more,
+    symmetricGroups: [],
+    ...overrides,
   } as Model;
 }

@@ -27,7 +27,7 @@ export class TupleTable {
 
   /** Adds the tuple if it is new, and returns its index. */
   add(tuple: Uint32Array): number {
-    const at = this.#slotOf(tuple);
+    const at = this.#findSlot(tuple);
     const slot = this.#slots[at] as number;
     this.added = slot === 0;
     if (slot !== 0) return slot - 1;
@@ -37,11 +37,11 @@ export class TupleTable {
 
   /** Returns the index of a tuple, or −1 if it is absent. */
   find(tuple: Uint32Array): number {
-    return (this.#slots[this.#slotOf(tuple)] as number) - 1;
+    return (this.#slots[this.#findSlot(tuple)] as number) - 1;
   }
 
   /** Returns the slot that holds the tuple, or the free slot where it belongs. */
-  #slotOf(tuple: Uint32Array): number {
+  #findSlot(tuple: Uint32Array): number {
     const { data, width } = this;
     const slots = this.#slots;
     const mask = slots.length - 1;
@@ -57,8 +57,8 @@ export class TupleTable {
   }
 
   /** Copies the tuple at `index` to `out`. */
-  read(place: number, out: Uint32Array): void {
-    const start = place * this.width;
+  read(index: number, out: Uint32Array): void {
+    const start = index * this.width;
     for (let i = 0; i < this.width; i++) out[i] = this.data[start + i] as number;
   }
 
@@ -78,10 +78,10 @@ export class TupleTable {
   #rehash(): void {
     const slots = new Uint32Array(this.#slots.length * 2);
     const mask = slots.length - 1;
-    for (let place = 0; place < this.count; place++) {
-      let at = hash(this.data, place * this.width, this.width) & mask;
+    for (let index = 0; index < this.count; index++) {
+      let at = hash(this.data, index * this.width, this.width) & mask;
       while (slots[at] !== 0) at = (at + 1) & mask;
-      slots[at] = place + 1;
+      slots[at] = index + 1;
     }
     this.#slots = slots;
   }

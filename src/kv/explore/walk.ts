@@ -1,29 +1,29 @@
 /** An interactive walk through the state space, with numbered steps and undo. */
-import { stateLines } from './dot.ts';
-import { traceOf, stepText } from './path-trace.ts';
+import { formatState } from './dot.ts';
+import { tracePath, formatStep } from './path-trace.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import type { Violation } from '../protocols/model/model.ts';
-import type { Space, StepTaken } from './space.ts';
+import type { Space, ExploredStep } from './space.ts';
 
 export class Walk {
   readonly space: Space;
   /** The one-based numbers of the steps taken so far. */
   readonly path: number[] = [];
   readonly #states: Uint32Array[];
-  readonly #taken: StepTaken[] = [];
+  readonly #taken: ExploredStep[] = [];
 
   constructor(space: Space) {
     this.space = space;
     this.#states = [space.initial.slice()];
   }
 
-  get #at(): Uint32Array {
+  get #current(): Uint32Array {
     return this.#states.at(-1) as Uint32Array;
   }
 
   /** Formats the state of each node. */
   state(): string[] {
-    return stateLines(this.space, this.#at);
+    return formatState(this.space, this.#current);
   }
 
   /** Describes the enabled steps, in the order of their numbers. */
@@ -32,11 +32,11 @@ export class Walk {
   }
 
   violation(): Violation | undefined {
-    return this.space.wrong(this.#at);
+    return this.space.findViolation(this.#current);
   }
 
   events(): ShownEvent[] {
-    return traceOf(this.space, this.#taken);
+    return tracePath(this.space, this.#taken);
   }
 
   /** Takes the step with this number. Returns false if there is no such step. */
@@ -59,10 +59,10 @@ export class Walk {
   }
 
   /** Sorted by text, so that the numbers do not depend on what was explored before. */
-  #steps(): { text: string; step: StepTaken; next: Uint32Array }[] {
+  #steps(): { text: string; step: ExploredStep; next: Uint32Array }[] {
     return this.space
-      .steps(this.#at)
-      .map(({ step, next }) => ({ text: stepText(this.space, step), step, next }))
+      .steps(this.#current)
+      .map(({ step, next }) => ({ text: formatStep(this.space, step), step, next }))
       .toSorted((a, b) => (a.text < b.text ? -1 : a.text > b.text ? 1 : 0));
   }
 }

@@ -1,5 +1,5 @@
 /** The metadata of injectable bugs, which commands, docs and tests use to reproduce them. */
-import type { BugNeeds } from '../../harness/subject.ts';
+import type { BugRequirements } from '../../harness/subject.ts';
 
 /** An injectable bug: a named switch in a protocol that is always off by default. */
 export interface BugInfo {
@@ -16,15 +16,15 @@ export interface BugInfo {
   /** A small `hermes explore` configuration that exposes the bug, or the reason why none does. */
   readonly explore: string | { readonly cannot: string };
   /** The settings that a simulated run needs in addition to or instead of `run`, or the reason why none works. */
-  readonly sim?: BugNeeds;
+  readonly sim?: BugRequirements;
   /** The protocol options without which the bug is unreachable, such as `{ o3: true }`. */
   readonly options?: Readonly<Record<string, boolean | number>>;
   /** The settings that a run on real processes needs, if the defaults are not enough. */
-  readonly run?: BugNeeds;
+  readonly run?: BugRequirements;
 }
 
 /** A read-heavy workload on all replicas with concurrent writes, which exposes a stale replica. */
-export const BUSY = {
+export const READ_HEAVY = {
   workload: 'register',
   mix: 'read=80,write=20',
   nodes: 3,
@@ -33,12 +33,12 @@ export const BUSY = {
 } as const;
 
 /** The reason why the explorer cannot detect liveness bugs. */
-export const WAITS_FOR_EVER = {
+export const LIVENESS_ONLY = {
   cannot:
     'this is a liveness bug, and the explorer checks only safety because it does not model fairness',
 } as const;
 
 /** Matches a bug by its name or, case-insensitively, by its number. */
-export function goesBy({ name, zoo }: BugInfo, asked: string): boolean {
-  return name === asked || zoo.toLowerCase() === asked.toLowerCase();
+export function matchesBug({ name, zoo }: BugInfo, query: string): boolean {
+  return name === query || zoo.toLowerCase() === query.toLowerCase();
 }

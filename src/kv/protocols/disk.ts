@@ -8,7 +8,7 @@ type Entry =
   | { readonly lsn: number; readonly record: unknown }
   | { readonly lsn: number; readonly checkpoint: readonly unknown[] };
 
-interface Held<E> {
+interface Deferred<E> {
   readonly after: number;
   readonly effect: E;
 }
@@ -22,7 +22,7 @@ export class Disk<E> {
   /** The position up to which the log will be durable when the current sync finishes. */
   syncingLsn = 0;
   #log: Entry[] = [];
-  #held: Held<E>[] = [];
+  #deferred: Deferred<E>[] = [];
 
   append(record: unknown): number {
     this.#log.push({ lsn: ++this.lsn, record });
@@ -35,9 +35,9 @@ export class Disk<E> {
   }
 
   /** Returns true if the effect may be performed now. Otherwise it is deferred until `release` returns it. */
-  passes(after: number, effect: E): boolean {
+  releaseOrDefer(after: number, effect: E): boolean {
     if (after <= this.durableLsn) return true;
-    this.#held.push({ after, effect });
+    this.#deferred.push({ after, effect });
     return false;
   }
 
@@ -61,15 +61,15 @@ export class Disk<E> {
 
   /** Removes and returns, in order, the deferred effects whose log positions are now durable. */
   release(): readonly E[] {
-    const ready = this.#held.filter(({ after }) => after <= this.durableLsn);
-    if (ready.length === 0) return NOTHING;
-    this.#held = this.#held.filter(({ after }) => after > this.durableLsn);
+    const ready = this.#deferred.filter(({ after }) => after <= this.durableLsn);
+    if (ready.length === 0) return EMPTY;
+    this.#deferred = this.#deferred.filter(({ after }) => after > this.durableLsn);
     return ready.map(({ effect }) => effect);
   }
 
   /** Simulates a crash, which discards unsynced records and the effects that wait for them. */
-  lose(): void {
-    this.#held = [];
+  dropUnsynced(): void {
+    this.#deferred = [];
     this.#log = this.#log.filter((entry) => entry.lsn <= this.durableLsn);
     this.lsn = this.durableLsn;
     this.syncingLsn = this.durableLsn;
@@ -98,7 +98,7 @@ export class Disk<E> {
       syncingLsn: this.syncingLsn,
     });
     copy.#log = [...this.#log];
-    copy.#held = [...this.#held];
+    copy.#deferred = [...this.#deferred];
     return copy;
   }
 
@@ -109,9 +109,9 @@ export class Disk<E> {
   get contents(): unknown {
     const records = this.records();
     const waiting = this.#log.filter(({ lsn }) => lsn > this.durableLsn).length;
-    const held = this.#held.map(({ after, effect }) => [after - this.durableLsn, effect]);
-    return [records, waiting, held];
+    const deferred = this.#deferred.map(({ after, effect }) => [after - this.durableLsn, effect]);
+    return [records, waiting, deferred];
   }
 }
 
-const NOTHING: readonly never[] = [];
+const EMPTY: readonly never[] = [];

@@ -2,17 +2,20 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Bytes } from '../../base/operation.ts';
 import { packEdit } from '../resp/collections/edits.ts';
-import { type Evaluation, type Writing, evaluate } from './evaluate.ts';
+import { type Evaluation, type UpdateCommand, evaluate } from './evaluate.ts';
 
 const LIMIT = 12;
 const b = (text: string) => Buffer.from(text, 'latin1');
 const text = (bytes: Bytes | null) =>
   bytes === null ? null : Buffer.from(bytes).toString('latin1');
 
-type RmwCommand = Exclude<Writing, { f: 'set' | 'edit' }>;
+type RmwCommand = Exclude<UpdateCommand, { f: 'set' | 'edit' }>;
 
 /** A simple reference implementation of `evaluate` that works on strings. */
-function twin(command: RmwCommand, value: string | null): { next?: string | null; says: string } {
+function reference(
+  command: RmwCommand,
+  value: string | null,
+): { next?: string | null; says: string } {
   switch (command.f) {
     case 'cas':
       return value === text(command.expected)
@@ -91,7 +94,7 @@ test('evaluates every read-modify-write like the reference implementation', () =
   fc.assert(
     fc.property(command, content, (c, value) => {
       const got = described(evaluate(c, value === null ? null : b(value), LIMIT));
-      expect(got).toEqual(twin(c, value));
+      expect(got).toEqual(reference(c, value));
     }),
     { numRuns: 3000 },
   );

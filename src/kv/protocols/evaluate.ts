@@ -3,15 +3,15 @@
  * case the update is a read (R-3.1).
  */
 import { latin1Bytes } from '../../base/encodings.ts';
-import { int64Of } from '../../base/int64.ts';
-import { joined, sameBytes } from '../../base/memory.ts';
+import { parseInt64 } from '../../base/int64.ts';
+import { concatBytes, sameBytes } from '../../base/memory.ts';
 import type { Bytes, Result, Command } from '../../base/operation.ts';
 import { isCollection, MARKED_STRING, WRONG_KIND } from '../codec/value-kind.ts';
 import { applyEdits } from '../resp/collections/edits.ts';
 import { DONE, failure } from './results.ts';
 
 /** The commands that may write. All of them except `set` depend on the current value. */
-export type Writing = Exclude<Command, { f: 'get' }>;
+export type UpdateCommand = Exclude<Command, { f: 'get' }>;
 
 /** `next` is `undefined` when nothing is to be written. */
 export interface Evaluation {
@@ -19,11 +19,20 @@ export interface Evaluation {
   readonly result: Result;
 }
 
-const ON_STRINGS: ReadonlySet<Writing['f']> = new Set(['setxx', 'getset', 'add', 'append']);
+const STRING_COMMANDS: ReadonlySet<UpdateCommand['f']> = new Set([
+  'setxx',
+  'getset',
+  'add',
+  'append',
+]);
 
 /** Evaluates a command on a value. `maxBytes` limits the size of the value that `append` and `edit` produce. */
-export function evaluate(command: Writing, value: Bytes | null, maxBytes: number): Evaluation {
-  if (isCollection(value) && ON_STRINGS.has(command.f))
+export function evaluate(
+  command: UpdateCommand,
+  value: Bytes | null,
+  maxBytes: number,
+): Evaluation {
+  if (isCollection(value) && STRING_COMMANDS.has(command.f))
     return { next: undefined, result: failure('WRONGTYPE', WRONG_KIND) };
   switch (command.f) {
     case 'set':
@@ -54,9 +63,9 @@ export function evaluate(command: Writing, value: Bytes | null, maxBytes: number
 }
 
 function add(value: Bytes | null, delta: bigint): Evaluation {
-  const present = value === null ? 0n : int64Of(value);
-  if (present === undefined) return error('value is not an integer or out of range');
-  const sum = present + delta;
+  const current = value === null ? 0n : parseInt64(value);
+  if (current === undefined) return error('value is not an integer or out of range');
+  const sum = current + delta;
   if (BigInt.asIntN(64, sum) !== sum) return error('increment or decrement would overflow');
   return { next: latin1Bytes(String(sum)), result: { type: 'integer', value: sum } };
 }
@@ -64,7 +73,7 @@ function add(value: Bytes | null, delta: bigint): Evaluation {
 function append(value: Bytes | null, tail: Bytes, maxBytes: number): Evaluation {
   const length = (value?.length ?? 0) + tail.length;
   if (length > maxBytes) return error(`string exceeds maximum allowed size (${maxBytes} bytes)`);
-  const next = value === null ? tail : joined([value, tail]);
+  const next = value === null ? tail : concatBytes([value, tail]);
   if (isCollection(next)) return error(MARKED_STRING);
   return { next, result: { type: 'integer', value: BigInt(length) } };
 }

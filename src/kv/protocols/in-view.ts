@@ -17,32 +17,32 @@ export interface DataPath {
 }
 
 /** The installed view and whether the node is a full member, or undefined if the node is not in a view. */
-export type Place = { readonly view: View; readonly full: boolean } | undefined;
+export type ViewPosition = { readonly view: View; readonly full: boolean } | undefined;
 
 /** The placeholder hints that are used until the membership service is attached. */
-export const UNHEARD: MembershipHints = { suspect() {}, behind() {}, caughtUp() {} };
+export const NO_HINTS: MembershipHints = { suspect() {}, behind() {}, caughtUp() {} };
 
 export const EXPIRED = failure('EXPIRED', 'the deadline passed before it was served');
 
 /** Returns the error for a request that the node cannot serve. */
-export function refusalAt(place: Place, lost: boolean): Result {
+export function unavailableErrorFor(position: ViewPosition, lost: boolean): Result {
   if (lost) return failure('LOST', LOST_TEXT);
-  if (place === undefined) return failure('NOTMEMBER', 'this node is in no view');
-  if (!place.full) return failure('NOTSERVING', 'this node is joining');
+  if (position === undefined) return failure('NOTMEMBER', 'this node is in no view');
+  if (!position.full) return failure('NOTSERVING', 'this node is joining');
   return failure('NOTSERVING', 'this node has no lease');
 }
 
 /**
  * Drops a message from another epoch or from a non-member. A higher epoch suggests that the sender knows a newer view.
  */
-export function drop(
+export function dropMessage(
   { counters, out, hints }: DataPath,
-  place: Place,
+  position: ViewPosition,
   from: NodeRef,
   m: { readonly epoch: number; readonly key?: string },
 ): void {
   counters.dropped++;
   if (out.quiet !== true)
     out.event({ type: 'drop', ...(m.key !== undefined && { key: m.key }), detail: m });
-  if (m.epoch > (place?.view.epoch ?? 0)) hints.behind(m.epoch, from);
+  if (m.epoch > (position?.view.epoch ?? 0)) hints.behind(m.epoch, from);
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { KeyTable, hashOf } from './key-table.ts';
+import { KeyTable, hashKey } from './key-table.ts';
 
 interface Numbered {
   readonly key: string;
@@ -38,7 +38,7 @@ test('grows to many keys and can be cleared', () => {
 
 test('finds keys that were crafted to collide', () => {
   const keys: string[] = [];
-  for (let i = 0; keys.length < 200; i++) if (hashOf(`${i}`) % 1024 === 7) keys.push(`${i}`);
+  for (let i = 0; keys.length < 200; i++) if (hashKey(`${i}`) % 1024 === 7) keys.push(`${i}`);
   const table = filled(keys);
   expect(keys.every((key, at) => table.get(key)?.at === at)).toBe(true);
   expect(table.get('none')).toBeUndefined();

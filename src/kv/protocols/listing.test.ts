@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { extend, keysAfter, newListing, RUN_KEYS } from './listing.ts';
+import { extendListing, keysAfter, newListing, RUN_KEYS } from './listing.ts';
 
 const ordered = (keys: readonly string[]): string[] =>
   keys.toSorted((a, b) => Buffer.compare(Buffer.from(a, 'latin1'), Buffer.from(b, 'latin1')));
 
 function listed(keys: Iterable<string>, cursor: string | null, runKeys?: number): string[] {
   const listing = newListing(1, keys);
-  while (!extend(listing));
+  while (!extendListing(listing));
   if (runKeys !== undefined) {
     // Split the keys into short runs to exercise the merge.
     const all = listing.runs.flat();
@@ -43,12 +43,12 @@ describe('key listing', () => {
   test('grows by one run at a time', () => {
     const keys = Array.from({ length: 2 * RUN_KEYS + 1 }, (_, i) => `key ${(i * 7919) % 100_000}`);
     const listing = newListing(3, keys);
-    expect([extend(listing), extend(listing), extend(listing), extend(listing)]).toEqual([
-      false,
-      false,
-      true,
-      true,
-    ]);
+    expect([
+      extendListing(listing),
+      extendListing(listing),
+      extendListing(listing),
+      extendListing(listing),
+    ]).toEqual([false, false, true, true]);
     expect(listing.runs.map((run) => run.length)).toEqual([RUN_KEYS, RUN_KEYS, 1]);
     expect([...keysAfter(listing, null)]).toEqual(ordered(keys));
   });

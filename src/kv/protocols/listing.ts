@@ -22,7 +22,7 @@ export function newListing(epoch: number, keys: Iterable<Key>): Listing {
 }
 
 /** Sorts one more run. Returns true if the listing is complete. */
-export function extend(listing: Listing): boolean {
+export function extendListing(listing: Listing): boolean {
   const { rest, runs } = listing;
   if (rest === undefined) return true;
   const run: Key[] = [];
@@ -34,53 +34,54 @@ export function extend(listing: Listing): boolean {
     }
     run.push(value);
   }
-  if (run.length > 0) runs.push(run.sort(byBytes));
+  if (run.length > 0) runs.push(run.sort(compareKeys));
   return listing.rest === undefined;
 }
 
 /** Lazily yields, in order, the keys of a complete listing that follow `cursor`, or all keys if it is null. */
 export function* keysAfter({ runs }: Listing, cursor: Key | null): Generator<Key, void> {
   const heap = runs
-    .map((keys): Head => ({ keys, at: cursor === null ? 0 : firstAfter(keys, cursor) }))
+    .map((keys): RunCursor => ({ keys, at: cursor === null ? 0 : firstAfter(keys, cursor) }))
     .filter(({ keys, at }) => at < keys.length)
-    .sort((a, b) => byBytes(keyOf(a), keyOf(b)));
+    .sort((a, b) => compareKeys(currentKey(a), currentKey(b)));
   for (let head = heap[0]; head !== undefined; head = heap[0]) {
-    yield keyOf(head);
+    yield currentKey(head);
     head.at++;
     if (head.at === head.keys.length) {
-      const last = heap.pop() as Head;
+      const last = heap.pop() as RunCursor;
       if (heap.length > 0) heap[0] = last;
     }
-    sink(heap);
+    siftDown(heap);
   }
 }
 
 /** A run and the position of its next key. */
-interface Head {
+interface RunCursor {
   readonly keys: readonly Key[];
   at: number;
 }
 
-function keyOf({ keys, at }: Head): Key {
+function currentKey({ keys, at }: RunCursor): Key {
   return keys[at] as Key;
 }
 
 /** Restores the min-heap property by sifting the root down. */
-function sink(heap: Head[]): void {
+function siftDown(heap: RunCursor[]): void {
   for (let at = 0; ;) {
     let least = at;
     for (const child of [2 * at + 1, 2 * at + 2]) {
       const head = heap[child];
-      if (head !== undefined && keyOf(head) < keyOf(heap[least] as Head)) least = child;
+      if (head !== undefined && currentKey(head) < currentKey(heap[least] as RunCursor))
+        least = child;
     }
     if (least === at) return;
-    [heap[at], heap[least]] = [heap[least] as Head, heap[at] as Head];
+    [heap[at], heap[least]] = [heap[least] as RunCursor, heap[at] as RunCursor];
     at = least;
   }
 }
 
 /** Keys are latin-1 strings: comparing code units compares bytes. */
-function byBytes(a: Key, b: Key): number {
+function compareKeys(a: Key, b: Key): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 

@@ -21,7 +21,7 @@ export type Timing = Readonly<Record<string, number>>;
 export interface ByteMachine {
   apply(command: Bytes): Bytes;
   /** Runs a read-only query. */
-  query(question: Bytes): Bytes;
+  query(request: Bytes): Bytes;
   snapshot(): Bytes;
   restore(state: Bytes): void;
 }
@@ -146,11 +146,11 @@ export interface GlobalState<S, M, G> {
    * The changes since the last successful check; `messages` then holds only those sent since. If absent, everything is
    * checked.
    */
-  readonly lately?: Lately<S> | undefined;
+  readonly changes?: RecentChanges<S> | undefined;
 }
 
 /** The nodes and keys that may have changed, which are the only ones that need to be checked. */
-export interface Lately<S> {
+export interface RecentChanges<S> {
   readonly nodes: readonly S[];
   readonly keys: readonly string[];
 }
@@ -189,7 +189,7 @@ export interface Machine<S, M, R, A, G> {
   /**
    * Narrows what is checked after each step. By default, an event without a key triggers every invariant on every key.
    */
-  readonly concerns?: Concerns;
+  readonly concerns?: InvariantTriggers;
 }
 
 /** Maintains the history variables that invariants need, from events only. */
@@ -201,7 +201,7 @@ export interface Ghost<G> {
 }
 
 /** Describes which checks can be skipped after a step. */
-export interface Concerns {
+export interface InvariantTriggers {
   /** Maps each type of keyless event that changes no key to the invariants that it can affect. */
   readonly events: Readonly<Record<string, readonly string[]>>;
   /** The invariants that do not involve keys. They are checked only after keyless events. */

@@ -60,13 +60,13 @@ export interface Membership<S, M, R, A> {
   behind(s: S, epoch: number, from: NodeRef, nowUs: number, out: Effects<M, R>): void;
   /** Handles the hint that this shadow has copied all data. */
   caughtUp(s: S, nowUs: number, out: Effects<M, R>): void;
-  standing(s: S, nowUs: number): Standing;
+  standing(s: S, nowUs: number): MembershipStatus;
   save(s: S, w: Writer): void;
   load(r: Reader, config: Config): S;
 }
 
 /** The status of the membership service, for display. */
-export interface Standing {
+export interface MembershipStatus {
   /** Whether the node was told to leave the view and will not rejoin automatically. */
   readonly left: boolean;
   /** The node believed to propose views. It is null if unknown, and absent if there is no such role. */
@@ -102,10 +102,10 @@ export function firstView(members: readonly NodeId[]): View {
 
 /** Reports whether the incarnation is in the view, as either a full member or a shadow. */
 export function isMember({ full, shadow }: View, ref: NodeRef): boolean {
-  return has(full, ref) || has(shadow, ref);
+  return includesRef(full, ref) || includesRef(shadow, ref);
 }
 
-export function has(refs: readonly NodeRef[], { id, inc }: NodeRef): boolean {
+export function includesRef(refs: readonly NodeRef[], { id, inc }: NodeRef): boolean {
   return refs.some((other) => other.id === id && other.inc === inc);
 }
 

@@ -2,28 +2,28 @@
 import type { Reader, Writer } from '../../base/bytes.ts';
 import { readCommand, readResult, writeCommand, writeResult } from '../codec/command-codec.ts';
 import { readWhole } from '../codec/compound.ts';
-import { type Form, struct } from '../codec/forms.ts';
+import { type Codec, struct } from '../codec/forms.ts';
 import type { Bytes, Command, Result } from '../../base/operation.ts';
 import type { MessageCodec, RecordCodec } from './protocol.ts';
 
-type Kinded = { readonly kind: string };
-type OfKind<M extends Kinded, K> = M extends unknown ? (K extends M['kind'] ? M : never) : never;
+type Tagged = { readonly kind: string };
+type OfKind<M extends Tagged, K> = M extends unknown ? (K extends M['kind'] ? M : never) : never;
 
 /** The format of one kind: its fields in order, or a hand-written codec for a message on the hot path. */
-type Content<M> = Form<M> | { readonly [F in Exclude<keyof M, 'kind'>]: Form<M[F]> };
+type Content<M> = Codec<M> | { readonly [F in Exclude<keyof M, 'kind'>]: Codec<M[F]> };
 
 /** Kinds are numbered in declaration order, which must never change. */
-export type Forms<M extends Kinded> = { readonly [K in M['kind']]: Content<OfKind<M, K>> };
+export type CodecsByKind<M extends Tagged> = { readonly [K in M['kind']]: Content<OfKind<M, K>> };
 
 /** Lower frame kinds are reserved for the link layer. */
 export const FIRST_FRAME = 16;
 
 /** @param first The frame kind of the first message kind. */
-export function messagesOf<M extends Kinded>(
-  forms: Forms<M>,
+export function messageCodec<M extends Tagged>(
+  codecs: CodecsByKind<M>,
   first = FIRST_FRAME,
 ): MessageCodec<M> {
-  const { kinds, write, read } = byKind<M>(forms);
+  const { kinds, write, read } = byKind<M>(codecs);
   return {
     kinds,
     encode: (m, w) => first + write(w, m),
@@ -32,8 +32,8 @@ export function messagesOf<M extends Kinded>(
 }
 
 /** Builds a codec for log records, like `messageCodec` does for messages. */
-export function recordsOf<R extends Kinded>(forms: Forms<R>): RecordCodec<R> {
-  const { kinds, write, read } = byKind<R>(forms);
+export function recordCodec<R extends Tagged>(codecs: CodecsByKind<R>): RecordCodec<R> {
+  const { kinds, write, read } = byKind<R>(codecs);
   return {
     encode(record, w) {
       w.u8(kinds.indexOf(record.kind));
@@ -43,42 +43,45 @@ export function recordsOf<R extends Kinded>(forms: Forms<R>): RecordCodec<R> {
   };
 }
 
-export function byKind<M extends Kinded>(contents: Forms<M>) {
+export function byKind<M extends Tagged>(contents: CodecsByKind<M>) {
   const kinds = Object.keys(contents);
-  const forms = kinds.map((kind) => formOf<M>(kind, contents[kind as M['kind']]));
+  const codecs = kinds.map((kind) => toCodec<M>(kind, contents[kind as M['kind']]));
   return {
     kinds,
     /** Returns the number of the kind. */
     write(w: Writer, m: M): number {
       const number = kinds.indexOf(m.kind);
-      forms[number]!.write(w, m);
+      codecs[number]!.write(w, m);
       return number;
     },
     /** Returns undefined for an unknown kind. */
-    read: (r: Reader, number: number): M | undefined => forms[number]?.read(r),
+    read: (r: Reader, number: number): M | undefined => codecs[number]?.read(r),
   };
 }
 
-function formOf<M extends Kinded>(kind: string, content: object): Form<M> {
-  if ('read' in content) return content as Form<M>;
-  return struct({ kind: { write() {}, read: () => kind }, ...content }) as Form<Kinded> as Form<M>;
+function toCodec<M extends Tagged>(kind: string, content: object): Codec<M> {
+  if ('read' in content) return content as Codec<M>;
+  return struct({
+    kind: { write() {}, read: () => kind },
+    ...content,
+  }) as Codec<Tagged> as Codec<M>;
 }
 
-export const BYTES: Form<Bytes> = { write: (w, x) => w.bytes(x), read: (r) => r.kept() };
+export const BYTES: Codec<Bytes> = { write: (w, x) => w.bytes(x), read: (r) => r.copiedBytes() };
 /** Encodes the value of a key, where null means that the key is absent. */
-export const VALUE: Form<Bytes | null> = {
+export const VALUE: Codec<Bytes | null> = {
   write: (w, x) => w.maybeBytes(x),
-  read: (r) => r.maybeKept(),
+  read: (r) => r.maybeCopiedBytes(),
 };
 
-export const COMMAND: Form<Command> = { write: writeCommand, read: readCommand };
-export const RESULT: Form<Result> = { write: writeResult, read: readResult };
+export const COMMAND: Codec<Command> = { write: writeCommand, read: readCommand };
+export const RESULT: Codec<Result> = { write: writeResult, read: readResult };
 
 /** Higher versions are rejected because incrementing them could exceed the safe integer range. */
 const MAX_VERSION = 2 ** 52;
 
 /** Encodes a version number, which increases with every update of a key. */
-export const VERSION: Form<number> = {
+export const VERSION: Codec<number> = {
   write: (w, x) => w.uint(x),
   read(r) {
     const version = r.uint();

@@ -3,7 +3,7 @@ import type { Protocol } from './protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES, protocolWithBug } from './protocols.ts';
 
 /** Returns the named protocol, or else the owner of the first bug, or else the default. Throws a `UserError`. */
-export function protocolOf(name: string | undefined, bugs: readonly string[] = []): Protocol {
+export function resolveProtocol(name: string | undefined, bugs: readonly string[] = []): Protocol {
   const [bug] = bugs.flatMap((names) => names.split(','));
   const owner = name === undefined && bug !== undefined ? protocolWithBug(bug.trim()) : undefined;
   const protocol = owner ?? loadProtocol(name ?? (PROTOCOL_NAMES[0] as string));

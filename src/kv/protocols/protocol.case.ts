@@ -9,20 +9,20 @@ import { random } from '../../base/random.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import { parseConfiguration } from '../explore/configurations.ts';
 import { explore } from '../explore/explore.ts';
-import { modelOf } from '../explore/model-of.ts';
+import { buildModel } from '../explore/model-of.ts';
 import { Driver } from '../sim/driver.ts';
-import { CALM } from '../sim/network.case.ts';
+import { RELIABLE_LINK } from '../sim/network.case.ts';
 import { Network } from '../sim/network.ts';
 import { drawScenario, type Scenario } from '../sim/scenario.case.ts';
-import type { Judge } from '../sim/replay.ts';
+import type { HistoryCheck } from '../sim/replay.ts';
 import { simulate } from '../sim/simulate.case.ts';
 import { NO_DEADLINE } from '../sim/step.ts';
 import { World } from '../sim/world.ts';
 import type { Effects, Machine } from './machine.ts';
 import { NO_EFFECTS } from './machine.ts';
-import { type Protocol, timingOf } from './protocol.ts';
+import { type Protocol, scaledTiming } from './protocol.ts';
 
-export interface Conformance {
+export interface ConformanceOptions {
   /** The number of runs per mode. The default is 80, or `HERMES_SEEDS`. */
   readonly seeds?: number;
   /** The key states that count as quiescent. The default is `V`. */
@@ -32,9 +32,13 @@ export interface Conformance {
 }
 
 /** Defines the conformance tests for a protocol. */
-export function conforms(
+export function testConformance(
   protocol: Protocol,
-  { seeds: defaultSeeds = 80, restful = ['V'], bugs = true }: Conformance = {},
+  {
+    seeds: defaultSeeds = 80,
+    restful: quiescentStates = ['V'],
+    bugs = true,
+  }: ConformanceOptions = {},
 ): void {
   const seeds = Number(process.env['HERMES_SEEDS'] ?? defaultSeeds);
   describe.each([...protocol.modes])('in mode $name', ({ name, promises }) => {
@@ -42,33 +46,33 @@ export function conforms(
       `satisfies its consistency model and quiesces in ${seeds} runs`,
       { timeout: 60_000 + 400 * seeds },
       () => {
-        let answered = 0;
+        let completed = 0;
         for (let seed = 1; seed <= seeds; seed++) {
-          const scenario = swarm(protocol, seed, name);
-          const options = { judge: judgeOf(promises), rejoins: true, restful };
+          const scenario = generateScenario(protocol, seed, name);
+          const options = { judge: checkerFor(promises), rejoins: true, restful: quiescentStates };
           const { world, failure } = simulate(protocol, scenario, options);
           expect(failure, `seed ${seed}`).toBeUndefined();
-          answered += world.ledger.events.filter(({ type }) => type === 'ok').length;
+          completed += world.ledger.events.filter(({ type }) => type === 'ok').length;
         }
-        expect(answered).toBeGreaterThan(10 * seeds);
+        expect(completed).toBeGreaterThan(10 * seeds);
       },
     );
   });
 
   test('round-trips its states, messages and records', { timeout: 60_000 }, () => {
     for (let seed = 1, steps = 0; steps < 4_000; seed++) {
-      const scenario = swarm(protocol, seed);
-      const { world, failure } = simulate(overBytes(protocol), scenario, { settle: false });
+      const scenario = generateScenario(protocol, seed);
+      const { world, failure } = simulate(withSerialization(protocol), scenario, { settle: false });
       expect(failure, `seed ${seed}`).toBeUndefined();
       steps += world.stepId;
     }
   });
 
   test('never throws when decoding arbitrary bytes', () => {
-    const of = random(1);
+    const rng = random(1);
     for (let i = 0; i < 20_000; i++) {
-      const bytes = Buffer.from(Array.from({ length: of.below(40) }, () => of.below(256)));
-      const kind = 16 + of.below(protocol.messages.kinds.length + 2);
+      const bytes = Buffer.from(Array.from({ length: rng.below(40) }, () => rng.below(256)));
+      const kind = 16 + rng.below(protocol.messages.kinds.length + 2);
       const message: unknown = protocol.messages.decode(kind, new Reader(bytes));
       if (message !== undefined) protocol.show(message);
       protocol.records.decode(new Reader(bytes));
@@ -76,20 +80,20 @@ export function conforms(
   });
 
   test('rejects unsupported operations with a definite error', () => {
-    const world = calmWorld(protocol);
-    const driver = calmDriver(world);
-    driver.run(SOON_US, () => false);
-    const refused = Object.entries(VALUES).filter(([f]) => !protocol.operations.includes(f));
-    for (const [f, value] of refused) world.request(0, 1, { f, key: 0, value }, NO_DEADLINE);
-    driver.run(2 * SOON_US, () => world.ledger.open.size === 0);
+    const world = faultFreeWorld(protocol);
+    const driver = faultFreeDriver(world);
+    driver.run(STARTUP_US, () => false);
+    const rejected = Object.entries(VALUES).filter(([f]) => !protocol.operations.includes(f));
+    for (const [f, value] of rejected) world.request(0, 1, { f, key: 0, value }, NO_DEADLINE);
+    driver.run(2 * STARTUP_US, () => world.ledger.open.size === 0);
     const failed = world.ledger.events.filter(({ type }) => type === 'fail');
-    expect(failed.map(({ f }) => f)).toEqual(refused.map(([f]) => f));
+    expect(failed.map(({ f }) => f)).toEqual(rejected.map(([f]) => f));
   });
 
   test('sends only heartbeats and writes nothing while idle', () => {
-    const world = calmWorld(protocol);
-    const driver = calmDriver(world);
-    driver.run(SOON_US, () => false);
+    const world = faultFreeWorld(protocol);
+    const driver = faultFreeDriver(world);
+    driver.run(STARTUP_US, () => false);
     const written = world.hosts.map(({ disk }) => disk.lsn);
     const said = new Set<string>();
     const { sent } = driver;
@@ -97,17 +101,17 @@ export function conforms(
       said.add(protocol.show(envelope.message).split(' ')[0] as string);
       sent.call(driver, envelope);
     };
-    driver.run(SOON_US + 60_000_000, () => false);
+    driver.run(STARTUP_US + 60_000_000, () => false);
     expect([...said].filter((kind) => !protocol.script.quietMessages.includes(kind))).toEqual([]);
     expect(world.hosts.map(({ disk }) => disk.lsn)).toEqual(written);
   });
 
   const changeable = protocol.members === undefined ? [] : [protocol.members];
   test.for(changeable)('lets a new node join and leave again', ({ join, leave }) => {
-    const world = calmWorld(protocol);
-    const driver = new Driver(world, new Network(4, CALM, random(1)));
+    const world = faultFreeWorld(protocol);
+    const driver = new Driver(world, new Network(4, RELIABLE_LINK, random(1)));
     const status = () => protocol.machine.status(world.hosts[3]?.state, world.nowUs(3));
-    driver.run(SOON_US, () => false);
+    driver.run(STARTUP_US, () => false);
     world.request(0, 1, { f: 'write', key: 0, value: 7 }, NO_DEADLINE);
     world.add();
     for (const [word, state] of [
@@ -116,7 +120,7 @@ export function conforms(
       [join, 'serving'],
     ] as const) {
       world.admin(3, [word as string]);
-      driver.run(world.atUs + SOON_US, () => status().state === state);
+      driver.run(world.atUs + STARTUP_US, () => status().state === state);
       expect(status().state).toBe(state);
     }
     expect(status().keys['all']).toBe(1);
@@ -127,17 +131,21 @@ export function conforms(
   describe.each(explored)('$zoo $name', ({ name, explore: configuration, options }) => {
     test('is detected by model checking', async () => {
       const bounds = parseConfiguration(configuration as string, protocol)!;
-      const of = (planted: readonly string[]) =>
-        modelOf(protocol, { ...bounds, options: { ...bounds.options, ...options }, bugs: planted });
+      const rng = (injected: readonly string[]) =>
+        buildModel(protocol, {
+          ...bounds,
+          options: { ...bounds.options, ...options },
+          bugs: injected,
+        });
       const limits = { states: 100_000 };
-      expect((await explore(of([name]), { limits })).valid).toBe(false);
-      expect((await explore(of([]), { limits: { states: 5_000 } })).valid).not.toBe(false);
+      expect((await explore(rng([name]), { limits })).valid).toBe(false);
+      expect((await explore(rng([]), { limits: { states: 5_000 } })).valid).not.toBe(false);
     });
   });
 }
 
 /** The time in µs that a cluster is given to finish starting up. */
-const SOON_US = 10_000_000;
+const STARTUP_US = 10_000_000;
 
 /** The argument to use for each operation. */
 const VALUES: Readonly<Record<string, number | null | readonly number[]>> = {
@@ -149,8 +157,8 @@ const VALUES: Readonly<Record<string, number | null | readonly number[]>> = {
   delete: null,
 };
 
-function calmWorld(protocol: Protocol): World {
-  const timing = timingOf(protocol);
+function faultFreeWorld(protocol: Protocol): World {
+  const timing = scaledTiming(protocol);
   return new World(protocol, {
     nodes: 3,
     timing,
@@ -161,12 +169,12 @@ function calmWorld(protocol: Protocol): World {
   });
 }
 
-function calmDriver(world: World): Driver {
-  return new Driver(world, new Network(3, CALM, random(1)));
+function faultFreeDriver(world: World): Driver {
+  return new Driver(world, new Network(3, RELIABLE_LINK, random(1)));
 }
 
 /** Generates a scenario with only the operations that the protocol supports and the faults that it must tolerate. */
-export function swarm(protocol: Protocol, seed: number, mode?: string): Scenario {
+export function generateScenario(protocol: Protocol, seed: number, mode?: string): Scenario {
   const serves = (f: OpName): boolean => protocol.operations.includes(f);
   const kinds = (['register', 'register', 'counter', 'list'] as const).filter(
     (kind) => kind === 'register' || serves(kind === 'counter' ? 'add' : 'append'),
@@ -185,13 +193,13 @@ export function swarm(protocol: Protocol, seed: number, mode?: string): Scenario
       getset: serves('getset') ? mix.getset : 0,
       delete: serves('delete') ? mix.delete : 0,
     },
-    world: { ...world, timing: timingOf(protocol, scale), ...(mode !== undefined && { mode }) },
+    world: { ...world, timing: scaledTiming(protocol, scale), ...(mode !== undefined && { mode }) },
     backOffUs: 100_000 * scale,
   };
 }
 
 /** A linearizability search over many concurrent operations may time out, which makes that run inconclusive. */
-function judgeOf(promises: readonly string[]): Judge {
+function checkerFor(promises: readonly string[]): HistoryCheck {
   return (history, world) => {
     for (const model of ['register', 'append-list'] as const) {
       const isList = (key: unknown): boolean => world.config.keys[key as number] === 'list';
@@ -205,18 +213,19 @@ function judgeOf(promises: readonly string[]): Judge {
 }
 
 /** Wraps a protocol so that each step starts from a deserialized state and its effects are checked to round-trip. */
-function overBytes(protocol: Protocol): Protocol {
+function withSerialization(protocol: Protocol): Protocol {
   const { machine } = protocol;
-  const strangers: unknown[] = [];
+  const pastMessages: unknown[] = [];
   const checked = (out: Effects<unknown, unknown>): Effects<unknown, unknown> => ({
     ...NO_EFFECTS,
     quiet: false,
     send(to, message, after) {
-      if (strangers.length < 500) strangers.push(message);
-      out.send(to, overMessage(protocol, message), after);
+      if (pastMessages.length < 500) pastMessages.push(message);
+      out.send(to, roundTripMessage(protocol, message), after);
     },
-    append: (record) => out.append(overRecord(protocol, record)),
-    checkpoint: (records) => out.checkpoint(records.map((record) => overRecord(protocol, record))),
+    append: (record) => out.append(roundTripRecord(protocol, record)),
+    checkpoint: (records) =>
+      out.checkpoint(records.map((record) => roundTripRecord(protocol, record))),
     reply: (id, result, after) => out.reply(id, result, after),
     reborn: () => out.reborn(),
     setTimer: (id, inUs) => out.setTimer(id, inUs),
@@ -224,7 +233,7 @@ function overBytes(protocol: Protocol): Protocol {
     event: (event) => out.event(event),
   });
   let steps = 0;
-  const again: Machine<{ state: unknown; config: never }, unknown, unknown, unknown, unknown> = {
+  const restored: Machine<{ state: unknown; config: never }, unknown, unknown, unknown, unknown> = {
     ...machine,
     invariants: {},
     init: (config, boot, nowUs, out) => {
@@ -240,12 +249,12 @@ function overBytes(protocol: Protocol): Protocol {
       s.state = machine.load(saved, s.config);
       if (!Buffer.from(machine.save(s.state)).equals(saved))
         throw new Error('the saved state does not round-trip');
-      if (strangers.length > 0) {
+      if (pastMessages.length > 0) {
         // Any earlier message from any sender may arrive at any time, and must not cause an exception.
-        const message = strangers[steps % strangers.length];
-        const stranger = { id: steps % 3, inc: 1 + (steps % 2) };
+        const message = pastMessages[steps % pastMessages.length];
+        const pastMessage = { id: steps % 3, inc: 1 + (steps % 2) };
         const copy: unknown = machine.load(saved, s.config);
-        machine.step(copy, { kind: 'message', from: stranger, message }, nowUs, NO_EFFECTS);
+        machine.step(copy, { kind: 'message', from: pastMessage, message }, nowUs, NO_EFFECTS);
       }
       machine.step(s.state, input, nowUs, checked(out));
     },
@@ -253,10 +262,10 @@ function overBytes(protocol: Protocol): Protocol {
     load: (bytes, config) => ({ state: machine.load(bytes, config), config: config as never }),
     status: ({ state }, nowUs) => machine.status(state, nowUs),
   };
-  return { ...protocol, machine: again, peek: ({ state }, key) => protocol.peek(state, key) };
+  return { ...protocol, machine: restored, peek: ({ state }, key) => protocol.peek(state, key) };
 }
 
-function overMessage({ messages, show }: Protocol, message: unknown): unknown {
+function roundTripMessage({ messages, show }: Protocol, message: unknown): unknown {
   const w = new Writer();
   const kind = messages.encode(message, w);
   const bytes = Buffer.from(w.view());
@@ -267,7 +276,7 @@ function overMessage({ messages, show }: Protocol, message: unknown): unknown {
   return read;
 }
 
-function overRecord({ records }: Protocol, record: unknown): unknown {
+function roundTripRecord({ records }: Protocol, record: unknown): unknown {
   const w = new Writer();
   records.encode(record, w);
   const bytes = Buffer.from(w.view());

@@ -9,8 +9,8 @@ import type { OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
 import type { Machine, ProtocolEvent, Timing } from './machine.ts';
 import type { Abstraction, Models } from './model/model.ts';
-import type { ScriptWords } from './script/script-words.ts';
-import type { Told } from './told.ts';
+import type { ScriptDialect } from './script/script-words.ts';
+import type { Annotation } from './told.ts';
 
 /** The binary format of messages. Frame kinds start at 16, because lower kinds are link control frames. */
 export interface MessageCodec<M> {
@@ -32,14 +32,14 @@ export interface RecordCodec<R> {
 }
 
 /** A timing parameter, with its default value and a one-line description. */
-export interface Duration {
+export interface TimingParameter {
   /** The default for real hosts, in microseconds. */
   readonly us: number;
   readonly about: string;
 }
 
 /** The fault model: the limits that a fault schedule must respect for the protocol's guarantees to hold. */
-export interface Survives {
+export interface FaultModel {
   /**
    * Where the data is stored. With `memory`, at least one full member must keep its memory at all times. With `disk`,
    * all nodes may crash at once, and the cluster recovers when a majority restarts with its disks.
@@ -53,7 +53,7 @@ export interface Survives {
 }
 
 /** The `HERMES …` subcommands that add and remove members. */
-export interface MemberWords {
+export interface MembershipCommands {
   readonly join: string;
   readonly leave: string;
   /** The subcommand that restores the vote of a node that lost its disk, if the protocol has one. */
@@ -83,7 +83,7 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly records: RecordCodec<R>;
 
   /** The timing parameters that the state machine receives in `Config.timing`. */
-  readonly timing: Readonly<Record<string, Duration>>;
+  readonly timing: Readonly<Record<string, TimingParameter>>;
   /** The options, each with its default and a one-line description. */
   readonly options: Readonly<
     Record<string, { readonly default: boolean | number; readonly about: string }>
@@ -92,13 +92,13 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly operations: readonly OpName[];
   /** The modes and their consistency guarantees. The first is the default. */
   readonly modes: readonly [Mode, ...Mode[]];
-  readonly survives: Survives;
+  readonly survives: FaultModel;
   /** Whether quiescent members converge on every key, so that any divergence is an error. */
   readonly converges: boolean;
   /** Whether losing one particular node interrupts writes. `status` reports that node so that faults can target it. */
   readonly hasLeader: boolean;
   /** The membership commands, or undefined if membership is static. */
-  readonly members?: MemberWords;
+  readonly members?: MembershipCommands;
   /** One help line for each `HERMES …` admin command. */
   readonly adminHelp?: readonly string[];
   /** Parses the arguments of an admin command. Returns undefined for an unknown command. */
@@ -114,9 +114,9 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   /** Returns the line to log for an event at the default level, or undefined to log nothing. */
   notice?(event: ProtocolEvent): string | undefined;
   /** Returns the trace annotation for an event, or undefined to omit it from traces. */
-  tell?(event: ProtocolEvent): Told | undefined;
+  annotate?(event: ProtocolEvent): Annotation | undefined;
   /** Explains an invariant violation in plain language, without a final full stop, given the violation message. */
-  means?(invariant: string, found: string): string | undefined;
+  explainViolation?(invariant: string, message: string): string | undefined;
   /** Returns the value and formatted timestamp of a key at a node, for the divergence check and `HERMES PEEK`. */
   peek(
     s: S,
@@ -124,7 +124,7 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   ): { readonly value: Uint8Array | null; readonly ts: string; readonly state: string };
 
   /** The protocol's transcript format and custom script commands. */
-  readonly script: ScriptWords<S>;
+  readonly script: ScriptDialect<S>;
   /** Custom models for the explorer. The default model has clients, restarts and a lossy network. */
   readonly models?: Models;
   /** The irrelevant details of states and messages that the default model may ignore. */
@@ -137,11 +137,11 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
 }
 
 /** Returns a protocol's timing parameters multiplied by `scale` and rounded to whole µs. */
-export function timingOf<N extends string>(
-  { timing }: { readonly timing: Readonly<Record<N, Duration>> },
+export function scaledTiming<N extends string>(
+  { timing }: { readonly timing: Readonly<Record<N, TimingParameter>> },
   scale = 1,
 ): Readonly<Record<N, number>> {
-  const entries = Object.entries<Duration>(timing).map(([name, { us }]) => [
+  const entries = Object.entries<TimingParameter>(timing).map(([name, { us }]) => [
     name,
     Math.round(us * scale),
   ]);
@@ -149,6 +149,6 @@ export function timingOf<N extends string>(
 }
 
 /** Returns the named mode, or the default if no name is given. Returns undefined for an unknown name. */
-export function modeOf({ modes }: Pick<Protocol, 'modes'>, name?: string): Mode | undefined {
+export function findMode({ modes }: Pick<Protocol, 'modes'>, name?: string): Mode | undefined {
   return name === undefined ? modes[0] : modes.find((mode) => mode.name === name);
 }

@@ -1,6 +1,6 @@
 /** The registry of the protocols that `--protocol` accepts. */
 import { abd } from './abd/abd.ts';
-import { goesBy } from './bug-info.ts';
+import { matchesBug } from './bug-info.ts';
 import { craq } from './craq/craq.ts';
 import { hermes } from './hermes/hermes.ts';
 import { paxos } from './multi-paxos/paxos.ts';
@@ -12,14 +12,16 @@ import { zab } from './zab/zab.ts';
 /** The first protocol is the default. New protocols must be added here. */
 const ALL: readonly Protocol[] = [hermes, abd, craq, raft, paxos, zab, solo];
 
-const BY_NAME: ReadonlyMap<string, Protocol> = new Map(ALL.map((one) => [one.name, one]));
+const BY_NAME: ReadonlyMap<string, Protocol> = new Map(
+  ALL.map((protocol) => [protocol.name, protocol]),
+);
 
 /** The names of all protocols, starting with the default. */
 export const PROTOCOL_NAMES: readonly string[] = [...BY_NAME.keys()];
 
 /** Returns the first protocol that has a bug with this name or number. */
-export function protocolWithBug(asked: string): Protocol | undefined {
-  return ALL.find(({ bugs }) => bugs.some((bug) => goesBy(bug, asked)));
+export function protocolWithBug(nameOrNumber: string): Protocol | undefined {
+  return ALL.find(({ bugs }) => bugs.some((bug) => matchesBug(bug, nameOrNumber)));
 }
 
 /** Returns the named protocol, or undefined if there is no such protocol. */

@@ -4,9 +4,9 @@
  */
 import { Reader, Writer } from '../../base/bytes.ts';
 import type { Command, NodeRef } from '../../base/operation.ts';
-import type { DataPath, Place } from './in-view.ts';
+import type { DataPath, ViewPosition } from './in-view.ts';
 import type {
-  Concerns,
+  InvariantTriggers,
   Config,
   Effects,
   Ghost,
@@ -19,15 +19,15 @@ import {
   MEMBERSHIP_TIMER,
   type Membership,
   type MembershipHints,
-  type Standing,
+  type MembershipStatus,
   type View,
   type ViewPort,
-  has,
+  includesRef,
   isMember,
 } from './membership.ts';
 import type { MachineStatus } from './status.ts';
 
-type Kinded = { readonly kind: string };
+type Tagged = { readonly kind: string };
 
 /**
  * @typeParam C The state of the data path.
@@ -38,7 +38,7 @@ export interface Replica<C, S> {
   readonly membership: S;
   readonly port: ViewPort;
   /** Whether bug M18 is injected, which makes every incarnation number 1. */
-  readonly isAgeless: boolean;
+  readonly ignoresIncarnations: boolean;
 }
 
 /**
@@ -47,21 +47,21 @@ export interface Replica<C, S> {
  * @typeParam M Its messages.
  * @typeParam G Its ghost state.
  */
-export interface DataRules<C extends DataPath, M extends Kinded, G> {
+export interface DataRules<C extends DataPath, M extends Tagged, G> {
   /** Creates a node that has no keys and is not in a view. */
   create(config: Config, incarnation: number): C;
   /**
    * Runs before the membership service starts. `former` is the previous incarnation's state if the process survived.
    */
   begin?(core: C, former: C | undefined): void;
-  isOwn(message: Kinded): message is M;
+  handles(message: Tagged): message is M;
   request(core: C, id: number, command: Command, deadlineUs: number): void;
   message(core: C, from: NodeRef, message: M): void;
   timer(core: C, timer: TimerId): void;
   gone(core: C, id: number): void;
   /** Runs at the end of every step, including membership steps. */
   settle(core: C, input?: Input<unknown, unknown>): void;
-  placeOf(core: C): Place;
+  placeOf(core: C): ViewPosition;
   /** Installs a newer view that includes this node. */
   install(core: C, view: View): void;
   /** Fails all pending requests and discards all data after this node has been removed. */
@@ -72,42 +72,42 @@ export interface DataRules<C extends DataPath, M extends Kinded, G> {
   save(core: C, w: Writer): void;
   load(r: Reader, config: Config): C;
   readonly ghost: Ghost<G>;
-  readonly invariants: Readonly<Record<string, Invariant<{ readonly core: C }, Kinded, G>>>;
-  readonly concerns?: Concerns;
+  readonly invariants: Readonly<Record<string, Invariant<{ readonly core: C }, Tagged, G>>>;
+  readonly concerns?: InvariantTriggers;
 }
 
-export function replicaOf<C extends DataPath, M extends Kinded, G, S, MM extends Kinded, R, A>(
+export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM extends Tagged, R, A>(
   data: DataRules<C, M, G>,
   membership: Membership<S, MM, R, A>,
 ): Machine<Replica<C, S>, M | MM, R, A, G> {
   const { ghost, invariants, concerns } = data;
 
   function join(core: C, state: S, config: Config): Replica<C, S> {
-    Object.assign(core, { hints: hintsTo(membership, state, core) });
-    const isAgeless = config.bugs.has('no-incarnation');
-    return { core, membership: state, port: portOf(core, data), isAgeless };
+    Object.assign(core, { hints: createHints(membership, state, core) });
+    const ignoresIncarnations = config.bugs.has('no-incarnation');
+    return { core, membership: state, port: createPort(core, data), ignoresIncarnations };
   }
 
   return {
-    init(config, given, nowUs, out) {
-      const boot = config.bugs.has('no-incarnation') ? { ...given, incarnation: 1 } : given;
+    init(config, original, nowUs, out) {
+      const boot = config.bugs.has('no-incarnation') ? { ...original, incarnation: 1 } : original;
       const core = data.create(config, boot.incarnation);
       enter(core, nowUs, out);
-      data.begin?.(core, given.former?.core);
-      const state = membership.init(config, boot, nowUs, out, portOf(core, data));
+      data.begin?.(core, original.former?.core);
+      const state = membership.init(config, boot, nowUs, out, createPort(core, data));
       data.settle(core);
       return join(core, state, config);
     },
 
-    step(s, given, nowUs, out) {
+    step(s, original, nowUs, out) {
       const { core } = s;
       const input =
-        s.isAgeless && given.kind === 'message'
-          ? { ...given, from: { id: given.from.id, inc: 1 } }
-          : given;
+        s.ignoresIncarnations && original.kind === 'message'
+          ? { ...original, from: { id: original.from.id, inc: 1 } }
+          : original;
       enter(core, nowUs, out);
       if (input.kind === 'request') data.request(core, input.id, input.command, input.deadlineUs);
-      else if (input.kind === 'message' && data.isOwn(input.message))
+      else if (input.kind === 'message' && data.handles(input.message))
         data.message(core, input.from, input.message);
       else if (input.kind === 'timer' && !input.timer.startsWith(MEMBERSHIP_TIMER))
         data.timer(core, input.timer);
@@ -130,7 +130,7 @@ export function replicaOf<C extends DataPath, M extends Kinded, G, S, MM extends
     },
 
     status: ({ core, membership: state }, nowUs) =>
-      statusOf(core, data, nowUs, membership.standing(state, nowUs)),
+      buildStatus(core, data, nowUs, membership.standing(state, nowUs)),
     ghost,
     invariants,
     ...(concerns && { concerns }),
@@ -144,7 +144,7 @@ function enter(core: DataPath, nowUs: number, out: Effects<never, never>): void 
 }
 
 /** Creates hints that reach the membership service within the same step. */
-function hintsTo<S, M, R, A>(
+function createHints<S, M, R, A>(
   membership: Membership<S, M, R, A>,
   state: S,
   core: DataPath,
@@ -158,7 +158,7 @@ function hintsTo<S, M, R, A>(
 }
 
 /** Creates the port through which the membership service notifies the data path. */
-function portOf<C extends DataPath>(
+function createPort<C extends DataPath>(
   core: C,
   data: Pick<DataRules<C, never, never>, 'placeOf' | 'install' | 'stop'>,
 ): ViewPort {
@@ -168,7 +168,7 @@ function portOf<C extends DataPath>(
       const { self, out } = core;
       const isIn = isMember(view, self);
       if (before === undefined ? !isIn : view.epoch <= before.view.epoch) return;
-      const promoted = before?.full === false && has(view.full, self);
+      const promoted = before?.full === false && includesRef(view.full, self);
       out.event({ type: isIn ? 'install' : 'leave', detail: { self, view, promoted } });
       if (isIn) return data.install(core, view);
       data.stop(core);
@@ -184,27 +184,30 @@ function portOf<C extends DataPath>(
   };
 }
 
-function statusOf<C extends DataPath>(
+function buildStatus<C extends DataPath>(
   core: C,
   data: Pick<DataRules<C, never, never>, 'placeOf' | 'serves' | 'status'>,
   nowUs: number,
-  { left, ...standing }: Standing,
+  { left, ...standing }: MembershipStatus,
 ): MachineStatus {
   const { self, leaseUntilUs, lost } = core;
-  const place = data.placeOf(core);
-  const { full, shadow }: Pick<View, 'full' | 'shadow'> = place?.view ?? { full: [], shadow: [] };
-  const idle = place === undefined ? 'not-member' : place.full ? 'no-lease' : 'joining';
-  const { role, ...own } = data.status(core);
+  const position = data.placeOf(core);
+  const { full, shadow }: Pick<View, 'full' | 'shadow'> = position?.view ?? {
+    full: [],
+    shadow: [],
+  };
+  const idle = position === undefined ? 'not-member' : position.full ? 'no-lease' : 'joining';
+  const { role, ...dataStatus } = data.status(core);
   return {
     id: self.id,
     incarnation: self.inc,
     state: left ? 'left' : lost ? 'lost' : data.serves(core, nowUs) ? 'serving' : idle,
     role,
-    epoch: place?.view.epoch ?? 0,
+    epoch: position?.view.epoch ?? 0,
     members: [...full, ...shadow],
     copying: shadow.map(({ id }) => id),
     leaseLeftUs: leaseUntilUs === Infinity ? null : Math.max(0, leaseUntilUs - nowUs),
     ...standing,
-    ...own,
+    ...dataStatus,
   };
 }

@@ -6,7 +6,7 @@ import { fromCanonical, toCanonical } from '../codec/canonical.ts';
 import { type Random, resumeRandom } from '../../base/random.ts';
 import type { Config } from './machine.ts';
 
-interface Plain {
+interface PlainState {
   readonly config: Config;
   /** The PRNG, if the state machine uses randomness. */
   readonly chance?: Random | null;
@@ -17,13 +17,13 @@ interface Plain {
 
 type Saved = { readonly chance?: ReturnType<Random['state']> | null };
 
-export function savePlain(s: Plain): Uint8Array {
+export function savePlain(s: PlainState): Uint8Array {
   const { config: _, nowUs: __, out: ___, ...rest } = s;
   return toCanonical(rest.chance ? { ...rest, chance: rest.chance.state() } : rest);
 }
 
-export function loadPlain<S extends Plain>(bytes: Uint8Array, config: Config): S {
+export function loadPlain<S extends PlainState>(bytes: Uint8Array, config: Config): S {
   const saved = fromCanonical(bytes) as Saved;
-  const drawing = saved.chance && { chance: resumeRandom(saved.chance) };
-  return { config, ...saved, ...drawing } as Plain as S;
+  const prng = saved.chance && { chance: resumeRandom(saved.chance) };
+  return { config, ...saved, ...prng } as PlainState as S;
 }

@@ -3,36 +3,38 @@ import { nodeId } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { type View, firstView } from './membership.ts';
 import { nextView } from './next-view.ts';
-import { micros } from './script/operation-words.ts';
-import type { ScriptWord } from './script/script-words.ts';
+import { parseMicros } from './script/operation-words.ts';
+import type { ScriptCommand } from './script/script-words.ts';
 import type { ScriptWorld } from './script/script-world.ts';
 import type { ScriptedCommand } from './scripted-membership.ts';
 
-export const SCRIPTED_WORDS = {
+export const SCRIPTED_COMMANDS = {
   /** `view 2 n1,n2 [shadow n3] [at n1,n2]` installs a view at all nodes, at the listed nodes, or `at nobody`. */
   view: (world, args) => {
-    const view = viewOf(world, args);
+    const view = resolveView(world, args);
     const at = args.indexOf('at');
-    const places = at < 0 ? world.nodes.map(({ name }) => name) : list(args[at + 1]);
-    for (const name of places) if (name !== 'nobody') order(world, name, { f: 'view', view });
+    const targets = at < 0 ? world.nodes.map(({ name }) => name) : list(args[at + 1]);
+    for (const name of targets)
+      if (name !== 'nobody') sendCommand(world, name, { f: 'view', view });
   },
   /** `lease n1 none|50ms|forever` sets a lease that starts now. */
   lease: (world, [name, time]) => {
-    const lasts = time === 'none' ? -world.nowUs : time === 'forever' ? Infinity : micros(time);
-    order(world, name, { f: 'lease', untilUs: world.nowUs + lasts });
+    const durationUs =
+      time === 'none' ? -world.nowUs : time === 'forever' ? Infinity : parseMicros(time);
+    sendCommand(world, name, { f: 'lease', untilUs: world.nowUs + durationUs });
   },
-} satisfies Readonly<Record<string, ScriptWord>>;
+} satisfies Readonly<Record<string, ScriptCommand>>;
 
-function order(world: ScriptWorld, name: string | undefined, command: ScriptedCommand): void {
+function sendCommand(world: ScriptWorld, name: string | undefined, command: ScriptedCommand): void {
   world.step(world.node(name), { kind: 'admin', id: 0, command });
 }
 
 /** The views defined in each cluster, by epoch, so that naming an epoch again yields the same view. */
-const known = new WeakMap<object, View[]>();
+const viewsByCluster = new WeakMap<object, View[]>();
 
-function viewOf(world: ScriptWorld, args: readonly string[]): View {
-  const views = known.get(world.nodes) ?? [firstView(world.nodes.map((_, id) => id))];
-  known.set(world.nodes, views);
+function resolveView(world: ScriptWorld, args: readonly string[]): View {
+  const views = viewsByCluster.get(world.nodes) ?? [firstView(world.nodes.map((_, id) => id))];
+  viewsByCluster.set(world.nodes, views);
   const epoch = Number(args[0]);
   if (views.length < epoch) {
     const refs = (text: string | undefined) =>

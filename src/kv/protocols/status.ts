@@ -13,17 +13,17 @@ export function nodeStatus(status: MachineStatus): NodeStatus {
   return { ...status, epoch: status.epoch ?? 0, leaseLeftUs: status.leaseLeftUs ?? null };
 }
 
-type Telling = Pick<NodeStatus, 'role' | 'leader' | 'facts'>;
+type ProtocolFacts = Pick<NodeStatus, 'role' | 'leader' | 'facts'>;
 
 /**
  * Formats the protocol-specific status, for example `leader, term 3, commit 120`. The result may be empty.
  * @param width The maximum length. Trailing items are dropped first.
  */
-export function factsText({ role, leader, facts = {} }: Telling, width = Infinity): string {
+export function formatFacts({ role, leader, facts = {} }: ProtocolFacts, width = Infinity): string {
   const words = Object.entries(facts).map(([name, value]) => `${name} ${value}`);
   // The role is redundant if the protocol has no leader or a fact already states it.
-  const isNews = leader !== undefined && !Object.values(facts).includes(role);
-  const told = isNews ? [role, ...words] : words;
-  while (told.length > 1 && told.join(', ').length > width) told.pop();
-  return told.join(', ').slice(0, width);
+  const showsRole = leader !== undefined && !Object.values(facts).includes(role);
+  const parts = showsRole ? [role, ...words] : words;
+  while (parts.length > 1 && parts.join(', ').length > width) parts.pop();
+  return parts.join(', ').slice(0, width);
 }

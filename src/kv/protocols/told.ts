@@ -2,8 +2,8 @@
 import type { NodeEvent } from '../../base/trace-event.ts';
 
 /** An annotation has no time or node, because the tracer adds them. */
-export type Told = WithoutPlace<
+export type Annotation = WithoutLocation<
   Extract<NodeEvent, { type: 'view' | 'lease' | 'role' | 'log' | 'note' }>
 >;
 
-type WithoutPlace<T> = T extends unknown ? Omit<T, 'at' | 'node'> : never;
+type WithoutLocation<T> = T extends unknown ? Omit<T, 'at' | 'node'> : never;

@@ -1,12 +1,12 @@
 /** Binary codecs for views and node references, used in messages, log records and saved states. */
-import { type Form, UINT, list, struct } from '../codec/forms.ts';
+import { type Codec, UINT, list, struct } from '../codec/forms.ts';
 import { readList, writeList } from '../codec/compound.ts';
 import { MAX_NODES } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import type { View } from './membership.ts';
 
 /** Encodes a node id. Reading fails for an id that is out of range. */
-export const ID: Form<NodeId> = {
+export const ID: Codec<NodeId> = {
   write: (w, id) => w.uint(id),
   read(r) {
     const id = r.uint();
@@ -20,7 +20,7 @@ export const REF = struct<NodeRef>({ id: ID, inc: UINT });
 /**
  * Encodes a table of numbers by id. JavaScript iterates integer keys in ascending order, so the encoding is canonical.
  */
-const TABLE: Form<Readonly<Record<NodeId, number>>> = {
+const TABLE: Codec<Readonly<Record<NodeId, number>>> = {
   write(w, table) {
     writeList(w, Object.entries(table), (_, [id, x]) => {
       w.uint(Number(id));

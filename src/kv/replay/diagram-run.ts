@@ -6,10 +6,10 @@ import type { TraceEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
 import { drawSvg } from '../../base/diagram/draw-svg.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
-import { expectWritable, writeWhole } from '../../history/write-whole.ts';
+import { expectWritable, writeAtomically } from '../../history/write-whole.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
-import { clusterTrace, runTrace } from './read-trace.ts';
+import { openClusterTrace, openRunTrace } from './read-trace.ts';
 
 export interface DiagramRequest {
   /** The run, in any form that `locate` accepts. */
@@ -38,7 +38,7 @@ export interface Diagram {
 }
 
 /** The part of the trace that is drawn. */
-interface Stretch {
+interface Selection {
   readonly key?: string;
   readonly from?: number;
   readonly to?: number;
@@ -58,23 +58,26 @@ const BEFORE_US = 20_000;
 export async function diagramRun(request: DiagramRequest): Promise<Diagram> {
   const { all = false, rows, svg } = request;
   await expectWritable(svg);
-  const { name, open, wrong, quiet } = await sourceOf(request);
-  const asked = askedFor(request);
-  const chosen = Object.keys(asked).length > 0 ? asked : (wrong ?? (await oneUpdate(await open())));
-  const events = await within(await open(), chosen, all ? [] : quiet, all);
+  const { name, open, anomaly, quiet } = await openSource(request);
+  const requested = requestedSelection(request);
+  const chosen =
+    Object.keys(requested).length > 0
+      ? requested
+      : (anomaly ?? (await selectFirstWrite(await open())));
+  const events = await collectEvents(await open(), chosen, all ? [] : quiet, all);
   if (events.length === 0)
     throw new UserError(
       'The trace has no events in that range.',
       'Widen --from and --to (milliseconds since the run began), or omit --key.',
     );
-  const title = titleOf(name, chosen);
+  const title = buildTitle(name, chosen);
   const options = {
     ...chosen,
     title,
     ...((all || chosen.logged) && { keyless: true }),
     ...(rows !== undefined && { rows }),
   };
-  if (svg !== undefined) await writeWhole(svg, [drawSvg(events, options)]);
+  if (svg !== undefined) await writeAtomically(svg, [drawSvg(events, options)]);
   return {
     title,
     text: drawText(events, options),
@@ -89,33 +92,33 @@ interface Source {
   readonly name: string;
   open(): Promise<AsyncGenerator<TraceEvent>>;
   /** The part of the trace that contains the anomaly, if there is one. */
-  readonly wrong: Stretch | undefined;
+  readonly anomaly: Selection | undefined;
   /** The message kinds that are heartbeats. */
   readonly quiet: readonly string[];
 }
 
-async function sourceOf({ run, store, cluster }: DiagramRequest): Promise<Source> {
+async function openSource({ run, store, cluster }: DiagramRequest): Promise<Source> {
   if (cluster !== undefined)
     return {
       name: `cluster ${cluster}`,
-      open: () => clusterTrace(cluster),
-      wrong: undefined,
+      open: () => openClusterTrace(cluster),
+      anomaly: undefined,
       quiet: [],
     };
-  const { folder, plan, results } = await readRun(run, store);
+  const { directory, plan, results } = await readRun(run, store);
   const evidence = results?.evidence ?? [];
   const times = evidence.map(({ time }) => time / 1000);
   const key = evidence.find((event) => event.key !== undefined)?.key;
   const span = { from: Math.min(...times) - BEFORE_US, to: Math.max(...times) + AFTER_US };
   return {
     name: `${plan.workload.name}, seed ${plan.seed}`,
-    open: () => runTrace(folder),
-    wrong: key === undefined ? undefined : { key: `k${key}`, ...span },
+    open: () => openRunTrace(directory),
+    anomaly: key === undefined ? undefined : { key: `k${key}`, ...span },
     quiet: loadProtocol(plan.protocol)?.script.quietMessages ?? [],
   };
 }
 
-function askedFor({ key, from, to }: DiagramRequest): Stretch {
+function requestedSelection({ key, from, to }: DiagramRequest): Selection {
   return {
     ...(key !== undefined && { key: /^\d+$/.test(key) ? `k${key}` : key }),
     ...(from !== undefined && { from: from * 1000 }),
@@ -124,19 +127,19 @@ function askedFor({ key, from, to }: DiagramRequest): Stretch {
 }
 
 /** Finds the first acknowledged write and selects it from its first message to its last. */
-async function oneUpdate(events: AsyncGenerator<TraceEvent>): Promise<Stretch> {
-  const asked = new Map<string, { from: number; op: number; key: string; ts?: string }>();
+async function selectFirstWrite(events: AsyncGenerator<TraceEvent>): Promise<Selection> {
+  const requested = new Map<string, { from: number; op: number; key: string; ts?: string }>();
   let isLogged = true;
   for await (const event of events) {
     if (event.type === 'request' && event.client !== undefined && event.text.startsWith('write ')) {
       const { node, key = '', text, at, op } = event;
-      asked.set(`${node} ${key} ${text.slice('write '.length)}`, { from: at, op, key });
+      requested.set(`${node} ${key} ${text.slice('write '.length)}`, { from: at, op, key });
     } else if (event.type === 'state') {
-      const found = asked.get(`${event.node} ${event.key} ${event.value}`);
+      const found = requested.get(`${event.node} ${event.key} ${event.value}`);
       if (found !== undefined) found.ts ??= event.ts;
     } else if (event.type === 'send') isLogged &&= event.key === undefined;
     else if (event.type === 'reply' && event.outcome === 'ok') {
-      const found = [...asked.values()].find(({ op }) => op === event.op);
+      const found = [...requested.values()].find(({ op }) => op === event.op);
       if (found === undefined) continue;
       const { from, op, key } = found;
       if (isLogged) return { from, op, key, to: event.at, logged: true };
@@ -147,25 +150,25 @@ async function oneUpdate(events: AsyncGenerator<TraceEvent>): Promise<Stretch> {
 }
 
 /** Keeps only the events that will be drawn, because a trace may not fit in memory. */
-async function within(
+async function collectEvents(
   events: AsyncGenerator<TraceEvent>,
-  stretch: Stretch,
+  selection: Selection,
   quiet: readonly string[],
   all: boolean,
 ): Promise<TraceEvent[]> {
-  const { from = -Infinity, to = Infinity } = stretch;
+  const { from = -Infinity, to = Infinity } = selection;
   const kept: TraceEvent[] = [];
   let heartbeat: TraceEvent | undefined;
   for await (const event of events) {
     if (event.at > to) break;
     if (event.at < from || event.type === 'input' || event.type === 'output') continue;
-    if (!isAbout(event, stretch)) continue;
+    if (!isSelected(event, selection)) continue;
     const isMessage = 'id' in event;
-    if (!all && stretch.logged && isMessage && quiet.includes(event.kind)) {
+    if (!all && selection.logged && isMessage && quiet.includes(event.kind)) {
       heartbeat = event.type === 'receive' ? event : undefined;
       continue;
     }
-    if (!all && !stretch.logged && stretch.key !== undefined && isMessage && !('key' in event))
+    if (!all && !selection.logged && selection.key !== undefined && isMessage && !('key' in event))
       continue;
     // A heartbeat is drawn only if it caused the node to do something.
     if (heartbeat?.node === event.node && heartbeat.at === event.at && !isMessage)
@@ -177,21 +180,21 @@ async function within(
 }
 
 /** Reports whether the event concerns the selected key, update and request, or none in particular. */
-function isAbout(event: TraceEvent, { key, ts, op }: Stretch): boolean {
+function isSelected(event: TraceEvent, { key, ts, op }: Selection): boolean {
   if (key !== undefined && 'key' in event && event.key !== undefined && event.key !== key)
     return false;
   if (ts !== undefined && 'ts' in event && event.ts !== ts) return false;
   return op === undefined || !('op' in event) || event.op === op;
 }
 
-function titleOf(name: string, { key, from, to, ts, op }: Stretch): string {
+function buildTitle(name: string, { key, from, to, ts, op }: Selection): string {
   if (op !== undefined)
     return `${name}: one write of ${[key, ...(ts === undefined ? [] : [ts])].join(', ')}`;
   const ms = (us: number): string => (us / 1000).toFixed(3);
-  const stretch = [
+  const selection = [
     key,
     from === undefined ? undefined : `from ${ms(from)} ms`,
     to === undefined ? undefined : `to ${ms(to)} ms`,
   ].filter((part) => part !== undefined);
-  return [name, stretch.join(' ')].filter((part) => part !== '').join(': ');
+  return [name, selection.join(' ')].filter((part) => part !== '').join(': ');
 }

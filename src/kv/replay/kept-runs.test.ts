@@ -1,10 +1,10 @@
 import { mkdir, mkdtemp, readlink, utimes, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
-import { chooseKept, findKept, removeRuns } from './kept-runs.ts';
+import { testDirectory } from '../../history/folder.case.ts';
+import { selectRunsToRemove, listStoredRuns, removeRuns } from './kept-runs.ts';
 
-const all = testFolder();
+const all = testDirectory();
 let store = '';
 beforeEach(async () => {
   store = await mkdtemp(join(all, 'store-'));
@@ -27,7 +27,7 @@ const names = (runs: readonly { readonly dir: string }[]): string[] =>
   runs.map(({ dir }) => basename(dir).slice(17));
 
 test('lists runs newest first, up to the limit, filtered by verdict', async () => {
-  const { runs, more } = await findKept(store, { limit: 3 });
+  const { runs, more } = await listStoredRuns(store, { limit: 3 });
   expect([names(runs), more]).toEqual([['4', '3', '2'], true]);
   expect(runs.map(({ valid }) => valid)).toEqual([null, true, false]);
   expect(runs[2]).toMatchObject({
@@ -35,29 +35,34 @@ test('lists runs newest first, up to the limit, filtered by verdict', async () =
     workload: 'rmw',
     seed: 2,
   });
-  expect(names((await findKept(store, { limit: 3, verdict: 'valid' })).runs)).toEqual(['3', '1']);
+  expect(names((await listStoredRuns(store, { limit: 3, verdict: 'valid' })).runs)).toEqual([
+    '3',
+    '1',
+  ]);
 });
 
 test('selects for removal the named runs, or those that match every filter', async () => {
-  expect(names(await chooseKept(store, [], { keep: 1 }))).toEqual(['3', '2', '1']);
-  expect(names(await chooseKept(store, [], { keep: 1, verdict: 'valid' }))).toEqual(['1']);
-  expect(names(await chooseKept(store, ['2', join(store, 'set')], {}))).toEqual(['2', '4']);
-  expect(await chooseKept(store, [], { olderThan: '5200w' })).toEqual([]);
+  expect(names(await selectRunsToRemove(store, [], { keep: 1 }))).toEqual(['3', '2', '1']);
+  expect(names(await selectRunsToRemove(store, [], { keep: 1, verdict: 'valid' }))).toEqual(['1']);
+  expect(names(await selectRunsToRemove(store, ['2', join(store, 'set')], {}))).toEqual(['2', '4']);
+  expect(await selectRunsToRemove(store, [], { olderThan: '5200w' })).toEqual([]);
 });
 
 test('rejects a removal with no filter, an invalid filter, or a run outside the store', async () => {
-  await expect(chooseKept(store, [], {})).rejects.toThrow('No runs specified');
-  await expect(chooseKept(store, [], { olderThan: '7 days' })).rejects.toThrow(
+  await expect(selectRunsToRemove(store, [], {})).rejects.toThrow('No runs specified');
+  await expect(selectRunsToRemove(store, [], { olderThan: '7 days' })).rejects.toThrow(
     'expected a duration',
   );
-  await expect(chooseKept(store, ['2'], { keep: 1 })).rejects.toThrow('both by name and by filter');
+  await expect(selectRunsToRemove(store, ['2'], { keep: 1 })).rejects.toThrow(
+    'both by name and by filter',
+  );
   const example = 'histories/examples/valid.jsonl';
-  await expect(chooseKept(store, [example], {})).rejects.toThrow('is not a run in');
+  await expect(selectRunsToRemove(store, [example], {})).rejects.toThrow('is not a run in');
 });
 
 test('keeps a run that is still in progress', async () => {
   await add('rmw/20261205T120000Z-5', undefined, Date.now() / 1000);
-  expect(names(await chooseKept(store, [], { keep: 0 }))).toEqual(['4', '3', '2', '1']);
+  expect(names(await selectRunsToRemove(store, [], { keep: 0 }))).toEqual(['4', '3', '2', '1']);
 });
 
 test('points the latest link at the newest remaining run', async () => {
@@ -65,5 +70,5 @@ test('points the latest link at the newest remaining run', async () => {
   expect(await readlink(join(store, 'latest'))).toBe('set/20261203T120000Z-3');
   await removeRuns(store, [join(store, 'set/20261203T120000Z-3')]);
   expect(await readlink(join(store, 'latest'))).toBe('rmw/20261202T120000Z-2');
-  expect(names((await findKept(store, { limit: 9 })).runs)).toEqual(['2', '1']);
+  expect(names((await listStoredRuns(store, { limit: 9 })).runs)).toEqual(['2', '1']);
 });

@@ -2,12 +2,12 @@
 import { lstat, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { locate, pointLatest, runFolder, runsIn } from '../../history/store.ts';
+import { locate, updateLatestLink, runDirectory, runsIn } from '../../history/store.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import type { Results } from '../../harness/runner/results.ts';
 import { readDocument } from '../../harness/runner/read-run.ts';
 
-export interface KeptRun {
+export interface StoredRunSummary {
   readonly dir: string;
   /** The start time in ISO 8601 format, in UTC. */
   readonly startedAt: string;
@@ -27,27 +27,27 @@ export interface KeptRun {
   readonly broken?: string;
 }
 
-export interface Wanted {
+export interface RunFilter {
   readonly verdict?: 'valid' | 'invalid' | 'unknown' | 'unjudged' | undefined;
   readonly workload?: string | undefined;
 }
 
 /** Returns the newest matching runs, and whether there are more. */
-export async function findKept(
+export async function listStoredRuns(
   store: string,
-  { limit, ...wanted }: Wanted & { readonly limit: number },
-): Promise<{ runs: KeptRun[]; more: boolean }> {
-  const runs: KeptRun[] = [];
-  for (const dir of await runFolders(store)) {
-    const run = await readKept(dir);
-    if (!fits(run, wanted)) continue;
+  { limit, ...filter }: RunFilter & { readonly limit: number },
+): Promise<{ runs: StoredRunSummary[]; more: boolean }> {
+  const runs: StoredRunSummary[] = [];
+  for (const dir of await listRunDirectories(store)) {
+    const run = await summarizeStoredRun(dir);
+    if (!matchesFilter(run, filter)) continue;
     if (runs.length === limit) return { runs, more: true };
     runs.push(run);
   }
   return { runs, more: false };
 }
 
-export interface Unwanted extends Wanted {
+export interface RemovalFilter extends RunFilter {
   /** The number of newest matching runs to keep. */
   readonly keep?: number | undefined;
   /** The minimum age, such as `30m`, `12h`, `7d` or `4w`. */
@@ -58,37 +58,40 @@ export interface Unwanted extends Wanted {
  * Selects the runs to remove: the named ones, or all that match every filter. Runs in progress are never selected.
  * Throws a `UserError` if nothing is specified or a name is not a run in the store.
  */
-export async function chooseKept(
+export async function selectRunsToRemove(
   store: string,
   named: readonly string[],
-  { keep, olderThan, ...wanted }: Unwanted,
-): Promise<KeptRun[]> {
-  const nothing = [keep, olderThan, ...Object.values(wanted)].every((wish) => wish === undefined);
-  if (named.length > 0 && !nothing)
+  { keep, olderThan, ...filter }: RemovalFilter,
+): Promise<StoredRunSummary[]> {
+  const hasNoFilter = [keep, olderThan, ...Object.values(filter)].every(
+    (value) => value === undefined,
+  );
+  if (named.length > 0 && !hasNoFilter)
     throw new UserError(
       'Cannot select runs both by name and by filter.',
       'Use either run names or flags.',
     );
-  if (named.length === 0 && nothing)
+  if (named.length === 0 && hasNoFilter)
     throw new UserError(
       'No runs specified.',
       'Name the runs or use a filter such as --older-than 7d, --keep 10 or --verdict valid. Run hermes runs to list them.',
     );
-  const before = Date.now() - (olderThan === undefined ? 0 : ageMs(olderThan));
-  const dirs = named.length > 0 ? await namedFolders(store, named) : await runFolders(store);
-  const runs = await Promise.all(dirs.map((dir) => readKept(dir)));
+  const before = Date.now() - (olderThan === undefined ? 0 : parseAgeMs(olderThan));
+  const dirs =
+    named.length > 0 ? await resolveRunNames(store, named) : await listRunDirectories(store);
+  const runs = await Promise.all(dirs.map((dir) => summarizeStoredRun(dir)));
   return runs
-    .filter((run) => fits(run, wanted) && Date.parse(run.startedAt) <= before)
+    .filter((run) => matchesFilter(run, filter) && Date.parse(run.startedAt) <= before)
     .slice(keep ?? 0)
     .filter((run) => !run.goesOn);
 }
 
-async function namedFolders(store: string, names: readonly string[]): Promise<string[]> {
-  const kept = await runFolders(store);
+async function resolveRunNames(store: string, names: readonly string[]): Promise<string[]> {
+  const stored = await listRunDirectories(store);
   const dirs = new Set<string>();
   for (const name of names) {
     const { run } = await locate(name, store);
-    if (run === undefined || !kept.includes(run.dir))
+    if (run === undefined || !stored.includes(run.dir))
       throw new UserError(
         `${name} is not a run in ${store}.`,
         'Run hermes runs to list the stored runs.',
@@ -100,7 +103,7 @@ async function namedFolders(store: string, names: readonly string[]): Promise<st
 
 const UNITS_MS = { m: 60e3, h: 3600e3, d: 86_400e3, w: 604_800e3 };
 
-function ageMs(text: string): number {
+function parseAgeMs(text: string): number {
   const [, amount, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
   if (unit !== undefined) return Number(amount) * UNITS_MS[unit as keyof typeof UNITS_MS];
   throw new UserError(
@@ -109,75 +112,81 @@ function ageMs(text: string): number {
   );
 }
 
-function fits({ valid, workload }: KeptRun, wanted: Wanted): boolean {
+function matchesFilter({ valid, workload }: StoredRunSummary, filter: RunFilter): boolean {
   const verdict = { true: 'valid', false: 'invalid', unknown: 'unknown', null: 'unjudged' };
   return (
-    (wanted.verdict ?? verdict[`${valid}`]) === verdict[`${valid}`] &&
-    (wanted.workload ?? workload) === workload
+    (filter.verdict ?? verdict[`${valid}`]) === verdict[`${valid}`] &&
+    (filter.workload ?? workload) === workload
   );
 }
 
 /** Returns the directories of all runs, newest first. */
-async function runFolders(store: string): Promise<string[]> {
+async function listRunDirectories(store: string): Promise<string[]> {
   return (await runsIn(store)).toSorted((a, b) => (basename(a) < basename(b) ? 1 : -1));
 }
 
 /** Parses the start time from a directory name such as `20261222T201357Z-2`, or Jepsen's `20260303T100000.000+0100`. */
-function startOf(dir: string): Date {
+function parseStartTime(dir: string): Date {
   const [, day = '', time = '', zone = 'Z'] =
     /^(\d{8})T(\d{6})(?:\.\d+)?([+-]\d{4})?/.exec(basename(dir)) ?? [];
   const iso = `${day.replace(/(....)(..)/, '$1-$2-')}T${time.replace(/(..)(..)/, '$1:$2:')}${zone.replace(/(..)$/, ':$1')}`;
-  const began = new Date(iso);
-  return Number.isNaN(began.getTime()) ? new Date(0) : began;
+  const startedAt = new Date(iso);
+  return Number.isNaN(startedAt.getTime()) ? new Date(0) : startedAt;
 }
 
-const STILL_MS = 60_000;
+const IN_PROGRESS_MS = 60_000;
 
 /** Summarizes a run directory. A damaged directory is reported with whatever can still be read. */
-export async function readKept(dir: string): Promise<KeptRun> {
-  const files = runFolder(dir);
+export async function summarizeStoredRun(dir: string): Promise<StoredRunSummary> {
+  const files = runDirectory(dir);
   const [plan, results, { bytes, changedMs, names }] = await Promise.all([
     readDocument<Partial<Plan>>(files.plan),
     readDocument<Partial<Results>>(files.results),
-    sizeOf(dir),
+    measureDirectory(dir),
   ]);
   const seed = plan?.seed ?? Number(/Z-(\d+)/.exec(basename(dir))?.[1] ?? Number.NaN);
-  const broken = brokenPart(names, { 'plan.json': plan, 'results.json': results });
+  const broken = describeDamage(names, { 'plan.json': plan, 'results.json': results });
   return {
     dir,
-    startedAt: startOf(dir).toISOString(),
+    startedAt: parseStartTime(dir).toISOString(),
     workload: plan?.workload?.name ?? basename(dirname(dir)),
     seed: Number.isNaN(seed) ? null : seed,
-    what: plan === undefined ? '' : whatRan(plan),
+    what: plan === undefined ? '' : describePlan(plan),
     faults: [...new Set((plan?.faults ?? []).map(({ kind }) => kind))],
     valid: results?.valid ?? null,
     ops: results?.ops ?? null,
     bytes,
-    goesOn: results === undefined && broken === undefined && Date.now() - changedMs < STILL_MS,
+    goesOn:
+      results === undefined && broken === undefined && Date.now() - changedMs < IN_PROGRESS_MS,
     ...(broken !== undefined && { broken }),
   };
 }
 
 /** Describes an unreadable file or a missing history, if there is one. */
-function brokenPart(
+function describeDamage(
   names: readonly string[],
   documents: Readonly<Record<string, object | undefined>>,
 ): string | undefined {
-  const torn = Object.keys(documents).find(
+  const truncated = Object.keys(documents).find(
     (name) => names.includes(name) && documents[name] === undefined,
   );
-  if (torn !== undefined) return `${torn} is truncated`;
+  if (truncated !== undefined) return `${truncated} is truncated`;
   return names.includes('history.jsonl') || names.includes('plan.json')
     ? undefined
     : 'the history is missing';
 }
 
-function whatRan({ system = '?', bugs = [], nodes = [], runtime = '?' }: Partial<Plan>): string {
-  const planted = bugs.length === 0 ? '' : ` with ${bugs.join(', ')}`;
-  return `${system}${planted}, ${nodes.length} nodes, ${runtime}`;
+function describePlan({
+  system = '?',
+  bugs = [],
+  nodes = [],
+  runtime = '?',
+}: Partial<Plan>): string {
+  const bugSuffix = bugs.length === 0 ? '' : ` with ${bugs.join(', ')}`;
+  return `${system}${bugSuffix}, ${nodes.length} nodes, ${runtime}`;
 }
 
-async function sizeOf(
+async function measureDirectory(
   dir: string,
 ): Promise<{ bytes: number; changedMs: number; names: readonly string[] }> {
   const entries = await readdir(dir, { recursive: true }).catch(() => []);
@@ -194,13 +203,13 @@ async function sizeOf(
 /** Removes run directories and points `latest` at the newest remaining run. */
 export async function removeRuns(store: string, dirs: readonly string[]): Promise<void> {
   for (const dir of dirs) await rm(dir, { recursive: true, force: true });
-  for (const folder of new Set([...dirs.map((dir) => dirname(dir)), store])) {
-    if ((await stat(join(folder, 'latest')).catch(() => undefined)) !== undefined) continue;
-    const [newest] = await runFolders(folder);
-    if (newest !== undefined) await pointLatest(folder, newest);
+  for (const directory of new Set([...dirs.map((dir) => dirname(dir)), store])) {
+    if ((await stat(join(directory, 'latest')).catch(() => undefined)) !== undefined) continue;
+    const [newest] = await listRunDirectories(directory);
+    if (newest !== undefined) await updateLatestLink(directory, newest);
     else {
-      await rm(join(folder, 'latest'), { force: true });
-      if (folder !== store) await rmdir(folder).catch(() => undefined);
+      await rm(join(directory, 'latest'), { force: true });
+      if (directory !== store) await rmdir(directory).catch(() => undefined);
     }
   }
 }

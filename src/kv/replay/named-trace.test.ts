@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { FINDINGS } from '../protocols/hermes/findings.ts';
-import { isTraceName, namedTrace, traceNames } from './named-trace.ts';
+import { isTraceName, runNamedTrace, traceNames } from './named-trace.ts';
 
 /**
  * Each trace and the invariants that it violates with its rule disabled. An empty list indicates a liveness failure.
  */
-const BROKEN: readonly (readonly [string, string])[] = [
+const EXPECTED_VIOLATIONS: readonly (readonly [string, string])[] = [
   ['G3', 'I5 I13 I6'],
   ['G4', 'I5 I13 I6'],
   ['G5', 'I7'],
@@ -21,9 +21,9 @@ const BROKEN: readonly (readonly [string, string])[] = [
   ['M20', 'I1 I4'],
 ];
 
-describe.each(BROKEN)('%s', (name, broken) => {
+describe.each(EXPECTED_VIOLATIONS)('%s', (name, broken) => {
   test('fails with the rule disabled', async () => {
-    const trace = await namedTrace(name, { rules: 'published' });
+    const trace = await runNamedTrace(name, { rules: 'published' });
     expect(trace.broken.map(({ invariant }) => invariant).join(' ')).toBe(broken);
     const notes = trace.events.filter((event) => event.type === 'note');
     for (const { invariant, message } of trace.broken)
@@ -34,12 +34,12 @@ describe.each(BROKEN)('%s', (name, broken) => {
   });
 
   test('passes with the rule enabled', async () => {
-    expect((await namedTrace(name, { rules: 'ours' })).broken).toEqual([]);
+    expect((await runNamedTrace(name, { rules: 'ours' })).broken).toEqual([]);
   });
 });
 
 test('uses one id for the send and the receipt of a message', async () => {
-  const { events } = await namedTrace('F7', { rules: 'published' });
+  const { events } = await runNamedTrace('F7', { rules: 'published' });
   const sent = new Set(events.flatMap((event) => (event.type === 'send' ? [event.id] : [])));
   const arrived = events.flatMap((e) => (e.type === 'receive' || e.type === 'drop' ? [e.id] : []));
   expect(arrived.length).toBeGreaterThan(5);
@@ -48,8 +48,8 @@ test('uses one id for the send and the receipt of a message', async () => {
 
 test('finds a trace by the number of its finding or its bug', async () => {
   for (const { id, trace, bugs } of FINDINGS) {
-    const found = await namedTrace(trace, { rules: 'published' });
-    expect(await namedTrace(id.toLowerCase(), { rules: 'published' })).toEqual(found);
+    const found = await runNamedTrace(trace, { rules: 'published' });
+    expect(await runNamedTrace(id.toLowerCase(), { rules: 'published' })).toEqual(found);
     expect(bugs.length).toBeGreaterThan(0);
   }
   expect(await isTraceName('m9')).toBe(true);
@@ -57,16 +57,16 @@ test('finds a trace by the number of its finding or its bug', async () => {
 });
 
 test('reuses the same steps without the bug when the rule has no script of its own', async () => {
-  expect((await namedTrace('M25', { rules: 'published' })).broken).not.toEqual([]);
-  expect((await namedTrace('M25', { rules: 'ours' })).broken).toEqual([]);
+  expect((await runNamedTrace('M25', { rules: 'published' })).broken).not.toEqual([]);
+  expect((await runNamedTrace('M25', { rules: 'ours' })).broken).toEqual([]);
 });
 
 test('runs every named script under both rule sets', { timeout: 30_000 }, async () => {
   for (const name of await traceNames())
     for (const rules of ['published', 'ours'] as const)
-      expect((await namedTrace(name, { rules })).events.length).toBeGreaterThan(3);
+      expect((await runNamedTrace(name, { rules })).events.length).toBeGreaterThan(3);
 });
 
 test('rejects an unknown name', async () => {
-  await expect(namedTrace('G99', { rules: 'ours' })).rejects.toThrow('Unknown trace "G99"');
+  await expect(runNamedTrace('G99', { rules: 'ours' })).rejects.toThrow('Unknown trace "G99"');
 });

@@ -9,16 +9,20 @@ import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
-import { within } from '../../base/within.ts';
-import { type NamedScript, namedScripts, withoutBug } from '../protocols/script/named-scripts.ts';
+import { getOrCreate } from '../../base/within.ts';
+import {
+  type NamedScript,
+  parseNamedScripts,
+  withoutBug,
+} from '../protocols/script/named-scripts.ts';
 import { Script } from '../protocols/script/script.ts';
-import type { Flight, Node, ScriptWatcher } from '../protocols/script/script-world.ts';
+import type { InFlightMessage, Node, ScriptWatcher } from '../protocols/script/script-world.ts';
 import type { Input, ProtocolEvent } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
-import { Tracer, messageText } from '../trace/tracer.ts';
+import { Tracer, describeMessage } from '../trace/tracer.ts';
 import { packageRoot } from '../../harness/runner/build-info.ts';
-import { ClientsJudge } from './clients-judge.ts';
+import { ResponseChecker } from './clients-judge.ts';
 
 /** `published` disables the rule that the trace demonstrates, which yields the protocol as published. */
 export type Rules = 'ours' | 'published';
@@ -43,7 +47,7 @@ interface OwnedScript extends NamedScript {
 }
 
 /** The directories whose names differ from their protocol's. */
-const FOLDERS: Readonly<Record<string, string>> = { paxos: 'multi-paxos' };
+const DIRECTORY_NAMES: Readonly<Record<string, string>> = { paxos: 'multi-paxos' };
 
 let known: Promise<OwnedScript[]> | undefined;
 
@@ -54,14 +58,14 @@ function allScripts(): Promise<OwnedScript[]> {
 }
 
 async function readScripts(): Promise<OwnedScript[]> {
-  const folder = join(await packageRoot(), 'src', 'kv', 'protocols');
+  const directory = join(await packageRoot(), 'src', 'kv', 'protocols');
   const scripts = PROTOCOL_NAMES.map(async (name) => {
     const protocol = loadProtocol(name) as Protocol;
-    const files = globSync(`${FOLDERS[name] ?? name}/scripts/*.txt`, { cwd: folder });
+    const files = globSync(`${DIRECTORY_NAMES[name] ?? name}/scripts/*.txt`, { cwd: directory });
     const texts = await Promise.all(
-      files.toSorted().map((file) => readFile(join(folder, file), 'utf8')),
+      files.toSorted().map((file) => readFile(join(directory, file), 'utf8')),
     );
-    return texts.flatMap(namedScripts).map((script) => ({ ...script, protocol }));
+    return texts.flatMap(parseNamedScripts).map((script) => ({ ...script, protocol }));
   });
   return (await Promise.all(scripts)).flat();
 }
@@ -78,28 +82,28 @@ export async function traceNames(): Promise<string[]> {
 
 /** Reports whether a name refers to a trace, or to a finding or bug that one demonstrates (`F1`, `M9`). */
 export async function isTraceName(name: string): Promise<boolean> {
-  return (await allScripts()).some((script) => goesBy(script, name));
+  return (await allScripts()).some((script) => matchesName(script, name));
 }
 
-function goesBy({ name, also }: NamedScript, asked: string): boolean {
-  return [name, ...also].some((known) => known.toLowerCase() === asked.toLowerCase());
+function matchesName({ name, also }: NamedScript, query: string): boolean {
+  return [name, ...also].some((known) => known.toLowerCase() === query.toLowerCase());
 }
 
 /** Runs the trace. Throws a `UserError` for an unknown name. */
-export async function namedTrace(
+export async function runNamedTrace(
   name: string,
   { rules }: { readonly rules: Rules },
 ): Promise<NamedTrace> {
-  const scripts = (await allScripts()).filter((script) => goesBy(script, name));
+  const scripts = (await allScripts()).filter((script) => matchesName(script, name));
   const [first] = scripts;
   if (first === undefined)
     throw new UserError(
       `Unknown trace "${name}".`,
       `Available traces: ${(await traceNames()).join(' ')}.`,
     );
-  const ruled = rules === 'ours';
-  const written = scripts.find((s) => s.ruled === ruled);
-  const script = written ?? (ruled ? withoutBug(first) : first);
+  const withRule = rules === 'ours';
+  const written = scripts.find((s) => s.ruled === withRule);
+  const script = written ?? (withRule ? withoutBug(first) : first);
   const recorder = new Recorder(first.protocol);
   const runner = new Script(first.protocol, false, recorder);
   const begin = script.commands.findIndex((line) => !line.startsWith('. '));
@@ -111,22 +115,22 @@ export async function namedTrace(
     } catch (error) {
       // With the rule enabled, some step of the counterexample becomes impossible, and the trace ends there.
       if (script === written || !(error instanceof TypeError)) throw error;
-      recorder.remark(`with the rule enabled, the trace ends here: ${error.message}`);
+      recorder.addNote(`with the rule enabled, the trace ends here: ${error.message}`);
       break;
     }
   }
   const { also } = scripts.find((s) => s.also.length > 0) ?? first;
   const { about } = script;
   const { broken } = recorder;
-  const events = first.protocol.hasLeader ? storyOf(recorder.events, before) : recorder.events;
+  const events = first.protocol.hasLeader ? trimSetup(recorder.events, before) : recorder.events;
   return { name: script.name, protocol: first.protocol.name, also, rules, about, events, broken };
 }
 
 /** A trace with at least this many events is drawn without its setup steps, except for role changes. */
-const STORY = 10;
+const TRIM_SETUP_THRESHOLD = 10;
 
-function storyOf(events: readonly ShownEvent[], before: number): readonly ShownEvent[] {
-  if (events.length - before < STORY) return events;
+function trimSetup(events: readonly ShownEvent[], before: number): readonly ShownEvent[] {
+  if (events.length - before < TRIM_SETUP_THRESHOLD) return events;
   return events.filter(({ type }, i) => i >= before || type === 'role');
 }
 
@@ -136,7 +140,7 @@ class Recorder implements ScriptWatcher {
   readonly broken: { invariant: string; message: string }[] = [];
   readonly #protocol: Protocol;
   readonly #tracers = new Map<NodeName, Tracer>();
-  readonly #judge = new ClientsJudge();
+  readonly #checker = new ResponseChecker();
   #at = 0;
   #last: NodeName = 'n1';
   #notes: ShownEvent[] = [];
@@ -145,21 +149,21 @@ class Recorder implements ScriptWatcher {
     this.#protocol = protocol;
   }
 
-  began(node: Node, what: 'boot' | Input<unknown, unknown>, flight?: Flight): void {
+  began(node: Node, input: 'boot' | Input<unknown, unknown>, flight?: InFlightMessage): void {
     const name = node.name as NodeName;
     const at = ++this.#at;
     this.#last = name;
     const tracer = this.#tracer(name);
-    if (what === 'boot') {
+    if (input === 'boot') {
       if (node.inc > 1)
         this.events.push({ type: 'restart', at, node: name, incarnation: node.inc });
-    } else if (what.kind === 'message' && flight !== undefined)
+    } else if (input.kind === 'message' && flight !== undefined)
       tracer.receive(at, flight.from.id, flight.message, flight.id);
-    else if (what.kind === 'timer') tracer.timer(at, what.timer);
-    else if (what.kind === 'request') {
-      tracer.request(at, what.id, what.command, `c${nodeId(name) as NodeId}`);
-      this.#judge.asked(what.id, what.command);
-    } else if (what.kind === 'admin') this.#admin(name, what.command as AdminCommand);
+    else if (input.kind === 'timer') tracer.timer(at, input.timer);
+    else if (input.kind === 'request') {
+      tracer.request(at, input.id, input.command, `c${nodeId(name) as NodeId}`);
+      this.#checker.asked(input.id, input.command);
+    } else if (input.kind === 'admin') this.#admin(name, input.command as AdminCommand);
   }
 
   #admin(node: NodeName, command: AdminCommand): void {
@@ -169,10 +173,10 @@ class Recorder implements ScriptWatcher {
 
   #tracer(name: NodeName): Tracer {
     const make = () => new Tracer(this.#protocol, name, (event) => this.events.push(event));
-    return within(this.#tracers, name, make);
+    return getOrCreate(this.#tracers, name, make);
   }
 
-  sent(flight: Flight): void {
+  sent(flight: InFlightMessage): void {
     this.#tracer(this.#last).send(this.#at, flight.to, flight.message, flight.id);
   }
 
@@ -180,13 +184,13 @@ class Recorder implements ScriptWatcher {
     if (id <= 0) return;
     const name = node.name as NodeName;
     this.#tracer(name).reply(this.#at, id, result);
-    if (this.#judge.told(id, result)) return;
+    if (this.#checker.told(id, result)) return;
     const message = `the last response to c${nodeId(name) as NodeId} is not consistent with any linearization`;
     this.broken.push({ invariant: 'linearizable', message });
     this.#notes.push({ type: 'note', at: this.#at, node: name, text: `linearizable: ${message}` });
   }
 
-  happened(node: Node, event: ProtocolEvent): void {
+  emitted(node: Node, event: ProtocolEvent): void {
     const name = node.name as NodeName;
     this.#tracer(name).event(this.#at, event);
     const { script } = this.#protocol;
@@ -201,10 +205,10 @@ class Recorder implements ScriptWatcher {
     this.events.push(...this.#notes.splice(0));
   }
 
-  dropped({ from, to, message, id }: Flight): void {
-    const said = messageText(this.#protocol, message);
+  dropped({ from, to, message, id }: InFlightMessage): void {
+    const description = describeMessage(this.#protocol, message);
     const [node, receiver] = [nodeName(from.id), nodeName(to)];
-    this.events.push({ type: 'drop', at: ++this.#at, node, to: receiver, id, ...said });
+    this.events.push({ type: 'drop', at: ++this.#at, node, to: receiver, id, ...description });
   }
 
   crashed(node: Node): void {
@@ -214,11 +218,11 @@ class Recorder implements ScriptWatcher {
 
   broke(invariant: string, message: string): void {
     this.broken.push({ invariant, message });
-    this.remark(`${invariant}: ${message}`);
+    this.addNote(`${invariant}: ${message}`);
   }
 
   /** Adds a note at the most recently active node. */
-  remark(text: string): void {
+  addNote(text: string): void {
     this.events.push({ type: 'note', at: this.#at, node: this.#last, text });
   }
 }

@@ -5,13 +5,13 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { readHistory } from '../../history/read.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { replayRun } from './replay-run.ts';
 import { shrinkRun } from '../../cli/shrink/shrink-run.ts';
 
-const store = testFolder();
+const store = testDirectory();
 const run = join(store, 'long-values');
 cpSync(fileURLToPath(new URL('recorded/long-values', import.meta.url)), run, { recursive: true });
 
@@ -39,10 +39,10 @@ test('a plan that predates short values generates its original values', async ()
   );
   expect([before, result.verdict.valid]).toEqual([false, false]);
   const recorded = written((await readHistory(join(run, 'history.jsonl'))).history.events);
-  const again = written(result.history.events);
+  const replayed = written(result.history.events);
   expect(recorded.length).toBeGreaterThan(20);
-  expect(again.slice(0, 20)).toEqual(recorded.slice(0, 20));
-  expect(again[0]).toBe(2 ** 24);
+  expect(replayed.slice(0, 20)).toEqual(recorded.slice(0, 20));
+  expect(replayed[0]).toBe(2 ** 24);
 }, 60_000);
 
 test('a plan that predates short values can be shrunk', async () => {

@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { extract } from 'tar';
 import { expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { fuzzRun } from '../../harness/runner/fuzz-run.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { replayTrace } from './replay-trace.ts';
 
-const store = testFolder();
+const store = testDirectory();
 const DEV = fileURLToPath(new URL('../../../bin/dev.js', import.meta.url));
 
 async function unpack(release: string): Promise<string> {
@@ -65,7 +65,7 @@ test('a simulated run from another version is unknown if its replay diverges', a
   const setup = await prepareTest({ runtime: 'sim', nodes: 3, ops: 20, nemesis: ['none'] });
   const never = new AbortController().signal;
   const check = { timeLimitS: undefined, memoryMb: undefined };
-  const { folder, results } = await fuzzRun(
+  const { directory: folder, results } = await fuzzRun(
     setup,
     1,
     { store, keep: 'never', allowMissingFaults: true, check, interrupt: never, abort: never },

@@ -12,8 +12,8 @@ import {
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
-import { type Scenario, type Seen, planOf, seenIn } from './scenario.ts';
-import { setupOf } from '../../harness/runner/setup-of.ts';
+import { type Scenario, type ScenarioRead, scenarioPlan, scenarioReads } from './scenario.ts';
+import { restoreSetup } from '../../harness/runner/setup-of.ts';
 
 export interface ReplayRequest {
   /** The run, in any form that `locate` accepts. */
@@ -23,7 +23,7 @@ export interface ReplayRequest {
   readonly system: string | undefined;
 }
 
-export interface Replayed {
+export interface ReplayResult {
   readonly result: FuzzResult;
   /** The directory of the original run. */
   readonly of: string;
@@ -35,7 +35,7 @@ export interface Replayed {
   readonly otherVersion: boolean;
   readonly notes: readonly string[];
   /** The results of the reads, when a scenario was replayed. */
-  readonly seen?: readonly Seen[];
+  readonly seen?: readonly ScenarioRead[];
 }
 
 /** Throws a `UserError` if the run or its target cannot be loaded. */
@@ -43,19 +43,19 @@ export async function replayRun(
   request: ReplayRequest,
   options: Omit<FuzzRunOptions, 'plan' | 'store'>,
   observer: FuzzObserver,
-): Promise<Replayed> {
-  const { folder, plan, results } = await readRun(request.run, request.store);
-  const setup = await setupOf(plan, request.system);
+): Promise<ReplayResult> {
+  const { directory, plan, results } = await readRun(request.run, request.store);
+  const setup = await restoreSetup(plan, request.system);
   const { store } = request;
   const result = await fuzzRun(setup, plan.seed, { ...options, store, plan }, observer);
-  const [recorded, again] = [results?.traceHash, result.results.traceHash];
+  const [recorded, replayedHash] = [results?.traceHash, result.results.traceHash];
   const { version, commit } = await buildInfo();
   const otherVersion = plan.version !== version || plan.commit !== commit;
   return {
     result,
-    of: folder.dir,
+    of: directory.dir,
     before: results?.valid ?? null,
-    same: recorded === undefined || again === undefined ? null : recorded === again,
+    same: recorded === undefined || replayedHash === undefined ? null : recorded === replayedHash,
     otherVersion,
     notes: otherVersion
       ? [
@@ -72,16 +72,16 @@ export async function replayScenario(
   { protocol, runtime }: Pick<PlanRequest, 'protocol' | 'runtime'>,
   options: Omit<FuzzRunOptions, 'plan'>,
   observer: FuzzObserver,
-): Promise<Replayed> {
+): Promise<ReplayResult> {
   const setup = await prepareTest({ protocol, runtime, workload: 'append', nemesis: ['none'] });
-  const plan = planOf(scenario, setup);
+  const plan = scenarioPlan(scenario, setup);
   const result = await fuzzRun(setup, plan.seed, { ...options, plan }, observer);
-  const seen = seenIn(scenario, result.history.events);
+  const seen = scenarioReads(scenario, result.history.events);
   return { result, of: path, before: null, same: null, otherVersion: false, notes: [], seen };
 }
 
 /** Formats the comparison with the original run, which is printed next to the verdict. */
-export function replayText(replayed: Replayed): string {
+export function formatReplay(replayed: ReplayResult): string {
   const { of, before, same, otherVersion, result, notes, seen } = replayed;
   if (seen !== undefined)
     return seen
@@ -89,7 +89,7 @@ export function replayText(replayed: Replayed): string {
         ({ node, atMs, messages }) => `  ${node} read     ${atMs} ms: ${JSON.stringify(messages)}`,
       )
       .join('\n');
-  const said =
+  const comparison =
     same === true
       ? `✔ identical to ${of} (trace ${result.results.traceHash})`
       : same === false
@@ -97,5 +97,5 @@ export function replayText(replayed: Replayed): string {
           ? `? differs from ${of}, which was recorded by another version`
           : `✘ differs from ${of}: the trace hashes do not match`
         : `  replay of    ${of}: ${before === null ? 'it had no verdict' : `it was ${before === true ? 'valid' : before === false ? 'invalid' : 'unknown'}`}`;
-  return [said, ...notes.map((note) => `  note         ${note}`)].join('\n');
+  return [comparison, ...notes.map((note) => `  note         ${note}`)].join('\n');
 }

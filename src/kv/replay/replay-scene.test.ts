@@ -1,14 +1,14 @@
 /** Checks that playground links can be replayed in the terminal, including links to recorded traces. */
 import { expect, test } from 'vitest';
-import { formatScene, parseScene, sceneOf } from '../scene/scene.ts';
+import { formatScene, parseScene, scheduleScene } from '../scene/scene.ts';
 import { parseRun } from '../sim/show.ts';
 import { packScene, unpackScene } from '../scene/scene-link.ts';
-import { namedTrace } from './named-trace.ts';
+import { runNamedTrace } from './named-trace.ts';
 import { isScene, replayScene } from './replay-scene.ts';
 import { sceneOfTrace } from './told-trace.ts';
 
 test('round-trips a finding through its link and fails at its last violated invariant', async () => {
-  const scene = sceneOfTrace(await namedTrace('G3', { rules: 'published' }));
+  const scene = sceneOfTrace(await runNamedTrace('G3', { rules: 'published' }));
   const text = formatScene(scene as NonNullable<typeof scene>);
   const packed = await packScene(text);
   expect(packed).toMatch(/^z=[\w-]+$/);
@@ -26,7 +26,7 @@ test('replays a schedule as a scene that ends at the anomalous response', async 
 2 @2 deliver 1>n2
 3 @3 deliver 2>n1
 4 @4 request n3 c1 read k0`);
-  const text = formatScene(sceneOf(run));
+  const text = formatScene(scheduleScene(run));
   expect(parseScene(text).run).toEqual(run);
   expect(await replayScene(text)).toMatchObject({ valid: false, step: 4 });
 });

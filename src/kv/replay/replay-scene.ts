@@ -6,9 +6,9 @@ import { pageLink } from '../scene/page-text.ts';
 import { packScene, unpackScene } from '../scene/scene-link.ts';
 
 /** The maximum number of steps to play. A scene without an anomaly by then counts as valid. */
-const MOST_STEPS = 400;
+const MAX_STEPS = 400;
 /** The number of steps to draw for a valid scene. */
-const DRAWN = 30;
+const STEPS_TO_DRAW = 30;
 
 export interface ReplayedScene {
   readonly scene: string;
@@ -31,32 +31,32 @@ export function isScene(text: string): boolean {
 export async function replayScene(text: string): Promise<ReplayedScene> {
   const scene = parseScene(await unpackScene(text.slice(text.indexOf('#') + 1)));
   const stage = playScene(scene);
-  while (stage.wrong === undefined && !stage.over && stage.frames.length < MOST_STEPS)
+  while (stage.anomaly === undefined && !stage.over && stage.frames.length < MAX_STEPS)
     stage.reach(stage.frames.length + 1);
-  const { wrong } = stage;
-  const step = wrong?.frame ?? stage.frames.length - 1;
-  const shown = stage.frames.slice(0, wrong === undefined ? DRAWN : step + 1);
+  const { anomaly } = stage;
+  const step = anomaly?.frame ?? stage.frames.length - 1;
+  const shown = stage.frames.slice(0, anomaly === undefined ? STEPS_TO_DRAW : step + 1);
   const events = shown.flatMap((frame) => frame.events);
-  const written = await packScene(formatScene(scene));
-  const { told } = scene;
-  const notes = wrong === undefined ? [] : [wrong.why];
+  const packed = await packScene(formatScene(scene));
+  const { told: recorded } = scene;
+  const notes = anomaly === undefined ? [] : [anomaly.why];
   const diagram = drawText(events, {
-    title: told?.title ?? titleOf(scene),
+    title: recorded?.title ?? buildTitle(scene),
     notes,
-    ...(told !== undefined && { clock: 'steps' }),
+    ...(recorded !== undefined && { clock: 'steps' }),
   });
   return {
-    scene: written,
-    valid: wrong === undefined,
+    scene: packed,
+    valid: anomaly === undefined,
     step,
-    why: wrong?.why ?? null,
+    why: anomaly?.why ?? null,
     diagram,
     page: await pageLink(scene),
   };
 }
 
-function titleOf({ protocol, mode, bugs, nodes, seed }: Scene): string {
-  const planted = bugs.length === 0 ? '' : ` with ${bugs.join(', ')}`;
-  const way = mode === undefined ? '' : `, ${mode} reads`;
-  return `${protocol}${planted}, ${nodes} nodes${way}, seed ${seed}`;
+function buildTitle({ protocol, mode, bugs, nodes, seed }: Scene): string {
+  const bugSuffix = bugs.length === 0 ? '' : ` with ${bugs.join(', ')}`;
+  const modeSuffix = mode === undefined ? '' : `, ${mode} reads`;
+  return `${protocol}${bugSuffix}, ${nodes} nodes${modeSuffix}, seed ${seed}`;
 }

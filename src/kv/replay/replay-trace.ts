@@ -4,11 +4,11 @@
  */
 import { count, plural } from '../../base/figures.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
-import { type Taken, TakeAgain } from '../trace/take-again.ts';
+import { type ReplaySummary, TraceReplayer } from '../trace/take-again.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
-import { runTrace } from './read-trace.ts';
+import { openRunTrace } from './read-trace.ts';
 
-export interface TraceReplay extends Taken {
+export interface TraceReplay extends ReplaySummary {
   /** False if a fresh machine deviates; unknown if it deviates only from traces of another protocol revision. */
   readonly valid: boolean | 'unknown';
   readonly trace: string;
@@ -16,32 +16,32 @@ export interface TraceReplay extends Taken {
 
 /** Throws a `UserError` if there is no trace or it has no replayable steps. */
 export async function replayTrace(run: string | undefined, store: string): Promise<TraceReplay> {
-  const { folder } = await readRun(run, store);
-  const again = new TakeAgain(loadProtocol);
-  for await (const event of await runTrace(folder)) again.take(event);
-  const { taken } = again;
-  return { valid: decideVerdict(taken), trace: folder.trace, ...taken };
+  const { directory } = await readRun(run, store);
+  const replayer = new TraceReplayer(loadProtocol);
+  for await (const event of await openRunTrace(directory)) replayer.take(event);
+  const { summary } = replayer;
+  return { valid: decideVerdict(summary), trace: directory.trace, ...summary };
 }
 
-function decideVerdict({ steps, deviations }: Taken): TraceReplay['valid'] {
+function decideVerdict({ steps, deviations }: ReplaySummary): TraceReplay['valid'] {
   if (deviations.length === 0) return steps > 0;
   return deviations.every(({ revision }) => revision !== undefined) ? 'unknown' : false;
 }
 
 /** Formats the result for the terminal. */
-export function traceReplayText({ valid, lives, steps, bytes, deviations }: TraceReplay): string {
+export function formatTraceReplay({ valid, lives, steps, bytes, deviations }: TraceReplay): string {
   if (steps === 0) return '? the trace contains no replica steps';
-  const what = `${plural(lives, 'replica incarnation')}, ${plural(steps, 'step')}`;
+  const totals = `${plural(lives, 'replica incarnation')}, ${plural(steps, 'step')}`;
   if (deviations.length === 0)
-    return `✔ ${what}: replaying the recorded inputs reproduced the recorded effects exactly (${count(bytes)} bytes)`;
+    return `✔ ${totals}: replaying the recorded inputs reproduced the recorded effects exactly (${count(bytes)} bytes)`;
   const revision = valid === 'unknown' ? deviations[0]?.revision : undefined;
   return [
     revision === undefined
-      ? `✘ ${what}: the replay deviated in ${plural(deviations.length, 'incarnation')}`
+      ? `✘ ${totals}: the replay deviated in ${plural(deviations.length, 'incarnation')}`
       : `? the trace was recorded under ${revision.recorded < revision.current ? 'older' : 'newer'} rules (protocol revision ${revision.recorded}; this version has ${revision.current}), so its deviations do not indicate a bug. Replay it with the commit named in its plan.json.`,
     ...deviations.map(
-      ({ node, incarnation, step, at, what: how }) =>
-        `  ${node}, incarnation ${incarnation}, step ${count(step)}, ${(at / 1000).toFixed(3)} ms: ${how}`,
+      ({ node, incarnation, step, at, what: difference }) =>
+        `  ${node}, incarnation ${incarnation}, step ${count(step)}, ${(at / 1000).toFixed(3)} ms: ${difference}`,
     ),
   ].join('\n');
 }

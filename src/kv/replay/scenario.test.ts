@@ -3,17 +3,17 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { replayScenario } from './replay-run.ts';
 import { type Scenario, readScenario } from './scenario.ts';
 
 const EXAMPLE = fileURLToPath(
   new URL('../../../examples/chatroom/a-server-dies.json', import.meta.url),
 );
-const folder = testFolder();
+const directory = testDirectory();
 
 function read(text: string | Buffer): Promise<Scenario | undefined> {
-  const path = join(folder, 'scenario.json');
+  const path = join(directory, 'scenario.json');
   writeFileSync(path, text);
   return readScenario(path);
 }
@@ -26,7 +26,7 @@ test('messages survive a crash of the server that accepted them', async () => {
     scenario,
     { protocol: 'paxos', runtime: 'sim' },
     {
-      store: folder,
+      store: directory,
       keep: 'never',
       allowMissingFaults: false,
       check: { timeLimitS: undefined, memoryMb: undefined },

@@ -9,7 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { PlannedOperation } from '../../harness/clients/crew.ts';
 import type { Fault } from '../../harness/nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { encodingOf, recoder } from '../../history/encodings.ts';
+import { detectEncoding, createTranscoder } from '../../history/encodings.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import type { TestSetup } from '../../harness/plan/test-setup.ts';
@@ -41,16 +41,20 @@ export async function readScenario(path: string): Promise<Scenario | undefined> 
   if (!/\.json$/i.test(path)) return undefined;
   const bytes = await readFile(path).catch(() => undefined);
   if (bytes === undefined) return undefined;
-  const encoding = encodingOf(bytes, false);
-  const text = (encoding === undefined ? bytes : recoder(encoding)(bytes, true)).toString('utf8');
+  const encoding = detectEncoding(bytes, false);
+  const text = (encoding === undefined ? bytes : createTranscoder(encoding)(bytes, true)).toString(
+    'utf8',
+  );
   let steps: unknown;
   try {
     steps = JSON.parse(text);
   } catch {
     return undefined;
   }
-  const isOne = Array.isArray(steps) && steps.length > 0 && steps.every(isStep);
-  return isOne ? scenarioOf((steps as Partial<ScenarioStep>[]).map(complete)) : undefined;
+  const isScenario = Array.isArray(steps) && steps.length > 0 && steps.every(isStep);
+  return isScenario
+    ? buildScenario((steps as Partial<ScenarioStep>[]).map(normalizeStep))
+    : undefined;
 }
 
 function isStep(step: unknown): boolean {
@@ -58,27 +62,27 @@ function isStep(step: unknown): boolean {
 }
 
 /** Validates a step and fills in its defaults. Throws a `UserError` if a required field is missing. */
-function complete(step: Partial<ScenarioStep>, at: number): ScenarioStep {
+function normalizeStep(step: Partial<ScenarioStep>, at: number): ScenarioStep {
   const { type, id = 0, count = 0, ms = 0, message = '' } = step;
   const needs = type === 'Start' ? ['id', 'count'] : type === 'Sleep' ? ['ms'] : ['id'];
-  const [odd] = needs.filter((name) => {
+  const [invalidField] = needs.filter((name) => {
     const value = step[name as 'id'];
     return !Number.isSafeInteger(value) || (value as number) < 0;
   });
   const known = TYPES.includes(type as ScenarioStep['type']);
-  const isWhole = type !== 'Put' || typeof message === 'string';
-  if (known && odd === undefined && isWhole)
+  const hasValidMessage = type !== 'Put' || typeof message === 'string';
+  if (known && invalidField === undefined && hasValidMessage)
     return { type: type as ScenarioStep['type'], id, count, ms, message };
-  const wrong = known
-    ? `needs ${odd === undefined ? 'a string as its message' : `a non-negative integer as its ${odd}`}`
+  const problem = known
+    ? `needs ${invalidField === undefined ? 'a string as its message' : `a non-negative integer as its ${invalidField}`}`
     : `has the unknown type "${String(type)}"`;
   throw new UserError(
-    `Step ${at + 1} of the scenario ${wrong}.`,
+    `Step ${at + 1} of the scenario ${problem}.`,
     `Step types: ${TYPES.join(', ')}.`,
   );
 }
 
-function scenarioOf(steps: readonly ScenarioStep[]): Scenario {
+function buildScenario(steps: readonly ScenarioStep[]): Scenario {
   const nodes = Math.max(1, ...steps.map(({ id, count }) => Math.max(id + 1, count)));
   const messages: string[] = [];
   const operations: PlannedOperation[] = [];
@@ -89,7 +93,7 @@ function scenarioOf(steps: readonly ScenarioStep[]): Scenario {
     const sinceNs = down.get(id);
     down.delete(id);
     if (sinceNs !== undefined && atNs > sinceNs)
-      faults.push(killOf(faults.length + 1, id, sinceNs, atNs));
+      faults.push(killFault(faults.length + 1, id, sinceNs, atNs));
   };
   let atNs = 0;
   for (const { type, id, ms, message } of steps) {
@@ -105,13 +109,16 @@ function scenarioOf(steps: readonly ScenarioStep[]): Scenario {
   return { nodes, messages, operations, faults, lastsNs: atNs };
 }
 
-function killOf(id: number, node: number, atNs: number, toNs: number): Fault {
-  const struck = { nodes: [nodeName(node)], links: [], params: {} };
-  return { id, kind: 'kill', shape: 'one', atNs, forNs: toNs - atNs, ...struck };
+function killFault(id: number, node: number, atNs: number, toNs: number): Fault {
+  const scope = { nodes: [nodeName(node)], links: [], params: {} };
+  return { id, kind: 'kill', shape: 'one', atNs, forNs: toNs - atNs, ...scope };
 }
 
 /** Builds the plan that executes exactly these steps. */
-export function planOf({ nodes, operations, faults, lastsNs }: Scenario, setup: TestSetup): Plan {
+export function scenarioPlan(
+  { nodes, operations, faults, lastsNs }: Scenario,
+  setup: TestSetup,
+): Plan {
   const plan = makePlan({ ...setup.request, nodes, concurrency: '1n', keys: 1 }, 1, setup.context);
   const { timeLimitMs } = plan;
   return {
@@ -125,24 +132,28 @@ export function planOf({ nodes, operations, faults, lastsNs }: Scenario, setup: 
 }
 
 /** The result of a `Get` step, as message texts from the file. */
-export interface Seen {
+export interface ScenarioRead {
   readonly node: string;
   readonly atMs: number;
   readonly messages: readonly string[];
 }
 
-export function seenIn(
+export function scenarioReads(
   { messages, operations }: Scenario,
   events: readonly HistoryEvent[],
-): readonly Seen[] {
+): readonly ScenarioRead[] {
   const reads = events.filter(({ f }) => f === 'read');
   const gets = operations.filter(({ f }) => f === 'read').length;
   // Any later reads are the final reads of every key on every node.
-  const asked = new Set(reads.filter(({ type }) => type === 'invoke').slice(0, gets));
-  return [...asked].flatMap((invoke) => {
-    const answer = reads.find((e) => e.process === invoke.process && e.index > invoke.index);
-    if (answer?.type !== 'ok') return [];
-    const seen = (answer.value as readonly number[]).map((element) => messages[element - 1] ?? '');
-    return [{ node: answer.node ?? '', atMs: Math.round(answer.time / 1e6), messages: seen }];
+  const invocations = new Set(reads.filter(({ type }) => type === 'invoke').slice(0, gets));
+  return [...invocations].flatMap((invoke) => {
+    const completion = reads.find((e) => e.process === invoke.process && e.index > invoke.index);
+    if (completion?.type !== 'ok') return [];
+    const seen = (completion.value as readonly number[]).map(
+      (element) => messages[element - 1] ?? '',
+    );
+    return [
+      { node: completion.node ?? '', atMs: Math.round(completion.time / 1e6), messages: seen },
+    ];
   });
 }

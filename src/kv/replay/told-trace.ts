@@ -1,8 +1,8 @@
 /** Converts named traces and explorer counterexamples into playground scenes, marking the step that fails. */
 import type { Counterexample } from '../explore/explore.ts';
 import type { Protocol } from '../protocols/protocol.ts';
-import { protocolNamed } from '../scene/protocol-named.ts';
-import { type Scene, toldScene } from '../scene/scene.ts';
+import { getProtocol } from '../scene/protocol-named.ts';
+import { type Scene, recordedScene } from '../scene/scene.ts';
 import type { NamedTrace } from './named-trace.ts';
 
 /** Returns undefined if the trace has no violation. */
@@ -13,10 +13,10 @@ export function sceneOfTrace(trace: NamedTrace): Scene | undefined {
   const { invariant, message } = last;
   const note = `${invariant}: ${message}`;
   const at = trace.events.find((event) => event.type === 'note' && event.text === note)?.at;
-  const why = meaning(protocolNamed(trace.protocol), invariant, message);
-  return toldScene(trace.protocol, [], {
+  const explanation = explain(getProtocol(trace.protocol), invariant, message);
+  return recordedScene(trace.protocol, [], {
     title: trace.about,
-    wrong: { why, at: at ?? trace.events.at(-1)?.at ?? 0 },
+    wrong: { why: explanation, at: at ?? trace.events.at(-1)?.at ?? 0 },
     again: `hermes replay ${trace.name} --rules ${trace.rules}`,
     events: trace.events,
   });
@@ -25,15 +25,15 @@ export function sceneOfTrace(trace: NamedTrace): Scene | undefined {
 /** Builds the scene for a counterexample, whose last step reaches the violation. */
 export function sceneOfPath(
   protocol: string,
-  { about, again }: { readonly about: string; readonly again: string },
+  { about, again: command }: { readonly about: string; readonly again: string },
   { events, violation }: Counterexample,
 ): Scene {
-  const why = meaning(protocolNamed(protocol), violation.name, violation.message);
-  const wrong = { why, at: events.at(-1)?.at ?? 0 };
-  return toldScene(protocol, [], { title: about, wrong, again, events });
+  const explanation = explain(getProtocol(protocol), violation.name, violation.message);
+  const anomaly = { why: explanation, at: events.at(-1)?.at ?? 0 };
+  return recordedScene(protocol, [], { title: about, wrong: anomaly, again: command, events });
 }
 
-function meaning(protocol: Protocol, invariant: string, found: string): string {
-  const means = protocol.means?.(invariant, found);
-  return means === undefined ? found : `${means}: ${found}`;
+function explain(protocol: Protocol, invariant: string, message: string): string {
+  const explanation = protocol.explainViolation?.(invariant, message);
+  return explanation === undefined ? message : `${explanation}: ${message}`;
 }

@@ -4,11 +4,11 @@ import { DEFINITE } from '../../base/outcomes.ts';
 import { Definite } from '../../base/operation.ts';
 import { RespClient } from '../../harness/target/resp-client.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
-import { addressOf } from './serve.ts';
+import { parseAddress } from './serve.ts';
 import { fromBytes, toBytes } from './state-machine.ts';
 
 /** The delay between attempts, in ms. */
-const AGAIN_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 export interface ConnectOptions {
   /** The timeout for a command or a query, in ms. The default is 10,000. */
@@ -32,85 +32,88 @@ export function connect<C = unknown, A = unknown, Q = unknown, B = unknown>(
   replicas: readonly string[],
   { timeoutMs = 10_000 }: ConnectOptions = {},
 ): Connection<C, A, Q, B> {
-  const addresses = replicas.map(addressOf);
+  const addresses = replicas.map(parseAddress);
   let at = 0;
   let open: Promise<RespClient> | undefined;
 
   const client = async (signal: AbortSignal): Promise<RespClient> => {
     const address = addresses[at % addresses.length] as (typeof addresses)[number];
     open ??= RespClient.open(address, signal);
-    const now = await open.catch((error: unknown) => {
-      leave();
+    const connection = await open.catch((error: unknown) => {
+      failOver();
       throw error;
     });
-    return now;
+    return connection;
   };
-  const leave = (): void => {
+  const failOver = (): void => {
     at++;
-    open?.then((gone) => gone.close()).catch(() => undefined);
+    open?.then((previous) => previous.close()).catch(() => undefined);
     open = undefined;
   };
 
   /** `idempotent` means that the request may safely be retried after an indeterminate failure. */
-  const request = async (words: readonly (string | Buffer)[], safe: boolean): Promise<unknown> => {
+  const request = async (
+    args: readonly (string | Buffer)[],
+    idempotent: boolean,
+  ): Promise<unknown> => {
     const signal = AbortSignal.timeout(timeoutMs);
     for (;;) {
-      const outcome = await once(words, safe, signal);
+      const outcome = await attempt(args, idempotent, signal);
       if ('value' in outcome) return outcome.value;
       if (signal.aborted || !outcome.again) throw outcome.error;
-      await sleep(AGAIN_MS);
+      await sleep(RETRY_DELAY_MS);
     }
   };
 
-  const once = async (
-    words: readonly (string | Buffer)[],
-    safe: boolean,
+  const attempt = async (
+    args: readonly (string | Buffer)[],
+    idempotent: boolean,
     signal: AbortSignal,
   ): Promise<Outcome> => {
-    let now: RespClient;
+    let connection: RespClient;
     try {
-      now = await client(signal);
+      connection = await client(signal);
     } catch (error) {
       return { error: new Definite((error as Error).message), again: true };
     }
     try {
-      return read(await within(now.request(words), signal), safe);
+      return read(await withAbort(connection.request(args), signal), idempotent);
     } catch (error) {
-      leave();
-      return { error: error as Error, again: safe };
+      failOver();
+      return { error: error as Error, again: idempotent };
     }
   };
 
-  const read = (reply: Reply, safe: boolean): Outcome => {
-    if (reply.type !== 'error') return { value: valueOf(reply) };
+  const read = (reply: Reply, idempotent: boolean): Outcome => {
+    if (reply.type !== 'error') return { value: decodeReply(reply) };
     const { code, message } = reply;
     // The request had no effect on this replica, so another one may serve it.
-    const isElsewhere = DEFINITE.has(code) && code !== 'ERR';
-    if (isElsewhere) leave();
+    const shouldFailOver = DEFINITE.has(code) && code !== 'ERR';
+    if (shouldFailOver) failOver();
     const error = DEFINITE.has(code) ? new Definite(message) : new Error(message);
-    return { error, again: isElsewhere || (safe && code !== 'ERR') };
+    return { error, again: shouldFailOver || (idempotent && code !== 'ERR') };
   };
 
   return {
     do: (command) => request(['GETSET', 'do', toBytes(command)], false) as Promise<A>,
     ask: (question) => request(['GET', toBytes(question)], true) as Promise<B>,
-    close: leave,
+    close: failOver,
   };
 }
 
 type Outcome = { readonly value: unknown } | { readonly error: Error; readonly again: boolean };
 
-function valueOf(reply: Reply): unknown {
+function decodeReply(reply: Reply): unknown {
   return 'value' in reply && reply.value instanceof Uint8Array ? fromBytes(reply.value) : undefined;
 }
 
-async function within<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+async function withAbort<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   signal.throwIfAborted();
-  const late = Promise.withResolvers<never>();
-  const abort = (): void => late.reject(new Error('The request timed out'));
+  const aborted = Promise.withResolvers<never>();
+  const abort = (): void => aborted.reject(new Error('The request timed out'));
   signal.addEventListener('abort', abort, { once: true });
   try {
-    return await Promise.race([promise, late.promise]);
+    return await Promise.race([promise, aborted.promise]);
   } finally {
     signal.removeEventListener('abort', abort);
   }

@@ -5,9 +5,9 @@ import { nodeName } from '../../base/node-name.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   FIRST_INCARNATION,
-  forgetFirstBoot,
-  lockFolder,
-  makeDataFolder,
+  undoFirstBoot,
+  lockDirectory,
+  createDataDirectory,
   nextIncarnation,
 } from '../server/identity.ts';
 import { type HostPort, isLoopback } from '../server/listen.ts';
@@ -15,10 +15,10 @@ import { openLog } from '../server/log.ts';
 import { memoryLog, type ReplicaLog } from '../server/replica-log.ts';
 import { ReplicaHost } from '../server/replica-host.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
-import { type StateMachine, overBytes } from './state-machine.ts';
+import { type StateMachine, toByteMachine } from './state-machine.ts';
 
 /** The protocols that order commands in a durable log. */
-const LOGS = ['raft', 'paxos', 'zab'] as const;
+const LOG_PROTOCOLS = ['raft', 'paxos', 'zab'] as const;
 
 export interface ServeOptions {
   /** The one-based id of this replica. */
@@ -42,7 +42,7 @@ export interface ServeOptions {
    */
   readonly begin?: boolean;
   /** The replication protocol. The default is `raft`. */
-  readonly protocol?: (typeof LOGS)[number];
+  readonly protocol?: (typeof LOG_PROTOCOLS)[number];
   /** A secret shared by all replicas. Without it, all peer addresses must be loopback addresses. */
   readonly secret?: string;
   /** Receives log output, which is discarded by default. */
@@ -61,22 +61,22 @@ export interface Served {
 export async function serve(options: ServeOptions): Promise<Served> {
   const { id, replicas, data, protocol: name = 'raft', begin = false, secret } = options;
   const { storage = 'file' } = options;
-  const protocol = LOGS.includes(name) ? loadProtocol(name) : undefined;
+  const protocol = LOG_PROTOCOLS.includes(name) ? loadProtocol(name) : undefined;
   if (protocol === undefined)
     throw new UserError(
       `Unsupported protocol "${name}": it has no replicated log.`,
-      `Supported protocols: ${LOGS.join(', ')}.`,
+      `Supported protocols: ${LOG_PROTOCOLS.join(', ')}.`,
     );
   const addresses = new Map(
-    Object.entries(replicas).map(([each, at]) => [Number(each) - 1, addressOf(at)]),
+    Object.entries(replicas).map(([replicaId, at]) => [Number(replicaId) - 1, parseAddress(at)]),
   );
-  const own = addresses.get(id - 1);
-  if (own === undefined)
+  const peerAddress = addresses.get(id - 1);
+  if (peerAddress === undefined)
     throw new UserError(`The replicas option has no address for replica ${id}.`);
   if (secret === undefined && ![...addresses.values()].every(({ host }) => isLoopback(host)))
     throw new UserError('Replicas on different hosts require a shared secret.');
-  await makeDataFolder(data);
-  const unlock = await lockFolder(data);
+  await createDataDirectory(data);
+  const unlock = await lockDirectory(data);
   const self = id - 1;
   const owner = { id: self, cluster: 'replicated', protocol: name };
   let incarnation = 0;
@@ -92,17 +92,17 @@ export async function serve(options: ServeOptions): Promise<Served> {
       self: { id: self, inc: incarnation },
       cluster: owner.cluster,
       secret: Buffer.from(secret ?? owner.cluster, 'utf8'),
-      listen: addressOf(options.listen),
+      listen: parseAddress(options.listen),
       socket: undefined,
-      peerListen: own,
-      peers: new Map([...addresses].filter(([each]) => each !== self)),
+      peerListen: peerAddress,
+      peers: new Map([...addresses].filter(([replicaId]) => replicaId !== self)),
       dataDir: data,
       ...(storage !== 'file' && { records: storage === 'memory' ? memoryLog() : storage }),
       timeScale: 1,
       opTimeoutMs: 10_000,
       bugs: new Set(),
       options: {},
-      machine: overBytes(options.machine as StateMachine),
+      machine: toByteMachine(options.machine as StateMachine),
       seed: randomInt(2 ** 47),
       log: openLog(nodeName(self), 0, options.log ?? (() => {})),
       onFatal: (error) => {
@@ -113,8 +113,9 @@ export async function serve(options: ServeOptions): Promise<Served> {
     return {
       status: () => {
         const { state, role, leader } = host.status();
-        const named = leader === null || leader === undefined ? {} : { leader: nodeName(leader) };
-        return { state, role, ...named };
+        const leaderField =
+          leader === null || leader === undefined ? {} : { leader: nodeName(leader) };
+        return { state, role, ...leaderField };
       },
       stop: async () => {
         await host.stop();
@@ -122,14 +123,14 @@ export async function serve(options: ServeOptions): Promise<Served> {
       },
     };
   } catch (error) {
-    if (incarnation === FIRST_INCARNATION) await forgetFirstBoot(data);
+    if (incarnation === FIRST_INCARNATION) await undoFirstBoot(data);
     await unlock();
     throw error;
   }
 }
 
 /** Parses `host:port`. Throws a `UserError` for any other input. */
-export function addressOf(text: string): HostPort {
+export function parseAddress(text: string): HostPort {
   const [, host = '', port = ''] = /^\[?([^\]]+?)\]?:(\d{1,5})$/.exec(text) ?? [];
   if (host === '' || Number(port) > 65_535)
     throw new UserError(

@@ -30,7 +30,7 @@ export function fromBytes(bytes: Uint8Array): unknown {
 }
 
 /** Adapts a state machine to the byte-level interface that protocols use. */
-export function overBytes(machine: StateMachine): ByteMachine {
+export function toByteMachine(machine: StateMachine): ByteMachine {
   return {
     apply: (command) => toBytes(machine.apply(fromBytes(command))),
     query: (question) => toBytes(machine.query(fromBytes(question))),

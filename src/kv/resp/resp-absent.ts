@@ -7,16 +7,16 @@ import type { Kind } from '../codec/value-kind.ts';
 import { COLLECTION_COMMANDS } from './collections/collections.ts';
 
 const REASONS: readonly (readonly [why: string, names: string])[] = [
-  [only('list'), 'lpushx rpushx lset linsert lrem lpos'],
-  [only('set'), 'smismember srandmember sscan'],
-  [only('hash'), 'hmset hincrbyfloat hsetnx hstrlen hscan hrandfield'],
+  [supportedCommands('list'), 'lpushx rpushx lset linsert lrem lpos'],
+  [supportedCommands('set'), 'smismember srandmember sscan'],
+  [supportedCommands('hash'), 'hmset hincrbyfloat hsetnx hstrlen hscan hrandfield'],
   [
-    only('zset'),
+    supportedCommands('zset'),
     `zrangebyscore zrangebylex zrevrange zrevrangebyscore zrank zrevrank zmscore zcount zlexcount zincrby
     zremrangebyrank zremrangebyscore zremrangebylex zrandmember zscan`,
   ],
   [
-    only('stream'),
+    supportedCommands('stream'),
     'xread xreadgroup xrevrange xdel xtrim xgroup xack xclaim xautoclaim xpending xinfo',
   ],
   [
@@ -64,13 +64,13 @@ const REASONS: readonly (readonly [why: string, names: string])[] = [
   ],
 ];
 
-function only(kind: Kind): string {
+function supportedCommands(kind: Kind): string {
   const known = [...COLLECTION_COMMANDS.values()].filter((command) => command.kind === kind);
   return `the supported ${kind} commands are ${known.map(({ name }) => name.toUpperCase()).join(', ')}`;
 }
 
-const WHY: ReadonlyMap<string, string> = new Map(
-  REASONS.flatMap(([why, names]) => names.split(/\s+/).map((name) => [name, why] as const)),
+const REASON_BY_COMMAND: ReadonlyMap<string, string> = new Map(
+  REASONS.flatMap(([reason, names]) => names.split(/\s+/).map((name) => [name, reason] as const)),
 );
 
 /** The Redis Cluster commands, which get the same error as in a Redis without cluster support. */
@@ -83,14 +83,16 @@ export function unknownCommand(args: readonly Uint8Array[]): string {
   const name = latin1Text((args[0] as Uint8Array).subarray(0, 128));
   const lower = name.toLowerCase();
   if (CLUSTER.has(lower)) return 'ERR This instance has cluster support disabled';
-  const why = WHY.get(lower);
-  return why === undefined
-    ? printable(`ERR unknown command '${name}', with args beginning with: ${beginning(args)}`)
-    : `ERR unknown command '${name}': ${why}`;
+  const reason = REASON_BY_COMMAND.get(lower);
+  return reason === undefined
+    ? printable(
+        `ERR unknown command '${name}', with args beginning with: ${formatArgsPrefix(args)}`,
+      )
+    : `ERR unknown command '${name}': ${reason}`;
 }
 
 /** Formats the first 128 bytes of the arguments as Redis does. */
-function beginning(args: readonly Uint8Array[]): string {
+function formatArgsPrefix(args: readonly Uint8Array[]): string {
   let shown = '';
   for (const arg of args.slice(1)) {
     if (shown.length >= 128) break;

@@ -8,7 +8,7 @@ import type { Bytes, ErrorCode, Result, StringCommand } from '../../base/operati
 import { type Reply, RespError } from '../../harness/wire/resp.ts';
 
 /** Returns the RESP request for a command. */
-export function argsOf(command: StringCommand): (string | Uint8Array)[] {
+export function toRespArgs(command: StringCommand): (string | Uint8Array)[] {
   const key = latin1Bytes(command.key);
   switch (command.f) {
     case 'get':
@@ -36,24 +36,24 @@ export function argsOf(command: StringCommand): (string | Uint8Array)[] {
  * Converts the reply to a command into a result. An error keeps its prefix, known or not, for `outcomes.ts` to
  * interpret. Throws a `RespError` for a reply that is impossible for the command.
  */
-export function resultOf(command: StringCommand, reply: Reply): Result {
+export function parseResult(command: StringCommand, reply: Reply): Result {
   if (reply.type === 'error')
     return { type: 'error', code: reply.code as ErrorCode, message: reply.message };
   switch (command.f) {
     case 'get':
     case 'getset':
-      return { type: 'value', value: stringOf(command, reply) };
+      return { type: 'value', value: expectString(command, reply) };
     case 'set':
       if (reply.type !== 'simple') throw unexpected(command, reply);
       return { type: 'done' };
     case 'cas': {
-      const observed = stringOf(command, reply);
+      const observed = expectString(command, reply);
       return sameBytes(observed, command.expected)
         ? { type: 'value', value: observed }
         : { type: 'mismatch', observed };
     }
     case 'setxx': {
-      const observed = stringOf(command, reply);
+      const observed = expectString(command, reply);
       return observed === null
         ? { type: 'mismatch', observed }
         : { type: 'value', value: observed };
@@ -66,12 +66,12 @@ export function resultOf(command: StringCommand, reply: Reply): Result {
   }
 }
 
-function stringOf(command: StringCommand, reply: Reply): Bytes | null {
+function expectString(command: StringCommand, reply: Reply): Bytes | null {
   if (reply.type === 'null') return null;
   if (reply.type === 'bulk') return reply.value;
   throw unexpected(command, reply);
 }
 
 function unexpected(command: StringCommand, reply: Reply): RespError {
-  return new RespError(`Unexpected reply of type ${reply.type} to ${argsOf(command)[0]}`);
+  return new RespError(`Unexpected reply of type ${reply.type} to ${toRespArgs(command)[0]}`);
 }

@@ -2,7 +2,7 @@ import { utf8Text } from '../../base/encodings.ts';
 import { describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import type { Command, Result, StringCommand } from '../../base/operation.ts';
-import { argsOf, resultOf } from './resp-command.ts';
+import { toRespArgs, parseResult } from './resp-command.ts';
 import { interpret } from './resp-interpret.ts';
 import { ReplyParser } from '../../harness/wire/resp.ts';
 
@@ -11,11 +11,11 @@ const ask = (line: string): ReturnType<typeof interpret> =>
 const bytes = (text: string): Buffer => Buffer.from(text);
 
 /** Returns the bytes that a client receives when the state machine produces these results. */
-function answer(line: string, results: readonly Result[], version: 2 | 3 = 2): string {
-  const asked = ask(line);
+function replyTo(line: string, results: readonly Result[], version: 2 | 3 = 2): string {
+  const interpreted = ask(line);
   const w = new Writer();
-  if (asked.kind === 'one') asked.write(w, results[0] as Result, version);
-  else if (asked.kind === 'many') asked.write(w, results, version);
+  if (interpreted.kind === 'one') interpreted.write(w, results[0] as Result, version);
+  else if (interpreted.kind === 'many') interpreted.write(w, results, version);
   else throw new Error(`${line} is not for the machine`);
   return utf8Text(w.view());
 }
@@ -71,9 +71,9 @@ describe('translating requests into commands', () => {
 
   test('copies keys and values out of the receive buffer', () => {
     const args = [bytes('SET'), bytes('k'), bytes('v')];
-    const asked = interpret(args);
+    const interpreted = interpret(args);
     for (const arg of args) arg.fill(0);
-    expect(asked).toMatchObject({ command: { key: 'k', value: bytes('v') } });
+    expect(interpreted).toMatchObject({ command: { key: 'k', value: bytes('v') } });
   });
 
   test.each([
@@ -162,18 +162,18 @@ describe('writing replies', () => {
     ['MSET a 1 b 2', [failed('NOTSERVING'), failed('UNKNOWN')], '-UNKNOWN x\r\n'],
     ['GET k', [integer(1n)], '-UNKNOWN unexpected result of type integer\r\n'],
   ])('%s', (line, results, reply) => {
-    expect(answer(line, results)).toBe(reply);
+    expect(replyTo(line, results)).toBe(reply);
   });
 
   test('reports a partially applied multi-key update as unknown, never as failed', () => {
-    expect(answer('MSET a 1 b 2', [{ type: 'done' }, failed('NOTSERVING')])).toMatch(
+    expect(replyTo('MSET a 1 b 2', [{ type: 'done' }, failed('NOTSERVING')])).toMatch(
       /^-UNKNOWN 1 of 2/,
     );
-    expect(answer('DEL a b', [integer(1n), failed('NOTSERVING')])).toMatch(/^-UNKNOWN 1 of 2/);
+    expect(replyTo('DEL a b', [integer(1n), failed('NOTSERVING')])).toMatch(/^-UNKNOWN 1 of 2/);
   });
 
   test('writes null in RESP3', () => {
-    expect(answer('GET k', [value(null)], 3)).toBe('_\r\n');
+    expect(replyTo('GET k', [value(null)], 3)).toBe('_\r\n');
   });
 });
 
@@ -195,16 +195,16 @@ test('round-trips every command and result between client and server', () => {
     [{ f: 'delete', key }, [integer(1n), integer(0n)]],
   ];
   for (const [command, results] of pairs) {
-    const asked = interpret(argsOf(command).map((arg) => Buffer.from(arg)));
-    expect(asked).toMatchObject({ kind: 'one', command });
+    const interpreted = interpret(toRespArgs(command).map((arg) => Buffer.from(arg)));
+    expect(interpreted).toMatchObject({ kind: 'one', command });
     for (const result of results) {
       for (const version of [2, 3] as const) {
         const w = new Writer();
-        if (asked.kind === 'one') asked.write(w, result, version);
+        if (interpreted.kind === 'one') interpreted.write(w, result, version);
         const parser = new ReplyParser();
         parser.push(Buffer.from(w.view()));
         const reply = parser.next();
-        expect(reply && resultOf(command, reply)).toEqual(result);
+        expect(reply && parseResult(command, reply)).toEqual(result);
       }
     }
   }
@@ -216,7 +216,7 @@ test('GETRANGE matches a reference implementation', () => {
     for (let end = -6; end <= 6; end++) {
       const at = (i: number): number => (i < 0 ? i + 4 : i);
       const due = whole.filter((_, i) => i >= at(start) && i <= at(end)).join('');
-      expect(answer(`GETRANGE k ${start} ${end}`, [value('abcd')]), `${start} ${end}`).toBe(
+      expect(replyTo(`GETRANGE k ${start} ${end}`, [value('abcd')]), `${start} ${end}`).toBe(
         `$${due.length}\r\n${due}\r\n`,
       );
     }

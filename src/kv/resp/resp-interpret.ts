@@ -3,8 +3,8 @@
  * is split into one command per key; each is atomic, but the request as a whole is not.
  */
 import { latin1Text } from '../../base/encodings.ts';
-import { int64Of } from '../../base/int64.ts';
-import { keep } from '../../base/memory.ts';
+import { parseInt64 } from '../../base/int64.ts';
+import { copyBytes } from '../../base/memory.ts';
 import type { Command, Key } from '../../base/operation.ts';
 import { isCollection, MARKED_STRING } from '../codec/value-kind.ts';
 import { COLLECTION_COMMANDS } from './collections/collections.ts';
@@ -17,7 +17,7 @@ import {
   asInteger,
   asLength,
   asNoExpiry,
-  asPart,
+  asRange,
   asPresent,
   asString,
   asStrings,
@@ -27,10 +27,10 @@ import {
   type WriteResults,
 } from './resp-results.ts';
 import { MAX_BULK_BYTES } from '../../harness/wire/resp.ts';
-import { setOptions } from './resp-set.ts';
-import { COMMANDS, TRANSACTION_WORDS } from './resp-table.ts';
+import { parseSetOptions } from './resp-set.ts';
+import { COMMANDS, TRANSACTION_COMMANDS } from './resp-table.ts';
 
-export type Asked =
+export type InterpretedRequest =
   | { readonly kind: 'one'; readonly command: Command; readonly write: WriteResult }
   | { readonly kind: 'many'; readonly commands: readonly Command[]; readonly write: WriteResults }
   /** A collection update. `args` are the arguments after the key, which `packEdit` copies. */
@@ -45,16 +45,16 @@ export type Asked =
   /** A rejected request. The message starts with its error prefix. */
   | { readonly kind: 'error'; readonly message: string };
 
-type Interpret = (args: readonly Uint8Array[]) => Asked;
+type Interpret = (args: readonly Uint8Array[]) => InterpretedRequest;
 
 /** Interprets a request, copying any data that must outlive the receive buffer. */
-export function interpret(args: readonly Uint8Array[]): Asked {
+export function interpret(args: readonly Uint8Array[]): InterpretedRequest {
   const name = latin1Text(args[0] as Uint8Array);
-  const entry = entryOf(name);
-  if (entry === undefined) return refuse(unknownCommand(args));
+  const entry = lookUpCommand(name);
+  if (entry === undefined) return reject(unknownCommand(args));
   const { arity } = entry;
   if (arity > 0 ? args.length !== arity : args.length < -arity)
-    return refuse(`ERR wrong number of arguments for '${entry.name}' command`);
+    return reject(`ERR wrong number of arguments for '${entry.name}' command`);
   return entry.interpret(args);
 }
 
@@ -67,18 +67,18 @@ interface Entry {
 /** A cache of known commands, keyed by each spelling that clients have used. */
 const entries = new Map<string, Entry>();
 
-function entryOf(name: string): Entry | undefined {
+function lookUpCommand(name: string): Entry | undefined {
   const known = entries.get(name);
   if (known !== undefined) return known;
   const lower = name.toLowerCase();
-  const arity = COMMANDS.get(lower)?.arity ?? TRANSACTION_WORDS.get(lower);
+  const arity = COMMANDS.get(lower)?.arity ?? TRANSACTION_COMMANDS.get(lower);
   if (arity === undefined) return undefined;
   const entry: Entry = {
     name: lower,
     arity,
     interpret:
       KEY_COMMANDS[lower] ??
-      onCollection(lower) ??
+      collectionInterpreter(lower) ??
       ((args) => ({ kind: 'host', name: lower, args: args.slice(1) })),
   };
   entries.set(name, entry);
@@ -88,10 +88,10 @@ function entryOf(name: string): Entry | undefined {
 const KEY_COMMANDS: Readonly<Record<string, Interpret>> = {
   get: (args) => read(args, asString),
   set: interpretSet,
-  setnx: (args) => one({ f: 'cas', expected: null, ...pairAt(args, 1) }, asFlag),
-  getset: (args) => one({ f: 'getset', ...pairAt(args, 1) }, asString),
+  setnx: (args) => singleCommand({ f: 'cas', expected: null, ...pairAt(args, 1) }, asFlag),
+  getset: (args) => singleCommand({ f: 'getset', ...pairAt(args, 1) }, asString),
   strlen: (args) => read(args, asLength),
-  append: (args) => one({ f: 'append', ...pairAt(args, 1) }, asInteger),
+  append: (args) => singleCommand({ f: 'append', ...pairAt(args, 1) }, asInteger),
   incr: (args) => add(args, 1n),
   decr: (args) => add(args, -1n),
   incrby: (args) => addArgument(args, 1n),
@@ -108,20 +108,20 @@ const KEY_COMMANDS: Readonly<Record<string, Interpret>> = {
   mset: interpretMset,
 };
 
-function onCollection(name: string): Interpret | undefined {
+function collectionInterpreter(name: string): Interpret | undefined {
   const command = COLLECTION_COMMANDS.get(name);
   if (command === undefined) return undefined;
-  return (all) => {
-    const args = all.slice(2);
+  return (request) => {
+    const args = request.slice(2);
     if (command.does === 'reads') {
-      const kept = args.map((arg) => keep(arg));
-      return read(all, asCollection(command, kept));
+      const copies = args.map((arg) => copyBytes(arg));
+      return read(request, asCollection(command, copies));
     }
     if (args.reduce((sum, { length }) => sum + length, 0) > MAX_BULK_BYTES)
-      return refuse(
+      return reject(
         `ERR the arguments of '${name}' exceed the limit of ${MAX_BULK_BYTES} bytes in total`,
       );
-    return { kind: 'edit', name, key: keyAt(all, 1), args };
+    return { kind: 'edit', name, key: keyAt(request, 1), args };
   };
 }
 
@@ -131,15 +131,17 @@ function keyAt(args: readonly Uint8Array[], at: number): Key {
 
 /** Reads a key and the following value. The value is copied because it outlives the receive buffer. */
 function pairAt(args: readonly Uint8Array[], at: number): { key: Key; value: Uint8Array } {
-  return { key: keyAt(args, at), value: keep(args[at + 1] as Uint8Array) };
+  return { key: keyAt(args, at), value: copyBytes(args[at + 1] as Uint8Array) };
 }
 
-function one(command: Command, write: WriteResult): Asked {
-  return isMarked(command) ? refuse(`ERR ${MARKED_STRING}`) : { kind: 'one', command, write };
+function singleCommand(command: Command, write: WriteResult): InterpretedRequest {
+  return writesMagicPrefix(command)
+    ? reject(`ERR ${MARKED_STRING}`)
+    : { kind: 'one', command, write };
 }
 
 /** Reports whether the command would write a string that looks like a collection. */
-function isMarked(command: Command): boolean {
+function writesMagicPrefix(command: Command): boolean {
   return 'value' in command && isCollection(command.value);
 }
 
@@ -147,32 +149,32 @@ function eachKey(args: readonly Uint8Array[], f: 'get' | 'delete'): Command[] {
   return args.slice(1).map((key) => ({ f, key: latin1Text(key) }));
 }
 
-function read(args: readonly Uint8Array[], write: WriteResult): Asked {
-  return one({ f: 'get', key: keyAt(args, 1) }, write);
+function read(args: readonly Uint8Array[], write: WriteResult): InterpretedRequest {
+  return singleCommand({ f: 'get', key: keyAt(args, 1) }, write);
 }
 
-function remove(args: readonly Uint8Array[]): Asked {
+function remove(args: readonly Uint8Array[]): InterpretedRequest {
   return args.length === 2
-    ? one({ f: 'delete', key: keyAt(args, 1) }, asInteger)
+    ? singleCommand({ f: 'delete', key: keyAt(args, 1) }, asInteger)
     : { kind: 'many', commands: eachKey(args, 'delete'), write: asSum };
 }
 
-function countPresent(args: readonly Uint8Array[]): Asked {
+function countPresent(args: readonly Uint8Array[]): InterpretedRequest {
   return { kind: 'many', commands: eachKey(args, 'get'), write: asPresent };
 }
 
 /** Interprets `GETRANGE key start end`. Both ends are inclusive, and negative indexes count from the end. */
-function interpretGetRange(args: readonly Uint8Array[]): Asked {
-  const [start, end] = args.slice(2).map(int64Of);
-  if (start === undefined || end === undefined) return refuse(NOT_INTEGER);
-  return read(args, asPart(Number(start), Number(end)));
+function interpretGetRange(args: readonly Uint8Array[]): InterpretedRequest {
+  const [start, end] = args.slice(2).map(parseInt64);
+  if (start === undefined || end === undefined) return reject(NOT_INTEGER);
+  return read(args, asRange(Number(start), Number(end)));
 }
 
-function interpretMset(args: readonly Uint8Array[]): Asked {
-  if (args.length % 2 === 0) return refuse("ERR wrong number of arguments for 'mset' command");
+function interpretMset(args: readonly Uint8Array[]): InterpretedRequest {
+  if (args.length % 2 === 0) return reject("ERR wrong number of arguments for 'mset' command");
   const commands: Command[] = [];
   for (let at = 1; at < args.length; at += 2) commands.push({ f: 'set', ...pairAt(args, at) });
-  if (commands.some(isMarked)) return refuse(`ERR ${MARKED_STRING}`);
+  if (commands.some(writesMagicPrefix)) return reject(`ERR ${MARKED_STRING}`);
   return { kind: 'many', commands, write: asAllDone };
 }
 
@@ -180,31 +182,34 @@ function interpretMset(args: readonly Uint8Array[]): Asked {
  * Interprets `SET key value [NX | XX | IFEQ expected] [GET] [KEEPTTL]`. Keys never expire, so KEEPTTL has no effect. An
  * unsupported option is rejected without writing anything.
  */
-function interpretSet(args: readonly Uint8Array[]): Asked {
-  if (args.length === 3) return one({ f: 'set', ...pairAt(args, 1) }, asDone);
-  const options = setOptions(args);
-  if (typeof options === 'string') return refuse(options);
+function interpretSet(args: readonly Uint8Array[]): InterpretedRequest {
+  if (args.length === 3) return singleCommand({ f: 'set', ...pairAt(args, 1) }, asDone);
+  const options = parseSetOptions(args);
+  if (typeof options === 'string') return reject(options);
   const { condition, expected, get } = options;
   const pair = pairAt(args, 1);
   const write = get ? asString : asDone;
-  if (condition === undefined) return one({ f: get ? 'getset' : 'set', ...pair }, write);
-  return one(condition === 'xx' ? { f: 'setxx', ...pair } : { f: 'cas', expected, ...pair }, write);
+  if (condition === undefined) return singleCommand({ f: get ? 'getset' : 'set', ...pair }, write);
+  return singleCommand(
+    condition === 'xx' ? { f: 'setxx', ...pair } : { f: 'cas', expected, ...pair },
+    write,
+  );
 }
 
 const NOT_INTEGER = 'ERR value is not an integer or out of range';
 const MIN_INT64 = -(2n ** 63n);
 
-function add(args: readonly Uint8Array[], delta: bigint): Asked {
-  return one({ f: 'add', key: keyAt(args, 1), delta }, asInteger);
+function add(args: readonly Uint8Array[], delta: bigint): InterpretedRequest {
+  return singleCommand({ f: 'add', key: keyAt(args, 1), delta }, asInteger);
 }
 
-function addArgument(args: readonly Uint8Array[], sign: bigint): Asked {
-  const amount = int64Of(args[2] as Uint8Array);
-  if (amount === undefined) return refuse(NOT_INTEGER);
-  if (sign < 0n && amount === MIN_INT64) return refuse('ERR decrement would overflow');
+function addArgument(args: readonly Uint8Array[], sign: bigint): InterpretedRequest {
+  const amount = parseInt64(args[2] as Uint8Array);
+  if (amount === undefined) return reject(NOT_INTEGER);
+  if (sign < 0n && amount === MIN_INT64) return reject('ERR decrement would overflow');
   return add(args, sign * amount);
 }
 
-function refuse(message: string): Asked {
+function reject(message: string): InterpretedRequest {
   return { kind: 'error', message };
 }

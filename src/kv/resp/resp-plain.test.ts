@@ -5,14 +5,14 @@ import { RequestParser } from './resp-request.ts';
 import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
 
 /** Returns the requests in a stream and how it ends. `plain` enables the fast path. */
-function asked(pieces: readonly Buffer[], plain: boolean): unknown[] {
+function parseStream(pieces: readonly Buffer[], plain: boolean): unknown[] {
   const parser = new RequestParser();
   const found: unknown[] = [];
   try {
     for (const piece of pieces) {
       parser.push(piece);
       for (;;) {
-        const command = plain ? parser.plain() : undefined;
+        const command = plain ? parser.nextFast() : undefined;
         const args = command === undefined ? parser.next() : undefined;
         if (command === undefined && args === undefined) break;
         found.push(command ?? meaning(args as Buffer[]));
@@ -30,8 +30,8 @@ function meaning(args: Buffer[]): unknown {
   return one.kind === 'one' ? one.command : one.kind;
 }
 
-function cut(bytes: Buffer, places: readonly number[]): Buffer[] {
-  const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length];
+function cut(bytes: Buffer, cutPoints: readonly number[]): Buffer[] {
+  const ends = [...cutPoints.map((place) => place % (bytes.length + 1)), bytes.length];
   let start = 0;
   return ends
     .toSorted((a, b) => a - b)
@@ -47,24 +47,24 @@ const word = fc.oneof(
 const request = fc
   .tuple(name, fc.array(word, { maxLength: 3 }))
   .map(([first, rest]) => encodeRequest([first, ...rest]));
-const places = fc.array(fc.nat(), { maxLength: 6 });
+const cutPoints = fc.array(fc.nat(), { maxLength: 6 });
 
 test('the fast path yields the same requests however the stream is split', () => {
   fc.assert(
-    fc.property(fc.array(request), places, (requests, at) => {
+    fc.property(fc.array(request), cutPoints, (requests, at) => {
       const bytes = Buffer.concat(requests);
-      expect(asked(cut(bytes, at), true)).toEqual(asked([bytes], false));
+      expect(parseStream(cut(bytes, at), true)).toEqual(parseStream([bytes], false));
     }),
   );
 });
 
 test('the fast path fails on an invalid stream exactly like the general parser', () => {
-  const spoilt = fc.tuple(fc.array(request, { minLength: 1 }), fc.nat(), fc.nat(255));
+  const corrupted = fc.tuple(fc.array(request, { minLength: 1 }), fc.nat(), fc.nat(255));
   fc.assert(
-    fc.property(spoilt, ([requests, at, byte]) => {
+    fc.property(corrupted, ([requests, at, byte]) => {
       const bytes = Buffer.concat(requests);
       bytes[at % bytes.length] = byte;
-      expect(asked([bytes], true)).toEqual(asked([bytes], false));
+      expect(parseStream([bytes], true)).toEqual(parseStream([bytes], false));
     }),
   );
 });

@@ -2,10 +2,10 @@
  * A fast path for the two requests that clients send most, `GET key` and `SET key value`, in the form that every
  * library uses: arrays of bulk strings. They are read directly into a command, without an array of arguments.
  */
-import { keep } from '../../base/memory.ts';
+import { copyBytes } from '../../base/memory.ts';
 import type { Command } from '../../base/operation.ts';
-import { textOf } from '../../base/short-text.ts';
-import { kindOf } from '../codec/value-kind.ts';
+import { cachedLatin1 } from '../../base/short-text.ts';
+import { readKind } from '../codec/value-kind.ts';
 
 const CR = 13;
 const LF = 10;
@@ -19,9 +19,9 @@ const DOLLAR = 36;
  */
 const NAME_BYTES = 13;
 /** The maximum number of length digits that the fast path handles. */
-const MOST_DIGITS = 5;
+const MAX_DIGITS = 5;
 
-export class PlainReader {
+export class FastPathReader {
   /** The end offset of the last command read. */
   end = 0;
   /** The start offset of the last argument read. */
@@ -37,13 +37,13 @@ export class PlainReader {
     const keyStart = this.#start;
     if (get) {
       this.end = keyEnd + 2;
-      return { f: 'get', key: textOf(bytes, keyStart, keyEnd) };
+      return { f: 'get', key: cachedLatin1(bytes, keyStart, keyEnd) };
     }
     const valueEnd = this.#argument(bytes, keyEnd + 2);
-    if (valueEnd < 0 || kindOf(bytes, this.#start) !== undefined) return undefined;
+    if (valueEnd < 0 || readKind(bytes, this.#start) !== undefined) return undefined;
     this.end = valueEnd + 2;
-    const key = textOf(bytes, keyStart, keyEnd);
-    return { f: 'set', key, value: keep(bytes, this.#start, valueEnd) };
+    const key = cachedLatin1(bytes, keyStart, keyEnd);
+    return { f: 'set', key, value: copyBytes(bytes, this.#start, valueEnd) };
   }
 
   /** Finds the argument whose header is at `at` and returns its end, or −1 if the general parser must handle it. */
@@ -51,15 +51,15 @@ export class PlainReader {
     if (bytes[at] !== DOLLAR) return -1;
     let length = 0;
     let next = at + 1;
-    for (const most = next + MOST_DIGITS; next < most; next++) {
+    for (const limit = next + MAX_DIGITS; next < limit; next++) {
       const digit = (bytes[next] as number) - 48;
       if (!(digit >= 0 && digit <= 9)) break;
       length = length * 10 + digit;
     }
     const start = next + 2;
     const end = start + length;
-    const whole = next > at + 1 && end + 2 <= bytes.length;
-    if (!whole || !isLineEnd(bytes, next) || !isLineEnd(bytes, end)) return -1;
+    const isComplete = next > at + 1 && end + 2 <= bytes.length;
+    if (!isComplete || !isLineEnd(bytes, next) || !isLineEnd(bytes, end)) return -1;
     this.#start = start;
     return end;
   }

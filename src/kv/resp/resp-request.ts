@@ -4,9 +4,9 @@
  * `RespError` whose text is the error reply, worded as in Redis, and the connection is closed.
  */
 import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
-import { joined } from '../../base/memory.ts';
+import { concatBytes } from '../../base/memory.ts';
 import type { Command } from '../../base/operation.ts';
-import { PlainReader } from './resp-plain.ts';
+import { FastPathReader } from './resp-plain.ts';
 import { MAX_BULK_BYTES, RespError } from '../../harness/wire/resp.ts';
 
 export interface RequestLimits {
@@ -39,13 +39,13 @@ const INCOMPLETE = Number.NaN;
 
 export class RequestParser {
   readonly #limits: RequestLimits;
-  readonly #plain = new PlainReader();
+  readonly #fastPath = new FastPathReader();
   #buffer: Uint8Array = EMPTY;
   #at = 0;
   #pieces: Uint8Array[] = [];
-  #have = 0;
+  #pendingBytes = 0;
   /** The number of bytes from `#at` that are needed before parsing can make progress. */
-  #want = 1;
+  #neededBytes = 1;
   /** The arguments of the current request that have been read so far. */
   #args: Uint8Array[] = [];
   #missing = 0;
@@ -58,8 +58,8 @@ export class RequestParser {
   }
 
   /** The number of buffered bytes that have not been parsed. */
-  get waiting(): number {
-    return this.#buffer.length - this.#at + this.#have;
+  get bufferedBytes(): number {
+    return this.#buffer.length - this.#at + this.#pendingBytes;
   }
 
   push(piece: Uint8Array): void {
@@ -69,14 +69,14 @@ export class RequestParser {
       return;
     }
     this.#pieces.push(piece);
-    this.#have += piece.length;
+    this.#pendingBytes += piece.length;
   }
 
   /** Returns the next request if it is a complete, simple GET or SET. `next` parses all others. */
-  plain(): Command | undefined {
+  nextFast(): Command | undefined {
     if (this.#pieces.length > 0 || this.#missing > 0) return undefined;
-    const command = this.#plain.read(this.#buffer, this.#at);
-    if (command !== undefined) this.#at = this.#plain.end;
+    const command = this.#fastPath.read(this.#buffer, this.#at);
+    if (command !== undefined) this.#at = this.#fastPath.end;
     return command;
   }
 
@@ -89,16 +89,16 @@ export class RequestParser {
     while (this.#missing === 0) {
       const start = this.#start();
       if (start === false) return undefined;
-      if (start === 'inline') return this.#taken();
+      if (start === 'inline') return this.#takeArgs();
     }
     while (this.#missing > 0) {
       if (!this.#argument()) return undefined;
       this.#missing--;
     }
-    return this.#taken();
+    return this.#takeArgs();
   }
 
-  #taken(): Uint8Array[] {
+  #takeArgs(): Uint8Array[] {
     const args = this.#args;
     this.#args = [];
     this.#bytes = 0;
@@ -107,18 +107,18 @@ export class RequestParser {
 
   #join(): boolean {
     const rest = this.#buffer.length - this.#at;
-    if (rest + this.#have < this.#want) return false;
-    this.#buffer = joined([this.#buffer.subarray(this.#at), ...this.#pieces]);
+    if (rest + this.#pendingBytes < this.#neededBytes) return false;
+    this.#buffer = concatBytes([this.#buffer.subarray(this.#at), ...this.#pieces]);
     this.#at = 0;
     this.#pieces = [];
-    this.#have = 0;
+    this.#pendingBytes = 0;
     return true;
   }
 
   /** Reads the header of a request or a whole inline command. Returns false if more bytes are needed. */
   #start(): false | 'empty' | 'inline' | 'array' {
     const first = this.#buffer[this.#at];
-    if (first === undefined) return this.#more(1);
+    if (first === undefined) return this.#needMore(1);
     if (first !== STAR) return this.#inline();
     const count = this.#count('invalid multibulk length', 'too big mbulk count string');
     if (Number.isNaN(count)) return false;
@@ -133,7 +133,7 @@ export class RequestParser {
   #argument(): boolean {
     if (this.#bulk < 0) {
       const first = this.#buffer[this.#at];
-      if (first === undefined) return this.#more(1);
+      if (first === undefined) return this.#needMore(1);
       if (first !== DOLLAR)
         throw new RespError(
           `ERR Protocol error: expected '$', got '${String.fromCharCode(first).replace(/[^ -~]/, '?')}'`,
@@ -148,7 +148,7 @@ export class RequestParser {
       this.#bulk = length;
     }
     const end = this.#at + this.#bulk;
-    if (end + 2 > this.#buffer.length) return this.#more(this.#bulk + 2);
+    if (end + 2 > this.#buffer.length) return this.#needMore(this.#bulk + 2);
     if (this.#buffer[end] !== CR || this.#buffer[end + 1] !== LF)
       throw new RespError('ERR Protocol error: bulk string is longer than its declared length');
     this.#args.push(this.#buffer.subarray(this.#at, end));
@@ -177,7 +177,7 @@ export class RequestParser {
       this.#at = at + 2;
       return negative ? -value : value;
     }
-    this.#more(bytes.length - this.#at + 1);
+    this.#needMore(bytes.length - this.#at + 1);
     return INCOMPLETE;
   }
 
@@ -186,7 +186,7 @@ export class RequestParser {
     const length = (end < 0 ? this.#buffer.length : end) - this.#at;
     if (length > this.#limits.inlineBytes)
       throw new RespError('ERR Protocol error: too big inline request');
-    if (end < 0) return this.#more(length + 1);
+    if (end < 0) return this.#needMore(length + 1);
     const line = latin1Text(this.#buffer, this.#at, end).replace(/\r$/, '');
     const args = splitInline(line);
     if (args === undefined) throw new RespError('ERR Protocol error: unbalanced quotes in request');
@@ -200,8 +200,8 @@ export class RequestParser {
     return 'inline';
   }
 
-  #more(bytes: number): false {
-    this.#want = bytes;
+  #needMore(bytes: number): false {
+    this.#neededBytes = bytes;
     return false;
   }
 }

@@ -1,11 +1,11 @@
 /** Writes state machine results as RESP replies. */
 import type { Writer } from '../../base/bytes.ts';
 import type { Bytes, Result } from '../../base/operation.ts';
-import { isCollection, kindOf } from '../codec/value-kind.ts';
+import { isCollection, readKind } from '../codec/value-kind.ts';
 import {
-  carryOut,
+  executeCommand,
   type CollectionCommand,
-  entriesOf,
+  openEntries,
   WRONG_TYPE,
 } from './collections/collections.ts';
 import type { RespVersion } from '../../harness/wire/resp.ts';
@@ -26,7 +26,7 @@ export type WriteResult = (w: Writer, result: Result, version: RespVersion) => v
 export type WriteResults = (w: Writer, results: readonly Result[], version: RespVersion) => void;
 
 /** Writes an error result. Any other result type here is a bug in the state machine and is reported as UNKNOWN. */
-function writeOther(w: Writer, result: Result): void {
+function writeErrorResult(w: Writer, result: Result): void {
   if (result.type !== 'error')
     return writeError(w, `UNKNOWN unexpected result of type ${result.type}`);
   writeError(w, result.message === '' ? result.code : `${result.code} ${result.message}`);
@@ -35,11 +35,11 @@ function writeOther(w: Writer, result: Result): void {
 export const asDone: WriteResult = (w, result, version) => {
   if (result.type === 'done' || result.type === 'value') writeOk(w);
   else if (result.type === 'mismatch') writeNull(w, version);
-  else writeOther(w, result);
+  else writeErrorResult(w, result);
 };
 
 export const asString: WriteResult = (w, result, version) => {
-  if (result.type !== 'value' && result.type !== 'mismatch') return writeOther(w, result);
+  if (result.type !== 'value' && result.type !== 'mismatch') return writeErrorResult(w, result);
   const value = result.type === 'value' ? result.value : result.observed;
   if (value === null) writeNull(w, version);
   else if (isCollection(value)) writeReply(w, WRONG_TYPE, version);
@@ -48,28 +48,28 @@ export const asString: WriteResult = (w, result, version) => {
 
 export const asInteger: WriteResult = (w, result) => {
   if (result.type === 'integer') writeInteger(w, result.value);
-  else writeOther(w, result);
+  else writeErrorResult(w, result);
 };
 
 export const asFlag: WriteResult = (w, result) => {
   if (result.type === 'value' || result.type === 'done') writeInteger(w, 1);
   else if (result.type === 'mismatch') writeInteger(w, 0);
-  else writeOther(w, result);
+  else writeErrorResult(w, result);
 };
 
 type WriteValue = (w: Writer, value: Bytes | null, version: RespVersion) => void;
 
 /** Creates a writer that derives the reply from the value that was read, which is null for an absent key. */
-function ofValue(write: WriteValue): WriteResult {
+function fromValue(write: WriteValue): WriteResult {
   return (w, result, version) => {
     if (result.type === 'value') write(w, result.value, version);
-    else writeOther(w, result);
+    else writeErrorResult(w, result);
   };
 }
 
 /** Like `fromValue`, but replies with WRONGTYPE unless the value is a string. */
-function ofString(write: WriteValue): WriteResult {
-  return ofValue((w, value, version) => {
+function fromString(write: WriteValue): WriteResult {
+  return fromValue((w, value, version) => {
     if (isCollection(value)) writeReply(w, WRONG_TYPE, version);
     else write(w, value, version);
   });
@@ -77,36 +77,40 @@ function ofString(write: WriteValue): WriteResult {
 
 /** Creates a writer that runs a read-only collection command on the value. */
 export function asCollection(command: CollectionCommand, args: readonly Bytes[]): WriteResult {
-  return ofValue((w, value, version) => {
-    const entries = entriesOf(command.kind, value);
-    const reply = entries && carryOut(command, entries, args, { version, nowMs: 0, chance: 0 });
+  return fromValue((w, value, version) => {
+    const entries = openEntries(command.kind, value);
+    const reply =
+      entries && executeCommand(command, entries, args, { version, nowMs: 0, chance: 0 });
     writeReply(w, reply ?? WRONG_TYPE, version);
   });
 }
 
 /** The result of an edit is already encoded in RESP. */
-export const asEdited = ofValue((w, reply) => w.raw(reply as Bytes));
+export const asEdited = fromValue((w, reply) => w.raw(reply as Bytes));
 
-export const asLength = ofString((w, value) => writeInteger(w, value?.length ?? 0));
-export const asType = ofValue((w, value) =>
-  writeSimple(w, value === null ? 'none' : (kindOf(value) ?? 'string')),
+export const asLength = fromString((w, value) => writeInteger(w, value?.length ?? 0));
+export const asType = fromValue((w, value) =>
+  writeSimple(w, value === null ? 'none' : (readKind(value) ?? 'string')),
 );
 /** Replies with −1 because keys never expire, or with −2 for an absent key. */
-export const asNoExpiry = ofValue((w, value) => writeInteger(w, value === null ? -2 : -1));
+export const asNoExpiry = fromValue((w, value) => writeInteger(w, value === null ? -2 : -1));
 
 /** Replies with the bytes from `start` to `end` inclusive. Negative indexes count from the end. */
-export function asPart(start: number, end: number): WriteResult {
-  return ofString((w, value) => {
+export function asRange(start: number, end: number): WriteResult {
+  return fromString((w, value) => {
     const bytes = value ?? new Uint8Array();
-    const place = (at: number): number => Math.max(0, at < 0 ? at + bytes.length : at);
+    const resolveIndex = (at: number): number => Math.max(0, at < 0 ? at + bytes.length : at);
     const isBefore = end < -bytes.length;
-    writeBulk(w, isBefore ? new Uint8Array() : bytes.subarray(place(start), place(end) + 1));
+    writeBulk(
+      w,
+      isBefore ? new Uint8Array() : bytes.subarray(resolveIndex(start), resolveIndex(end) + 1),
+    );
   });
 }
 
 export const asStrings: WriteResults = (w, results, version) => {
   const failed = results.find((r) => r.type === 'error');
-  if (failed !== undefined) return writeOther(w, failed);
+  if (failed !== undefined) return writeErrorResult(w, failed);
   writeArray(w, results.length);
   for (const result of results) {
     if (result.type === 'value' && isCollection(result.value)) writeNull(w, version);
@@ -116,12 +120,12 @@ export const asStrings: WriteResults = (w, results, version) => {
 
 export const asPresent: WriteResults = (w, results) => {
   const failed = results.find((r) => r.type === 'error');
-  if (failed !== undefined) return writeOther(w, failed);
+  if (failed !== undefined) return writeErrorResult(w, failed);
   writeInteger(w, results.filter((r) => r.type === 'value' && r.value !== null).length);
 };
 
 export const asSum: WriteResults = (w, results) => {
-  if (writePartFailure(w, results)) return;
+  if (writePartialFailure(w, results)) return;
   writeInteger(
     w,
     results.reduce((sum, r) => sum + (r.type === 'integer' ? r.value : 0n), 0n),
@@ -129,18 +133,18 @@ export const asSum: WriteResults = (w, results) => {
 };
 
 export const asAllDone: WriteResults = (w, results) => {
-  if (!writePartFailure(w, results)) writeOk(w);
+  if (!writePartialFailure(w, results)) writeOk(w);
 };
 
 /**
  * Writes the error for a multi-key update in which some keys failed. The failure is definite only if all did, so a
  * partial failure is reported as UNKNOWN. Returns false if none failed.
  */
-function writePartFailure(w: Writer, results: readonly Result[]): boolean {
+function writePartialFailure(w: Writer, results: readonly Result[]): boolean {
   const failed = results.filter((r) => r.type === 'error');
   const first = failed.find((r) => r.code === 'UNKNOWN') ?? failed[0];
   if (first === undefined) return false;
-  if (failed.length === results.length) writeOther(w, first);
+  if (failed.length === results.length) writeErrorResult(w, first);
   else
     writeError(
       w,

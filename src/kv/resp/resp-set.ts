@@ -1,6 +1,6 @@
 /** The options of `SET`. */
 import { latin1Text } from '../../base/encodings.ts';
-import { keep } from '../../base/memory.ts';
+import { copyBytes } from '../../base/memory.ts';
 
 export interface SetOptions {
   condition?: string;
@@ -10,20 +10,20 @@ export interface SetOptions {
 }
 
 /** Parses the options of a `SET`. Returns an error message if they are invalid. */
-export function setOptions(args: readonly Uint8Array[]): SetOptions | string {
+export function parseSetOptions(args: readonly Uint8Array[]): SetOptions | string {
   const options: SetOptions = { expected: null, get: false };
-  const said = new Map<string, string>();
+  const seen = new Map<string, string>();
   let unsupported: string | undefined;
   for (let at = 3; at < args.length; at++) {
     const word = latin1Text(args[at] as Uint8Array).toLowerCase();
     const { about, hasValue } = SET_OPTIONS.get(word) ?? {};
     if (about === undefined || (hasValue && ++at >= args.length)) return SYNTAX;
     // Mutually exclusive options may not be combined, but an option without a value may be repeated.
-    if (said.has(about) && (hasValue || said.get(about) !== word)) return SYNTAX;
-    said.set(about, word);
+    if (seen.has(about) && (hasValue || seen.get(about) !== word)) return SYNTAX;
+    seen.set(about, word);
     if (about === 'reply') options.get = true;
     if (about === 'condition') options.condition = word;
-    if (word === 'ifeq') options.expected = keep(args[at] as Uint8Array);
+    if (word === 'ifeq') options.expected = copyBytes(args[at] as Uint8Array);
     else if (hasValue)
       unsupported ??=
         about === 'lifetime'
@@ -42,12 +42,12 @@ interface SetOption {
 const SET_OPTIONS: ReadonlyMap<string, SetOption> = new Map([
   ['get', { about: 'reply', hasValue: false }],
   ['keepttl', { about: 'lifetime', hasValue: false }],
-  ...alike('lifetime', true, 'ex', 'px', 'exat', 'pxat'),
-  ...alike('condition', false, 'nx', 'xx'),
-  ...alike('condition', true, 'ifeq', 'ifne', 'ifdeq', 'ifdne'),
+  ...defineOptions('lifetime', true, 'ex', 'px', 'exat', 'pxat'),
+  ...defineOptions('condition', false, 'nx', 'xx'),
+  ...defineOptions('condition', true, 'ifeq', 'ifne', 'ifdeq', 'ifdne'),
 ]);
 
-function alike(
+function defineOptions(
   about: SetOption['about'],
   hasValue: boolean,
   ...words: readonly string[]

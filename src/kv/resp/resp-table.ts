@@ -64,7 +64,7 @@ const ROWS: readonly CommandInfo[] = [
     ['mget', -2, 'readonly fast', 'Returns the values of keys; each is read separately.', ALL_KEYS],
     ['mset', -3, 'write denyoom', 'Sets keys; each is set separately, not atomically.', [1, -1, 2]],
   ]),
-  ...[...COLLECTION_COMMANDS.values()].map(onCollection),
+  ...[...COLLECTION_COMMANDS.values()].map(collectionCommandInfo),
   ...commands('connection', NO_KEYS, [
     ['ping', -1, 'fast', 'Returns PONG, or the given message.'],
     ['echo', 2, 'fast', 'Returns the given message.'],
@@ -106,13 +106,19 @@ const ROWS: readonly CommandInfo[] = [
   ]),
 ];
 
-function commands(group: string, usual: Keys, rows: readonly Row[]): CommandInfo[] {
-  return rows.map(([name, arity, flags, summary, keys = usual]) => {
+function commands(group: string, defaultKeys: Keys, rows: readonly Row[]): CommandInfo[] {
+  return rows.map(([name, arity, flags, summary, keys = defaultKeys]) => {
     return { name, arity, flags: flags.split(' '), keys, group, summary };
   });
 }
 
-function onCollection({ name, arity, kind, does, summary }: CollectionCommand): CommandInfo {
+function collectionCommandInfo({
+  name,
+  arity,
+  kind,
+  does,
+  summary,
+}: CollectionCommand): CommandInfo {
   const flags = { reads: ['readonly'], adds: ['write', 'denyoom'], removes: ['write'] }[does];
   return {
     name,
@@ -130,7 +136,7 @@ export const COMMANDS: ReadonlyMap<string, CommandInfo> = new Map(
 );
 
 /** The transaction commands and their arity. The host rejects them with a hint, so `COMMAND` does not list them. */
-export const TRANSACTION_WORDS: ReadonlyMap<string, number> = new Map([
+export const TRANSACTION_COMMANDS: ReadonlyMap<string, number> = new Map([
   ['multi', -1],
   ['exec', 1],
   ['discard', 1],

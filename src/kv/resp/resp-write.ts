@@ -97,13 +97,13 @@ function doubleText(value: number): string {
 }
 
 /** Builds a reply from plain data. A string becomes a bulk string, and an object becomes a map. */
-export function replyOf(value: ReplySource): Reply {
+export function toReply(value: ReplySource): Reply {
   if (value === null) return { type: 'null' };
   if (typeof value === 'string') return { type: 'bulk', value: utf8Bytes(value) };
   if (typeof value === 'number') return { type: 'integer', value: BigInt(value) };
-  if (Array.isArray(value)) return { type: 'array', items: value.map(replyOf) };
+  if (Array.isArray(value)) return { type: 'array', items: value.map(toReply) };
   const entries = Object.entries(value as Readonly<Record<string, ReplySource>>);
-  return { type: 'map', entries: entries.map(([k, v]) => [replyOf(k), replyOf(v)] as const) };
+  return { type: 'map', entries: entries.map(([k, v]) => [toReply(k), toReply(v)] as const) };
 }
 
 /** The plain data that `toReply` accepts. Numbers must be integers. */

@@ -5,9 +5,9 @@ import type { Driver } from '../sim/driver.ts';
 
 const THINK_US = 4000;
 /** A client abandons a request after this long and issues another. */
-const PATIENCE_US = 400_000;
+const TIMEOUT_US = 400_000;
 /** The first client id for requests that the user issues manually. */
-const WATCHER = 100;
+const FIRST_MANUAL_CLIENT = 100;
 const KINDS: readonly OpName[] = ['read', 'read', 'write', 'getset'];
 
 export class Clients {
@@ -17,43 +17,43 @@ export class Clients {
   /** The waiting clients, keyed by request id. */
   readonly #waiting = new Map<number, number>();
   #written = 0;
-  #watcher = WATCHER;
+  #nextManualClient = FIRST_MANUAL_CLIENT;
 
   constructor(driver: Driver, nodes: number, random: Random) {
     this.#driver = driver;
     this.#random = random;
     const { operations } = driver.world.protocol;
     this.#kinds = KINDS.filter((kind) => operations.includes(kind));
-    driver.answered = (request) => {
+    driver.responded = (request) => {
       const client = this.#waiting.get(request);
       this.#waiting.delete(request);
-      if (client !== undefined) this.#later(client);
+      if (client !== undefined) this.#scheduleNext(client);
     };
-    for (let client = 0; client < nodes; client++) this.#later(client);
+    for (let client = 0; client < nodes; client++) this.#scheduleNext(client);
   }
 
   /** Issues a request on behalf of the user. */
   ask(node: NodeId, f: 'read' | 'write'): boolean {
-    return this.#driver.world.request(node, this.#watcher++, this.#op(f), PATIENCE_US);
+    return this.#driver.world.request(node, this.#nextManualClient++, this.#op(f), TIMEOUT_US);
   }
 
-  #later(client: number): void {
+  #scheduleNext(client: number): void {
     const { world } = this.#driver;
     const atUs = world.atUs + THINK_US + this.#random.below(3 * THINK_US);
-    this.#driver.at(atUs, () => this.#work(client));
+    this.#driver.at(atUs, () => this.#issueRequest(client));
   }
 
-  #work(client: number): void {
+  #issueRequest(client: number): void {
     const { world } = this.#driver;
     const op = this.#op(this.#random.pick(this.#kinds));
     // The node may respond within the same step, so the client is registered first.
     this.#waiting.set(world.stepId + 1, client);
-    if (!world.request(client, client, op, PATIENCE_US)) {
+    if (!world.request(client, client, op, TIMEOUT_US)) {
       this.#waiting.delete(world.stepId + 1);
-      return this.#later(client);
+      return this.#scheduleNext(client);
     }
     const request = world.stepId;
-    this.#driver.at(world.atUs + PATIENCE_US, () => void world.gone(request));
+    this.#driver.at(world.atUs + TIMEOUT_US, () => void world.gone(request));
   }
 
   #op(f: OpName): Op {

@@ -2,21 +2,21 @@
 import type { ShownEvent } from '../../base/trace-event.ts';
 
 /** Describes a whole step: its trigger and its effects. */
-export function stepWords(events: readonly ShownEvent[]): string {
+export function describeStep(events: readonly ShownEvent[]): string {
   const [first, ...rest] = events;
   if (first === undefined) return 'Initial state';
   const sent = rest.filter((event) => event.type === 'send');
-  const more = rest.filter((event) => event.type !== 'send').map(eventWords);
+  const descriptions = rest.filter((event) => event.type !== 'send').map(describeEvent);
   if (first.type === 'send') sent.unshift(first);
-  else more.unshift(eventWords(first));
+  else descriptions.unshift(describeEvent(first));
   const kinds = [...new Set(sent.map(({ kind }) => kind))].map((kind) => {
     const to = sent.filter((event) => event.kind === kind).map((event) => event.to);
     return `${sent[0]?.node} sends ${kind} to ${[...new Set(to)].join(' ')}`;
   });
-  return [...more, ...kinds].join('; ');
+  return [...descriptions, ...kinds].join('; ');
 }
 
-function eventWords(event: ShownEvent): string {
+function describeEvent(event: ShownEvent): string {
   const { node } = event;
   switch (event.type) {
     case 'request':
@@ -24,11 +24,11 @@ function eventWords(event: ShownEvent): string {
     case 'reply':
       return `${node} responds: ${event.text}`;
     case 'send':
-      return `${node} sends ${said(event)} to ${event.to}`;
+      return `${node} sends ${describeMessage(event)} to ${event.to}`;
     case 'receive':
-      return `${node} receives ${said(event)} from ${event.from}`;
+      return `${node} receives ${describeMessage(event)} from ${event.from}`;
     case 'drop':
-      return `${said(event)} from ${node} to ${event.to} is lost`;
+      return `${describeMessage(event)} from ${node} to ${event.to} is lost`;
     case 'state':
       return `${node} holds ${event.value ?? 'nothing'} (${event.to} ${event.ts})`;
     case 'view':
@@ -50,6 +50,16 @@ function eventWords(event: ShownEvent): string {
   }
 }
 
-function said({ kind, key, ts, text }: { kind: string; key?: string; ts?: string; text?: string }) {
+function describeMessage({
+  kind,
+  key,
+  ts,
+  text,
+}: {
+  kind: string;
+  key?: string;
+  ts?: string;
+  text?: string;
+}) {
   return [kind, key, ts, text].filter((word) => word !== undefined).join(' ');
 }

@@ -62,7 +62,7 @@ export class Frames {
   }
 
   /** Whether anything visible has happened since the last frame. */
-  get busy(): boolean {
+  get hasEvents(): boolean {
     return this.#events.length > 0;
   }
 
@@ -76,12 +76,12 @@ export class Frames {
     if ('kind' in event && 'id' in event && this.#quiet.messages.includes(event.kind)) return;
     if (event.type === 'timer' && this.#quiet.timers.includes(event.timer)) return;
     this.#events.push(event);
-    this.#fly(event);
-    this.#stand(event);
+    this.#trackMessage(event);
+    this.#updateNode(event);
   }
 
   /** Sets the lines that describe a node. Undefined means that the node is down. */
-  holds(name: NodeName, lines: ReadonlyMap<string, string> | undefined): void {
+  setNodeLines(name: NodeName, lines: ReadonlyMap<string, string> | undefined): void {
     const before = this.#nodes.get(name);
     this.#nodes.set(name, {
       ...before,
@@ -92,7 +92,7 @@ export class Frames {
   }
 
   /** Discards the events so far but keeps the state of the nodes. */
-  forget(): void {
+  discardEvents(): void {
     this.#events = [];
     this.#flights.clear();
   }
@@ -107,12 +107,12 @@ export class Frames {
     return frame;
   }
 
-  #fly(event: ShownEvent): void {
+  #trackMessage(event: ShownEvent): void {
     if (event.type === 'send') {
       const { id, node: from, to, kind, key, ts, text } = event;
-      const said = [key, ts, text].filter((word) => word !== undefined).join(' ');
+      const description = [key, ts, text].filter((word) => word !== undefined).join(' ');
       const sent = this.all.length;
-      const flight = { id, from, to, kind, text: said, sent, ended: undefined, lost: false };
+      const flight = { id, from, to, kind, text: description, sent, ended: undefined, lost: false };
       this.#flights.set(id, flight);
     } else if (event.type === 'receive' || event.type === 'drop') {
       const flight = this.#flights.get(event.id);
@@ -122,15 +122,15 @@ export class Frames {
     }
   }
 
-  #stand(event: ShownEvent): void {
+  #updateNode(event: ShownEvent): void {
     const node = this.#nodes.get(event.node);
     if (node === undefined) return;
-    const change = changeOf(event, node);
+    const change = nodeChange(event, node);
     if (change !== undefined) this.#nodes.set(event.node, { ...node, ...change });
   }
 }
 
-function changeOf(event: ShownEvent, node: NodeView): Partial<NodeView> | undefined {
+function nodeChange(event: ShownEvent, node: NodeView): Partial<NodeView> | undefined {
   switch (event.type) {
     case 'state':
       return { key: { state: event.to, ts: event.ts, value: event.value } };

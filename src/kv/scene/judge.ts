@@ -3,39 +3,39 @@ import { checkHistory } from '../../checkers/check.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 
 /** The anomaly that makes the history non-linearizable. */
-export interface Wrong {
+export interface SceneAnomaly {
   /** A paragraph that explains the anomaly. */
   readonly why: string;
   /** The frames of the requests and responses involved. */
   readonly frames: ReadonlySet<number>;
 }
 
-export class Judge {
+export class SceneChecker {
   /** The frame of each history event. */
   readonly #frames: number[] = [];
   /** The number of leading events that are known to be valid from an earlier playback. */
-  readonly #fine: number;
+  readonly #knownValid: number;
 
-  constructor(fine = 0) {
-    this.#fine = fine;
+  constructor(knownValid = 0) {
+    this.#knownValid = knownValid;
   }
 
   /** The number of events checked so far. */
-  get judged(): number {
+  get checkedEvents(): number {
     return this.#frames.length;
   }
 
   /** Checks the history after the events of this frame have been added. */
-  look(history: History, frame: number): Wrong | undefined {
+  check(history: History, frame: number): SceneAnomaly | undefined {
     const { events } = history;
     const fresh = events.slice(this.#frames.length);
     this.#frames.push(...fresh.map(() => frame));
-    const answered = fresh.some(({ type }) => type === 'ok' || type === 'fail');
-    if (!answered || events.length <= this.#fine) return undefined;
+    const hasCompletion = fresh.some(({ type }) => type === 'ok' || type === 'fail');
+    if (!hasCompletion || events.length <= this.#knownValid) return undefined;
     const verdict = checkHistory(history, { verdictOnly: true });
     const [anomaly] = verdict.valid === false ? verdict.anomalies : [];
     if (anomaly === undefined) return undefined;
-    const indexes = anomaly.operations.flatMap((index) => [index, endOf(events, index)]);
+    const indexes = anomaly.operations.flatMap((index) => [index, findCompletion(events, index)]);
     return {
       why: anomaly.why,
       frames: new Set(indexes.flatMap((index) => this.#frames[index] ?? [])),
@@ -44,7 +44,7 @@ export class Judge {
 }
 
 /** Returns the index of the completion for an invocation, or −1 if there is none. */
-function endOf(events: readonly HistoryEvent[], invoke: number): number {
+function findCompletion(events: readonly HistoryEvent[], invoke: number): number {
   const process = events[invoke]?.process;
   return events.findIndex((event, i) => i > invoke && event.process === process);
 }

@@ -1,22 +1,22 @@
 /** A scene that is being played, as the user interface sees it. */
 import type { Protocol } from '../protocols/protocol.ts';
 import type { Frame } from './frames.ts';
-import type { Wrong } from './judge.ts';
+import type { SceneAnomaly } from './judge.ts';
 import type { Scene } from './scene.ts';
 
-export interface Played {
+export interface Playback {
   readonly scene: Scene;
   readonly protocol: Protocol;
   /** The frames played so far. `reach` adds more. */
   readonly frames: readonly Frame[];
   /** The first anomaly in the history, and the frame that exposed it. */
-  readonly wrong: (Wrong & { readonly frame: number }) | undefined;
+  readonly anomaly: (SceneAnomaly & { readonly frame: number }) | undefined;
   /** The first invariant violation, which clients may not have observed yet. */
-  readonly broken: { readonly frame: number; readonly text: string } | undefined;
+  readonly violation: { readonly frame: number; readonly text: string } | undefined;
   /** Whether the scene has no further steps. */
   readonly over: boolean;
   /** Plays until there are `count` frames or the scene ends. */
   reach(count: number): void;
   /** Returns the number of history events that had been checked by that frame. */
-  judgedAt(frame: number): number;
+  checkedEventsAt(frame: number): number;
 }

@@ -4,10 +4,12 @@ import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 
 /** Throws a `UserError` for an unknown name. */
-export function protocolNamed(name: string): Protocol {
+export function getProtocol(name: string): Protocol {
   const found =
     loadProtocol(name) ??
-    PROTOCOL_NAMES.map((one) => loadProtocol(one)?.dataPath).find((one) => one?.name === name);
+    PROTOCOL_NAMES.map((candidate) => loadProtocol(candidate)?.dataPath).find(
+      (candidate) => candidate?.name === name,
+    );
   if (found !== undefined) return found;
   throw new UserError(
     `Unknown protocol "${name}".`,

@@ -1,25 +1,25 @@
 /** Encodes scenes as URL fragments, compressing long ones. It works in both Node and browsers. */
-const LONG = 300;
-const PACKED = 'z=';
+const MAX_PLAIN_LENGTH = 300;
+const COMPRESSED_PREFIX = 'z=';
 
 /** Encodes a scene's text as a URL fragment. */
 export async function packScene(text: string): Promise<string> {
-  if (text.length <= LONG) return text;
-  const bytes = await through(new Blob([text]), new CompressionStream('deflate-raw'));
+  if (text.length <= MAX_PLAIN_LENGTH) return text;
+  const bytes = await transform(new Blob([text]), new CompressionStream('deflate-raw'));
   const base64 = Buffer.from(bytes).toString('base64');
-  return PACKED + base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+  return COMPRESSED_PREFIX + base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
 }
 
 /** Decodes a URL fragment into the scene's text. */
 export async function unpackScene(packed: string): Promise<string> {
-  if (!packed.startsWith(PACKED)) return packed;
-  const base64 = packed.slice(PACKED.length).replaceAll('-', '+').replaceAll('_', '/');
+  if (!packed.startsWith(COMPRESSED_PREFIX)) return packed;
+  const base64 = packed.slice(COMPRESSED_PREFIX.length).replaceAll('-', '+').replaceAll('_', '/');
   const bytes = new Uint8Array(Buffer.from(base64, 'base64'));
-  const text = await through(new Blob([bytes]), new DecompressionStream('deflate-raw'));
+  const text = await transform(new Blob([bytes]), new DecompressionStream('deflate-raw'));
   return new TextDecoder().decode(text);
 }
 
-async function through(
+async function transform(
   blob: Blob,
   stream: CompressionStream | DecompressionStream,
 ): Promise<ArrayBuffer> {

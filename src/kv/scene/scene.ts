@@ -8,21 +8,21 @@ import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
-import { bugNamed } from '../protocols/bug-named.ts';
+import { getBug } from '../protocols/bug-named.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { formatRun, parseRun, type RunText } from '../sim/show.ts';
-import { protocolNamed } from './protocol-named.ts';
+import { getProtocol } from './protocol-named.ts';
 
 /** An intervention by the user after `at` steps. `message` is a message's name in the step list, such as `12>n2`. */
-export type Act = { readonly at: number } & (
+export type Intervention = { readonly at: number } & (
   | { readonly do: 'kill' | 'restart' | 'write' | 'read'; readonly node: NodeId }
   | { readonly do: 'cut' | 'heal'; readonly node: NodeId; readonly other: NodeId }
   | { readonly do: 'drop' | 'delay' | 'deliver'; readonly message: string }
 );
 
 /** A trace that was recorded by the explorer or a script. */
-export interface Told {
+export interface RecordedTrace {
   /** A description of what the trace shows. */
   readonly title: string;
   /** The final anomaly and the `at` of the event that caused it, if known. */
@@ -41,34 +41,39 @@ export interface Scene {
   /** The name of the mode. The default is the protocol's first. */
   readonly mode?: string | undefined;
   /** The interventions in step order, with at most one per step. */
-  readonly acts: readonly Act[];
+  readonly acts: readonly Intervention[];
   /** A schedule to play instead of random clients. Its configuration overrides the fields above. */
   readonly run?: RunText | undefined;
   /** A recorded trace to display instead of simulating the scene. */
-  readonly told?: Told | undefined;
+  readonly told?: RecordedTrace | undefined;
 }
 
-export const FEWEST_NODES = 2;
-export const MOST_NODES = 7;
+export const MIN_SCENE_NODES = 2;
+export const MAX_SCENE_NODES = 7;
 
 /** Formats a scene in the syntax that `parseScene` reads. */
 export function formatScene(scene: Scene): string {
-  const { protocol, nodes, seed, mode, bugs, acts, run, told } = scene;
-  if (told !== undefined)
-    return `told=${encodeURIComponent(JSON.stringify({ protocol, bugs, ...told }))}`;
+  const { protocol, nodes, seed, mode, bugs, acts, run, told: recorded } = scene;
+  if (recorded !== undefined)
+    return `told=${encodeURIComponent(JSON.stringify({ protocol, bugs, ...recorded }))}`;
   const parts = run
     ? [`run=${encodeURIComponent(formatRun(run))}`]
     : [`protocol=${protocol}`, `nodes=${nodes}`, `seed=${seed}`];
   if (mode !== undefined && run === undefined) parts.push(`mode=${mode}`);
   if (bugs.length > 0 && run === undefined) parts.push(`bug=${bugs.join(',')}`);
-  if (acts.length > 0) parts.push(`do=${acts.map(formatAct).join(',')}`);
+  if (acts.length > 0) parts.push(`do=${acts.map(formatIntervention).join(',')}`);
   return parts.join('&');
 }
 
-function formatAct(act: Act): string {
-  const words = [act.at, act.do];
-  if ('message' in act) return [...words, act.message.replace('>', '~')].join('.');
-  return [...words, nodeName(act.node), ...('other' in act ? [nodeName(act.other)] : [])].join('.');
+function formatIntervention(intervention: Intervention): string {
+  const words = [intervention.at, intervention.do];
+  if ('message' in intervention)
+    return [...words, intervention.message.replace('>', '~')].join('.');
+  return [
+    ...words,
+    nodeName(intervention.node),
+    ...('other' in intervention ? [nodeName(intervention.other)] : []),
+  ].join('.');
 }
 
 /** Throws a `UserError` that quotes the invalid part. */
@@ -79,27 +84,27 @@ export function parseScene(text: string): Scene {
       return [part.slice(0, at), decodeURIComponent(part.slice(at + 1))] as const;
     }),
   );
-  const acts = (parts.get('do') ?? '').split(',').filter(Boolean).map(parseAct);
-  const story = parts.get('told');
-  if (story !== undefined) return toldIn(story);
+  const acts = (parts.get('do') ?? '').split(',').filter(Boolean).map(parseIntervention);
+  const traceText = parts.get('told');
+  if (traceText !== undefined) return parseRecordedScene(traceText);
   const steps = parts.get('run');
-  if (steps !== undefined) return sceneOf(parseRun(steps), acts);
+  if (steps !== undefined) return scheduleScene(parseRun(steps), acts);
   const list = (name: string): string[] => (parts.get(name) ?? '').split(',').filter(Boolean);
   const name = parts.get('protocol') ?? (PROTOCOL_NAMES[0] as string);
-  const protocol = protocolNamed(name);
+  const protocol = getProtocol(name);
   const published = parts.get('rules') === 'published' ? (protocol.published ?? []) : [];
-  const named = list('bug').map((bug) => bugNamed(protocol, bug).name);
+  const named = list('bug').map((bug) => getBug(protocol, bug).name);
   return {
     protocol: name,
-    nodes: whole('nodes', parts.get('nodes') ?? '3', FEWEST_NODES, MOST_NODES),
-    seed: whole('seed', parts.get('seed') ?? '1', 0, 2 ** 32),
+    nodes: parseInteger('nodes', parts.get('nodes') ?? '3', MIN_SCENE_NODES, MAX_SCENE_NODES),
+    seed: parseInteger('seed', parts.get('seed') ?? '1', 0, 2 ** 32),
     bugs: [...new Set([...published, ...named])],
-    mode: modeIn(protocol, parts.get('mode')),
+    mode: validateMode(protocol, parts.get('mode')),
     acts,
   };
 }
 
-function modeIn({ name, modes }: Protocol, wanted: string | undefined): string | undefined {
+function validateMode({ name, modes }: Protocol, wanted: string | undefined): string | undefined {
   if (wanted === undefined || modes.some((mode) => mode.name === wanted)) return wanted;
   throw new UserError(
     `${name} has no mode "${wanted}".`,
@@ -107,10 +112,11 @@ function modeIn({ name, modes }: Protocol, wanted: string | undefined): string |
   );
 }
 
-function toldIn(text: string): Scene {
+function parseRecordedScene(text: string): Scene {
   try {
-    const { protocol, bugs, ...told } = JSON.parse(text) as Told & Pick<Scene, 'protocol' | 'bugs'>;
-    return toldScene(protocol, bugs, told);
+    const { protocol, bugs, ...recorded } = JSON.parse(text) as RecordedTrace &
+      Pick<Scene, 'protocol' | 'bugs'>;
+    return recordedScene(protocol, bugs, recorded);
   } catch (error) {
     throw new UserError(
       `Cannot read the recorded trace: ${(error as Error).message}.`,
@@ -120,23 +126,27 @@ function toldIn(text: string): Scene {
 }
 
 /** Builds the scene for a recorded trace. */
-export function toldScene(protocol: string, bugs: readonly string[], told: Told): Scene {
-  return { protocol, bugs, nodes: 0, seed: 0, acts: [], told };
+export function recordedScene(
+  protocol: string,
+  bugs: readonly string[],
+  recorded: RecordedTrace,
+): Scene {
+  return { protocol, bugs, nodes: 0, seed: 0, acts: [], told: recorded };
 }
 
 /** Builds the scene for a schedule such as `hermes shrink` writes. */
-export function sceneOf(run: RunText, acts: readonly Act[] = []): Scene {
+export function scheduleScene(run: RunText, acts: readonly Intervention[] = []): Scene {
   const { nodes, bugs, seed } = run.config;
   return { protocol: run.protocol, nodes, bugs, seed: seed ?? 0, acts, run };
 }
 
-function whole(name: string, text: string, least: number, most: number): number {
+function parseInteger(name: string, text: string, min: number, max: number): number {
   const number = Number(text);
-  if (Number.isInteger(number) && number >= least && number <= most) return number;
-  throw new UserError(`Invalid ${name}=${text}: expected an integer from ${least} to ${most}.`);
+  if (Number.isInteger(number) && number >= min && number <= max) return number;
+  throw new UserError(`Invalid ${name}=${text}: expected an integer from ${min} to ${max}.`);
 }
 
-function parseAct(text: string): Act {
+function parseIntervention(text: string): Intervention {
   const [at = '', verb = '', first = '', second = ''] = text.split('.');
   const [node, other] = [nodeId(first), nodeId(second)];
   const when = { at: Number(at) };

@@ -1,6 +1,6 @@
 /** Checks that scenes are deterministic and that an intervention does not affect earlier frames. */
 import { expect, test } from 'vitest';
-import { stepWords } from './event-words.ts';
+import { describeStep } from './event-words.ts';
 import { formatScene, parseScene } from './scene.ts';
 import { Stage } from './stage.ts';
 
@@ -12,22 +12,23 @@ function played(text: string, frames: number): Stage {
   return stage;
 }
 
-const told = ({ frames }: Stage): string[] => frames.map(({ events }) => stepWords(events));
+const describeFrames = ({ frames }: Stage): string[] =>
+  frames.map(({ events }) => describeStep(events));
 
 test('reports a premature response at its step, with the steps involved', () => {
-  const { wrong } = played(SCENE, 20);
+  const { anomaly: wrong } = played(SCENE, 20);
   expect(wrong).toMatchObject({ frame: 8, why: expect.stringContaining('returned nil') });
   expect([...(wrong?.frames ?? [])]).toEqual([2, 6, 8]);
-  expect(played(SCENE.replace(/&bug.*/, ''), 200).wrong).toBeUndefined();
+  expect(played(SCENE.replace(/&bug.*/, ''), 200).anomaly).toBeUndefined();
 });
 
 test("records interventions in the scene's text and leaves earlier frames unchanged", () => {
   const text = `${SCENE}&do=4.kill.n1,9.restart.n1,12.cut.n1.n2,15.write.n3,20.heal.n2.n1`;
   expect(formatScene(parseScene(text))).toBe(text);
   const [calm, disturbed] = [played(SCENE, 40), played(text, 40)];
-  expect(told(disturbed).slice(0, 5)).toEqual(told(calm).slice(0, 5));
-  expect(told(disturbed)[5]).toBe('n1 crashes');
-  expect(told(disturbed)).toEqual(told(played(text, 40)));
+  expect(describeFrames(disturbed).slice(0, 5)).toEqual(describeFrames(calm).slice(0, 5));
+  expect(describeFrames(disturbed)[5]).toBe('n1 crashes');
+  expect(describeFrames(disturbed)).toEqual(describeFrames(played(text, 40)));
   expect(disturbed.frames[13]?.cuts).toEqual(new Set(['n1 n2']));
 });
 
@@ -35,8 +36,8 @@ test('drops, delays and delivers messages by name', () => {
   const [flight] = played(SCENE, 3).frames[2]?.flights ?? [];
   const name = flight?.id.replace('>', '~');
   const after = (what: string): Stage => played(`${SCENE}&do=2.${what}.${name}`, 30);
-  expect(told(after('drop'))[3]).toContain('is lost');
-  expect(told(after('deliver'))[3]).toContain('receives INV');
+  expect(describeFrames(after('drop'))[3]).toContain('is lost');
+  expect(describeFrames(after('deliver'))[3]).toContain('receives INV');
   const late = after('delay').frames.findIndex(({ events }) =>
     events.some((event) => event.type === 'receive' && event.id === flight?.id),
   );
@@ -47,8 +48,8 @@ test.each(['abd', 'craq', 'raft', 'paxos', 'zab', 'solo'])(
   '%s serves requests without anomalies',
   (protocol) => {
     const stage = played(`protocol=${protocol}&nodes=3&seed=1`, 60);
-    expect(stage.wrong).toBeUndefined();
-    expect(told(stage).join()).toContain('responds: ok');
+    expect(stage.anomaly).toBeUndefined();
+    expect(describeFrames(stage).join()).toContain('responds: ok');
   },
 );
 

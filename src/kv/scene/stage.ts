@@ -6,10 +6,10 @@ import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { type Protocol, timingOf } from '../protocols/protocol.ts';
+import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { Driver } from '../sim/driver.ts';
-import { type LinkLaw, Network } from '../sim/network.ts';
-import { apply } from '../sim/replay.ts';
+import { type LinkModel, Network } from '../sim/network.ts';
+import { applyStep } from '../sim/replay.ts';
 import { formatMessageName, type Step } from '../sim/step.ts';
 import { WorldTrace } from '../sim/world-trace.ts';
 import type { Envelope } from '../sim/watcher.ts';
@@ -17,13 +17,13 @@ import { World } from '../sim/world.ts';
 import type { WorldConfig } from '../sim/world-config.ts';
 import { Clients } from './clients.ts';
 import { type Frame, Frames } from './frames.ts';
-import { Judge } from './judge.ts';
-import type { Played } from './played.ts';
-import { protocolNamed } from './protocol-named.ts';
-import type { Act, Scene } from './scene.ts';
+import { SceneChecker } from './judge.ts';
+import type { Playback } from './played.ts';
+import { getProtocol } from './protocol-named.ts';
+import type { Intervention, Scene } from './scene.ts';
 
 /** The network reorders messages and delays some of them heavily. */
-const LAW: LinkLaw = {
+const LINK_MODEL: LinkModel = {
   minUs: 300,
   spanUs: 3000,
   slow: [1, 8],
@@ -34,45 +34,47 @@ const DELAY_US = 50_000;
 /** The time within which all nodes must start serving. */
 const START_US = 10_000_000;
 /** The number of consecutive invisible steps after which a scene is considered finished. */
-const MOST_QUIET = 100_000;
+const MAX_INVISIBLE_STEPS = 100_000;
 
-export class Stage implements Played {
+export class Stage implements Playback {
   readonly scene: Scene;
   readonly protocol: Protocol;
-  wrong: Played['wrong'];
-  broken: Played['broken'];
+  anomaly: Playback['anomaly'];
+  violation: Playback['violation'];
   readonly #frames: Frames;
   readonly #world: World;
   readonly #network: Network;
-  readonly #judge: Judge;
+  readonly #checker: SceneChecker;
   /** The number of history events that had been checked by each frame. */
-  readonly #judged: number[] = [];
+  readonly #checkedEvents: number[] = [];
   /** The remaining steps of the schedule. */
   #steps: readonly Step[];
   #driver: Driver | undefined;
   #clients: Clients | undefined;
-  #over = false;
+  #finished = false;
 
   /** `before` is an earlier playback whose first `same` frames are identical and need no checking. */
-  constructor(scene: Scene, before?: { readonly stage: Played; readonly same: number }) {
+  constructor(scene: Scene, before?: { readonly stage: Playback; readonly same: number }) {
     this.scene = scene;
-    this.protocol = protocolNamed(scene.protocol);
+    this.protocol = getProtocol(scene.protocol);
     this.#steps = scene.run?.steps ?? [];
     this.#frames = new Frames(this.protocol);
-    const known = before?.stage.wrong === undefined ? before : undefined;
-    this.#judge = new Judge(known === undefined ? 0 : known.stage.judgedAt(known.same));
-    const witness = new SceneTrace(
+    const known = before?.stage.anomaly === undefined ? before : undefined;
+    this.#checker = new SceneChecker(
+      known === undefined ? 0 : known.stage.checkedEventsAt(known.same),
+    );
+    const observer = new SceneTrace(
       this.protocol,
       () => this.#atUs,
       (event) => this.#take(event),
     );
-    this.#world = new World(this.protocol, scene.run?.config ?? configOf(scene, this.protocol), {
-      witness,
+    this.#world = new World(this.protocol, scene.run?.config ?? buildConfig(scene, this.protocol), {
+      observer,
     });
     const { nodes } = this.#world.config;
-    this.#network = new Network(nodes, LAW, random(scene.seed).split('network'));
+    this.#network = new Network(nodes, LINK_MODEL, random(scene.seed).split('network'));
     if (scene.run === undefined) this.#begin();
-    this.#close();
+    this.#endFrame();
   }
 
   get frames(): readonly Frame[] {
@@ -80,7 +82,7 @@ export class Stage implements Played {
   }
 
   get over(): boolean {
-    return this.#over;
+    return this.#finished;
   }
 
   /** The client history so far. */
@@ -89,11 +91,11 @@ export class Stage implements Played {
   }
 
   reach(count: number): void {
-    while (this.frames.length < count && !this.#over) this.#next();
+    while (this.frames.length < count && !this.#finished) this.#next();
   }
 
-  judgedAt(frame: number): number {
-    return this.#judged[frame] ?? 0;
+  checkedEventsAt(frame: number): number {
+    return this.#checkedEvents[frame] ?? 0;
   }
 
   get #atUs(): number {
@@ -106,17 +108,17 @@ export class Stage implements Played {
   }
 
   #next(): void {
-    const act = this.scene.acts.find(({ at }) => at === this.frames.length - 1);
-    if (act !== undefined) {
+    const intervention = this.scene.acts.find(({ at }) => at === this.frames.length - 1);
+    if (intervention !== undefined) {
       if (this.#driver === undefined) this.#drive(new Driver(this.#world, this.#network));
-      this.#perform(act);
-      return this.#close();
+      this.#perform(intervention);
+      return this.#endFrame();
     }
-    for (let quiet = 0; quiet < MOST_QUIET; quiet++) {
+    for (let quiet = 0; quiet < MAX_INVISIBLE_STEPS; quiet++) {
       if (!this.#step()) break;
-      if (this.#frames.hasActed) return this.#close();
+      if (this.#frames.hasActed) return this.#endFrame();
     }
-    this.#over = true;
+    this.#finished = true;
   }
 
   /** Takes one step. Returns false if none is left. */
@@ -124,7 +126,7 @@ export class Stage implements Played {
     const [next, ...rest] = this.#steps;
     if (next === undefined) return this.#driver?.step() ?? false;
     this.#steps = rest;
-    apply(this.#world, next);
+    applyStep(this.#world, next);
     return true;
   }
 
@@ -135,7 +137,7 @@ export class Stage implements Played {
     const serves = (id: NodeId, state: unknown): boolean =>
       machine.status(state, this.#world.nowUs(id)).state === 'serving';
     driver.run(START_US, () => this.#world.hosts.every(({ id, state }) => serves(id, state)));
-    this.#frames.forget();
+    this.#frames.discardEvents();
     this.#drive(driver);
   }
 
@@ -143,69 +145,71 @@ export class Stage implements Played {
   #drive(driver: Driver): void {
     this.#driver = driver;
     const { nodes } = this.#world.config;
-    const chance = random(this.scene.seed).split('clients');
-    this.#clients = new Clients(driver, this.scene.run === undefined ? nodes : 0, chance);
+    const clientRandom = random(this.scene.seed).split('clients');
+    this.#clients = new Clients(driver, this.scene.run === undefined ? nodes : 0, clientRandom);
   }
 
-  #perform(act: Act): void {
+  #perform(intervention: Intervention): void {
     const world = this.#world;
-    switch (act.do) {
+    switch (intervention.do) {
       case 'kill':
-        return void world.crash(act.node);
+        return void world.crash(intervention.node);
       case 'restart':
-        return void world.restart(act.node);
+        return void world.restart(intervention.node);
       case 'write':
       case 'read':
-        return void this.#clients?.ask(act.node, act.do);
+        return void this.#clients?.ask(intervention.node, intervention.do);
       case 'cut':
       case 'heal':
-        return this.#link(act.do, act.node, act.other);
+        return this.#link(intervention.do, intervention.node, intervention.other);
       default: {
-        const message = this.#message(act.message);
+        const message = this.#message(intervention.message);
         if (message === undefined) return;
-        if (act.do === 'drop') world.drop(message);
-        else if (act.do === 'deliver') world.deliver(message, false);
+        if (intervention.do === 'drop') world.drop(message);
+        else if (intervention.do === 'deliver') world.deliver(message, false);
         else this.#driver?.delay(message, world.atUs + DELAY_US);
       }
     }
   }
 
-  #link(what: 'cut' | 'heal', from: NodeId, to: NodeId): void {
+  #link(action: 'cut' | 'heal', from: NodeId, to: NodeId): void {
     const name = [from, to]
       .toSorted((a, b) => a - b)
       .map(nodeName)
       .join(' ');
-    if (this.#frames.cuts.has(name) === (what === 'cut')) return;
-    this.#network[what](from, to);
-    this.#network[what](to, from);
-    if (what === 'cut') this.#frames.cuts.add(name);
+    if (this.#frames.cuts.has(name) === (action === 'cut')) return;
+    this.#network[action](from, to);
+    this.#network[action](to, from);
+    if (action === 'cut') this.#frames.cuts.add(name);
     else this.#frames.cuts.delete(name);
   }
 
   #message(name: string): Envelope | undefined {
-    return [...this.#world.inFlight.values()].find((one) => formatMessageName(one) === name);
+    return [...this.#world.inFlight.values()].find(
+      (envelope) => formatMessageName(envelope) === name,
+    );
   }
 
-  #close(): void {
+  #endFrame(): void {
     const world = this.#world;
     for (const host of world.hosts)
-      this.#frames.holds(
+      this.#frames.setNodeLines(
         nodeName(host.id),
         host.up ? this.protocol.script.lines(host.state) : undefined,
       );
     this.#frames.frame(world.atUs);
     const frame = this.frames.length - 1;
-    const found = this.wrong ? undefined : this.#judge.look(world.ledger.history(), frame);
-    if (found !== undefined) this.wrong = { ...found, frame };
-    this.#judged.push(this.#judge.judged);
+    const found = this.anomaly ? undefined : this.#checker.check(world.ledger.history(), frame);
+    if (found !== undefined) this.anomaly = { ...found, frame };
+    this.#checkedEvents.push(this.#checker.checkedEvents);
     const { failure } = world;
-    if (failure !== undefined && this.broken === undefined)
-      this.broken = { frame, text: this.#meaning(failure.name, failure.message) };
+    if (failure !== undefined && this.violation === undefined)
+      this.violation = { frame, text: this.#explain(failure.name, failure.message) };
   }
 
-  #meaning(name: string, message: string): string {
-    const means = this.protocol.means?.(name, message);
-    return `${means ?? `invariant ${name} is violated`}: ${message}`;
+  #explain(name: string, message: string): string {
+    const explanation = this.protocol.explainViolation?.(name, message);
+    return `${explanation ?? `invariant ${name} is violated`}: ${message}`;
   }
 }
 
@@ -217,15 +221,15 @@ class SceneTrace extends WorldTrace {
   override released(): void {}
 }
 
-function configOf({ nodes, seed, mode, bugs }: Scene, protocol: Protocol): WorldConfig {
-  const needed = protocol.bugs.filter(({ name }) => bugs.includes(name));
+function buildConfig({ nodes, seed, mode, bugs }: Scene, protocol: Protocol): WorldConfig {
+  const injected = protocol.bugs.filter(({ name }) => bugs.includes(name));
   return {
     nodes,
     seed,
     bugs,
     ...(mode !== undefined && { mode }),
-    timing: timingOf(protocol),
-    options: Object.assign({}, ...needed.map(({ options }) => options)),
+    timing: scaledTiming(protocol),
+    options: Object.assign({}, ...injected.map(({ options }) => options)),
     keys: ['register'],
   };
 }

@@ -3,19 +3,19 @@ import type { NodeName } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { type Frame, Frames } from './frames.ts';
-import type { Played } from './played.ts';
-import type { Scene, Told } from './scene.ts';
+import type { Playback } from './played.ts';
+import type { Scene, RecordedTrace } from './scene.ts';
 
-export class ToldStage implements Played {
+export class RecordedStage implements Playback {
   readonly scene: Scene;
   readonly protocol: Protocol;
   readonly frames: readonly Frame[];
-  readonly wrong: Played['wrong'];
-  readonly broken = undefined;
+  readonly anomaly: Playback['anomaly'];
+  readonly violation = undefined;
   readonly over = true;
   readonly #lines = new Map<NodeName, ReadonlyMap<string, string>>();
 
-  constructor(scene: Scene, protocol: Protocol, { events, wrong }: Told) {
+  constructor(scene: Scene, protocol: Protocol, { events, wrong: anomaly }: RecordedTrace) {
     this.scene = scene;
     this.protocol = protocol;
     const frames = new Frames({ script: { ...protocol.script, quietTimers: [] } });
@@ -25,22 +25,22 @@ export class ToldStage implements Played {
         ...('to' in event && event.type !== 'state' ? [event.to] : []),
       ]),
     );
-    for (const name of [...names].toSorted(byNumber)) frames.holds(name, new Map());
+    for (const name of [...names].toSorted(byNumber)) frames.setNodeLines(name, new Map());
     frames.frame(0);
-    for (const [at, together] of Map.groupBy(events, (event) => event.at)) {
-      for (const event of together) this.#take(frames, event);
-      if (frames.busy) frames.frame(at);
+    for (const [at, simultaneous] of Map.groupBy(events, (event) => event.at)) {
+      for (const event of simultaneous) this.#take(frames, event);
+      if (frames.hasEvents) frames.frame(at);
     }
     this.frames = frames.all;
-    if (wrong === undefined) return;
-    const frame = frames.all.findIndex(({ at }) => at >= wrong.at);
+    if (anomaly === undefined) return;
+    const frame = frames.all.findIndex(({ at }) => at >= anomaly.at);
     const last = frames.all.length - 1;
-    this.wrong = { why: wrong.why, frame: frame === -1 ? last : frame, frames: new Set() };
+    this.anomaly = { why: anomaly.why, frame: frame === -1 ? last : frame, frames: new Set() };
   }
 
   reach(): void {}
 
-  judgedAt(): number {
+  checkedEventsAt(): number {
     return 0;
   }
 
@@ -51,14 +51,14 @@ export class ToldStage implements Played {
       for (const [from, to] of event.links ?? [])
         for (const link of [`${from} ${to}`, `${to} ${from}`])
           frames.cuts[event.begins ? 'add' : 'delete'](link);
-    if (event.type === 'crash') frames.holds(node, undefined);
+    if (event.type === 'crash') frames.setNodeLines(node, undefined);
     else if (event.type === 'restart') this.#lines.delete(node);
     else if (event.type === 'state') {
       const { key, to, ts, value } = event;
       const text = `${to} ${ts}${value === undefined ? '' : `=${value}`}`;
       this.#lines.set(node, new Map([...(this.#lines.get(node) ?? []), [key, text]]));
     } else return;
-    if (event.type !== 'crash') frames.holds(node, this.#lines.get(node) ?? new Map());
+    if (event.type !== 'crash') frames.setNodeLines(node, this.#lines.get(node) ?? new Map());
   }
 }
 

@@ -18,13 +18,13 @@ export class AdminCommands {
     return { id: this.#last, reply: promise };
   }
 
-  answer(id: number, result: Result): void {
-    this.#waiting.get(id)?.done(replyOf(result));
+  complete(id: number, result: Result): void {
+    this.#waiting.get(id)?.done(resultToReply(result));
     this.#waiting.delete(id);
   }
 }
 
-function replyOf(result: Result): Reply {
+function resultToReply(result: Result): Reply {
   switch (result.type) {
     case 'done':
       return { type: 'simple', text: 'OK' };

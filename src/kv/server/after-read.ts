@@ -6,9 +6,9 @@
 const STALL_MS = 20;
 
 export function afterRead(run: () => void, nowMs: () => number = () => performance.now()): void {
-  const askedMs = nowMs();
+  const scheduledMs = nowMs();
   setImmediate(() => {
-    if (nowMs() - askedMs > STALL_MS) setImmediate(run);
+    if (nowMs() - scheduledMs > STALL_MS) setImmediate(run);
     else run();
   });
 }

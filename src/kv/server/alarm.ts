@@ -1,11 +1,11 @@
 /** A single Node.js timer for all timers of the state machine. It fires when the earliest of them may be due. */
 export class Alarm {
-  readonly #ring: () => void;
+  readonly #callback: () => void;
   #timeout: NodeJS.Timeout | undefined;
   #dueUs = Infinity;
 
-  constructor(ring: () => void) {
-    this.#ring = ring;
+  constructor(callback: () => void) {
+    this.#callback = callback;
   }
 
   /** Schedules the alarm for `dueUs`, which is `inMs()` from now, unless it is already set for an earlier time. */
@@ -16,7 +16,7 @@ export class Alarm {
     this.#timeout = setTimeout(
       () => {
         this.#dueUs = Infinity;
-        this.#ring();
+        this.#callback();
       },
       Math.max(1, Math.ceil(inMs())),
     );

@@ -31,17 +31,17 @@ export interface Replica {
 }
 
 /** The result of a host command. `close` replies with OK and then closes the connection. */
-export type Answer = Reply | Promise<Reply> | 'close';
+export type HostResult = Reply | Promise<Reply> | 'close';
 
 /** Handles a host command. `name` must be the lower-case name of a known command. */
-export type AnswerCommand = (
+export type HostCommandHandler = (
   session: ClientSession,
   name: string,
   args: readonly Uint8Array[],
-) => Answer;
+) => HostResult;
 
 /** A host command with its context. */
-export interface Asked {
+export interface HostRequest {
   readonly replica: Replica;
   readonly session: ClientSession;
   readonly args: readonly Uint8Array[];
@@ -57,7 +57,7 @@ export function error(message: string, code = 'ERR'): Reply {
   return { type: 'error', code, message: message.replace(/[^ -~]/g, '?') };
 }
 
-export function arity(name: string): Reply {
+export function arityError(name: string): Reply {
   return error(`wrong number of arguments for '${name}' command`);
 }
 

@@ -3,14 +3,14 @@
  * and tools send at startup, and `HERMES …`. Error texts match those of Redis where possible.
  */
 import { utf8Text } from '../../base/encodings.ts';
-import { keep } from '../../base/memory.ts';
+import { copyBytes } from '../../base/memory.ts';
 import { COMMANDS, type CommandInfo } from '../resp/resp-table.ts';
 import { OK, MAX_BULK_BYTES, type Reply } from '../../harness/wire/resp.ts';
-import { replyOf } from '../resp/resp-write.ts';
+import { toReply } from '../resp/resp-write.ts';
 import {
-  type Answer,
-  arity,
-  type Asked,
+  type HostResult,
+  arityError,
+  type HostRequest,
   error,
   type Replica,
   simple,
@@ -20,27 +20,27 @@ import { hermes } from './client-hermes.ts';
 import { infoSections, infoText, keyCount } from './client-info.ts';
 import { auth, client, hello, reset } from './client-itself.ts';
 import type { ClientSession } from './client-session.ts';
-import { answerTransaction } from './client-transactions.ts';
+import { handleTransactionCommand } from './client-transactions.ts';
 
 /** Handles a host command. `name` must be the lower-case name of a known command. */
-export function answerCommand(
+export function handleHostCommand(
   replica: Replica,
   session: ClientSession,
   name: string,
   args: readonly Uint8Array[],
-): Answer {
-  const answer = ANSWERS[name];
-  return answer === undefined
-    ? answerTransaction(session, name)
-    : answer({ replica, session, args, words: args.map((arg) => utf8Text(arg)) });
+): HostResult {
+  const handler = HANDLERS[name];
+  return handler === undefined
+    ? handleTransactionCommand(session, name)
+    : handler({ replica, session, args, words: args.map((arg) => utf8Text(arg)) });
 }
 
-const ANSWERS: Readonly<Record<string, (asked: Asked) => Answer>> = {
+const HANDLERS: Readonly<Record<string, (request: HostRequest) => HostResult>> = {
   ping: ({ args }) => {
-    if (args.length > 1) return arity('ping');
-    return args[0] === undefined ? simple('PONG') : { type: 'bulk', value: keep(args[0]) };
+    if (args.length > 1) return arityError('ping');
+    return args[0] === undefined ? simple('PONG') : { type: 'bulk', value: copyBytes(args[0]) };
   },
-  echo: ({ args }) => ({ type: 'bulk', value: keep(args[0] as Uint8Array) }),
+  echo: ({ args }) => ({ type: 'bulk', value: copyBytes(args[0] as Uint8Array) }),
   hello,
   auth,
   client,
@@ -52,19 +52,19 @@ const ANSWERS: Readonly<Record<string, (asked: Asked) => Answer>> = {
   quit: () => 'close',
   reset,
   info: ({ replica, words }) =>
-    replyOf(infoText(infoSections(replica.status(), replica.port), words)),
+    toReply(infoText(infoSections(replica.status(), replica.port), words)),
   command,
   config,
   dbsize: ({ replica }) => {
     const status = replica.status();
-    if (status.state === 'serving') return replyOf(keyCount(status));
+    if (status.state === 'serving') return toReply(keyCount(status));
     return error(`this replica is ${status.state}: try another one`, 'NOTSERVING');
   },
   time: () => {
     const ms = Date.now();
-    return replyOf([String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]);
+    return toReply([String(Math.floor(ms / 1000)), String((ms % 1000) * 1000)]);
   },
-  role: () => replyOf(['master', 0, []]),
+  role: () => toReply(['master', 0, []]),
   hermes,
 };
 
@@ -79,14 +79,14 @@ const SETTINGS: Readonly<Record<string, string>> = {
   timeout: '0',
 };
 
-function config({ words }: Asked): Reply {
+function config({ words }: HostRequest): Reply {
   const [sub = '', ...patterns] = words;
   switch (sub.toLowerCase()) {
     case 'get': {
-      if (patterns.length === 0) return arity('config|get');
-      const matches = patterns.map(globOf);
+      if (patterns.length === 0) return arityError('config|get');
+      const matches = patterns.map(globToRegExp);
       const found = Object.entries(SETTINGS).filter(([name]) => matches.some((m) => m.test(name)));
-      return replyOf(Object.fromEntries(found));
+      return toReply(Object.fromEntries(found));
     }
     case 'resetstat':
       return OK;
@@ -96,13 +96,13 @@ function config({ words }: Asked): Reply {
         `CONFIG ${sub.toUpperCase()} is not supported: use the replica's command-line flags`,
       );
     case 'help':
-      return replyOf(['CONFIG GET pattern [pattern ...]']);
+      return toReply(['CONFIG GET pattern [pattern ...]']);
     default:
       return unknownSubcommand('CONFIG', words);
   }
 }
 
-function globOf(pattern: string): RegExp {
+function globToRegExp(pattern: string): RegExp {
   const source = pattern
     .slice(0, 128)
     .replace(/[.+^${}()|[\]\\]/g, '\\$&')
@@ -111,28 +111,28 @@ function globOf(pattern: string): RegExp {
   return new RegExp(`^${source}$`, 'i');
 }
 
-function command({ words }: Asked): Reply {
+function command({ words }: HostRequest): Reply {
   const [sub, ...names] = words;
-  const chosen = (): (CommandInfo | undefined)[] =>
+  const selected = (): (CommandInfo | undefined)[] =>
     names.length === 0 ? [...COMMANDS.values()] : names.map((n) => COMMANDS.get(n.toLowerCase()));
   switch (sub?.toLowerCase()) {
     case undefined:
       return { type: 'array', items: [...COMMANDS.values()].map(describeCommand) };
     case 'count':
-      return replyOf(COMMANDS.size);
+      return toReply(COMMANDS.size);
     case 'list':
-      return replyOf([...COMMANDS.keys()]);
+      return toReply([...COMMANDS.keys()]);
     case 'info':
       return {
         type: 'array',
-        items: chosen().map((info) =>
+        items: selected().map((info) =>
           info === undefined ? { type: 'null' } : describeCommand(info),
         ),
       };
     case 'docs':
-      return replyOf(
+      return toReply(
         Object.fromEntries(
-          chosen().flatMap((info) =>
+          selected().flatMap((info) =>
             info === undefined
               ? []
               : [[info.name, { summary: info.summary, since: '1.0.0', group: info.group }]],
@@ -140,7 +140,7 @@ function command({ words }: Asked): Reply {
         ),
       );
     case 'help':
-      return replyOf(['COMMAND [COUNT | LIST | INFO name ... | DOCS name ...]']);
+      return toReply(['COMMAND [COUNT | LIST | INFO name ... | DOCS name ...]']);
     default:
       return unknownSubcommand('COMMAND', words);
   }
@@ -151,12 +151,12 @@ function describeCommand(info: CommandInfo): Reply {
   return {
     type: 'array',
     items: [
-      replyOf(info.name),
-      replyOf(info.arity),
+      toReply(info.name),
+      toReply(info.arity),
       { type: 'set', items: info.flags.map(simple) },
-      replyOf(first),
-      replyOf(last),
-      replyOf(step),
+      toReply(first),
+      toReply(last),
+      toReply(step),
       { type: 'set', items: [] },
       { type: 'array', items: [] },
       { type: 'array', items: [] },

@@ -10,25 +10,25 @@ import { Writer } from '../../base/bytes.ts';
 import { interpret } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { asDone, asEdited, asString } from '../resp/resp-results.ts';
-import { OK, errorOf, type Reply, RespError } from '../../harness/wire/resp.ts';
-import type { AnswerCommand } from './client-answers.ts';
-import { editOf } from './client-edits.ts';
+import { OK, parseErrorReply, type Reply, RespError } from '../../harness/wire/resp.ts';
+import type { HostCommandHandler } from './client-answers.ts';
+import { toEditCommand } from './client-edits.ts';
 import {
   type ClientRequest,
-  HostAnswer,
-  type Listener,
-  ManyCommands,
+  PendingHostReply,
+  type CompletionListener,
+  MultiCommandRequest,
   ORDER,
-  OneCommand,
-  type Pending,
+  SingleCommandRequest,
+  type PendingRequest,
 } from './client-request.ts';
 import type { ClientSession } from './client-session.ts';
-import { IN_REFUSED_TRANSACTION, mayEndTransaction } from './client-transactions.ts';
+import { IN_REJECTED_TRANSACTION, mayEndTransaction } from './client-transactions.ts';
 
 /** The interface of the server that a connection uses. */
 export interface Submitter {
   /** Reports whether the server can accept another command. */
-  hasRoom(): boolean;
+  hasCapacity(): boolean;
   /** Assigns an id to a request and submits it. */
   submit(request: ClientRequest): void;
   /** Abandons a request whose client has disconnected. */
@@ -37,7 +37,7 @@ export interface Submitter {
   stalled(connection: ClientConnection): void;
   /** Schedules a call to `flush` at the end of this turn. */
   dirty(connection: ClientConnection): void;
-  readonly answer: AnswerCommand;
+  readonly handleHostCommand: HostCommandHandler;
   closed(connection: ClientConnection): void;
 }
 
@@ -49,22 +49,22 @@ const KEEP_BUFFER_BYTES = 64 * 1024;
 
 /** A request with commands that have not been submitted yet. */
 interface Submitting {
-  readonly pending: Pending;
+  readonly pending: PendingRequest;
   readonly requests: readonly ClientRequest[];
   next: number;
 }
 
-export class ClientConnection implements Listener {
+export class ClientConnection implements CompletionListener {
   readonly session: ClientSession;
   readonly #socket: Socket;
   readonly #node: Submitter;
   readonly #parser = new RequestParser();
   #out = new Writer(1024);
-  #requests: Pending[] = [];
+  #requests: PendingRequest[] = [];
   #head = 0;
   #submitting: Submitting | undefined;
   /** The number of in-flight commands, indexed by `OrderingClass`. */
-  readonly #underWay = [0, 0, 0, 0];
+  readonly #inFlight = [0, 0, 0, 0];
   #waiting = false;
   #ending = false;
   /** Whether a flush is already scheduled. */
@@ -75,15 +75,15 @@ export class ClientConnection implements Listener {
     this.#socket = socket;
     this.session = session;
     this.#node = node;
-    session.held = () => ({ requests: this.#parser.waiting, replies: this.#unread });
+    session.held = () => ({ requests: this.#parser.bufferedBytes, replies: this.#unread });
     socket.setNoDelay(true);
     socket.on('data', (piece: Uint8Array) => {
-      session.heardMs = performance.now();
+      session.lastActiveMs = performance.now();
       this.#parser.push(piece);
       this.#read();
     });
     socket.on('drain', () => {
-      this.#toFlush();
+      this.#scheduleFlush();
       this.resume();
     });
     socket.on('error', () => this.#socket.destroy());
@@ -102,10 +102,10 @@ export class ClientConnection implements Listener {
    * Writes the replies that are ready, up to `maxBytes` but at least one; the rest wait for the next turn. Returns the
    * number of bytes written.
    */
-  flush(most: number): number {
+  flush(maxBytes: number): number {
     this.#dirty = false;
     if (this.#closed) return 0;
-    this.#writeReady(most);
+    this.#writeReady(maxBytes);
     const written = this.#out.length;
     if (written > 0) {
       this.#socket.write(Buffer.from(this.#out.view()));
@@ -115,15 +115,16 @@ export class ClientConnection implements Listener {
     if (this.#ending && this.#pipelined === 0) this.#socket.end();
     else if (this.#waiting && !this.#full) this.#node.stalled(this);
     // If the client has to read first, the `drain` event schedules the next flush.
-    if (this.#isReady && !this.#isClogged) this.#toFlush();
+    if (this.#isReady && !this.#isBackedUp) this.#scheduleFlush();
     return written;
   }
 
   /** Encodes completed replies in request order. */
-  #writeReady(most: number): void {
+  #writeReady(maxBytes: number): void {
     const out = this.#out;
-    const room = Math.min(most, MAX_UNREAD_BYTES + 1 - this.#socket.writableLength);
-    while (this.#isReady && out.length < room) (this.#requests[this.#head++] as Pending).write(out);
+    const capacity = Math.min(maxBytes, MAX_UNREAD_BYTES + 1 - this.#socket.writableLength);
+    while (this.#isReady && out.length < capacity)
+      (this.#requests[this.#head++] as PendingRequest).write(out);
     if (this.#pipelined > 0 && this.#head <= 4 * MAX_PIPELINE) return;
     this.#requests = this.#requests.slice(this.#head);
     this.#head = 0;
@@ -134,7 +135,7 @@ export class ClientConnection implements Listener {
     return this.#requests[this.#head]?.missing === 0;
   }
 
-  get #isClogged(): boolean {
+  get #isBackedUp(): boolean {
     return this.#unread > MAX_UNREAD_BYTES;
   }
 
@@ -143,7 +144,7 @@ export class ClientConnection implements Listener {
     return this.#out.length + this.#socket.writableLength;
   }
 
-  #toFlush(): void {
+  #scheduleFlush(): void {
     if (this.#dirty || this.#closed) return;
     this.#dirty = true;
     this.#node.dirty(this);
@@ -157,36 +158,36 @@ export class ClientConnection implements Listener {
     return this.#requests.length - this.#head;
   }
 
-  get #commandsUnderWay(): number {
-    const [reads, writes, edits, updates] = this.#underWay as [number, number, number, number];
+  get #commandsInFlight(): number {
+    const [reads, writes, edits, updates] = this.#inFlight as [number, number, number, number];
     return reads + writes + edits + updates;
   }
 
   get #full(): boolean {
-    return this.#pipelined >= MAX_PIPELINE || this.#isClogged;
+    return this.#pipelined >= MAX_PIPELINE || this.#isBackedUp;
   }
 
   #read(): void {
     try {
       while (!this.#waiting && !this.#ending) {
-        if (this.#full || !this.#node.hasRoom()) return this.#stall();
+        if (this.#full || !this.#node.hasCapacity()) return this.#stall();
         if (this.#submitting !== undefined) {
           if (!this.#submitMore(this.#submitting)) return this.#stall(true);
-        } else if (!this.#readPlain() && !this.#readAny()) return;
+        } else if (!this.#readFast() && !this.#readAny()) return;
       }
     } catch (error) {
       if (!(error instanceof RespError)) throw error;
-      this.#refuse(error.message);
+      this.#reject(error.message);
       this.#ending = true;
     }
   }
 
-  #readPlain(): boolean {
-    if (this.session.refusesAll) return false;
-    const command = this.#parser.plain();
+  #readFast(): boolean {
+    if (this.session.inRejectedTransaction) return false;
+    const command = this.#parser.nextFast();
     if (command === undefined) return false;
     const write = command.f === 'get' ? asString : asDone;
-    this.#ask(new OneCommand(this, this.session.version, command, write));
+    this.#enqueue(new SingleCommandRequest(this, this.session.version, command, write));
     return true;
   }
 
@@ -206,56 +207,63 @@ export class ClientConnection implements Listener {
   }
 
   #request(args: readonly Uint8Array[]): void {
-    const asked = interpret(args);
-    if (this.session.refusesAll && !(asked.kind === 'host' && mayEndTransaction(asked.name)))
-      return this.#refuse(IN_REFUSED_TRANSACTION);
+    const request = interpret(args);
+    if (
+      this.session.inRejectedTransaction &&
+      !(request.kind === 'host' && mayEndTransaction(request.name))
+    )
+      return this.#reject(IN_REJECTED_TRANSACTION);
     const { version } = this.session;
-    switch (asked.kind) {
+    switch (request.kind) {
       case 'one':
-        return this.#ask(new OneCommand(this, version, asked.command, asked.write));
+        return this.#enqueue(
+          new SingleCommandRequest(this, version, request.command, request.write),
+        );
       case 'edit':
-        return this.#ask(new OneCommand(this, version, editOf(asked, version), asEdited));
+        return this.#enqueue(
+          new SingleCommandRequest(this, version, toEditCommand(request, version), asEdited),
+        );
       case 'many': {
-        const pending = new ManyCommands(this, version, asked.commands, asked.write);
+        const pending = new MultiCommandRequest(this, version, request.commands, request.write);
         this.#requests.push(pending);
         this.#submitting = { pending, requests: pending.requests, next: 0 };
         return;
       }
       case 'error':
-        return this.#refuse(asked.message);
+        return this.#reject(request.message);
       case 'host':
-        return this.#askHost(asked.name, asked.args);
+        return this.#runHostCommand(request.name, request.args);
     }
   }
 
-  #ask(one: OneCommand): void {
-    this.#requests.push(one);
-    if (this.#mayPass(one, one)) this.#submit(one, one);
-    else this.#submitting = { pending: one, requests: one.requests, next: 0 };
+  #enqueue(single: SingleCommandRequest): void {
+    this.#requests.push(single);
+    if (this.#canSubmit(single, single)) this.#submit(single, single);
+    else this.#submitting = { pending: single, requests: single.requests, next: 0 };
   }
 
   /** Submits the next command of a request. Returns false if it must wait for an earlier one. */
   #submitMore(submitting: Submitting): boolean {
     const { pending, requests } = submitting;
     const request = requests[submitting.next] as ClientRequest;
-    if (!this.#mayPass(request, pending)) return false;
+    if (!this.#canSubmit(request, pending)) return false;
     if (++submitting.next >= requests.length) this.#submitting = undefined;
     this.#submit(request, pending);
     return true;
   }
 
-  #submit(request: ClientRequest, { order }: Pending): void {
-    this.#underWay[order] = (this.#underWay[order] as number) + 1;
+  #submit(request: ClientRequest, { order }: PendingRequest): void {
+    this.#inFlight[order] = (this.#inFlight[order] as number) + 1;
     this.#node.submit(request);
   }
 
   /** Reports whether the command can be submitted without overtaking an earlier request that it depends on. */
-  #mayPass({ command }: ClientRequest, pending: Pending): boolean {
-    const alike = this.#underWay[pending.order] as number;
-    const others = this.#commandsUnderWay - alike;
-    if (others === 0 && (alike === 0 || pending.order < ORDER.update)) return true;
+  #canSubmit({ command }: ClientRequest, pending: PendingRequest): boolean {
+    const sameClass = this.#inFlight[pending.order] as number;
+    const others = this.#commandsInFlight - sameClass;
+    if (others === 0 && (sameClass === 0 || pending.order < ORDER.update)) return true;
     for (let at = this.#head; at < this.#requests.length; at++) {
-      const earlier = this.#requests[at] as Pending;
+      const earlier = this.#requests[at] as PendingRequest;
       if (earlier === pending) return true;
       if (earlier.missing === 0 || earlier.order === ORDER.host) continue;
       if (earlier.order === pending.order && pending.order < ORDER.update) continue;
@@ -264,43 +272,43 @@ export class ClientConnection implements Listener {
     return true;
   }
 
-  #askHost(name: string, args: readonly Uint8Array[]): void {
-    const answer = this.#node.answer(this.session, name, args);
+  #runHostCommand(name: string, args: readonly Uint8Array[]): void {
+    const result = this.#node.handleHostCommand(this.session, name, args);
     const pending = this.#expectHost();
-    if (answer instanceof Promise) {
-      void answer.then((reply) => this.#answered(pending, reply));
+    if (result instanceof Promise) {
+      void result.then((reply) => this.#completeHostCommand(pending, reply));
       return;
     }
-    if (answer === 'close') this.#ending = true;
-    this.#answered(pending, answer === 'close' ? OK : answer);
+    if (result === 'close') this.#ending = true;
+    this.#completeHostCommand(pending, result === 'close' ? OK : result);
   }
 
-  #expectHost(): HostAnswer {
-    const pending = new HostAnswer(this.session.version);
+  #expectHost(): PendingHostReply {
+    const pending = new PendingHostReply(this.session.version);
     this.#requests.push(pending);
     return pending;
   }
 
-  #answered(pending: HostAnswer, reply: Reply): void {
+  #completeHostCommand(pending: PendingHostReply, reply: Reply): void {
     pending.reply = reply;
-    this.#filled(pending);
+    this.#completePart(pending);
   }
 
-  #refuse(message: string): void {
-    this.#answered(this.#expectHost(), errorOf(message));
+  #reject(message: string): void {
+    this.#completeHostCommand(this.#expectHost(), parseErrorReply(message));
   }
 
   /** Handles a completed command, which may unblock the commands that wait for it. */
-  decided(pending: Pending): void {
-    this.#underWay[pending.order] = (this.#underWay[pending.order] as number) - 1;
-    this.#filled(pending);
+  decided(pending: PendingRequest): void {
+    this.#inFlight[pending.order] = (this.#inFlight[pending.order] as number) - 1;
+    this.#completePart(pending);
     if (this.#waiting && !this.#closed) this.#node.stalled(this);
   }
 
   /** Counts one completed part of a request. The reply is flushed when all parts are complete and it is the oldest. */
-  #filled(pending: Pending): void {
+  #completePart(pending: PendingRequest): void {
     pending.missing--;
-    if (pending.missing === 0 && this.#requests[this.#head] === pending) this.#toFlush();
+    if (pending.missing === 0 && this.#requests[this.#head] === pending) this.#scheduleFlush();
   }
 
   #close(): void {

@@ -2,70 +2,75 @@
  * Queues the edits of a collection while an earlier edit of its key is in flight, and then submits them as one batch.
  * Hermes sends the whole value with every update, so a long list would otherwise be sent once per element.
  */
-import { joined } from '../../base/memory.ts';
+import { concatBytes } from '../../base/memory.ts';
 import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
-import { packEdit, repliesOf } from '../resp/collections/edits.ts';
-import type { Asked } from '../resp/resp-interpret.ts';
+import { packEdit, splitReplies } from '../resp/collections/edits.ts';
+import type { InterpretedRequest } from '../resp/resp-interpret.ts';
 import type { RespVersion } from '../../harness/wire/resp.ts';
 import type { ClientRequest } from './client-request.ts';
 
 /** The maximum size of a batch with more than one edit. */
-const ROW_BYTES = 1024 * 1024;
+const MAX_BATCH_BYTES = 1024 * 1024;
 
-export function editOf(
-  { name, key, args }: Asked & { kind: 'edit' },
+export function toEditCommand(
+  { name, key, args }: InterpretedRequest & { kind: 'edit' },
   version: RespVersion,
 ): Command {
-  const chance = Math.floor(Math.random() * 2 ** 32);
-  return { f: 'edit', key, value: packEdit(name, args, { version, nowMs: Date.now(), chance }) };
+  const random = Math.floor(Math.random() * 2 ** 32);
+  return {
+    f: 'edit',
+    key,
+    value: packEdit(name, args, { version, nowMs: Date.now(), chance: random }),
+  };
 }
 
-export class EditRows {
+export class EditBatcher {
   /** The number of pending edits. */
   size = 0;
   /** The pending edits of each key in arrival order. The first ones are in flight. */
   readonly #edits = new Map<Key, ClientRequest[]>();
-  readonly #submit: (row: ClientRequest) => void;
+  readonly #submit: (batch: ClientRequest) => void;
 
-  constructor(submit: (row: ClientRequest) => void) {
+  constructor(submit: (batch: ClientRequest) => void) {
     this.#submit = submit;
   }
 
   add(edit: ClientRequest): void {
     const { key } = edit.command;
     this.size++;
-    if (this.#edits.get(key)?.push(edit) === undefined) this.#goOn(key, [edit]);
+    if (this.#edits.get(key)?.push(edit) === undefined) this.#submitNext(key, [edit]);
   }
 
-  #goOn(key: Key, edits: ClientRequest[]): void {
+  #submitNext(key: Key, edits: ClientRequest[]): void {
     if (edits.length === 0) return void this.#edits.delete(key);
     this.#edits.set(key, edits);
-    const row = firstRow(edits);
+    const batch = nextBatch(edits);
     const take = (result: Result): void => {
       // Edits that the state machine did not reach stay at the front of the queue. An error applies to the whole batch.
-      const results = result.type === 'value' ? resultsOf(result.value) : row.map(() => result);
+      const results =
+        result.type === 'value' ? splitResults(result.value) : batch.map(() => result);
       this.size -= results.length;
       for (const [i, edit] of edits.splice(0, results.length).entries())
         edit.take(results[i] as Result);
-      this.#goOn(key, edits);
+      this.#submitNext(key, edits);
     };
-    const command: Command = { f: 'edit', key, value: joined(row) };
+    const command: Command = { f: 'edit', key, value: concatBytes(batch) };
     this.#submit({ kind: 'request', id: 0, deadlineUs: 0, command, take });
   }
 }
 
-function firstRow(edits: readonly ClientRequest[]): Bytes[] {
-  const row: Bytes[] = [];
+function nextBatch(edits: readonly ClientRequest[]): Bytes[] {
+  const batch: Bytes[] = [];
   let bytes = 0;
   for (const { command } of edits) {
     const { value } = command as Command & { f: 'edit' };
     bytes += value.length;
-    if (row.length > 0 && bytes > ROW_BYTES) break;
-    row.push(value);
+    if (batch.length > 0 && bytes > MAX_BATCH_BYTES) break;
+    batch.push(value);
   }
-  return row;
+  return batch;
 }
 
-function resultsOf(replies: Bytes | null): Result[] {
-  return repliesOf(replies as Bytes).map((value) => ({ type: 'value', value }));
+function splitResults(replies: Bytes | null): Result[] {
+  return splitReplies(replies as Bytes).map((value) => ({ type: 'value', value }));
 }

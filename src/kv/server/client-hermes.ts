@@ -1,18 +1,18 @@
 /** The `HERMES …` commands, which inspect and control a replica. */
 import { base64Text, exactText, latin1Text } from '../../base/encodings.ts';
 import { OK, type Reply } from '../../harness/wire/resp.ts';
-import { replyOf, type ReplySource } from '../resp/resp-write.ts';
+import { toReply, type ReplySource } from '../resp/resp-write.ts';
 import {
-  type Answer,
-  arity,
-  type Asked,
+  type HostResult,
+  arityError,
+  type HostRequest,
   error,
   type Replica,
   unknownSubcommand,
 } from './client-answers.ts';
 import type { Verbosity } from './log.ts';
 
-const helpOf = ({ adminHelp }: Replica): readonly string[] => [
+const helpLines = ({ adminHelp }: Replica): readonly string[] => [
   'HERMES WHO          the names of this replica and its cluster, as JSON',
   'HERMES STATUS       the status of this replica, as JSON',
   'HERMES VIEW         the epoch and members, as JSON',
@@ -23,21 +23,21 @@ const helpOf = ({ adminHelp }: Replica): readonly string[] => [
   'HERMES TRACE ON|OFF  record every message, key change and step; returns the file name',
 ];
 
-export function hermes({ replica, args, words }: Asked): Answer {
+export function hermes({ replica, args, words }: HostRequest): HostResult {
   const [sub = '', ...rest] = words;
   switch (sub.toLowerCase()) {
     case 'who':
-      return replyOf(JSON.stringify({ cluster: replica.cluster, name: replica.name }));
+      return toReply(JSON.stringify({ cluster: replica.cluster, name: replica.name }));
     case 'status':
-      return replyOf(JSON.stringify(replica.status()));
+      return toReply(JSON.stringify(replica.status()));
     case 'view': {
       const { epoch, members, copying, state, leader, acceptors } = replica.status();
-      return replyOf(JSON.stringify({ epoch, state, members, copying, leader, acceptors }));
+      return toReply(JSON.stringify({ epoch, state, members, copying, leader, acceptors }));
     }
     case 'peek': {
-      if (rest.length !== 1) return arity('hermes|peek');
+      if (rest.length !== 1) return arityError('hermes|peek');
       const peeked = replica.peek(latin1Text(args[1] as Uint8Array));
-      return replyOf(JSON.stringify({ ...peeked, value: valueDocument(peeked.value) }));
+      return toReply(JSON.stringify({ ...peeked, value: valueDocument(peeked.value) }));
     }
     case 'verbose': {
       if (!/^[012]$/.test(rest[0] ?? '') || rest.length !== 1)
@@ -48,7 +48,7 @@ export function hermes({ replica, args, words }: Asked): Answer {
     case 'trace': {
       if (!/^(on|off)$/i.test(rest[0] ?? '') || rest.length !== 1)
         return error('HERMES TRACE expects ON or OFF');
-      return traced(replica, rest[0]?.toLowerCase() === 'on');
+      return setTracing(replica, rest[0]?.toLowerCase() === 'on');
     }
     case 'fault':
       return (
@@ -56,15 +56,15 @@ export function hermes({ replica, args, words }: Asked): Answer {
         error('HERMES FAULT is disabled: start the replica with --fault-points')
       );
     case 'help':
-      return replyOf([...helpOf(replica)] satisfies ReplySource);
+      return toReply([...helpLines(replica)] satisfies ReplySource);
     default:
       return replica.admin(words) ?? unknownSubcommand('HERMES', words);
   }
 }
 
-function traced(replica: Replica, on: boolean): Reply {
+function setTracing(replica: Replica, on: boolean): Reply {
   try {
-    return replyOf(replica.setTrace(on));
+    return toReply(replica.setTrace(on));
   } catch (thrown) {
     return error((thrown as Error).message);
   }

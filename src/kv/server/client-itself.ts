@@ -1,10 +1,10 @@
 /** The connection commands `HELLO`, `AUTH`, `CLIENT` and `RESET`. */
 import { OK, type Reply } from '../../harness/wire/resp.ts';
-import { replyOf } from '../resp/resp-write.ts';
+import { toReply } from '../resp/resp-write.ts';
 import {
-  type Answer,
-  arity,
-  type Asked,
+  type HostResult,
+  arityError,
+  type HostRequest,
   error,
   simple,
   unknownSubcommand,
@@ -15,20 +15,20 @@ import { describeSession } from './client-session.ts';
 const WRONG_PASSWORD = error('invalid username-password pair or user is disabled.', 'WRONGPASS');
 
 /** There are no client passwords. As in a Redis without one, the `default` user always authenticates. */
-export function auth({ words }: Asked): Answer {
+export function auth({ words }: HostRequest): HostResult {
   if (words.length > 2) return error('syntax error');
   return words.length === 1 || words[0] === 'default' ? OK : WRONG_PASSWORD;
 }
 
-export function reset({ session }: Asked): Answer {
+export function reset({ session }: HostRequest): HostResult {
   session.version = 2;
   session.name = '';
-  session.refusesAll = false;
+  session.inRejectedTransaction = false;
   return simple('RESET');
 }
 
 /** Handles `HELLO [2|3 [AUTH user password] [SETNAME name]]`. Nothing changes unless all arguments are valid. */
-export function hello({ replica, session, words }: Asked): Reply {
+export function hello({ replica, session, words }: HostRequest): Reply {
   const [version, ...rest] = words;
   if (version !== undefined && !/^\d+$/.test(version))
     return error('Protocol version is not an integer or out of range');
@@ -48,7 +48,7 @@ export function hello({ replica, session, words }: Asked): Reply {
   }
   session.name = name;
   if (version !== undefined) session.version = version === '3' ? 3 : 2;
-  return replyOf({
+  return toReply({
     server: 'redis',
     version: REDIS_VERSION,
     proto: session.version,
@@ -68,21 +68,21 @@ function isName(name: string): boolean {
 
 /** The subcommands of `CLIENT`, each with its minimum and maximum number of arguments and its handler. */
 const SUBCOMMANDS: Readonly<
-  Record<string, readonly [least: number, most: number, answer: (asked: Asked) => Reply]>
+  Record<string, readonly [least: number, most: number, answer: (request: HostRequest) => Reply]>
 > = {
-  id: [0, 0, ({ session }) => replyOf(session.id)],
+  id: [0, 0, ({ session }) => toReply(session.id)],
   getname: [0, 0, getName],
   setname: [1, 1, setName],
   setinfo: [2, 2, setInfo],
-  info: [0, 0, ({ session }) => replyOf(`${describeSession(session)}\n`)],
+  info: [0, 0, ({ session }) => toReply(`${describeSession(session)}\n`)],
   list: [0, Infinity, list],
   // These are no-ops, because clients are never evicted and keys have no access time.
   'no-evict': [1, 1, onOrOff],
   'no-touch': [1, 1, onOrOff],
-  reply: [1, 1, only('on', 'only CLIENT REPLY ON is supported')],
-  tracking: [1, Infinity, only('off', 'client tracking is not supported')],
-  getredir: [0, 0, () => replyOf(-1)],
-  help: [0, 0, () => replyOf(HELP)],
+  reply: [1, 1, acceptOnly('on', 'only CLIENT REPLY ON is supported')],
+  tracking: [1, Infinity, acceptOnly('off', 'client tracking is not supported')],
+  getredir: [0, 0, () => toReply(-1)],
+  help: [0, 0, () => toReply(HELP)],
 };
 
 const HELP = [
@@ -91,29 +91,29 @@ const HELP = [
   'CLIENT NO-EVICT ON|OFF | NO-TOUCH ON|OFF',
 ];
 
-export function client(asked: Asked): Reply {
-  const [sub = '', ...rest] = asked.words;
+export function client(request: HostRequest): Reply {
+  const [sub = '', ...rest] = request.words;
   const name = sub.toLowerCase();
   const known = Object.hasOwn(SUBCOMMANDS, name) ? SUBCOMMANDS[name] : undefined;
-  if (known === undefined) return unknownSubcommand('CLIENT', asked.words);
-  const [least, most, answer] = known;
-  return rest.length < least || rest.length > most ? arity(`client|${name}`) : answer(asked);
+  if (known === undefined) return unknownSubcommand('CLIENT', request.words);
+  const [min, max, handler] = known;
+  return rest.length < min || rest.length > max ? arityError(`client|${name}`) : handler(request);
 }
 
-function onOrOff({ words }: Asked): Reply {
+function onOrOff({ words }: HostRequest): Reply {
   return /^(on|off)$/i.test(words[1] ?? '') ? OK : error('syntax error');
 }
 
 /** Creates a handler that accepts only this argument. */
-function only(word: string, otherwise: string): (asked: Asked) => Reply {
+function acceptOnly(word: string, otherwise: string): (request: HostRequest) => Reply {
   return ({ words }) => (words[1]?.toLowerCase() === word ? OK : error(otherwise));
 }
 
-function getName({ session }: Asked): Reply {
-  return session.name === '' ? { type: 'null' } : replyOf(session.name);
+function getName({ session }: HostRequest): Reply {
+  return session.name === '' ? { type: 'null' } : toReply(session.name);
 }
 
-function setName({ session, words }: Asked): Reply {
+function setName({ session, words }: HostRequest): Reply {
   const name = words[1] as string;
   if (!isName(name)) return BAD_NAME;
   session.name = name;
@@ -121,22 +121,22 @@ function setName({ session, words }: Asked): Reply {
 }
 
 /** Handles `LIST [TYPE normal|master|replica|pubsub] [ID id ...]`. All clients have type normal. */
-function list({ replica, words }: Asked): Reply {
-  let chosen = replica.sessions();
+function list({ replica, words }: HostRequest): Reply {
+  let selected = replica.sessions();
   const [option, ...values] = words.slice(1);
   if (option?.toLowerCase() === 'id' && values.length > 0) {
     if (values.some((id) => !/^\d+$/.test(id))) return error('Invalid client ID');
-    chosen = chosen.filter(({ id }) => values.includes(String(id)));
+    selected = selected.filter(({ id }) => values.includes(String(id)));
   } else if (option?.toLowerCase() === 'type' && values.length === 1) {
     const type = (values[0] as string).toLowerCase();
     if (!/^(normal|master|replica|slave|pubsub)$/.test(type))
       return error(`Unknown client type '${type}'`);
-    if (type !== 'normal') chosen = [];
+    if (type !== 'normal') selected = [];
   } else if (option !== undefined) return error('syntax error');
-  return replyOf(chosen.map((session) => `${describeSession(session)}\n`).join(''));
+  return toReply(selected.map((session) => `${describeSession(session)}\n`).join(''));
 }
 
-function setInfo({ session, words }: Asked): Reply {
+function setInfo({ session, words }: HostRequest): Reply {
   const [, field, value] = words as [string, string, string];
   if (!isName(value))
     return error(`${field.toLowerCase()} cannot contain spaces, newlines or special characters.`);

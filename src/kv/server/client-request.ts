@@ -26,18 +26,18 @@ export interface ClientRequest {
  * read could overtake a write, or an update could overtake one that is being retried.
  */
 export const ORDER = { read: 0, write: 1, edit: 2, update: 3, host: 4 } as const;
-export type Order = (typeof ORDER)[keyof typeof ORDER];
+export type OrderingClass = (typeof ORDER)[keyof typeof ORDER];
 
-export function orderOf(command: Command): Order {
+export function orderingClass(command: Command): OrderingClass {
   if (command.f === 'get') return ORDER.read;
   if (command.f === 'edit') return ORDER.edit;
   return command.f === 'set' ? ORDER.write : ORDER.update;
 }
 
 /** A request that has been parsed but has no reply yet. */
-export interface Pending {
+export interface PendingRequest {
   /** The ordering class of its commands. */
-  readonly order: Order;
+  readonly order: OrderingClass;
   /** Its command, if it has exactly one. */
   readonly command: Command | undefined;
   /** Its commands for the state machine. */
@@ -48,26 +48,31 @@ export interface Pending {
 }
 
 /** Is notified when a command of a request completes. */
-export interface Listener {
-  decided(pending: Pending): void;
+export interface CompletionListener {
+  decided(pending: PendingRequest): void;
 }
 
 /** A request that consists of one command. */
-export class OneCommand implements Pending, ClientRequest {
+export class SingleCommandRequest implements PendingRequest, ClientRequest {
   readonly kind = 'request';
   id = 0;
   readonly command: Command;
   deadlineUs = 0;
-  readonly order: Order;
+  readonly order: OrderingClass;
   missing = 1;
-  readonly #listener: Listener;
+  readonly #listener: CompletionListener;
   readonly #version: RespVersion;
   readonly #write: WriteResult;
   #result: Result | undefined;
 
-  constructor(listener: Listener, version: RespVersion, command: Command, write: WriteResult) {
+  constructor(
+    listener: CompletionListener,
+    version: RespVersion,
+    command: Command,
+    write: WriteResult,
+  ) {
     this.command = command;
-    this.order = orderOf(command);
+    this.order = orderingClass(command);
     this.#listener = listener;
     this.#version = version;
     this.#write = write;
@@ -88,9 +93,9 @@ export class OneCommand implements Pending, ClientRequest {
 }
 
 /** A request that was split into one command per key. */
-export class ManyCommands implements Pending {
+export class MultiCommandRequest implements PendingRequest {
   readonly command = undefined;
-  readonly order: Order;
+  readonly order: OrderingClass;
   readonly requests: readonly ClientRequest[];
   missing: number;
   readonly #version: RespVersion;
@@ -98,12 +103,12 @@ export class ManyCommands implements Pending {
   readonly #results: Result[] = [];
 
   constructor(
-    listener: Listener,
+    listener: CompletionListener,
     version: RespVersion,
     commands: readonly Command[],
     write: WriteResults,
   ) {
-    this.order = orderOf(commands[0] as Command);
+    this.order = orderingClass(commands[0] as Command);
     this.missing = commands.length;
     this.#version = version;
     this.#write = write;
@@ -125,7 +130,7 @@ export class ManyCommands implements Pending {
 }
 
 /** A request that the host handles itself, possibly asynchronously. */
-export class HostAnswer implements Pending {
+export class PendingHostReply implements PendingRequest {
   readonly command = undefined;
   readonly order = ORDER.host;
   readonly requests = [];

@@ -8,7 +8,7 @@ import { ClientServer, TURN_BYTES } from './client-server.ts';
 const VALUE_BYTES = 200_000;
 
 /** A client server with a stub state machine that completes every GET immediately and runs in turns like a replica. */
-class Lab {
+class Harness {
   readonly server: ClientServer;
   readonly turns: number[] = [];
   readonly #sockets: Socket[] = [];
@@ -16,10 +16,10 @@ class Lab {
   #waiting = false;
 
   constructor() {
-    const asked: [number, Command][] = [];
+    const requests: [number, Command][] = [];
     const turn = (): void => {
       this.#waiting = false;
-      for (const [id, command] of asked.splice(0)) this.#answer(id, command);
+      for (const [id, command] of requests.splice(0)) this.#answer(id, command);
       this.turns.push(this.server.flush());
     };
     const wake = (): void => {
@@ -29,11 +29,11 @@ class Lab {
     };
     this.server = new ClientServer({
       onRequest: ({ id, command }) => {
-        asked.push([id, command]);
+        requests.push([id, command]);
         wake();
       },
       onGone: () => {},
-      answer: () => ({ type: 'simple', text: 'PONG' }),
+      handleHostCommand: () => ({ type: 'simple', text: 'PONG' }),
       wake,
     });
   }
@@ -57,14 +57,14 @@ class Lab {
   }
 }
 
-const labs: Lab[] = [];
+const harnesses: Harness[] = [];
 afterEach(async () => {
-  for (const lab of labs.splice(0)) await lab.close();
+  for (const lab of harnesses.splice(0)) await lab.close();
 });
 
-function makeLab(): Lab {
-  const lab = new Lab();
-  labs.push(lab);
+function createHarness(): Harness {
+  const lab = new Harness();
+  harnesses.push(lab);
   return lab;
 }
 
@@ -91,7 +91,7 @@ const text = (reply: Reply | undefined): string =>
   reply?.type === 'bulk' ? latin1Text(reply.value) : (reply?.type ?? 'nothing');
 
 test('limits the bytes written per turn, however much was requested', async () => {
-  const lab = makeLab();
+  const lab = createHarness();
   const greedy = await lab.open();
   const all = replies(greedy, 500);
   greedy.write(gets(...Array.from({ length: 500 }, () => 'big')));
@@ -104,30 +104,30 @@ test('limits the bytes written per turn, however much was requested', async () =
 });
 
 test('keeps replies in request order across turns, for host and state machine commands', async () => {
-  const lab = makeLab();
+  const lab = createHarness();
   const socket = await lab.open();
   const keys = Array.from({ length: 120 }, (_, i) => (i % 3 === 0 ? 'big' : `k${i}`));
   const all = replies(socket, 240);
   for (const key of keys) socket.write(Buffer.concat([gets(key), encodeRequest(['PING'])]));
   const got = await all;
   for (const [i, key] of keys.entries()) {
-    const said = text(got[2 * i]);
-    expect(key === 'big' ? said.length : said).toBe(key === 'big' ? VALUE_BYTES : `of ${key}`);
+    const output = text(got[2 * i]);
+    expect(key === 'big' ? output.length : output).toBe(key === 'big' ? VALUE_BYTES : `of ${key}`);
     expect(got[2 * i + 1]).toEqual({ type: 'simple', text: 'PONG' });
   }
 });
 
 test('serves a light client fairly between heavy ones', async () => {
-  const lab = makeLab();
+  const lab = createHarness();
   const greedy = await Promise.all([lab.open(), lab.open(), lab.open()]);
-  const modest = await lab.open();
+  const lightClient = await lab.open();
   let greedyGot = 0;
   const much = greedy.map((socket) => replies(socket, 200, () => (greedyGot += 1)));
   for (const socket of greedy) socket.write(gets(...Array.from({ length: 200 }, () => 'big')));
   for (let i = 0; i < 20; i++) {
     const before = lab.turns.length;
-    const answer = replies(modest, 1);
-    modest.write(gets(`small${i}`));
+    const answer = replies(lightClient, 1);
+    lightClient.write(gets(`small${i}`));
     expect(text((await answer)[0])).toBe(`of small${i}`);
     expect(lab.turns.slice(before).reduce((a, b) => a + b, 0)).toBeLessThan(20 * TURN_BYTES);
   }
@@ -136,11 +136,11 @@ test('serves a light client fairly between heavy ones', async () => {
 });
 
 test('a client that does not read blocks only itself, and receives the rest when it reads', async () => {
-  const lab = makeLab();
-  const deaf = await lab.open();
+  const lab = createHarness();
+  const nonReader = await lab.open();
   const other = await lab.open();
-  deaf.pause();
-  deaf.write(gets(...Array.from({ length: 300 }, () => 'big')));
+  nonReader.pause();
+  nonReader.write(gets(...Array.from({ length: 300 }, () => 'big')));
   await new Promise((resolve) => setTimeout(resolve, 100));
   const stuckAt = lab.turns.reduce((a, b) => a + b, 0);
   // Only the kernel's buffers and the process's limit are filled, which is far less than the total.
@@ -148,7 +148,7 @@ test('a client that does not read blocks only itself, and receives the rest when
   const answer = replies(other, 1);
   other.write(gets('x'));
   expect(text((await answer)[0])).toBe('of x');
-  const all = replies(deaf, 300);
-  deaf.resume();
+  const all = replies(nonReader, 300);
+  nonReader.resume();
   expect(await all).toHaveLength(300);
 });

@@ -4,44 +4,44 @@
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Result } from '../../base/operation.ts';
-import type { AnswerCommand } from './client-answers.ts';
+import type { HostCommandHandler } from './client-answers.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
-import { EditRows } from './client-edits.ts';
+import { EditBatcher } from './client-edits.ts';
 import type { ClientRequest } from './client-request.ts';
 import { type ClientSession, newSession } from './client-session.ts';
 import { type EarlyListener, type HostPort, listenOn, listenOnSocket } from './listen.ts';
-import { UnderWay } from './under-way.ts';
+import { InFlightRequests } from './under-way.ts';
 
 /**
  * The maximum number of in-flight commands per node. It is low enough that no queue of the state machine can overflow,
  * even if all commands access one key.
  */
-export const MAX_UNDER_WAY = 1000;
+export const MAX_IN_FLIGHT = 1000;
 const MAX_CONNECTIONS = 10_000;
 /**
  * The maximum reply bytes written per turn across all connections, and each connection's minimum share. Further replies
  * wait for the next turn, so that large responses cannot starve peer messages and timers.
  */
 export const TURN_BYTES = 1024 * 1024;
-const LEAST_BYTES = 16 * 1024;
+const MIN_SHARE_BYTES = 16 * 1024;
 
 export interface ClientServerOptions {
   /** Submits a request to the state machine. Its result is returned through `reply`. */
   readonly onRequest: (request: ClientRequest) => void;
   /** Reports that the client of this request has disconnected. */
   readonly onGone: (id: number) => void;
-  readonly answer: AnswerCommand;
+  readonly handleHostCommand: HostCommandHandler;
   /** Requests a turn because there is something to flush. */
   readonly wake: () => void;
 }
 
 export class ClientServer implements Submitter {
-  readonly answer: AnswerCommand;
+  readonly handleHostCommand: HostCommandHandler;
   readonly #options: ClientServerOptions;
   readonly #servers: Server[] = [];
   readonly #connections = new Set<ClientConnection>();
-  readonly #underWay = new UnderWay();
-  readonly #edits = new EditRows((row) => this.#toMachine(row));
+  readonly #inFlight = new InFlightRequests();
+  readonly #edits = new EditBatcher((batch) => this.#submitToMachine(batch));
   readonly #stalled = new Set<ClientConnection>();
   #dirty: ClientConnection[] = [];
   #lastSession = 0;
@@ -49,7 +49,7 @@ export class ClientServer implements Submitter {
 
   constructor(options: ClientServerOptions) {
     this.#options = options;
-    this.answer = options.answer;
+    this.handleHostCommand = options.handleHostCommand;
   }
 
   /** Throws a `UserError` if the port is in use. */
@@ -75,13 +75,13 @@ export class ClientServer implements Submitter {
     return [...this.#connections].map((connection) => connection.session);
   }
 
-  get underWay(): number {
-    return this.#underWay.size;
+  get inFlight(): number {
+    return this.#inFlight.size;
   }
 
   /** Completes a request with the state machine's result. The result is dropped if the client has disconnected. */
   reply(id: number, result: Result): void {
-    const request = this.#underWay.take(id);
+    const request = this.#inFlight.take(id);
     if (request === undefined) return;
     this.counters.commandsAnswered++;
     request.take(result);
@@ -89,7 +89,7 @@ export class ClientServer implements Submitter {
 
   /** Completes all in-flight requests with the same result, after their state machine has been replaced. */
   replyAll(result: Result): void {
-    for (const { id } of this.#underWay.all()) this.reply(id, result);
+    for (const { id } of this.#inFlight.all()) this.reply(id, result);
   }
 
   /**
@@ -100,7 +100,7 @@ export class ClientServer implements Submitter {
   flush(): number {
     const dirty = this.#dirty;
     this.#dirty = [];
-    const share = Math.max(LEAST_BYTES, Math.floor(TURN_BYTES / Math.max(1, dirty.length)));
+    const share = Math.max(MIN_SHARE_BYTES, Math.floor(TURN_BYTES / Math.max(1, dirty.length)));
     let written = 0;
     let served = 0;
     while (served < dirty.length && written < TURN_BYTES)
@@ -109,13 +109,13 @@ export class ClientServer implements Submitter {
       this.#dirty = [...dirty.slice(served), ...this.#dirty];
       this.#options.wake();
     }
-    this.#goOn();
+    this.#resumeStalled();
     return written;
   }
 
-  #goOn(): void {
+  #resumeStalled(): void {
     for (const connection of this.#stalled) {
-      if (!this.hasRoom()) return;
+      if (!this.hasCapacity()) return;
       this.#stalled.delete(connection);
       connection.resume();
     }
@@ -127,22 +127,22 @@ export class ClientServer implements Submitter {
     await Promise.all(closed);
   }
 
-  hasRoom(): boolean {
-    return this.#underWay.size + this.#edits.size < MAX_UNDER_WAY;
+  hasCapacity(): boolean {
+    return this.#inFlight.size + this.#edits.size < MAX_IN_FLIGHT;
   }
 
   submit(request: ClientRequest): void {
     if (request.command.f === 'edit') this.#edits.add(request);
-    else this.#toMachine(request);
+    else this.#submitToMachine(request);
   }
 
-  #toMachine(request: ClientRequest): void {
-    this.#underWay.add(request);
+  #submitToMachine(request: ClientRequest): void {
+    this.#inFlight.add(request);
     this.#options.onRequest(request);
   }
 
   drop({ id }: ClientRequest): void {
-    if (this.#underWay.take(id) !== undefined) this.#options.onGone(id);
+    if (this.#inFlight.take(id) !== undefined) this.#options.onGone(id);
   }
 
   stalled(connection: ClientConnection): void {

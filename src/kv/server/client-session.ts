@@ -10,9 +10,9 @@ export interface ClientSession {
   libName: string;
   libVersion: string;
   /** Whether a rejected `MULTI` is still open. Until `EXEC` or `DISCARD`, all commands are rejected. */
-  refusesAll: boolean;
+  inRejectedTransaction: boolean;
   /** The time at which the client last sent data. */
-  heardMs: number;
+  lastActiveMs: number;
   /** Returns the buffered bytes of unparsed requests and of unread replies. */
   held(): { readonly requests: number; readonly replies: number };
 }
@@ -27,8 +27,8 @@ export function newSession(id: number, address: string): ClientSession {
     name: '',
     libName: '',
     libVersion: '',
-    refusesAll: false,
-    heardMs: now,
+    inRejectedTransaction: false,
+    lastActiveMs: now,
     held: () => ({ requests: 0, replies: 0 }),
   };
 }
@@ -42,7 +42,7 @@ export function describeSession(s: ClientSession): string {
   const { requests, replies } = s.held();
   return [
     `id=${s.id} addr=${s.address} name=${s.name} age=${seconds(s.sinceMs)}`,
-    `idle=${seconds(s.heardMs)} flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 watch=0`,
+    `idle=${seconds(s.lastActiveMs)} flags=N db=0 sub=0 psub=0 ssub=0 multi=-1 watch=0`,
     `qbuf=${requests} qbuf-free=0 argv-mem=0 obl=${replies} oll=0 omem=${replies}`,
     `tot-mem=${requests + replies} user=default redir=-1`,
     `resp=${s.version} lib-name=${s.libName} lib-ver=${s.libVersion}`,

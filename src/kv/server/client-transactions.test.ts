@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { encodeRequest, type Reply, ReplyParser } from '../../harness/wire/resp.ts';
 import type { Replica } from './client-answers.ts';
-import { answerCommand } from './client-commands.ts';
+import { handleHostCommand } from './client-commands.ts';
 import { ClientServer } from './client-server.ts';
 
 /** A stub with only the replica methods that these commands use. */
@@ -19,7 +19,7 @@ beforeAll(async () => {
       server.reply(id, { type: 'done' });
     },
     onGone: () => {},
-    answer: (session, name, args) => answerCommand(replica, session, name, args),
+    handleHostCommand: (session, name, args) => handleHostCommand(replica, session, name, args),
     wake: () => setImmediate(() => server.flush()),
   });
   await server.listen({ host: '127.0.0.1', port: 0 });
@@ -30,7 +30,7 @@ beforeEach(() => {
 });
 
 /** Sends the lines in one write and returns the replies: an error's message, or `ok` for anything else. */
-function say(lines: readonly string[], inline = false): Promise<string[]> {
+function sendLines(lines: readonly string[], inline = false): Promise<string[]> {
   const socket = connect(server.port as number, '127.0.0.1');
   const parser = new ReplyParser();
   const got: Reply[] = [];
@@ -56,9 +56,9 @@ describe.each([
 ])('a transaction from %s', (_name, inline) => {
   test.each(['RESP2', 'RESP3'])('is rejected as a whole (%s)', async (version) => {
     const lines = ['SET a 1', 'MULTI', 'SET b 2', 'PING', 'NOPE', 'SET c', 'EXEC', 'SET d 4'];
-    const [, ...said] = await say([`HELLO ${version.at(-1)}`, ...lines], inline);
+    const [, ...replies] = await sendLines([`HELLO ${version.at(-1)}`, ...lines], inline);
     expect(written).toEqual(['a', 'd']);
-    expect(said).toEqual([
+    expect(replies).toEqual([
       'ok',
       expect.stringMatching(/^ERR transactions are not supported.*without MULTI.*pipeline/),
       ...Array.from({ length: 4 }, () =>
@@ -71,12 +71,12 @@ describe.each([
 });
 
 test('DISCARD and RESET end a rejected transaction, a second MULTI does not, and WATCH suggests an alternative', async () => {
-  const said = await say([
+  const replies = await sendLines([
     ...['MULTI', 'SET a 1', 'MULTI', 'SET b 1', 'DISCARD', 'SET c 1'],
     ...['multi', 'SET d 1', 'RESET', 'SET e 1', 'EXEC', 'DISCARD', 'WATCH k', 'UNWATCH'],
   ]);
   expect(written).toEqual(['c', 'e']);
-  expect(said.slice(-4)).toEqual([
+  expect(replies.slice(-4)).toEqual([
     'ERR EXEC without MULTI',
     'ERR DISCARD without MULTI',
     expect.stringMatching(/IFEQ/),
@@ -90,12 +90,12 @@ test('executes a write only outside a rejected MULTI, for any sequence of comman
     fc.asyncProperty(fc.array(word, { minLength: 1, maxLength: 30 }), async (words) => {
       written = [];
       const lines = words.map((w, i) => (w === 'SET' ? `SET k${i} v` : w));
-      const said = await say(lines);
+      const replies = await sendLines(lines);
       let open = false;
       const due: string[] = [];
       for (const [i, w] of words.entries()) {
         if (w === 'SET' && !open) due.push(`k${i}`);
-        if (w === 'SET') expect(said[i] === 'ok').toBe(!open);
+        if (w === 'SET') expect(replies[i] === 'ok').toBe(!open);
         if (w === 'MULTI') open = true;
         else if (w === 'EXEC' || w === 'DISCARD') open = false;
       }

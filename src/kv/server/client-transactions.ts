@@ -7,42 +7,51 @@ import { OK, type Reply } from '../../harness/wire/resp.ts';
 import { error } from './client-answers.ts';
 import type { ClientSession } from './client-session.ts';
 
-const WITHOUT =
+const PIPELINE_HINT =
   'Send the commands as a plain pipeline without MULTI (redis-py: pipeline(transaction=False)); each is atomic on its own';
-const INSTEAD_OF_WATCH = 'SET key new IFEQ old writes only if the key still has the value you read';
+const WATCH_HINT = 'SET key new IFEQ old writes only if the key still has the value you read';
 
 /** The reply to every command between a rejected `MULTI` and the end of its transaction. */
-export const IN_REFUSED_TRANSACTION =
+export const IN_REJECTED_TRANSACTION =
   'ERR command not executed: MULTI was rejected on this connection. Send DISCARD or EXEC to end the transaction';
 
-const ENDS: ReadonlySet<string> = new Set(['exec', 'discard', 'multi', 'reset', 'quit']);
+const ALLOWED_IN_TRANSACTION: ReadonlySet<string> = new Set([
+  'exec',
+  'discard',
+  'multi',
+  'reset',
+  'quit',
+]);
 
 /** Reports whether the command is accepted after a rejected `MULTI`. */
 export function mayEndTransaction(name: string): boolean {
-  return ENDS.has(name);
+  return ALLOWED_IN_TRANSACTION.has(name);
 }
 
 /** Handles one of the `TRANSACTION_COMMANDS`. */
-export function answerTransaction(session: ClientSession, name: string): Reply {
-  const within = session.refusesAll;
+export function handleTransactionCommand(session: ClientSession, name: string): Reply {
+  const wasOpen = session.inRejectedTransaction;
   switch (name) {
     case 'multi':
-      session.refusesAll = true;
-      return within
+      session.inRejectedTransaction = true;
+      return wasOpen
         ? error('MULTI calls can not be nested')
         : error(
-            `transactions are not supported: no command up to EXEC will be executed. ${WITHOUT}`,
+            `transactions are not supported: no command up to EXEC will be executed. ${PIPELINE_HINT}`,
           );
     case 'exec':
-      session.refusesAll = false;
-      return within
-        ? error(`no command was executed: transactions are not supported. ${WITHOUT}`, 'EXECABORT')
+      session.inRejectedTransaction = false;
+      return wasOpen
+        ? error(
+            `no command was executed: transactions are not supported. ${PIPELINE_HINT}`,
+            'EXECABORT',
+          )
         : error('EXEC without MULTI');
     case 'discard':
-      session.refusesAll = false;
-      return within ? OK : error('DISCARD without MULTI');
+      session.inRejectedTransaction = false;
+      return wasOpen ? OK : error('DISCARD without MULTI');
     case 'watch':
-      return error(`WATCH is not supported because there are no transactions. ${INSTEAD_OF_WATCH}`);
+      return error(`WATCH is not supported because there are no transactions. ${WATCH_HINT}`);
     case 'unwatch':
       // This is a no-op because no key is ever watched.
       return OK;

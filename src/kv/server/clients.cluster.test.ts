@@ -12,7 +12,7 @@ import {
   startReplicas,
   status,
   type TestReplica,
-  type Trio,
+  type TestCluster,
 } from './replicas.case.ts';
 
 const run = promisify(execFile);
@@ -21,15 +21,15 @@ const hasTools = await run('redis-cli', ['--version']).then(
   () => false,
 );
 
-let trio: Trio;
+let cluster: TestCluster;
 let n1: TestReplica;
 let n2: TestReplica;
 let n3: TestReplica;
 beforeAll(async () => {
-  trio = await startReplicas(3, ['--op-timeout-ms', '60000']);
-  [n1, n2, n3] = trio.nodes as [TestReplica, TestReplica, TestReplica];
+  cluster = await startReplicas(3, ['--op-timeout-ms', '60000']);
+  [n1, n2, n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
 });
-afterAll(() => trio[Symbol.asyncDispose]());
+afterAll(() => cluster[Symbol.asyncDispose]());
 
 describe('the built-in RESP client', () => {
   test('reads the same value from all replicas, in RESP2 and RESP3, over TCP and a unix socket', async () => {
@@ -55,7 +55,7 @@ describe('the built-in RESP client', () => {
 
   test('gets the same replies as from Redis for connection and server commands', async () => {
     await using a = await Connection.open(n1.port);
-    const said: [string, string | RegExp][] = [
+    const output: [string, string | RegExp][] = [
       ['PING', 'PONG'],
       ['PING x', 'x'],
       ['ECHO y', 'y'],
@@ -93,7 +93,7 @@ describe('the built-in RESP client', () => {
       ['RESET', 'RESET'],
       ['CLIENT GETNAME', 'nil'],
     ];
-    for (const [line, answer] of said) {
+    for (const [line, answer] of output) {
       const got = await a.say(line);
       if (typeof answer === 'string') expect(got, line).toBe(answer);
       else expect(got, line).toMatch(answer);
@@ -146,13 +146,13 @@ describe('the built-in RESP client', () => {
     await using a = await Connection.open(n1.port);
     await using b = await Connection.open(n2.port);
     const others = Promise.all(Array.from({ length: 300 }, () => b.say('INCRBY own 1000000')));
-    const said: Promise<string>[] = [];
+    const output: Promise<string>[] = [];
     for (let i = 0; i < 100; i++) {
-      said.push(a.say('DEL own'), a.say('INCR own'), a.say('GET own'), a.say('MGET own none'));
-      said.push(a.say(`SET mine ${i}`), a.say('APPEND mine x'), a.say('STRLEN mine'));
-      said.push(a.say('GET mine'), a.say(`SET mine y${i}`), a.say('MGET mine'));
+      output.push(a.say('DEL own'), a.say('INCR own'), a.say('GET own'), a.say('MGET own none'));
+      output.push(a.say(`SET mine ${i}`), a.say('APPEND mine x'), a.say('STRLEN mine'));
+      output.push(a.say('GET mine'), a.say(`SET mine y${i}`), a.say('MGET mine'));
     }
-    const got = await Promise.all(said);
+    const got = await Promise.all(output);
     for (let i = 0; i < 100; i++) {
       const [, incr, own, owns, , length, strlen, mine, , again] = got.slice(i * 10) as string[];
       const after = (n: string | undefined): number => Number(/\d+/.exec(n ?? '')?.[0]);

@@ -12,7 +12,7 @@ import { Connection, eventually, show, startReplicas, type TestReplica } from '.
 const hasRedis = spawnSync('redis-server', ['--version']).status === 0;
 
 /** Request templates by key type. Each capital letter is replaced by a random choice from `WORDS`. */
-const FORMS = {
+const TEMPLATES = {
   list: 'lpush V,lpush V V V,rpush V,rpush V V V,lpop,rpop,lpop N,rpop N,llen,lrange N N,lrange 0 -1,lindex N,ltrim N N',
   set: 'sadd V,sadd V V V,srem V V,scard,sismember V,smembers,spop 0,spop 99,spop x',
   hash: 'hset V V,hset V N V V,hset V V V,hincrby V N,hdel V V,hget V,hmget V V,hlen,hexists V,hgetall,hkeys,hvals',
@@ -33,10 +33,10 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
 
 /** Generates requests, mostly of one type, on one of two keys. */
 function requests(draw: Random, key: string): string[][] {
-  const all = Object.values(FORMS);
-  const usual = draw.pick(all.slice(0, -1));
+  const all = Object.values(TEMPLATES);
+  const mainKind = draw.pick(all.slice(0, -1));
   return Array.from({ length: 120 }, () => {
-    const forms = draw.chance(1, 6) ? draw.pick(all) : usual;
+    const forms = draw.chance(1, 6) ? draw.pick(all) : mainKind;
     const [name = '', ...words] = draw.pick(forms.split(',')).split(' ');
     return [name, key + draw.below(2), ...words.map((word) => draw.pick(WORDS[word] ?? [word]))];
   });
@@ -46,7 +46,7 @@ function requests(draw: Random, key: string): string[][] {
  * Normalizes a reply: sets and hashes are unordered, and errors are compared by prefix because their text varies
  * between Redis versions.
  */
-function told([name]: readonly string[], reply: Reply): unknown {
+function normalizeReply([name]: readonly string[], reply: Reply): unknown {
   if (reply.type === 'error') return reply.code;
   if (!/^(smembers|spop|hgetall|hkeys|hvals)$/.test(name ?? '')) return reply;
   if (reply.type === 'map') return ['map', reply.entries.map((e) => e.map(show).join()).toSorted()];
@@ -73,30 +73,30 @@ async function startRedis(): Promise<AsyncDisposable & { port: number }> {
 }
 
 /** Slower timers keep replicas from being suspected on a busy machine. */
-const PATIENT = ['--time-scale', '5'];
+const SLOW_TIMERS = ['--time-scale', '5'];
 
 test('the comparison covers every collection command', () => {
-  const compared = Object.values(FORMS).flatMap((forms) => forms.match(/(?<=^|,)\w+/g));
+  const compared = Object.values(TEMPLATES).flatMap((forms) => forms.match(/(?<=^|,)\w+/g));
   expect(compared).toEqual(expect.arrayContaining([...COLLECTION_COMMANDS.keys()]));
 });
 
 test.skipIf(!hasRedis).each([2, 3])(
   'pipelined requests get the same replies as from Redis in RESP%i',
   async (version) => {
-    await using trio = await startReplicas(3, PATIENT);
+    await using cluster = await startReplicas(3, SLOW_TIMERS);
     await using redis = await startRedis();
-    await using ours = await Connection.open((trio.nodes[1] as TestReplica).port);
+    await using ours = await Connection.open((cluster.nodes[1] as TestReplica).port);
     await using theirs = await Connection.open(redis.port);
     for (const client of [ours, theirs]) await client.say(`HELLO ${version}`);
     for (let seed = 0; seed < cases(40); seed++) {
-      const asked = requests(random(`${version} ${seed}`), `k${seed}:`);
+      const sent = requests(random(`${version} ${seed}`), `k${seed}:`);
       const replies = (client: Connection): Promise<unknown[]> =>
-        Promise.all(asked.map(async (args) => told(args, await client.call(...args))));
+        Promise.all(sent.map(async (args) => normalizeReply(args, await client.call(...args))));
       const [got, expected] = await Promise.all([replies(ours), replies(theirs)]);
       for (const [i, reply] of got.entries()) {
         // For invalid arguments on a key of the wrong type, Redis usually reports the arguments.
         if (reply === 'WRONGTYPE' && expected[i] === 'ERR') continue;
-        expect(reply, `seed ${seed}: ${asked[i]?.join(' ')}`).toEqual(expected[i]);
+        expect(reply, `seed ${seed}: ${sent[i]?.join(' ')}`).toEqual(expected[i]);
       }
     }
   },
@@ -105,8 +105,8 @@ test.skipIf(!hasRedis).each([2, 3])(
 
 describe.each(['hermes', 'raft', 'craq'])('with %s', (protocol) => {
   test("pops each concurrently pushed element exactly once, in each client's order", async () => {
-    await using trio = await startReplicas(3, ['--protocol', protocol, ...PATIENT]);
-    const clients = await Promise.all(trio.nodes.map((node) => Connection.open(node.port)));
+    await using cluster = await startReplicas(3, ['--protocol', protocol, ...SLOW_TIMERS]);
+    const clients = await Promise.all(cluster.nodes.map((node) => Connection.open(node.port)));
     const numbers = Array.from({ length: 1500 }, (_, i) => i);
     const fromAll = (line: (c: number, i: number) => string): Promise<string[][]> =>
       Promise.all(clients.map((to, c) => Promise.all(numbers.map((i) => to.say(line(c, i))))));

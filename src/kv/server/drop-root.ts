@@ -5,7 +5,7 @@
  */
 import { chownSync, fchownSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeFolder } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-folder.ts';
 import { EarlyListener } from './listen.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { openForTrace } from './replica-trace.ts';
@@ -18,7 +18,7 @@ const NOBODY = 65_534;
  */
 export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions> {
   const { dataDir, socket, tracePath } = options;
-  if (process.getuid?.() !== 0 || !handOver(dataDir)) return options;
+  if (process.getuid?.() !== 0 || !chownToNobody(dataDir)) return options;
   const listener = socket === undefined ? undefined : await EarlyListener.open(socket);
   const trace = tracePath === undefined ? undefined : openForTrace(tracePath);
   if (trace !== undefined) fchownSync(trace, NOBODY, NOBODY);
@@ -39,10 +39,10 @@ export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions>
  * Gives the data directory to `nobody`. This fails in an unprivileged user namespace, which has only one id, and for a
  * root without capabilities.
  */
-function handOver(dataDir: string): boolean {
+function chownToNobody(dataDir: string): boolean {
   try {
     process.setgroups?.([]);
-    makeFolder(dataDir, 0o700);
+    makeDirectory(dataDir, 0o700);
     chownSync(dataDir, NOBODY, NOBODY);
     return true;
   } catch {

@@ -1,12 +1,12 @@
 /** Tests fault injection in real replicas: recovery after disk faults, and that injection is disabled by default. */
 import { expect, test } from 'vitest';
-import { Connection, serving, startReplicas, type TestReplica } from './replicas.case.ts';
+import { Connection, waitUntilServing, startReplicas, type TestReplica } from './replicas.case.ts';
 
 type Three = [TestReplica, TestReplica, TestReplica];
 
 test('rejects HERMES FAULT without --fault-points', async () => {
-  await using trio = await startReplicas(1);
-  await using client = await Connection.open((trio.nodes[0] as TestReplica).port);
+  await using cluster = await startReplicas(1);
+  await using client = await Connection.open((cluster.nodes[0] as TestReplica).port);
   expect(await client.say('HERMES FAULT DISK FULL')).toMatch(
     /start the replica with --fault-points/,
   );
@@ -20,8 +20,8 @@ test.each([
 ])(
   '%s terminates a replica, which recovers from that disk without losing data',
   async (words, end) => {
-    await using trio = await startReplicas(3, ['--fault-points']);
-    const [n1, n2] = trio.nodes as Three;
+    await using cluster = await startReplicas(3, ['--fault-points']);
+    const [n1, n2] = cluster.nodes as Three;
     await using writer = await Connection.open(n2.port);
     expect(await writer.say('SET kept 1')).toBe('OK');
     {
@@ -30,7 +30,7 @@ test.each([
       expect(String(await n1.exited())).toMatch(end);
     }
     await n1.restart();
-    await serving(n1);
+    await waitUntilServing(n1);
     await using reader = await Connection.open(n1.port);
     expect(await reader.say('GET kept')).toBe('1');
   },

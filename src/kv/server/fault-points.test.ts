@@ -4,13 +4,13 @@ import { Clock } from '../../base/clock.ts';
 import { FaultPoints } from './fault-points.ts';
 
 describe('clock fault commands', () => {
-  const made = () => {
+  const setUp = () => {
     const time = { trueUs: 1_000_000 };
     const clock = new Clock(() => time.trueUs, 7);
     let changes = 0;
     const points = new FaultPoints({ clock, onClock: () => changes++, probe: async () => {} });
     const say = async (words: string): Promise<Record<string, number>> => {
-      const reply = await points.answer(words.split(' '));
+      const reply = await points.execute(words.split(' '));
       if (reply.type !== 'bulk') throw new Error(JSON.stringify(reply));
       return JSON.parse(utf8Text(reply.value)) as Record<string, number>;
     };
@@ -18,7 +18,7 @@ describe('clock fault commands', () => {
   };
 
   test('measures a clock jump and reverts it', async () => {
-    const { say, clock, changes } = made();
+    const { say, clock, changes } = setUp();
     expect(await say('CLOCK OFFSET 0.5')).toMatchObject({ movedUs: 500, errorUs: 500 });
     expect(changes(), 'timers are looked at again').toBe(1);
     expect(await say('CLEAR CLOCK')).toMatchObject({ strayedUs: 500 });
@@ -26,7 +26,7 @@ describe('clock fault commands', () => {
   });
 
   test('a drift accumulates while it is active, and the accumulated error remains', async () => {
-    const { say, time, clock } = made();
+    const { say, time, clock } = setUp();
     await say('CLOCK RATE 2000');
     time.trueUs += 500_000;
     expect(await say('CLEAR')).toMatchObject({ strayedUs: 1000, ratePpm: 0 });
@@ -35,14 +35,14 @@ describe('clock fault commands', () => {
   });
 
   test('a skew moves the wall clock only', async () => {
-    const { say, clock } = made();
+    const { say, clock } = setUp();
     expect(await say('clock skew -60000')).toMatchObject({ movedUs: 0, skewMs: -60_000 });
     expect(await say('clear')).toMatchObject({ strayedMs: -60_000, skewMs: 0 });
     expect(clock.errorUs()).toBe(0);
   });
 
   test('a strobe alternates forward and back until it is cleared', async () => {
-    const { say, points, time, clock } = made();
+    const { say, points, time, clock } = setUp();
     expect(await say('CLOCK STROBE 3 4')).toMatchObject({ movedUs: 3000 });
     await new Promise((resolve) => setTimeout(resolve, 50));
     await say('CLEAR CLOCK');
@@ -66,8 +66,8 @@ describe('clock fault commands', () => {
     'CLEAR CLOCK NOW',
     '',
   ])('rejects "%s" with the usage text', async (words) => {
-    const { points } = made();
-    expect(await points.answer(words.split(' '))).toMatchObject({
+    const { points } = setUp();
+    expect(await points.execute(words.split(' '))).toMatchObject({
       type: 'error',
       message: expect.stringContaining('HERMES FAULT CLOCK OFFSET ms') as string,
     });

@@ -12,7 +12,7 @@
  * | CLEAR, CLEAR CLOCK, CLEAR DISK | ends the faults; jumps are reverted, but accumulated drift remains |
  */
 import type { Reply } from '../../harness/wire/resp.ts';
-import { replyOf } from '../resp/resp-write.ts';
+import { toReply } from '../resp/resp-write.ts';
 import type { Clock } from '../../base/clock.ts';
 import { FaultyDisk, type DiskFault } from './faulty-disk.ts';
 import { openLogFile } from './file-log.ts';
@@ -27,7 +27,7 @@ export interface FaultPointsOptions {
 
 const USAGE =
   'HERMES FAULT CLOCK OFFSET ms|RATE ppm|STROBE ms period|SKEW ms, DISK FULL|EIO WRITE|EIO SYNC|SLOW ms|LOSE|TORN [NOW], CLEAR [CLOCK|DISK]';
-const ANSWER_MS = 10;
+const PROBE_DELAY_MS = 10;
 const MAX_PPM = 500_000;
 const MAX_MS = 7 * 86_400_000;
 
@@ -45,19 +45,19 @@ export class FaultPoints {
   }
 
   /** Executes the arguments of `HERMES FAULT`. */
-  async answer(words: readonly string[]): Promise<Reply> {
-    const [what = '', kind = '', ...rest] = words.map((word) => word.toLowerCase());
-    const done =
-      what === 'clock'
+  async execute(words: readonly string[]): Promise<Reply> {
+    const [target = '', kind = '', ...rest] = words.map((word) => word.toLowerCase());
+    const measurement =
+      target === 'clock'
         ? this.#clock(kind, rest.map(Number))
-        : what === 'disk'
+        : target === 'disk'
           ? this.#disk(kind, rest)
-          : what === 'clear' && rest.length === 0
+          : target === 'clear' && rest.length === 0
             ? await this.#clear(kind)
             : undefined;
-    return done === undefined
+    return measurement === undefined
       ? { type: 'error', code: 'ERR', message: USAGE }
-      : replyOf(JSON.stringify(done));
+      : toReply(JSON.stringify(measurement));
   }
 
   /** Stops the strobe timer. */
@@ -98,22 +98,22 @@ export class FaultPoints {
   #strobeBy(us: number, periodMs: number): void {
     clearInterval(this.#strobe);
     let ahead = false;
-    const swing = (): void => {
+    const toggle = (): void => {
       this.#jump(ahead ? -us : us);
       ahead = !ahead;
       this.#options.onClock();
     };
-    swing();
-    this.#strobe = setInterval(swing, periodMs / 2);
+    toggle();
+    this.#strobe = setInterval(toggle, periodMs / 2);
   }
 
   #disk(kind: string, words: readonly string[]): object | undefined {
     const now = words.at(-1) === 'now';
-    const fault = diskFaultOf(kind, now ? words.slice(0, -1) : words);
+    const fault = parseDiskFault(kind, now ? words.slice(0, -1) : words);
     if (fault === undefined) return undefined;
     this.disk.begin(fault);
     // Write after the reply has been sent, because the write may terminate the process.
-    if (now) setTimeout(() => void this.#options.probe(), ANSWER_MS);
+    if (now) setTimeout(() => void this.#options.probe(), PROBE_DELAY_MS);
     return { ...this.disk.counters };
   }
 
@@ -128,7 +128,10 @@ export class FaultPoints {
   #clearClock(): object {
     const { clock } = this.#options;
     const beforeUs = clock.errorUs();
-    const strayed = { strayedUs: beforeUs - (this.#beforeUs ?? beforeUs), strayedMs: clock.skewMs };
+    const deviation = {
+      strayedUs: beforeUs - (this.#beforeUs ?? beforeUs),
+      strayedMs: clock.skewMs,
+    };
     this.#beforeUs = undefined;
     clearInterval(this.#strobe);
     clock.setRate(1);
@@ -136,23 +139,23 @@ export class FaultPoints {
     clock.bump(-this.#jumpedUs);
     this.#jumpedUs = 0;
     this.#options.onClock();
-    return { ...this.#measured(beforeUs), ...strayed };
+    return { ...this.#measured(beforeUs), ...deviation };
   }
 
   /** Clears the disk fault. If no write has hit it yet, one is forced first. */
   async #clearDisk(): Promise<object> {
     const { fault, counters } = this.disk;
-    const felt = counters.writesFailed + counters.syncsFailed + counters.syncsDelayed > 0;
-    if (fault !== undefined && !felt) await this.#options.probe();
+    const tookEffect = counters.writesFailed + counters.syncsFailed + counters.syncsDelayed > 0;
+    if (fault !== undefined && !tookEffect) await this.#options.probe();
     // A failed disk terminates the process, so this reply is never sent.
     if (this.disk.failed) await new Promise(() => {});
-    const said = { ...this.disk.counters };
+    const finalCounters = { ...this.disk.counters };
     this.disk.end();
-    return said;
+    return finalCounters;
   }
 }
 
-function diskFaultOf(kind: string, [word, ...more]: readonly string[]): DiskFault | undefined {
+function parseDiskFault(kind: string, [word, ...more]: readonly string[]): DiskFault | undefined {
   if (more.length > 0) return undefined;
   if (kind === 'eio' && (word === 'write' || word === 'sync')) return { kind, on: word };
   const ms = Number(word);

@@ -12,14 +12,14 @@ beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), 'hermes-disk-'));
 });
 afterEach(async () => {
-  for (const life of lives.splice(0)) await life.closeFiles();
+  for (const incarnation of incarnations.splice(0)) await incarnation.closeFiles();
   await rm(dir, { recursive: true });
 });
 
-const lives: Life[] = [];
+const incarnations: Incarnation[] = [];
 
 /** One incarnation of a replica's storage, which records its notifications and how it terminated. */
-class Life {
+class Incarnation {
   readonly disk: FaultyDisk;
   durable = 0;
   failure: NodeJS.ErrnoException | undefined;
@@ -30,7 +30,7 @@ class Life {
   readonly #files: LogFile[] = [];
 
   constructor() {
-    lives.push(this);
+    incarnations.push(this);
     const open = async (path: string, truncate: boolean): Promise<LogFile> => {
       const file = await openLogFile(path, truncate);
       this.#files.push(file);
@@ -91,9 +91,9 @@ class Life {
 }
 
 /** Appends records and waits until they are durable or the incarnation has terminated. */
-async function write(life: Life, ...records: string[]): Promise<void> {
-  for (const record of records) life.storage.append(Buffer.from(record));
-  await life.settled();
+async function write(incarnation: Incarnation, ...records: string[]): Promise<void> {
+  for (const record of records) incarnation.storage.append(Buffer.from(record));
+  await incarnation.settled();
 }
 
 describe('a faulty disk', () => {
@@ -102,63 +102,63 @@ describe('a faulty disk', () => {
     [{ kind: 'eio', on: 'write' }, 'EIO', 'writesFailed'],
     [{ kind: 'eio', on: 'sync' }, 'EIO', 'syncsFailed'],
   ])('%o terminates the process with an error message', async (fault, code, counter) => {
-    const life = await new Life().begin();
-    await write(life, 'first');
-    life.disk.begin(fault);
-    await write(life, 'second');
-    expect(life.failure?.code).toBe(code);
-    expect(life.durable).toBe(1);
-    expect(life.disk.counters[counter]).toBe(1);
-    expect(life.disk.failed).toBe(true);
-    life.disk.end();
-    await write(life, 'third');
-    expect(life.durable, 'it is never tried again').toBe(1);
+    const incarnation = await new Incarnation().begin();
+    await write(incarnation, 'first');
+    incarnation.disk.begin(fault);
+    await write(incarnation, 'second');
+    expect(incarnation.failure?.code).toBe(code);
+    expect(incarnation.durable).toBe(1);
+    expect(incarnation.disk.counters[counter]).toBe(1);
+    expect(incarnation.disk.failed).toBe(true);
+    incarnation.disk.end();
+    await write(incarnation, 'third');
+    expect(incarnation.durable, 'it is never tried again').toBe(1);
   });
 
   test('only delays the fsync when it is slow', async () => {
-    const life = await new Life().begin();
-    life.disk.begin({ kind: 'slow', ms: 30 });
-    await write(life, 'first');
-    expect(life.durable).toBe(1);
-    expect(life.disk.counters.syncsDelayed).toBe(1);
-    expect(life.disk.counters.delayedMs).toBeGreaterThanOrEqual(28);
-    await life.storage.close();
+    const incarnation = await new Incarnation().begin();
+    incarnation.disk.begin({ kind: 'slow', ms: 30 });
+    await write(incarnation, 'first');
+    expect(incarnation.durable).toBe(1);
+    expect(incarnation.disk.counters.syncsDelayed).toBe(1);
+    expect(incarnation.disk.counters.delayedMs).toBeGreaterThanOrEqual(28);
+    await incarnation.storage.close();
   });
 
   test('keeps synced records when it loses unsynced ones', async () => {
-    const life = await new Life().begin();
-    await write(life, 'first');
+    const incarnation = await new Incarnation().begin();
+    await write(incarnation, 'first');
     const before = await readFile(join(dir, LOG));
-    life.disk.begin({ kind: 'lose' });
-    await write(life, 'second');
-    expect(life.crashed).toBe(true);
+    incarnation.disk.begin({ kind: 'lose' });
+    await write(incarnation, 'second');
+    expect(incarnation.crashed).toBe(true);
     expect(await readFile(join(dir, LOG))).toEqual(before);
-    expect((await new Life().begin()).records).toEqual(['first']);
+    expect((await new Incarnation().begin()).records).toEqual(['first']);
   });
 
   test('leaves half of a torn group, which the next start truncates', async () => {
-    const life = await new Life().begin();
-    await write(life, 'first');
+    const incarnation = await new Incarnation().begin();
+    await write(incarnation, 'first');
     const before = (await readFile(join(dir, LOG))).length;
-    life.disk.begin({ kind: 'torn' });
-    await write(life, 'x'.repeat(1000));
-    expect(life.crashed).toBe(true);
+    incarnation.disk.begin({ kind: 'torn' });
+    await write(incarnation, 'x'.repeat(1000));
+    expect(incarnation.crashed).toBe(true);
     expect((await readFile(join(dir, LOG))).length).toBe(before + (28 + 1000 + 2) / 2);
-    expect((await new Life().begin()).records).toEqual(['first']);
+    expect((await new Incarnation().begin()).records).toEqual(['first']);
   });
 
   test('a probe triggers the fault when the log is idle, and leaves no record', async () => {
-    const life = await new Life().begin();
-    await life.storage.probe();
-    await write(life, 'first');
-    await life.storage.probe();
-    life.disk.begin({ kind: 'eio', on: 'sync' });
-    await life.storage.probe();
-    expect(life.failure?.code).toBe('EIO');
-    const again = await new Life().begin();
-    expect(again.records).toEqual(['first']);
-    await write(again, 'second');
-    expect((await new Life().begin()).records).toEqual(['first', 'second']);
+    const incarnation = await new Incarnation().begin();
+    await incarnation.storage.probe();
+    await write(incarnation, 'first');
+    await incarnation.storage.probe();
+    incarnation.disk.begin({ kind: 'eio', on: 'sync' });
+    await incarnation.storage.probe();
+    expect(incarnation.failure?.code).toBe('EIO');
+    const restarted = await new Incarnation().begin();
+    expect(restarted.records).toEqual(['first']);
+    await write(restarted, 'second');
+    expect((await new Incarnation().begin()).records).toEqual(['first', 'second']);
   });
 });
 
@@ -172,38 +172,45 @@ const FAULTS: readonly DiskFault[] = [
 ];
 
 /** The reference model: the records that the log represents at each position. */
-type Twin = ReadonlyMap<number, readonly string[]>;
+type ReferenceLog = ReadonlyMap<number, readonly string[]>;
 
-const EMPTY: Twin = new Map([[0, []]]);
+const EMPTY: ReferenceLog = new Map([[0, []]]);
 
 /**
  * Runs one incarnation with random appends, checkpoints and a fault. Returns the states that the next one may recover.
  */
-async function live(chance: Random, allowed: Twin, name: string): Promise<Twin> {
-  const life = await new Life().begin();
-  let records: readonly string[] = life.records;
-  expect(allowed.get(life.storage.lastLsn), `${name} at ${life.storage.lastLsn}`).toEqual(records);
-  const at = new Map([[life.storage.lastLsn, records]]);
-  const steps = chance.between(1, 8);
-  const breaks = chance.chance(2, 3) ? chance.below(steps) : -1;
-  for (let step = 0; step < steps && !life.over; step++) {
-    if (step === breaks) life.disk.begin(chance.pick(FAULTS));
-    if (chance.chance(1, 5)) {
-      records = records.slice(chance.below(records.length + 1));
-      at.set(life.storage.checkpoint(records.map((record) => Buffer.from(record))), records);
+async function runIncarnation(
+  rng: Random,
+  allowed: ReferenceLog,
+  name: string,
+): Promise<ReferenceLog> {
+  const incarnation = await new Incarnation().begin();
+  let records: readonly string[] = incarnation.records;
+  expect(
+    allowed.get(incarnation.storage.lastLsn),
+    `${name} at ${incarnation.storage.lastLsn}`,
+  ).toEqual(records);
+  const at = new Map([[incarnation.storage.lastLsn, records]]);
+  const steps = rng.between(1, 8);
+  const breaks = rng.chance(2, 3) ? rng.below(steps) : -1;
+  for (let step = 0; step < steps && !incarnation.over; step++) {
+    if (step === breaks) incarnation.disk.begin(rng.pick(FAULTS));
+    if (rng.chance(1, 5)) {
+      records = records.slice(rng.below(records.length + 1));
+      at.set(incarnation.storage.checkpoint(records.map((record) => Buffer.from(record))), records);
     }
-    for (let i = chance.below(4); i > 0; i--) {
-      const record = `${name} ${step} ${'x'.repeat(chance.below(300))}${i}`;
+    for (let i = rng.below(4); i > 0; i--) {
+      const record = `${name} ${step} ${'x'.repeat(rng.below(300))}${i}`;
       records = [...records, record];
-      at.set(life.storage.append(Buffer.from(record)), records);
+      at.set(incarnation.storage.append(Buffer.from(record)), records);
     }
-    if (chance.chance(2, 3)) await life.settled();
-    else life.storage.flush();
+    if (rng.chance(2, 3)) await incarnation.settled();
+    else incarnation.storage.flush();
   }
   // Two incarnations never write at the same time.
-  await life.end();
-  expect(at.has(life.durable), `${name}: a position that was handed out`).toBe(true);
-  return new Map([...at].filter(([lsn]) => lsn >= life.durable));
+  await incarnation.end();
+  expect(at.has(incarnation.durable), `${name}: a position that was handed out`).toBe(true);
+  return new Map([...at].filter(([lsn]) => lsn >= incarnation.durable));
 }
 
 describe('the log under random disk faults', () => {
@@ -211,10 +218,10 @@ describe('the log under random disk faults', () => {
     'recovers its state at some position no earlier than the last durable one (%i)',
     async (part) => {
       for (let seed = part; seed < 96; seed += 8) {
-        const chance = random(`disk ${seed}`);
-        let twin = EMPTY;
-        for (let life = 0; life < 6; life++) {
-          twin = await live(chance, twin, `seed ${seed} life ${life}`);
+        const rng = random(`disk ${seed}`);
+        let reference = EMPTY;
+        for (let incarnation = 0; incarnation < 6; incarnation++) {
+          reference = await runIncarnation(rng, reference, `seed ${seed} life ${incarnation}`);
         }
         await rm(join(dir, LOG), { force: true });
       }

@@ -81,19 +81,19 @@ export class FaultyDisk {
   }
 
   #wrap(path: string, file: LogFile): LogFile {
-    let held: { readonly bytes: Buffer; readonly at: number }[] = [];
+    let buffered: { readonly bytes: Buffer; readonly at: number }[] = [];
     return {
       write: async (bytes, at) => {
         this.beforeWrite(path);
         if (this.#fault?.kind === 'torn') return this.#tear(file, bytes, at);
-        if (this.#fault?.kind === 'lose') held.push({ bytes, at });
+        if (this.#fault?.kind === 'lose') buffered.push({ bytes, at });
         else await file.write(bytes, at);
       },
       sync: async () => {
         await this.#beforeSync(path);
-        const late = held;
-        held = [];
-        for (const { bytes, at } of late) {
+        const pending = buffered;
+        buffered = [];
+        for (const { bytes, at } of pending) {
           // Buffered writes are applied in their original order.
           await file.write(bytes, at);
         }
@@ -111,10 +111,10 @@ export class FaultyDisk {
       this.#fail('EIO', 'i/o error, fsync', path);
     }
     if (fault?.kind !== 'slow') return;
-    const began = performance.now();
+    const startedAt = performance.now();
     await new Promise((resolve) => setTimeout(resolve, fault.ms));
     this.#counters.syncsDelayed++;
-    this.#counters.delayedMs += Math.round(performance.now() - began);
+    this.#counters.delayedMs += Math.round(performance.now() - startedAt);
   }
 
   async #tear(file: LogFile, bytes: Buffer, at: number): Promise<void> {
@@ -123,9 +123,12 @@ export class FaultyDisk {
     await this.#crash();
   }
 
-  #fail(code: string, what: string, path: string): never {
-    if (!what.endsWith('fsync')) this.#counters.writesFailed++;
-    throw Object.assign(new Error(`${code}: ${what} '${path}' (fault point)`), { code, path });
+  #fail(code: string, description: string, path: string): never {
+    if (!description.endsWith('fsync')) this.#counters.writesFailed++;
+    throw Object.assign(new Error(`${code}: ${description} '${path}' (fault point)`), {
+      code,
+      path,
+    });
   }
 }
 

@@ -7,7 +7,7 @@ import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { UserError } from '../../base/user-error.ts';
-import { groupOf, type LogContent, readLog } from './log-file.ts';
+import { encodeGroup, type LogContent, readLog } from './log-file.ts';
 import type { LogGroup, LogRecords, ReplicaLog } from './replica-log.ts';
 
 /** These sync by file descriptor, because the file handles of Yarn Plug'n'Play have no `sync` method. */
@@ -25,7 +25,7 @@ export type OpenFile = (path: string, truncate: boolean) => Promise<LogFile>;
 
 /** The name of the log file in the data directory. */
 export const LOG = 'log';
-const FRESH = 'log.new';
+const NEW_LOG = 'log.new';
 
 export class FileLog implements ReplicaLog {
   readonly #dir: string;
@@ -44,33 +44,33 @@ export class FileLog implements ReplicaLog {
    */
   async read(): Promise<LogRecords> {
     const path = join(this.#dir, LOG);
-    await rm(join(this.#dir, FRESH), { force: true });
+    await rm(join(this.#dir, NEW_LOG), { force: true });
     const { content, bytes } = await readLogFile(path);
-    const { records, last, soundBytes } = content;
+    const { records, last, validBytes: soundBytes } = content;
     this.#file ??= await this.#openFile(path, false);
     const cutBytes = bytes - soundBytes;
     if (cutBytes > 0) await changeFile(path, 'r+', (file) => file.truncate(soundBytes));
-    await syncFolder(this.#dir);
+    await syncDirectory(this.#dir);
     this.#end = soundBytes;
     return { records, last, cutBytes };
   }
 
   async append({ records, last }: LogGroup): Promise<void> {
     const file = this.#file as LogFile;
-    const bytes = groupOf(records, last);
+    const bytes = encodeGroup(records, last);
     await file.write(bytes, this.#end);
     this.#end += bytes.length;
     await file.sync();
   }
 
   async replace({ records, last }: LogGroup): Promise<void> {
-    const path = join(this.#dir, FRESH);
+    const path = join(this.#dir, NEW_LOG);
     const file = await this.#openFile(path, true);
-    const bytes = groupOf(records, last);
+    const bytes = encodeGroup(records, last);
     await file.write(bytes, 0);
     await file.sync();
     await rename(path, join(this.#dir, LOG));
-    await syncFolder(this.#dir);
+    await syncDirectory(this.#dir);
     await this.#file?.close();
     this.#file = file;
     this.#end = bytes.length;
@@ -111,7 +111,7 @@ export async function changeFile(
 }
 
 /** Syncs a directory, which makes the names of new files durable. */
-export function syncFolder(dir: string): Promise<void> {
+export function syncDirectory(dir: string): Promise<void> {
   return changeFile(dir, 'r');
 }
 

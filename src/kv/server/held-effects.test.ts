@@ -1,9 +1,9 @@
 import { utf8Text } from '../../base/encodings.ts';
 import { expect, test } from 'vitest';
-import { HeldEffects } from './held-effects.ts';
+import { DeferredEffects } from './held-effects.ts';
 
 test('keeps the order of frames on one link without blocking other links or replies', () => {
-  const held = new HeldEffects();
+  const held = new DeferredEffects();
   const out: string[] = [];
   const release = (durable: number): string[] => {
     held.release(
@@ -13,11 +13,11 @@ test('keeps the order of frames on one link without blocking other links or repl
     );
     return out.splice(0);
   };
-  held.holdFrame(1, 7, Buffer.from('a'));
-  held.holdFrame(1, 5, Buffer.from('b'));
-  held.holdFrame(2, 5, Buffer.from('c'));
-  held.holdReply(10, 6, { type: 'done' });
-  held.holdReply(11, 5, { type: 'done' });
+  held.deferFrame(1, 7, Buffer.from('a'));
+  held.deferFrame(1, 5, Buffer.from('b'));
+  held.deferFrame(2, 5, Buffer.from('c'));
+  held.deferReply(10, 6, { type: 'done' });
+  held.deferReply(11, 5, { type: 'done' });
   expect(held.size).toBe(5);
   expect(release(4)).toEqual([]);
   expect(release(5)).toEqual(['2:c', 'reply 11']);

@@ -3,22 +3,22 @@
  * order, but effects that need not wait overtake them.
  */
 import type { NodeId, Result } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 
-interface HeldFrame {
+interface DeferredFrame {
   readonly after: number;
   readonly frame: Uint8Array;
 }
 
-interface HeldReply {
+interface DeferredReply {
   readonly after: number;
   readonly id: number;
   readonly result: Result;
 }
 
-export class HeldEffects {
-  readonly #frames = new Map<NodeId, HeldFrame[]>();
-  #replies: HeldReply[] = [];
+export class DeferredEffects {
+  readonly #frames = new Map<NodeId, DeferredFrame[]>();
+  #replies: DeferredReply[] = [];
 
   get size(): number {
     let size = this.#replies.length;
@@ -27,11 +27,11 @@ export class HeldEffects {
   }
 
   /** Defers a frame for a peer. */
-  holdFrame(to: NodeId, after: number, frame: Uint8Array): void {
-    within(this.#frames, to, (): HeldFrame[] => []).push({ after, frame });
+  deferFrame(to: NodeId, after: number, frame: Uint8Array): void {
+    getOrCreate(this.#frames, to, (): DeferredFrame[] => []).push({ after, frame });
   }
 
-  holdReply(id: number, after: number, result: Result): void {
+  deferReply(id: number, after: number, result: Result): void {
     this.#replies.push({ after, id, result });
   }
 
@@ -42,15 +42,15 @@ export class HeldEffects {
     reply: (id: number, result: Result) => void,
   ): void {
     for (const [to, queue] of this.#frames) {
-      const waits = queue.findIndex((held) => held.after > durable);
-      const free = queue.splice(0, waits < 0 ? queue.length : waits);
-      for (const held of free) send(to, held.frame);
+      const firstBlocked = queue.findIndex((deferred) => deferred.after > durable);
+      const released = queue.splice(0, firstBlocked < 0 ? queue.length : firstBlocked);
+      for (const deferred of released) send(to, deferred.frame);
       if (queue.length === 0) this.#frames.delete(to);
     }
-    const ready = this.#replies.filter((held) => held.after <= durable);
+    const ready = this.#replies.filter((deferred) => deferred.after <= durable);
     if (ready.length === 0) return;
-    this.#replies = this.#replies.filter((held) => held.after > durable);
-    for (const held of ready) reply(held.id, held.result);
+    this.#replies = this.#replies.filter((deferred) => deferred.after > durable);
+    for (const deferred of ready) reply(deferred.id, deferred.result);
   }
 
   /** Discards all deferred frames after the links have been closed. */

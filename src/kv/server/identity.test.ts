@@ -3,7 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { lockFolder, makeDataFolder, nextIncarnation, storeIncarnation } from './identity.ts';
+import {
+  lockDirectory,
+  createDataDirectory,
+  nextIncarnation,
+  storeIncarnation,
+} from './identity.ts';
 
 let dir: string;
 beforeEach(async () => {
@@ -82,7 +87,7 @@ describe('the directory lock', () => {
     for (const stale of ['999999999 1\n', `${process.ppid} 1\n`, `${process.pid} 1\n`, '', 'x']) {
       await writeFile(join(dir, 'lock'), stale);
       await (
-        await lockFolder(dir)
+        await lockDirectory(dir)
       )();
     }
   });
@@ -91,14 +96,14 @@ describe('the directory lock', () => {
     const stat = await readFile(`/proc/${process.ppid}/stat`, 'utf8').catch(() => undefined);
     const start = stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? 'unknown';
     await writeFile(join(dir, 'lock'), `${process.ppid} ${start}\n`);
-    await expect(lockFolder(dir)).rejects.toThrow(`in use by process ${process.ppid}`);
+    await expect(lockDirectory(dir)).rejects.toThrow(`in use by process ${process.ppid}`);
   });
 });
 
 test('reports a directory that cannot be created in one sentence', async () => {
   await writeFile(join(dir, 'file'), '');
-  await expect(makeDataFolder(join(dir, 'file', 'n1'))).rejects.toThrow(
+  await expect(createDataDirectory(join(dir, 'file', 'n1'))).rejects.toThrow(
     /cannot write to the data directory/,
   );
-  await makeDataFolder(join(dir, 'a', 'b'));
+  await createDataDirectory(join(dir, 'a', 'b'));
 });

@@ -14,17 +14,17 @@ import { join } from 'node:path';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { makeFolder } from '../../history/make-folder.ts';
-import { LOG, changeFile, syncFolder } from './file-log.ts';
+import { makeDirectory } from '../../history/make-folder.ts';
+import { LOG, changeFile, syncDirectory } from './file-log.ts';
 
 const FILE = 'incarnation';
 const LOCK = 'lock';
 
 /** Creates the data directory. Throws a `UserError` if it cannot be created or is not writable. */
-export async function makeDataFolder(dir: string): Promise<void> {
+export async function createDataDirectory(dir: string): Promise<void> {
   try {
     // Creating a directory resolves its path, and a replica that has dropped root may not have access to its ancestors.
-    if (!existsSync(dir)) makeFolder(dir, 0o700);
+    if (!existsSync(dir)) makeDirectory(dir, 0o700);
     const probe = join(dir, `.probe-${process.pid}`);
     await writeFile(probe, '');
     await rm(probe);
@@ -48,7 +48,7 @@ export interface Owner {
 /** The format version of the data directory. It is incremented when older versions could no longer read the files. */
 const FORMAT = 1;
 /** The defaults for directories written by early versions, which did not record these fields. */
-const UNSAID = { protocol: 'hermes', format: 1 };
+const LEGACY_DEFAULTS = { protocol: 'hermes', format: 1 };
 
 /** The incarnation of a first boot. Until its first record is durable, the file holds `UNFINISHED` instead. */
 export const FIRST_INCARNATION = 1;
@@ -62,11 +62,11 @@ const UNFINISHED = 0;
  */
 export async function nextIncarnation(
   dir: string,
-  who: Owner,
+  owner: Owner,
   bootstrap: boolean,
   wallMs: number,
 ): Promise<number> {
-  const stored = await readIncarnation(dir, who);
+  const stored = await readIncarnation(dir, owner);
   if (stored === UNFINISHED) return FIRST_INCARNATION;
   if (bootstrap) {
     const files = (await readdir(dir)).filter((name) => name !== LOCK && !name.startsWith('.'));
@@ -75,23 +75,23 @@ export async function nextIncarnation(
         `--bootstrap is only for the first start, but ${dir} is not empty (${files.join(', ')})`,
         'Omit --bootstrap to restart as a new incarnation, or use an empty directory.',
       );
-    await storeIncarnation(dir, who, UNFINISHED);
+    await storeIncarnation(dir, owner, UNFINISHED);
     return FIRST_INCARNATION;
   }
-  return storeIncarnation(dir, who, Math.max((stored ?? 0) + 1, Math.floor(wallMs)));
+  return storeIncarnation(dir, owner, Math.max((stored ?? 0) + 1, Math.floor(wallMs)));
 }
 
 /** Stores an incarnation atomically (write, fsync, rename, fsync the directory) and returns it. */
 export async function storeIncarnation(
   dir: string,
-  who: Owner,
+  owner: Owner,
   incarnation: number,
 ): Promise<number> {
-  const fresh = join(dir, `${FILE}.new`);
-  const text = `${incarnation} ${nodeName(who.id)} ${who.cluster} ${who.protocol}/${FORMAT}\n`;
-  await changeFile(fresh, 'w', (file) => file.writeFile(text));
-  await rename(fresh, join(dir, FILE));
-  await syncFolder(dir);
+  const tempPath = join(dir, `${FILE}.new`);
+  const text = `${incarnation} ${nodeName(owner.id)} ${owner.cluster} ${owner.protocol}/${FORMAT}\n`;
+  await changeFile(tempPath, 'w', (file) => file.writeFile(text));
+  await rename(tempPath, join(dir, FILE));
+  await syncDirectory(dir);
   return incarnation;
 }
 
@@ -99,33 +99,39 @@ export async function storeIncarnation(
  * Undoes a first boot that failed before sending any message, for example because a port was in use, so that the same
  * command can be retried.
  */
-export async function forgetFirstBoot(dir: string): Promise<void> {
+export async function undoFirstBoot(dir: string): Promise<void> {
   await rm(join(dir, FILE), { force: true });
   await rm(join(dir, LOG), { force: true });
 }
 
-async function readIncarnation(dir: string, who: Owner): Promise<number | undefined> {
+async function readIncarnation(dir: string, owner: Owner): Promise<number | undefined> {
   const path = join(dir, FILE);
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
     throw error;
   });
   if (text === undefined) return undefined;
-  const [, number, name, cluster, protocol = UNSAID.protocol, format = UNSAID.format] =
-    /^(\d{1,15}) (n\d+) ([!-~]+)(?: ([a-z][a-z0-9-]*)\/(\d{1,9}))?\n$/.exec(text) ?? [];
+  const [
+    ,
+    number,
+    name,
+    cluster,
+    protocol = LEGACY_DEFAULTS.protocol,
+    format = LEGACY_DEFAULTS.format,
+  ] = /^(\d{1,15}) (n\d+) ([!-~]+)(?: ([a-z][a-z0-9-]*)\/(\d{1,9}))?\n$/.exec(text) ?? [];
   if (number === undefined)
     throw new UserError(
       `${path} does not contain a valid incarnation`,
       'Move the data directory away to start the replica as a new incarnation.',
     );
-  if (name !== nodeName(who.id))
+  if (name !== nodeName(owner.id))
     throw new UserError(
-      `${dir} is the data directory of ${name}, not of ${nodeName(who.id)}`,
+      `${dir} is the data directory of ${name}, not of ${nodeName(owner.id)}`,
       'Each replica needs its own data directory.',
     );
-  if (cluster !== who.cluster)
+  if (cluster !== owner.cluster)
     throw new UserError(
-      `${dir} belongs to the cluster "${cluster}", not to "${who.cluster}"`,
+      `${dir} belongs to the cluster "${cluster}", not to "${owner.cluster}"`,
       'Pass the name of that cluster with --cluster. To start a new cluster, give every replica an empty directory and --bootstrap.',
     );
   if (Number(format) > FORMAT)
@@ -133,9 +139,9 @@ async function readIncarnation(dir: string, who: Owner): Promise<number | undefi
       `${dir} was written by a newer version of hermes (format ${format}; this one reads ${FORMAT})`,
       'Start the replica with that version.',
     );
-  if (protocol !== who.protocol)
+  if (protocol !== owner.protocol)
     throw new UserError(
-      `${dir} holds the data of a replica that runs ${protocol}, not ${who.protocol}`,
+      `${dir} holds the data of a replica that runs ${protocol}, not ${owner.protocol}`,
       `Start it with --protocol ${protocol}, or use an empty directory.`,
     );
   return Number(number);
@@ -145,20 +151,20 @@ async function readIncarnation(dir: string, who: Owner): Promise<number | undefi
  * Locks the directory for this process, because two replicas that share one would have the same identity. A lock left
  * by a dead process is taken over. Returns a function that releases the lock.
  */
-export async function lockFolder(dir: string): Promise<() => Promise<void>> {
+export async function lockDirectory(dir: string): Promise<() => Promise<void>> {
   const path = join(dir, LOCK);
-  const mine = `${process.pid} ${(await startOf(process.pid)) ?? 'unknown'}\n`;
-  const own = join(dir, `.lock-${process.pid}`);
+  const lockText = `${process.pid} ${(await processStartTime(process.pid)) ?? 'unknown'}\n`;
+  const tempLock = join(dir, `.lock-${process.pid}`);
   try {
-    await writeFile(own, mine);
+    await writeFile(tempLock, lockText);
     for (let tries = 0; tries < 5; tries++) {
-      if (await tryLink(own, path)) return async () => rm(path, { force: true });
-      await takeOver(dir, path);
+      if (await tryLink(tempLock, path)) return async () => rm(path, { force: true });
+      await removeStaleLock(dir, path);
     }
   } finally {
-    await rm(own, { force: true });
+    await rm(tempLock, { force: true });
   }
-  throw inUse(dir, 'another process');
+  throw inUseError(dir, 'another process');
 }
 
 async function tryLink(from: string, to: string): Promise<boolean> {
@@ -172,12 +178,12 @@ async function tryLink(from: string, to: string): Promise<boolean> {
 }
 
 /** Removes a stale lock. Throws if its owner is still running. */
-async function takeOver(dir: string, path: string): Promise<void> {
+async function removeStaleLock(dir: string, path: string): Promise<void> {
   const text = await readFile(path, 'utf8').catch(() => '');
   const [number, start] = text.trim().split(' ');
   const pid = Number(number);
-  if (Number.isInteger(pid) && pid > 0 && pid !== process.pid && (await lives(pid, start)))
-    throw inUse(dir, `process ${pid}`);
+  if (Number.isInteger(pid) && pid > 0 && pid !== process.pid && (await isRunning(pid, start)))
+    throw inUseError(dir, `process ${pid}`);
   const aside = join(dir, `.stale-${process.pid}`);
   await rename(path, aside).catch(() => undefined);
   const moved = await readFile(aside, 'utf8').catch(() => text);
@@ -186,23 +192,23 @@ async function takeOver(dir: string, path: string): Promise<void> {
   await rm(aside, { force: true });
 }
 
-async function lives(pid: number, start: string | undefined): Promise<boolean> {
+async function isRunning(pid: number, start: string | undefined): Promise<boolean> {
   try {
     process.kill(pid, 0);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
   }
-  const now = await startOf(pid);
+  const now = await processStartTime(pid);
   return now === undefined || start === undefined || start === 'unknown' || now === start;
 }
 
 /** Returns a process's start time in kernel ticks, which distinguishes it from a later process with the same pid. */
-async function startOf(pid: number): Promise<string | undefined> {
+async function processStartTime(pid: number): Promise<string | undefined> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
 }
 
-function inUse(dir: string, by: string): UserError {
+function inUseError(dir: string, by: string): UserError {
   return new UserError(
     `the data directory ${dir} is in use by ${by}`,
     'Stop that replica first, or choose another directory with --data.',

@@ -8,7 +8,7 @@ import {
   Connection,
   eventually,
   pause,
-  serving,
+  waitUntilServing,
   startReplicas,
   status,
   type TestReplica,
@@ -22,10 +22,10 @@ async function readAfterPause(flags: readonly string[]): Promise<string> {
   await using toFirst = await Pipe.open();
   await using toSecond = await Pipe.open();
   const pipes = [toFirst, toSecond];
-  await using trio = await startReplicas(3, flags, (from, to, port) =>
+  await using cluster = await startReplicas(3, flags, (from, to, port) =>
     from === 2 ? (pipes[to] as Pipe).to(port) : port,
   );
-  const [n1, , n3] = trio.nodes as [TestReplica, TestReplica, TestReplica];
+  const [n1, , n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
   await using writer = await Connection.open(n1.port);
   await using reader = await Connection.open(n3.port);
   await eventually(async () => (await writer.say('SET k old')) === 'OK');
@@ -33,17 +33,17 @@ async function readAfterPause(flags: readonly string[]): Promise<string> {
   for (const pipe of pipes) pipe.hold();
   n3.kill('SIGSTOP');
   await eventually(async () => (await writer.say('SET k new')) === 'OK');
-  const asked = reader.say('GET k');
+  const pending = reader.say('GET k');
   await pause(50);
   n3.kill('SIGCONT');
-  const answer = await asked;
+  const response = await pending;
   for (const pipe of pipes) {
     pipe.cut();
     pipe.letGo();
   }
-  await serving(n3);
+  await waitUntilServing(n3);
   expect(await reader.say('GET k')).toBe('new');
-  return answer;
+  return response;
 }
 
 test('a replica that resumes after its lease has expired rejects the requests sent during the pause', async () => {
@@ -53,22 +53,22 @@ test('a replica that resumes after its lease has expired rejects the requests se
 // The read is correct by luck if the process was paused in the middle of a turn, because the end of the turn reads the
 // clock.
 test('serves a stale read when the time is cached (bug M34)', async () => {
-  const answers: string[] = [];
-  while (answers.length < 5 && !answers.includes('old'))
-    answers.push(await readAfterPause(['--bug', 'cached-clock']));
-  expect(answers).toContain('old');
+  const responses: string[] = [];
+  while (responses.length < 5 && !responses.includes('old'))
+    responses.push(await readAfterPause(['--bug', 'cached-clock']));
+  expect(responses).toContain('old');
 }, 120_000);
 
 test('an update that is in flight while its replica is removed gets one response and takes effect once', async () => {
-  await using trio = await startReplicas(3);
-  const [n1, n2, n3] = trio.nodes as [TestReplica, TestReplica, TestReplica];
+  await using cluster = await startReplicas(3);
+  const [n1, n2, n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
   await using client = await Connection.open(n3.port);
   await using other = await Connection.open(n1.port);
   expect(await other.say('SET n 1')).toBe('OK');
   // n2 does not acknowledge, so the update stays in flight until n3 is paused as well.
   n2.kill('SIGSTOP');
   const replies: string[] = [];
-  const asked = client.say('INCR n').then((reply) => replies.push(reply));
+  const pending = client.say('INCR n').then((reply) => replies.push(reply));
   await eventually(async () => (await other.say('HERMES PEEK n')).includes('"state":"I"'));
   n3.kill('SIGSTOP');
   n2.kill('SIGCONT');
@@ -78,8 +78,8 @@ test('an update that is in flight while its replica is removed gets one response
   });
   const seen = await other.say('INCR n');
   n3.kill('SIGCONT');
-  await asked;
-  await serving(n3);
+  await pending;
+  await waitUntilServing(n3);
   expect(await client.say('PING')).toBe('PONG');
   // It succeeds if n2's acknowledgement arrived before n3 resumed. Either way n1 received its INV, so it took effect
   // once.

@@ -28,7 +28,7 @@ export type LedgerCommand = {
   readonly text: string;
 };
 
-const WORDS: readonly string[] = [
+const ADMIN_COMMANDS: readonly string[] = [
   'reborn',
   'forget',
   'wait',
@@ -109,11 +109,11 @@ function request(s: LedgerState, id: number, command: Command, out: Out): void {
   const note = { text: `${command.key}=${Buffer.from(command.value).toString()}` };
   s.values.set(command.key, command.value);
   out.append(note);
-  tell(s, note, out);
+  notifyPeers(s, note, out);
   out.reply(id, { type: 'done' });
 }
 
-function tell(s: LedgerState, note: Note, out: Out, after?: number): void {
+function notifyPeers(s: LedgerState, note: Note, out: Out, after?: number): void {
   for (const to of s.config.members) if (to !== s.config.self) out.send(to as NodeId, note, after);
 }
 
@@ -127,7 +127,7 @@ function admin(s: LedgerState, id: number, command: LedgerCommand, out: Out): vo
       out.checkpoint([]);
       return out.reply(id, { type: 'integer', value: 0n });
     case 'tell':
-      tell(s, { text: command.text }, out, 0);
+      notifyPeers(s, { text: command.text }, out, 0);
       return out.reply(id, { type: 'value', value: Buffer.from(command.text) }, 0);
     case 'wait':
       out.setTimer('cancelled', 1000);
@@ -165,6 +165,6 @@ export const ledger: Protocol<LedgerState, Note, Note, LedgerCommand, null> = {
   records: { encode: (record, w) => w.utf8(record.text), decode: readNote },
   show: (message) => `NOTE ${message.text}`,
   admin: ([word = '', text = '']) =>
-    WORDS.includes(word) ? { word: word as LedgerCommand['word'], text } : undefined,
+    ADMIN_COMMANDS.includes(word) ? { word: word as LedgerCommand['word'], text } : undefined,
   peek: (s, key) => ({ value: s.values.get(key) ?? null, ts: '0', state: 'here' }),
 };

@@ -17,13 +17,13 @@ export function isLoopback(host: string): boolean {
 }
 
 /** Listens on a TCP port. Throws a `UserError` that names the port and its purpose. */
-export async function listenOn(server: Server, at: HostPort, whom: string): Promise<void> {
-  await listening(server, { host: at.host, port: at.port }).catch(
+export async function listenOn(server: Server, at: HostPort, purpose: string): Promise<void> {
+  await startListening(server, { host: at.host, port: at.port }).catch(
     (error: NodeJS.ErrnoException) => {
       throw new UserError(
         error.code === 'EADDRINUSE'
-          ? `cannot listen for ${whom}: port ${at.port} on ${at.host} is already in use`
-          : `cannot listen for ${whom} on ${at.host}:${at.port}: ${error.message}`,
+          ? `cannot listen for ${purpose}: port ${at.port} on ${at.host} is already in use`
+          : `cannot listen for ${purpose} on ${at.host}:${at.port}: ${error.message}`,
         'Stop the process that uses the port, or choose another port.',
       );
     },
@@ -37,14 +37,14 @@ export async function listenOnSocket(server: Server, path: string): Promise<void
       `the socket path is longer than ${MAX_SOCKET_PATH_BYTES} bytes: ${path}`,
       'Choose a shorter path.',
     );
-  if (await answers(path))
+  if (await isInUse(path))
     throw new UserError(
       `another process is listening on ${path}`,
       'Stop it first, or choose another path.',
     );
   try {
     await rm(path, { force: true });
-    await listening(server, { path });
+    await startListening(server, { path });
     await chmod(path, 0o600);
   } catch (error) {
     throw new UserError(
@@ -74,7 +74,7 @@ export class EarlyListener {
   }
 }
 
-function listening(
+function startListening(
   server: Server,
   at: { host: string; port: number } | { path: string },
 ): Promise<void> {
@@ -89,7 +89,7 @@ function listening(
   });
 }
 
-function answers(path: string): Promise<boolean> {
+function isInUse(path: string): Promise<boolean> {
   return new Promise((done) => {
     const socket = connect(path);
     socket.once('connect', () => {

@@ -12,7 +12,7 @@ const MAGIC = 0x31_67_6c_48;
 const GROUP_HEADER_BYTES = 28;
 
 /** Encodes records as one frame. `last` is the log position of the last record. */
-export function groupOf(records: readonly Uint8Array[], last: number): Buffer {
+export function encodeGroup(records: readonly Uint8Array[], last: number): Buffer {
   const w = new Writer(4096);
   w.reserve(GROUP_HEADER_BYTES);
   for (const record of records) w.bytes(record);
@@ -31,7 +31,7 @@ export interface LogContent {
   /** The position of the last record, or 0 if the log is empty. */
   readonly last: number;
   /** The length of the valid prefix. Any remainder is an incomplete frame that must be truncated. */
-  readonly soundBytes: number;
+  readonly validBytes: number;
   /** The offset and description of any corruption before the last frame. */
   readonly damage?: { readonly offset: number; readonly what: string };
 }
@@ -41,16 +41,16 @@ export function readLog(bytes: Buffer): LogContent {
   const records: Buffer[] = [];
   let last = 0;
   let at = 0;
-  const damaged = (what: string): LogContent => ({
+  const damaged = (description: string): LogContent => ({
     records,
     last,
-    soundBytes: at,
-    damage: { offset: at, what },
+    validBytes: at,
+    damage: { offset: at, what: description },
   });
   while (at < bytes.length) {
     const header = readHeader(bytes, at);
     if (header === undefined) {
-      if (headerBehind(bytes, at + 1)) return damaged('a group header is corrupt');
+      if (hasLaterHeader(bytes, at + 1)) return damaged('a group header is corrupt');
       break;
     }
     const start = at + GROUP_HEADER_BYTES;
@@ -62,13 +62,14 @@ export function readLog(bytes: Buffer): LogContent {
     }
     const group = readRecords(bytes, start, end, header.count);
     // An empty group does not advance the position, because it was written only to probe the disk.
-    const follows = header.last > last || (header.last === last && header.count === 0);
-    if (group === undefined || !follows) return damaged('a group is inconsistent with its header');
+    const isInOrder = header.last > last || (header.last === last && header.count === 0);
+    if (group === undefined || !isInOrder)
+      return damaged('a group is inconsistent with its header');
     records.push(...group);
     last = header.last;
     at = end;
   }
-  return { records, last, soundBytes: at };
+  return { records, last, validBytes: at };
 }
 
 interface Header {
@@ -90,7 +91,7 @@ function readHeader(bytes: Buffer, at: number): Header | undefined {
 }
 
 /** Reports whether a valid header follows `from`, in which case the corruption is not just an incomplete last frame. */
-function headerBehind(bytes: Buffer, from: number): boolean {
+function hasLaterHeader(bytes: Buffer, from: number): boolean {
   const magic = Buffer.alloc(4);
   magic.writeUInt32LE(MAGIC);
   for (let at = bytes.indexOf(magic, from); at >= 0; at = bytes.indexOf(magic, at + 1))

@@ -3,13 +3,13 @@ import { Reader, Writer } from '../../base/bytes.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
 
-export class MachineBytes {
+export class MachineCodec {
   readonly #protocol: Protocol;
   readonly #frame = new Writer(64 * 1024);
   readonly #record = new Writer(1024);
   readonly #reader = new Reader(new Uint8Array());
   /** The most recently encoded message, so that a broadcast is encoded only once. */
-  #framed: unknown;
+  #lastMessage: unknown;
 
   constructor(protocol: Protocol) {
     this.#protocol = protocol;
@@ -17,7 +17,7 @@ export class MachineBytes {
 
   /** Returns the frame for a message. It is valid until the next call. */
   frame(message: unknown): Writer {
-    if (message !== this.#framed) this.#encode(message);
+    if (message !== this.#lastMessage) this.#encode(message);
     return this.#frame;
   }
 
@@ -44,6 +44,6 @@ export class MachineBytes {
     const start = beginFrame(this.#frame);
     const kind = this.#protocol.messages.encode(message, this.#frame);
     endFrame(this.#frame, start, kind);
-    this.#framed = message;
+    this.#lastMessage = message;
   }
 }

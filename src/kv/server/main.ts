@@ -10,22 +10,22 @@ import { isProgram } from '../../base/modules/is-program.ts';
 import { dropRoot } from './drop-root.ts';
 import {
   FIRST_INCARNATION,
-  forgetFirstBoot,
-  lockFolder,
-  makeDataFolder,
+  undoFirstBoot,
+  lockDirectory,
+  createDataDirectory,
   nextIncarnation,
 } from './identity.ts';
 import { type Log, openLog } from './log.ts';
 import { ReplicaHost } from './replica-host.ts';
 import { parseReplicaArgs, type ReplicaOptions } from './replica-options.ts';
 
-const EXIT_OURS = 255;
+const EXIT_INTERNAL = 255;
 const EXIT_USER = 254;
 /** The time in ms that a replica may take to exit after a disk failure. */
 const END_WITHIN_MS = 1_000;
 
 /** The result of a replica that was stopped gracefully. */
-export interface ReplicaEnd {
+export interface ReplicaExit {
   readonly node: NodeName;
   readonly incarnation: number;
   /** The reason: `SIGTERM`, `SIGINT` or `end of stdin`. */
@@ -36,19 +36,19 @@ export interface ReplicaEnd {
  * Runs a replica until it is stopped. Throws a `UserError` for startup problems that the user can fix; later failures
  * terminate the process.
  */
-export async function runReplica(argv: readonly string[]): Promise<ReplicaEnd> {
-  const given = parseReplicaArgs(argv, process.env);
-  const stdin = given.secretFromStdin ? readStdin() : undefined;
-  const secret = stdin === undefined ? given.secret : await stdin.line;
-  const options = given.dropRoot ? await dropRoot(given) : given;
-  await makeDataFolder(options.dataDir);
-  const unlock = await lockFolder(options.dataDir).catch((error: unknown) => {
-    throw diskError(given.dataDir, error as Error);
+export async function runReplica(argv: readonly string[]): Promise<ReplicaExit> {
+  const parsed = parseReplicaArgs(argv, process.env);
+  const stdin = parsed.secretFromStdin ? readStdin() : undefined;
+  const secret = stdin === undefined ? parsed.secret : await stdin.line;
+  const options = parsed.dropRoot ? await dropRoot(parsed) : parsed;
+  await createDataDirectory(options.dataDir);
+  const unlock = await lockDirectory(options.dataDir).catch((error: unknown) => {
+    throw diskError(parsed.dataDir, error as Error);
   });
   try {
     return await serve(options, secret, stdin?.end);
   } catch (error) {
-    throw diskError(given.dataDir, error as Error);
+    throw diskError(parsed.dataDir, error as Error);
   } finally {
     process.stdin.destroy();
     await unlock();
@@ -60,12 +60,12 @@ async function serve(
   options: ReplicaOptions,
   secret: string,
   stdinEnd: Promise<void> | undefined,
-): Promise<ReplicaEnd> {
+): Promise<ReplicaExit> {
   const { id, dataDir } = options;
   const log = openLog(nodeName(id), options.verbosity);
-  const told = Promise.race([
-    signal('SIGTERM'),
-    signal('SIGINT'),
+  const stopRequested = Promise.race([
+    waitForSignal('SIGTERM'),
+    waitForSignal('SIGINT'),
     ...(stdinEnd ? [stdinEnd.then(() => 'end of stdin')] : []),
   ]);
   const failed = Promise.withResolvers<never>();
@@ -82,7 +82,7 @@ async function serve(
     log,
     onFatal: (error) => failed.reject(error),
   }).catch(async (error: unknown) => {
-    if (incarnation === FIRST_INCARNATION) await forgetFirstBoot(dataDir);
+    if (incarnation === FIRST_INCARNATION) await undoFirstBoot(dataDir);
     throw error;
   });
   log.info('started', {
@@ -94,11 +94,11 @@ async function serve(
     replicas: options.peerListen && { ...options.peerListen, port: host.peerPort },
     state: host.status().state,
   });
-  const stopped = await Promise.race([told, failed.promise]).catch((error: unknown) => {
+  const stopped = await Promise.race([stopRequested, failed.promise]).catch((error: unknown) => {
     // After a disk failure, the replica must not write or promise anything more.
     log.error('disk failed', { error: (error as Error).message });
     // The process must exit even if something is still waiting for the disk.
-    setTimeout(() => process.exit(EXIT_OURS), END_WITHIN_MS);
+    setTimeout(() => process.exit(EXIT_INTERNAL), END_WITHIN_MS);
     throw error;
   });
   log.info('stopping', { reason: stopped });
@@ -108,7 +108,7 @@ async function serve(
   return { node: nodeName(id), incarnation, stopped };
 }
 
-function signal(name: 'SIGTERM' | 'SIGINT'): Promise<string> {
+function waitForSignal(name: 'SIGTERM' | 'SIGINT'): Promise<string> {
   return new Promise((done) => {
     process.once(name, () => done(name));
   });
@@ -117,7 +117,7 @@ function signal(name: 'SIGTERM' | 'SIGINT'): Promise<string> {
 /** Wraps an error that the user can fix, such as a full disk, in a `UserError`. Other errors are returned unchanged. */
 function diskError(dataDir: string, error: Error): Error {
   const { code } = error as NodeJS.ErrnoException;
-  return code !== undefined && MENDABLE.has(code)
+  return code !== undefined && USER_FIXABLE_CODES.has(code)
     ? new UserError(
         `cannot write to ${dataDir}: ${error.message}`,
         'Free up space or fix the permissions, and then restart the replica.',
@@ -125,7 +125,7 @@ function diskError(dataDir: string, error: Error): Error {
     : error;
 }
 
-const MENDABLE: ReadonlySet<string> = new Set([
+const USER_FIXABLE_CODES: ReadonlySet<string> = new Set([
   'ENOSPC',
   'EDQUOT',
   'EROFS',
@@ -139,7 +139,7 @@ function die(log: Log, error: unknown): never {
   log.error('crashed', {
     error: error instanceof Error ? (error.stack ?? error.message) : String(error),
   });
-  return process.exit(EXIT_OURS);
+  return process.exit(EXIT_INTERNAL);
 }
 
 /** Returns promises for the first line of stdin and for its end. */
@@ -171,7 +171,7 @@ async function entry(): Promise<void> {
     const text = user
       ? `Error: ${error.message}\n${error.hint === undefined ? '' : `  ${error.hint}\n`}`
       : `${(error as Error).stack}\n`;
-    process.stderr.write(text, () => process.exit(user ? EXIT_USER : EXIT_OURS));
+    process.stderr.write(text, () => process.exit(user ? EXIT_USER : EXIT_INTERNAL));
   }
 }
 

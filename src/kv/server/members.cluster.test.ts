@@ -8,7 +8,7 @@ import {
   Connection,
   eventually,
   pause,
-  serving,
+  waitUntilServing,
   startReplicas,
   status,
   type TestReplica,
@@ -60,7 +60,7 @@ class Load {
     while (this.#running) {
       const value = String(this.ok + this.unknown + this.refused);
       const key = `${name}:${value}`;
-      const began = performance.now();
+      const startedAt = performance.now();
       const [set, added] = await Promise.all([
         client.say(`SET ${key} ${value}`),
         client.say(`INCR ${name}`),
@@ -70,22 +70,22 @@ class Load {
       else if (added.startsWith('-UNKNOWN')) this.unknown++;
       else this.refused++;
       if (!added.startsWith(':')) return;
-      this.gapMs = Math.max(this.gapMs, performance.now() - began);
+      this.gapMs = Math.max(this.gapMs, performance.now() - startedAt);
     }
   }
 }
 
 test('loses no acknowledged write when each node in turn is killed and restarted under load', async () => {
-  await using trio = await startReplicas(3);
-  const loads = ['a', 'b'].map((name) => new Load(trio.nodes, name));
-  for (const node of trio.nodes) {
+  await using cluster = await startReplicas(3);
+  const loads = ['a', 'b'].map((name) => new Load(cluster.nodes, name));
+  for (const node of cluster.nodes) {
     await pause(300);
     await kill(node);
     await node.restart();
-    await serving(node);
+    await waitUntilServing(node);
   }
   await Promise.all(loads.map((load) => load.stop()));
-  for (const node of trio.nodes) {
+  for (const node of cluster.nodes) {
     await using client = await Connection.open(node.port);
     for (const [i, name] of ['a', 'b'].entries()) {
       const { written, ok, unknown } = loads[i] as Load;
@@ -93,7 +93,7 @@ test('loses no acknowledged write when each node in turn is killed and restarted
       const sum = Number(await client.say(`GET ${name}`));
       expect(sum).toBeGreaterThanOrEqual(ok);
       // A request on a lost connection is indeterminate.
-      expect(sum).toBeLessThanOrEqual(ok + unknown + trio.nodes.length);
+      expect(sum).toBeLessThanOrEqual(ok + unknown + cluster.nodes.length);
       const keys = [...written.keys()];
       const values = await Promise.all(keys.map((key) => client.say(`GET ${key}`)));
       expect(values).toEqual([...written.values()]);
@@ -104,11 +104,11 @@ test('loses no acknowledged write when each node in turn is killed and restarted
 }, 120_000);
 
 test('a new node joins, serves, leaves and rejoins without changing the acceptors', async () => {
-  await using trio = await startReplicas(3);
-  const [n1] = trio.nodes as Three;
+  await using cluster = await startReplicas(3);
+  const [n1] = cluster.nodes as Three;
   await using old = await Connection.open(n1.port);
   expect(await old.say('SET k v')).toBe('OK');
-  const n4 = await trio.add();
+  const n4 = await cluster.add();
   await using admin = await Connection.open(n4.port);
   await using client = await Connection.open(n4.port);
   expect(await admin.say('HERMES JOIN')).toBe('OK');
@@ -125,14 +125,14 @@ test('a new node joins, serves, leaves and rejoins without changing the acceptor
   await n4.restart();
   await pause(1500);
   expect((await status(n4)).state).toBe('left');
-  await using again = await Connection.open(n4.port);
-  expect(await again.say('HERMES JOIN')).toBe('OK');
-  expect(await again.say('GET k')).toBe('w');
+  await using rejoined = await Connection.open(n4.port);
+  expect(await rejoined.say('HERMES JOIN')).toBe('OK');
+  expect(await rejoined.say('GET k')).toBe('w');
 }, 60_000);
 
 test('rejects requests without a majority, and resumes with all data when the majority returns', async () => {
-  await using trio = await startReplicas(3);
-  const [n1, n2, n3] = trio.nodes as Three;
+  await using cluster = await startReplicas(3);
+  const [n1, n2, n3] = cluster.nodes as Three;
   await using client = await Connection.open(n1.port);
   expect(await client.say('SET k v')).toBe('OK');
   await Promise.all([n2, n3].map(kill));
@@ -140,17 +140,17 @@ test('rejects requests without a majority, and resumes with all data when the ma
   expect(await client.say('GET k')).toMatch(/^-NOTSERVING /);
   expect(await client.say('SET k w')).toMatch(/^-NOTSERVING /);
   await Promise.all([n2, n3].map((node) => node.restart()));
-  await Promise.all(trio.nodes.map(serving));
+  await Promise.all(cluster.nodes.map(waitUntilServing));
   await using other = await Connection.open(n3.port);
   expect(await other.say('GET k')).toBe('v');
   expect(await client.say('GET k')).toBe('v');
 }, 60_000);
 
 test('returns LOST for every operation after all members have lost their memory', async () => {
-  await using trio = await startReplicas(3);
-  await Promise.all(trio.nodes.map(kill));
-  await Promise.all(trio.nodes.map((node) => node.restart()));
-  for (const node of trio.nodes) {
+  await using cluster = await startReplicas(3);
+  await Promise.all(cluster.nodes.map(kill));
+  await Promise.all(cluster.nodes.map((node) => node.restart()));
+  for (const node of cluster.nodes) {
     await eventually(async () => (await status(node)).state === 'lost');
     await using client = await Connection.open(node.port);
     for (const line of ['GET k', 'SET k v', 'INCR k', 'DEL k', 'MGET a b', 'HERMES JOIN']) {
@@ -161,20 +161,20 @@ test('returns LOST for every operation after all members have lost their memory'
 }, 60_000);
 
 test('an acceptor that lost its disk serves data but does not vote until it is repaired', async () => {
-  await using trio = await startReplicas(3);
-  const [n1, n2, n3] = trio.nodes as Three;
+  await using cluster = await startReplicas(3);
+  const [n1, n2, n3] = cluster.nodes as Three;
   await using client = await Connection.open(n1.port);
   expect(await client.say('SET k v')).toBe('OK');
   await kill(n3);
   rmSync(n3.data, { recursive: true });
   await n3.restart();
-  await serving(n3);
+  await waitUntilServing(n3);
   expect((await status(n3)).vote).toBe('lost');
   // n1 and n3 are a majority of the nodes, but only one of them votes.
   await kill(n2);
   await eventually(async () => (await status(n1)).state === 'no-lease');
   await n2.restart();
-  await Promise.all(trio.nodes.map(serving));
+  await Promise.all(cluster.nodes.map(waitUntilServing));
   await using admin = await Connection.open(n3.port);
   expect(await admin.say('HERMES MEND')).toBe('OK');
   expect((await status(n3)).vote).toBe('yes');

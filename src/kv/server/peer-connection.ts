@@ -35,7 +35,7 @@ export interface LinkIdentity {
 
 export interface ConnectionEvents {
   /** Handles a HELLO from this cluster. Returns the reason for rejecting the connection, or undefined to accept it. */
-  hello(connection: PeerConnection, from: NodeRef): Refusal | undefined;
+  hello(connection: PeerConnection, from: NodeRef): Rejection | undefined;
   /** Called when both sides have proved that they know the secret. */
   up(connection: PeerConnection): void;
   /** Delivers a protocol message. Returns false if it cannot be decoded. */
@@ -45,7 +45,7 @@ export interface ConnectionEvents {
 }
 
 /** A rejected connection is logged if `fault` is set; otherwise it was merely redundant. */
-export interface Refusal {
+export interface Rejection {
   readonly why: string;
   readonly fault: boolean;
 }
@@ -58,13 +58,13 @@ export class PeerConnection {
   readonly #socket: Socket;
   readonly #identity: LinkIdentity;
   readonly #events: ConnectionEvents;
-  readonly #mine: Hello;
+  readonly #localHello: Hello;
   readonly #reader: FrameReader;
-  #theirs: Hello | undefined;
+  #remoteHello: Hello | undefined;
   #state: 'hello' | 'auth' | 'up' | 'closed' = 'hello';
   #fault: string | undefined;
   /** The true time in ms at which data was last received. */
-  heardMs = performance.now();
+  lastReceivedMs = performance.now();
   /** The round-trip time of the last PING, in µs. */
   roundTripUs: number | undefined;
 
@@ -73,7 +73,7 @@ export class PeerConnection {
     this.side = side;
     this.#identity = identity;
     this.#events = events;
-    this.#mine = {
+    this.#localHello = {
       cluster: identity.cluster,
       from: identity.self,
       nonce: randomBytes(NONCE_BYTES),
@@ -85,12 +85,13 @@ export class PeerConnection {
     socket.on('data', (piece) => this.#data(piece));
     socket.on('error', () => this.close());
     socket.on('close', () => this.close());
-    if (side === 'dialler') socket.on('connect', () => void socket.write(helloFrame(this.#mine)));
+    if (side === 'dialler')
+      socket.on('connect', () => void socket.write(helloFrame(this.#localHello)));
   }
 
   /** The peer's identity from its HELLO. It is authenticated only once `isUp` is true. */
   get peer(): NodeRef | undefined {
-    return this.#theirs?.from;
+    return this.#remoteHello?.from;
   }
 
   get isUp(): boolean {
@@ -128,7 +129,7 @@ export class PeerConnection {
   }
 
   #data(piece: Uint8Array): void {
-    this.heardMs = performance.now();
+    this.lastReceivedMs = performance.now();
     if (!this.#reader.push(piece)) this.#fail('invalid frame');
   }
 
@@ -150,17 +151,19 @@ export class PeerConnection {
       return this.#fail(
         `a replica of another cluster ("${hello.cluster.replace(/[^ -~]/g, '?')}")`,
       );
-    this.#theirs = hello;
-    const refusal = this.#events.hello(this, hello.from);
-    if (refusal !== undefined) return refusal.fault ? this.#fail(refusal.why) : this.close();
+    this.#remoteHello = hello;
+    const rejection = this.#events.hello(this, hello.from);
+    if (rejection !== undefined) return rejection.fault ? this.#fail(rejection.why) : this.close();
     this.#state = 'auth';
     this.send(
-      this.side === 'dialler' ? authFrame(this.#proof('dialler', hello)) : helloFrame(this.#mine),
+      this.side === 'dialler'
+        ? authFrame(this.#proof('dialler', hello))
+        : helloFrame(this.#localHello),
     );
   }
 
   #onAuth(proof: Uint8Array | undefined): void {
-    const hello = this.#theirs as Hello;
+    const hello = this.#remoteHello as Hello;
     const other = this.side === 'dialler' ? 'acceptor' : 'dialler';
     if (proof === undefined) return this.#fail('invalid handshake: expected AUTH');
     if (!timingSafeEqual(proof, this.#proof(other, hello)))
@@ -173,7 +176,7 @@ export class PeerConnection {
 
   #onFrame(kind: number, bytes: Uint8Array, start: number, end: number): void {
     if (kind >= PROTOCOL_KIND) {
-      if (!this.#events.frame((this.#theirs as Hello).from, kind, bytes, start, end))
+      if (!this.#events.frame((this.#remoteHello as Hello).from, kind, bytes, start, end))
         this.#fail(`invalid frame of kind ${kind}`);
       return;
     }
@@ -184,9 +187,9 @@ export class PeerConnection {
     else this.roundTripUs = Math.max(0, Math.floor(performance.now() * 1000) - sent);
   }
 
-  #proof(side: Side, theirs: Hello): Uint8Array {
+  #proof(side: Side, remoteHello: Hello): Uint8Array {
     const [dialler, acceptor] =
-      this.side === 'dialler' ? [this.#mine, theirs] : [theirs, this.#mine];
+      this.side === 'dialler' ? [this.#localHello, remoteHello] : [remoteHello, this.#localHello];
     return createHmac('sha256', this.#identity.secret)
       .update(proofInput(side, dialler, acceptor))
       .digest();

@@ -15,10 +15,10 @@ const NOWHERE = { host: '127.0.0.1', port: 1 };
 
 let links: PeerLinks;
 let lines: string[];
-let heard: string[];
+let received: string[];
 let sockets: Socket[];
 beforeEach(async () => {
-  [lines, heard, sockets] = [[], [], []];
+  [lines, received, sockets] = [[], [], []];
   const [port] = await freePorts('127.0.0.1', 1);
   links = new PeerLinks({
     identity: { cluster: 'c', self: { id: 0, inc: 1 }, secret: SECRET },
@@ -27,7 +27,7 @@ beforeEach(async () => {
     timeScale: 1,
     log: openLog('n1', 1, (text) => lines.push(...text.trim().split('\n'))),
     onFrame: (from, kind, bytes, start, end) => {
-      heard.push(`${from.id} ${kind} ${latin1Text(bytes, start, end)}`);
+      received.push(`${from.id} ${kind} ${latin1Text(bytes, start, end)}`);
       return kind === 16;
     },
   });
@@ -87,8 +87,8 @@ test('sends frames in both directions, with one write per turn', async () => {
   }
   links.flush();
   connection.send(frame(16, 'c'));
-  await eventually(async () => got.length === 2 && heard.length === 1);
-  expect([got, heard]).toEqual([['a', 'b'], ['1 16 c']]);
+  await eventually(async () => got.length === 2 && received.length === 1);
+  expect([got, received]).toEqual([['a', 'b'], ['1 16 c']]);
   expect(links.counters).toMatchObject({
     framesSent: 2,
     framesReceived: 1,

@@ -12,7 +12,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
 import { MAX_NODES, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { Side } from '../../harness/wire/link-control.ts';
 import { afterRead } from './after-read.ts';
 import { listenOn, type HostPort } from './listen.ts';
@@ -21,7 +21,7 @@ import {
   type ConnectionEvents,
   type LinkIdentity,
   PeerConnection,
-  type Refusal,
+  type Rejection,
 } from './peer-connection.ts';
 
 /** The link timeouts in ms, before scaling. */
@@ -29,7 +29,7 @@ export const LINK_TIMING = { pingMs: 100, silenceMs: 400, redialMs: 250, tryMs: 
 /** The maximum number of unsent bytes per peer. Further frames are dropped and counted. */
 export const MAX_UNSENT_BYTES = 8 * 1024 * 1024;
 /** The maximum number of unauthenticated connections. */
-const MAX_STRANGERS = 256;
+const MAX_UNAUTHENTICATED = 256;
 /** A link's buffer is replaced by a small one if it grew beyond this. */
 const KEEP_BUFFER_BYTES = 1024 * 1024;
 
@@ -59,7 +59,7 @@ interface Link {
   /** The number of bytes that the kernel had not accepted when `out` was last empty. */
   unsentBytes: number;
   /** The connection attempts in progress. `claimed` is the one that was sent our AUTH. */
-  readonly tries: Set<PeerConnection>;
+  readonly attempts: Set<PeerConnection>;
   claimed: PeerConnection | undefined;
   redial: NodeJS.Timeout | undefined;
   upMs: number;
@@ -74,7 +74,7 @@ function newLink(id: NodeId, address: HostPort | undefined): Link {
     out: { w: new Writer(64 * 1024) },
     connection: undefined,
     unsentBytes: 0,
-    tries: new Set(),
+    attempts: new Set(),
     claimed: undefined,
     redial: undefined,
     upMs: -Infinity,
@@ -98,7 +98,7 @@ export class PeerLinks {
   readonly #links = new Map<NodeId, Link>();
   /** The links that have been up at least once, indexed by id. */
   readonly #up: (Link | undefined)[] = [];
-  readonly #strangers = new Set<PeerConnection>();
+  readonly #unauthenticated = new Set<PeerConnection>();
   readonly #dirty: Link[] = [];
   readonly #supervisor: NodeJS.Timeout;
   #identity: LinkIdentity;
@@ -198,17 +198,17 @@ export class PeerLinks {
   #connections(): PeerConnection[] {
     const links = [...this.#links.values()];
     return [
-      ...this.#strangers,
-      ...links.flatMap((link) => [...link.tries, ...(link.connection ? [link.connection] : [])]),
+      ...this.#unauthenticated,
+      ...links.flatMap((link) => [...link.attempts, ...(link.connection ? [link.connection] : [])]),
     ];
   }
 
   #supervise(): void {
     if (this.#closed) return;
-    const silent = performance.now() - LINK_TIMING.silenceMs * this.#options.timeScale;
+    const silenceCutoffMs = performance.now() - LINK_TIMING.silenceMs * this.#options.timeScale;
     for (const { connection, id } of this.#links.values()) {
       if (connection === undefined) continue;
-      if (connection.heardMs >= silent) {
+      if (connection.lastReceivedMs >= silenceCutoffMs) {
         connection.ping();
         continue;
       }
@@ -218,55 +218,57 @@ export class PeerLinks {
   }
 
   #accept(socket: Socket): void {
-    if (this.#strangers.size >= MAX_STRANGERS) {
+    if (this.#unauthenticated.size >= MAX_UNAUTHENTICATED) {
       this.counters.connectionsRefused++;
       socket.destroy();
       return;
     }
-    this.#shakeHands(socket, 'acceptor', this.#strangers, (_, from) => this.#whyNotAccept(from));
+    this.#handshake(socket, 'acceptor', this.#unauthenticated, (_, from) =>
+      this.#checkInbound(from),
+    );
   }
 
   /** @param attempts The set that holds the connection until the handshake completes or times out. */
-  #shakeHands(
+  #handshake(
     socket: Socket,
     side: Side,
-    tries: Set<PeerConnection>,
+    attempts: Set<PeerConnection>,
     hello: ConnectionEvents['hello'],
   ): void {
     const connection = new PeerConnection(socket, side, this.#identity, {
       hello,
-      up: (own) => {
+      up: (current) => {
         clearTimeout(expiry);
-        tries.delete(own);
-        const { id } = own.peer as NodeRef;
+        attempts.delete(current);
+        const { id } = current.peer as NodeRef;
         // An authenticated node gets a link even if its id was not configured.
         this.#install(
-          within(this.#links, id, () => newLink(id, undefined)),
-          own,
+          getOrCreate(this.#links, id, () => newLink(id, undefined)),
+          current,
         );
       },
       frame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
-      closed: (own, fault) => {
+      closed: (current, fault) => {
         clearTimeout(expiry);
-        tries.delete(own);
-        this.#lost(own, fault);
+        attempts.delete(current);
+        this.#onClosed(current, fault);
       },
     });
-    tries.add(connection);
+    attempts.add(connection);
     const expiry = setTimeout(
       () => connection.close(),
       LINK_TIMING.tryMs * this.#options.timeScale,
     );
   }
 
-  #whyNotAccept(from: NodeRef): Refusal | undefined {
+  #checkInbound(from: NodeRef): Rejection | undefined {
     if (from.id <= this.#identity.self.id || from.id >= MAX_NODES)
       return { why: `${nodeName(from.id)} is not allowed to dial this node`, fault: true };
     const link = this.#links.get(from.id);
-    return link && this.#whyOutdated(link, from);
+    return link && this.#checkIncarnation(link, from);
   }
 
-  #whyOutdated(link: Link, from: NodeRef): Refusal | undefined {
+  #checkIncarnation(link: Link, from: NodeRef): Rejection | undefined {
     return from.inc < link.inc
       ? {
           why: `an earlier incarnation of ${nodeName(from.id)} (${from.inc} < ${link.inc})`,
@@ -285,23 +287,23 @@ export class PeerLinks {
     link.redial = setTimeout(() => this.#dial(link), wait);
     if (link.claimed !== undefined) return;
     const socket = connect({ ...address, noDelay: true });
-    this.#shakeHands(socket, 'dialler', link.tries, (own, from) =>
-      this.#whyNotGoOn(link, own, from),
+    this.#handshake(socket, 'dialler', link.attempts, (current, from) =>
+      this.#checkOutbound(link, current, from),
     );
   }
 
-  #whyNotGoOn(link: Link, own: PeerConnection, from: NodeRef): Refusal | undefined {
+  #checkOutbound(link: Link, current: PeerConnection, from: NodeRef): Rejection | undefined {
     if (from.id !== link.id)
       return {
         why: `found ${nodeName(from.id)} at the address of ${nodeName(link.id)}`,
         fault: true,
       };
-    const outdated = this.#whyOutdated(link, from);
+    const outdated = this.#checkIncarnation(link, from);
     if (outdated !== undefined) return outdated;
     if (link.claimed !== undefined || link.connection !== undefined)
       return { why: 'another attempt connected first', fault: false };
-    link.claimed = own;
-    for (const other of link.tries) if (other !== own) other.close();
+    link.claimed = current;
+    for (const other of link.attempts) if (other !== current) other.close();
     return undefined;
   }
 
@@ -322,7 +324,7 @@ export class PeerLinks {
     this.#options.log.debug('link up', { peer: nodeName(peer.id), incarnation: peer.inc });
   }
 
-  #lost(connection: PeerConnection, fault: string | undefined): void {
+  #onClosed(connection: PeerConnection, fault: string | undefined): void {
     const link = connection.peer && this.#links.get(connection.peer.id);
     if (fault !== undefined) {
       this.counters.connectionsRefused++;
@@ -336,9 +338,9 @@ export class PeerLinks {
     link.connection = undefined;
     if (fault === undefined) this.#options.log.debug('link down', { peer: nodeName(link.id) });
     // Redial immediately, unless the link failed right after it was established.
-    const pace = LINK_TIMING.redialMs * this.#options.timeScale;
-    if (performance.now() - link.upMs > pace) this.#dial(link);
-    else if (!this.#closed) link.redial = setTimeout(() => this.#dial(link), pace);
+    const redialMs = LINK_TIMING.redialMs * this.#options.timeScale;
+    if (performance.now() - link.upMs > redialMs) this.#dial(link);
+    else if (!this.#closed) link.redial = setTimeout(() => this.#dial(link), redialMs);
   }
 
   #onFrame(from: NodeRef, kind: number, bytes: Uint8Array, start: number, end: number): boolean {

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { hermes } from '../protocols/hermes/hermes.ts';
 import { encodeRequest } from '../../harness/wire/resp.ts';
-import { makeDataFolder, nextIncarnation } from './identity.ts';
+import { createDataDirectory, nextIncarnation } from './identity.ts';
 import { ledger, ledgers, type LedgerState } from './ledger-protocol.case.ts';
 import { openLog } from './log.ts';
-import { groupOf } from './log-file.ts';
+import { encodeGroup } from './log-file.ts';
 import { ReplicaHost } from './replica-host.ts';
 import { freePorts } from '../../harness/cluster/testbed/ports.ts';
 import { Connection, eventually, show } from './replicas.case.ts';
@@ -57,7 +57,7 @@ async function start(count: number, overrides: readonly Overrides[] = []): Promi
         socket: join(dir, `n${id + 1}.sock`),
         peerListen: { host: '127.0.0.1', port: ports[id] as number },
         peers: new Map(peers),
-        dataDir: await folder(id),
+        dataDir: await directory(id),
         timeScale: 1,
         opTimeoutMs: 1000,
         bugs: new Set(),
@@ -71,9 +71,9 @@ async function start(count: number, overrides: readonly Overrides[] = []): Promi
   return ledgers.slice(from);
 }
 
-async function folder(id: number): Promise<string> {
+async function directory(id: number): Promise<string> {
   const path = join(dir, `n${id + 1}`);
-  await makeDataFolder(path);
+  await createDataDirectory(path);
   return path;
 }
 
@@ -88,7 +88,7 @@ describe('an interrupted first boot', () => {
   async function boot(bootstrap: boolean): Promise<ReplicaHost> {
     const host = await ReplicaHost.start({
       protocol: hermes,
-      self: { id: 0, inc: await nextIncarnation(await folder(0), n1, bootstrap, Date.now()) },
+      self: { id: 0, inc: await nextIncarnation(await directory(0), n1, bootstrap, Date.now()) },
       cluster: 'c',
       secret: Buffer.from('word'),
       listen: undefined,
@@ -124,7 +124,7 @@ describe('an interrupted first boot', () => {
     ['a crash before its completion was recorded', (log: Buffer) => log],
   ])('is repeated after %s, and the acceptor votes', async (_when, left) => {
     const log = left(await wholeLog());
-    expect(await nextIncarnation(await folder(0), n1, true, Date.now())).toBe(1);
+    expect(await nextIncarnation(await directory(0), n1, true, Date.now())).toBe(1);
     expect(incarnation()).toBe('0 n1 c hermes/1\n');
     if (log !== undefined) writeFileSync(join(dir, 'n1', 'log'), log);
     const host = await boot(false);
@@ -144,8 +144,8 @@ describe('the durability contract', () => {
     const [one, two] = (await start(2)) as [LedgerState, LedgerState];
     await linked(0, 1);
     await using a = await client(0);
-    const said = [a.say('SET k 1'), a.say('HERMES tell first'), a.say('GET k')];
-    expect(await Promise.all(said)).toEqual(['OK', 'first', '1']);
+    const output = [a.say('SET k 1'), a.say('HERMES tell first'), a.say('GET k')];
+    expect(await Promise.all(output)).toEqual(['OK', 'first', '1']);
     await eventually(async () => two.heard.length === 2);
     expect(two.heard.map((h) => h.text)).toEqual(['first', 'k=1']);
     expect(two.heard[0]?.from).toEqual({ id: 0, inc: 1 });
@@ -165,8 +165,8 @@ describe('the durability contract', () => {
   });
 
   test('rejects a log that another protocol wrote', async () => {
-    await folder(0);
-    writeFileSync(join(dir, 'n1', 'log'), groupOf([Buffer.from([200, 1])], 1));
+    await directory(0);
+    writeFileSync(join(dir, 'n1', 'log'), encodeGroup([Buffer.from([200, 1])], 1));
     await expect(start(1)).rejects.toThrow(/contains records that are not valid for ledger/);
   });
 });
@@ -176,23 +176,25 @@ test('a removed node restarts with a higher incarnation, new links and its log',
   await linked(0, 1);
   await using a = await client(0);
   await a.say('SET k 1');
-  const unanswered = a.say('INCR k');
+  const pending = a.say('INCR k');
   await using other = await client(0);
   expect(await other.say('HERMES reborn')).toBe('OK');
-  expect(await unanswered).toMatch(/^-UNKNOWN /);
+  expect(await pending).toMatch(/^-UNKNOWN /);
   await eventually(async () => ledgers.length === 3);
-  const anew = ledgers[2] as LedgerState;
-  expect(anew.incarnation).toBeGreaterThan(1);
-  expect([...anew.values.keys()]).toEqual(['k']);
+  const reincarnated = ledgers[2] as LedgerState;
+  expect(reincarnated.incarnation).toBeGreaterThan(1);
+  expect([...reincarnated.values.keys()]).toEqual(['k']);
   expect(readFileSync(join(dir, 'n1', 'incarnation'), 'utf8')).toBe(
-    `${anew.incarnation} n1 c ledger/1\n`,
+    `${reincarnated.incarnation} n1 c ledger/1\n`,
   );
   expect(
     await nextIncarnation(join(dir, 'n1'), { id: 0, cluster: 'c', protocol: 'ledger' }, false, 0),
-  ).toBe(anew.incarnation + 1);
-  await eventually(async () => hosts[1]?.status().links[0]?.incarnation === anew.incarnation);
+  ).toBe(reincarnated.incarnation + 1);
+  await eventually(
+    async () => hosts[1]?.status().links[0]?.incarnation === reincarnated.incarnation,
+  );
   expect(await a.say('HERMES tell back')).toBe('back');
-  await eventually(async () => two.heard.at(-1)?.from.inc === anew.incarnation);
+  await eventually(async () => two.heard.at(-1)?.from.inc === reincarnated.incarnation);
 });
 
 test('fires timers once in local time, and never fires cancelled ones', async () => {
@@ -228,7 +230,7 @@ test('a restarted peer replaces its older link, and its earlier incarnation is r
     socket: undefined,
     peerListen: undefined,
     peers: new Map([[0, { host: '127.0.0.1', port: first.peerPort as number }]]),
-    dataDir: await folder(8),
+    dataDir: await directory(8),
     timeScale: 1,
     opTimeoutMs: 1000,
     bugs: new Set(),

@@ -6,7 +6,7 @@
  * are flushed: one write per peer and client, and one group for the disk. After a process pause, everything that waited
  * in the sockets is therefore read before any timer fires.
  */
-import { keep } from '../../base/memory.ts';
+import { copyBytes } from '../../base/memory.ts';
 import { failure } from '../protocols/results.ts';
 import { nodeStatus } from '../protocols/status.ts';
 import { join } from 'node:path';
@@ -15,22 +15,22 @@ import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeRef, Result } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { type Config, type Effects, type Input, type ProtocolEvent } from '../protocols/machine.ts';
-import { type Protocol, timingOf } from '../protocols/protocol.ts';
-import type { Life } from '../trace/machine-trace.ts';
+import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
+import type { IncarnationStart } from '../trace/machine-trace.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { AdminCommands } from './admin-commands.ts';
 import { afterRead } from './after-read.ts';
 import { Alarm } from './alarm.ts';
 import type { Replica } from './client-answers.ts';
-import { answerCommand } from './client-commands.ts';
+import { handleHostCommand } from './client-commands.ts';
 import { ClientServer } from './client-server.ts';
 import type { ClientSession } from './client-session.ts';
 import { FaultPoints } from './fault-points.ts';
-import { HeldEffects } from './held-effects.ts';
+import { DeferredEffects } from './held-effects.ts';
 import { FIRST_INCARNATION, type Owner, storeIncarnation } from './identity.ts';
 import type { HostOptions } from './host-options.ts';
 import type { Log, Verbosity } from './log.ts';
-import { MachineBytes } from './machine-bytes.ts';
+import { MachineCodec } from './machine-bytes.ts';
 import { PeerLinks } from './peer-links.ts';
 import { ReplicaTrace } from './replica-trace.ts';
 import { ProcessStatus, type ReplicaStatus } from './status.ts';
@@ -48,14 +48,14 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   readonly #clock = new Clock(() => performance.now() * 1000, 0, Date.now);
   readonly #faults: FaultPoints | undefined;
   readonly #timers = new Timers();
-  readonly #held = new HeldEffects();
+  readonly #deferred = new DeferredEffects();
   readonly #links: PeerLinks;
   readonly #clients: ClientServer;
   readonly #process = new ProcessStatus();
   readonly #config: Config;
   readonly #admins = new AdminCommands();
   readonly #alarm = new Alarm(() => this.#wake());
-  readonly #bytes: MachineBytes;
+  readonly #codec: MachineCodec;
   #storage!: Storage;
   #state: unknown;
   #diskError: Error | undefined;
@@ -64,22 +64,22 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   #self: NodeRef;
   #nowUs = 0;
   #inputs: QueuedInput[] = [];
-  #awake = false;
+  #turnScheduled = false;
   #phase: 'starting' | 'running' | 'reborn' | 'stopped' = 'starting';
   /** The active trace, or undefined if tracing is off, in which case it adds no overhead. */
-  #traced: ReplicaTrace | undefined;
+  #trace: ReplicaTrace | undefined;
 
   private constructor(options: HostOptions) {
     this.#options = options;
     this.#protocol = options.protocol;
-    this.#bytes = new MachineBytes(options.protocol);
+    this.#codec = new MachineCodec(options.protocol);
     this.#log = options.log;
     this.#self = options.self;
     this.#config = {
       self: options.self.id,
       members: [options.self.id, ...options.peers.keys()].toSorted((a, b) => a - b),
       ...(options.acceptors && { acceptors: options.acceptors }),
-      timing: timingOf(options.protocol, options.timeScale),
+      timing: scaledTiming(options.protocol, options.timeScale),
       options: options.options,
       ...(options.mode !== undefined && { mode: options.mode }),
       ...(options.machine && { machine: options.machine }),
@@ -96,9 +96,9 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
       onFrame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
     });
     this.#clients = new ClientServer({
-      onRequest: (request) => this.#put(request),
-      onGone: (id) => this.#put({ kind: 'gone', id }),
-      answer: (session, name, args) => answerCommand(this, session, name, args),
+      onRequest: (request) => this.#enqueue(request),
+      onGone: (id) => this.#enqueue({ kind: 'gone', id }),
+      handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
       wake: () => this.#wake(),
     });
   }
@@ -178,7 +178,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   }
 
   fault(words: readonly string[]): Promise<Reply> | undefined {
-    return this.#faults?.answer(words);
+    return this.#faults?.execute(words);
   }
 
   setVerbosity(verbosity: Verbosity): void {
@@ -188,10 +188,10 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   /** Starts or stops tracing and returns the path of the trace file. Throws file system errors. */
   setTrace(on: boolean): string {
     const path = this.#options.tracePath ?? join(this.#options.dataDir, 'trace.jsonl');
-    if (on && this.#traced === undefined) {
+    if (on && this.#trace === undefined) {
       this.#openTrace(path);
       // A node between incarnations starts its trace when it boots.
-      if (this.#phase === 'running') this.#traceFromHere();
+      if (this.#phase === 'running') this.#traceFromCurrentState();
     }
     if (!on) this.#endTrace();
     return this.#options.traceName ?? path;
@@ -205,7 +205,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     const command: unknown = this.#protocol.admin?.(words);
     if (command === undefined) return undefined;
     const { id, reply } = this.#admins.add(command);
-    this.#put({ kind: 'admin', id, command });
+    this.#enqueue({ kind: 'admin', id, command });
     return reply;
   }
 
@@ -213,48 +213,49 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
 
   /** Whether the state machine may skip events other than those that are always logged. */
   get quiet(): boolean {
-    return this.#log.verbosity === 0 && this.#traced === undefined;
+    return this.#log.verbosity === 0 && this.#trace === undefined;
   }
 
   send(to: NodeId, message: unknown, position?: number): void {
-    this.#traced?.machine.send(to, message, position);
+    this.#trace?.machine.send(to, message, position);
     const after = position ?? this.#storage.lastLsn;
-    const { buffer, length } = this.#bytes.frame(message);
+    const { buffer, length } = this.#codec.frame(message);
     if (this.#log.verbosity === 2)
       this.#log.trace('send', { to: nodeName(to), message: this.#protocol.show(message) });
-    if (after > this.#storage.durableLsn) this.#held.holdFrame(to, after, keep(buffer, 0, length));
+    if (after > this.#storage.durableLsn)
+      this.#deferred.deferFrame(to, after, copyBytes(buffer, 0, length));
     else this.#links.send(to, buffer, 0, length);
   }
 
   reply(id: number, result: Result, position?: number): void {
-    this.#traced?.machine.reply(id, result, position);
+    this.#trace?.machine.reply(id, result, position);
     const after = position ?? this.#storage.lastLsn;
-    if (after > this.#storage.durableLsn) this.#held.holdReply(id, after, result);
+    if (after > this.#storage.durableLsn) this.#deferred.deferReply(id, after, result);
     else this.#replyNow(id, result);
   }
 
   append(record: unknown): number {
-    this.#traced?.machine.append(record);
-    return this.#storage.append(this.#bytes.record(record));
+    this.#trace?.machine.append(record);
+    return this.#storage.append(this.#codec.record(record));
   }
 
   checkpoint(records: readonly unknown[]): number {
-    this.#traced?.machine.checkpoint(records);
-    return this.#storage.checkpoint(records.map((record) => keep(this.#bytes.record(record))));
+    this.#trace?.machine.checkpoint(records);
+    return this.#storage.checkpoint(records.map((record) => copyBytes(this.#codec.record(record))));
   }
 
   setTimer(id: string, inUs: number): void {
-    this.#traced?.machine.setTimer(id, inUs);
+    this.#trace?.machine.setTimer(id, inUs);
     this.#timers.set(id, this.#nowUs + inUs);
   }
 
   cancelTimer(id: string): void {
-    this.#traced?.machine.cancelTimer(id);
+    this.#trace?.machine.cancelTimer(id);
     this.#timers.cancel(id);
   }
 
   event(event: ProtocolEvent): void {
-    this.#traced?.machine.event(event);
+    this.#trace?.machine.event(event);
     const line = this.#protocol.notice?.(event);
     if (line !== undefined) this.#log.info(line);
     if (this.#log.verbosity > 0)
@@ -262,10 +263,10 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   }
 
   reborn(): void {
-    this.#traced?.machine.reborn();
+    this.#trace?.machine.reborn();
     if (this.#phase !== 'running') return;
     this.#phase = 'reborn';
-    this.#beReborn().catch((error: unknown) => this.#options.onFatal(error as Error));
+    this.#reincarnate().catch((error: unknown) => this.#options.onFatal(error as Error));
   }
 
   // --- turns ------------------------------------------------------------------------------------
@@ -303,26 +304,26 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     const decoded = records.map((bytes) => this.#decodeRecord(bytes));
     this.#nowUs = this.#clock.nowUs();
     this.#phase = 'running';
-    this.#traceLife({ records, reborn: former !== undefined });
+    this.#traceIncarnation({ records, reborn: former !== undefined });
     this.#state = this.#protocol.machine.init(
       this.#config,
       { incarnation: this.#self.inc, records: decoded, former },
       this.#nowUs,
       this,
     );
-    this.#traced?.machine.end(this.#state);
+    this.#trace?.machine.end(this.#state);
     this.#wake();
   }
 
   #openTrace(path: string): void {
-    this.#traced = new ReplicaTrace(this.#protocol, this.#self.id, path, (why) => {
-      this.#log.warn('tracing stopped', { path, why });
-      this.#traced = undefined;
+    this.#trace = new ReplicaTrace(this.#protocol, this.#self.id, path, (reason) => {
+      this.#log.warn('tracing stopped', { path, why: reason });
+      this.#trace = undefined;
     });
   }
 
-  #traceLife(from: Pick<Life, 'records' | 'state' | 'reborn'>): void {
-    this.#traced?.machine.begin({
+  #traceIncarnation(from: Pick<IncarnationStart, 'records' | 'state' | 'reborn'>): void {
+    this.#trace?.machine.begin({
       config: this.#config,
       incarnation: this.#self.inc,
       nowUs: this.#nowUs,
@@ -332,14 +333,14 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   }
 
   /** Starts a trace in the middle of an incarnation, from the current state. */
-  #traceFromHere(): void {
-    this.#traceLife({ state: this.#protocol.machine.save(this.#state) });
-    this.#traced?.machine.end(this.#state);
+  #traceFromCurrentState(): void {
+    this.#traceIncarnation({ state: this.#protocol.machine.save(this.#state) });
+    this.#trace?.machine.end(this.#state);
   }
 
   #endTrace(): void {
-    this.#traced?.close();
-    this.#traced = undefined;
+    this.#trace?.close();
+    this.#trace = undefined;
   }
 
   #faultPoints(): FaultPoints {
@@ -354,46 +355,46 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   }
 
   #onFrame(from: NodeRef, kind: number, bytes: Uint8Array, start: number, end: number): boolean {
-    const message = this.#bytes.message(kind, bytes, start, end);
+    const message = this.#codec.message(kind, bytes, start, end);
     if (message === undefined) return false;
     if (this.#log.verbosity === 2)
       this.#log.trace('receive', {
         from: nodeName(from.id),
         message: this.#protocol.show(message),
       });
-    this.#put({ kind: 'message', from, message });
+    this.#enqueue({ kind: 'message', from, message });
     return true;
   }
 
   #onDurable(lsn: number): void {
-    this.#held.release(
+    this.#deferred.release(
       lsn,
       (to, frame) => this.#links.send(to, frame, 0, frame.length),
       (id, result) => this.#replyNow(id, result),
     );
-    this.#put({ kind: 'durable', lsn });
+    this.#enqueue({ kind: 'durable', lsn });
   }
 
-  #put(input: QueuedInput): void {
+  #enqueue(input: QueuedInput): void {
     this.#inputs.push(input);
-    if (!this.#awake) this.#wake();
+    if (!this.#turnScheduled) this.#wake();
   }
 
   /** Schedules a turn in the check phase, after the sockets have been read. */
   #wake(): void {
-    if (this.#awake) return;
-    this.#awake = true;
+    if (this.#turnScheduled) return;
+    this.#turnScheduled = true;
     afterRead(() => this.#turn());
   }
 
   #turn(): void {
-    this.#awake = false;
+    this.#turnScheduled = false;
     if (this.#phase === 'stopped') return;
     if (this.#phase === 'running') this.#step();
     this.#storage.flush();
     this.#links.flush();
     this.#clients.flush();
-    this.#traced?.flush();
+    this.#trace?.flush();
   }
 
   #step(): void {
@@ -403,12 +404,12 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
     for (const input of batch) {
       if (input.kind === 'request') input.deadlineUs = deadlineUs;
-      this.#take(input, nowUs);
+      this.#applyInput(input, nowUs);
       if (this.#phase !== 'running') return;
     }
     const timers = this.#timers;
     for (let timer = timers.takeDue(nowUs); timer !== undefined; timer = timers.takeDue(nowUs)) {
-      this.#take({ kind: 'timer', timer }, nowUs);
+      this.#applyInput({ kind: 'timer', timer }, nowUs);
       if (this.#phase !== 'running') return;
     }
     const nextUs = timers.next();
@@ -416,14 +417,14 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     if (this.#config.bugs.has('cached-clock')) this.#cachedUs = this.#clock.nowUs();
   }
 
-  #take(input: Input<unknown, unknown>, nowUs: number): void {
-    this.#traced?.machine.input(input, nowUs);
+  #applyInput(input: Input<unknown, unknown>, nowUs: number): void {
+    this.#trace?.machine.input(input, nowUs);
     this.#protocol.machine.step(this.#state, input, nowUs, this);
-    this.#traced?.machine.end(this.#state);
+    this.#trace?.machine.end(this.#state);
   }
 
   #decodeRecord(bytes: Uint8Array): unknown {
-    const record = this.#bytes.readRecord(bytes);
+    const record = this.#codec.readRecord(bytes);
     if (record !== undefined) return record;
     throw new UserError(
       `the log in ${this.#options.dataDir} contains records that are not valid for ${this.#protocol.name}`,
@@ -433,7 +434,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
 
   #replyNow(id: number, result: Result): void {
     if (id > 0) return this.#clients.reply(id, result);
-    this.#admins.answer(id, result);
+    this.#admins.complete(id, result);
   }
 
   get #owner(): Owner {
@@ -446,9 +447,9 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
    * incarnation is stored, all links are closed, and the state machine boots from its log. Pending admin commands are
    * resubmitted.
    */
-  async #beReborn(): Promise<void> {
+  async #reincarnate(): Promise<void> {
     this.#timers.clear();
-    this.#held.dropFrames();
+    this.#deferred.dropFrames();
     this.#clients.replyAll(failure('UNKNOWN', 'this replica was removed from the view'));
     this.#wake();
     const records = await this.#storage.reload();
@@ -464,6 +465,6 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     this.#links.reidentify(this.#self);
     this.#log.info('new incarnation', { incarnation });
     this.#boot(records, this.#state);
-    for (const [id, command] of this.#admins.waiting) this.#put({ kind: 'admin', id, command });
+    for (const [id, command] of this.#admins.waiting) this.#enqueue({ kind: 'admin', id, command });
   }
 }

@@ -11,30 +11,30 @@ const dir = mkdtempSync(join(tmpdir(), 'hermes-logs-'));
 afterAll(() => rmSync(dir, { recursive: true }));
 
 const bytes = (...words: string[]): Buffer[] => words.map((word) => Buffer.from(word));
-const wordsOf = async (log: ReplicaLog): Promise<string[]> =>
+const decodeRecords = async (log: ReplicaLog): Promise<string[]> =>
   (await log.read()).records.map((record) => Buffer.from(record).toString());
 
 let logs = 0;
-const MAKE: Readonly<Record<string, () => Promise<ReplicaLog>>> = {
+const FACTORIES: Readonly<Record<string, () => Promise<ReplicaLog>>> = {
   file: async () => {
-    const folder = join(dir, String(++logs));
-    mkdirSync(folder);
-    return new FileLog(folder);
+    const directory = join(dir, String(++logs));
+    mkdirSync(directory);
+    return new FileLog(directory);
   },
   memory: async () => memoryLog(),
 };
 
-describe.each(Object.entries(MAKE))('a log in %s', (_, make) => {
+describe.each(Object.entries(FACTORIES))('a log in %s', (_, make) => {
   test('returns the appended records in order, with the last position', async () => {
     const log = await make();
     expect(await log.read()).toMatchObject({ records: [], last: 0 });
     await log.append({ records: bytes('a', ''), last: 2 });
     await log.append({ records: bytes('x'.repeat(100_000)), last: 3 });
     await log.append({ records: [], last: 3 });
-    expect(await wordsOf(log)).toEqual(['a', '', 'x'.repeat(100_000)]);
+    expect(await decodeRecords(log)).toEqual(['a', '', 'x'.repeat(100_000)]);
     expect((await log.read()).last).toBe(3);
     await log.append({ records: bytes('b'), last: 4 });
-    expect(await wordsOf(log)).toHaveLength(4);
+    expect(await decodeRecords(log)).toHaveLength(4);
     await log.close();
   });
 
@@ -44,7 +44,7 @@ describe.each(Object.entries(MAKE))('a log in %s', (_, make) => {
     await log.append({ records: bytes('a', 'b'), last: 2 });
     await log.replace({ records: bytes('state'), last: 3 });
     await log.append({ records: bytes('c'), last: 4 });
-    expect(await wordsOf(log)).toEqual(['state', 'c']);
+    expect(await decodeRecords(log)).toEqual(['state', 'c']);
     await log.replace({ records: [], last: 5 });
     expect(await log.read()).toMatchObject({ records: [], last: 5 });
     await log.close();

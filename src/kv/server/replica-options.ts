@@ -8,8 +8,8 @@ import { MAX_NODES, nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { BugInfo } from '../protocols/bug-info.ts';
-import { bugNamed } from '../protocols/bug-named.ts';
-import { modeOf, type Protocol } from '../protocols/protocol.ts';
+import { getBug } from '../protocols/bug-named.ts';
+import { findMode, type Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import type { HostOptions } from './host-options.ts';
 import { type HostPort, isLoopback } from './listen.ts';
@@ -50,7 +50,7 @@ export function parseReplicaArgs(
   const flags = readFlags(argv);
   const file = flags.get('config');
   const values: Values = file === undefined ? flags : new Map([...readConfig(file), ...flags]);
-  return optionsOf(values, env);
+  return buildOptions(values, env);
 }
 
 function readFlags(argv: readonly string[]): Values {
@@ -77,27 +77,27 @@ function readFlags(argv: readonly string[]): Values {
 }
 
 function readConfig(file: string): Values {
-  const wrong = (what: string): UserError =>
+  const configError = (what: string): UserError =>
     new UserError(`${file}: ${what}`, 'Expected a JSON object whose keys are flag names.');
   let document: unknown;
   try {
     document = JSON.parse(readFileSync(file, 'utf8'));
   } catch (error) {
-    throw wrong((error as Error).message);
+    throw configError((error as Error).message);
   }
   if (typeof document !== 'object' || document === null || Array.isArray(document))
-    throw wrong('not a JSON object');
+    throw configError('not a JSON object');
   return new Map(
     Object.entries(document).map(([name, value]) => {
       if (!REPLICA_FLAGS.some((flag) => flag.name === name) || name === 'config')
-        throw wrong(`unknown flag "${name}"`);
-      return [name, textOf(value as unknown)];
+        throw configError(`unknown flag "${name}"`);
+      return [name, toFlagValue(value as unknown)];
     }),
   );
 }
 
 /** Converts a JSON value to flag syntax: arrays are joined with commas, and objects become `name=value` pairs. */
-function textOf(value: unknown): string {
+function toFlagValue(value: unknown): string {
   if (Array.isArray(value)) return value.map(String).join(',');
   if (typeof value === 'object' && value !== null)
     return Object.entries(value)
@@ -106,51 +106,56 @@ function textOf(value: unknown): string {
   return String(value);
 }
 
-function optionsOf(
+function buildOptions(
   values: Values,
   env: Readonly<Record<string, string | undefined>>,
 ): ReplicaOptions {
-  const id = idOf(required(values, 'id'), '--id');
-  const protocol = protocolOf(values.get('protocol') ?? (PROTOCOL_NAMES[0] as string));
-  const bugs = bugsOf(protocol, values.get('bug'));
-  const peers = peersOf(values.get('peers') ?? '', id);
+  const id = parseNodeId(required(values, 'id'), '--id');
+  const protocol = parseProtocol(values.get('protocol') ?? (PROTOCOL_NAMES[0] as string));
+  const bugs = parseBugs(protocol, values.get('bug'));
+  const peers = parsePeers(values.get('peers') ?? '', id);
   const peerListen =
     peers.size === 0 && !values.has('peer-listen')
       ? undefined
-      : hostPort(
+      : parseHostPort(
           values.get('peer-listen') ?? `127.0.0.1:${BASE_PEER_PORT + id + 1}`,
           '--peer-listen',
         );
   const listen = values.get('listen') ?? `127.0.0.1:${BASE_CLIENT_PORT + id + 1}`;
   const secretFromStdin = isOn(values, 'secret-stdin');
-  const secret = secretFromStdin ? undefined : secretOf(values.get('secret-file'), env);
+  const secret = secretFromStdin ? undefined : readSecret(values.get('secret-file'), env);
   if (secret === undefined && !secretFromStdin)
-    demandLoopback([...peers.values(), ...(peerListen ? [peerListen] : [])]);
+    requireLoopback([...peers.values(), ...(peerListen ? [peerListen] : [])]);
   return {
     id,
     protocol,
-    cluster: clusterOf(values.get('cluster') ?? 'hermes'),
-    listen: listen === 'none' ? undefined : hostPort(listen, '--listen'),
+    cluster: parseClusterName(values.get('cluster') ?? 'hermes'),
+    listen: listen === 'none' ? undefined : parseHostPort(listen, '--listen'),
     socket: values.get('socket'),
     peerListen,
     peers,
-    acceptors: acceptorsOf(values.get('acceptors'), [id, ...peers.keys()]),
+    acceptors: parseAcceptors(values.get('acceptors'), [id, ...peers.keys()]),
     dataDir: required(values, 'data'),
     bootstrap: isOn(values, 'bootstrap'),
     dropRoot: isOn(values, 'drop-root'),
     faultPoints: isOn(values, 'fault-points'),
-    opTimeoutMs: numberOf(values.get('op-timeout-ms') ?? '1000', '--op-timeout-ms', 1, 3_600_000),
-    timeScale: numberOf(values.get('time-scale') ?? '1', '--time-scale', 0.01, 1000),
+    opTimeoutMs: parseNumber(
+      values.get('op-timeout-ms') ?? '1000',
+      '--op-timeout-ms',
+      1,
+      3_600_000,
+    ),
+    timeScale: parseNumber(values.get('time-scale') ?? '1', '--time-scale', 0.01, 1000),
     bugs: new Set(bugs.map((bug) => bug.name)),
     options: {
       ...Object.assign({}, ...bugs.map((bug) => bug.options ?? {})),
-      ...protocolOptions(protocol, values.get('option')),
+      ...parseProtocolOptions(protocol, values.get('option')),
     },
-    mode: modeNamed(protocol, values.get('mode')),
+    mode: parseMode(protocol, values.get('mode')),
     seed: values.has('seed')
-      ? numberOf(values.get('seed') as string, '--seed', 0, 2 ** 53)
+      ? parseNumber(values.get('seed') as string, '--seed', 0, 2 ** 53)
       : undefined,
-    verbosity: Math.min(2, verbosityOf(values.get('verbose'))) as Verbosity,
+    verbosity: Math.min(2, parseVerbosity(values.get('verbose'))) as Verbosity,
     tracePath: values.get('trace'),
     secret: secret ?? LOOPBACK_SECRET,
     secretFromStdin,
@@ -171,27 +176,27 @@ function isOn(values: Values, name: string): boolean {
   return values.get(name) === 'true';
 }
 
-function verbosityOf(text: string | undefined): number {
+function parseVerbosity(text: string | undefined): number {
   if (text === undefined || text === 'false') return 0;
-  return text === 'true' ? 1 : numberOf(text, '--verbose', 0, 9);
+  return text === 'true' ? 1 : parseNumber(text, '--verbose', 0, 9);
 }
 
-function numberOf(text: string, flag: string, least: number, most: number): number {
+function parseNumber(text: string, flag: string, min: number, max: number): number {
   const value = text.trim() === '' ? Number.NaN : Number(text);
-  if (!(value >= least && value <= most))
-    throw new UserError(`invalid ${flag} "${text}": expected a number from ${least} to ${most}`);
+  if (!(value >= min && value <= max))
+    throw new UserError(`invalid ${flag} "${text}": expected a number from ${min} to ${max}`);
   return value;
 }
 
-function idOf(text: string, flag: string): NodeId {
-  const number = numberOf(text, flag, 1, MAX_NODES);
+function parseNodeId(text: string, flag: string): NodeId {
+  const number = parseNumber(text, flag, 1, MAX_NODES);
   if (!Number.isInteger(number))
     throw new UserError(`invalid ${flag} "${text}": expected an integer`);
   return number - 1;
 }
 
 /** Parses `HOST:PORT`, `[::1]:PORT`, or a bare port on the loopback address. */
-function hostPort(text: string, flag: string): HostPort {
+function parseHostPort(text: string, flag: string): HostPort {
   const [, bracketed, plain, digits] =
     /^(?:(?:\[([^\]]+)\]|([^:[\]]+)):)?(\d{1,5})$/.exec(text.trim()) ?? [];
   const port = Number(digits ?? Number.NaN);
@@ -200,33 +205,34 @@ function hostPort(text: string, flag: string): HostPort {
   return { host: bracketed ?? plain ?? '127.0.0.1', port };
 }
 
-function peersOf(text: string, self: NodeId): Map<NodeId, HostPort> {
+function parsePeers(text: string, self: NodeId): Map<NodeId, HostPort> {
   const peers = new Map<NodeId, HostPort>();
   for (const part of text.split(',').filter((p) => p.trim() !== '')) {
     const equals = part.indexOf('=');
     if (equals < 0)
       throw new UserError(`invalid --peers entry "${part}": expected NUMBER=HOST:PORT`);
-    const id = idOf(part.slice(0, equals), '--peers');
+    const id = parseNodeId(part.slice(0, equals), '--peers');
     if (id === self) throw new UserError(`--peers lists ${nodeName(id)}, which is this replica`);
     if (peers.has(id)) throw new UserError(`--peers lists ${nodeName(id)} twice`);
-    peers.set(id, hostPort(part.slice(equals + 1), '--peers'));
+    peers.set(id, parseHostPort(part.slice(equals + 1), '--peers'));
   }
   return peers;
 }
 
-function acceptorsOf(text: string | undefined, known: readonly NodeId[]): NodeId[] {
-  const ids = text === undefined ? known : words(text).map((word) => idOf(word, '--acceptors'));
+function parseAcceptors(text: string | undefined, known: readonly NodeId[]): NodeId[] {
+  const ids =
+    text === undefined ? known : splitList(text).map((word) => parseNodeId(word, '--acceptors'));
   if (ids.length === 0) throw new UserError('--acceptors requires at least one replica id');
-  const stranger = ids.find((id) => !known.includes(id));
-  if (stranger !== undefined)
+  const unknownId = ids.find((id) => !known.includes(id));
+  if (unknownId !== undefined)
     throw new UserError(
-      `--acceptors lists ${nodeName(stranger)}, which is neither this replica nor in --peers`,
-      `Add its address with --peers ${stranger + 1}=HOST:PORT.`,
+      `--acceptors lists ${nodeName(unknownId)}, which is neither this replica nor in --peers`,
+      `Add its address with --peers ${unknownId + 1}=HOST:PORT.`,
     );
   return [...new Set(ids)].toSorted((a, b) => a - b);
 }
 
-function clusterOf(name: string): string {
+function parseClusterName(name: string): string {
   if (!/^[!-~]{1,128}$/.test(name))
     throw new UserError(
       'invalid --cluster: expected up to 128 printable ASCII characters without spaces',
@@ -234,7 +240,7 @@ function clusterOf(name: string): string {
   return name;
 }
 
-function protocolOf(name: string): Protocol {
+function parseProtocol(name: string): Protocol {
   const protocol = loadProtocol(name);
   if (protocol === undefined)
     throw new UserError(
@@ -244,24 +250,24 @@ function protocolOf(name: string): Protocol {
   return protocol;
 }
 
-function modeNamed(protocol: Protocol, name: string | undefined): string | undefined {
-  if (modeOf(protocol, name) !== undefined) return name;
+function parseMode(protocol: Protocol, name: string | undefined): string | undefined {
+  if (findMode(protocol, name) !== undefined) return name;
   throw new UserError(
     `${protocol.name} has no mode "${name}"`,
     `Available modes: ${protocol.modes.map((mode) => mode.name).join(', ')}.`,
   );
 }
 
-function bugsOf(protocol: Protocol, text: string | undefined): BugInfo[] {
-  return words(text).map((word) => bugNamed(protocol, word));
+function parseBugs(protocol: Protocol, text: string | undefined): BugInfo[] {
+  return splitList(text).map((word) => getBug(protocol, word));
 }
 
-function protocolOptions(
+function parseProtocolOptions(
   protocol: Protocol,
   text: string | undefined,
 ): Record<string, boolean | number> {
   return Object.fromEntries(
-    words(text).map((word) => {
+    splitList(text).map((word) => {
       const [name = '', value = 'on'] = word.split('=');
       const known = protocol.options[name];
       if (known === undefined)
@@ -269,26 +275,26 @@ function protocolOptions(
           `${protocol.name} has no option "${name}"`,
           `Available options: ${Object.keys(protocol.options).join(', ')}.`,
         );
-      return [name, optionValue(name, value, typeof known.default === 'number')];
+      return [name, parseOptionValue(name, value, typeof known.default === 'number')];
     }),
   );
 }
 
-function optionValue(name: string, text: string, isNumber: boolean): boolean | number {
-  if (isNumber) return numberOf(text, `--option ${name}`, 0, Number.MAX_SAFE_INTEGER);
+function parseOptionValue(name: string, text: string, isNumber: boolean): boolean | number {
+  if (isNumber) return parseNumber(text, `--option ${name}`, 0, Number.MAX_SAFE_INTEGER);
   if (/^(on|true|yes|1)$/i.test(text)) return true;
   if (/^(off|false|no|0)$/i.test(text)) return false;
   throw new UserError(`invalid --option ${name}=${text}: expected on or off`);
 }
 
-function words(text: string | undefined): string[] {
+function splitList(text: string | undefined): string[] {
   return (text ?? '')
     .split(',')
     .map((word) => word.trim())
     .filter((word) => word !== '');
 }
 
-function secretOf(
+function readSecret(
   file: string | undefined,
   env: Readonly<Record<string, string | undefined>>,
 ): string | undefined {
@@ -305,11 +311,11 @@ function secretOf(
   );
 }
 
-function demandLoopback(addresses: readonly HostPort[]): void {
-  const open = addresses.find(({ host }) => !isLoopback(host));
-  if (open !== undefined)
+function requireLoopback(addresses: readonly HostPort[]): void {
+  const remote = addresses.find(({ host }) => !isLoopback(host));
+  if (remote !== undefined)
     throw new UserError(
-      `${open.host} is not a loopback address, so the replicas need a secret to authenticate each other`,
+      `${remote.host} is not a loopback address, so the replicas need a secret to authenticate each other`,
       'Give all replicas the same secret with --secret-file or HERMES_SECRET.',
     );
 }

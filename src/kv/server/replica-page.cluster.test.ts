@@ -29,7 +29,7 @@ const possible =
 const env = { ...process.env, PATH: `${repo}node_modules/.bin:${process.env['PATH']}` };
 const terminals = new Map<number, ChildProcess>();
 
-async function leave(terminal: number): Promise<void> {
+async function stopAll(terminal: number): Promise<void> {
   const child = terminals.get(terminal);
   if (child === undefined || child.exitCode !== null) return;
   const ended = once(child, 'close');
@@ -39,7 +39,7 @@ async function leave(terminal: number): Promise<void> {
 }
 
 afterAll(async () => {
-  await Promise.all([...terminals.keys()].map(leave));
+  await Promise.all([...terminals.keys()].map(stopAll));
   rmSync('/tmp/hermes-by-hand', { recursive: true, force: true });
 });
 
@@ -53,7 +53,7 @@ test.skipIf(!possible)(
     rmSync('/tmp/hermes-by-hand', { recursive: true, force: true });
     for (const { terminal, command, shows } of blocks) {
       if (shows === undefined) {
-        await leave(terminal);
+        await stopAll(terminal);
         terminals.set(
           terminal,
           spawn('bash', ['-c', command], { cwd: repo, env, detached: true, stdio: 'ignore' }),

@@ -10,13 +10,13 @@ import type { Protocol } from '../protocols/protocol.ts';
 import { MachineTrace } from '../trace/machine-trace.ts';
 
 /** The maximum size of a trace, in bytes. */
-const MOST_BYTES = 512 * 1024 * 1024;
+const MAX_BYTES = 512 * 1024 * 1024;
 
 export class ReplicaTrace {
   /** Receives all inputs and effects of the state machine. */
   readonly machine: MachineTrace;
   readonly #fd: number;
-  readonly #onEnd: (why: string) => void;
+  readonly #onEnd: (reason: string) => void;
   #lines = '';
   #bytes: number;
   #open = true;
@@ -25,7 +25,7 @@ export class ReplicaTrace {
    * Appends to the trace of any earlier incarnation. Throws a `UserError` if the file cannot be opened. `onEnd`
    * receives the reason when tracing has to stop.
    */
-  constructor(protocol: Protocol, node: NodeId, path: string, onEnd: (why: string) => void) {
+  constructor(protocol: Protocol, node: NodeId, path: string, onEnd: (reason: string) => void) {
     this.#onEnd = onEnd;
     this.#fd = openForTrace(path);
     this.#bytes = fstatSync(this.#fd).size;
@@ -51,7 +51,7 @@ export class ReplicaTrace {
       return;
     }
     this.#bytes += lines.length;
-    if (this.#bytes > MOST_BYTES) this.#end(`reached the size limit of ${MOST_BYTES} bytes`);
+    if (this.#bytes > MAX_BYTES) this.#end(`reached the size limit of ${MAX_BYTES} bytes`);
   }
 
   close(): void {
@@ -62,10 +62,10 @@ export class ReplicaTrace {
     closeSync(this.#fd);
   }
 
-  #end(why: string): void {
+  #end(reason: string): void {
     this.#open = false;
     closeSync(this.#fd);
-    this.#onEnd(why);
+    this.#onEnd(reason);
   }
 }
 

@@ -8,10 +8,10 @@ import { Pipe } from './pipe.case.ts';
 import {
   Connection,
   eventually,
-  linked,
+  waitForLinks,
   pause,
   runToEnd,
-  serving,
+  waitUntilServing,
   show,
   startReplicas,
   status,
@@ -24,16 +24,18 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-const three = (trio: { nodes: readonly TestReplica[] }): [TestReplica, TestReplica, TestReplica] =>
-  trio.nodes as [TestReplica, TestReplica, TestReplica];
+const three = (cluster: {
+  nodes: readonly TestReplica[];
+}): [TestReplica, TestReplica, TestReplica] =>
+  cluster.nodes as [TestReplica, TestReplica, TestReplica];
 
 describe('starting and stopping', () => {
   test.runIf(process.platform === 'linux' && process.getuid?.() === 0)(
     'with --drop-root, runs as nobody and still serves, traces and restarts in a private directory',
     async () => {
       const trace = join(dir, 'trace.jsonl');
-      await using trio = await startReplicas(1, ['--drop-root', '--trace', trace]);
-      const [n1] = three(trio);
+      await using cluster = await startReplicas(1, ['--drop-root', '--trace', trace]);
+      const [n1] = three(cluster);
       n1.kill('SIGKILL');
       await n1.exited();
       await n1.restart();
@@ -51,8 +53,8 @@ describe('starting and stopping', () => {
   );
 
   test('exits cleanly on SIGTERM, SIGINT and the end of stdin', async () => {
-    await using trio = await startReplicas(3);
-    const [n1, n2] = three(trio);
+    await using cluster = await startReplicas(3);
+    const [n1, n2] = three(cluster);
     n1.kill('SIGTERM');
     n2.kill('SIGINT');
     expect(await n1.exited()).toBe(0);
@@ -111,8 +113,8 @@ describe('starting and stopping', () => {
   });
 
   test('tells a second process which process has locked the data directory', async () => {
-    await using trio = await startReplicas(1);
-    const [n1] = three(trio);
+    await using cluster = await startReplicas(1);
+    const [n1] = three(cluster);
     const { code, stderr } = await runToEnd([
       ...['--id', '1', '--data', n1.data, '--listen', 'none'],
     ]);
@@ -129,17 +131,17 @@ describe('starting and stopping', () => {
 
 test('a restarted replica rejects all requests until it has rejoined with all data', async () => {
   // Rejoining takes five seconds at this scale, which leaves time to inspect the node.
-  await using trio = await startReplicas(3, ['--time-scale', '5']);
-  const [n1, , n3] = three(trio);
+  await using cluster = await startReplicas(3, ['--time-scale', '5']);
+  const [n1, , n3] = three(cluster);
   await using before = await Connection.open(n1.port);
   expect(await before.say('SET k old')).toBe('OK');
   n3.kill('SIGKILL');
   await n3.exited();
   await n3.restart();
   expect(await status(n3)).toMatchObject({ state: 'not-member' });
-  await linked(n3, 2);
+  await waitForLinks(n3, 2);
   await using after = await Connection.open(n3.port);
-  const refused = [
+  const rejected = [
     'GET k',
     'GET absent',
     'STRLEN k',
@@ -157,7 +159,7 @@ test('a restarted replica rejects all requests until it has rejoined with all da
     'APPEND k x',
     'MSET a 1 b 2',
   ];
-  for (const line of refused) {
+  for (const line of rejected) {
     expect(await after.say(line), line).toMatch(/^-NOTMEMBER /);
   }
   expect(await after.say('PING')).toBe('PONG');
@@ -165,15 +167,15 @@ test('a restarted replica rejects all requests until it has rejoined with all da
   expect(await before.say('GET k')).toBe('old');
   await eventually(async () => (await before.say('SET k newer')) === 'OK');
   expect(await after.say('GET k')).toMatch(/^-(NOTMEMBER|NOTSERVING) /);
-  await serving(n3);
+  await waitUntilServing(n3);
   expect(await after.say('GET k')).toBe('newer');
   const { members } = await status(n1);
   expect(members.map((ref) => ref.inc > 1)).toEqual([false, false, true]);
 }, 60_000);
 
 test('an operation that cannot complete fails at its deadline', async () => {
-  await using trio = await startReplicas(3, ['--op-timeout-ms', '300', '--time-scale', '5']);
-  const [n1, , n3] = three(trio);
+  await using cluster = await startReplicas(3, ['--op-timeout-ms', '300', '--time-scale', '5']);
+  const [n1, , n3] = three(cluster);
   await using client = await Connection.open(n1.socket);
   n3.kill('SIGSTOP');
   const started = performance.now();
@@ -186,8 +188,8 @@ test('an operation that cannot complete fails at its deadline', async () => {
 
 describe('links', () => {
   test('invalid data and unauthenticated peers cause one log line each and nothing else', async () => {
-    await using trio = await startReplicas(3, ['--time-scale', '5']);
-    const [n1] = three(trio);
+    await using cluster = await startReplicas(3, ['--time-scale', '5']);
+    const [n1] = three(cluster);
     const before = n1.log().length;
     for (const garbage of ['GET / HTTP/1.1\r\n\r\n', '\x05\0\0\0\x01abcd', '\x01\0\0\0\x03']) {
       const socket = connect(n1.peerPort, '127.0.0.1');
@@ -210,14 +212,14 @@ describe('links', () => {
   });
 
   test('are not established with a different secret or cluster name', async () => {
-    await using trio = await startReplicas(2);
-    const [n1] = three(trio);
+    await using cluster = await startReplicas(2);
+    const [n1] = three(cluster);
     writeFileSync(join(dir, 'secret'), 'another\n');
-    const strangers: [string[], string, string][] = [
+    const intruders: [string[], string, string][] = [
       [['--secret-file', join(dir, 'secret')], '2', 'wrong cluster secret'],
       [['--cluster', 'elsewhere'], '2', 'another cluster (\\"elsewhere\\")'],
     ];
-    for (const [i, [flags, id, reason]] of strangers.entries()) {
+    for (const [i, [flags, id, reason]] of intruders.entries()) {
       const [peerPort] = await freePorts('127.0.0.1', 1);
       const address = [
         '--peers',
@@ -238,10 +240,10 @@ describe('links', () => {
 
   test('are re-established without data loss after they are closed or stalled', async () => {
     await using pipe = await Pipe.open();
-    await using trio = await startReplicas(3, ['-v'], (from, to, port) =>
+    await using cluster = await startReplicas(3, ['-v'], (from, to, port) =>
       from === 1 && to === 0 ? pipe.to(port) : port,
     );
-    const [n1, n2] = three(trio);
+    const [n1, n2] = three(cluster);
     await using client = await Connection.open(n2.port);
     for (let i = 0; i < 10; i++) {
       pipe.cut();
@@ -254,17 +256,17 @@ describe('links', () => {
     // The side that notices first closes the connection, and the other side sees it close.
     await eventually(async () => [n1, n2].some((n) => n.stderr().includes('"link silent"')));
     pipe.letGo();
-    const answer = await written;
-    expect(answer).toMatch(/^(OK|-UNKNOWN )/);
-    await serving(n2);
-    expect(await client.say('GET k')).toMatch(answer === 'OK' ? /^held$/ : /^(held|9)$/);
-    await linked(n1, 2);
+    const response = await written;
+    expect(response).toMatch(/^(OK|-UNKNOWN )/);
+    await waitUntilServing(n2);
+    expect(await client.say('GET k')).toMatch(response === 'OK' ? /^held$/ : /^(held|9)$/);
+    await waitForLinks(n1, 2);
     expect((await status(n2)).counters['linksMade']).toBeGreaterThan(3);
   });
 
   test('a paused replica reads pending data before it considers its peers silent', async () => {
-    await using trio = await startReplicas(3, ['-v', '--time-scale', '5']);
-    const [n1, n2] = three(trio);
+    await using cluster = await startReplicas(3, ['-v', '--time-scale', '5']);
+    const [n1, n2] = three(cluster);
     n1.kill('SIGSTOP');
     await pause(1200);
     n1.kill('SIGCONT');
@@ -278,8 +280,8 @@ describe('links', () => {
 });
 
 test('logs every message at -vv, and after HERMES VERBOSE 2', async () => {
-  await using trio = await startReplicas(2);
-  const [n1] = three(trio);
+  await using cluster = await startReplicas(2);
+  const [n1] = three(cluster);
   await using client = await Connection.open(n1.port);
   await client.say('SET quiet 1');
   expect(n1.stderr()).not.toContain('quiet');

@@ -28,7 +28,7 @@ export interface TestReplica {
   restart(flags?: readonly string[]): Promise<void>;
 }
 
-export interface Trio extends AsyncDisposable {
+export interface TestCluster extends AsyncDisposable {
   /** The initial members. */
   readonly nodes: readonly TestReplica[];
   /** Starts a new node and resolves when it responds. */
@@ -68,7 +68,7 @@ export async function startReplicas(
   count: number,
   flags: readonly string[] = [],
   via: (from: number, to: number, port: number) => number = (_from, _to, port) => port,
-): Promise<Trio> {
+): Promise<TestCluster> {
   const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
   const ports = await freePorts('127.0.0.1', 2 * count);
   const nodes = Array.from({ length: count }, (_, i) => {
@@ -107,8 +107,8 @@ export async function startReplicas(
   };
   try {
     await Promise.all(nodes.map((node) => node.restart(['--bootstrap'])));
-    await Promise.all(nodes.map((node) => linked(node, count - 1)));
-    await Promise.all(nodes.map(serving));
+    await Promise.all(nodes.map((node) => waitForLinks(node, count - 1)));
+    await Promise.all(nodes.map(waitUntilServing));
   } catch (error) {
     await stop();
     throw error;
@@ -162,12 +162,12 @@ function replica(
 }
 
 /** Waits until a replica has links to this many peers. */
-export async function linked(node: TestReplica, peers: number): Promise<void> {
+export async function waitForLinks(node: TestReplica, peers: number): Promise<void> {
   await eventually(async () => (await status(node)).links.length === peers, node.stderr);
 }
 
 /** Waits until a replica is serving. */
-export async function serving(node: TestReplica): Promise<void> {
+export async function waitUntilServing(node: TestReplica): Promise<void> {
   await eventually(async () => (await status(node)).state === 'serving', node.stderr);
 }
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { groupOf, readLog } from './log-file.ts';
+import { encodeGroup, readLog } from './log-file.ts';
 import type { LogFile } from './file-log.ts';
 import { Storage } from './storage.ts';
 
@@ -52,7 +52,7 @@ describe('the log', () => {
   test('loses only its last group when that group is truncated at any byte', async () => {
     await write(['first', 'second'], ['third']);
     const whole = await readFile(log());
-    const start = readLog(whole).soundBytes - (28 + 6);
+    const start = readLog(whole).validBytes - (28 + 6);
     for (let length = start; length < whole.length; length++) {
       await writeFile(log(), whole.subarray(0, length));
       expect(await read()).toEqual({
@@ -116,7 +116,7 @@ describe('checkpoints', () => {
 
   test('may be empty, and a crash before the rename leaves the old log', async () => {
     await write(['a']);
-    await writeFile(join(dir, 'log.new'), groupOf([], 9));
+    await writeFile(join(dir, 'log.new'), encodeGroup([], 9));
     expect(await read()).toMatchObject({ records: ['a'] });
     const { storage } = await Storage.open(dir, ignore);
     storage.checkpoint([]);
@@ -200,9 +200,9 @@ describe('group commit', () => {
     storage.append(Buffer.from('1'));
     storage.flush();
     await turn();
-    const asked = storage.probe();
+    const probing = storage.probe();
     syncs[0]?.(new Error('EIO'));
-    await asked;
+    await probing;
     expect(failures).toEqual(['EIO']);
   });
 });

@@ -24,7 +24,7 @@ export class Storage {
   #last: number;
   #durable: number;
   /** Whether the pending group starts with a checkpoint and so replaces the log. */
-  #fresh = false;
+  #replacesLog = false;
   #busy: Promise<void> | undefined;
   #failed = false;
   syncs = 0;
@@ -64,16 +64,16 @@ export class Storage {
   /** Replaces everything appended so far with these records, and returns their position. */
   checkpoint(records: Iterable<Uint8Array>): number {
     this.#pending = Array.from(records, (record) => Buffer.from(record));
-    this.#fresh = true;
+    this.#replacesLog = true;
     return ++this.#last;
   }
 
   /** Starts writing the pending records. If a group is in progress, they are written automatically after it. */
   flush(): void {
-    if (this.#busy === undefined && this.#last > this.#durable) void this.#begin();
+    if (this.#busy === undefined && this.#last > this.#durable) void this.#startWriting();
   }
 
-  async #begin(): Promise<void> {
+  async #startWriting(): Promise<void> {
     if (this.#failed) return;
     this.#busy = this.#writeGroups().catch((error: unknown) => {
       this.#failed = true;
@@ -88,7 +88,7 @@ export class Storage {
     while (this.#busy !== undefined) {
       await this.#busy;
     }
-    await this.#begin();
+    await this.#startWriting();
   }
 
   /** Writes all pending records and then reads the log again, for a new incarnation. */
@@ -107,13 +107,13 @@ export class Storage {
 
   async #writeGroups(): Promise<void> {
     do {
-      const fresh = this.#fresh;
+      const replacesLog = this.#replacesLog;
       const group = { records: this.#pending, last: this.#last };
-      this.#fresh = false;
+      this.#replacesLog = false;
       this.#pending = [];
       this.syncs++;
       // Groups must be written sequentially to preserve their order.
-      await (fresh ? this.#log.replace(group) : this.#log.append(group));
+      await (replacesLog ? this.#log.replace(group) : this.#log.append(group));
       if (group.last > this.#durable) {
         this.#durable = group.last;
         this.#options.onDurable(group.last);

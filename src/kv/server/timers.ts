@@ -5,7 +5,7 @@
  */
 import { EventQueue } from '../../base/event-queue.ts';
 
-interface Armed {
+interface TimerEntry {
   readonly id: string;
   /** The deadline. It is later than `at` if the timer was postponed, in which case the entry is requeued. */
   due: number;
@@ -21,19 +21,19 @@ const SWEEP_FROM = 1024;
  * The size of the hash table, a power of two. Names are hashed by their last characters, and collisions go into a
  * `Map`.
  */
-const PLACES = 4096;
+const SLOTS = 4096;
 
-function placeOf(id: string): number {
+function slotFor(id: string): number {
   const end = id.length - 1;
-  let place = end;
-  for (let i = Math.max(0, end - 4); i <= end; i++) place = place * 31 + id.charCodeAt(i);
-  return place & (PLACES - 1);
+  let slot = end;
+  for (let i = Math.max(0, end - 4); i <= end; i++) slot = slot * 31 + id.charCodeAt(i);
+  return slot & (SLOTS - 1);
 }
 
 export class Timers {
-  readonly #places = Array<Armed | undefined>(PLACES).fill(undefined);
-  readonly #others = new Map<string, Armed>();
-  #queue = new EventQueue<Armed>();
+  readonly #slots = Array<TimerEntry | undefined>(SLOTS).fill(undefined);
+  readonly #overflow = new Map<string, TimerEntry>();
+  #queue = new EventQueue<TimerEntry>();
   #size = 0;
 
   get size(): number {
@@ -48,9 +48,9 @@ export class Timers {
       return;
     }
     if (armed !== undefined) this.#remove(armed);
-    const fresh: Armed = { id, due, at: due, live: true };
-    this.#add(fresh);
-    this.#push(fresh);
+    const entry: TimerEntry = { id, due, at: due, live: true };
+    this.#add(entry);
+    this.#push(entry);
     this.#sweep();
   }
 
@@ -62,31 +62,31 @@ export class Timers {
   }
 
   clear(): void {
-    this.#places.fill(undefined);
-    this.#others.clear();
+    this.#slots.fill(undefined);
+    this.#overflow.clear();
     this.#queue = new EventQueue();
     this.#size = 0;
   }
 
-  #find(id: string): Armed | undefined {
-    const armed = this.#places[placeOf(id)];
+  #find(id: string): TimerEntry | undefined {
+    const armed = this.#slots[slotFor(id)];
     if (armed !== undefined && armed.id === id) return armed;
-    return this.#others.size === 0 ? undefined : this.#others.get(id);
+    return this.#overflow.size === 0 ? undefined : this.#overflow.get(id);
   }
 
-  #add(armed: Armed): void {
+  #add(armed: TimerEntry): void {
     this.#size++;
-    const place = placeOf(armed.id);
-    if (this.#places[place] === undefined) this.#places[place] = armed;
-    else this.#others.set(armed.id, armed);
+    const slot = slotFor(armed.id);
+    if (this.#slots[slot] === undefined) this.#slots[slot] = armed;
+    else this.#overflow.set(armed.id, armed);
   }
 
-  #remove(armed: Armed): void {
+  #remove(armed: TimerEntry): void {
     this.#size--;
     armed.live = false;
-    const place = placeOf(armed.id);
-    if (this.#places[place] === armed) this.#places[place] = undefined;
-    else this.#others.delete(armed.id);
+    const slot = slotFor(armed.id);
+    if (this.#slots[slot] === armed) this.#slots[slot] = undefined;
+    else this.#overflow.delete(armed.id);
   }
 
   /** Returns the earliest deadline, or undefined if no timer is set. */
@@ -118,11 +118,11 @@ export class Timers {
   #sweep(): void {
     if (this.#queue.size < SWEEP_FROM || this.#queue.size < 2 * this.#size) return;
     this.#queue = new EventQueue();
-    for (const armed of this.#places) if (armed !== undefined) this.#push(armed);
-    for (const armed of this.#others.values()) this.#push(armed);
+    for (const armed of this.#slots) if (armed !== undefined) this.#push(armed);
+    for (const armed of this.#overflow.values()) this.#push(armed);
   }
 
-  #push(armed: Armed): void {
+  #push(armed: TimerEntry): void {
     armed.at = armed.due;
     this.#queue.push(armed.at, armed);
   }

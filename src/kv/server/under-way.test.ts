@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ClientRequest } from './client-request.ts';
-import { UnderWay } from './under-way.ts';
+import { InFlightRequests } from './under-way.ts';
 
 const request = (): ClientRequest => ({
   kind: 'request',
@@ -11,28 +11,28 @@ const request = (): ClientRequest => ({
 });
 
 test('assigns increasing ids and skips the slot of a long-running request', () => {
-  const underWay = new UnderWay();
+  const inFlight = new InFlightRequests();
   const old = request();
-  underWay.add(old);
+  inFlight.add(old);
   let last = old.id;
   for (let i = 0; i < 10_000; i++) {
     const next = request();
-    underWay.add(next);
+    inFlight.add(next);
     expect(next.id).toBeGreaterThan(last);
     last = next.id;
-    expect(underWay.take(next.id)).toBe(next);
+    expect(inFlight.take(next.id)).toBe(next);
   }
-  expect([underWay.size, underWay.all()]).toEqual([1, [old]]);
-  expect(underWay.take(old.id)).toBe(old);
+  expect([inFlight.size, inFlight.all()]).toEqual([1, [old]]);
+  expect(inFlight.take(old.id)).toBe(old);
 });
 
 test('returns nothing for a request that has already been removed', () => {
-  const underWay = new UnderWay();
+  const inFlight = new InFlightRequests();
   const [first, second] = [request(), request()];
-  underWay.add(first);
-  underWay.add(second);
-  expect(underWay.take(first.id)).toBe(first);
-  expect(underWay.take(first.id)).toBeUndefined();
-  expect(underWay.take(first.id + 4096)).toBeUndefined();
-  expect(underWay.size).toBe(1);
+  inFlight.add(first);
+  inFlight.add(second);
+  expect(inFlight.take(first.id)).toBe(first);
+  expect(inFlight.take(first.id)).toBeUndefined();
+  expect(inFlight.take(first.id + 4096)).toBeUndefined();
+  expect(inFlight.size).toBe(1);
 });

@@ -2,34 +2,34 @@
 import type { ClientRequest } from './client-request.ts';
 
 /** The size of the table: a power of two that is much larger than the number of in-flight commands. */
-const PLACES = 4096;
+const SLOTS = 4096;
 
-export class UnderWay {
-  readonly #places = Array<ClientRequest | undefined>(PLACES).fill(undefined);
+export class InFlightRequests {
+  readonly #slots = Array<ClientRequest | undefined>(SLOTS).fill(undefined);
   #last = 0;
   size = 0;
 
   /** Adds a request and assigns its id. */
   add(request: ClientRequest): void {
     do this.#last++;
-    while (this.#places[this.#last & (PLACES - 1)] !== undefined);
+    while (this.#slots[this.#last & (SLOTS - 1)] !== undefined);
     request.id = this.#last;
-    this.#places[this.#last & (PLACES - 1)] = request;
+    this.#slots[this.#last & (SLOTS - 1)] = request;
     this.size++;
   }
 
   /** Removes and returns a request. Returns undefined if it has already completed or its client has disconnected. */
   take(id: number): ClientRequest | undefined {
-    const place = id & (PLACES - 1);
-    const request = this.#places[place];
+    const slot = id & (SLOTS - 1);
+    const request = this.#slots[slot];
     if (request === undefined || request.id !== id) return undefined;
-    this.#places[place] = undefined;
+    this.#slots[slot] = undefined;
     this.size--;
     return request;
   }
 
   /** Returns all requests in submission order. */
   all(): ClientRequest[] {
-    return this.#places.filter((request) => request !== undefined).toSorted((a, b) => a.id - b.id);
+    return this.#slots.filter((request) => request !== undefined).toSorted((a, b) => a.id - b.id);
   }
 }

@@ -4,15 +4,15 @@ import type { TraceEvent } from '../../base/trace-event.ts';
 import { drawSvg } from '../../base/diagram/draw-svg.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
 import type { History } from '../../history/event.ts';
-import type { RunFolder } from '../../history/store.ts';
-import { writeWhole } from '../../history/write-whole.ts';
-import type { Attempts } from '../../harness/runner/attempts.ts';
+import type { RunDirectory } from '../../history/store.ts';
+import { writeAtomically } from '../../history/write-whole.ts';
+import type { BestEffort } from '../../harness/runner/attempts.ts';
 import type { RunText } from '../sim/show.ts';
-import { sceneOf } from '../scene/scene.ts';
+import { scheduleScene } from '../scene/scene.ts';
 import { pageLink } from '../scene/page-text.ts';
 import type { ExplicitPlan } from '../../harness/shrink/shrink-plan.ts';
-import { filesOfSteps, type ShrunkSteps, shrinkSteps, titleOf } from './shrink-steps.ts';
-import { hasAnomaly, type Shown, type Trial } from '../../harness/shrink/shrink-trial.ts';
+import { renderSteps, type ShrunkSteps, shrinkSteps, formatTitle } from './shrink-steps.ts';
+import { hasAnomaly, type Presentation, type Trial } from '../../harness/shrink/shrink-trial.ts';
 import { type SimulateOptions, simulatePlan } from '../simulate/simulate-plan.ts';
 
 /**
@@ -20,8 +20,8 @@ import { type SimulateOptions, simulatePlan } from '../simulate/simulate-plan.ts
  * seeds.
  */
 const VARIANTS = 4;
-const VARIANT = 7919;
-const MOST_STEP_TRIES = 6000;
+const SEED_STRIDE = 7919;
+const MAX_STEP_ATTEMPTS = 6000;
 
 export class SimulatedTrial implements Trial {
   tries = 0;
@@ -35,7 +35,7 @@ export class SimulatedTrial implements Trial {
 
   async attempt(plan: ExplicitPlan): Promise<ExplicitPlan | undefined> {
     for (let i = 0; i < VARIANTS; i++) {
-      const variant = i === 0 ? plan : { ...plan, seed: plan.seed + i * VARIANT };
+      const variant = i === 0 ? plan : { ...plan, seed: plan.seed + i * SEED_STRIDE };
       this.tries++;
       // The variants run sequentially because the first failure is enough.
       const { verdict } = await simulatePlan(variant, this.#options);
@@ -44,9 +44,13 @@ export class SimulatedTrial implements Trial {
     return undefined;
   }
 
-  async show(plan: ExplicitPlan, into: RunFolder, attempts: Attempts): Promise<Shown> {
+  async present(
+    plan: ExplicitPlan,
+    into: RunDirectory,
+    attempts: BestEffort,
+  ): Promise<Presentation> {
     const write = (file: string, text: string): Promise<void> =>
-      attempts.try(`writing ${file}`, () => writeWhole(file, [text]));
+      attempts.try(`writing ${file}`, () => writeAtomically(file, [text]));
     const events: TraceEvent[] = [];
     const run = await simulatePlan(plan, {
       ...this.#options,
@@ -54,50 +58,50 @@ export class SimulatedTrial implements Trial {
       trace: (event) => events.push(event),
     });
     await write(into.history, historyText(run.history));
-    await write(into.trace, lines(events));
+    await write(into.trace, toJsonLines(events));
     const steps = shrinkSteps(plan.protocol, run, {
-      maxTries: MOST_STEP_TRIES,
+      maxTries: MAX_STEP_ATTEMPTS,
       header: run.history.header,
     });
     const { verdict } = run;
     const anomaly = verdict.valid === false ? verdict.anomalies[0] : undefined;
-    const why = steps?.failure.message ?? anomaly?.why ?? '';
-    const options = { title: titleOf(plan.protocol, plan.bugs), notes: [why] };
-    const drawn =
+    const explanation = steps?.failure.message ?? anomaly?.why ?? '';
+    const options = { title: formatTitle(plan.protocol, plan.bugs), notes: [explanation] };
+    const diagrams =
       steps === undefined
         ? { text: drawText(events, options), svg: drawSvg(events, options), steps: undefined }
-        : filesOfSteps(steps);
+        : renderSteps(steps);
     const files = { text: join(into.dir, 'diagram.txt'), svg: join(into.dir, 'diagram.svg') };
-    await write(files.text, drawn.text);
-    await write(files.svg, drawn.svg);
+    await write(files.text, diagrams.text);
+    await write(files.svg, diagrams.svg);
     const stepFile = join(into.dir, 'steps.txt');
-    if (drawn.steps !== undefined) await write(stepFile, drawn.steps);
+    if (diagrams.steps !== undefined) await write(stepFile, diagrams.steps);
     return {
       reproduction: { failures: 1, tries: 1 },
       steps: steps === undefined ? null : { before: run.steps.length, after: steps.steps.length },
-      why,
-      ...(steps !== undefined && { page: await pageLink(sceneOf(runOf(steps))) }),
-      diagram: drawn.text,
+      why: explanation,
+      ...(steps !== undefined && { page: await pageLink(scheduleScene(toRunText(steps))) }),
+      diagram: diagrams.text,
       files: {
         plan: into.plan,
         history: into.history,
         ...files,
-        ...(drawn.steps !== undefined && { steps: stepFile }),
+        ...(diagrams.steps !== undefined && { steps: stepFile }),
       },
     };
   }
 }
 
-function runOf({ protocol, config, steps }: ShrunkSteps): RunText {
+function toRunText({ protocol, config, steps }: ShrunkSteps): RunText {
   return { protocol: protocol.name, config, steps };
 }
 
 /** Formats the history as the recorder would write it. */
 function historyText({ header, events, nemesis, final = [] }: History): string {
   const all = [...events, ...nemesis, ...final].toSorted((a, b) => a.index - b.index);
-  return lines([header, ...all]);
+  return toJsonLines([header, ...all]);
 }
 
-function lines(documents: readonly unknown[]): string {
+function toJsonLines(documents: readonly unknown[]): string {
   return documents.map((document) => `${JSON.stringify(document)}\n`).join('');
 }

@@ -10,11 +10,11 @@ import type { History } from '../../history/event.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { replay, type ReplayOptions } from '../sim/replay.ts';
-import { type FailingRun, shrink, type Shrunk } from '../sim/shrink.ts';
-import { showRun } from '../sim/show.ts';
+import { type FailingRun, shrink, type ShrunkRun } from '../sim/shrink.ts';
+import { formatAnnotatedRun } from '../sim/show.ts';
 import { WorldTrace } from '../sim/world-trace.ts';
 import type { Failure } from '../sim/watcher.ts';
-import type { Simulated } from '../simulate/simulate-plan.ts';
+import type { SimulationResult } from '../simulate/simulate-plan.ts';
 
 export interface ShrinkStepsOptions {
   /** The maximum number of candidates to try. */
@@ -24,7 +24,7 @@ export interface ShrinkStepsOptions {
 }
 
 /** A minimal failing schedule and the protocol that runs it. */
-export interface ShrunkSteps extends Shrunk {
+export interface ShrunkSteps extends ShrunkRun {
   readonly protocol: Protocol;
 }
 
@@ -34,11 +34,11 @@ export interface ShrunkSteps extends Shrunk {
  */
 export function shrinkSteps(
   name: string,
-  run: Pick<Simulated, 'world' | 'steps' | 'failure'>,
+  run: Pick<SimulationResult, 'world' | 'steps' | 'failure'>,
   options: ShrinkStepsOptions,
 ): ShrunkSteps | undefined {
-  const whole = loadProtocol(name);
-  for (const protocol of [whole?.dataPath, whole]) {
+  const fullProtocol = loadProtocol(name);
+  for (const protocol of [fullProtocol?.dataPath, fullProtocol]) {
     const shrunk = protocol && shrinkWith(protocol, run, options);
     if (shrunk !== undefined) return { ...shrunk, protocol: protocol as Protocol };
   }
@@ -47,9 +47,9 @@ export function shrinkSteps(
 
 function shrinkWith(
   protocol: Protocol,
-  run: Pick<Simulated, 'world' | 'steps' | 'failure'>,
+  run: Pick<SimulationResult, 'world' | 'steps' | 'failure'>,
   { maxTries, header }: ShrinkStepsOptions,
-): Shrunk | undefined {
+): ShrunkRun | undefined {
   const options = failureOptions(run.failure?.kind ?? 'history', header);
   const first = replay(protocol, run.world, run.steps, options);
   if (first.failure === undefined) return undefined;
@@ -60,7 +60,7 @@ function shrinkWith(
     maxTries,
     // Steps ignore clocks, so a timer that fires early could break any lease. Only failures that depend on the injected
     // bugs count.
-    soundWithoutBugs: run.world.bugs.length > 0,
+    mustPassWithoutBugs: run.world.bugs.length > 0,
   });
 }
 
@@ -72,10 +72,10 @@ export function failureOptions(
   kind: Failure['kind'],
   header: History['header'] = { hermes: 1 },
 ): Pick<ReplayOptions, 'judge' | 'checkEvery'> {
-  return kind === 'history' ? { judge: judgeOf(header), checkEvery: 0 } : { checkEvery: 1 };
+  return kind === 'history' ? { judge: historyChecker(header), checkEvery: 0 } : { checkEvery: 1 };
 }
 
-function judgeOf(header: History['header']): (history: History) => string | undefined {
+function historyChecker(header: History['header']): (history: History) => string | undefined {
   return (history) => {
     const verdict = checkHistory({ ...history, header: { ...history.header, ...header } }, {});
     return verdict.valid === false ? verdict.anomalies[0]?.why : undefined;
@@ -83,12 +83,12 @@ function judgeOf(header: History['header']): (history: History) => string | unde
 }
 
 /** Replays the steps to record their trace. */
-function traceOfSteps({ protocol, config, steps }: Omit<ShrunkSteps, 'tries'>): TraceEvent[] {
+function traceSteps({ protocol, config, steps }: Omit<ShrunkSteps, 'tries'>): TraceEvent[] {
   const events: TraceEvent[] = [];
   let taken = 0;
   const nowUs = (): number => steps[taken]?.atUs ?? 0;
-  const witness = new WorldTrace(protocol, nowUs, (event) => events.push(event));
-  replay(protocol, config, steps, { checkEvery: 0, witness, onStep: () => taken++ });
+  const observer = new WorldTrace(protocol, nowUs, (event) => events.push(event));
+  replay(protocol, config, steps, { checkEvery: 0, observer, onStep: () => taken++ });
   return events;
 }
 
@@ -100,25 +100,26 @@ export interface StepFiles {
 }
 
 /** Renders a schedule. Equal schedules produce identical files. */
-export function filesOfSteps(run: Omit<ShrunkSteps, 'tries'>): StepFiles {
+export function renderSteps(run: Omit<ShrunkSteps, 'tries'>): StepFiles {
   const { protocol, config, steps, failure } = run;
-  const events = traceOfSteps(run);
+  const events = traceSteps(run);
   const options = {
-    title: titleOf(protocol.name, config.bugs),
+    title: formatTitle(protocol.name, config.bugs),
     notes: [failure.message],
     // If the times merely number the steps, the diagram is labelled with steps instead.
     ...(steps.every(({ atUs }, i) => atUs === i + 1) && { clock: 'steps' as const }),
   };
   return {
-    steps: showRun(protocol, config, steps, failureOptions(failure.kind)),
+    steps: formatAnnotatedRun(protocol, config, steps, failureOptions(failure.kind)),
     text: drawText(events, options),
     svg: drawSvg(events, options),
   };
 }
 
 /** Returns a title such as `hermes with read-while-invalid`. */
-export function titleOf(protocol: string, bugs: readonly string[]): string {
+export function formatTitle(protocol: string, bugs: readonly string[]): string {
   const name =
-    PROTOCOL_NAMES.find((one) => loadProtocol(one)?.dataPath?.name === protocol) ?? protocol;
+    PROTOCOL_NAMES.find((candidate) => loadProtocol(candidate)?.dataPath?.name === protocol) ??
+    protocol;
   return bugs.length > 0 ? `${name} with ${bugs.join(', ')}` : name;
 }

@@ -10,15 +10,15 @@ import { loadProtocol } from '../protocols/protocols.ts';
 import { replay } from '../sim/replay.ts';
 import { parseRun } from '../sim/show.ts';
 import type { Failure } from '../sim/watcher.ts';
-import { failureOptions, filesOfSteps } from './shrink-steps.ts';
+import { failureOptions, renderSteps } from './shrink-steps.ts';
 
-const folder = fileURLToPath(new URL('../../../histories/examples/shrunk/', import.meta.url));
-const bugs = readdirSync(folder);
+const directory = fileURLToPath(new URL('../../../histories/examples/shrunk/', import.meta.url));
+const bugs = readdirSync(directory);
 
 test('finds several examples', () => expect(bugs.length).toBeGreaterThanOrEqual(3));
 
 describe.each(bugs)('%s', (bug) => {
-  const file = (name: string): string => join(folder, bug, name);
+  const file = (name: string): string => join(directory, bug, name);
   const text = readFileSync(file('steps.txt'), 'utf8');
   const { protocol: name, config, steps } = parseRun(text);
   const protocol = loadProtocol(name) ?? loadProtocol('hermes')!.dataPath!;
@@ -30,13 +30,13 @@ describe.each(bugs)('%s', (bug) => {
     expect(config.bugs).toEqual([bug]);
     expect(steps.length).toBeLessThan(20);
     expect(replay(protocol, config, steps, options).failure?.kind).toBe(kind);
-    const sound = { ...options, checkEvery: 1 };
-    expect(replay(protocol, { ...config, bugs: [] }, steps, sound).failure).toBeUndefined();
+    const withoutBug = { ...options, checkEvery: 1 };
+    expect(replay(protocol, { ...config, bugs: [] }, steps, withoutBug).failure).toBeUndefined();
   });
 
   test('has up-to-date diagrams', () => {
     const failure = replay(protocol, config, steps, options).failure!;
-    const files = filesOfSteps({ protocol, config, steps, failure });
+    const files = renderSteps({ protocol, config, steps, failure });
     const named = { 'steps.txt': files.steps, 'diagram.txt': files.text, 'diagram.svg': files.svg };
     for (const [part, drawn] of Object.entries(named)) {
       if (process.env['HERMES_REWRITE'] !== undefined) writeFileSync(file(part), drawn);

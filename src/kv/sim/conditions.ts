@@ -6,16 +6,16 @@ import type { Random } from '../../base/random.ts';
 import type { Span, SimConditions } from '../../harness/plan/sim-conditions.ts';
 
 /** The maximum baseline clock drift in ppm. Clock faults keep this margin from the protocols' drift bound. */
-const MOST_PPM = 90;
+const MAX_PPM = 90;
 
 /** Draws conditions that range from a fast local network and disk to slow ones with high variance. */
 export function drawConditions(random: Random, nodes: number): SimConditions {
-  const of = (label: string): Random => random.split(label);
-  const link = of('link');
-  const client = of('client');
-  const fsync = of('fsync');
-  const start = of('start');
-  const clocks = of('clocks');
+  const stream = (label: string): Random => random.split(label);
+  const link = stream('link');
+  const client = stream('client');
+  const fsync = stream('fsync');
+  const start = stream('start');
+  const clocks = stream('clocks');
   return {
     link: {
       us: [link.pick([20, 50, 200, 800, 4000]), link.pick([50, 300, 2000, 15_000])],
@@ -27,7 +27,7 @@ export function drawConditions(random: Random, nodes: number): SimConditions {
     startMs: [start.pick([20, 100]), start.pick([50, 200])],
     clocks: Array.from({ length: nodes }, () => ({
       offsetUs: clocks.below(1_000_000_000),
-      ppm: clocks.between(-MOST_PPM, MOST_PPM),
+      ppm: clocks.between(-MAX_PPM, MAX_PPM),
     })),
   };
 }

@@ -4,37 +4,37 @@
  */
 import { EventQueue } from '../../base/event-queue.ts';
 import type { NodeId } from '../../base/operation.ts';
-import { within } from '../../base/within.ts';
-import type { Carrier } from './network.ts';
-import type { Armed, Envelope, Watcher } from './watcher.ts';
+import { getOrCreate } from '../../base/within.ts';
+import type { NetworkModel } from './network.ts';
+import type { ArmedTimer, Envelope, Watcher } from './watcher.ts';
 import type { World } from './world.ts';
 
 /** A scheduled event: a message, a timer or a callback. */
-export type Pending = Envelope | Armed | (() => void);
+export type ScheduledEvent = Envelope | ArmedTimer | (() => void);
 
 /** The default duration of an fsync, in µs. */
 const FSYNC_US = 500;
 
-export class Driver<N extends Carrier = Carrier> implements Watcher {
+export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
   readonly world: World;
   readonly network: N;
   /** The number of messages delivered. */
   delivered = 0;
   /** Called for every response, within the step that produced it. It must not take another step. */
-  answered: Watcher['answered'] = () => {};
+  responded: Watcher['responded'] = () => {};
   /** Called for every response to an admin command, with the same restriction. */
   ordered: Watcher['ordered'] = () => {};
   /** Called for every protocol event, with the same restriction. */
   event: Watcher['event'] = () => {};
   /** Called when a node starts an fsync. A replacement must call `world.durable` when the fsync completes. */
   syncing: Watcher['syncing'];
-  readonly #queue = new EventQueue<Pending>();
+  readonly #queue = new EventQueue<ScheduledEvent>();
   readonly #lost: Envelope[] = [];
   /** The delayed messages and their release times. */
-  readonly #held = new Map<Envelope, number>();
+  readonly #delayed = new Map<Envelope, number>();
   readonly #stalledUntil: number[];
   /** The events queued for each node that is stalled indefinitely. */
-  readonly #waiting = new Map<NodeId, Pending[]>();
+  readonly #waiting = new Map<NodeId, ScheduledEvent[]>();
 
   /** @param fsyncUs Returns the duration of the next fsync. */
   constructor(world: World, network: N, fsyncUs = (): number => FSYNC_US) {
@@ -73,18 +73,18 @@ export class Driver<N extends Carrier = Carrier> implements Watcher {
     this.#queue.push(second, envelope);
   }
 
-  armed(armed: Armed): void {
+  armed(armed: ArmedTimer): void {
     this.#queue.push(Math.max(armed.dueUs, this.world.atUs), armed);
   }
 
   /** Delays an in-flight message until at least `untilUs`. */
   delay(envelope: Envelope, untilUs: number): void {
-    this.#held.set(envelope, untilUs);
+    this.#delayed.set(envelope, untilUs);
   }
 
   /** Schedules a callback, which may take a step of the world. */
-  at(us: number, what: () => void): void {
-    this.#queue.push(us, what);
+  at(us: number, callback: () => void): void {
+    this.#queue.push(us, callback);
   }
 
   /** Stops delivering messages and timers to a node until `untilUs`, or until `resume` if that is `Infinity`. */
@@ -93,44 +93,44 @@ export class Driver<N extends Carrier = Carrier> implements Watcher {
   }
 
   /** Resumes a stalled node. It receives its queued messages before its timers. */
-  goOn(node: NodeId): void {
+  resume(node: NodeId): void {
     this.#stalledUntil[node] = 0;
     const waiting = this.#waiting.get(node) ?? [];
     this.#waiting.delete(node);
-    const timers = waiting.filter((coming): coming is Armed => 'timer' in coming);
-    for (const coming of waiting)
-      if (!('timer' in coming)) this.#queue.push(this.world.atUs, coming);
+    const timers = waiting.filter((scheduled): scheduled is ArmedTimer => 'timer' in scheduled);
+    for (const scheduled of waiting)
+      if (!('timer' in scheduled)) this.#queue.push(this.world.atUs, scheduled);
     for (const timer of timers) this.#queue.push(this.world.atUs, timer);
   }
 
   /** Runs a callback as soon as the node is not stalled. */
-  reach(node: NodeId, what: () => void): void {
-    if (!this.#isStalled(node)) what();
-    else this.#wait(node, what);
+  whenRunning(node: NodeId, callback: () => void): void {
+    if (!this.#isStalled(node)) callback();
+    else this.#wait(node, callback);
   }
 
   #isStalled(node: NodeId): boolean {
     return (this.#stalledUntil[node] ?? 0) > this.world.atUs;
   }
 
-  #wait(node: NodeId, coming: Pending): void {
+  #wait(node: NodeId, scheduled: ScheduledEvent): void {
     const untilUs = this.#stalledUntil[node] as number;
-    if (untilUs !== Infinity) return this.#queue.push(untilUs, coming);
-    within(this.#waiting, node, (): Pending[] => []).push(coming);
+    if (untilUs !== Infinity) return this.#queue.push(untilUs, scheduled);
+    getOrCreate(this.#waiting, node, (): ScheduledEvent[] => []).push(scheduled);
   }
 
   /** Runs the next scheduled event. Returns false if the queue is empty. */
   step(): boolean {
     const dueUs = this.#queue.nextUs();
-    const coming = this.#queue.pop();
-    if (coming === undefined) return false;
-    this.#take(coming, dueUs);
+    const scheduled = this.#queue.pop();
+    if (scheduled === undefined) return false;
+    this.#dispatch(scheduled, dueUs);
     while (this.#lost.length > 0) this.world.drop(this.#lost.pop() as Envelope);
     return true;
   }
 
   /** The event that `step` runs next, or undefined if the queue is empty. */
-  get next(): Pending | undefined {
+  get next(): ScheduledEvent | undefined {
     return this.#queue.first;
   }
 
@@ -155,23 +155,24 @@ export class Driver<N extends Carrier = Carrier> implements Watcher {
     }
   }
 
-  #take(coming: Pending, dueUs: number): void {
+  #dispatch(scheduled: ScheduledEvent, dueUs: number): void {
     const { world } = this;
     world.atUs = Math.max(world.atUs, dueUs);
-    if (typeof coming === 'function') {
-      coming();
+    if (typeof scheduled === 'function') {
+      scheduled();
       return;
     }
-    const node = 'timer' in coming ? coming.node : coming.to;
-    if (this.#isStalled(node)) this.#wait(node, coming);
-    else if ('timer' in coming) world.fire(coming);
-    else this.#arrive(coming);
+    const node = 'timer' in scheduled ? scheduled.node : scheduled.to;
+    if (this.#isStalled(node)) this.#wait(node, scheduled);
+    else if ('timer' in scheduled) world.fire(scheduled);
+    else this.#deliver(scheduled);
   }
 
-  #arrive(envelope: Envelope): void {
-    const heldUs = this.#held.size === 0 ? undefined : this.#held.get(envelope);
-    this.#held.delete(envelope);
-    if (heldUs !== undefined && heldUs > this.world.atUs) return this.#queue.push(heldUs, envelope);
+  #deliver(envelope: Envelope): void {
+    const releaseUs = this.#delayed.size === 0 ? undefined : this.#delayed.get(envelope);
+    this.#delayed.delete(envelope);
+    if (releaseUs !== undefined && releaseUs > this.world.atUs)
+      return this.#queue.push(releaseUs, envelope);
     const passes = this.network.passes?.(envelope.from.id, envelope.to) !== false;
     if (passes && this.world.deliver(envelope, --envelope.copies > 0)) this.delivered++;
     else this.world.drop(envelope);

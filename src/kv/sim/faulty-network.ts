@@ -9,9 +9,9 @@
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { Fault, Link } from '../../harness/nemesis/fault.ts';
-import { drawDelayMs } from '../../harness/nemesis/distribution.ts';
+import { sampleDelayMs } from '../../harness/nemesis/distribution.ts';
 import { onLink } from '../../harness/nemesis/kinds.ts';
 import {
   type ActiveEffect,
@@ -20,7 +20,7 @@ import {
   type PacketEffect,
 } from '../../harness/nemesis/link-effects.ts';
 import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
-import { type Carrier, Network } from './network.ts';
+import { type NetworkModel, Network } from './network.ts';
 
 /** The maximum number of nodes. Links are numbered `from · STRIDE + to`. */
 const STRIDE = MAX_NODES;
@@ -30,22 +30,22 @@ const REDIAL_US = 250_000;
 /** The range of times in µs to reconnect after a reset, when the link is redialled immediately. */
 const RECONNECT_US: readonly [number, number] = [300, 3_000];
 /** TCP's initial retransmission timeout in µs, which doubles with each attempt. */
-const RESEND_US = 200_000;
+const RTO_US = 200_000;
 /** The maximum number of retransmissions to model. The link is closed before it is reached. */
-const MOST_RESENDS = 6;
+const MAX_RETRANSMISSIONS = 6;
 
 interface ActivePackets extends ActiveEffect<PacketEffect> {
   /** The number of packets that remain to be lost in the current burst. */
   left: number;
 }
 
-interface Disturbed {
+interface LinkFaults {
   readonly frames: ActiveEffect[];
   readonly packets: ActivePackets[];
 }
 
 /** An active fault. */
-interface Disturbing {
+interface AppliedFault {
   readonly links: readonly Link[];
   readonly counters: Record<string, number>;
   readonly sinceUs: number;
@@ -61,12 +61,12 @@ export interface FaultyNetworkOptions {
   readonly nowUs: () => number;
 }
 
-export class FaultyNetwork implements Carrier {
-  readonly #o: FaultyNetworkOptions;
+export class FaultyNetwork implements NetworkModel {
+  readonly #options: FaultyNetworkOptions;
   readonly #random: Random;
   readonly #delays: Network;
-  readonly #disturbed = new Map<number, Disturbed>();
-  readonly #applied = new Map<number, Disturbing>();
+  readonly #linkFaults = new Map<number, LinkFaults>();
+  readonly #applied = new Map<number, AppliedFault>();
   /** The time until which each reconnecting link drops all messages. */
   readonly #downUntil = new Map<number, number>();
   /** The time until which each link waits for a retransmission, and until which each rate-limited link is busy. */
@@ -77,9 +77,9 @@ export class FaultyNetwork implements Carrier {
 
   constructor(options: FaultyNetworkOptions) {
     const { us, slow, slowFactor } = options.conditions.link;
-    const law = { minUs: us[0], spanUs: us[1], slow, slowFactor, ordered: true };
-    this.#delays = new Network(STRIDE, law, options.random.split('delays'));
-    this.#o = options;
+    const model = { minUs: us[0], spanUs: us[1], slow, slowFactor, ordered: true };
+    this.#delays = new Network(STRIDE, model, options.random.split('delays'));
+    this.#options = options;
     this.#random = options.random.split('links');
   }
 
@@ -87,10 +87,10 @@ export class FaultyNetwork implements Carrier {
     this.#copyUs = undefined;
     const link = from * STRIDE + to;
     if (this.#downUntil.size > 0 && nowUs < (this.#downUntil.get(link) ?? 0)) return undefined;
-    const disturbed = this.#disturbed.get(link);
-    if (disturbed === undefined) return this.#delays.arrival(from, to, nowUs);
-    if (this.#swallowed(disturbed)) return undefined;
-    return this.#throughFrames(disturbed, link, nowUs, message);
+    const faults = this.#linkFaults.get(link);
+    if (faults === undefined) return this.#delays.arrival(from, to, nowUs);
+    if (this.#isPartitioned(faults)) return undefined;
+    return this.#throughFrames(faults, link, nowUs, message);
   }
 
   repeatArrival(): number | undefined {
@@ -99,8 +99,8 @@ export class FaultyNetwork implements Carrier {
 
   /** Returns false if the link was cut while the message was in flight. */
   passes(from: NodeId, to: NodeId): boolean {
-    const disturbed = this.#disturbed.get(from * STRIDE + to);
-    return disturbed === undefined || !this.#swallowed(disturbed);
+    const faults = this.#linkFaults.get(from * STRIDE + to);
+    return faults === undefined || !this.#isPartitioned(faults);
   }
 
   /** Applies a fault. Returns false if it is not a link or message fault. */
@@ -115,13 +115,13 @@ export class FaultyNetwork implements Carrier {
       const { frames } = effects;
       // A fault that has both implementations uses the frame-level one.
       const packets = frames === undefined ? effects.packets : undefined;
-      const at = this.#at(linkOf(link));
+      const at = this.#at(linkIndex(link));
       if (frames !== undefined) at.frames.push(activate(fault, frames, link, counters));
       if (packets !== undefined)
         at.packets.push({ ...activate(fault, packets, link, counters), left: 0 });
     }
     if (any)
-      this.#applied.set(fault.id, { links: fault.links, counters, sinceUs: this.#o.nowUs() });
+      this.#applied.set(fault.id, { links: fault.links, counters, sinceUs: this.#options.nowUs() });
     return any;
   }
 
@@ -136,13 +136,13 @@ export class FaultyNetwork implements Carrier {
     if (applied === undefined) return {};
     this.#applied.delete(id);
     for (const link of applied.links) {
-      const at = this.#at(linkOf(link));
+      const at = this.#at(linkIndex(link));
       const cut = at.frames.some((active) => active.id === id && active.effect.kind === 'cut');
       remove(at.frames, id);
       remove(at.packets, id);
-      if (at.frames.length + at.packets.length === 0) this.#disturbed.delete(linkOf(link));
-      if (cut && this.#o.nowUs() - applied.sinceUs >= SILENCE_US * this.#o.scale)
-        this.#down(link, this.#random.below(REDIAL_US) * this.#o.scale);
+      if (at.frames.length + at.packets.length === 0) this.#linkFaults.delete(linkIndex(link));
+      if (cut && this.#options.nowUs() - applied.sinceUs >= SILENCE_US * this.#options.scale)
+        this.#down(link, this.#random.below(REDIAL_US) * this.#options.scale);
     }
     return { ...applied.counters };
   }
@@ -165,21 +165,22 @@ export class FaultyNetwork implements Carrier {
   /** Re-establishes the links of a node that has resumed. */
   redial(node: NodeName, others: readonly NodeName[]): void {
     for (const other of others)
-      if (other !== node) this.#down([node, other], this.#random.below(REDIAL_US) * this.#o.scale);
+      if (other !== node)
+        this.#down([node, other], this.#random.below(REDIAL_US) * this.#options.scale);
   }
 
   /** Closes both directions of a link for the given duration. */
   #down([a, b]: Link, forUs: number): void {
-    for (const link of [linkOf([a, b]), linkOf([b, a])])
-      this.#downUntil.set(link, this.#o.nowUs() + forUs);
+    for (const link of [linkIndex([a, b]), linkIndex([b, a])])
+      this.#downUntil.set(link, this.#options.nowUs() + forUs);
   }
 
-  #at(link: number): Disturbed {
-    return within(this.#disturbed, link, () => ({ frames: [], packets: [] }));
+  #at(link: number): LinkFaults {
+    return getOrCreate(this.#linkFaults, link, () => ({ frames: [], packets: [] }));
   }
 
   /** Reports whether a partition drops the message. */
-  #swallowed({ frames }: Disturbed): boolean {
+  #isPartitioned({ frames }: LinkFaults): boolean {
     const cut = frames.find(({ effect }) => effect.kind === 'cut' || effect.kind === 'mute');
     if (cut !== undefined) count(cut, 'framesLost');
     return cut !== undefined;
@@ -187,12 +188,12 @@ export class FaultyNetwork implements Carrier {
 
   /** Applies faults in the same order as the link proxy: per-message faults first, then per-link faults. */
   #throughFrames(
-    disturbed: Disturbed,
+    faults: LinkFaults,
     link: number,
     nowUs: number,
     message: unknown,
   ): number | undefined {
-    for (const active of disturbed.frames) {
+    for (const active of faults.frames) {
       const { effect } = active;
       if (!('percent' in effect) || !active.random.chance(effect.percent * 100, 10_000)) continue;
       if (effect.kind === 'lose') {
@@ -202,45 +203,47 @@ export class FaultyNetwork implements Carrier {
       if (effect.kind === 'repeat') {
         count(active, 'messagesRepeated');
         const laterUs = nowUs + active.random.below(effect.delayMs * 1000 + 1);
-        this.#copyUs = this.#throughLink(disturbed, link, laterUs, message);
+        this.#copyUs = this.#throughLink(faults, link, laterUs, message);
       } else {
         count(active, effect.counter);
         // Only this message is delayed, so others overtake it.
-        const heldUs = Math.round(drawDelayMs(active.random, effect) * 1000);
-        return this.#throughLink(disturbed, link, nowUs + heldUs, message);
+        const heldUs = Math.round(sampleDelayMs(active.random, effect) * 1000);
+        return this.#throughLink(faults, link, nowUs + heldUs, message);
       }
     }
-    return this.#throughLink(disturbed, link, nowUs, message, true);
+    return this.#throughLink(faults, link, nowUs, message, true);
   }
 
   /** With `inOrder`, later messages must wait for this one. */
   #throughLink(
-    disturbed: Disturbed,
+    faults: LinkFaults,
     link: number,
     nowUs: number,
     message: unknown,
     inOrder = false,
   ): number | undefined {
     let atUs = nowUs;
-    for (const active of disturbed.frames) {
+    for (const active of faults.frames) {
       const { effect } = active;
-      if (effect.kind === 'delay') atUs += Math.round(drawDelayMs(active.random, effect) * 1000);
+      if (effect.kind === 'delay') atUs += Math.round(sampleDelayMs(active.random, effect) * 1000);
       else if (effect.kind === 'rate') {
         const free = Math.max(this.#busyUntil.get(link) ?? 0, nowUs);
-        const us = (this.#o.sizeOf(message) / effect.bytesPerMs) * 1000;
+        const us = (this.#options.sizeOf(message) / effect.bytesPerMs) * 1000;
         this.#busyUntil.set(link, free + us);
         atUs = Math.max(atUs, Math.round(free + us));
       } else continue;
       count(active, 'framesDelayed');
     }
-    for (const active of disturbed.packets) {
+    for (const active of faults.packets) {
       const resent = this.#throughPackets(active, link, atUs);
       if (resent === undefined) return undefined;
       atUs = resent;
     }
-    const waits = Math.max(atUs, this.#resendUntil.get(link) ?? 0);
+    const earliestUs = Math.max(atUs, this.#resendUntil.get(link) ?? 0);
     const [from, to] = [Math.floor(link / STRIDE), link % STRIDE];
-    return inOrder ? this.#delays.arrival(from, to, waits) : waits + this.#o.conditions.link.us[0];
+    return inOrder
+      ? this.#delays.arrival(from, to, earliestUs)
+      : earliestUs + this.#options.conditions.link.us[0];
   }
 
   /** Returns the time at which TCP delivers the packet, or undefined if the link is closed first. */
@@ -248,8 +251,8 @@ export class FaultyNetwork implements Carrier {
     const { effect, random } = active;
     if (!('percent' in effect)) return nowUs;
     count(active, 'packetsExposed');
-    const struck = active.left > 0 || random.chance(effect.percent * 100, 10_000);
-    if (!struck) return nowUs;
+    const isAffected = active.left > 0 || random.chance(effect.percent * 100, 10_000);
+    if (!isAffected) return nowUs;
     if (effect.type === 'duplicate') {
       count(active, 'packetsDuplicated');
       return nowUs;
@@ -261,36 +264,40 @@ export class FaultyNetwork implements Carrier {
     const isLost = effect.type === 'lose';
     count(active, isLost ? 'packets' : 'packetsDiscarded');
     active.left = active.left > 0 ? active.left - 1 : (isLost ? effect.burst : 1) - 1;
-    return this.#resent(effect.percent, random, link, nowUs);
+    return this.#retransmit(effect.percent, random, link, nowUs);
   }
 
   /** Returns the time at which a lost packet is delivered by retransmission. */
-  #resent(percent: number, random: Random, link: number, nowUs: number): number | undefined {
+  #retransmit(percent: number, random: Random, link: number, nowUs: number): number | undefined {
     // A packet that is lost while an earlier one is being retransmitted arrives together with it.
     const waitingUs = this.#resendUntil.get(link) ?? 0;
     if (nowUs < waitingUs) return waitingUs;
-    let waitUs = RESEND_US;
-    for (let tries = 1; tries < MOST_RESENDS && random.chance(percent * 100, 10_000); tries++)
-      waitUs += RESEND_US * 2 ** tries;
-    if (waitUs < SILENCE_US * this.#o.scale) {
+    let waitUs = RTO_US;
+    for (
+      let attempts = 1;
+      attempts < MAX_RETRANSMISSIONS && random.chance(percent * 100, 10_000);
+      attempts++
+    )
+      waitUs += RTO_US * 2 ** attempts;
+    if (waitUs < SILENCE_US * this.#options.scale) {
       this.#resendUntil.set(link, nowUs + waitUs);
       return nowUs + waitUs;
     }
-    const redialUs = (SILENCE_US + this.#random.below(REDIAL_US)) * this.#o.scale;
-    this.#down(namesOf(link), redialUs);
+    const redialUs = (SILENCE_US + this.#random.below(REDIAL_US)) * this.#options.scale;
+    this.#down(linkNames(link), redialUs);
     return undefined;
   }
 }
 
-function linkOf([from, to]: Link): number {
-  return idOf(from) * STRIDE + idOf(to);
+function linkIndex([from, to]: Link): number {
+  return toNodeId(from) * STRIDE + toNodeId(to);
 }
 
-function namesOf(link: number): Link {
+function linkNames(link: number): Link {
   return [nodeName(Math.floor(link / STRIDE)), nodeName(link % STRIDE)];
 }
 
-function idOf(name: NodeName): NodeId {
+function toNodeId(name: NodeName): NodeId {
   return nodeId(name) as NodeId;
 }
 

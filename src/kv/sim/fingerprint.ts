@@ -19,7 +19,7 @@ export class Fingerprint {
   /** The hash as 16 hexadecimal digits. */
   get text(): string {
     const hex = (x: number): string => (x >>> 0).toString(16).padStart(8, '0');
-    return hex(mixed(this.#a)) + hex(mixed(this.#b));
+    return hex(finalize(this.#a)) + hex(finalize(this.#b));
   }
 
   /** Updates two multiplicative hashes with different constants, the second of which also rotates. */
@@ -30,7 +30,7 @@ export class Fingerprint {
   }
 }
 
-function mixed(x: number): number {
+function finalize(x: number): number {
   const y = Math.imul(x ^ (x >>> 16), 0xc2b2ae35);
   return y ^ (y >>> 13);
 }

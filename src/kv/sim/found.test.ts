@@ -9,19 +9,19 @@ import { FIXED, SCRIPTED, SCRIPTED_OPTIONS } from './hermes.case.ts';
 import { RELIABLE } from './membership.case.ts';
 import { replay } from './replay.ts';
 import { parseRun } from './show.ts';
-import { againWith } from './simulate.case.ts';
+import { toReplayOptions } from './simulate.case.ts';
 
-const folder = new URL('found/', import.meta.url);
-const files = globSync('*.txt', { cwd: folder }).toSorted();
+const directory = new URL('found/', import.meta.url);
+const files = globSync('*.txt', { cwd: directory }).toSorted();
 
 test.each(files)('%s', (file) => {
-  const text = readFileSync(new URL(file, folder), 'utf8');
+  const text = readFileSync(new URL(file, directory), 'utf8');
   const { protocol: name, config, steps } = parseRun(text);
   const protocol = [FIXED, SCRIPTED, RELIABLE].find((p) => p.name === name) as Protocol;
   const settle = /^# progress/m.test(text);
-  const options = againWith({ ...SCRIPTED_OPTIONS, settle, maxSettleSteps: 3000 });
-  const sound = replay(protocol, { ...config, bugs: [] }, steps, options);
-  expect(sound.failure).toBeUndefined();
+  const options = toReplayOptions({ ...SCRIPTED_OPTIONS, settle, maxSettleSteps: 3000 });
+  const withoutBug = replay(protocol, { ...config, bugs: [] }, steps, options);
+  expect(withoutBug.failure).toBeUndefined();
   if (config.bugs.length === 0) return;
   const { failure, applied } = replay(protocol, config, steps, options);
   expect(applied).toEqual(steps);

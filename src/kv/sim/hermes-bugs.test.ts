@@ -10,23 +10,30 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { BugInfo } from '../protocols/bug-info.ts';
 import type { Protocol } from '../protocols/protocol.ts';
-import { FIXED, OPTIONS, SCRIPTED, SCRIPTED_OPTIONS, shrunk, swarm } from './hermes.case.ts';
+import {
+  FIXED,
+  OPTIONS,
+  SCRIPTED,
+  SCRIPTED_OPTIONS,
+  shrinkScenario,
+  hermesScenario,
+} from './hermes.case.ts';
 import { replay } from './replay.ts';
 import type { Scenario, ScenarioLimits } from './scenario.case.ts';
-import { showRun } from './show.ts';
-import type { Shrunk } from './shrink.ts';
-import { againWith, type RunOptions, simulate } from './simulate.case.ts';
+import { formatAnnotatedRun } from './show.ts';
+import type { ShrunkRun } from './shrink.ts';
+import { toReplayOptions, type RunOptions, simulate } from './simulate.case.ts';
 
 const MAX_SEEDS = 2000;
 /** The seed limit for liveness bugs, some of which are rare. */
-const MAX_SEEDS_STUCK = 6000;
+const MAX_SEEDS_LIVENESS = 6000;
 /** The number of seeds within which the history alone must expose a bug for the table to say so. */
 const HISTORY_SEEDS = 500;
 
 /** The number of failing runs to shrink. The shortest result is reported. */
 const TO_SHRINK = 4;
 /** The number of seeds after the first failure in which to look for more. */
-const AND_MORE = 100;
+const EXTRA_SEEDS = 100;
 
 /** The lengths of the shortest known violations, from the protocol's bug table. */
 const SHORTEST: Readonly<Record<string, string>> = {
@@ -54,7 +61,7 @@ const SHORTEST: Readonly<Record<string, string>> = {
 /** The bugs that appear only when nodes are removed. */
 const NEEDS_VIEWS = new Set(['M4', 'M6', 'M10', 'M24', 'M35', 'M36', 'M37']);
 /** The bugs that violate only liveness. */
-const STUCK = new Set(['M35', 'M36', 'M37']);
+const LIVENESS_BUGS = new Set(['M35', 'M36', 'M37']);
 /** The protocol options that a bug needs in order to be reachable. */
 const NEEDED_OPTIONS: Readonly<Record<string, Record<string, boolean | number>>> = {
   M35: { x1: true, x3: true, o3: true },
@@ -62,15 +69,15 @@ const NEEDED_OPTIONS: Readonly<Record<string, Record<string, boolean | number>>>
 };
 
 /** The search parameters for a bug. Runs are short because few operations suffice and short runs are fast. */
-interface Hunt {
+interface BugSearch {
   readonly protocol: Protocol;
   readonly options: RunOptions;
   readonly limits: ScenarioLimits;
 }
 
-function huntOf(bug: BugInfo): Hunt {
+function searchFor(bug: BugInfo): BugSearch {
   const views = NEEDS_VIEWS.has(bug.zoo);
-  const stuck = STUCK.has(bug.zoo);
+  const stuck = LIVENESS_BUGS.has(bug.zoo);
   return {
     protocol: views ? SCRIPTED : FIXED,
     options: {
@@ -93,7 +100,7 @@ function huntOf(bug: BugInfo): Hunt {
 /** Returns up to `count` scenarios that fail in the way expected for this bug. */
 function find(
   bug: BugInfo,
-  hunt: Hunt,
+  search: BugSearch,
   count: number,
   seeds: number,
   options: RunOptions,
@@ -101,11 +108,11 @@ function find(
   const found: Scenario[] = [];
   let last = seeds;
   for (let seed = 1; seed <= last && found.length < count; seed++) {
-    const scenario = swarm(seed, hunt.limits);
-    const { failure } = simulate(hunt.protocol, scenario, options);
-    if (!failure || (failure.kind === 'progress') !== STUCK.has(bug.zoo)) continue;
+    const scenario = hermesScenario(seed, search.limits);
+    const { failure } = simulate(search.protocol, scenario, options);
+    if (!failure || (failure.kind === 'progress') !== LIVENESS_BUGS.has(bug.zoo)) continue;
     found.push(scenario);
-    last = Math.min(seeds, scenario.seed + AND_MORE);
+    last = Math.min(seeds, scenario.seed + EXTRA_SEEDS);
   }
   return found;
 }
@@ -120,40 +127,40 @@ afterAll(() => {
     console.log(row.map((cell, i) => cell.padEnd(widths[i] as number)).join('  '));
 });
 
-function write(bug: BugInfo, hunt: Hunt, small: Shrunk): void {
+function write(bug: BugInfo, search: BugSearch, small: ShrunkRun): void {
   if (process.env['HERMES_WRITE_STEPS'] !== '1') return;
-  const folder = new URL('found/', import.meta.url);
-  mkdirSync(folder, { recursive: true });
+  const directory = new URL('found/', import.meta.url);
+  mkdirSync(directory, { recursive: true });
   const settle = small.failure.kind === 'progress';
-  const options = againWith({ ...hunt.options, settle });
-  const text = showRun(hunt.protocol, small.config, small.steps, options);
-  writeFileSync(new URL(`${bug.zoo}-${bug.name}.txt`, folder), text);
+  const options = toReplayOptions({ ...search.options, settle });
+  const text = formatAnnotatedRun(search.protocol, small.config, small.steps, options);
+  writeFileSync(new URL(`${bug.zoo}-${bug.name}.txt`, directory), text);
 }
 
 /**
  * This bug is too rare for random search: it needs two members that are unaware of their removal, and a write at one of
  * them. The explorer detects it (`kv/bugs/detect-bug.ts`), and trace G8 reproduces it.
  */
-const NOT_BY_CHANCE = 'M24';
+const TOO_RARE = 'M24';
 
-describe.each(FIXED.bugs.filter(({ zoo }) => zoo !== NOT_BY_CHANCE))('$zoo $name', (bug) => {
+describe.each(FIXED.bugs.filter(({ zoo }) => zoo !== TOO_RARE))('$zoo $name', (bug) => {
   test(
     'is detected and shrinks to a schedule that fails only with the bug',
     { timeout: 120_000 },
     () => {
-      const hunt = huntOf(bug);
-      const { protocol, options } = hunt;
-      const stuck = STUCK.has(bug.zoo);
-      const maxSeeds = stuck ? MAX_SEEDS_STUCK : MAX_SEEDS;
-      const found = find(bug, hunt, stuck ? 1 : TO_SHRINK, maxSeeds, options);
+      const search = searchFor(bug);
+      const { protocol, options } = search;
+      const stuck = LIVENESS_BUGS.has(bug.zoo);
+      const maxSeeds = stuck ? MAX_SEEDS_LIVENESS : MAX_SEEDS;
+      const found = find(bug, search, stuck ? 1 : TO_SHRINK, maxSeeds, options);
       expect(found.length, `not found in ${maxSeeds} seeds`).toBeGreaterThan(0);
       const maxTries = stuck ? 500 : 4000;
       const [small] = found
         .map((scenario) =>
-          shrunk(protocol, scenario, { ...options, soundWithoutBugs: true, maxTries }),
+          shrinkScenario(protocol, scenario, { ...options, mustPassWithoutBugs: true, maxTries }),
         )
-        .toSorted((a, b) => a.steps.length - b.steps.length) as [Shrunk];
-      const [byHistory] = find(bug, hunt, 1, HISTORY_SEEDS, { ...options, checkEvery: 0 });
+        .toSorted((a, b) => a.steps.length - b.steps.length) as [ShrunkRun];
+      const [byHistory] = find(bug, search, 1, HISTORY_SEEDS, { ...options, checkEvery: 0 });
       const { kind, name } = small.failure;
       rows.push([
         bug.zoo,
@@ -164,11 +171,11 @@ describe.each(FIXED.bugs.filter(({ zoo }) => zoo !== NOT_BY_CHANCE))('$zoo $name
         String(small.steps.length),
         SHORTEST[bug.zoo] ?? '–',
       ]);
-      write(bug, hunt, small);
-      const again = againWith({ ...options, settle: kind === 'progress' });
-      const { failure } = replay(protocol, small.config, small.steps, again);
+      write(bug, search, small);
+      const replayed = toReplayOptions({ ...options, settle: kind === 'progress' });
+      const { failure } = replay(protocol, small.config, small.steps, replayed);
       expect(failure).toMatchObject({ kind, name });
-      const real = replay(protocol, { ...small.config, bugs: [] }, small.steps, again);
+      const real = replay(protocol, { ...small.config, bugs: [] }, small.steps, replayed);
       expect(real.failure).toBeUndefined();
       expect(small.steps.length).toBeLessThanOrEqual(40);
     },

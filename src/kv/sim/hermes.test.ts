@@ -8,11 +8,11 @@ import { describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import {
   FIXED,
-  mustStand,
+  expectValidRun,
   OPTIONS,
   SCRIPTED,
   SCRIPTED_OPTIONS,
-  swarm,
+  hermesScenario,
   undecided,
 } from './hermes.case.ts';
 import type { ScenarioLimits } from './scenario.case.ts';
@@ -37,8 +37,8 @@ class Coverage {
 
 function runs(seed: number, limits: ScenarioLimits): World {
   return limits.views
-    ? mustStand(SCRIPTED, swarm(seed, limits), SCRIPTED_OPTIONS).world
-    : mustStand(FIXED, swarm(seed, limits), OPTIONS).world;
+    ? expectValidRun(SCRIPTED, hermesScenario(seed, limits), SCRIPTED_OPTIONS).world
+    : expectValidRun(FIXED, hermesScenario(seed, limits), OPTIONS).world;
 }
 
 describe('fixed seeds', () => {
@@ -65,8 +65,8 @@ test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () =>
 
 test('reports the seed and the steps of a failure', () => {
   const limits = { nodes: [3], bugs: ['read-while-invalid'] };
-  const hunt = (): void => {
+  const runSeeds = (): void => {
     for (let seed = 1; seed <= 100; seed++) runs(seed, limits);
   };
-  expect(hunt).toThrow(/^seed \d+: .*\nworld \{.*\n1 @1 request n\d c0 .*# sends INV/);
+  expect(runSeeds).toThrow(/^seed \d+: .*\nworld \{.*\n1 @1 request n\d c0 .*# sends INV/);
 });

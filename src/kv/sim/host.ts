@@ -4,10 +4,10 @@ import { MAX_NODES } from '../../base/node-name.ts';
 import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
 import { Disk } from '../protocols/disk.ts';
 import type { Effects, ProtocolEvent, TimerId } from '../protocols/machine.ts';
-import type { Armed, Envelope, Watcher } from './watcher.ts';
+import type { ArmedTimer, Envelope, Watcher } from './watcher.ts';
 
 /** A response that is waiting for the disk. */
-interface Answer {
+interface DeferredResponse {
   readonly id: number;
   readonly result: Result;
 }
@@ -16,7 +16,7 @@ interface Answer {
 export const SENDS_PER_STEP = 4096;
 
 /** The interface of the world that a host uses. */
-export interface Surroundings {
+export interface HostEnvironment {
   readonly watcher: Pick<Watcher, 'armed'>;
   nowUs(node: NodeId): number;
   /** Returns the true time at which the node's clock will read `localUs`. */
@@ -24,12 +24,12 @@ export interface Surroundings {
   envelope(from: Host, to: NodeId, nth: number, message: unknown): Envelope;
   post(envelope: Envelope): void;
   answer(id: number, result: Result): void;
-  happened(node: NodeId, event: ProtocolEvent): void;
+  onEvent(node: NodeId, event: ProtocolEvent): void;
 }
 
 export class Host implements Effects<unknown, unknown> {
   readonly id: NodeId;
-  readonly timers = new Map<TimerId, Armed>();
+  readonly timers = new Map<TimerId, ArmedTimer>();
   /** Whether events have no listener, so that the state machine may skip them. */
   readonly quiet: boolean;
   /** The node ids in its configuration. */
@@ -40,12 +40,12 @@ export class Host implements Effects<unknown, unknown> {
   up = false;
   /** The local time of its last step, for bug M34. */
   cachedUs: number | undefined;
-  readonly disk = new Disk<Envelope | Answer>();
-  wantsRebirth = false;
+  readonly disk = new Disk<Envelope | DeferredResponse>();
+  wantsReincarnation = false;
   readonly #sends = new Uint16Array(MAX_NODES);
-  readonly #world: Surroundings;
+  readonly #world: HostEnvironment;
 
-  constructor(world: Surroundings, id: NodeId, members: readonly NodeId[], quiet: boolean) {
+  constructor(world: HostEnvironment, id: NodeId, members: readonly NodeId[], quiet: boolean) {
     this.#world = world;
     this.quiet = quiet;
     this.id = id;
@@ -58,7 +58,7 @@ export class Host implements Effects<unknown, unknown> {
   }
 
   /** Starts a new incarnation. */
-  live(incarnation: number): void {
+  startIncarnation(incarnation: number): void {
     this.ref = { id: this.id, inc: incarnation };
     this.up = true;
     this.cachedUs = undefined;
@@ -73,12 +73,12 @@ export class Host implements Effects<unknown, unknown> {
     const nth = this.#sends[to]!++;
     assert(nth < SENDS_PER_STEP, 'A step must send fewer than 4096 messages to one node');
     const envelope = this.#world.envelope(this, to, nth, message);
-    if (this.disk.passes(after, envelope)) this.#world.post(envelope);
+    if (this.disk.releaseOrDefer(after, envelope)) this.#world.post(envelope);
   }
 
   reply(id: number, result: Result, after: number = this.disk.lsn): void {
     if (after <= this.disk.durableLsn) this.#world.answer(id, result);
-    else this.disk.passes(after, { id, result });
+    else this.disk.releaseOrDefer(after, { id, result });
   }
 
   append(record: unknown): number {
@@ -90,7 +90,7 @@ export class Host implements Effects<unknown, unknown> {
   }
 
   reborn(): void {
-    this.wantsRebirth = true;
+    this.wantsReincarnation = true;
   }
 
   setTimer(timer: TimerId, inUs: number): void {
@@ -104,7 +104,7 @@ export class Host implements Effects<unknown, unknown> {
 
   #arm(timer: TimerId, localUs: number): void {
     const dueUs = this.#world.trueUs(this.id, localUs);
-    const armed: Armed = { node: this.id, timer, dueUs, localUs };
+    const armed: ArmedTimer = { node: this.id, timer, dueUs, localUs };
     this.timers.set(timer, armed);
     this.#world.watcher.armed(armed);
   }
@@ -114,7 +114,7 @@ export class Host implements Effects<unknown, unknown> {
   }
 
   event(event: ProtocolEvent): void {
-    this.#world.happened(this.id, event);
+    this.#world.onEvent(this.id, event);
   }
 
   /** Performs the effects whose records have become durable. */
@@ -125,9 +125,9 @@ export class Host implements Effects<unknown, unknown> {
   }
 
   /** Discards the timers and unsynced records when the process terminates. */
-  lose(): void {
+  dropVolatileState(): void {
     this.timers.clear();
-    this.disk.lose();
-    this.wantsRebirth = false;
+    this.disk.dropUnsynced();
+    this.wantsReincarnation = false;
   }
 }

@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { MEMBERSHIP_BUGS } from '../protocols/hermes/membership-bugs.ts';
 import type { Protocol } from '../protocols/protocol.ts';
-import { SCRIPTED, SCRIPTED_OPTIONS, swarm } from './hermes.case.ts';
+import { SCRIPTED, SCRIPTED_OPTIONS, hermesScenario } from './hermes.case.ts';
 import { drawMembership, RELIABLE, RELIABLE_OPTIONS } from './membership.case.ts';
 import type { Scenario } from './scenario.case.ts';
 import { type RunOptions, simulate } from './simulate.case.ts';
@@ -20,13 +20,16 @@ function compare(
 ): number {
   let failed = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const look = (looksAtAll: boolean): unknown => {
-      const { failure, world } = simulate(protocol, draw(seed), { ...options, looksAtAll });
+    const runChecked = (looksAtAll: boolean): unknown => {
+      const { failure, world } = simulate(protocol, draw(seed), {
+        ...options,
+        checkAll: looksAtAll,
+      });
       const { kind, name, step } = failure ?? {};
       return { kind, name, step, steps: world.stepId, hash: world.fingerprint.text };
     };
-    const found = look(false) as { readonly kind?: string };
-    expect(found, `seed ${seed}`).toEqual(look(true));
+    const found = runChecked(false) as { readonly kind?: string };
+    expect(found, `seed ${seed}`).toEqual(runChecked(true));
     if (found.kind === 'invariant') failed++;
   }
   return failed;
@@ -37,21 +40,21 @@ const bugs = SCRIPTED.bugs.map(({ name }) => name);
 
 describe('incremental checking finds the same violations as full checking', () => {
   test.each([[], ...bugs.map((name) => [name])])('with scripted views: %s', (...names) => {
-    const planted = names.filter((name) => typeof name === 'string');
+    const injected = names.filter((name) => typeof name === 'string');
     const failed = compare(SCRIPTED, { ...SCRIPTED_OPTIONS, settle: false }, (seed) =>
-      swarm(seed, { ...SMALL, views: true, bugs: planted }),
+      hermesScenario(seed, { ...SMALL, views: true, bugs: injected }),
     );
-    if (planted.length === 0) expect(failed).toBe(0);
+    if (injected.length === 0) expect(failed).toBe(0);
   });
 
   test.each([[], ...MEMBERSHIP_BUGS.map(({ name }) => [name])])(
     'with the membership service: %s',
     (...names) => {
-      const planted = names.filter((name) => typeof name === 'string');
+      const injected = names.filter((name) => typeof name === 'string');
       const failed = compare(RELIABLE, { ...RELIABLE_OPTIONS, settle: false }, (seed) =>
-        drawMembership(seed, { ...SMALL, bugs: planted }),
+        drawMembership(seed, { ...SMALL, bugs: injected }),
       );
-      if (planted.length === 0) expect(failed).toBe(0);
+      if (injected.length === 0) expect(failed).toBe(0);
     },
   );
 });

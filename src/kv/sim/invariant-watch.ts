@@ -8,7 +8,7 @@ import type { Violation } from '../protocols/model/model.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 
 /** A live view of the world being checked. */
-export interface Sight {
+export interface WorldView {
   /** The states of the running nodes. It is a new array whenever that set changes. */
   readonly states: readonly unknown[];
   /** The messages in flight. */
@@ -18,31 +18,31 @@ export interface Sight {
   trueUs(node: NodeId, us: number): number;
 }
 
-interface Named {
+interface NamedInvariant {
   readonly name: string;
   readonly invariant: Invariant<unknown, unknown, unknown>;
   /** Whether a step that touches a key can violate it. */
   readonly ofKeys: boolean;
 }
 
-export class InvariantWatch {
+export class InvariantMonitor {
   readonly #protocol: Protocol;
   readonly #every: number;
   readonly #ghost: unknown;
-  readonly #invariants: readonly Named[];
+  readonly #invariants: readonly NamedInvariant[];
   /** Maps keyless events to the invariants that they can violate. */
   readonly #events: Readonly<Record<string, readonly string[]>>;
   readonly #all: GlobalState<unknown, unknown, unknown>;
-  readonly #part: GlobalState<unknown, unknown, unknown>;
+  readonly #changed: GlobalState<unknown, unknown, unknown>;
   /** The nodes, keys and invariants affected and the messages sent since the last check. */
   readonly #nodes: unknown[] = [];
   readonly #keys: string[] = [];
   readonly #names: string[] = [];
   readonly #sent: unknown[] = [];
-  #wide = true;
+  #needsFullCheck = true;
 
   /** `every` is the number of steps between checks. */
-  constructor(protocol: Protocol, every: number, sight: Sight) {
+  constructor(protocol: Protocol, every: number, view: WorldView) {
     const { ghost, invariants, concerns } = protocol.machine;
     this.#protocol = protocol;
     this.#every = every;
@@ -53,8 +53,8 @@ export class InvariantWatch {
       ofKeys: concerns?.keyless.includes(name) !== true,
     }));
     this.#events = concerns?.events ?? {};
-    this.#all = new Seen(sight, this.#ghost);
-    this.#part = new Seen(sight, this.#ghost, this.#sent, {
+    this.#all = new LiveGlobalState(view, this.#ghost);
+    this.#changed = new LiveGlobalState(view, this.#ghost, this.#sent, {
       nodes: this.#nodes,
       keys: this.#keys,
     });
@@ -62,34 +62,34 @@ export class InvariantWatch {
 
   event(node: NodeId, event: ProtocolEvent): void {
     this.#protocol.machine.ghost.on(this.#ghost, node, event);
-    if (event.key !== undefined) this.concerns(event.key);
+    if (event.key !== undefined) this.touchKey(event.key);
     const names = this.#events[event.type];
-    if (names === undefined) this.#wide ||= event.key === undefined;
+    if (names === undefined) this.#needsFullCheck ||= event.key === undefined;
     else for (const name of names) this.#names.push(name);
   }
 
   sent(message: unknown): void {
     this.#sent.push(message);
     const { key } = message as { readonly key?: string };
-    if (key !== undefined) this.concerns(key);
+    if (key !== undefined) this.touchKey(key);
   }
 
   /** Records that a step touched this key. */
-  concerns(key: string): void {
+  touchKey(key: string): void {
     if (this.#keys.at(-1) !== key) this.#keys.push(key);
   }
 
   /** Records that a step may have affected everything. */
-  concernsAll(): void {
-    this.#wide = true;
+  touchAll(): void {
+    this.#needsFullCheck = true;
   }
 
   /** Runs after each step of a node and returns the violation, if any. */
-  stepped(step: number, state: unknown): Violation | undefined {
+  afterStep(step: number, state: unknown): Violation | undefined {
     if (this.#nodes.at(-1) !== state) this.#nodes.push(state);
     if (step % this.#every !== 0) return undefined;
-    const found = this.#wide ? this.all() : this.#look();
-    this.#wide = false;
+    const found = this.#needsFullCheck ? this.all() : this.#checkChanges();
+    this.#needsFullCheck = false;
     this.#sent.length = 0;
     this.#nodes.length = 0;
     this.#keys.length = 0;
@@ -106,13 +106,13 @@ export class InvariantWatch {
     return undefined;
   }
 
-  #look(): Violation | undefined {
+  #checkChanges(): Violation | undefined {
     const keyed = this.#keys.length > 0;
     const named = this.#names.length > 0;
     if (!keyed && !named) return undefined;
     for (const { name, invariant, ofKeys } of this.#invariants) {
       if (!(keyed && ofKeys) && !(named && this.#names.includes(name))) continue;
-      const message = invariant(this.#part);
+      const message = invariant(this.#changed);
       if (message !== undefined) return { name, message };
     }
     return undefined;
@@ -120,37 +120,42 @@ export class InvariantWatch {
 }
 
 /** The world as invariants see it. It is created once and always reflects the current state. */
-class Seen implements GlobalState<unknown, unknown, unknown> {
+class LiveGlobalState implements GlobalState<unknown, unknown, unknown> {
   readonly ghost: unknown;
-  readonly lately: GlobalState<unknown, unknown, unknown>['lately'];
-  readonly #sight: Sight;
+  readonly changes: GlobalState<unknown, unknown, unknown>['changes'];
+  readonly #view: WorldView;
   readonly #sent: readonly unknown[] | undefined;
 
-  constructor(sight: Sight, ghost: unknown, sent?: readonly unknown[], lately?: Seen['lately']) {
-    this.#sight = sight;
+  constructor(
+    view: WorldView,
+    ghost: unknown,
+    sent?: readonly unknown[],
+    changes?: LiveGlobalState['changes'],
+  ) {
+    this.#view = view;
     this.ghost = ghost;
     this.#sent = sent;
-    this.lately = lately;
+    this.changes = changes;
   }
 
   get nodes(): readonly unknown[] {
-    return this.#sight.states;
+    return this.#view.states;
   }
 
   get messages(): Iterable<unknown> {
-    return this.#sent ?? messagesOf(this.#sight.inFlight.values());
+    return this.#sent ?? unwrapMessages(this.#view.inFlight.values());
   }
 
   get atUs(): number {
-    return this.#sight.atUs;
+    return this.#view.atUs;
   }
 
   /** The result is never in the past, because a clock that was changed cannot be mapped back in time. */
   trueUs(node: NodeId, us: number): number {
-    return Math.max(this.#sight.atUs, this.#sight.trueUs(node, us));
+    return Math.max(this.#view.atUs, this.#view.trueUs(node, us));
   }
 }
 
-function* messagesOf(envelopes: Iterable<{ readonly message: unknown }>): Generator<unknown> {
+function* unwrapMessages(envelopes: Iterable<{ readonly message: unknown }>): Generator<unknown> {
   for (const { message } of envelopes) yield message;
 }

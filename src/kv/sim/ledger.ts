@@ -9,7 +9,7 @@ import type { History, HistoryEvent } from '../../history/event.ts';
 /** Client ids are below this value. A client's later process ids are its id plus multiples of it. */
 export const PROCESS_STRIDE = 10_000;
 
-interface Open {
+interface PendingOperation {
   readonly process: number;
   readonly client: number;
   readonly node: NodeId;
@@ -18,15 +18,15 @@ interface Open {
 
 export class Ledger {
   readonly events: HistoryEvent[] = [];
-  readonly #open = new Map<number, Open>();
+  readonly #open = new Map<number, PendingOperation>();
   /** The current process id of each client. The default is the client's id. */
   readonly #process = new Map<number, number>();
   readonly #busy = new Set<number>();
-  readonly #keeps: boolean;
+  readonly #keepsHistory: boolean;
 
   /** @param keepsHistory Whether to record events. If false, only the pending requests are tracked. */
-  constructor(keeps = true) {
-    this.#keeps = keeps;
+  constructor(keepsHistory = true) {
+    this.#keepsHistory = keepsHistory;
   }
 
   /** The pending requests by id. */
@@ -55,7 +55,7 @@ export class Ledger {
     return true;
   }
 
-  opOf(id: number): Op | undefined {
+  getOp(id: number): Op | undefined {
     return this.#open.get(id)?.op;
   }
 
@@ -80,7 +80,7 @@ export class Ledger {
     atUs: number,
     rest: Partial<HistoryEvent>,
   ): void {
-    if (!this.#keeps) return;
+    if (!this.#keepsHistory) return;
     this.events.push({
       index: this.events.length,
       process,

@@ -11,13 +11,13 @@ interface Call {
   readonly call: number;
   readonly ret: number;
   /** The completion event, or undefined if the operation is indeterminate. */
-  readonly answer: HistoryEvent | undefined;
+  readonly completion: HistoryEvent | undefined;
 }
 
 /** Describes the first key that is not linearizable, if any. */
-export function notLinearizable(history: History): string | undefined {
+export function findNonLinearizableKey(history: History): string | undefined {
   for (const [key, calls] of callsByKey(history))
-    if (!orderable(calls))
+    if (!isLinearizable(calls))
       return `the ${calls.length} operations on key ${key} are not linearizable`;
   return undefined;
 }
@@ -25,15 +25,15 @@ export function notLinearizable(history: History): string | undefined {
 function callsByKey(history: History): Map<unknown, Call[]> {
   const open = new Map<unknown, HistoryEvent>();
   const byKey = new Map<unknown, Call[]>();
-  const put = (invoke: HistoryEvent, answer: HistoryEvent | undefined): void => {
+  const put = (invoke: HistoryEvent, completion: HistoryEvent | undefined): void => {
     const op = { f: invoke.f, key: invoke.key as number, value: invoke.value };
-    const known = answer?.type === 'info' ? undefined : answer;
+    const known = completion?.type === 'info' ? undefined : completion;
     if (known?.type === 'fail' && known.observed === undefined) return;
     if (!known && op.f === 'read') return;
     const ret = known?.index ?? Number.POSITIVE_INFINITY;
     byKey.set(op.key, [
       ...(byKey.get(op.key) ?? []),
-      { op, call: invoke.index, ret, answer: known },
+      { op, call: invoke.index, ret, completion: known },
     ]);
   };
   for (const event of history.events) {
@@ -48,29 +48,29 @@ function callsByKey(history: History): Map<unknown, Call[]> {
 }
 
 /** A history that needs more states is left to the production checkers. */
-const MOST_STATES = 5000;
+const MAX_STATES = 5000;
 
 /** Wing and Gong's search, with Lowe's memoization of (linearized operations, value). */
-function orderable(calls: readonly Call[]): boolean {
+function isLinearizable(calls: readonly Call[]): boolean {
   const known = new Set<string>();
   const done = new Uint8Array(calls.length);
-  let left = calls.filter((c) => c.answer).length;
+  let left = calls.filter((c) => c.completion).length;
   const search = (value: Value): boolean => {
     if (left === 0) return true;
     const seen = `${String.fromCharCode(...done)}${JSON.stringify(value)}`;
     if (known.has(seen)) return false;
     known.add(seen);
     // The search space is too large, so this checker accepts the history.
-    if (known.size > MOST_STATES) return true;
+    if (known.size > MAX_STATES) return true;
     const firstReturn = Math.min(...calls.filter((_, i) => !done[i]).map((c) => c.ret));
     for (const [i, c] of calls.entries()) {
       if (done[i] || c.call > firstReturn) continue;
-      const next = after(value, c);
+      const next = applyCall(value, c);
       if (next === undefined) continue;
       done[i] = 1;
-      left -= c.answer ? 1 : 0;
+      left -= c.completion ? 1 : 0;
       if (search(next)) return true;
-      left += c.answer ? 1 : 0;
+      left += c.completion ? 1 : 0;
       done[i] = 0;
     }
     return false;
@@ -79,19 +79,20 @@ function orderable(calls: readonly Call[]): boolean {
 }
 
 /** Returns the value after an operation, or undefined if its result is impossible in this state. */
-function after(value: Value, { op, answer }: Call): Value | undefined {
+function applyCall(value: Value, { op, completion }: Call): Value | undefined {
   const list = Array.isArray(value) ? (value as Value[]) : [];
-  const result = answer?.result;
+  const result = completion?.result;
   const fits = (next: Value, expected: Value): Value | undefined =>
-    answer === undefined || same(result ?? null, expected) ? next : undefined;
+    completion === undefined || same(result ?? null, expected) ? next : undefined;
   switch (op.f) {
     case 'read':
-      return same(answer?.value ?? null, value) ? value : undefined;
+      return same(completion?.value ?? null, value) ? value : undefined;
     case 'write':
       return op.value;
     case 'cas': {
       const [expected, next] = op.value as [Value, Value];
-      if (answer?.type === 'fail') return same(answer.observed ?? null, value) ? value : undefined;
+      if (completion?.type === 'fail')
+        return same(completion.observed ?? null, value) ? value : undefined;
       return same(value, expected) ? next : undefined;
     }
     case 'getset':
@@ -112,9 +113,9 @@ function after(value: Value, { op, answer }: Call): Value | undefined {
 
 /** An absent key reads as an empty list, or as 0 for a counter. */
 function same(a: Value, b: Value): boolean {
-  return JSON.stringify(a) === JSON.stringify(b) || (isNothing(a) && isNothing(b));
+  return JSON.stringify(a) === JSON.stringify(b) || (isEmpty(a) && isEmpty(b));
 }
 
-function isNothing(value: Value): boolean {
+function isEmpty(value: Value): boolean {
   return value === null || (Array.isArray(value) && value.length === 0);
 }

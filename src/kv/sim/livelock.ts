@@ -5,8 +5,8 @@
  */
 import { count, duration, plural } from '../../base/figures.ts';
 import { nodeName } from '../../base/node-name.ts';
-import { messageText } from '../trace/tracer.ts';
-import type { Pending } from './driver.ts';
+import { describeMessage } from '../trace/tracer.ts';
+import type { ScheduledEvent } from './driver.ts';
 import type { World } from './world.ts';
 
 /** The number of events over which the event rate is measured. Shorter bursts are ignored. */
@@ -45,7 +45,7 @@ export class LivelockDetector {
   }
 
   /** Counts the event that is about to run. Returns the evidence once a livelock is established. */
-  observe(event: Pending): string | undefined {
+  observe(event: ScheduledEvent): string | undefined {
     this.#events++;
     if (this.#overload === undefined) {
       if (this.#events === WINDOW) this.#closeWindow();
@@ -68,20 +68,20 @@ export class LivelockDetector {
     this.#startUs = atUs;
   }
 
-  #classify(event: Pending): void {
+  #classify(event: ScheduledEvent): void {
     const [name, example = ''] = this.#describeEvent(event);
     const entry = this.#sample.get(name) ?? { times: 0, example };
     entry.times++;
     this.#sample.set(name, entry);
   }
 
-  #describeEvent(event: Pending): readonly [name: string, example?: string] {
+  #describeEvent(event: ScheduledEvent): readonly [name: string, example?: string] {
     if (typeof event === 'function') return ['callbacks of clients, disks or faults'];
     if ('timer' in event) {
       const armed = this.#world.hosts[event.node]?.timers.get(event.timer) === event;
       return [armed ? `timer "${event.timer}" on ${nodeName(event.node)}` : 'cancelled timers'];
     }
-    const { kind, key, ts, text } = messageText(this.#world.protocol, event.message);
+    const { kind, key, ts, text } = describeMessage(this.#world.protocol, event.message);
     const fields = [key, ts, text].filter((field) => field !== undefined).join(' ');
     return [`${kind} from ${nodeName(event.from.id)} to ${nodeName(event.to)}`, fields];
   }

@@ -18,7 +18,7 @@ import type { Scenario } from './scenario.case.ts';
 import { type RunOptions, simulate } from './simulate.case.ts';
 
 /** The scenario limits that let random search reach a bug. */
-interface Hunt extends MembershipLimits {
+interface BugSearch extends MembershipLimits {
   readonly seeds: number;
   /** Whether the bug violates only liveness. */
   readonly stuck?: boolean;
@@ -26,7 +26,7 @@ interface Hunt extends MembershipLimits {
 
 const SMALL: MembershipLimits = { nodes: [3], keys: [1, 2], requests: [20, 60] };
 
-const HUNTS: Readonly<Record<string, Hunt>> = {
+const SEARCHES: Readonly<Record<string, BugSearch>> = {
   M3a: { ...SMALL, seeds: 100 },
   M3b: { ...SMALL, seeds: 200, troubles: ['stall', 'cut'] },
   M5: { ...SMALL, seeds: 300, troubles: ['leave'], stuck: true },
@@ -38,16 +38,16 @@ const HUNTS: Readonly<Record<string, Hunt>> = {
   M38: { ...SMALL, seeds: 200, troubles: ['leave', 'cut'] },
 };
 
-const folder = new URL('../protocols/hermes/scripts/', import.meta.url);
+const directory = new URL('../protocols/hermes/scripts/', import.meta.url);
 /** The blocks of all script files. */
-const blocks = readdirSync(folder)
+const blocks = readdirSync(directory)
   .filter((file) => file.endsWith('.txt'))
-  .flatMap((file) => readFileSync(new URL(file, folder), 'utf8').split(/\n{2,}/));
+  .flatMap((file) => readFileSync(new URL(file, directory), 'utf8').split(/\n{2,}/));
 
 const FAST: RunOptions = { ...RELIABLE_OPTIONS, settle: false };
-const STUCK: RunOptions = { rejoins: true, maxSettleSteps: 50_000, checkEvery: 0 };
+const LIVENESS_OPTIONS: RunOptions = { rejoins: true, maxSettleSteps: 50_000, checkEvery: 0 };
 
-function hunt(bug: string, limits: Hunt, options: RunOptions): Scenario | undefined {
+function search(bug: string, limits: BugSearch, options: RunOptions): Scenario | undefined {
   for (let seed = 1; seed <= limits.seeds; seed++) {
     const scenario = drawMembership(seed, { ...limits, bugs: [bug] });
     const { failure } = simulate(RELIABLE, scenario, options);
@@ -63,26 +63,26 @@ afterAll(() => {
   for (const row of rows) console.log(row.map((cell, i) => cell.padEnd(widths[i]!)).join('  '));
 });
 
-const hunted = MEMBERSHIP_BUGS.filter(({ zoo }) => zoo in HUNTS);
+const searched = MEMBERSHIP_BUGS.filter(({ zoo }) => zoo in SEARCHES);
 /** This bug is in the host's clock handling, so only real processes expose it (`kv/server/leases.cluster.test.ts`). */
-const OF_THE_HOST = 'M34';
-const scripted = MEMBERSHIP_BUGS.filter(({ zoo }) => !(zoo in HUNTS) && zoo !== OF_THE_HOST);
+const HOST_BUG = 'M34';
+const scripted = MEMBERSHIP_BUGS.filter(({ zoo }) => !(zoo in SEARCHES) && zoo !== HOST_BUG);
 
-describe.each(hunted)('$zoo $name', ({ zoo, name }) => {
-  const limits = HUNTS[zoo] as Hunt;
-  const options = limits.stuck ? STUCK : FAST;
+describe.each(searched)('$zoo $name', ({ zoo, name }) => {
+  const limits = SEARCHES[zoo] as BugSearch;
+  const options = limits.stuck ? LIVENESS_OPTIONS : FAST;
 
   test(
     'is detected by random search, and its schedule passes without the bug',
     { timeout: 120_000 },
     () => {
-      const scenario = hunt(name, limits, options);
+      const scenario = search(name, limits, options);
       expect(scenario, `not found in ${limits.seeds} seeds`).toBeDefined();
       const { failure } = simulate(RELIABLE, scenario!, options);
-      const sound = { ...scenario!, world: { ...scenario!.world, bugs: [] } };
-      expect(simulate(RELIABLE, sound, options).failure).toBeUndefined();
+      const withoutBug = { ...scenario!, world: { ...scenario!.world, bugs: [] } };
+      expect(simulate(RELIABLE, withoutBug, options).failure).toBeUndefined();
       const few = { ...limits, seeds: Math.min(60, limits.seeds) };
-      const alone = limits.stuck ? undefined : hunt(name, few, { ...FAST, checkEvery: 0 });
+      const alone = limits.stuck ? undefined : search(name, few, { ...FAST, checkEvery: 0 });
       const byHistory = alone === undefined ? '–' : `seed ${alone.seed}`;
       rows.push([zoo, name, `seed ${scenario!.seed}`, failure!.name, byHistory]);
     },

@@ -9,7 +9,7 @@ import { hermes } from '../protocols/hermes/hermes.ts';
 import type { Timing } from '../protocols/machine.ts';
 import { OPTIONS } from './hermes.case.ts';
 import {
-  type Disturbance,
+  type ScenarioFault,
   drawScenario,
   type Scenario,
   type ScenarioLimits,
@@ -20,43 +20,43 @@ import type { World } from './world.ts';
 export const RELIABLE = hermes;
 
 /** The fault types. Each run uses a random subset of them. */
-export type Trouble = 'crash' | 'stall' | 'cut' | 'leave' | 'disk';
-const TROUBLES: readonly Trouble[] = ['crash', 'stall', 'cut', 'leave', 'disk'];
+export type FaultType = 'crash' | 'stall' | 'cut' | 'leave' | 'disk';
+const FAULT_TYPES: readonly FaultType[] = ['crash', 'stall', 'cut', 'leave', 'disk'];
 
 export interface MembershipLimits extends Omit<ScenarioLimits, 'views' | 'crashes'> {
-  readonly troubles?: readonly Trouble[];
+  readonly troubles?: readonly FaultType[];
 }
 
 /** Generates the scenario for a seed. */
 export function drawMembership(seed: number, limits: MembershipLimits = {}): Scenario {
   const base = drawScenario(seed, { requests: [30, 90], deadlines: false, ...limits });
-  const of = random(seed).split('membership');
+  const rng = random(seed).split('membership');
   const unitUs = (base.world.timing as MembershipTiming).heartbeatUs / 25;
-  const timing = drawTiming(of.split('timing'), base.world.timing, unitUs);
+  const timing = drawTiming(rng.split('timing'), base.world.timing, unitUs);
   const { nodes } = base.world;
-  const thinkUs = of.split('think').pick([1, 4, 12]) * Math.ceil(timing.heartbeatUs / 4);
+  const thinkUs = rng.split('think').pick([1, 4, 12]) * Math.ceil(timing.heartbeatUs / 4);
   const lengthUs = Math.ceil((base.requests * thinkUs) / base.clients) + 20 * timing.heartbeatUs;
-  const newcomers = of.split('newcomers').chance(1, 5) && nodes > 3 ? 1 : 0;
+  const newcomers = rng.split('newcomers').chance(1, 5) && nodes > 3 ? 1 : 0;
   return {
     ...base,
     world: {
       ...base.world,
       timing,
-      options: { ...base.world.options, chunkKeys: of.split('chunks').pick([1, 1, 2, 512]) },
+      options: { ...base.world.options, chunkKeys: rng.split('chunks').pick([1, 1, 2, 512]) },
       ...(newcomers > 0 && { acceptors: nodes - newcomers }),
     },
     thinkUs,
     endUs: Math.min(2 * lengthUs, 200 * timing.heartbeatUs),
-    deadlineUs: of.split('deadline').pick([2, 20]) * timing.suspectUs,
+    deadlineUs: rng.split('deadline').pick([2, 20]) * timing.suspectUs,
     backOffUs: Math.ceil(timing.heartbeatUs / 2),
     // The fsync latency ranges from negligible to longer than the suspicion timeout.
-    fsyncUs: of.split('fsync').pick([1, 1, 1, 4, 16]) * timing.heartbeatUs,
-    disturbances: drawTroubles(of.split('troubles'), {
+    fsyncUs: rng.split('fsync').pick([1, 1, 1, 4, 16]) * timing.heartbeatUs,
+    disturbances: drawFaults(rng.split('troubles'), {
       nodes,
       acceptors: nodes - newcomers,
       timing,
       lengthUs,
-      troubles: limits.troubles ?? TROUBLES,
+      troubles: limits.troubles ?? FAULT_TYPES,
     }),
   };
 }
@@ -83,23 +83,23 @@ interface Times {
   readonly acceptors: number;
   readonly timing: MembershipTiming;
   readonly lengthUs: number;
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly FaultType[];
 }
 
-function drawTroubles(random: Random, times: Times): Disturbance[] {
+function drawFaults(random: Random, times: Times): ScenarioFault[] {
   return times.troubles.flatMap((kind) => {
     const count = random.pick([0, 0, 1, 2, 4]);
     return Array.from({ length: count }, () => DRAW[kind](random, times)).flat();
   });
 }
 
-const DRAW: Readonly<Record<Trouble, (random: Random, times: Times) => Disturbance[]>> = {
+const DRAW: Readonly<Record<FaultType, (random: Random, times: Times) => ScenarioFault[]>> = {
   crash: (random, times) => [
     {
       kind: 'crash',
       node: random.below(times.nodes),
       synced: random.chance(1, 2),
-      ...drawWhen(random, times),
+      ...drawInterval(random, times),
     },
   ],
   /** Disk losses affect only a fixed minority of the acceptors, those with the highest ids. */
@@ -107,23 +107,23 @@ const DRAW: Readonly<Record<Trouble, (random: Random, times: Times) => Disturban
     const minority = Math.floor((times.acceptors - 1) / 2);
     if (minority === 0) return [];
     const node = times.acceptors - 1 - random.below(minority);
-    const when = drawWhen(random, times);
-    const mends = [1, 2, 4].map((waits): Disturbance => {
+    const when = drawInterval(random, times);
+    const repairs = [1, 2, 4].map((waits): ScenarioFault => {
       const atUs = when.atUs + when.forUs + waits * times.timing.suspectUs;
       return { kind: 'admin', node, atUs, forUs: 0, words: ['MEND'] };
     });
-    return [{ kind: 'crash', node, empty: true, ...when }, ...(random.chance(1, 2) ? mends : [])];
+    return [{ kind: 'crash', node, empty: true, ...when }, ...(random.chance(1, 2) ? repairs : [])];
   },
   stall: (random, times) => [
-    { kind: 'stall', node: random.below(times.nodes), ...drawWhen(random, times) },
+    { kind: 'stall', node: random.below(times.nodes), ...drawInterval(random, times) },
   ],
   cut: (random, times) => [
-    { kind: 'cut', links: drawShape(random, times.nodes), ...drawWhen(random, times) },
+    { kind: 'cut', links: drawShape(random, times.nodes), ...drawInterval(random, times) },
   ],
   leave(random, times) {
     const node = random.below(times.nodes);
-    const { atUs, forUs } = drawWhen(random, times);
-    const order = (words: readonly string[], when: number): Disturbance => ({
+    const { atUs, forUs } = drawInterval(random, times);
+    const order = (words: readonly string[], when: number): ScenarioFault => ({
       kind: 'admin',
       node,
       atUs: when,
@@ -139,7 +139,10 @@ const DRAW: Readonly<Record<Trouble, (random: Random, times: Times) => Disturban
  * Draws a start after the first view, and a duration near a few heartbeats, a lease, a suspicion timeout, or much
  * longer.
  */
-function drawWhen(random: Random, { timing, lengthUs }: Times): { atUs: number; forUs: number } {
+function drawInterval(
+  random: Random,
+  { timing, lengthUs }: Times,
+): { atUs: number; forUs: number } {
   const { heartbeatUs, leaseUs, suspectUs } = timing;
   const about = random.pick([heartbeatUs, leaseUs, leaseUs, suspectUs, suspectUs, 5 * suspectUs]);
   return {
@@ -205,7 +208,7 @@ export function isLost(world: World): boolean {
 }
 
 /** A run may end in LOST only if faults destroyed the memory of every full member of the latest view. */
-function unjustLoss(world: World): string | undefined {
+function checkLossIsJustified(world: World): string | undefined {
   if (!isLost(world)) return undefined;
   const view = finalView(world);
   const alive = view.full.find(
@@ -218,5 +221,5 @@ function unjustLoss(world: World): string | undefined {
 export const RELIABLE_OPTIONS: RunOptions = {
   rejoins: true,
   maxSettleSteps: 200_000,
-  judge: (history, world) => unjustLoss(world) ?? OPTIONS.judge?.(history, world),
+  judge: (history, world) => checkLossIsJustified(world) ?? OPTIONS.judge?.(history, world),
 };

@@ -10,7 +10,7 @@ import { describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import type { Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
-import { mustStand } from './hermes.case.ts';
+import { expectValidRun } from './hermes.case.ts';
 import {
   drawMembership,
   finalView,
@@ -57,8 +57,8 @@ class Coverage {
   }
 }
 
-function stands(seed: number, limits: MembershipLimits): World {
-  return mustStand(RELIABLE, drawMembership(seed, limits), RELIABLE_OPTIONS).world;
+function runSeed(seed: number, limits: MembershipLimits): World {
+  return expectValidRun(RELIABLE, drawMembership(seed, limits), RELIABLE_OPTIONS).world;
 }
 
 describe('fixed seeds', () => {
@@ -68,7 +68,7 @@ describe('fixed seeds', () => {
     { nodes: 5, seeds: 140 },
   ])('$seeds with $nodes nodes', { timeout: 180_000 }, ({ nodes, seeds }) => {
     const seen = new Coverage();
-    for (let seed = 1; seed <= seeds; seed++) seen.add(stands(seed, { nodes: [nodes] }));
+    for (let seed = 1; seed <= seeds; seed++) seen.add(runSeed(seed, { nodes: [nodes] }));
     console.log(`${nodes} nodes: ${seen.text()}`);
     expect(seen.views).toBeGreaterThan(seeds * 3);
     expect(seen.crashes).toBeGreaterThan(seeds / 2);
@@ -122,31 +122,31 @@ test(
 
 test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () => {
   for (let seed = TEST_SEED; seed < TEST_SEED + cases(20); seed++)
-    stands(seed, { nodes: [3, 3, 4, 5], keys: [1, 4], clients: [2, 10] });
+    runSeed(seed, { nodes: [3, 3, 4, 5], keys: [1, 4], clients: [2, 10] });
 });
 
 test('keeps the first view and serves on all nodes when there are no faults', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const scenario = drawMembership(seed, { nodes: [3, 5], troubles: [] });
-    const links = scenario.links.map((law) => ({
-      ...law,
+    const links = scenario.links.map((model) => ({
+      ...model,
       loss: [0, 1] as const,
       slow: [0, 1] as const,
     }));
-    const calm = { ...scenario, links, deadlineUs: NO_DEADLINE };
-    const { world } = mustStand(RELIABLE, calm, RELIABLE_OPTIONS);
+    const faultFree = { ...scenario, links, deadlineUs: NO_DEADLINE };
+    const { world } = expectValidRun(RELIABLE, faultFree, RELIABLE_OPTIONS);
     expect(finalView(world).epoch).toBe(1);
     expect(world.ledger.events.filter((event) => event.type === 'info')).toEqual([]);
   }
 });
 
 test('reports LOST on all nodes and serves nothing when every full member loses its memory', () => {
-  const calm = drawMembership(1, { nodes: [3], troubles: [] });
-  const { heartbeatUs } = calm.world.timing as MembershipTiming;
+  const faultFree = drawMembership(1, { nodes: [3], troubles: [] });
+  const { heartbeatUs } = faultFree.world.timing as MembershipTiming;
   const atUs = 10 * heartbeatUs;
   const crash = (node: number) => ({ kind: 'crash', node, atUs, forUs: heartbeatUs }) as const;
-  const scenario = { ...calm, disturbances: [crash(0), crash(1), crash(2)] };
-  const { world } = mustStand(RELIABLE, scenario, RELIABLE_OPTIONS);
+  const scenario = { ...faultFree, disturbances: [crash(0), crash(1), crash(2)] };
+  const { world } = expectValidRun(RELIABLE, scenario, RELIABLE_OPTIONS);
   const { machine } = world.protocol;
   const states = world.hosts.map((h) => machine.status(h.state, world.nowUs(h.id)).state);
   expect(states).toEqual(['lost', 'lost', 'lost']);

@@ -1,17 +1,17 @@
 /** Network models for tests. */
 import type { NodeId } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { type Carrier, happens, type LinkLaw, Network } from './network.ts';
+import { type NetworkModel, occurs, type LinkModel, Network } from './network.ts';
 import type { Ratio } from '../../harness/plan/sim-conditions.ts';
 
-export interface LossyLaw extends LinkLaw {
+export interface LossyLinkModel extends LinkModel {
   readonly loss: Ratio;
   /** The fraction of messages that are duplicated. Each copy has its own delay. */
   readonly repeat: Ratio;
 }
 
 /** A reliable, ordered link with a delay of 100 µs. */
-export const CALM: LossyLaw = {
+export const RELIABLE_LINK: LossyLinkModel = {
   minUs: 100,
   spanUs: 0,
   slow: [0, 1],
@@ -22,21 +22,21 @@ export const CALM: LossyLaw = {
 };
 
 interface Link {
-  readonly law: LossyLaw;
+  readonly law: LossyLinkModel;
   readonly calm: Network;
 }
 
 /** A network that also loses and duplicates messages, with a separate model for each link. */
-export class LossyNetwork implements Carrier {
+export class LossyNetwork implements NetworkModel {
   readonly #nodes: number;
   readonly #random: Random;
   readonly #links: readonly Link[];
 
   /** The model of the link from `from` to `to` is at index `from · nodes + to`. */
-  constructor(nodes: number, laws: readonly LossyLaw[], random: Random) {
+  constructor(nodes: number, models: readonly LossyLinkModel[], random: Random) {
     this.#nodes = nodes;
     this.#random = random;
-    this.#links = laws.map((law) => ({ law, calm: new Network(1, law, random) }));
+    this.#links = models.map((model) => ({ law: model, calm: new Network(1, model, random) }));
   }
 
   cut(from: NodeId, to: NodeId): void {
@@ -48,14 +48,14 @@ export class LossyNetwork implements Carrier {
   }
 
   arrival(from: NodeId, to: NodeId, nowUs: number): number | undefined {
-    const { law, calm } = this.#link(from, to);
-    const isLost = calm.isCut(0, 0) || happens(this.#random, law.loss);
+    const { law: model, calm } = this.#link(from, to);
+    const isLost = calm.isCut(0, 0) || occurs(this.#random, model.loss);
     return isLost ? undefined : calm.arrival(0, 0, nowUs);
   }
 
   repeatArrival(from: NodeId, to: NodeId, nowUs: number): number | undefined {
-    const { law, calm } = this.#link(from, to);
-    return happens(this.#random, law.repeat) ? calm.arrival(0, 0, nowUs) : undefined;
+    const { law: model, calm } = this.#link(from, to);
+    return occurs(this.#random, model.repeat) ? calm.arrival(0, 0, nowUs) : undefined;
   }
 
   #link(from: NodeId, to: NodeId): Link {

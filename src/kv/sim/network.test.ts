@@ -1,9 +1,13 @@
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { CALM, type LossyLaw, LossyNetwork } from './network.case.ts';
+import { RELIABLE_LINK, type LossyLinkModel, LossyNetwork } from './network.case.ts';
 
-function network(law: Partial<LossyLaw>): LossyNetwork {
-  return new LossyNetwork(3, Array<LossyLaw>(9).fill({ ...CALM, ...law }), random(1));
+function network(model: Partial<LossyLinkModel>): LossyNetwork {
+  return new LossyNetwork(
+    3,
+    Array<LossyLinkModel>(9).fill({ ...RELIABLE_LINK, ...model }),
+    random(1),
+  );
 }
 
 function arrivals(net: LossyNetwork, count: number, stepUs = 1): (number | undefined)[] {
@@ -35,11 +39,11 @@ test('loses and duplicates messages at about the configured rates', () => {
 });
 
 test('reorders slow messages unless the link is ordered', () => {
-  const law = { spanUs: 50, slow: [1, 5], slowFactor: 20 } as const;
+  const model = { spanUs: 50, slow: [1, 5], slowFactor: 20 } as const;
   const overtaken = (net: LossyNetwork): number => {
     const times = arrivals(net, 1000) as number[];
     return times.filter((at, i) => i > 0 && at < (times[i - 1] as number)).length;
   };
-  expect(overtaken(network({ ...law, ordered: false }))).toBeGreaterThan(100);
-  expect(overtaken(network({ ...law, ordered: true }))).toBe(0);
+  expect(overtaken(network({ ...model, ordered: false }))).toBeGreaterThan(100);
+  expect(overtaken(network({ ...model, ordered: true }))).toBe(0);
 });

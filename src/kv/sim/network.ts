@@ -4,7 +4,7 @@ import type { Random } from '../../base/random.ts';
 import type { Ratio } from '../../harness/plan/sim-conditions.ts';
 
 /** The latency model of a link. */
-export interface LinkLaw {
+export interface LinkModel {
   /** The delay is uniformly distributed from `minUs` to `minUs + spanUs`. */
   readonly minUs: number;
   readonly spanUs: number;
@@ -16,7 +16,7 @@ export interface LinkLaw {
 }
 
 /** Decides when messages arrive. */
-export interface Carrier {
+export interface NetworkModel {
   /** Returns a message's arrival time in true µs, or undefined if it is lost. It is called once per message. */
   arrival(from: NodeId, to: NodeId, nowUs: number, message: unknown): number | undefined;
   /** Returns the arrival time of a duplicate, if there is one. It is called immediately after `arrival`. */
@@ -25,17 +25,17 @@ export interface Carrier {
   passes?(from: NodeId, to: NodeId): boolean;
 }
 
-export class Network implements Carrier {
-  readonly #law: LinkLaw;
+export class Network implements NetworkModel {
+  readonly #model: LinkModel;
   readonly #nodes: number;
   readonly #random: Random;
   /** The number of faults that currently cut each link. */
   readonly #cuts: Uint8Array;
   readonly #lastArrival: Float64Array;
 
-  constructor(nodes: number, law: LinkLaw, random: Random) {
+  constructor(nodes: number, model: LinkModel, random: Random) {
     this.#nodes = nodes;
-    this.#law = law;
+    this.#model = model;
     this.#random = random;
     this.#cuts = new Uint8Array(nodes * nodes);
     this.#lastArrival = new Float64Array(nodes * nodes);
@@ -56,11 +56,11 @@ export class Network implements Carrier {
 
   arrival(from: NodeId, to: NodeId, nowUs: number): number | undefined {
     if (this.isCut(from, to)) return undefined;
-    const law = this.#law;
-    let delay = law.minUs + (law.spanUs > 0 ? this.#random.below(law.spanUs) : 0);
-    if (happens(this.#random, law.slow)) delay *= 1 + this.#random.below(law.slowFactor);
+    const model = this.#model;
+    let delay = model.minUs + (model.spanUs > 0 ? this.#random.below(model.spanUs) : 0);
+    if (occurs(this.#random, model.slow)) delay *= 1 + this.#random.below(model.slowFactor);
     const at = nowUs + delay;
-    if (!law.ordered) return at;
+    if (!model.ordered) return at;
     const link = from * this.#nodes + to;
     const ordered = Math.max(at, this.#lastArrival[link] as number);
     this.#lastArrival[link] = ordered;
@@ -68,6 +68,6 @@ export class Network implements Carrier {
   }
 }
 
-export function happens(random: Random, [numerator, denominator]: Ratio): boolean {
+export function occurs(random: Random, [numerator, denominator]: Ratio): boolean {
   return numerator > 0 && random.chance(numerator, denominator);
 }

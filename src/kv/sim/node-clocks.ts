@@ -15,7 +15,7 @@ export class NodeClocks {
     this.#atUs = atUs;
     this.#wallMs = wallMs;
     for (const [node, { offsetUs, ppm }] of clocks.entries())
-      this.#disturbed(node, offsetUs).setRate(1 + ppm / 1e6);
+      this.#getOrCreate(node, offsetUs).setRate(1 + ppm / 1e6);
   }
 
   /** Returns a node's local time in µs. */
@@ -42,13 +42,13 @@ export class NodeClocks {
 
   /** Applies a `ClockChange` to a node's clock. */
   change(node: NodeId, change: ClockChange, by: number): void {
-    const clock = this.#disturbed(node, 0);
+    const clock = this.#getOrCreate(node, 0);
     if (change === 'bump') clock.bump(by);
     else if (change === 'rate') clock.setRate(1 + by / 1e6);
     else clock.setSkew(by);
   }
 
-  #disturbed(node: NodeId, offsetUs: number): Clock {
+  #getOrCreate(node: NodeId, offsetUs: number): Clock {
     return (this.#clocks[node] ??= new Clock(this.#atUs, offsetUs, () => this.#trueWallMs()));
   }
 

@@ -1,10 +1,10 @@
 /** A node that is replaced while it is down must discover this when it restarts, and be able to rejoin. */
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { type Protocol, timingOf } from '../protocols/protocol.ts';
+import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { Driver } from './driver.ts';
-import { CALM } from './network.case.ts';
+import { RELIABLE_LINK } from './network.case.ts';
 import { Network } from './network.ts';
 import { World } from './world.ts';
 
@@ -13,8 +13,12 @@ const SECOND = 1e6;
 test.each(['raft', 'paxos', 'zab'])('%s', (name) => {
   const protocol = loadProtocol(name) as Protocol;
   const config = { nodes: 4, acceptors: 3, seed: 1, bugs: [], options: {} };
-  const world = new World(protocol, { ...config, timing: timingOf(protocol), keys: ['register'] });
-  const network = new Network(4, CALM, random(1));
+  const world = new World(protocol, {
+    ...config,
+    timing: scaledTiming(protocol),
+    keys: ['register'],
+  });
+  const network = new Network(4, RELIABLE_LINK, random(1));
   const driver = new Driver(world, network);
   const go = (seconds: number): unknown[] => {
     driver.run(world.atUs + seconds * SECOND, () => false);

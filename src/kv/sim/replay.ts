@@ -7,12 +7,12 @@ import { World, type WorldOptions } from './world.ts';
 import type { WorldConfig } from './world-config.ts';
 
 /** Checks a history. Returns a description of the anomaly, or undefined if it is valid. */
-export type Judge = (history: History, world: World) => string | undefined;
+export type HistoryCheck = (history: History, world: World) => string | undefined;
 
 export interface ReplayOptions extends WorldOptions {
-  readonly judge?: Judge;
+  readonly judge?: HistoryCheck;
   /** Heals all faults and checks liveness. It is used if `settle` is true. */
-  readonly comeToRest?: (world: World) => void;
+  readonly quiesce?: (world: World) => void;
   /** Whether to let the cluster quiesce before checking the history. The default is false. */
   readonly settle?: boolean;
   readonly watcher?: Watcher;
@@ -39,39 +39,39 @@ export function replay(
   const applied: Step[] = [];
   for (const step of steps) {
     if (world.failure) break;
-    if (!apply(world, step)) continue;
+    if (!applyStep(world, step)) continue;
     applied.push(step);
     options.onStep?.(step, world);
   }
-  if (options.settle) options.comeToRest?.(world);
-  judge(world, options);
+  if (options.settle) options.quiesce?.(world);
+  checkWorldHistory(world, options);
   return { world, failure: world.failure, applied };
 }
 
 /**
  * Applies a recorded step with its time and id. If it does not apply, only the time advances and the result is false.
  */
-export function apply(world: World, step: Step): boolean {
+export function applyStep(world: World, step: Step): boolean {
   const before = world.stepId;
   world.atUs = Math.max(world.atUs, step.atUs);
   world.stepId = step.id - 1;
-  const applied = take(world, step);
+  const applied = executeStep(world, step);
   if (!applied) world.stepId = before;
   return applied;
 }
 
-function take(world: World, step: Step): boolean {
+function executeStep(world: World, step: Step): boolean {
   switch (step.do) {
     case 'request':
       return world.request(step.node, step.client, step.op, step.withinUs);
     case 'gone':
       return world.gone(step.request);
     case 'deliver': {
-      const envelope = world.underWay(step);
+      const envelope = world.findInFlight(step);
       return envelope !== undefined && world.deliver(envelope, step.keep);
     }
     case 'drop': {
-      const envelope = world.underWay(step);
+      const envelope = world.findInFlight(step);
       return envelope !== undefined && world.drop(envelope);
     }
     case 'timer': {
@@ -96,7 +96,7 @@ function take(world: World, step: Step): boolean {
 }
 
 /** Checks the client history and records any anomaly as the world's failure. */
-export function judge(world: World, options: Pick<ReplayOptions, 'judge'>): void {
+export function checkWorldHistory(world: World, options: Pick<ReplayOptions, 'judge'>): void {
   const message = world.failure ? undefined : options.judge?.(world.ledger.history(), world);
   if (message !== undefined)
     world.failure = { kind: 'history', name: 'history', message, step: world.stepId };

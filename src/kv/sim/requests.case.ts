@@ -47,7 +47,7 @@ export class Requests {
   }
 
   /** Records the value that a response revealed, which the next compare-and-set on that key expects. */
-  saw(op: Op, outcome: Outcome): void {
+  observe(op: Op, outcome: Outcome): void {
     if (outcome.type === 'fail' && outcome.observed !== undefined)
       this.#seen[op.key] = outcome.observed;
     if (outcome.type !== 'ok') return;

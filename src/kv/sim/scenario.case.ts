@@ -8,16 +8,16 @@
 import type { NodeId } from '../../base/operation.ts';
 import { random, type Random } from '../../base/random.ts';
 import type { Timing } from '../protocols/machine.ts';
-import type { LossyLaw } from './network.case.ts';
+import type { LossyLinkModel } from './network.case.ts';
 import type { Ratio } from '../../harness/plan/sim-conditions.ts';
 import type { Mix } from './requests.case.ts';
 import { drawViews } from './scripted-views.case.ts';
 import { NO_DEADLINE } from './step.ts';
 import type { KeyKind, WorldConfig } from './world-config.ts';
-import type { ClockLaw } from '../../harness/plan/sim-conditions.ts';
+import type { ClockModel } from '../../harness/plan/sim-conditions.ts';
 
 /** A fault that starts at `atUs` and is healed after `forUs` µs of true time. */
-export type Disturbance = { readonly atUs: number; readonly forUs: number } & (
+export type ScenarioFault = { readonly atUs: number; readonly forUs: number } & (
   | { readonly kind: 'cut'; readonly links: readonly (readonly [NodeId, NodeId])[] }
   | { readonly kind: 'stall'; readonly node: NodeId }
   | {
@@ -57,8 +57,8 @@ export interface Scenario {
   /** The maximum duration of an fsync, in µs. The default is 500. */
   readonly fsyncUs?: number;
   /** The model of each link, at index `from · nodes + to`. */
-  readonly links: readonly LossyLaw[];
-  readonly disturbances: readonly Disturbance[];
+  readonly links: readonly LossyLinkModel[];
+  readonly disturbances: readonly ScenarioFault[];
 }
 
 /** Constraints on the scenario. Everything that is not specified is drawn at random. */
@@ -83,40 +83,40 @@ export interface ScenarioLimits {
 
 /** Generates the scenario for a seed within the limits. */
 export function drawScenario(seed: number, limits: ScenarioLimits = {}): Scenario {
-  const of = random(seed);
-  const nodes = of.split('nodes').pick(limits.nodes ?? [3, 5]);
-  const scale = of.split('scale').pick([100, 1000, 5000]);
-  const links = drawLinks(of.split('links'), nodes, scale);
-  const requests = within(of.split('requests'), limits.requests ?? [10, 60]);
+  const rng = random(seed);
+  const nodes = rng.split('nodes').pick(limits.nodes ?? [3, 5]);
+  const scale = rng.split('scale').pick([100, 1000, 5000]);
+  const links = drawLinks(rng.split('links'), nodes, scale);
+  const requests = within(rng.split('requests'), limits.requests ?? [10, 60]);
   const lengthUs = requests * scale * 2;
-  const clocks = drawClocks(of.split('clocks'), nodes);
-  const bounds = drawBounds(of.split('bounds'), scale, limits.deadlines ?? true);
+  const clocks = drawClocks(rng.split('clocks'), nodes);
+  const bounds = drawBounds(rng.split('bounds'), scale, limits.deadlines ?? true);
   return {
     seed,
     world: {
       nodes,
-      timing: drawTiming(of.split('timing'), scale),
+      timing: drawTiming(rng.split('timing'), scale),
       options: {
-        ...drawOptions(of.split('options'), limits.drawnOptions ?? []),
+        ...drawOptions(rng.split('options'), limits.drawnOptions ?? []),
         ...limits.options,
       },
       bugs: limits.bugs ?? [],
-      seed: of.split('machines').below(1_000_000),
-      keys: drawKeys(of.split('keys'), limits),
+      seed: rng.split('machines').below(1_000_000),
+      keys: drawKeys(rng.split('keys'), limits),
       ...(clocks && { clocks }),
     },
-    clients: within(of.split('clients'), limits.clients ?? [2, 8]),
-    homes: of.split('homes').pick([nodes, nodes, 2]),
+    clients: within(rng.split('clients'), limits.clients ?? [2, 8]),
+    homes: rng.split('homes').pick([nodes, nodes, 2]),
     requests,
-    mix: drawMix(of.split('mix')),
-    thinkUs: of.split('think').pick([0, scale, 10 * scale]),
+    mix: drawMix(rng.split('mix')),
+    thinkUs: rng.split('think').pick([0, scale, 10 * scale]),
     ...bounds,
     links,
     disturbances: [
-      ...drawCuts(of.split('cuts'), nodes, lengthUs),
-      ...drawStops(of.split('stalls'), nodes, lengthUs, 'stall'),
-      ...(limits.crashes ? drawStops(of.split('crashes'), nodes, lengthUs, 'crash') : []),
-      ...(limits.views ? drawViews(of.split('views'), nodes, lengthUs) : []),
+      ...drawCuts(rng.split('cuts'), nodes, lengthUs),
+      ...drawStops(rng.split('stalls'), nodes, lengthUs, 'stall'),
+      ...(limits.crashes ? drawStops(rng.split('crashes'), nodes, lengthUs, 'crash') : []),
+      ...(limits.views ? drawViews(rng.split('views'), nodes, lengthUs) : []),
     ],
   };
 }
@@ -125,9 +125,9 @@ function within(random: Random, [low, high]: readonly [number, number]): number 
   return random.between(low, high);
 }
 
-function drawLinks(random: Random, nodes: number, scale: number): LossyLaw[] {
+function drawLinks(random: Random, nodes: number, scale: number): LossyLinkModel[] {
   const ratio = (steps: readonly number[]): Ratio => [random.pick(steps), 100];
-  const base: LossyLaw = {
+  const base: LossyLinkModel = {
     minUs: Math.floor(scale / 10),
     spanUs: random.pick([1, scale, 5 * scale]),
     slow: ratio([0, 5, 20, 50]),
@@ -192,7 +192,7 @@ function drawBounds(
   };
 }
 
-function drawClocks(random: Random, nodes: number): ClockLaw[] | undefined {
+function drawClocks(random: Random, nodes: number): ClockModel[] | undefined {
   if (random.chance(1, 2)) return undefined;
   return Array.from({ length: nodes }, () => ({
     offsetUs: random.below(1_000_000_000),
@@ -200,7 +200,7 @@ function drawClocks(random: Random, nodes: number): ClockLaw[] | undefined {
   }));
 }
 
-function drawCuts(random: Random, nodes: number, lengthUs: number): Disturbance[] {
+function drawCuts(random: Random, nodes: number, lengthUs: number): ScenarioFault[] {
   const count = random.pick([0, 0, 1, 3]);
   return Array.from({ length: count }, () => ({
     ...drawSpan(random, lengthUs),
@@ -225,7 +225,7 @@ function drawStops(
   nodes: number,
   lengthUs: number,
   kind: 'stall' | 'crash',
-): Disturbance[] {
+): ScenarioFault[] {
   const count = random.pick([0, 0, 1, 2]);
   return Array.from({ length: count }, () => ({
     ...drawSpan(random, lengthUs),

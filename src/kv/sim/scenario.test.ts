@@ -1,9 +1,9 @@
 import { HERMES_TIMING } from '../protocols/hermes/timing.ts';
-import { timingOf } from '../protocols/protocol.ts';
+import { scaledTiming } from '../protocols/protocol.ts';
 import { describe, expect, test } from 'vitest';
 import { SCRIPTED } from './hermes.case.ts';
 import { drawScenario, type Scenario } from './scenario.case.ts';
-import { spreadLatestView } from './scripted-views.case.ts';
+import { installLatestView } from './scripted-views.case.ts';
 import { NO_DEADLINE } from './step.ts';
 import { World } from './world.ts';
 
@@ -42,9 +42,9 @@ describe('over many seeds', () => {
   test('every fault type occurs in some scenarios and not in others', () => {
     for (const kind of ['cut', 'stall', 'crash'] as const)
       some((s) => s.disturbances.some((d) => d.kind === kind));
-    some((s) => s.links.some((law) => law.loss[0] > 0));
-    some((s) => s.links.some((law) => law.repeat[0] > 0));
-    some((s) => s.links.some((law) => law.ordered));
+    some((s) => s.links.some((model) => model.loss[0] > 0));
+    some((s) => s.links.some((model) => model.repeat[0] > 0));
+    some((s) => s.links.some((model) => model.ordered));
     some((s) => s.world.clocks !== undefined);
     some((s) => s.deadlineUs < NO_DEADLINE);
     some((s) => s.patienceUs > 0);
@@ -52,12 +52,12 @@ describe('over many seeds', () => {
 
   test('a node loses its lease before any view without it is installed', () => {
     for (const { world, disturbances } of scenarios) {
-      const orders = disturbances.filter((d) => d.kind === 'admin');
-      for (const { words, atUs } of orders) {
+      const commands = disturbances.filter((d) => d.kind === 'admin');
+      for (const { words, atUs } of commands) {
         if (words[0] !== 'view') continue;
         for (let id = 0; id < world.nodes; id++) {
           if (words[2]?.split(',').includes(`n${id + 1}`)) continue;
-          const withdrawn = orders.find((d) => d.node === id && d.words[0] === 'lease');
+          const withdrawn = commands.find((d) => d.node === id && d.words[0] === 'lease');
           expect(withdrawn?.atUs).toBeLessThan(atUs);
         }
       }
@@ -69,7 +69,7 @@ describe('a scripted membership', () => {
   const world = (): World =>
     new World(SCRIPTED, {
       nodes: 3,
-      timing: timingOf({ timing: HERMES_TIMING }),
+      timing: scaledTiming({ timing: HERMES_TIMING }),
       options: {},
       bugs: [],
       seed: null,
@@ -88,11 +88,11 @@ describe('a scripted membership', () => {
   test('installs the latest view everywhere, without nodes that lost their memory', () => {
     const w = world();
     expect(w.admin(0, ['view', '2', 'n1,n2'])).toBe(true);
-    spreadLatestView(w);
+    installLatestView(w);
     expect(epochs(w)).toEqual([2, 2, 0]);
     w.crash(1);
     w.restart(1);
-    spreadLatestView(w);
+    installLatestView(w);
     expect(epochs(w)).toEqual([3, 0, 0]);
     expect(w.protocol.machine.status(w.hosts[0]?.state, 0).members).toEqual([{ id: 0, inc: 1 }]);
   });

@@ -12,11 +12,11 @@ import type { Random } from '../../base/random.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { View } from '../protocols/membership.ts';
 import type { ScriptedCommand } from '../protocols/scripted-membership.ts';
-import type { Disturbance } from './scenario.case.ts';
+import type { ScenarioFault } from './scenario.case.ts';
 import type { World } from './world.ts';
 
 /** A duration longer than any run. */
-const FOR_EVER_US = 1e12;
+const FOREVER_US = 1e12;
 
 /** Adds admin commands for the scripted membership: `view 2 n1,n3`, `lease none` and `lease unlimited`. */
 export function withScript(protocol: Protocol): Protocol {
@@ -31,11 +31,11 @@ function parseScript(words: readonly string[]): ScriptedCommand | undefined {
     return first in LEASES ? { f: 'lease', untilUs: LEASES[first]! } : undefined;
   const ids = members.split(',').map(nodeId);
   if (word !== 'view' || !/^\d+$/.test(first) || ids.includes(undefined)) return undefined;
-  return { f: 'view', view: firstLives(Number(first), ids as NodeId[]) };
+  return { f: 'view', view: viewOfFirstIncarnations(Number(first), ids as NodeId[]) };
 }
 
 /** Builds a view of the first incarnations of these nodes. */
-function firstLives(epoch: number, ids: readonly NodeId[]): View {
+function viewOfFirstIncarnations(epoch: number, ids: readonly NodeId[]): View {
   const ones = Object.fromEntries(ids.map((id) => [id, 1]));
   return {
     epoch,
@@ -46,7 +46,7 @@ function firstLives(epoch: number, ids: readonly NodeId[]): View {
   };
 }
 
-function viewWords(epoch: number, ids: readonly NodeId[]): readonly string[] {
+function viewCommand(epoch: number, ids: readonly NodeId[]): readonly string[] {
   return [
     'view',
     String(epoch),
@@ -58,11 +58,11 @@ function viewWords(epoch: number, ids: readonly NodeId[]): readonly string[] {
 }
 
 /** Removes between one and all but one of the nodes, sequentially, within `lengthUs`. */
-export function drawViews(random: Random, nodes: number, lengthUs: number): Disturbance[] {
+export function drawViews(random: Random, nodes: number, lengthUs: number): ScenarioFault[] {
   const members = random.shuffle(Array.from({ length: nodes }, (_, id) => id));
   const removals = random.between(1, nodes - 1);
   const spreadUs = Math.ceil(lengthUs / random.pick([2, 5, 50]));
-  const steps: Disturbance[] = [];
+  const steps: ScenarioFault[] = [];
   let atUs = random.below(lengthUs);
   for (let epoch = 2; epoch < 2 + removals; epoch++) {
     const removed = members.pop() as NodeId;
@@ -73,7 +73,7 @@ export function drawViews(random: Random, nodes: number, lengthUs: number): Dist
     if (random.chance(1, 4))
       steps.push({ kind: 'crash', node: removed, atUs, forUs: random.between(1, spreadUs) });
     order(removed, atUs, ['lease', 'none']);
-    const words = viewWords(epoch, members);
+    const words = viewCommand(epoch, members);
     for (const node of members)
       if (epoch === 1 + removals || random.chance(3, 4))
         order(node, atUs + 1 + random.below(spreadUs), words);
@@ -90,7 +90,7 @@ function drawIsolation(
   nodes: number,
   removedUs: number,
   spreadUs: number,
-): Disturbance {
+): ScenarioFault {
   const links = Array.from({ length: nodes }, (_, other) => other)
     .filter((other) => other !== node && random.chance(2, 3))
     .flatMap((other): (readonly [NodeId, NodeId])[] => [
@@ -99,17 +99,17 @@ function drawIsolation(
     ])
     .filter(() => random.chance(3, 4));
   const atUs = Math.max(0, removedUs - random.below(spreadUs));
-  return { kind: 'cut', atUs, forUs: FOR_EVER_US, links };
+  return { kind: 'cut', atUs, forUs: FOREVER_US, links };
 }
 
 /**
  * Does what a membership service eventually would: installs the latest decided view everywhere, without members that
  * lost their memory, and renews its members' leases.
  */
-export function spreadLatestView(world: World): void {
+export function installLatestView(world: World): void {
   const { epoch, ids } = latestView(world);
   const alive = ids.filter((id) => world.hosts[id]?.incarnation === 1);
-  const words = viewWords(alive.length < ids.length ? epoch + 1 : epoch, alive);
+  const words = viewCommand(alive.length < ids.length ? epoch + 1 : epoch, alive);
   const order = (id: NodeId, what: readonly string[]): void => {
     if (!world.failure) world.admin(id, what);
   };

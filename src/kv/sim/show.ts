@@ -8,7 +8,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { replay, type ReplayOptions } from './replay.ts';
 import { formatStep, parseStep, type Step } from './step.ts';
-import { type Envelope, NOBODY, type Watcher } from './watcher.ts';
+import { type Envelope, NULL_WATCHER, type Watcher } from './watcher.ts';
 import type { World } from './world.ts';
 import type { WorldConfig } from './world-config.ts';
 
@@ -20,21 +20,23 @@ export interface RunText {
 }
 
 /** Formats a run. The steps are replayed with invariants enabled to produce the comments. */
-export function showRun(
+export function formatAnnotatedRun(
   protocol: Protocol,
   config: WorldConfig,
   steps: readonly Step[],
   options: ReplayOptions = {},
 ): string {
-  const remarks: string[][] = [];
-  const notes = new Notes(protocol);
+  const comments: string[][] = [];
+  const annotator = new StepAnnotator(protocol);
   const { failure } = replay(protocol, config, steps, {
     ...options,
-    watcher: notes.watcher,
-    onStep: (step, world) => remarks.push([formatStep(step), notes.take(step, world)]),
+    watcher: annotator.watcher,
+    onStep: (step, world) => comments.push([formatStep(step), annotator.take(step, world)]),
   });
-  const width = Math.min(48, Math.max(...remarks.map(([step]) => (step as string).length), 0));
-  const lines = remarks.map(([step, remark]) => `${(step as string).padEnd(width)}  # ${remark}`);
+  const width = Math.min(48, Math.max(...comments.map(([step]) => (step as string).length), 0));
+  const lines = comments.map(
+    ([step, comment]) => `${(step as string).padEnd(width)}  # ${comment}`,
+  );
   const end = failure ? `${failure.kind} ${failure.name}: ${failure.message}`.split('\n') : [];
   return [
     formatHeader(protocol.name, config),
@@ -79,17 +81,17 @@ function parseHeader(line: string): WorldConfig & { readonly protocol: string } 
 }
 
 /** Collects the effects of each step. */
-class Notes {
+class StepAnnotator {
   readonly #protocol: Protocol;
   #sent: Envelope[] = [];
-  #answers: [number, Outcome][] = [];
+  #responses: [number, Outcome][] = [];
   readonly watcher: Watcher = {
-    ...NOBODY,
+    ...NULL_WATCHER,
     sent: (envelope) => this.#sent.push(envelope),
-    answered: (request, outcome) => this.#answers.push([request, outcome]),
+    responded: (request, outcome) => this.#responses.push([request, outcome]),
   };
   /** The text of each message by name, for the steps that deliver it. */
-  readonly #said = new Map<string, string>();
+  readonly #messageTexts = new Map<string, string>();
   #lastStates: readonly string[] = [];
 
   constructor(protocol: Protocol) {
@@ -100,19 +102,19 @@ class Notes {
     const parts = [
       this.#received(step),
       this.#messages(),
-      ...this.#answers.map(
-        ([request, outcome]) => `response to ${request}: ${showOutcome(outcome)}`,
+      ...this.#responses.map(
+        ([request, outcome]) => `response to ${request}: ${formatOutcome(outcome)}`,
       ),
       this.#states(world),
     ];
     this.#sent = [];
-    this.#answers = [];
+    this.#responses = [];
     return parts.filter((part) => part !== '').join('; ');
   }
 
   #received(step: Step): string {
     return step.do === 'deliver' || step.do === 'drop'
-      ? `${step.do === 'drop' ? 'lost' : 'got'} ${this.#said.get(nameText(step)) ?? '?'}`
+      ? `${step.do === 'drop' ? 'lost' : 'got'} ${this.#messageTexts.get(messageKey(step)) ?? '?'}`
       : '';
   }
 
@@ -120,7 +122,7 @@ class Notes {
     const byText = new Map<string, NodeId[]>();
     for (const envelope of this.#sent) {
       const text = this.#protocol.show(envelope.message);
-      this.#said.set(nameText(envelope), `${text} from ${nodeName(envelope.from.id)}`);
+      this.#messageTexts.set(messageKey(envelope), `${text} from ${nodeName(envelope.from.id)}`);
       byText.set(text, [...(byText.get(text) ?? []), envelope.to]);
     }
     return [...byText]
@@ -130,18 +132,18 @@ class Notes {
 
   /** Formats the state at each node of every key that has changed. */
   #states(world: World): string {
-    const texts = world.config.keys.map((_, key) => showKey(world, key));
+    const texts = world.config.keys.map((_, key) => formatKey(world, key));
     const changed = texts.filter((text, key) => text !== this.#lastStates[key]);
     this.#lastStates = texts;
     return changed.join(' | ');
   }
 }
 
-function nameText(m: { cause: number; to: number; nth: number }): string {
+function messageKey(m: { cause: number; to: number; nth: number }): string {
   return `${m.cause}>${m.to}/${m.nth}`;
 }
 
-function showKey(world: World, key: number): string {
+function formatKey(world: World, key: number): string {
   const nodes = world.hosts.map((host) => {
     if (!host.up) return `${nodeName(host.id)} down`;
     const { value, ts, state } = world.protocol.peek(host.state, `k${key}`);
@@ -151,7 +153,7 @@ function showKey(world: World, key: number): string {
   return `k${key}: ${nodes.join(', ')}`;
 }
 
-function showOutcome(outcome: Outcome): string {
+function formatOutcome(outcome: Outcome): string {
   if (outcome.type !== 'ok') {
     const seen = outcome.type === 'fail' && outcome.observed !== undefined;
     return `${outcome.type} ${outcome.error}${seen ? ` (${JSON.stringify(outcome.observed)})` : ''}`;

@@ -5,7 +5,7 @@
  */
 import type { NodeId, Value } from '../../base/operation.ts';
 import { reductions } from '../../base/reductions.ts';
-import { type Protocol, timingOf } from '../protocols/protocol.ts';
+import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { replay, type ReplayOptions } from './replay.ts';
 import type { Step } from './step.ts';
 import type { Failure } from './watcher.ts';
@@ -17,7 +17,7 @@ export interface FailingRun {
   readonly failure: Failure;
 }
 
-export interface Shrunk extends FailingRun {
+export interface ShrunkRun extends FailingRun {
   /** The number of candidates that were run. */
   readonly tries: number;
 }
@@ -29,31 +29,35 @@ export interface ShrinkOptions extends ReplayOptions {
    * Whether a candidate must also pass without the injected bugs. Otherwise scripted membership steps could shrink to a
    * sequence of views that no real cluster would decide on.
    */
-  readonly soundWithoutBugs?: boolean;
+  readonly mustPassWithoutBugs?: boolean;
 }
 
 /** Removing pairs of steps is attempted only for lists up to this length. */
-const PAIRS_UP_TO = 40;
+const MAX_STEPS_FOR_PAIRS = 40;
 const OTHER_SEEDS = 6;
 
 /** Returns the shortest run found that fails in the same way, with its steps renumbered from 1 where possible. */
-export function shrink(protocol: Protocol, run: FailingRun, options: ShrinkOptions = {}): Shrunk {
-  const search = new Search(protocol, run, options);
+export function shrink(
+  protocol: Protocol,
+  run: FailingRun,
+  options: ShrinkOptions = {},
+): ShrunkRun {
+  const search = new StepShrinker(protocol, run, options);
   search.reduce((step) => step.do === 'request');
   search.reduce(() => true);
   for (let before = Infinity; search.best.steps.length < before;) {
     before = search.best.steps.length;
     search.dropNodes();
     search.reduce(() => true);
-    search.deliverFirst();
-    if (before <= PAIRS_UP_TO) search.dropPairs();
+    search.skipRetransmissions();
+    if (before <= MAX_STEPS_FOR_PAIRS) search.dropPairs();
   }
-  search.plain();
-  search.otherChance();
+  search.simplify();
+  search.tryOtherSeeds();
   return { ...search.best, tries: search.tries };
 }
 
-class Search {
+class StepShrinker {
   best: FailingRun;
   tries = 0;
   readonly #protocol: Protocol;
@@ -77,19 +81,20 @@ class Search {
     const { failure, applied } = replay(this.#protocol, config, steps, options);
     if (failure?.kind !== kind || failure.name !== name) return false;
     if (applied.length > this.best.steps.length || applied.length < 1) return false;
-    if (this.#options.soundWithoutBugs && !this.#isSound(config, applied, options)) return false;
+    if (this.#options.mustPassWithoutBugs && !this.#passesWithoutBugs(config, applied, options))
+      return false;
     this.best = { config, steps: applied, failure };
     return true;
   }
 
-  #isSound(config: WorldConfig, steps: readonly Step[], options: ReplayOptions): boolean {
+  #passesWithoutBugs(config: WorldConfig, steps: readonly Step[], options: ReplayOptions): boolean {
     const strict = { ...options, checkEvery: 1 };
     return !replay(this.#protocol, { ...config, bugs: [] }, steps, strict).failure;
   }
 
   /** Removes progressively smaller chunks of the steps that `select` matches. */
-  reduce(which: (step: Step) => boolean): void {
-    const walk = reductions(() => this.best.steps.filter(which));
+  reduce(select: (step: Step) => boolean): void {
+    const walk = reductions(() => this.best.steps.filter(select));
     for (let next = walk.next(); !next.done;) {
       const out = new Set(next.value);
       const { config, steps } = this.best;
@@ -126,13 +131,13 @@ class Search {
   }
 
   /** Replaces the delivery of a retransmission with that of the original message, and removes the timer step. */
-  deliverFirst(): void {
+  skipRetransmissions(): void {
     for (const late of this.best.steps) {
       if (late.do !== 'deliver') continue;
       const { config, steps } = this.best;
-      const again = steps.find((step) => step.id === late.cause && step.do === 'timer');
-      if (!again) continue;
-      const kept = steps.filter((step) => step !== again);
+      const timerStep = steps.find((step) => step.id === late.cause && step.do === 'timer');
+      if (!timerStep) continue;
+      const kept = steps.filter((step) => step !== timerStep);
       kept.some(
         ({ id }) =>
           id < late.id &&
@@ -145,8 +150,8 @@ class Search {
   }
 
   /** Tries a few other seeds, because removing a step changes a state machine's later random choices. */
-  otherChance(): void {
-    if (this.best.config.seed === null || this.best.steps.length > PAIRS_UP_TO) return;
+  tryOtherSeeds(): void {
+    if (this.best.config.seed === null || this.best.steps.length > MAX_STEPS_FOR_PAIRS) return;
     const before = this.best.steps.length;
     for (let seed = 1; seed <= OTHER_SEEDS; seed++)
       for (let i = this.best.steps.length - 1; i >= 0; i--) {
@@ -155,11 +160,11 @@ class Search {
       }
     if (this.best.steps.length === before) return;
     this.reduce(() => true);
-    this.plain();
+    this.simplify();
   }
 
   /** Simplifies the run without shortening it, by resetting every unusual setting that the failure does not need. */
-  plain(): void {
+  simplify(): void {
     const config = (change: Partial<WorldConfig>): boolean =>
       this.try({ ...this.best.config, ...change }, this.best.steps);
     const steps = (change: (step: Step, at: number) => Step): boolean =>
@@ -167,7 +172,7 @@ class Search {
     steps((s) => (s.do === 'deliver' && s.keep ? { ...s, keep: false } : s));
     config({ clocks: [] });
     config({ seed: null });
-    config({ timing: timingOf(this.#protocol) });
+    config({ timing: scaledTiming(this.#protocol) });
     for (const name of Object.keys(this.best.config.options)) {
       const { [name]: _, ...options } = this.best.config.options;
       config({ options });
@@ -221,21 +226,21 @@ function smallValues(steps: readonly Step[]): Step[] {
  * Removes a node from the steps and renumbers the higher ids. A message that was sent in response to the removed node
  * is attributed to its sender's last remaining step.
  */
-function withoutNode(steps: readonly Step[], gone: NodeId): Step[] {
-  const moved = (id: NodeId): NodeId => (id > gone ? id - 1 : id);
-  const places = new Map<number, NodeId>();
+function withoutNode(steps: readonly Step[], removed: NodeId): Step[] {
+  const moved = (id: NodeId): NodeId => (id > removed ? id - 1 : id);
+  const nodeOfStep = new Map<number, NodeId>();
   const last = new Map<NodeId, number>();
-  const stays = new Set<number>([0]);
+  const keptIds = new Set<number>([0]);
   /** Returns the step itself if it was kept, and otherwise the last kept step at the same node. */
-  const heard = (cause: number): number | undefined =>
-    stays.has(cause) ? cause : last.get(places.get(cause) as NodeId);
+  const resolveCause = (cause: number): number | undefined =>
+    keptIds.has(cause) ? cause : last.get(nodeOfStep.get(cause) as NodeId);
   const kept: Step[] = [];
   for (const step of steps) {
     const node = 'to' in step ? step.to : 'node' in step ? step.node : undefined;
-    if (node !== undefined) places.set(step.id, node);
-    const cause = 'cause' in step ? heard(step.cause) : 0;
-    if (node === gone || cause === undefined) continue;
-    stays.add(step.id);
+    if (node !== undefined) nodeOfStep.set(step.id, node);
+    const cause = 'cause' in step ? resolveCause(step.cause) : 0;
+    if (node === removed || cause === undefined) continue;
+    keptIds.add(step.id);
     if (node !== undefined) last.set(node, step.id);
     if ('to' in step) kept.push({ ...step, cause, to: moved(step.to) });
     else kept.push('node' in step ? { ...step, node: moved(step.node) } : step);

@@ -25,8 +25,8 @@ function openSystem(seed: number, invariants: number): SimSystem {
     wire: { elementBytes: 0, valueBytes: 0 },
     invariants,
     record: false,
-    stretch: 1,
-    breathe: () => new Promise((resolve) => setImmediate(resolve)),
+    stepsPerSlice: 1,
+    yieldToEventLoop: () => new Promise((resolve) => setImmediate(resolve)),
   });
   expect(system.ready()).toBe(true);
   void system.run();
@@ -51,7 +51,7 @@ linksConform({ name: 'the simulator', open: async () => openSystem(2, 100) });
 describe('a failing state machine', () => {
   test('is reported with the name of the violated invariant', async () => {
     const system = openSystem(3, 1);
-    const told = new Promise((done) => system.onEvent(done));
+    const events = new Promise((done) => system.onEvent(done));
     const { hosts } = system.world;
     // Give two replicas different values for a key under the same timestamp.
     const session = system.session('n1');
@@ -62,7 +62,7 @@ describe('a failing state machine', () => {
     const rec = state.core.keys.get('k1');
     if (rec !== undefined) rec.value = Buffer.from('7');
     session.submit({ ...write, value: 2 }, () => {});
-    expect(await told).toMatchObject({
+    expect(await events).toMatchObject({
       type: 'broken',
       kind: 'invariant',
       name: expect.any(String),

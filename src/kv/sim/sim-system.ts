@@ -6,13 +6,13 @@ import { nodeId, nodeName } from '../../base/node-name.ts';
 import { Writer } from '../../base/bytes.ts';
 import type { NodeId, NodeName, NodeStatus, Op, Outcome } from '../../base/operation.ts';
 import { random, type Random } from '../../base/random.ts';
-import { recordOf } from '../../base/record-of.ts';
-import { decodeValue, keyOf, type Wire } from '../codec/translate.ts';
+import { fromKeys } from '../../base/record-of.ts';
+import { decodeValue, encodeKey, type ValueEncoding } from '../codec/translate.ts';
 import { FaultEngine } from '../../harness/nemesis/engine.ts';
 import { FAULT_KINDS, type Fault, type FaultReport } from '../../harness/nemesis/fault.ts';
-import { carryOut } from '../../harness/nemesis/work.ts';
+import { runWork } from '../../harness/nemesis/work.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { type Protocol, timingOf } from '../protocols/protocol.ts';
+import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import type { Capabilities, Peek, Session, System, SystemEvent } from '../../harness/target.ts';
 import { drawSpan } from './conditions.ts';
 import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
@@ -22,7 +22,7 @@ import { LivelockDetector } from './livelock.ts';
 import { SimulatedMembers } from './simulated-members.ts';
 import { SimulatedNodes } from './simulated-nodes.ts';
 import { SimulatedPlace } from './simulated-place.ts';
-import { type Line, SimulatedSession } from './simulated-session.ts';
+import { type SessionTransport, SimulatedSession } from './simulated-session.ts';
 import type { Failure } from './watcher.ts';
 import { World } from './world.ts';
 import type { WorldConfig } from './world-config.ts';
@@ -41,7 +41,7 @@ export interface SimOptions {
   readonly timeScale: number;
   readonly clientTimeoutMs: number;
   /** The value encoding. Keys use the simulator's own prefix. */
-  readonly wire: Omit<Wire, 'keyPrefix'>;
+  readonly wire: Omit<ValueEncoding, 'keyPrefix'>;
   /** The number of steps between invariant checks, or 0 to disable them. */
   readonly invariants: number;
   /** Whether to record the world's steps. */
@@ -51,14 +51,14 @@ export interface SimOptions {
   /** Called once when the system is stopped. */
   readonly onStop?: (() => Promise<void>) | undefined;
   /** The number of steps between calls to `yieldToEventLoop`. The default is 20,000. */
-  readonly stretch?: number;
+  readonly stepsPerSlice?: number;
   /** Lets other work in this thread run. Without it, the simulation blocks the thread until it ends. */
-  readonly breathe?: () => Promise<void>;
+  readonly yieldToEventLoop?: () => Promise<void>;
 }
 
 /** The timeout of a request at a replica, in µs. It exceeds any network delay but is below the client's timeout. */
 const OP_TIMEOUT_US = 1_000_000;
-const STRETCH = 20_000;
+const STEPS_PER_SLICE = 20_000;
 /** The virtual time in µs within which all nodes must start serving. */
 const READY_WITHIN_US = 10_000_000;
 /** The initial wall clock time of all nodes (2026-01-01), in Unix milliseconds. */
@@ -69,7 +69,7 @@ const STATUS_WITHIN_US = 300_000;
 /** A simulated cluster supports every fault that applies to its protocol. */
 export function simCapabilities({ name, members, hasLeader }: Protocol): Capabilities {
   return {
-    ...recordOf(FAULT_KINDS, () => true as const),
+    ...fromKeys(FAULT_KINDS, () => true as const),
     ...(members === undefined && { member: `${name} does not support membership changes` }),
     ...(!hasLeader && { 'partition:leader': `${name} has no leader` }),
   };
@@ -80,16 +80,16 @@ export class SimSystem implements System {
   readonly world: World;
   /** Reads a replica's local state. It is absent if replicas need not converge, so there is nothing to compare. */
   readonly peek?: NonNullable<System['peek']>;
-  readonly #o: SimOptions;
+  readonly #options: SimOptions;
   readonly #driver: Driver<FaultyNetwork>;
   readonly #nodes: SimulatedNodes;
   readonly #faults: FaultEngine;
   readonly #livelock: LivelockDetector;
   readonly #random: Random;
-  readonly #wire: Wire;
+  readonly #wire: ValueEncoding;
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
   readonly #sessions = new Set<SimulatedSession>();
-  readonly #answers = new Map<number, (outcome: Outcome) => void>();
+  readonly #responseHandlers = new Map<number, (outcome: Outcome) => void>();
   #clients = 0;
   #readyUs = Infinity;
   #failure: Failure | undefined;
@@ -100,29 +100,29 @@ export class SimSystem implements System {
   #stopped: Promise<{ readonly left: readonly string[] }> | undefined;
 
   constructor(options: SimOptions) {
-    this.#o = options;
+    this.#options = options;
     this.capabilities = simCapabilities(options.protocol);
     if (options.protocol.converges)
       this.peek = (node, key, done): void => this.#peek(node, key, done);
-    const of = random(options.seed).split('simulation');
-    this.#random = of.split('clients');
+    const rootRandom = random(options.seed).split('simulation');
+    this.#random = rootRandom.split('clients');
     this.#wire = { ...options.wire, keyPrefix: 'k' };
     const { invariants: checkEvery, record } = options;
     const trace =
       options.trace &&
       new WorldTrace(options.protocol, (): number => this.#sinceUs(), options.trace);
-    this.world = new World(options.protocol, setupOf(options, of, this.#wire), {
+    this.world = new World(options.protocol, buildWorldConfig(options, rootRandom, this.#wire), {
       checkEvery,
       record,
       history: false,
-      ...(trace && { witness: trace }),
+      ...(trace && { observer: trace }),
     });
     const { world } = this;
     this.#livelock = new LivelockDetector(world, options.timeScale);
     const size = new Writer(1024);
     const network = new FaultyNetwork({
       conditions: options.conditions,
-      random: of.split('network'),
+      random: rootRandom.split('network'),
       scale: options.timeScale,
       sizeOf: (message) => {
         size.reset();
@@ -132,28 +132,28 @@ export class SimSystem implements System {
       nowUs: () => world.atUs,
     });
     this.#driver = new Driver(world, network);
-    this.#driver.answered = (request, outcome) => {
-      this.#answers.get(request)?.(outcome);
-      this.#answers.delete(request);
+    this.#driver.responded = (request, outcome) => {
+      this.#responseHandlers.get(request)?.(outcome);
+      this.#responseHandlers.delete(request);
     };
     this.#driver.event = (node, event) => {
-      const line = options.protocol.notice?.(event);
-      if (line !== undefined) this.#nodes.say(node, line);
+      const transport = options.protocol.notice?.(event);
+      if (transport !== undefined) this.#nodes.appendLog(node, transport);
     };
     this.#nodes = new SimulatedNodes({
       driver: this.#driver,
       conditions: options.conditions,
-      random: of.split('nodes'),
+      random: rootRandom.split('nodes'),
       scale: options.timeScale,
-      onExit: (exit) => this.#tell({ type: 'exit', ...exit }),
-      onDown: (node) => this.#broken(node),
+      onExit: (exit) => this.#emit({ type: 'exit', ...exit }),
+      onDown: (node) => this.#disconnectSessions(node),
     });
     const members = new SimulatedMembers(this.#driver, this.#nodes);
     this.#faults = new FaultEngine(new SimulatedPlace(this.#driver, this.#nodes, members));
   }
 
   get nodes(): readonly NodeName[] {
-    return this.#o.nodes;
+    return this.#options.nodes;
   }
 
   /** A hash of everything that has happened so far, which is equal for equal runs. */
@@ -197,37 +197,39 @@ export class SimSystem implements System {
   }
 
   session(node: NodeName): Session {
-    const id = idOf(node);
+    const id = toNodeId(node);
     const client = this.#clients++;
     this.#livelock.addClient();
     const { world } = this;
-    const line: Line = {
+    const transport: SessionTransport = {
       nowUs: () => world.atUs,
-      at: (us, what) => this.#driver.at(us, what),
-      delayUs: () => drawSpan(this.#random, this.#o.conditions.clientUs),
-      connection: () => (this.#nodes.answers(node) ? this.#nodes.lifeOf(node) : undefined),
-      ask: (op, answered, asked) => this.#ask(id, client, op, answered, asked),
+      at: (us, callback) => this.#driver.at(us, callback),
+      delayUs: () => drawSpan(this.#random, this.#options.conditions.clientUs),
+      connection: () =>
+        this.#nodes.isResponsive(node) ? this.#nodes.getGeneration(node) : undefined,
+      ask: (op, onResponse, onAccepted) =>
+        this.#sendRequest(id, client, op, onResponse, onAccepted),
       leave: (request) => {
-        this.#answers.delete(request);
-        this.#driver.reach(id, () => void world.gone(request));
+        this.#responseHandlers.delete(request);
+        this.#driver.whenRunning(id, () => void world.gone(request));
       },
     };
-    const session = new SimulatedSession(node, line, this.#o.clientTimeoutMs * 1000);
+    const session = new SimulatedSession(node, transport, this.#options.clientTimeoutMs * 1000);
     this.#sessions.add(session);
     return session;
   }
 
   inject(fault: Fault, done: (report: FaultReport) => void): void {
-    this.#soon(() => carryOut(this.#faults.inject(fault), done, fail));
+    this.#defer(() => runWork(this.#faults.inject(fault), done, fail));
   }
 
   undo(id: number, done: (report: FaultReport) => void): void {
-    this.#soon(() => carryOut(this.#faults.undo(id), done, fail));
+    this.#defer(() => runWork(this.#faults.undo(id), done, fail));
   }
 
   status(node: NodeName, done: (status: NodeStatus | undefined) => void): void {
     const silent = this.#nodes.isUp(node) && this.#nodes.isPaused(node);
-    const us = silent ? STATUS_WITHIN_US : this.#o.conditions.clientUs[0];
+    const us = silent ? STATUS_WITHIN_US : this.#options.conditions.clientUs[0];
     this.#driver.at(this.world.atUs + us, () => done(this.#nodes.status(node)));
   }
 
@@ -236,11 +238,11 @@ export class SimSystem implements System {
     key: number,
     done: (peek: Peek | { readonly error: string }) => void,
   ): void {
-    this.#soon(() => {
-      if (!this.#nodes.answers(node)) return done({ error: `${node} is not responding` });
-      const { protocol } = this.#o;
-      const state = this.world.hosts[idOf(node)]?.state;
-      const { value, ts, state: name } = protocol.peek(state, keyOf(key, this.#wire));
+    this.#defer(() => {
+      if (!this.#nodes.isResponsive(node)) return done({ error: `${node} is not responding` });
+      const { protocol } = this.#options;
+      const state = this.world.hosts[toNodeId(node)]?.state;
+      const { value, ts, state: name } = protocol.peek(state, encodeKey(key, this.#wire));
       done({ value: decodeValue(value, this.#wire), ts, state: name });
     });
   }
@@ -267,7 +269,7 @@ export class SimSystem implements System {
   async #stop(): Promise<{ readonly left: readonly string[] }> {
     this.#finished = true;
     for (const node of this.#nodes.names) this.#nodes.remove(node);
-    await this.#o.onStop?.();
+    await this.#options.onStop?.();
     return { left: [] };
   }
 
@@ -287,15 +289,15 @@ export class SimSystem implements System {
   }
 
   /** Returns the most recent lines of a node's log. */
-  logOf(node: NodeName): readonly string[] {
-    return this.#nodes.logOf(node);
+  getLog(node: NodeName): readonly string[] {
+    return this.#nodes.getLog(node);
   }
 
   async #run(): Promise<void> {
-    const { stretch = STRETCH, breathe } = this.#o;
+    const { stepsPerSlice = STEPS_PER_SLICE, yieldToEventLoop } = this.#options;
     while (!this.#finished) {
-      for (let left = stretch; left > 0 && !this.#finished; left--) this.#step();
-      if (breathe !== undefined && !this.#finished) await breathe();
+      for (let left = stepsPerSlice; left > 0 && !this.#finished; left--) this.#step();
+      if (yieldToEventLoop !== undefined && !this.#finished) await yieldToEventLoop();
     }
   }
 
@@ -303,7 +305,7 @@ export class SimSystem implements System {
     const { world } = this;
     if (this.#detectLivelock()) {
       const text = this.#livelocked as string;
-      this.#tell({ type: 'broken', name: 'livelock', kind: 'livelock', text });
+      this.#emit({ type: 'broken', name: 'livelock', kind: 'livelock', text });
       return this.finish();
     }
     // If the queue is empty, time does not advance until a client or a fault schedules something.
@@ -312,8 +314,9 @@ export class SimSystem implements System {
     this.#failure = world.failure;
     const { kind, name, message, thrown } = world.failure;
     const stack = thrown instanceof Error ? thrown.stack : undefined;
-    const means = kind === 'invariant' ? this.#o.protocol.means?.(name, message) : undefined;
-    this.#tell({ type: 'broken', name, kind, text: stack ?? message, means });
+    const explanation =
+      kind === 'invariant' ? this.#options.protocol.explainViolation?.(name, message) : undefined;
+    this.#emit({ type: 'broken', name, kind, text: stack ?? message, means: explanation });
   }
 
   /** Counts the next event, and returns whether a livelock has been detected. */
@@ -324,39 +327,39 @@ export class SimSystem implements System {
   }
 
   /** Schedules a callback to run after the caller has returned. */
-  #soon(what: () => void): void {
-    this.#driver.at(this.world.atUs, what);
+  #defer(callback: () => void): void {
+    this.#driver.at(this.world.atUs, callback);
   }
 
-  #ask(
+  #sendRequest(
     node: NodeId,
     client: number,
     op: Op,
-    answered: (outcome: Outcome) => void,
-    asked: (request: number | undefined) => void,
+    onResponse: (outcome: Outcome) => void,
+    onAccepted: (request: number | undefined) => void,
   ): void {
     const { world } = this;
-    this.#driver.reach(node, () => {
+    this.#driver.whenRunning(node, () => {
       const request = world.stepId + 1;
       this.#livelock.addRequest();
-      this.#answers.set(request, answered);
+      this.#responseHandlers.set(request, onResponse);
       try {
-        if (world.request(node, client, op, OP_TIMEOUT_US)) asked(request);
-        else this.#answers.delete(request);
+        if (world.request(node, client, op, OP_TIMEOUT_US)) onAccepted(request);
+        else this.#responseHandlers.delete(request);
       } catch (error) {
         // A request that cannot be encoded definitely had no effect.
         if (!(error instanceof TypeError)) throw error;
-        this.#answers.delete(request);
-        answered({ type: 'fail', error: error.message });
+        this.#responseHandlers.delete(request);
+        onResponse({ type: 'fail', error: error.message });
       }
     });
   }
 
-  #broken(node: NodeName): void {
+  #disconnectSessions(node: NodeName): void {
     for (const session of this.#sessions) if (session.node === node) session.broken();
   }
 
-  #tell(event: SystemEvent): void {
+  #emit(event: SystemEvent): void {
     for (const fn of this.#listeners) fn(event);
   }
 }
@@ -364,14 +367,18 @@ export class SimSystem implements System {
 /** The size of a frame header, which holds the length and the kind. */
 const FRAME_BYTES = 5;
 
-function setupOf(options: SimOptions, of: Random, wire: Wire): WorldConfig {
+function buildWorldConfig(
+  options: SimOptions,
+  rootRandom: Random,
+  wire: ValueEncoding,
+): WorldConfig {
   return {
     nodes: options.nodes.length,
-    timing: timingOf(options.protocol, options.timeScale),
+    timing: scaledTiming(options.protocol, options.timeScale),
     options: options.options,
     ...(options.mode !== undefined && { mode: options.mode }),
     bugs: options.bugs,
-    seed: of.split('machines').below(1_000_000),
+    seed: rootRandom.split('machines').below(1_000_000),
     keys: [],
     wire,
     clocks: options.conditions.clocks,
@@ -384,7 +391,7 @@ function fail(error: unknown): never {
   throw error;
 }
 
-function idOf(name: NodeName): NodeId {
+function toNodeId(name: NodeName): NodeId {
   const id = nodeId(name);
   if (id === undefined) throw new Error(`Unknown node ${name}`);
   return id;

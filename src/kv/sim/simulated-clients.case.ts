@@ -16,23 +16,23 @@ export class SimulatedClients {
   readonly #scenario: Scenario;
   readonly #requests: Requests;
   readonly #random: Random;
-  readonly #asked = new Map<number, { readonly client: number; readonly op: Op }>();
+  readonly #pending = new Map<number, { readonly client: number; readonly op: Op }>();
   /** The number of times that each client has switched nodes. */
   readonly #moves: number[] = [];
   #left: number;
 
   constructor(driver: Driver, scenario: Scenario) {
-    const of = random(scenario.seed);
+    const rng = random(scenario.seed);
     this.#driver = driver;
     this.#scenario = scenario;
     this.#requests = new Requests(
       scenario.world.keys,
       scenario.mix,
-      of.split('requests of clients'),
+      rng.split('requests of clients'),
     );
-    this.#random = of.split('thinking');
+    this.#random = rng.split('thinking');
     this.#left = scenario.requests;
-    driver.answered = (request, outcome) => this.#answered(request, outcome);
+    driver.responded = (request, outcome) => this.#onResponse(request, outcome);
     for (let client = 0; client < scenario.clients; client++) this.#askLater(client);
   }
 
@@ -44,19 +44,19 @@ export class SimulatedClients {
   #askLater(client: number): void {
     const { thinkUs } = this.#scenario;
     const wait = thinkUs === 0 ? 0 : this.#random.below(thinkUs);
-    this.#driver.at(this.#driver.world.atUs + wait, () => this.#ask(client));
+    this.#driver.at(this.#driver.world.atUs + wait, () => this.#sendRequest(client));
   }
 
   /** Moves a rejected client to the next node after a backoff. */
-  #moveOn(client: number): void {
+  #failOver(client: number): void {
     const { backOffUs, world } = this.#scenario;
     this.#moves[client] = (this.#moves[client] ?? 0) + 1;
     if (backOffUs !== undefined) this.#left++;
     const waitUs = backOffUs ?? world.timing['roundTripUs'] ?? ROUND_TRIP_US;
-    this.#driver.at(this.#driver.world.atUs + waitUs, () => this.#ask(client));
+    this.#driver.at(this.#driver.world.atUs + waitUs, () => this.#sendRequest(client));
   }
 
-  #ask(client: number): void {
+  #sendRequest(client: number): void {
     if (this.#left === 0) return;
     const { world } = this.#driver;
     const { deadlineUs, patienceUs, thinkUs } = this.#scenario;
@@ -65,23 +65,23 @@ export class SimulatedClients {
     const id = world.stepId + 1;
     const op = this.#requests.next();
     // Register the request first, because the response may arrive within the same step.
-    this.#asked.set(id, { client, op });
+    this.#pending.set(id, { client, op });
     if (world.request(node, client, op, deadlineUs)) {
       this.#left--;
       if (patienceUs > 0) this.#driver.at(world.atUs + patienceUs, () => world.gone(id));
     } else {
-      this.#asked.delete(id);
-      this.#driver.at(world.atUs + Math.max(1000, thinkUs), () => this.#ask(client));
+      this.#pending.delete(id);
+      this.#driver.at(world.atUs + Math.max(1000, thinkUs), () => this.#sendRequest(client));
     }
   }
 
-  #answered(request: number, outcome: Outcome): void {
-    const asked = this.#asked.get(request);
-    if (!asked) return;
-    this.#asked.delete(request);
-    this.#requests.saw(asked.op, outcome);
+  #onResponse(request: number, outcome: Outcome): void {
+    const pending = this.#pending.get(request);
+    if (!pending) return;
+    this.#pending.delete(request);
+    this.#requests.observe(pending.op, outcome);
     if (outcome.type === 'fail' && BACK_OFF.has(outcome.error.split(' ')[0] as string))
-      this.#moveOn(asked.client);
-    else this.#askLater(asked.client);
+      this.#failOver(pending.client);
+    else this.#askLater(pending.client);
   }
 }

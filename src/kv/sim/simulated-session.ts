@@ -3,16 +3,16 @@
  * after a lost connection, runs one operation at a time and never retries.
  */
 import type { NodeName, Op, Outcome } from '../../base/operation.ts';
-import { NOT_CONNECTED, outcomeOfSilence } from '../../base/outcomes.ts';
+import { NOT_CONNECTED, outcomeOfNoResponse } from '../../base/outcomes.ts';
 import type { Session } from '../../harness/target.ts';
 
 /** The time between connection attempts, in µs. */
 const RETRY_US = 100_000;
 
 /** The transport that a session uses. */
-export interface Line {
+export interface SessionTransport {
   nowUs(): number;
-  at(us: number, what: () => void): void;
+  at(us: number, callback: () => void): void;
   /** Draws the delay of the next message between client and node, in µs. */
   delayUs(): number;
   /**
@@ -23,14 +23,14 @@ export interface Line {
   /** Sends a request. `onAccepted` receives its id once the node has taken it; `onResponse` may be called earlier. */
   ask(
     op: Op,
-    answered: (outcome: Outcome) => void,
-    asked: (request: number | undefined) => void,
+    onResponse: (outcome: Outcome) => void,
+    onAccepted: (request: number | undefined) => void,
   ): void;
   /** Reports that the client of this request has disconnected. */
   leave(request: number): void;
 }
 
-interface Open {
+interface PendingOperation {
   readonly op: Op;
   readonly done: (outcome: Outcome) => void;
   /** The request's id at the node, once it has arrived there. */
@@ -39,18 +39,18 @@ interface Open {
 
 export class SimulatedSession implements Session {
   readonly node: NodeName;
-  readonly #line: Line;
+  readonly #transport: SessionTransport;
   readonly #timeoutUs: number;
   #up: (() => void)[] = [];
   #connection: number | undefined;
-  #open: Open | undefined;
+  #open: PendingOperation | undefined;
   #closed = false;
 
-  constructor(node: NodeName, line: Line, timeoutUs: number) {
+  constructor(node: NodeName, transport: SessionTransport, timeoutUs: number) {
     this.node = node;
-    this.#line = line;
+    this.#transport = transport;
     this.#timeoutUs = timeoutUs;
-    this.#connectLater(line.delayUs());
+    this.#connectLater(transport.delayUs());
   }
 
   onUp(fn: () => void): void {
@@ -59,17 +59,17 @@ export class SimulatedSession implements Session {
   }
 
   submit(op: Op, done: (outcome: Outcome) => void): void {
-    const line = this.#line;
+    const transport = this.#transport;
     if (this.#open !== undefined)
       throw new Error('A session supports only one operation at a time');
     const connection = this.#connection;
     if (connection === undefined || this.#closed)
-      return line.at(line.nowUs(), () => done(NOT_CONNECTED));
-    const open: Open = (this.#open = { op, done, request: undefined });
-    line.at(line.nowUs() + this.#timeoutUs, () => {
-      if (this.#open === open) this.#lost('timeout');
+      return transport.at(transport.nowUs(), () => done(NOT_CONNECTED));
+    const open: PendingOperation = (this.#open = { op, done, request: undefined });
+    transport.at(transport.nowUs() + this.#timeoutUs, () => {
+      if (this.#open === open) this.#disconnect('timeout');
     });
-    line.at(line.nowUs() + line.delayUs(), () => this.#arrive(open, connection));
+    transport.at(transport.nowUs() + transport.delayUs(), () => this.#arrive(open, connection));
   }
 
   close(): void {
@@ -84,17 +84,18 @@ export class SimulatedSession implements Session {
   broken(): void {
     const connection = this.#connection;
     if (connection === undefined) return;
-    this.#line.at(this.#line.nowUs() + this.#line.delayUs(), () => {
-      if (this.#connection === connection) this.#lost('connection lost');
+    this.#transport.at(this.#transport.nowUs() + this.#transport.delayUs(), () => {
+      if (this.#connection === connection) this.#disconnect('connection lost');
     });
   }
 
-  #arrive(open: Open, connection: number): void {
-    const line = this.#line;
-    if (this.#open !== open || line.connection() !== connection) return;
-    line.ask(
+  #arrive(open: PendingOperation, connection: number): void {
+    const transport = this.#transport;
+    if (this.#open !== open || transport.connection() !== connection) return;
+    transport.ask(
       open.op,
-      (outcome) => line.at(line.nowUs() + line.delayUs(), () => this.#answered(open, outcome)),
+      (outcome) =>
+        transport.at(transport.nowUs() + transport.delayUs(), () => this.#complete(open, outcome)),
       (request) => {
         open.request = request;
         // The client disconnected while the request was queued at a paused node.
@@ -103,32 +104,33 @@ export class SimulatedSession implements Session {
     );
   }
 
-  #answered(open: Open, outcome: Outcome): void {
+  #complete(open: PendingOperation, outcome: Outcome): void {
     if (this.#open !== open) return;
     this.#open = undefined;
     open.done(outcome);
   }
 
   /** Closes the connection, leaving a pending request without a response. */
-  #lost(why: 'timeout' | 'connection lost'): void {
+  #disconnect(reason: 'timeout' | 'connection lost'): void {
     const open = this.#open;
     this.#open = undefined;
     this.#connection = undefined;
     this.#connectLater(RETRY_US);
     if (open === undefined) return;
     this.#leave(open);
-    open.done(outcomeOfSilence(open.op, why));
+    open.done(outcomeOfNoResponse(open.op, reason));
   }
 
-  #leave({ request }: Open): void {
-    const line = this.#line;
-    if (request !== undefined) line.at(line.nowUs() + line.delayUs(), () => line.leave(request));
+  #leave({ request }: PendingOperation): void {
+    const transport = this.#transport;
+    if (request !== undefined)
+      transport.at(transport.nowUs() + transport.delayUs(), () => transport.leave(request));
   }
 
   #connectLater(us: number): void {
-    this.#line.at(this.#line.nowUs() + us, () => {
+    this.#transport.at(this.#transport.nowUs() + us, () => {
       if (this.#closed || this.#connection !== undefined) return;
-      this.#connection = this.#line.connection();
+      this.#connection = this.#transport.connection();
       if (this.#connection === undefined) return this.#connectLater(RETRY_US);
       for (const fn of [...this.#up]) fn();
     });

@@ -174,9 +174,9 @@ export const TINY: Protocol<State, Message, Entry, never, { writes: number }> = 
     },
     invariants: {
       'writes-kept': ({ nodes, ghost }) => {
-        const holder = nodes.find((s) => s.config.self === 0);
-        return holder && holder.writes < ghost.writes
-          ? `${ghost.writes} writes were durable, but only ${holder.writes} remain`
+        const primary = nodes.find((s) => s.config.self === 0);
+        return primary && primary.writes < ghost.writes
+          ? `${ghost.writes} writes were durable, but only ${primary.writes} remain`
           : undefined;
       },
     },

@@ -4,7 +4,7 @@ import type { ProtocolEvent, TimerId } from '../protocols/machine.ts';
 import type { MessageName } from './step.ts';
 
 /** An armed timer. Resetting it creates a new object. */
-export interface Armed {
+export interface ArmedTimer {
   readonly node: NodeId;
   readonly timer: TimerId;
   /** The true time at which it is due, in µs. */
@@ -41,33 +41,33 @@ export interface Failure {
 /** Receives the effects of each step. Its methods are called within the step and must not take another one. */
 export interface Watcher {
   sent(envelope: Envelope): void;
-  armed(armed: Armed): void;
+  armed(armed: ArmedTimer): void;
   syncing(node: NodeId): void;
-  answered(request: number, outcome: Outcome): void;
+  responded(request: number, outcome: Outcome): void;
   event(node: NodeId, event: ProtocolEvent): void;
   /** Receives the response to an admin command. */
   ordered(id: number, result: Result): void;
 }
 
-export const NOBODY: Watcher = {
+export const NULL_WATCHER: Watcher = {
   sent() {},
   armed() {},
   syncing() {},
-  answered() {},
+  responded() {},
   ordered() {},
   event() {},
 };
 
 /** Receives the additional events that traces need. Its methods are called within the step. */
-export interface Witness {
+export interface TraceObserver {
   sent(envelope: Envelope): void;
   received(envelope: Envelope): void;
   lost(envelope: Envelope): void;
   asked(node: NodeId, id: number, client: number, command: Command): void;
   replied(node: NodeId, id: number, result: Result): void;
   /** Called when a request ends without a response. */
-  gaveUp(node: NodeId, id: number, outcome: Outcome): void;
-  timer(armed: Armed): void;
+  abandoned(node: NodeId, id: number, outcome: Outcome): void;
+  timer(armed: ArmedTimer): void;
   event(node: NodeId, event: ProtocolEvent): void;
   crashed(node: NodeId): void;
   booted(node: NodeId, incarnation: number): void;

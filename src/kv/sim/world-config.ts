@@ -1,7 +1,7 @@
 /** The configuration of a simulated world. */
-import type { Wire } from '../codec/translate.ts';
+import type { ValueEncoding } from '../codec/translate.ts';
 import type { Timing } from '../protocols/machine.ts';
-import type { ClockLaw } from '../../harness/plan/sim-conditions.ts';
+import type { ClockModel } from '../../harness/plan/sim-conditions.ts';
 
 /** The type of a key. Each key has operations of one type only, so that every response can be decoded and checked. */
 export type KeyKind = 'register' | 'counter' | 'list';
@@ -22,9 +22,9 @@ export interface WorldConfig {
   /** The type of each key. */
   readonly keys: readonly KeyKind[];
   /** A single encoding for any number of keys. By default, each key's encoding follows from `keys`. */
-  readonly wire?: Wire;
+  readonly wire?: ValueEncoding;
   /** The clock of each node. By default, all clocks show true time. */
-  readonly clocks?: readonly ClockLaw[];
+  readonly clocks?: readonly ClockModel[];
   /**
    * The initial wall clock time in Unix milliseconds, from which later incarnations are derived. Without it, they are
    * 1, 2, 3, …

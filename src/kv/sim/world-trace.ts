@@ -2,18 +2,18 @@
 import { nodeName } from '../../base/node-name.ts';
 import type { Command, NodeId, Outcome, Result } from '../../base/operation.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { ProtocolEvent } from '../protocols/machine.ts';
-import { messageText, Tracer } from '../trace/tracer.ts';
+import { describeMessage, Tracer } from '../trace/tracer.ts';
 import { formatMessageName } from './step.ts';
-import type { Armed, Envelope, Witness } from './watcher.ts';
+import type { ArmedTimer, Envelope, TraceObserver } from './watcher.ts';
 
-export class WorldTrace implements Witness {
+export class WorldTrace implements TraceObserver {
   readonly #protocol: Protocol;
   readonly #nowUs: () => number;
   readonly #emit: (event: TraceEvent) => void;
-  readonly #asked = new Set<string>();
+  readonly #recentKeys = new Set<string>();
   readonly #tracers = new Map<NodeId, Tracer>();
 
   /** `nowUs` returns the true time since the run began. */
@@ -25,12 +25,12 @@ export class WorldTrace implements Witness {
 
   sent(envelope: Envelope): void {
     const id = formatMessageName(envelope);
-    this.#of(envelope.from.id).send(this.#nowUs(), envelope.to, envelope.message, id);
+    this.#getTracer(envelope.from.id).send(this.#nowUs(), envelope.to, envelope.message, id);
   }
 
   received(envelope: Envelope): void {
     const id = formatMessageName(envelope);
-    this.#of(envelope.to).receive(this.#nowUs(), envelope.from.id, envelope.message, id);
+    this.#getTracer(envelope.to).receive(this.#nowUs(), envelope.from.id, envelope.message, id);
   }
 
   lost(envelope: Envelope): void {
@@ -40,31 +40,31 @@ export class WorldTrace implements Witness {
       node: nodeName(envelope.from.id),
       to: nodeName(envelope.to),
       id: formatMessageName(envelope),
-      ...messageText(this.#protocol, envelope.message),
+      ...describeMessage(this.#protocol, envelope.message),
     });
   }
 
   asked(node: NodeId, id: number, client: number, command: Command): void {
-    this.#of(node).request(this.#nowUs(), id, command, `c${client}`);
+    this.#getTracer(node).request(this.#nowUs(), id, command, `c${client}`);
   }
 
   replied(node: NodeId, id: number, result: Result): void {
-    this.#of(node).reply(this.#nowUs(), id, result);
+    this.#getTracer(node).reply(this.#nowUs(), id, result);
   }
 
-  gaveUp(node: NodeId, op: number, outcome: Outcome): void {
+  abandoned(node: NodeId, op: number, outcome: Outcome): void {
     const { type } = outcome;
     const text = type === 'ok' ? 'ok' : outcome.error;
     const at = this.#nowUs();
     this.#emit({ type: 'reply', at, node: nodeName(node), op, outcome: type, text });
   }
 
-  timer({ node, timer }: Armed): void {
-    this.#of(node).timer(this.#nowUs(), timer);
+  timer({ node, timer }: ArmedTimer): void {
+    this.#getTracer(node).timer(this.#nowUs(), timer);
   }
 
   event(node: NodeId, event: ProtocolEvent): void {
-    this.#of(node).event(this.#nowUs(), event);
+    this.#getTracer(node).event(this.#nowUs(), event);
   }
 
   crashed(node: NodeId): void {
@@ -79,18 +79,18 @@ export class WorldTrace implements Witness {
   }
 
   stepped(node: NodeId, state: unknown): void {
-    this.#of(node).end(this.#nowUs(), state);
+    this.#getTracer(node).end(this.#nowUs(), state);
   }
 
   released(node: NodeId, state: unknown): void {
     this.stepped(node, state);
   }
 
-  #of(node: NodeId): Tracer {
-    return within(
+  #getTracer(node: NodeId): Tracer {
+    return getOrCreate(
       this.#tracers,
       node,
-      () => new Tracer(this.#protocol, nodeName(node), this.#emit, this.#asked),
+      () => new Tracer(this.#protocol, nodeName(node), this.#emit, this.#recentKeys),
     );
   }
 }

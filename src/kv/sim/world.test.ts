@@ -1,6 +1,6 @@
-import { timingOf } from '../protocols/protocol.ts';
+import { scaledTiming } from '../protocols/protocol.ts';
 import { expect, test } from 'vitest';
-import { apply } from './replay.ts';
+import { applyStep } from './replay.ts';
 import { NO_DEADLINE } from './step.ts';
 import { TINY } from './tiny.case.ts';
 import type { Envelope } from './watcher.ts';
@@ -9,7 +9,7 @@ import type { WorldConfig } from './world-config.ts';
 
 const CONFIG: WorldConfig = {
   nodes: 2,
-  timing: timingOf(TINY),
+  timing: scaledTiming(TINY),
   options: {},
   bugs: [],
   seed: 1,
@@ -75,20 +75,20 @@ test('timers follow the clock of their node', () => {
   });
   w.request(1, 0, write(1), NO_DEADLINE);
   const [armed] = w.hosts[1]?.timers.values() ?? [];
-  expect(armed?.dueUs).toBe((timingOf(TINY)['retransmitUs'] as number) / 2);
+  expect(armed?.dueUs).toBe((scaledTiming(TINY)['retransmitUs'] as number) / 2);
   w.atUs = 100;
   expect([w.nowUs(0), w.nowUs(1)]).toEqual([107, 200]);
 });
 
 test('a step that does not apply changes nothing', () => {
   const w = world();
-  expect(apply(w, { id: 9, atUs: 5, do: 'timer', node: 1, timer: 'again 1' })).toBe(false);
-  expect(apply(w, { id: 9, atUs: 5, do: 'gone', request: 1 })).toBe(false);
-  expect(apply(w, { id: 9, atUs: 5, do: 'deliver', keep: false, cause: 1, to: 0, nth: 0 })).toBe(
-    false,
-  );
-  expect(apply(w, { id: 9, atUs: 5, do: 'admin', node: 0, words: ['x'] })).toBe(false);
-  expect(apply(w, { id: 9, atUs: 5, do: 'restart', node: 0 })).toBe(false);
+  expect(applyStep(w, { id: 9, atUs: 5, do: 'timer', node: 1, timer: 'again 1' })).toBe(false);
+  expect(applyStep(w, { id: 9, atUs: 5, do: 'gone', request: 1 })).toBe(false);
+  expect(
+    applyStep(w, { id: 9, atUs: 5, do: 'deliver', keep: false, cause: 1, to: 0, nth: 0 }),
+  ).toBe(false);
+  expect(applyStep(w, { id: 9, atUs: 5, do: 'admin', node: 0, words: ['x'] })).toBe(false);
+  expect(applyStep(w, { id: 9, atUs: 5, do: 'restart', node: 0 })).toBe(false);
   expect(w.stepId).toBe(0);
   expect(w.steps).toEqual([]);
 });

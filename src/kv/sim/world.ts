@@ -5,24 +5,24 @@
  */
 import type { Command, NodeId, NodeRef, Op, Outcome, Result } from '../../base/operation.ts';
 import { MAX_NODES } from '../../base/node-name.ts';
-import { outcomeOfSilence } from '../../base/outcomes.ts';
+import { outcomeOfNoResponse } from '../../base/outcomes.ts';
 import { random } from '../../base/random.ts';
-import { commandOf, outcomeOf, type Wire } from '../codec/translate.ts';
+import { timeCommand, toOutcome, type ValueEncoding } from '../codec/translate.ts';
 import type { Config, Input, ProtocolEvent } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
-import { Host, SENDS_PER_STEP, type Surroundings } from './host.ts';
+import { Host, SENDS_PER_STEP, type HostEnvironment } from './host.ts';
 import { Fingerprint } from './fingerprint.ts';
-import { InvariantWatch } from './invariant-watch.ts';
+import { InvariantMonitor } from './invariant-watch.ts';
 import { Ledger } from './ledger.ts';
 import { NodeClocks } from './node-clocks.ts';
 import type { Action, ClockChange, MessageName, Step } from './step.ts';
 import {
-  type Armed,
+  type ArmedTimer,
   type Envelope,
   type Failure,
-  NOBODY,
+  NULL_WATCHER,
   type Watcher,
-  type Witness,
+  type TraceObserver,
 } from './watcher.ts';
 import { ELEMENT_BYTES, type WorldConfig } from './world-config.ts';
 
@@ -30,16 +30,16 @@ export interface WorldOptions {
   /** The number of steps between invariant checks. 0 disables the checks and the ghost state. The default is 1. */
   readonly checkEvery?: number;
   /** Whether to check the whole state every time instead of only what changed. It is slower and has the same result. */
-  readonly looksAtAll?: boolean;
+  readonly checkAll?: boolean;
   /** Whether the ledger records a history. The default is true. */
   readonly history?: boolean;
   /** Whether to record the list of steps. */
   readonly record?: boolean;
   /** Receives all events, for tracing. */
-  readonly witness?: Witness;
+  readonly observer?: TraceObserver;
 }
 
-export class World implements Surroundings {
+export class World implements HostEnvironment {
   readonly protocol: Protocol;
   readonly config: WorldConfig;
   readonly hosts: Host[];
@@ -52,7 +52,7 @@ export class World implements Surroundings {
   readonly crashed: NodeRef[] = [];
   /** The states of the running nodes. */
   states: readonly unknown[] = [];
-  watcher: Watcher = NOBODY;
+  watcher: Watcher = NULL_WATCHER;
   failure: Failure | undefined;
   /** The true time, in µs. */
   atUs = 0;
@@ -60,14 +60,14 @@ export class World implements Surroundings {
   stepId = 0;
   /** A hash of all steps and responses so far. */
   readonly fingerprint = new Fingerprint();
-  readonly witness: Witness | undefined;
+  readonly observer: TraceObserver | undefined;
   readonly #clocks: NodeClocks;
   /** The invariant monitor, unless invariants are disabled. */
-  readonly #watch: InvariantWatch | undefined;
-  readonly #looksAtAll: boolean;
+  readonly #monitor: InvariantMonitor | undefined;
+  readonly #checkAll: boolean;
   readonly #record: boolean;
-  readonly #wires: readonly Wire[];
-  readonly #answered = new Set<number>();
+  readonly #encodings: readonly ValueEncoding[];
+  readonly #responded = new Set<number>();
   readonly #bugs: ReadonlySet<string>;
 
   constructor(protocol: Protocol, config: WorldConfig, options: WorldOptions = {}) {
@@ -75,24 +75,24 @@ export class World implements Surroundings {
     this.config = config;
     this.ledger = new Ledger(options.history);
     const { checkEvery = 1 } = options;
-    if (checkEvery > 0) this.#watch = new InvariantWatch(protocol, checkEvery, this);
-    this.#looksAtAll = options.looksAtAll ?? false;
+    if (checkEvery > 0) this.#monitor = new InvariantMonitor(protocol, checkEvery, this);
+    this.#checkAll = options.checkAll ?? false;
     this.#record = options.record ?? false;
-    this.witness = options.witness;
+    this.observer = options.observer;
     this.#bugs = new Set(config.bugs);
     this.#clocks = new NodeClocks(config, () => this.atUs);
-    this.#wires = config.keys.map((kind) => ({
+    this.#encodings = config.keys.map((kind) => ({
       keyPrefix: 'k',
       elementBytes: kind === 'list' ? ELEMENT_BYTES : 0,
       valueBytes: 0,
     }));
-    const founders = ids(config.nodes);
-    this.hosts = founders.map((id) => new Host(this, id, founders, this.#quiet));
+    const initialIds = ids(config.nodes);
+    this.hosts = initialIds.map((id) => new Host(this, id, initialIds, this.#quiet));
     for (const host of this.hosts) this.#boot(host);
   }
 
   get #quiet(): boolean {
-    return this.#watch === undefined && this.witness === undefined;
+    return this.#monitor === undefined && this.observer === undefined;
   }
 
   /** Returns a node's local time in µs. */
@@ -115,13 +115,13 @@ export class World implements Surroundings {
   /** Sends a client request, whose id is that of the step. */
   request(node: NodeId, client: number, op: Op, withinUs: number): boolean {
     const host = this.hosts[node];
-    const wire = this.#wireOf(op.key);
-    if (!host?.up || wire === undefined) return false;
-    if (this.#record) this.#note({ do: 'request', node, client, op, withinUs });
+    const encoding = this.#getEncoding(op.key);
+    if (!host?.up || encoding === undefined) return false;
+    if (this.#record) this.#recordStep({ do: 'request', node, client, op, withinUs });
     const id = this.#begin(host);
-    const command: Command = commandOf(op, wire);
+    const command: Command = timeCommand(op, encoding);
     this.ledger.invoke(id, client, node, op, this.atUs);
-    this.witness?.asked(node, id, client, command);
+    this.observer?.asked(node, id, client, command);
     this.#step(host, { kind: 'request', id, command, deadlineUs: this.nowUs(node) + withinUs });
     return true;
   }
@@ -131,9 +131,9 @@ export class World implements Surroundings {
     const open = this.ledger.open.get(request);
     const host = open && this.hosts[open.node];
     if (!open || !host?.up) return false;
-    if (this.#record) this.#note({ do: 'gone', request });
+    if (this.#record) this.#recordStep({ do: 'gone', request });
     this.#begin(host);
-    this.#giveUp(request, outcomeOfSilence(open.op, 'timeout'));
+    this.#abandon(request, outcomeOfNoResponse(open.op, 'timeout'));
     this.#step(host, { kind: 'gone', id: request });
     return true;
   }
@@ -141,33 +141,33 @@ export class World implements Surroundings {
   /** Delivers a message. With `keep`, a duplicate stays in flight. */
   deliver(envelope: Envelope, keep: boolean): boolean {
     const host = this.hosts[envelope.to];
-    if (this.underWay(envelope) !== envelope || !host?.up) return false;
+    if (this.findInFlight(envelope) !== envelope || !host?.up) return false;
     if (host.incarnation !== envelope.incarnation) return false;
-    if (this.#record) this.#note({ do: 'deliver', keep, ...nameOf(envelope) });
-    if (!keep) this.inFlight.delete(keyOfName(envelope));
+    if (this.#record) this.#recordStep({ do: 'deliver', keep, ...messageName(envelope) });
+    if (!keep) this.inFlight.delete(messageKey(envelope));
     this.#begin(host);
-    this.witness?.received(envelope);
+    this.observer?.received(envelope);
     this.#step(host, { kind: 'message', from: envelope.from, message: envelope.message });
     return true;
   }
 
   /** Drops a message. */
   drop(envelope: Envelope): boolean {
-    if (!this.inFlight.delete(keyOfName(envelope))) return false;
-    if (this.#record) this.#note({ do: 'drop', ...nameOf(envelope) });
+    if (!this.inFlight.delete(messageKey(envelope))) return false;
+    if (this.#record) this.#recordStep({ do: 'drop', ...messageName(envelope) });
     this.stepId++;
-    this.witness?.lost(envelope);
+    this.observer?.lost(envelope);
     return true;
   }
 
   /** Fires an armed timer even if it is not due yet, because clocks may run fast. */
-  fire(armed: Armed): boolean {
+  fire(armed: ArmedTimer): boolean {
     const host = this.hosts[armed.node] as Host;
     if (host.timers.get(armed.timer) !== armed) return false;
-    if (this.#record) this.#note({ do: 'timer', node: armed.node, timer: armed.timer });
+    if (this.#record) this.#recordStep({ do: 'timer', node: armed.node, timer: armed.timer });
     host.timers.delete(armed.timer);
     this.#begin(host);
-    this.witness?.timer(armed);
+    this.observer?.timer(armed);
     this.#step(host, { kind: 'timer', timer: armed.timer });
     return true;
   }
@@ -176,12 +176,12 @@ export class World implements Surroundings {
   durable(node: NodeId): boolean {
     const host = this.hosts[node];
     if (!host?.up || host.disk.syncingLsn === host.disk.durableLsn) return false;
-    if (this.#record) this.#note({ do: 'durable', node });
+    if (this.#record) this.#recordStep({ do: 'durable', node });
     this.#begin(host);
     host.disk.finishSync();
     this.#step(host, { kind: 'durable', lsn: host.disk.durableLsn });
     host.release();
-    this.witness?.released(host.id, host.state);
+    this.observer?.released(host.id, host.state);
     return true;
   }
 
@@ -192,15 +192,15 @@ export class World implements Surroundings {
   crash(node: NodeId, synced = false): boolean {
     const host = this.hosts[node];
     if (!host?.up) return false;
-    if (this.#record) this.#note({ do: synced ? 'crash-synced' : 'crash', node });
+    if (this.#record) this.#recordStep({ do: synced ? 'crash-synced' : 'crash', node });
     this.#begin(host);
     for (const [id, open] of this.ledger.open)
-      if (open.node === node) this.#giveUp(id, outcomeOfSilence(open.op, 'connection lost'));
+      if (open.node === node) this.#abandon(id, outcomeOfNoResponse(open.op, 'connection lost'));
     this.crashed.push({ id: node, inc: host.incarnation });
-    this.witness?.crashed(node);
+    this.observer?.crashed(node);
     host.up = false;
     if (synced) host.disk.finishSync();
-    host.lose();
+    host.dropVolatileState();
     this.#refresh();
     this.#check(host.state);
     return true;
@@ -210,7 +210,7 @@ export class World implements Surroundings {
   restart(node: NodeId, empty = false): boolean {
     const host = this.hosts[node];
     if (!host || host.up) return false;
-    if (this.#record) this.#note({ do: empty ? 'restart-empty' : 'restart', node });
+    if (this.#record) this.#recordStep({ do: empty ? 'restart-empty' : 'restart', node });
     this.#begin(host);
     if (empty) host.disk.wipe();
     this.#boot(host);
@@ -223,7 +223,7 @@ export class World implements Surroundings {
     const host = this.hosts[node];
     const command: unknown = this.protocol.admin?.(words);
     if (!host?.up || command === undefined) return false;
-    if (this.#record) this.#note({ do: 'admin', node, words });
+    if (this.#record) this.#recordStep({ do: 'admin', node, words });
     this.ordered.push(words);
     const id = this.#begin(host);
     this.#step(host, { kind: 'admin', id, command });
@@ -233,7 +233,7 @@ export class World implements Surroundings {
   /** Boots a new node with the next id and an empty disk. It knows all other nodes, but they do not know it. */
   add(): boolean {
     if (this.hosts.length >= MAX_NODES) return false;
-    if (this.#record) this.#note({ do: 'add', node: this.hosts.length });
+    if (this.#record) this.#recordStep({ do: 'add', node: this.hosts.length });
     const members = ids(this.hosts.length + 1);
     const host = new Host(this, this.hosts.length, members, this.#quiet);
     this.hosts.push(host);
@@ -247,17 +247,17 @@ export class World implements Surroundings {
   clock(node: NodeId, change: ClockChange, by: number): boolean {
     const host = this.hosts[node];
     if (host === undefined) return false;
-    if (this.#record) this.#note({ do: 'clock', node, change, by });
+    if (this.#record) this.#recordStep({ do: 'clock', node, change, by });
     this.#begin(host);
     this.#clocks.change(node, change, by);
-    this.#watch?.concernsAll();
+    this.#monitor?.touchAll();
     host.rearm();
     return true;
   }
 
   /** Returns the in-flight message with this name, if there is one. */
-  underWay(name: MessageName): Envelope | undefined {
-    return this.inFlight.get(keyOfName(name));
+  findInFlight(name: MessageName): Envelope | undefined {
+    return this.inFlight.get(messageKey(name));
   }
 
   // The following methods are called by hosts.
@@ -268,33 +268,33 @@ export class World implements Surroundings {
   }
 
   post(envelope: Envelope): void {
-    this.inFlight.set(keyOfName(envelope), envelope);
-    this.#watch?.sent(envelope.message);
-    this.witness?.sent(envelope);
+    this.inFlight.set(messageKey(envelope), envelope);
+    this.#monitor?.sent(envelope.message);
+    this.observer?.sent(envelope);
     this.watcher.sent(envelope);
   }
 
   answer(id: number, result: Result): void {
-    const op = this.ledger.opOf(id);
-    const wire = op && this.#wireOf(op.key);
-    if (op && wire) {
-      this.witness?.replied(this.ledger.open.get(id)?.node ?? 0, id, result);
-      this.#complete(id, outcomeOf(op, result, wire));
-      if (this.#watch !== undefined) this.#answered.add(id);
-    } else if (this.#answered.has(id))
+    const op = this.ledger.getOp(id);
+    const encoding = op && this.#getEncoding(op.key);
+    if (op && encoding) {
+      this.observer?.replied(this.ledger.open.get(id)?.node ?? 0, id, result);
+      this.#complete(id, toOutcome(op, result, encoding));
+      if (this.#monitor !== undefined) this.#responded.add(id);
+    } else if (this.#responded.has(id))
       this.#fail('answer', 'one answer', `request ${id} received two responses`);
     else this.watcher.ordered(id, result);
   }
 
-  happened(node: NodeId, event: ProtocolEvent): void {
+  onEvent(node: NodeId, event: ProtocolEvent): void {
     this.watcher.event(node, event);
-    this.witness?.event(node, event);
-    this.#watch?.event(node, event);
+    this.observer?.event(node, event);
+    this.#monitor?.event(node, event);
   }
 
   /** Checks all invariants now, and returns the first failure of the run. */
   check(): Failure | undefined {
-    const found = this.failure === undefined ? this.#watch?.all() : undefined;
+    const found = this.failure === undefined ? this.#monitor?.all() : undefined;
     return found === undefined ? this.failure : this.#fail('invariant', found.name, found.message);
   }
 
@@ -302,16 +302,16 @@ export class World implements Surroundings {
     const open = this.ledger.open.get(id);
     if (open === undefined || !this.ledger.complete(id, outcome, this.atUs)) return;
     this.fingerprint.addText(outcome.type === 'ok' ? JSON.stringify(outcome) : outcome.error);
-    this.watcher.answered(id, outcome);
+    this.watcher.responded(id, outcome);
   }
 
-  #giveUp(id: number, outcome: Outcome): void {
+  #abandon(id: number, outcome: Outcome): void {
     const node = this.ledger.open.get(id)?.node;
-    if (node !== undefined) this.witness?.gaveUp(node, id, outcome);
+    if (node !== undefined) this.observer?.abandoned(node, id, outcome);
     this.#complete(id, outcome);
   }
 
-  #note(action: Action): void {
+  #recordStep(action: Action): void {
     this.steps.push({ ...action, id: this.stepId + 1, atUs: this.atUs });
   }
 
@@ -324,13 +324,13 @@ export class World implements Surroundings {
   #step(host: Host, input: Input<unknown, unknown>): void {
     try {
       this.protocol.machine.step(host.state, input, this.#stepUs(host), host);
-      if (host.wantsRebirth) this.#rebirth(host);
+      if (host.wantsReincarnation) this.#reincarnate(host);
     } catch (error) {
       this.#crashed(error);
     }
     if (host.disk.startSync()) this.watcher.syncing(host.id);
-    this.witness?.stepped(host.id, host.state);
-    if (this.#watch !== undefined) concern(this.#watch, input);
+    this.observer?.stepped(host.id, host.state);
+    if (this.#monitor !== undefined) markTouched(this.#monitor, input);
     this.#check(host.state);
   }
 
@@ -344,14 +344,14 @@ export class World implements Surroundings {
   }
 
   #check(state: unknown): void {
-    if (this.#watch === undefined || this.failure !== undefined) return;
-    if (this.#looksAtAll) this.#watch.concernsAll();
-    const found = this.#watch.stepped(this.stepId, state);
+    if (this.#monitor === undefined || this.failure !== undefined) return;
+    if (this.#checkAll) this.#monitor.touchAll();
+    const found = this.#monitor.afterStep(this.stepId, state);
     if (found !== undefined) this.#fail('invariant', found.name, found.message);
   }
 
   #boot(host: Host, former?: unknown): void {
-    host.live(this.#nextIncarnation(host));
+    host.startIncarnation(this.#nextIncarnation(host));
     const config: Config = {
       self: host.id,
       members: host.members,
@@ -360,12 +360,12 @@ export class World implements Surroundings {
       options: this.config.options,
       ...(this.config.mode !== undefined && { mode: this.config.mode }),
       bugs: this.#bugs,
-      seed: this.config.seed === null ? undefined : seedOf(this.config.seed, host),
+      seed: this.config.seed === null ? undefined : deriveSeed(this.config.seed, host),
     };
     const boot = { incarnation: host.incarnation, records: host.disk.records(), former };
-    this.witness?.booted(host.id, host.incarnation);
+    this.observer?.booted(host.id, host.incarnation);
     host.state = this.protocol.machine.init(config, boot, this.nowUs(host.id), host);
-    this.witness?.stepped(host.id, host.state);
+    this.observer?.stepped(host.id, host.state);
     this.#refresh();
     if (!host.disk.startSync()) return;
     if (host.incarnation === FIRST_INCARNATION) this.#endFirstBoot(host);
@@ -379,8 +379,8 @@ export class World implements Surroundings {
     return Math.max(host.incarnation + 1, Math.floor(wallMs));
   }
 
-  #wireOf(key: number): Wire | undefined {
-    return this.config.wire ?? this.#wires[key];
+  #getEncoding(key: number): ValueEncoding | undefined {
+    return this.config.wire ?? this.#encodings[key];
   }
 
   /** A first boot completes when its record is durable, and the node sends nothing before then. */
@@ -389,20 +389,20 @@ export class World implements Surroundings {
     const durable = { kind: 'durable', lsn: host.disk.durableLsn } as const;
     this.protocol.machine.step(host.state, durable, this.nowUs(host.id), host);
     host.release();
-    this.witness?.stepped(host.id, host.state);
+    this.observer?.stepped(host.id, host.state);
   }
 
   /** The whole log is synced before the next incarnation starts. */
-  #rebirth(host: Host): void {
+  #reincarnate(host: Host): void {
     host.disk.syncAll();
     host.release();
-    host.lose();
+    host.dropVolatileState();
     this.#boot(host, host.state);
   }
 
   #refresh(): void {
     this.states = this.hosts.filter((h) => h.up).map((h) => h.state);
-    this.#watch?.concernsAll();
+    this.#monitor?.touchAll();
   }
 
   #crashed(thrown: unknown): void {
@@ -424,25 +424,25 @@ function ids(count: number): NodeId[] {
 }
 
 /** Tells the invariant monitor which key a step touched. */
-function concern(watch: InvariantWatch, input: Input<unknown, unknown>): void {
-  if (input.kind === 'admin') watch.concernsAll();
+function markTouched(monitor: InvariantMonitor, input: Input<unknown, unknown>): void {
+  if (input.kind === 'admin') monitor.touchAll();
   const about =
     input.kind === 'request' ? input.command : input.kind === 'message' && input.message;
   const { key } = (about || NO_KEY) as { readonly key?: string };
-  if (key !== undefined) watch.concerns(key);
+  if (key !== undefined) monitor.touchKey(key);
 }
 
 const NO_KEY = {};
 
 /** Packs a message name into a number for use as a map key. */
-function keyOfName(m: MessageName): number {
+function messageKey(m: MessageName): number {
   return (m.cause * 64 + m.to) * SENDS_PER_STEP + m.nth;
 }
 
-function nameOf(m: MessageName): MessageName {
+function messageName(m: MessageName): MessageName {
   return { cause: m.cause, to: m.to, nth: m.nth };
 }
 
-function seedOf(seed: number, host: Host): number {
+function deriveSeed(seed: number, host: Host): number {
   return random(seed).split(`machine ${host.id}.${host.incarnation}`).next();
 }

@@ -3,16 +3,16 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { replay } from '../sim/replay.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
-import { simulatedBatch } from './simulated-batch.ts';
+import { runSimulatedBatch } from './simulated-batch.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 
-const store = testFolder();
+const store = testDirectory();
 const REQUEST: PlanRequest = {
   runtime: 'sim',
   nodes: 3,
@@ -34,20 +34,20 @@ describe('determinism', () => {
       const { traceHash, history } = await run(seed, REQUEST, { trace });
       return { traceHash, history, text: lines.join('\n') };
     };
-    const [first, again, other] = [await traced(3), await traced(3), await traced(4)];
+    const [first, replayed, other] = [await traced(3), await traced(3), await traced(4)];
     expect(first.text.length).toBeGreaterThan(10_000);
-    expect(again.text === first.text, 'the same bytes').toBe(true);
-    expect(again).toEqual(first);
+    expect(replayed.text === first.text, 'the same bytes').toBe(true);
+    expect(replayed).toEqual(first);
     expect(other.traceHash).not.toBe(first.traceHash);
   });
 
   test('tracing, invariants and step recording do not affect the run', async () => {
     const plain = await run(5, REQUEST, { invariants: 0, check: false });
-    const watched = await run(5, REQUEST, { invariants: 1, record: true, trace: () => {} });
-    expect(watched.traceHash).toBe(plain.traceHash);
-    expect(watched.history.events).toEqual(plain.history.events);
+    const observed = await run(5, REQUEST, { invariants: 1, record: true, trace: () => {} });
+    expect(observed.traceHash).toBe(plain.traceHash);
+    expect(observed.history.events).toEqual(plain.history.events);
     expect(plain.steps).toEqual([]);
-    expect(watched.steps.length).toBeGreaterThan(1000);
+    expect(observed.steps.length).toBeGreaterThan(1000);
   });
 
   test(
@@ -55,7 +55,7 @@ describe('determinism', () => {
     { timeout: 120_000 },
     async () => {
       const never = new AbortController().signal;
-      const { seeds } = await simulatedBatch([5, 6, 7], {
+      const { seeds } = await runSimulatedBatch([5, 6, 7], {
         request: REQUEST,
         allowMissingFaults: true,
         interrupt: never,
@@ -82,9 +82,9 @@ describe('determinism', () => {
 test('replaying the recorded steps reproduces the world', async () => {
   const { world, steps, figures } = await run(8, REQUEST, { record: true });
   const protocol = loadProtocol('hermes');
-  const again = protocol && replay(protocol, world, steps, { checkEvery: 0 });
-  expect(again?.applied.length).toBe(steps.length);
-  expect(again?.world.stepId).toBe(figures.steps);
+  const replayed = protocol && replay(protocol, world, steps, { checkEvery: 0 });
+  expect(replayed?.applied.length).toBe(steps.length);
+  expect(replayed?.world.stepId).toBe(figures.steps);
 });
 
 describe('livelock detection', () => {

@@ -12,11 +12,11 @@ import type { Step } from '../sim/step.ts';
 import type { Failure } from '../sim/watcher.ts';
 import type { WorldConfig } from '../sim/world-config.ts';
 import type { System } from '../../harness/target.ts';
-import { Drive } from '../../harness/runner/drive.ts';
-import type { Driven } from '../../harness/runner/driven.ts';
-import { headerOf } from '../../harness/runner/history-header.ts';
-import { judge } from '../../harness/runner/judge.ts';
-import { logVerdicts, patternsOf } from '../../checkers/analyze/log-patterns.ts';
+import { Runner } from '../../harness/runner/drive.ts';
+import type { RunRecord } from '../../harness/runner/driven.ts';
+import { buildHeader } from '../../harness/runner/history-header.ts';
+import { decideRunVerdict } from '../../harness/runner/judge.ts';
+import { logVerdicts, compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { RunClock } from '../../harness/runner/run-clock.ts';
 import { simulatedSystem } from './simulated-system.ts';
@@ -41,22 +41,22 @@ export interface SimulateOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Simulated {
+export interface SimulationResult {
   readonly plan: Plan;
-  readonly driven: Driven;
+  readonly driven: RunRecord;
   readonly history: History;
   readonly verdict: Verdict;
   /** The invariant violation or exception, and the step in which it occurred. */
   readonly failure: Failure | undefined;
   /** A hash that is equal for equal plans on every platform, with or without tracing. */
   readonly traceHash: string;
-  readonly figures: SimulatedFigures;
+  readonly figures: SimulationMetrics;
   /** The configuration of the simulated world. With `record`, `steps` holds the steps that `replay` can repeat. */
   readonly world: WorldConfig;
   readonly steps: readonly Step[];
 }
 
-export interface SimulatedFigures {
+export interface SimulationMetrics {
   /** The number of messages delivered. */
   readonly messages: number;
   /** The number of steps, which are state machine inputs and other events of the world. */
@@ -71,26 +71,29 @@ export interface SimulatedFigures {
 const LIMITS: Limits = { steps: 5_000_000 };
 
 /** Throws a `UserError` if the plan is not for a simulated run. */
-export async function simulatePlan(plan: Plan, options: SimulateOptions = {}): Promise<Simulated> {
+export async function simulatePlan(
+  plan: Plan,
+  options: SimulateOptions = {},
+): Promise<SimulationResult> {
   const { module, name } = plan.workload;
   const workload = options.workload ?? (await loadWorkload(module ?? name)).value;
   const system = simulatedSystem(plan, workload, options);
   const clock = new RunClock(system);
   const recorder = recordInMemory({
-    header: headerOf(plan, workload),
+    header: buildHeader(plan, workload),
     nowNs: () => clock.nowNs(),
   });
-  const drive = new Drive({ plan, system, workload, clock, recorder });
+  const drive = new Runner({ plan, system, workload, clock, recorder });
   const driven = await runUntilAborted(drive, system, options.signal);
   const { history } = recorder;
   const { world, messages, traceHash } = system;
-  const nodeLogs = system.allNodes.map((node) => ({ node, lines: system.logOf(node) }));
-  const logs = logVerdicts(nodeLogs, patternsOf(options.logPatterns));
+  const nodeLogs = system.allNodes.map((node) => ({ node, lines: system.getLog(node) }));
+  const logs = logVerdicts(nodeLogs, compilePatterns(options.logPatterns));
   return {
     plan,
     driven,
     history,
-    verdict: judge(joinVerdicts([checkedOf(history, options), ...logs]), driven, {
+    verdict: decideRunVerdict(joinVerdicts([checkIfEnabled(history, options), ...logs]), driven, {
       allowMissingFaults: options.allowMissingFaults ?? true,
       mustServe: true,
     }),
@@ -109,10 +112,10 @@ export async function simulatePlan(plan: Plan, options: SimulateOptions = {}): P
 
 /** The system is stopped directly, because `Drive.interrupt` needs virtual time to pass. */
 async function runUntilAborted(
-  drive: Drive,
+  drive: Runner,
   system: System,
   signal?: AbortSignal,
-): Promise<Driven> {
+): Promise<RunRecord> {
   signal?.throwIfAborted();
   const { promise: aborted, reject } = Promise.withResolvers<never>();
   const abort = (): void => {
@@ -127,7 +130,10 @@ async function runUntilAborted(
   }
 }
 
-function checkedOf(history: History, { check = true, limits = LIMITS }: SimulateOptions): Verdict {
+function checkIfEnabled(
+  history: History,
+  { check = true, limits = LIMITS }: SimulateOptions,
+): Verdict {
   if (check) return checkHistory(history, { limits, verdictOnly: true });
   return { valid: true, checker: 'none', operations: 0, keys: 0 };
 }

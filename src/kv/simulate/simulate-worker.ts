@@ -4,7 +4,7 @@ import { UserError } from '../../base/user-error.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { simulatePlan } from './simulate-plan.ts';
-import { seedOf, type SimulatedSeed } from './simulated-seed.ts';
+import { summarizeSeed, type SimulatedSeed } from './simulated-seed.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 
 /** The parameters that all seeds of a batch share. */
@@ -14,7 +14,7 @@ export interface SimulateJob {
   readonly logPatterns?: readonly string[] | undefined;
 }
 
-export type SimulateAnswer =
+export type WorkerResponse =
   | { readonly type: 'seed'; readonly seed: SimulatedSeed }
   | { readonly type: 'refused'; readonly message: string; readonly hint: string | undefined };
 
@@ -24,11 +24,11 @@ const preparing = prepareTest(request);
 parentPort?.on('message', (seed: number) => void simulate(seed));
 
 async function simulate(seed: number): Promise<void> {
-  parentPort?.postMessage(await answerTo(seed));
+  parentPort?.postMessage(await runSeed(seed));
 }
 
 /** Any error other than a `UserError` terminates the worker. */
-async function answerTo(seed: number): Promise<SimulateAnswer> {
+async function runSeed(seed: number): Promise<WorkerResponse> {
   try {
     const { context } = await preparing;
     const plan = makePlan(request, seed, context);
@@ -39,7 +39,7 @@ async function answerTo(seed: number): Promise<SimulateAnswer> {
       logPatterns,
       allowMissingFaults: true,
     });
-    return { type: 'seed', seed: seedOf(simulated, request, { logPatterns }) };
+    return { type: 'seed', seed: summarizeSeed(simulated, request, { logPatterns }) };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     return { type: 'refused', message: error.message, hint: error.hint };

@@ -1,7 +1,7 @@
 /** Tests batches of simulated seeds: parallel execution, stopping at the lowest invalid seed, and interruption. */
 import { expect, test } from 'vitest';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { simulatedBatch, type SimulatedBatchOptions } from './simulated-batch.ts';
+import { runSimulatedBatch, type SimulatedBatchOptions } from './simulated-batch.ts';
 
 const REQUEST: PlanRequest = {
   runtime: 'sim',
@@ -32,7 +32,7 @@ function options(more: Partial<SimulatedBatchOptions> = {}): SimulatedBatchOptio
 test('the correct protocol tolerates every fault type', { timeout: 240_000 }, async () => {
   const every = ['swarm', 'all'].map((nemesis) => ({ ...REQUEST, nemesis: [nemesis] }));
   for (const [i, request] of [...every, { ...REQUEST, nodes: 5, workload: 'append' }].entries()) {
-    const batch = await simulatedBatch(seeds(1 + 100 * i, 40 + 100 * i), options({ request }));
+    const batch = await runSimulatedBatch(seeds(1 + 100 * i, 40 + 100 * i), options({ request }));
     const bad = batch.seeds.filter(({ valid }) => valid === false);
     expect(bad.map(({ again, anomalies }) => [again, anomalies])).toEqual([]);
     expect(batch.seeds).toHaveLength(40);
@@ -59,8 +59,8 @@ const EVERY_KIND = [
 
 test('stops at the lowest invalid seed, whichever thread finishes first', SLOW, async () => {
   const request = { ...REQUEST, bugs: ['commit-before-all-acks'] };
-  const alone = await simulatedBatch(seeds(1, 20), options({ request, workers: 1 }));
-  const together = await simulatedBatch(seeds(1, 20), options({ request, workers: 3 }));
+  const alone = await runSimulatedBatch(seeds(1, 20), options({ request, workers: 1 }));
+  const together = await runSimulatedBatch(seeds(1, 20), options({ request, workers: 3 }));
   expect(alone.valid).toBe(false);
   expect(alone.seeds.at(-1)).toMatchObject({ valid: false, bugs: ['commit-before-all-acks'] });
   expect(alone.seeds.slice(0, -1).every(({ valid }) => valid === true)).toBe(true);
@@ -70,7 +70,7 @@ test('stops at the lowest invalid seed, whichever thread finishes first', SLOW, 
 
 test('starts no further seed after an interrupt, and keeps the results so far', SLOW, async () => {
   const interrupt = new AbortController();
-  const batch = await simulatedBatch(
+  const batch = await runSimulatedBatch(
     seeds(1, 1000),
     options({
       interrupt: interrupt.signal,
@@ -87,21 +87,24 @@ test('starts no further seed after an interrupt, and keeps the results so far', 
 test('an interrupt abandons seeds that are still running', SLOW, async () => {
   const interrupt = new AbortController();
   const request = { ...REQUEST, ops: 1e9, rate: '1', nemesis: ['none'], timeLimitS: 1e7 };
-  const batch = simulatedBatch([1], options({ request, interrupt: interrupt.signal }));
+  const batch = runSimulatedBatch([1], options({ request, interrupt: interrupt.signal }));
   interrupt.abort();
   expect(await batch).toMatchObject({ valid: 'unknown', interrupted: true, seeds: [] });
 });
 
 test('reports user errors from the workers', SLOW, async () => {
   const request = { ...REQUEST, bugs: ['no-such-bug'] };
-  await expect(simulatedBatch([1, 2], options({ request }))).rejects.toThrow(/has no bug/);
+  await expect(runSimulatedBatch([1, 2], options({ request }))).rejects.toThrow(/has no bug/);
 });
 
 test(
   'stops at a forbidden log line, and includes the pattern in the command to reproduce it',
   SLOW,
   async () => {
-    const batch = await simulatedBatch(seeds(1, 4), options({ logPatterns: ['lease acquired'] }));
+    const batch = await runSimulatedBatch(
+      seeds(1, 4),
+      options({ logPatterns: ['lease acquired'] }),
+    );
     expect(batch.valid).toBe(false);
     expect(batch.seeds.map(({ seed }) => seed)).toEqual([1]);
     expect(batch.seeds[0]?.again).toContain("--log-pattern 'lease acquired'");

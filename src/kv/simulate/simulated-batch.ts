@@ -7,18 +7,18 @@ import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import type { Stops } from '../../harness/runner/stops.ts';
-import type { SimulateAnswer, SimulateJob } from './simulate-worker.ts';
+import type { StopSignals } from '../../harness/runner/stops.ts';
+import type { WorkerResponse, SimulateJob } from './simulate-worker.ts';
 import type { SimulatedSeed } from './simulated-seed.ts';
 import { SimulatedSums, type SimulatedTotals } from './simulated-sums.ts';
 
-export interface SimulatedBatchOptions extends SimulateJob, Stops {
+export interface SimulatedBatchOptions extends SimulateJob, StopSignals {
   /** Whether the batch may be valid even if some fault type had no effect in any seed. */
   readonly allowMissingFaults: boolean;
   /** The number of threads. The default is the number of cores. */
   readonly workers?: number | undefined;
   /** Called after each seed, in seed order. */
-  readonly onSeed?: (sofar: SimulatedTotals) => void;
+  readonly onSeed?: (totals: SimulatedTotals) => void;
 }
 
 export interface SimulatedBatch {
@@ -39,14 +39,14 @@ export interface SimulatedBatch {
 }
 
 /** The number of seeds queued per worker, so that it is never idle. */
-const AHEAD = 2;
+const QUEUE_DEPTH = 2;
 
 /** `seeds` must be a non-empty range. Throws a `UserError` for problems that the user can fix. */
-export async function simulatedBatch(
+export async function runSimulatedBatch(
   seeds: readonly number[],
   options: SimulatedBatchOptions,
 ): Promise<SimulatedBatch> {
-  const pool = new Pool(seeds, options);
+  const pool = new WorkerPool(seeds, options);
   try {
     return await pool.run();
   } finally {
@@ -54,29 +54,29 @@ export async function simulatedBatch(
   }
 }
 
-class Pool {
+class WorkerPool {
   readonly #seeds: readonly number[];
-  readonly #o: SimulatedBatchOptions;
+  readonly #options: SimulatedBatchOptions;
   readonly #workers: Worker[] = [];
   /** The results that are waiting for those of earlier seeds, by index. */
-  readonly #found = new Map<number, SimulatedSeed>();
+  readonly #buffered = new Map<number, SimulatedSeed>();
   readonly #sums = new SimulatedSums();
-  readonly #began = performance.now();
+  readonly #startedAt = performance.now();
   readonly #end = Promise.withResolvers<void>();
   #next = 0;
   /** The index of the first invalid seed. No later seed is started or counted. */
   #stopAt = Infinity;
   #open = 0;
   /** The number of seeds that have been added to the totals. */
-  #taken = 0;
+  #counted = 0;
 
   constructor(seeds: readonly number[], options: SimulatedBatchOptions) {
     this.#seeds = seeds;
-    this.#o = options;
+    this.#options = options;
   }
 
   async run(): Promise<SimulatedBatch> {
-    const { interrupt, abort, workers = availableParallelism() } = this.#o;
+    const { interrupt, abort, workers = availableParallelism() } = this.#options;
     const onInterrupt = (): void => this.#checkEnd();
     const onAbort = (): void => this.#end.reject(abort.reason);
     interrupt.addEventListener('abort', onInterrupt, { once: true });
@@ -98,29 +98,30 @@ class Pool {
 
   #start(): void {
     const entry = new URL(`./simulate-worker${extname(import.meta.url)}`, import.meta.url);
-    const { request, logPatterns } = this.#o;
+    const { request, logPatterns } = this.#options;
     const workerData: SimulateJob = { request, logPatterns };
     const worker = new Worker(entry, { workerData });
     this.#workers.push(worker);
-    worker.on('message', (answer: SimulateAnswer) => {
+    worker.on('message', (response: WorkerResponse) => {
       this.#open--;
-      if (answer.type === 'refused') this.#end.reject(new UserError(answer.message, answer.hint));
-      else this.#take(answer.seed);
-      this.#give(worker);
+      if (response.type === 'refused')
+        this.#end.reject(new UserError(response.message, response.hint));
+      else this.#take(response.seed);
+      this.#dispatch(worker);
       this.#checkEnd();
     });
     worker.on('error', (error) => this.#end.reject(error));
-    for (let i = 0; i < AHEAD; i++) this.#give(worker);
+    for (let i = 0; i < QUEUE_DEPTH; i++) this.#dispatch(worker);
   }
 
-  #give(worker: Worker): void {
-    if (this.#over()) return;
+  #dispatch(worker: Worker): void {
+    if (this.#isExhausted()) return;
     this.#open++;
     worker.postMessage(this.#seeds[this.#next++]);
   }
 
-  #over(): boolean {
-    const { interrupt, abort } = this.#o;
+  #isExhausted(): boolean {
+    const { interrupt, abort } = this.#options;
     return (
       this.#next >= Math.min(this.#seeds.length, this.#stopAt) || interrupt.aborted || abort.aborted
     );
@@ -128,20 +129,20 @@ class Pool {
 
   /** Results arrive in any order but are counted in seed order. */
   #take(seed: SimulatedSeed): void {
-    const place = seed.seed - (this.#seeds[0] as number);
-    this.#found.set(place, seed);
-    if (seed.valid === false) this.#stopAt = Math.min(this.#stopAt, place);
+    const index = seed.seed - (this.#seeds[0] as number);
+    this.#buffered.set(index, seed);
+    if (seed.valid === false) this.#stopAt = Math.min(this.#stopAt, index);
     for (;;) {
-      const next = this.#found.get(this.#taken);
-      if (next === undefined || this.#taken > this.#stopAt) break;
-      this.#found.delete(this.#taken++);
+      const next = this.#buffered.get(this.#counted);
+      if (next === undefined || this.#counted > this.#stopAt) break;
+      this.#buffered.delete(this.#counted++);
       this.#sums.take(next);
-      this.#o.onSeed?.(this.#totals());
+      this.#options.onSeed?.(this.#totals());
     }
   }
 
   #totals(): SimulatedTotals {
-    const wallMs = performance.now() - this.#began;
+    const wallMs = performance.now() - this.#startedAt;
     return {
       ...this.#sums.totals,
       of: this.#seeds.length,
@@ -155,18 +156,18 @@ class Pool {
    * may take arbitrarily long, unless a later seed is already known to be invalid: that result must not be lost.
    */
   #checkEnd(): void {
-    const abandoned = this.#o.interrupt.aborted && this.#stopAt === Infinity;
-    const complete = this.#over() && (this.#open === 0 || this.#taken > this.#stopAt);
+    const abandoned = this.#options.interrupt.aborted && this.#stopAt === Infinity;
+    const complete = this.#isExhausted() && (this.#open === 0 || this.#counted > this.#stopAt);
     if (abandoned || complete) this.#end.resolve();
   }
 
   #result(): SimulatedBatch {
-    const { kept, bitten } = this.#sums;
-    const interrupted = this.#o.interrupt.aborted;
+    const { kept, bitten: effective } = this.#sums;
+    const interrupted = this.#options.interrupt.aborted;
     return {
-      ...this.#sums.judge(!this.#o.allowMissingFaults && !interrupted),
+      ...this.#sums.overallVerdict(!this.#options.allowMissingFaults && !interrupted),
       seeds: kept,
-      bitten,
+      bitten: effective,
       totals: this.#totals(),
       interrupted,
     };

@@ -3,12 +3,12 @@ import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Workload } from '../../harness/clients/workload.ts';
 import { openWriter } from '../../history/batch-writer.ts';
-import { runFolder } from '../../history/store.ts';
+import { runDirectory } from '../../history/store.ts';
 import type { System } from '../../harness/target.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { simulatedSystem } from './simulated-system.ts';
 
-export interface SimulatedPlaceOptions {
+export interface OpenSimulatedOptions {
   /** The directory for node logs, inside the run's directory. */
   readonly logDir: string;
   /** Whether to write `trace.jsonl`. */
@@ -19,14 +19,14 @@ export interface SimulatedPlaceOptions {
 export async function openSimulated(
   plan: Plan,
   workload: Workload,
-  { logDir, trace }: SimulatedPlaceOptions,
+  { logDir, trace }: OpenSimulatedOptions,
 ): Promise<System> {
-  const writer = trace ? await openWriter(runFolder(dirname(logDir)).trace) : undefined;
+  const writer = trace ? await openWriter(runDirectory(dirname(logDir)).trace) : undefined;
   const system = simulatedSystem(plan, workload, {
     ...(writer && { trace: (event) => writer.push(event) }),
     onStop: async () => {
       const logs = system.allNodes.map(async (node) => {
-        const lines = system.logOf(node).map((line) => `${line}\n`);
+        const lines = system.getLog(node).map((line) => `${line}\n`);
         await writeFile(join(logDir, `${node}.log`), lines.join(''));
       });
       await Promise.all([...logs, writer?.close()]);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { SimulatedSeed } from './simulated-seed.ts';
 import { KEPT_SEEDS, SimulatedSums } from './simulated-sums.ts';
 
-function seedOf(seed: number, valid: SimulatedSeed['valid'] = true): SimulatedSeed {
+function makeSeed(seed: number, valid: SimulatedSeed['valid'] = true): SimulatedSeed {
   return {
     seed,
     valid,
@@ -23,11 +23,11 @@ test('keeps the totals, the first seeds and the non-valid seeds of a very large 
   const sums = new SimulatedSums();
   expect(sums.valid).toBe('unknown');
   const count = 5 * KEPT_SEEDS;
-  const doubtful = count - 7;
+  const unknownSeeds = count - 7;
   for (let seed = 1; seed <= count; seed++)
-    sums.take(seedOf(seed, seed === doubtful ? 'unknown' : true));
+    sums.take(makeSeed(seed, seed === unknownSeeds ? 'unknown' : true));
   expect(sums.valid).toBe('unknown');
-  sums.take(seedOf(count + 1, false));
+  sums.take(makeSeed(count + 1, false));
   expect(sums.valid).toBe(false);
   expect(sums.totals).toEqual({
     seeds: count + 1,
@@ -40,5 +40,5 @@ test('keeps the totals, the first seeds and the non-valid seeds of a very large 
   expect(sums.bitten).toEqual({ kill: count / 2 + 1, clock: 0 });
   expect(sums.toothless).toEqual(['clock']);
   expect(sums.kept).toHaveLength(KEPT_SEEDS + 2);
-  expect(sums.kept.slice(-2).map(({ seed }) => seed)).toEqual([doubtful, count + 1]);
+  expect(sums.kept.slice(-2).map(({ seed }) => seed)).toEqual([unknownSeeds, count + 1]);
 });

@@ -5,8 +5,15 @@
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { SimulatedSeed } from './simulated-seed.ts';
 
-const SUMMED = ['seeds', 'unknown', 'operations', 'messages', 'steps', 'simulatedNs'] as const;
-type Sums = Record<(typeof SUMMED)[number], number>;
+const TOTAL_FIELDS = [
+  'seeds',
+  'unknown',
+  'operations',
+  'messages',
+  'steps',
+  'simulatedNs',
+] as const;
+type Sums = Record<(typeof TOTAL_FIELDS)[number], number>;
 
 /** The totals over the seeds so far. */
 export interface SimulatedTotals extends Readonly<Sums> {
@@ -30,7 +37,7 @@ export class SimulatedSums {
   readonly kept: SimulatedSeed[] = [];
   /** The number of faults that took effect, by type. 0 means that the type was planned but never took effect. */
   readonly bitten: Record<string, number> = {};
-  readonly #totals = Object.fromEntries(SUMMED.map((name) => [name, 0])) as Sums;
+  readonly #totals = Object.fromEntries(TOTAL_FIELDS.map((name) => [name, 0])) as Sums;
   #invalid = false;
 
   /** Adds a seed. Seeds must be added in order. */
@@ -53,14 +60,14 @@ export class SimulatedSums {
   }
 
   /** `index` is the number of earlier seeds, and `unknown` is the number of unknown verdicts up to this one. */
-  #keep(seed: SimulatedSeed, place: number, unknown: number): void {
+  #keep(seed: SimulatedSeed, index: number, unknown: number): void {
     if (seed.valid === false) this.#invalid = true;
-    const doubtful = seed.valid === 'unknown' && unknown <= KEPT_SEEDS;
-    if (place < KEPT_SEEDS || doubtful || seed.valid === false) this.kept.push(seed);
+    const keepsUnknown = seed.valid === 'unknown' && unknown <= KEPT_SEEDS;
+    if (index < KEPT_SEEDS || keepsUnknown || seed.valid === false) this.kept.push(seed);
   }
 
   #add(more: Readonly<Sums>, bitten: SimulatedSeed['bitten']): void {
-    for (const name of SUMMED) this.#totals[name] += more[name];
+    for (const name of TOTAL_FIELDS) this.#totals[name] += more[name];
     for (const kind in bitten) this.bitten[kind] = (this.bitten[kind] ?? 0) + (bitten[kind] ?? 0);
   }
 
@@ -74,10 +81,16 @@ export class SimulatedSums {
   }
 
   /** Returns the overall verdict. With `requireEffect`, every fault type must have taken effect in some seed. */
-  judge(asked: boolean): { valid: Verdict['valid']; toothless: readonly string[] } {
+  overallVerdict(requireEffect: boolean): {
+    valid: Verdict['valid'];
+    toothless: readonly string[];
+  } {
     const { valid } = this;
-    const toothless = asked ? this.toothless : [];
-    return { valid: valid === true && toothless.length > 0 ? 'unknown' : valid, toothless };
+    const ineffective = requireEffect ? this.toothless : [];
+    return {
+      valid: valid === true && ineffective.length > 0 ? 'unknown' : valid,
+      toothless: ineffective,
+    };
   }
 
   /** The worst verdict of all seeds, or unknown if there are none. */

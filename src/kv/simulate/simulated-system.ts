@@ -5,7 +5,7 @@ import type { Workload } from '../../harness/clients/workload.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { SimSystem } from '../sim/sim-system.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import { wireOf } from '../codec/wire-of.ts';
+import { encodingForPlan } from '../codec/wire-of.ts';
 
 export interface SimulatedSystemOptions {
   /** The number of steps between invariant checks, or 0 to disable them. The default is 1. */
@@ -18,7 +18,7 @@ export interface SimulatedSystemOptions {
 }
 
 /** The number of steps between yields to the event loop, which takes a few milliseconds. */
-const STRETCH = 5_000;
+const STEPS_PER_SLICE = 5_000;
 
 /** Returns once all nodes are serving. Throws a `UserError` if the plan is not for a simulated run. */
 export function simulatedSystem(
@@ -42,13 +42,13 @@ export function simulatedSystem(
     bugs: plan.bugs,
     timeScale: plan.timing.scale,
     clientTimeoutMs: plan.clients.timeoutMs,
-    wire: wireOf(plan, workload),
+    wire: encodingForPlan(plan, workload),
     invariants,
     record,
     trace,
     onStop,
-    stretch: STRETCH,
-    breathe: () => new Promise((resolve) => setImmediate(resolve)),
+    stepsPerSlice: STEPS_PER_SLICE,
+    yieldToEventLoop: () => new Promise((resolve) => setImmediate(resolve)),
   });
   system.ready();
   return system;

@@ -12,7 +12,7 @@ import { writeReply } from '../resp/resp-write.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { ClusterSession } from '../../harness/cluster/session.ts';
-import { ask, command, connectTo, statusOf } from './replica-admin.ts';
+import { queryJson, sendCommand, connectTo, fetchStatus } from './replica-admin.ts';
 import { FAULTS } from './replica-faults.ts';
 import { MEMBERS } from './replica-members.ts';
 import { replicaTarget } from './replica.ts';
@@ -67,11 +67,11 @@ async function at(who: string | undefined): Promise<{ fake: FakeReplica; node: N
 }
 
 const late = (): AbortSignal => AbortSignal.timeout(2000);
-const MINE = '{"cluster":"mine","name":"n2"}';
+const IDENTITY = '{"cluster":"mine","name":"n2"}';
 
 test("verifies the replica's identity once per connection, before any other command", async () => {
-  const { fake, node } = await at(MINE);
-  expect(await statusOf(node, late())).toEqual({ state: 'serving' });
+  const { fake, node } = await at(IDENTITY);
+  expect(await fetchStatus(node, late())).toEqual({ state: 'serving' });
   const client = await connectTo(node, late());
   await client.request(['GET', 'a']);
   await client.request(['GET', 'b']);
@@ -86,15 +86,15 @@ test.each([
   [undefined, 'a server that is not a hermes replica'],
 ])('sends no further command to %s', async (who, found) => {
   const { fake, node } = await at(who);
-  const asked = [
-    statusOf(node, late()),
-    command(node, ['HERMES', 'LEAVE'], late()),
+  const received = [
+    fetchStatus(node, late()),
+    sendCommand(node, ['HERMES', 'LEAVE'], late()),
     MEMBERS.leave(node, AbortSignal.timeout(1_000)),
     FAULTS.undo(node, { kind: 'disk' } as Fault, late()),
-    ask(node, ['HERMES', 'PEEK', 'k1'], late()),
+    queryJson(node, ['HERMES', 'PEEK', 'k1'], late()),
     connectTo(node, late()),
   ];
-  for (const each of await Promise.allSettled(asked))
+  for (const each of await Promise.allSettled(received))
     expect(each).toMatchObject({
       status: 'rejected',
       reason: { message: expect.stringContaining(`the address of n2 leads to ${found}`) },
@@ -106,8 +106,8 @@ test.each([
 test('discards the responses of a wrong replica on a unix socket', async () => {
   const { fake, node } = await at('{"cluster":"theirs","name":"n2"}');
   const { port } = node;
-  const folder = await mkdtemp(join(tmpdir(), 'hermes-stranger-'));
-  const socket = join(folder, 'n2.sock');
+  const directory = await mkdtemp(join(tmpdir(), 'hermes-stranger-'));
+  const socket = join(directory, 'n2.sock');
   const way = createServer((client) => {
     client.pipe(connect(port, '127.0.0.1')).pipe(client);
   });
@@ -117,7 +117,7 @@ test('discards the responses of a wrong replica on a unix socket', async () => {
   await client.closed;
   expect(fake.asked[0]).toBe('HERMES WHO');
   way.close();
-  await rm(folder, { recursive: true });
+  await rm(directory, { recursive: true });
 });
 
 test('times out on a server that does not respond', async () => {
@@ -131,17 +131,17 @@ test('times out on a server that does not respond', async () => {
 
 test('a session at a wrong replica reports it, stays disconnected, and connects once the node is back', async () => {
   const { fake, node } = await at('{"cluster":"theirs","name":"n2"}');
-  const told: SystemEvent[] = [];
+  const reported: SystemEvent[] = [];
   const target = replicaTarget({ protocol: 'hermes' });
   const session = new ClusterSession(target, node, 1000, (_, error) =>
-    told.push({ type: 'note', text: (error as Error).message }),
+    reported.push({ type: 'note', text: (error as Error).message }),
   );
   await new Promise((resolve) => setTimeout(resolve, 50));
   const op = { f: 'write', key: 1, value: 5 } as const;
   const outcome = await new Promise((done) => session.submit(op, done));
   expect(outcome).toEqual({ type: 'fail', error: 'not connected' });
-  expect(told[0]).toEqual({ type: 'note', text: 'the address of n2 leads to another cluster' });
-  fake.who = MINE;
+  expect(reported[0]).toEqual({ type: 'note', text: 'the address of n2 leads to another cluster' });
+  fake.who = IDENTITY;
   await new Promise<void>((up) => session.onUp(up));
   expect(await new Promise((done) => session.submit(op, done))).toMatchObject({ type: 'ok' });
   session.close();

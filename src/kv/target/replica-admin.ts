@@ -10,56 +10,58 @@ import { WrongNode } from '../../harness/wrong-node.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { closeOnFailure } from '../../harness/target/open-socket.ts';
 import { RespClient } from '../../harness/target/resp-client.ts';
-import { Refused } from '../../harness/target/refused.ts';
+import { ReplicaError } from '../../harness/target/refused.ts';
 
 /**
  * Connects to exactly this node of this cluster. Rejects with `WrongNode` if another server responds, and with another
  * error if none does before `signal` aborts.
  */
 export async function connectTo(node: NodeInfo, signal: AbortSignal): Promise<RespClient> {
-  const client = await RespClient.open(addressOf(node), signal);
+  const client = await RespClient.open(clientAddress(node), signal);
   return closeOnFailure(client, signal, async () => {
     if (signal.aborted) throw new Error('timed out waiting for a response');
     if (node.cluster === undefined) return client;
-    const known = verify(client, node);
+    const verified = verify(client, node);
     // A unix socket is inside its cluster's directory, so only a reset can replace it. It is therefore verified in the
     // background, which lets commands be sent to a paused replica; on a mismatch they get no response.
-    if (node.socket === undefined) await known;
-    else known.catch(() => {});
+    if (node.socket === undefined) await verified;
+    else verified.catch(() => {});
     return client;
   });
 }
 
 function verify(client: RespClient, node: NodeInfo): Promise<unknown> {
   return client.request(['HERMES', 'WHO'], (reply) => {
-    const found = reply.type === 'bulk' ? whoOf(utf8Text(reply.value)) : undefined;
+    const found = reply.type === 'bulk' ? parseIdentity(utf8Text(reply.value)) : undefined;
     if (found?.cluster === node.cluster && found?.name === node.name) return undefined;
-    const there =
-      found === undefined ? 'a server that is not a hermes replica' : strangerOf(found, node);
-    return new WrongNode(node.name, there);
+    const description =
+      found === undefined
+        ? 'a server that is not a hermes replica'
+        : describeWrongNode(found, node);
+    return new WrongNode(node.name, description);
   });
 }
 
-interface Who {
+interface ReportedIdentity {
   readonly cluster: unknown;
   readonly name: unknown;
 }
 
-function whoOf(text: string): Who | undefined {
+function parseIdentity(text: string): ReportedIdentity | undefined {
   try {
-    const said: unknown = JSON.parse(text);
-    return typeof said === 'object' && said !== null ? (said as Who) : undefined;
+    const parsed: unknown = JSON.parse(text);
+    return typeof parsed === 'object' && parsed !== null ? (parsed as ReportedIdentity) : undefined;
   } catch {
     return undefined;
   }
 }
 
-function strangerOf({ cluster, name }: Who, node: NodeInfo): string {
+function describeWrongNode({ cluster, name }: ReportedIdentity, node: NodeInfo): string {
   return cluster === node.cluster ? `${String(name)} of the same cluster` : 'another cluster';
 }
 
 /** Returns the address at which local clients reach a node. */
-function addressOf(node: NodeInfo): NetConnectOpts {
+function clientAddress(node: NodeInfo): NetConnectOpts {
   return node.socket === undefined ? { host: node.host, port: node.port } : { path: node.socket };
 }
 
@@ -67,7 +69,7 @@ function addressOf(node: NodeInfo): NetConnectOpts {
  * Returns the reply as text. Rejects with `ReplicaError` on an error reply, and with another error if there is no
  * reply.
  */
-export async function command(
+export async function sendCommand(
   node: NodeInfo,
   words: readonly string[],
   signal: AbortSignal,
@@ -75,26 +77,26 @@ export async function command(
   const client = await connectTo(node, signal);
   const reply = await closeOnFailure(client, signal, () => client.request(words));
   client.close();
-  return textOf(reply);
+  return replyText(reply);
 }
 
 /** Returns the reply parsed as JSON. */
-export async function ask(
+export async function queryJson(
   node: NodeInfo,
   words: readonly string[],
   signal: AbortSignal,
 ): Promise<unknown> {
-  return JSON.parse(await command(node, words, signal));
+  return JSON.parse(await sendCommand(node, words, signal));
 }
 
 /** Rejects if the replica does not respond before `signal` aborts. */
-export async function statusOf(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus> {
-  return (await ask(node, ['HERMES', 'STATUS'], signal)) as NodeStatus;
+export async function fetchStatus(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus> {
+  return (await queryJson(node, ['HERMES', 'STATUS'], signal)) as NodeStatus;
 }
 
-function textOf(reply: Reply): string {
+function replyText(reply: Reply): string {
   if (reply.type === 'bulk') return utf8Text(reply.value);
   if (reply.type === 'simple') return reply.text;
-  if (reply.type === 'error') throw new Refused(reply.code, reply.message);
+  if (reply.type === 'error') throw new ReplicaError(reply.code, reply.message);
   throw new Error(`Unexpected reply of type ${reply.type}`);
 }

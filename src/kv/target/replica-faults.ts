@@ -1,31 +1,35 @@
 /** Injects faults inside a replica through its fault points (`HERMES FAULT …`, see `kv/server/fault-points.ts`). */
 import type { Fault } from '../../harness/nemesis/fault.ts';
-import { shapeOf } from '../../harness/nemesis/kinds.ts';
+import { getShapeSpec } from '../../harness/nemesis/kinds.ts';
 import type { ClockEffect, DiskEffect } from '../../harness/nemesis/program-effects.ts';
 import type { NodeInfo, ProgramFaults } from '../../harness/target.ts';
-import { ask } from './replica-admin.ts';
+import { queryJson } from './replica-admin.ts';
 
 /** The measurements that a fault point returned, by name. */
-type Said = Readonly<Record<string, number | undefined>>;
+type Measurements = Readonly<Record<string, number | undefined>>;
 
 export const FAULTS: ProgramFaults = {
-  apply: async (node, fault, signal) => countersOf(await say(node, wordsOf(fault), signal)),
+  apply: async (node, fault, signal) => toCounters(await sendFault(node, faultArgs(fault), signal)),
   undo: async (node, fault, signal) =>
-    countersOf(await say(node, ['CLEAR', fault.kind.toUpperCase()], signal)),
+    toCounters(await sendFault(node, ['CLEAR', fault.kind.toUpperCase()], signal)),
 };
 
-async function say(node: NodeInfo, words: readonly string[], signal: AbortSignal): Promise<Said> {
-  return (await ask(node, ['HERMES', 'FAULT', ...words], signal)) as Said;
+async function sendFault(
+  node: NodeInfo,
+  words: readonly string[],
+  signal: AbortSignal,
+): Promise<Measurements> {
+  return (await queryJson(node, ['HERMES', 'FAULT', ...words], signal)) as Measurements;
 }
 
 /** Returns the command for a fault. Throws if replicas do not support its kind or shape. */
-function wordsOf({ kind, shape, params }: Fault): string[] {
-  const effect = shapeOf({ kind, shape })?.inside?.(params);
+function faultArgs({ kind, shape, params }: Fault): string[] {
+  const effect = getShapeSpec({ kind, shape })?.inside?.(params);
   if (effect === undefined) throw new Error(`Replicas do not support the fault ${kind}:${shape}`);
-  return 'clock' in effect ? clockWords(effect) : diskWords(effect);
+  return 'clock' in effect ? clockArgs(effect) : diskArgs(effect);
 }
 
-function clockWords(effect: ClockEffect): string[] {
+function clockArgs(effect: ClockEffect): string[] {
   switch (effect.clock) {
     case 'skew':
       return ['CLOCK', 'SKEW', String(effect.offsetMs)];
@@ -38,12 +42,12 @@ function clockWords(effect: ClockEffect): string[] {
   }
 }
 
-function diskWords(effect: DiskEffect): string[] {
+function diskArgs(effect: DiskEffect): string[] {
   switch (effect.disk) {
     case 'full':
-      return ['DISK', 'FULL', ...now(effect.atOnce)];
+      return ['DISK', 'FULL', ...nowFlag(effect.atOnce)];
     case 'eio':
-      return ['DISK', 'EIO', effect.onSync ? 'SYNC' : 'WRITE', ...now(effect.atOnce)];
+      return ['DISK', 'EIO', effect.onSync ? 'SYNC' : 'WRITE', ...nowFlag(effect.atOnce)];
     case 'slow':
       return ['DISK', 'SLOW', String(effect.delayMs)];
     case 'lose-unsynced':
@@ -53,19 +57,19 @@ function diskWords(effect: DiskEffect): string[] {
   }
 }
 
-function now(atOnce: boolean): string[] {
+function nowFlag(atOnce: boolean): string[] {
   return atOnce ? ['NOW'] : [];
 }
 
-function countersOf(said: Said): Record<string, number> {
-  const { movedUs = 0, strayedUs = 0, skewMs = 0, strayedMs = 0 } = said;
+function toCounters(measurements: Measurements): Record<string, number> {
+  const { movedUs = 0, strayedUs = 0, skewMs = 0, strayedMs = 0 } = measurements;
   const counted = {
     clockMovedUs: Math.max(Math.abs(movedUs), Math.abs(strayedUs)),
     wallMovedMs: Math.max(Math.abs(skewMs), Math.abs(strayedMs)),
-    writesFailed: said['writesFailed'] ?? 0,
-    syncsFailed: said['syncsFailed'] ?? 0,
-    syncsDelayed: said['syncsDelayed'] ?? 0,
-    delayedMs: said['delayedMs'] ?? 0,
+    writesFailed: measurements['writesFailed'] ?? 0,
+    syncsFailed: measurements['syncsFailed'] ?? 0,
+    syncsDelayed: measurements['syncsDelayed'] ?? 0,
+    delayedMs: measurements['delayedMs'] ?? 0,
   };
   return Object.fromEntries(Object.entries(counted).filter(([, count]) => count > 0));
 }

@@ -1,15 +1,15 @@
 /** Membership changes and leader discovery for a cluster of built-in replicas. */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { mostNamed } from '../../harness/nemesis/standing.ts';
+import { mostFrequentId } from '../../harness/nemesis/standing.ts';
 import type { MemberChanges, NodeInfo } from '../../harness/target.ts';
-import { command, statusOf } from './replica-admin.ts';
-import { Refused } from '../../harness/target/refused.ts';
+import { sendCommand, fetchStatus } from './replica-admin.ts';
+import { ReplicaError } from '../../harness/target/refused.ts';
 
 /** The interval at which a joining or leaving node is polled, in ms. */
-const LOOK_EVERY_MS = 20;
-const LOOK_WITHIN_MS = 400;
-const LEADER_WITHIN_MS = 300;
+const POLL_INTERVAL_MS = 20;
+const POLL_TIMEOUT_MS = 400;
+const LEADER_TIMEOUT_MS = 300;
 
 export const MEMBERS: MemberChanges = {
   join: (node, signal) => change(node, 'JOIN', ({ state }) => state === 'serving', signal),
@@ -23,38 +23,40 @@ export const MEMBERS: MemberChanges = {
  */
 async function change(
   node: NodeInfo,
-  word: 'JOIN' | 'LEAVE' | 'MEND',
+  subcommand: 'JOIN' | 'LEAVE' | 'MEND',
   done: (status: NodeStatus) => boolean,
   signal: AbortSignal,
 ): Promise<void> {
-  let said = false;
+  let sent = false;
   let last = 'no response';
   while (!signal.aborted) {
     try {
-      if (!said) await command(node, ['HERMES', word], signal);
-      said = true;
-      const late = AbortSignal.any([signal, AbortSignal.timeout(LOOK_WITHIN_MS)]);
-      const status = await statusOf(node, late);
+      if (!sent) await sendCommand(node, ['HERMES', subcommand], signal);
+      sent = true;
+      const pollSignal = AbortSignal.any([signal, AbortSignal.timeout(POLL_TIMEOUT_MS)]);
+      const status = await fetchStatus(node, pollSignal);
       if (done(status)) return;
       last = `its state is "${status.state}"`;
     } catch (error) {
-      if (error instanceof Refused) throw new Error(error.reason);
+      if (error instanceof ReplicaError) throw new Error(error.reason);
       if (!signal.aborted) last = (error as Error).message;
-      said = false;
+      sent = false;
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
   throw new Error(last);
 }
 
 /** Returns the leader that most responding nodes report, or undefined if none reports one. */
-export async function leaderOf(nodes: readonly NodeInfo[]): Promise<NodeName | undefined> {
-  const named = await Promise.all(
+export async function findLeader(nodes: readonly NodeInfo[]): Promise<NodeName | undefined> {
+  const reported = await Promise.all(
     nodes.map(async (node) => {
-      const status = await statusOf(node, AbortSignal.timeout(LEADER_WITHIN_MS)).catch(() => null);
+      const status = await fetchStatus(node, AbortSignal.timeout(LEADER_TIMEOUT_MS)).catch(
+        () => null,
+      );
       return status?.leader;
     }),
   );
-  const leader = mostNamed(named);
+  const leader = mostFrequentId(reported);
   return leader === undefined ? undefined : nodeName(leader);
 }

@@ -5,10 +5,16 @@ import { fileURLToPath } from 'node:url';
 import { nodeNumber } from '../../base/node-name.ts';
 import { Definite, type Op } from '../../base/operation.ts';
 import { FAULTS } from './replica-faults.ts';
-import { MEMBERS, leaderOf } from './replica-members.ts';
-import { ask, connectTo, statusOf } from './replica-admin.ts';
+import { MEMBERS, findLeader } from './replica-members.ts';
+import { queryJson, connectTo, fetchStatus } from './replica-admin.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
-import { commandOf, decodeValue, keyOf, outcomeOf, type Wire } from '../codec/translate.ts';
+import {
+  timeCommand,
+  decodeValue,
+  encodeKey,
+  toOutcome,
+  type ValueEncoding,
+} from '../codec/translate.ts';
 import type {
   Client,
   NodeInfo,
@@ -18,7 +24,7 @@ import type {
   Target,
 } from '../../harness/target.ts';
 import { FRAME_FORMAT } from '../../harness/wire/frames.ts';
-import { argsOf, resultOf } from '../resp/resp-command.ts';
+import { toRespArgs, parseResult } from '../resp/resp-command.ts';
 import { withSpec } from '../../harness/target/target-spec.ts';
 
 export interface ReplicaTargetOptions {
@@ -33,7 +39,7 @@ export interface ReplicaTargetOptions {
   /** The scale factor of all replica timers. The default is 1. */
   readonly timeScale?: number;
   /** The encoding of keys and values. By default, there is no key prefix and no padding. */
-  readonly wire?: Wire;
+  readonly wire?: ValueEncoding;
   /** The directory for the replicas' traces (`n1.trace.jsonl`, …). Without it, tracing is disabled. */
   readonly traceDir?: string;
   /** The log level: 1 logs state changes, and 2 logs every message. The default is 0. */
@@ -43,7 +49,7 @@ export interface ReplicaTargetOptions {
 /** The suffix that follows the node name in the file name of its trace. */
 export const NODE_TRACE = '.trace.jsonl';
 
-const PLAIN: Wire = { keyPrefix: '', elementBytes: 0, valueBytes: 0 };
+const DEFAULT_ENCODING: ValueEncoding = { keyPrefix: '', elementBytes: 0, valueBytes: 0 };
 
 /** The cluster name and secret with which the replicas of one cluster authenticate each other. */
 export interface ReplicaIdentity {
@@ -61,7 +67,7 @@ export function replicaTarget(
   options: ReplicaTargetOptions,
   identity: ReplicaIdentity = newIdentity(),
 ): Target {
-  const wire = options.wire ?? PLAIN;
+  const wire = options.wire ?? DEFAULT_ENCODING;
   const protocol = loadProtocol(options.protocol);
   const target: Target = {
     name: options.protocol,
@@ -69,12 +75,12 @@ export function replicaTarget(
     frames: FRAME_FORMAT,
     program: (node, start) => replicaProgram(node, start, options, identity),
     ready: async (node, signal) => {
-      const { state } = await statusOf(node, signal);
+      const { state } = await fetchStatus(node, signal);
       if (state !== 'serving') throw new Error(`its state is "${state}"`);
     },
     connect: (node, signal) => connect(node, wire, signal),
-    status: statusOf,
-    ...(protocol?.hasLeader === true && { leader: leaderOf }),
+    status: fetchStatus,
+    ...(protocol?.hasLeader === true && { leader: findLeader }),
     ...(protocol?.members !== undefined && { members: MEMBERS }),
     faults: FAULTS,
     // If replicas need not converge, there is nothing to compare.
@@ -113,8 +119,10 @@ function replicaProgram(
   if (options.timeScale !== undefined) args.push('--time-scale', String(options.timeScale));
   if (options.mode !== undefined) args.push('--mode', options.mode);
   if ((options.bugs?.length ?? 0) > 0) args.push('--bug', (options.bugs ?? []).join(','));
-  const chosen = Object.entries(options.options ?? {}).map(([name, value]) => `${name}=${value}`);
-  if (chosen.length > 0) args.push('--option', chosen.join(','));
+  const optionArgs = Object.entries(options.options ?? {}).map(
+    ([name, value]) => `${name}=${value}`,
+  );
+  if (optionArgs.length > 0) args.push('--option', optionArgs.join(','));
   const trace = options.traceDir && join(options.traceDir, `${node.name}${NODE_TRACE}`);
   if (trace !== undefined) args.push('--trace', trace);
   if (options.verbose === 1) args.push('-v');
@@ -123,35 +131,40 @@ function replicaProgram(
   return { command: process.execPath, args, stdin, ...(trace && { appendsTo: trace }) };
 }
 
-async function connect(node: NodeInfo, wire: Wire, signal: AbortSignal): Promise<Client> {
+async function connect(node: NodeInfo, wire: ValueEncoding, signal: AbortSignal): Promise<Client> {
   const resp = await connectTo(node, signal);
   return {
     closed: resp.closed,
     close: async () => resp.close(),
     async invoke(op) {
       const command = commandFor(op, wire);
-      const reply = await resp.request(argsOf(command));
-      return outcomeOf(op, resultOf(command, reply), wire);
+      const reply = await resp.request(toRespArgs(command));
+      return toOutcome(op, parseResult(command, reply), wire);
     },
   };
 }
 
 /** An operation that cannot be encoded definitely had no effect. */
-function commandFor(op: Op, wire: Wire): ReturnType<typeof commandOf> {
+function commandFor(op: Op, wire: ValueEncoding): ReturnType<typeof timeCommand> {
   try {
-    return commandOf(op, wire);
+    return timeCommand(op, wire);
   } catch (error) {
     throw new Definite((error as Error).message);
   }
 }
 
-async function peek(node: NodeInfo, key: number, wire: Wire, signal: AbortSignal): Promise<Peek> {
-  const said = (await ask(node, ['HERMES', 'PEEK', keyOf(key, wire)], signal)) as {
+async function peek(
+  node: NodeInfo,
+  key: number,
+  wire: ValueEncoding,
+  signal: AbortSignal,
+): Promise<Peek> {
+  const response = (await queryJson(node, ['HERMES', 'PEEK', encodeKey(key, wire)], signal)) as {
     value: { utf8?: string; b64?: string } | null;
     ts: unknown;
     state: string;
   };
-  const { value, ts, state } = said;
+  const { value, ts, state } = response;
   const bytes =
     value === null
       ? null

@@ -9,33 +9,33 @@ export function clientEvents({
   nemesis,
 }: Pick<History, 'events' | 'nemesis'>): (ClientEvent | NodeEvent)[] {
   const open = new Map<number | string, { op: number; node: string }>();
-  const told = events.flatMap((event) => {
+  const operationEvents = events.flatMap((event) => {
     if (event.type === 'invoke') {
       if (event.node === undefined) return [];
       open.set(event.process, { op: -event.index - 1, node: event.node });
     }
-    const asked = open.get(event.process);
-    return asked === undefined ? [] : [clientEvent(event, asked)];
+    const invocation = open.get(event.process);
+    return invocation === undefined ? [] : [clientEvent(event, invocation)];
   });
-  return [...told, ...nemesis.flatMap(faultEvents)].toSorted((a, b) => a.at - b.at);
+  return [...operationEvents, ...nemesis.flatMap(faultEvents)].toSorted((a, b) => a.at - b.at);
 }
 
-function clientEvent(event: HistoryEvent, asked: { op: number; node: string }): ClientEvent {
+function clientEvent(event: HistoryEvent, invocation: { op: number; node: string }): ClientEvent {
   const at = Math.floor(event.time / 1000);
   const key = event.key === undefined ? {} : { key: `k${event.key}` };
-  const common = { at, ...asked, client: `c${event.process}`, ...key };
+  const common = { at, ...invocation, client: `c${event.process}`, ...key };
   return event.type === 'invoke'
-    ? { ...common, type: 'request', text: askedText(event.f, event.value) }
-    : { ...common, type: 'reply', outcome: event.type, text: toldText(event) };
+    ? { ...common, type: 'request', text: formatInvocation(event.f, event.value) }
+    : { ...common, type: 'reply', outcome: event.type, text: formatCompletion(event) };
 }
 
 /** Formats an invocation, for example `read`, `write 7` or `cas 3 to 4`. */
-function askedText(f: string, value: Value): string {
+function formatInvocation(f: string, value: Value): string {
   if (f === 'cas' && Array.isArray(value)) return `cas ${text(value[0])} to ${text(value[1])}`;
   return value === null ? f : `${f} ${text(value)}`;
 }
 
-function toldText(event: HistoryEvent): string {
+function formatCompletion(event: HistoryEvent): string {
   if (event.type === 'ok') {
     if (event.result !== undefined) return text(event.result);
     return event.f === 'read' || event.f === 'txn' ? text(event.value) : 'ok';

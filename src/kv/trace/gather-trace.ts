@@ -32,7 +32,7 @@ export async function gatherTrace(
   const names = (await readdir(nodes)).filter((name) => name.endsWith(NODE_TRACE)).toSorted();
   const files = names.map((name) => join(nodes, name));
   const out = createWriteStream(to);
-  for await (const event of gathered(files, options)) {
+  for await (const event of mergeTraces(files, options)) {
     if (!out.write(`${JSON.stringify(event)}\n`)) await once(out, 'drain');
   }
   out.end();
@@ -41,18 +41,19 @@ export async function gatherTrace(
 }
 
 /** Yields the events of several replicas' files as one trace. */
-export async function* gathered(
+export async function* mergeTraces(
   files: readonly string[],
   options: GatherOptions,
 ): AsyncGenerator<TraceEvent> {
   const pairing = new Pairing();
   const clients = options.history === undefined ? [] : clientEvents(options.history);
-  const sources = [...files.map((file) => eventsOf(file, options)), iterate(clients)];
-  for await (const event of merged(sources)) for (const told of pairing.take(event)) yield told;
+  const sources = [...files.map((file) => readReplicaEvents(file, options)), iterate(clients)];
+  for await (const event of mergeByTime(sources))
+    for (const paired of pairing.take(event)) yield paired;
 }
 
 /** Yields the events in a file. Keys that start with `keyPrefix` are renamed to start with `k`. */
-export async function* traceLines(path: string, keyPrefix = ''): AsyncGenerator<TraceEvent> {
+export async function* readTraceEvents(path: string, keyPrefix = ''): AsyncGenerator<TraceEvent> {
   const lines = createInterface({ input: createReadStream(path), crlfDelay: Infinity });
   for await (const line of lines) {
     // This affects only displayed keys, because the recorded bytes are base64, which has no colon.
@@ -62,11 +63,11 @@ export async function* traceLines(path: string, keyPrefix = ''): AsyncGenerator<
   }
 }
 
-async function* eventsOf(
+async function* readReplicaEvents(
   path: string,
   { beganUs, keyPrefix }: GatherOptions,
 ): AsyncGenerator<TraceEvent> {
-  for await (const event of traceLines(path, keyPrefix)) {
+  for await (const event of readTraceEvents(path, keyPrefix)) {
     const at = event.at - beganUs;
     if (event.type === 'boot' && event.incarnation > 1 && event.state === undefined)
       yield { type: 'restart', at, node: event.node, incarnation: event.incarnation };
@@ -79,14 +80,16 @@ async function* iterate(events: readonly TraceEvent[]): AsyncGenerator<TraceEven
 }
 
 /** Merges the sources by time. On a tie, the earlier source comes first. */
-async function* merged(sources: readonly AsyncGenerator<TraceEvent>[]): AsyncGenerator<TraceEvent> {
+async function* mergeByTime(
+  sources: readonly AsyncGenerator<TraceEvent>[],
+): AsyncGenerator<TraceEvent> {
   const heads = await Promise.all(
     sources.map(async (source) => ({ source, next: await source.next() })),
   );
   for (;;) {
     let first: (typeof heads)[number] | undefined;
     for (const head of heads)
-      if (!head.next.done && (first === undefined || head.next.value.at < atOf(first)))
+      if (!head.next.done && (first === undefined || head.next.value.at < headTime(first)))
         first = head;
     if (first === undefined) return;
     yield first.next.value as TraceEvent;
@@ -95,6 +98,6 @@ async function* merged(sources: readonly AsyncGenerator<TraceEvent>[]): AsyncGen
   }
 }
 
-function atOf({ next }: { readonly next: IteratorResult<TraceEvent> }): number {
+function headTime({ next }: { readonly next: IteratorResult<TraceEvent> }): number {
   return (next.value as TraceEvent).at;
 }

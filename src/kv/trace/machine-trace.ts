@@ -9,11 +9,11 @@ import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
 import type { BootRecord, TraceEvent } from '../../base/trace-event.ts';
 import type { Config, ProtocolEvent } from '../protocols/machine.ts';
 import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
-import { type AnyInput, EffectsWriter, inputsOf } from './step-codec.ts';
+import { type AnyInput, EffectsWriter, inputCodec } from './step-codec.ts';
 import { Tracer } from './tracer.ts';
 
 /** The start of an incarnation: its log records, or its saved state if tracing begins later. */
-export interface Life {
+export interface IncarnationStart {
   readonly config: Config;
   readonly incarnation: number;
   readonly nowUs: number;
@@ -45,17 +45,17 @@ export class MachineTrace extends EffectsWriter {
     const { protocol, node, emit } = options;
     super(protocol, 0);
     this.#options = options;
-    this.#inputs = inputsOf(protocol);
+    this.#inputs = inputCodec(protocol);
     this.#tracer = new Tracer(protocol, nodeName(node), emit);
   }
 
   /** Called when an incarnation starts, before its effects and `end`. */
-  begin(life: Life): void {
+  begin(start: IncarnationStart): void {
     const { protocol, node, emit } = this.#options;
     this.#at = this.#options.trueUs();
-    this.#self = { id: node, inc: life.incarnation };
+    this.#self = { id: node, inc: start.incarnation };
     this.take(); // Discard the effects of a previous incarnation that ended in the middle of a step.
-    emit(bootRecord(protocol, this.#at, life));
+    emit(bootRecord(protocol, this.#at, start));
   }
 
   /** Called before the state machine receives an input. Its effects and `end` follow. */
@@ -95,17 +95,17 @@ export class MachineTrace extends EffectsWriter {
   }
 }
 
-function bootRecord(protocol: Protocol, at: number, life: Life): BootRecord {
-  const { self, members, acceptors, timing, options, mode, bugs, seed } = life.config;
+function bootRecord(protocol: Protocol, at: number, start: IncarnationStart): BootRecord {
+  const { self, members, acceptors, timing, options, mode, bugs, seed } = start.config;
   return {
     type: 'boot',
     at,
     node: nodeName(self),
     protocol: protocol.name,
     revision: protocol.revision,
-    incarnation: life.incarnation,
-    nowUs: life.nowUs,
-    lsn: life.lsn,
+    incarnation: start.incarnation,
+    nowUs: start.nowUs,
+    lsn: start.lsn,
     config: {
       self,
       members,
@@ -116,8 +116,8 @@ function bootRecord(protocol: Protocol, at: number, life: Life): BootRecord {
       bugs: [...bugs],
       ...(seed !== undefined && { seed }),
     },
-    ...(life.reborn === true && { reborn: true }),
-    ...(life.records && { records: life.records.map(base64Text) }),
-    ...(life.state && { state: base64Text(life.state) }),
+    ...(start.reborn === true && { reborn: true }),
+    ...(start.records && { records: start.records.map(base64Text) }),
+    ...(start.state && { state: base64Text(start.state) }),
   };
 }

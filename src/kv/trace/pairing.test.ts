@@ -2,14 +2,14 @@ import { expect, test } from 'vitest';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { Pairing } from './pairing.ts';
 
-const said = { kind: 'INV', key: 'k0', ts: '1.0' } as const;
+const message = { kind: 'INV', key: 'k0', ts: '1.0' } as const;
 
 function send(at: number, id: string, text?: string): TraceEvent {
-  return { type: 'send', at, node: 'n1', to: 'n2', id, ...said, ...(text && { text }) };
+  return { type: 'send', at, node: 'n1', to: 'n2', id, ...message, ...(text && { text }) };
 }
 
 function receive(at: number, text?: string): TraceEvent {
-  return { type: 'receive', at, node: 'n2', from: 'n1', id: '', ...said, ...(text && { text }) };
+  return { type: 'receive', at, node: 'n2', from: 'n1', id: '', ...message, ...(text && { text }) };
 }
 
 /** Pairs the events and formats the resulting receives and drops. */

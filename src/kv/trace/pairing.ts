@@ -4,29 +4,29 @@
  * later one on its link has arrived and it does not arrive within the maximum link delay.
  */
 import type { MessageEvent, TraceEvent } from '../../base/trace-event.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 
 /** The maximum time in µs for which a proxy or a link delays a frame. */
-const HELD_US = 3_000_000;
+const MAX_DELAY_US = 3_000_000;
 
 type Send = Extract<MessageEvent, { type: 'send' }>;
 
-interface Pending {
+interface PendingSend {
   readonly send: Send;
   arrived: boolean;
   /** Whether a message that was sent later has arrived. */
-  passed: boolean;
+  overtaken: boolean;
 }
 
 /** Takes events in time order, and returns them with the ids of receives filled in and with drop events added. */
 export class Pairing {
-  readonly #links = new Map<string, Pending[]>();
+  readonly #links = new Map<string, PendingSend[]>();
 
   take(event: TraceEvent): TraceEvent[] {
     if (event.type === 'send') {
       const link = this.#link(event.node, event.to);
-      link.push({ send: event, arrived: false, passed: false });
-      return [...this.#lost(link, event.at), event];
+      link.push({ send: event, arrived: false, overtaken: false });
+      return [...this.#expire(link, event.at), event];
     }
     if (event.type !== 'receive') return [event];
     const link = this.#link(event.from, event.node);
@@ -35,27 +35,27 @@ export class Pairing {
     if (found === undefined) return [event];
     found.arrived = true;
     // If a send was overtaken, all earlier ones were too.
-    for (let i = at - 1; i >= 0 && link[i]?.passed === false; i--)
-      (link[i] as Pending).passed = true;
-    return [...this.#lost(link, event.at), { ...event, id: found.send.id }];
+    for (let i = at - 1; i >= 0 && link[i]?.overtaken === false; i--)
+      (link[i] as PendingSend).overtaken = true;
+    return [...this.#expire(link, event.at), { ...event, id: found.send.id }];
   }
 
   /** Finds the latest equal send that has not arrived. If all have, this is a duplicate of the latest one. */
-  #find(link: readonly Pending[], event: MessageEvent): number {
+  #find(link: readonly PendingSend[], event: MessageEvent): number {
     const waiting = link.findLastIndex((p) => !p.arrived && isEqual(p.send, event));
     return waiting >= 0 ? waiting : link.findLastIndex((p) => isEqual(p.send, event));
   }
 
-  #link(from: string, to: string): Pending[] {
-    return within(this.#links, `${from}>${to}`, () => []);
+  #link(from: string, to: string): PendingSend[] {
+    return getOrCreate(this.#links, `${from}>${to}`, () => []);
   }
 
   /** Removes old sends, and returns drops for those that never arrived although later ones did. */
-  #lost(link: Pending[], at: number): TraceEvent[] {
-    const young = link.findIndex(({ send }) => send.at > at - HELD_US);
-    const old = link.splice(0, young < 0 ? link.length : young);
+  #expire(link: PendingSend[], at: number): TraceEvent[] {
+    const firstRecent = link.findIndex(({ send }) => send.at > at - MAX_DELAY_US);
+    const old = link.splice(0, firstRecent < 0 ? link.length : firstRecent);
     return old
-      .filter(({ arrived, passed }) => passed && !arrived)
+      .filter(({ arrived, overtaken }) => overtaken && !arrived)
       .map(({ send }) => ({ ...send, at, type: 'drop' }));
   }
 }

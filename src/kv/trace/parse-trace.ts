@@ -6,8 +6,8 @@ export function parseTraceLine(line: string): TraceEvent | undefined {
   if (!line.startsWith('{') || !line.endsWith('}')) return undefined;
   try {
     const event = JSON.parse(line) as Partial<TraceEvent>;
-    const sound = typeof event.at === 'number' && typeof event.node === 'string';
-    return sound && typeof event.type === 'string' ? (event as TraceEvent) : undefined;
+    const isValid = typeof event.at === 'number' && typeof event.node === 'string';
+    return isValid && typeof event.type === 'string' ? (event as TraceEvent) : undefined;
   } catch {
     return undefined;
   }

@@ -5,7 +5,7 @@ import { drawMembership, RELIABLE } from '../sim/membership.case.ts';
 import { simulate } from '../sim/simulate.case.ts';
 import { EffectsWriter } from './step-codec.ts';
 import type { Effects } from '../protocols/machine.ts';
-import { swarm } from '../protocols/protocol.case.ts';
+import { generateScenario } from '../protocols/protocol.case.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 
@@ -48,7 +48,7 @@ function hashEffects(protocol: Protocol): string {
   const hashed = { ...protocol, machine: { ...machine, step } };
   const options = { checkEvery: 0, settle: false };
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const drawn = swarm(protocol, seed, modes[seed % modes.length]?.name);
+    const drawn = generateScenario(protocol, seed, modes[seed % modes.length]?.name);
     const scenario = { ...drawn, endUs: DURATION * (drawn.backOffUs ?? 0) };
     simulate(hashed, scenario, options);
     // The common scenarios never kill a node that keeps its data in memory.

@@ -4,18 +4,18 @@
  */
 import { Reader, Writer } from '../../base/bytes.ts';
 import { writeResult } from '../codec/command-codec.ts';
-import { type Form, LATIN1, UINT, struct } from '../codec/forms.ts';
+import { type Codec, LATIN1, UINT, struct } from '../codec/forms.ts';
 import type { NodeId, Result } from '../../base/operation.ts';
 import type { Effects, Input, ProtocolEvent } from '../protocols/machine.ts';
-import { COMMAND, recordsOf } from '../protocols/message-codec.ts';
+import { COMMAND, recordCodec } from '../protocols/message-codec.ts';
 import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
 
 export type AnyInput = Input<unknown, unknown>;
 
 /** Builds the codec for a state machine's inputs. */
-export function inputsOf(protocol: Protocol): RecordCodec<AnyInput> {
-  return recordsOf<AnyInput>({
-    message: { from: struct({ id: UINT, inc: UINT }), message: messageOf(protocol) },
+export function inputCodec(protocol: Protocol): RecordCodec<AnyInput> {
+  return recordCodec<AnyInput>({
+    message: { from: struct({ id: UINT, inc: UINT }), message: framedMessageCodec(protocol) },
     timer: { timer: LATIN1 },
     request: { id: UINT, command: COMMAND, deadlineUs: UINT },
     gone: { id: UINT },
@@ -25,14 +25,14 @@ export function inputsOf(protocol: Protocol): RecordCodec<AnyInput> {
 }
 
 /** Hosts number admin commands from −1 downward. */
-const NEGATIVE: Form<number> = { write: (w, id) => w.uint(-id), read: (r) => -r.uint() };
+const NEGATIVE: Codec<number> = { write: (w, id) => w.uint(-id), read: (r) => -r.uint() };
 
-const JSON_TEXT: Form<unknown> = {
+const JSON_TEXT: Codec<unknown> = {
   write: (w, x) => w.utf8(JSON.stringify(x)),
   read: (r) => JSON.parse(r.utf8()) as unknown,
 };
 
-function messageOf({ messages }: Protocol): Form<unknown> {
+function framedMessageCodec({ messages }: Protocol): Codec<unknown> {
   return {
     write(w, message) {
       const payload = new Writer(256);
@@ -60,13 +60,13 @@ const CANCEL_TIMER = 7;
 export class EffectsWriter implements Effects<unknown, unknown> {
   readonly quiet = true;
   readonly #protocol: Protocol;
-  readonly #message: Form<unknown>;
+  readonly #message: Codec<unknown>;
   readonly #w = new Writer(1024);
   #lsn: number;
 
   constructor(protocol: Protocol, lsn: number) {
     this.#protocol = protocol;
-    this.#message = messageOf(protocol);
+    this.#message = framedMessageCodec(protocol);
     this.#lsn = lsn;
   }
 

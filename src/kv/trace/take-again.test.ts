@@ -1,17 +1,17 @@
-import { timingOf } from '../protocols/protocol.ts';
+import { scaledTiming } from '../protocols/protocol.ts';
 import { beforeAll, expect, test } from 'vitest';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { type Config, type Effects } from '../protocols/machine.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { MachineTrace } from './machine-trace.ts';
 import type { AnyInput } from './step-codec.ts';
-import { TakeAgain, type Taken } from './take-again.ts';
+import { TraceReplayer, type ReplaySummary } from './take-again.ts';
 
 const hermes = loadProtocol('hermes')!;
 const config: Config = {
   self: 0,
   members: [0],
-  timing: timingOf(hermes),
+  timing: scaledTiming(hermes),
   options: {},
   bugs: new Set(),
   seed: 7,
@@ -118,10 +118,10 @@ function set(id: number, value: string): AnyInput {
   return { kind: 'request', id, command, deadlineUs: 100_000_000 };
 }
 
-function again(events: readonly TraceEvent[]): Taken {
-  const taking = new TakeAgain(loadProtocol);
-  for (const event of events) taking.take(JSON.parse(JSON.stringify(event)) as TraceEvent);
-  return taking.taken;
+function replayTrace(events: readonly TraceEvent[]): ReplaySummary {
+  const replayer = new TraceReplayer(loadProtocol);
+  for (const event of events) replayer.take(JSON.parse(JSON.stringify(event)) as TraceEvent);
+  return replayer.summary;
 }
 
 const replica = new TracedReplica();
@@ -137,7 +137,7 @@ beforeAll(() => {
 });
 
 test('a replay reproduces the recorded effects exactly', () => {
-  const { lives, steps, bytes, deviations } = again(replica.events);
+  const { lives, steps, bytes, deviations } = replayTrace(replica.events);
   expect(deviations).toEqual([]);
   expect({ lives, enough: steps > 40 && bytes > 500 }).toEqual({ lives: 1, enough: true });
   // The same trace also contains the readable events.
@@ -157,7 +157,7 @@ test('a replay can start in the middle of an incarnation', () => {
   other.resume();
   other.take(set(2, 'b'));
   other.pass(200_000);
-  const { steps, deviations } = again(other.events);
+  const { steps, deviations } = replayTrace(other.events);
   expect(deviations).toEqual([]);
   expect(steps).toBeGreaterThan(3);
 });
@@ -174,7 +174,7 @@ test('detects and locates any step whose output was modified', () => {
       bytes[bytes.length - 1]! ^= 1;
       return { ...event, bytes: bytes.toString('base64') };
     });
-    const { deviations } = again(tampered);
+    const { deviations } = replayTrace(tampered);
     expect(deviations.length).toBe(1);
     expect(deviations[0]?.at).toBe(replica.events[at]?.at);
     expect(deviations[0]?.revision).toBeUndefined();
@@ -182,16 +182,17 @@ test('detects and locates any step whose output was modified', () => {
 });
 
 test('detects a missing input, a missing output and an unknown protocol', () => {
-  const asked = replica.events.findIndex((event) => event.type === 'request' && event.op === 30);
-  const input = replica.events.slice(0, asked).findLastIndex(({ type }) => type === 'input');
-  const output = replica.events.findIndex(({ type }, i) => type === 'output' && i > asked);
-  const without = (at: number): Taken => again(replica.events.filter((_, i) => i !== at));
+  const requests = replica.events.findIndex((event) => event.type === 'request' && event.op === 30);
+  const input = replica.events.slice(0, requests).findLastIndex(({ type }) => type === 'input');
+  const output = replica.events.findIndex(({ type }, i) => type === 'output' && i > requests);
+  const without = (at: number): ReplaySummary =>
+    replayTrace(replica.events.filter((_, i) => i !== at));
   expect(without(input).deviations[0]?.what).toBe('an output has no matching input');
   expect(without(output).deviations[0]?.what).toBe('the output of the previous step is missing');
-  const foreign = replica.events.map((event) =>
+  const unknownProtocol = replica.events.map((event) =>
     event.type === 'boot' ? { ...event, protocol: 'nobody' } : event,
   );
-  expect(again(foreign).deviations[0]?.what).toBe('unknown protocol "nobody"');
+  expect(replayTrace(unknownProtocol).deviations[0]?.what).toBe('unknown protocol "nobody"');
 });
 
 test('detects a read that returned a different value', () => {
@@ -204,5 +205,5 @@ test('detects a read that returned a different value', () => {
     return { ...event, bytes: Buffer.from(text, 'latin1').toString('base64') };
   });
   // A single replica sends its writes to no peer, so only the read reveals what was written.
-  expect(again(other).deviations).toMatchObject([{ node: 'n1', incarnation: 1 }]);
+  expect(replayTrace(other).deviations).toMatchObject([{ node: 'n1', incarnation: 1 }]);
 });

@@ -3,13 +3,13 @@
  * must produce the same bytes. This shows that the simulator and the explorer run the same code as real replicas.
  */
 import { base64Bytes } from '../../base/encodings.ts';
-import { keep, sameBytes } from '../../base/memory.ts';
+import { copyBytes, sameBytes } from '../../base/memory.ts';
 import { Reader } from '../../base/bytes.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { BootRecord, TraceEvent } from '../../base/trace-event.ts';
 import type { Config, Timing } from '../protocols/machine.ts';
 import type { Protocol, RecordCodec } from '../protocols/protocol.ts';
-import { type AnyInput, EffectsWriter, inputsOf } from './step-codec.ts';
+import { type AnyInput, EffectsWriter, inputCodec } from './step-codec.ts';
 
 /** A step that the replay does not reproduce. */
 export interface Deviation {
@@ -25,7 +25,7 @@ export interface Deviation {
 }
 
 /** The result of the comparison. */
-export interface Taken {
+export interface ReplaySummary {
   readonly lives: number;
   readonly steps: number;
   /** The number of output bytes that were compared. */
@@ -35,7 +35,7 @@ export interface Taken {
 }
 
 /** An incarnation that is being replayed. */
-interface Living {
+interface ReplayedIncarnation {
   readonly boot: BootRecord;
   readonly protocol: Protocol;
   readonly inputs: RecordCodec<AnyInput>;
@@ -47,9 +47,9 @@ interface Living {
 }
 
 /** Checks a trace event by event, in file order. */
-export class TakeAgain {
+export class TraceReplayer {
   readonly #load: (protocol: string) => Protocol | undefined;
-  readonly #lives = new Map<NodeName, Living>();
+  readonly #incarnations = new Map<NodeName, ReplayedIncarnation>();
   readonly #deviations: Deviation[] = [];
   #count = 0;
   #steps = 0;
@@ -62,14 +62,14 @@ export class TakeAgain {
 
   take(event: TraceEvent): void {
     if (event.type === 'boot') this.#boot(event);
-    const life = this.#lives.get(event.node);
-    if (life === undefined) return;
-    if (event.type === 'input') this.#input(life, event);
-    if (event.type === 'output') this.#output(life, event);
+    const current = this.#incarnations.get(event.node);
+    if (current === undefined) return;
+    if (event.type === 'input') this.#input(current, event);
+    if (event.type === 'output') this.#output(current, event);
   }
 
   /** The result so far. */
-  get taken(): Taken {
+  get summary(): ReplaySummary {
     return {
       lives: this.#count,
       steps: this.#steps,
@@ -80,83 +80,85 @@ export class TakeAgain {
 
   #boot(boot: BootRecord): void {
     const protocol = this.#load(boot.protocol);
-    const former = boot.reborn === true ? this.#lives.get(boot.node)?.state : undefined;
-    this.#lives.delete(boot.node);
+    const former = boot.reborn === true ? this.#incarnations.get(boot.node)?.state : undefined;
+    this.#incarnations.delete(boot.node);
     if (protocol === undefined) {
       this.#deviate(boot, 0, boot.at, `unknown protocol "${boot.protocol}"`);
       return;
     }
     this.#count++;
-    const life: Living = {
+    const current: ReplayedIncarnation = {
       boot,
       protocol,
-      inputs: inputsOf(protocol),
+      inputs: inputCodec(protocol),
       out: new EffectsWriter(protocol, boot.lsn),
       state: undefined,
       step: 0,
       expected: undefined,
     };
-    this.#lives.set(boot.node, life);
-    this.#guard(life, () => {
-      life.state = begin(life, former);
+    this.#incarnations.set(boot.node, current);
+    this.#guard(current, () => {
+      current.state = bootMachine(current, former);
     });
   }
 
-  #input(life: Living, event: Extract<TraceEvent, { type: 'input' }>): void {
-    if (life.expected !== undefined) {
-      this.#fail(life, event.at, 'the output of the previous step is missing');
+  #input(current: ReplayedIncarnation, event: Extract<TraceEvent, { type: 'input' }>): void {
+    if (current.expected !== undefined) {
+      this.#fail(current, event.at, 'the output of the previous step is missing');
       return;
     }
-    life.step++;
-    const input = life.inputs.decode(new Reader(base64Bytes(event.bytes)));
+    current.step++;
+    const input = current.inputs.decode(new Reader(base64Bytes(event.bytes)));
     if (input === undefined) {
-      this.#fail(life, event.at, 'the input is corrupt');
+      this.#fail(current, event.at, 'the input is corrupt');
       return;
     }
     this.#steps++;
-    this.#guard(life, () => life.protocol.machine.step(life.state, input, event.nowUs, life.out));
+    this.#guard(current, () =>
+      current.protocol.machine.step(current.state, input, event.nowUs, current.out),
+    );
   }
 
   /**
    * Runs a step. An error is a deviation only if the trace has an output; otherwise the real replica also failed here.
    */
-  #guard(life: Living, run: () => void): void {
+  #guard(current: ReplayedIncarnation, run: () => void): void {
     try {
       run();
-      life.expected = keep(life.out.take());
+      current.expected = copyBytes(current.out.take());
     } catch (error) {
-      life.expected = error as Error;
+      current.expected = error as Error;
     }
   }
 
-  #output(life: Living, event: Extract<TraceEvent, { type: 'output' }>): void {
+  #output(current: ReplayedIncarnation, event: Extract<TraceEvent, { type: 'output' }>): void {
     const recorded = base64Bytes(event.bytes);
-    const { expected } = life;
-    life.expected = undefined;
-    if (expected === undefined) this.#fail(life, event.at, 'an output has no matching input');
+    const { expected } = current;
+    current.expected = undefined;
+    if (expected === undefined) this.#fail(current, event.at, 'an output has no matching input');
     else if (expected instanceof Error)
-      this.#fail(life, event.at, `the replay threw: ${expected.message}`);
+      this.#fail(current, event.at, `the replay threw: ${expected.message}`);
     else if (!sameBytes(expected, recorded))
-      this.#fail(life, event.at, difference(recorded, expected));
+      this.#fail(current, event.at, describeDifference(recorded, expected));
     else this.#bytes += recorded.length;
   }
 
-  #fail(life: Living, at: number, what: string): void {
-    this.#lives.delete(life.boot.node);
-    this.#deviate(life.boot, life.step, at, what);
+  #fail(current: ReplayedIncarnation, at: number, message: string): void {
+    this.#incarnations.delete(current.boot.node);
+    this.#deviate(current.boot, current.step, at, message);
   }
 
-  #deviate(boot: BootRecord, step: number, at: number, what: string): void {
+  #deviate(boot: BootRecord, step: number, at: number, message: string): void {
     const { node, incarnation, revision: recorded = 0 } = boot;
     const current = this.#load(boot.protocol)?.revision ?? recorded;
     const changed = current !== recorded && { revision: { recorded, current } };
-    this.#deviations.push({ node, incarnation, step, at, what, ...changed });
+    this.#deviations.push({ node, incarnation, step, at, what: message, ...changed });
   }
 }
 
-function begin({ protocol, boot, out }: Living, former: unknown): unknown {
+function bootMachine({ protocol, boot, out }: ReplayedIncarnation, former: unknown): unknown {
   const { machine, records } = protocol;
-  const config = configOf(boot);
+  const config = toConfig(boot);
   if (boot.state !== undefined) return machine.load(base64Bytes(boot.state), config);
   const log = (boot.records ?? []).map(
     (text) => records.decode(new Reader(base64Bytes(text))) as unknown,
@@ -165,7 +167,7 @@ function begin({ protocol, boot, out }: Living, former: unknown): unknown {
   return machine.init(config, { incarnation, records: log, former }, nowUs, out);
 }
 
-function configOf({ config }: BootRecord): Config {
+function toConfig({ config }: BootRecord): Config {
   return {
     ...config,
     timing: config.timing as unknown as Timing,
@@ -174,7 +176,7 @@ function configOf({ config }: BootRecord): Config {
   };
 }
 
-function difference(recorded: Uint8Array, expected: Uint8Array): string {
+function describeDifference(recorded: Uint8Array, expected: Uint8Array): string {
   const at = recorded.findIndex((byte, i) => byte !== expected[i]);
   const from = at < 0 ? recorded.length : at;
   return `the trace has ${recorded.length} bytes of output and the replay has ${expected.length}; they differ from byte ${from}`;

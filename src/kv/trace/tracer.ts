@@ -18,7 +18,7 @@ export class Tracer {
   readonly #touched = new Set<string>();
   readonly #states = new Map<string, { to: string; ts: string; value: string | undefined }>();
   /** The keys of recent requests. In log-based protocols they change later, through messages that name no key. */
-  readonly #asked: Set<string>;
+  readonly #recentKeys: Set<string>;
   /** The effects of the step, which are reported after the key changes. */
   #effects: ShownEvent[] = [];
 
@@ -27,9 +27,9 @@ export class Tracer {
     protocol: Protocol,
     node: NodeName,
     emit: (event: ShownEvent) => void,
-    asked = new Set<string>(),
+    recentKeys = new Set<string>(),
   ) {
-    this.#asked = asked;
+    this.#recentKeys = recentKeys;
     this.#protocol = protocol;
     this.#node = node;
     this.#emit = emit;
@@ -39,15 +39,15 @@ export class Tracer {
 
   /** `id` is the id of the matching send; see `MessageEvent`. */
   receive(at: number, from: NodeId, message: unknown, id: string): void {
-    const said = this.#message(message);
-    this.#emit({ type: 'receive', at, node: this.#node, id, from: nodeName(from), ...said });
+    const fields = this.#message(message);
+    this.#emit({ type: 'receive', at, node: this.#node, id, from: nodeName(from), ...fields });
   }
 
   request(at: number, op: number, command: Command, client?: string): void {
     const named = client === undefined ? {} : { client };
     const { key } = command;
     this.#touched.add(key);
-    this.#ask(key);
+    this.#rememberKey(key);
     this.#emit({
       type: 'request',
       at,
@@ -55,7 +55,7 @@ export class Tracer {
       op,
       ...named,
       key,
-      text: commandText(command),
+      text: formatCommand(command),
     });
   }
 
@@ -69,41 +69,43 @@ export class Tracer {
   // The following methods are called for the effects of a step.
 
   send(at: number, to: NodeId, message: unknown, id: string): void {
-    const said = this.#message(message);
-    this.#effects.push({ type: 'send', at, node: this.#node, id, to: nodeName(to), ...said });
+    const fields = this.#message(message);
+    this.#effects.push({ type: 'send', at, node: this.#node, id, to: nodeName(to), ...fields });
   }
 
   reply(at: number, op: number, result: Result): void {
-    const { outcome, text } = resultText(result);
+    const { outcome, text } = describeResult(result);
     this.#effects.push({ type: 'reply', at, node: this.#node, op, outcome, text });
   }
 
   event(at: number, event: ProtocolEvent): void {
     if (event.key !== undefined) this.#touched.add(event.key);
-    const told = this.#protocol.tell?.(event);
-    if (told !== undefined) this.#effects.push({ at, node: this.#node, ...told });
+    const annotation = this.#protocol.annotate?.(event);
+    if (annotation !== undefined) this.#effects.push({ at, node: this.#node, ...annotation });
   }
 
   /** Called at the end of a step with the state machine's new state. */
   end(at: number, state: unknown): void {
-    for (const key of this.#touched) this.#look(at, key, state);
-    for (const key of this.#asked) if (!this.#touched.has(key)) this.#look(at, key, state);
+    for (const key of this.#touched) this.#reportChange(at, key, state);
+    for (const key of this.#recentKeys)
+      if (!this.#touched.has(key)) this.#reportChange(at, key, state);
     this.#touched.clear();
     for (const event of this.#effects) this.#emit(event);
     this.#effects = [];
   }
 
-  #ask(key: string): void {
+  #rememberKey(key: string): void {
     if (!this.#protocol.hasLeader) return;
-    this.#asked.delete(key);
-    this.#asked.add(key);
-    const [oldest] = this.#asked;
-    if (this.#asked.size > MOST_ASKED && oldest !== undefined) this.#asked.delete(oldest);
+    this.#recentKeys.delete(key);
+    this.#recentKeys.add(key);
+    const [oldest] = this.#recentKeys;
+    if (this.#recentKeys.size > MAX_RECENT_KEYS && oldest !== undefined)
+      this.#recentKeys.delete(oldest);
   }
 
-  #look(at: number, key: string, state: unknown): void {
+  #reportChange(at: number, key: string, state: unknown): void {
     const { state: to, ts, value: bytes } = this.#protocol.peek(state, key);
-    const value = bytes === null ? undefined : valueText(bytes);
+    const value = bytes === null ? undefined : formatValue(bytes);
     const before = this.#states.get(key);
     if (before?.to === to && before.ts === ts && before.value === value) return;
     // A key that was requested at another node and is still absent here has not changed.
@@ -122,16 +124,16 @@ export class Tracer {
   }
 
   #message(message: unknown): TraceMessage {
-    const said = messageText(this.#protocol, message);
-    if (said.key !== undefined) this.#touched.add(said.key);
-    return said;
+    const fields = describeMessage(this.#protocol, message);
+    if (fields.key !== undefined) this.#touched.add(fields.key);
+    return fields;
   }
 }
 
 /**
  * Splits a message's text into trace fields. `Protocol.show` starts with the kind, followed by any key and timestamp.
  */
-export function messageText(protocol: Protocol, message: unknown): TraceMessage {
+export function describeMessage(protocol: Protocol, message: unknown): TraceMessage {
   const { key } = message as { readonly key?: unknown };
   const [kind = '', ...words] = protocol.show(message).split(' ');
   if (typeof key !== 'string' || words[0] !== key)
@@ -146,14 +148,14 @@ export function messageText(protocol: Protocol, message: unknown): TraceMessage 
 }
 
 /** Formats a command, for example `read`, `write 7` or `cas 3 to 4`. */
-function commandText(command: Command): string {
+function formatCommand(command: Command): string {
   switch (command.f) {
     case 'get':
       return 'read';
     case 'set':
-      return `write ${valueText(command.value)}`;
+      return `write ${formatValue(command.value)}`;
     case 'cas':
-      return `cas ${command.expected === null ? 'nil' : valueText(command.expected)} to ${valueText(command.value)}`;
+      return `cas ${command.expected === null ? 'nil' : formatValue(command.expected)} to ${formatValue(command.value)}`;
     case 'add':
       return `add ${command.delta}`;
     case 'delete':
@@ -162,20 +164,20 @@ function commandText(command: Command): string {
     case 'setxx':
     case 'getset':
     case 'append':
-      return `${command.f} ${valueText(command.value)}`;
+      return `${command.f} ${formatValue(command.value)}`;
   }
 }
 
-function resultText(result: Result): { outcome: 'ok' | 'fail' | 'info'; text: string } {
+function describeResult(result: Result): { outcome: 'ok' | 'fail' | 'info'; text: string } {
   switch (result.type) {
     case 'done':
       return { outcome: 'ok', text: 'ok' };
     case 'value':
-      return { outcome: 'ok', text: result.value === null ? 'nil' : valueText(result.value) };
+      return { outcome: 'ok', text: result.value === null ? 'nil' : formatValue(result.value) };
     case 'integer':
       return { outcome: 'ok', text: String(result.value) };
     case 'mismatch': {
-      const seen = result.observed === null ? 'nil' : valueText(result.observed);
+      const seen = result.observed === null ? 'nil' : formatValue(result.observed);
       return { outcome: 'fail', text: `mismatch: ${seen}` };
     }
     case 'error':
@@ -183,13 +185,13 @@ function resultText(result: Result): { outcome: 'ok' | 'fail' | 'info'; text: st
   }
 }
 
-const LONGEST = 24;
+const MAX_VALUE_LENGTH = 24;
 /** The number of recently requested keys that are checked for changes after every step. */
-const MOST_ASKED = 8;
+const MAX_RECENT_KEYS = 8;
 
 /** Formats a value for display, truncating it if it is long and replacing unprintable characters with dots. */
-export function valueText(bytes: Uint8Array): string {
+export function formatValue(bytes: Uint8Array): string {
   const text = utf8Text(bytes);
   const plain = text.replaceAll(/[^\p{L}\p{N}\p{P}\p{S} ]/gu, '·');
-  return plain.length > LONGEST ? `${plain.slice(0, LONGEST)}…` : plain;
+  return plain.length > MAX_VALUE_LENGTH ? `${plain.slice(0, MAX_VALUE_LENGTH)}…` : plain;
 }

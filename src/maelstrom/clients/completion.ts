@@ -1,40 +1,45 @@
 /** Derives an operation's completion from the response that its client received. */
 import type { Invocation, TestEvent } from '../history.ts';
-import { MalformedAnswer, NoAnswer, RpcError } from '../../harness/wire/node-protocol/errors.ts';
+import {
+  MalformedResponse,
+  ResponseTimeout,
+  RpcError,
+} from '../../harness/wire/node-protocol/errors.ts';
 import type { Client, MaelstromWorkload } from '../workloads/workload.ts';
 
 export type Completion = Pick<TestEvent, 'type' | 'error' | 'exception'> & { value?: unknown };
 
-export interface Connected {
+export interface WorkloadClient {
   readonly workload: MaelstromWorkload;
   readonly client: Client;
 }
 
 /** Performs an operation. It never throws, because every error maps to a `fail` or `info` completion. */
-export async function completionOf(
-  { workload, client }: Connected,
+export async function performOperation(
+  { workload, client }: WorkloadClient,
   op: Invocation,
 ): Promise<Completion> {
   try {
     return { type: 'ok', value: await client.invoke(op) };
   } catch (error) {
-    return endingOf(workload, op, error);
+    return classifyError(workload, op, error);
   }
 }
 
-function endingOf(
-  { allErrorsOpen, idempotent }: MaelstromWorkload,
+function classifyError(
+  { allErrorsIndeterminate: allErrorsOpen, idempotent }: MaelstromWorkload,
   { f }: Invocation,
   error: unknown,
 ): Completion {
-  const surely = allErrorsOpen !== true && idempotent.has(f);
-  if (error instanceof NoAnswer) return { type: surely ? 'fail' : 'info', error: 'net-timeout' };
+  const isSafeToFail = allErrorsOpen !== true && idempotent.has(f);
+  if (error instanceof ResponseTimeout)
+    return { type: isSafeToFail ? 'fail' : 'info', error: 'net-timeout' };
   if (error instanceof RpcError) {
     const { kind, text = null } = error;
-    const definite = surely || (allErrorsOpen !== true && kind.definite);
+    const definite = isSafeToFail || (allErrorsOpen !== true && kind.definite);
     return { type: definite ? 'fail' : 'info', error: [kind.name, text] };
   }
   const { message } = error as Error;
-  if (error instanceof MalformedAnswer) return { type: 'info', exception: message };
+  if (error instanceof MalformedResponse) return { type: 'info', exception: message };
   return { type: 'info', error: message };
 }

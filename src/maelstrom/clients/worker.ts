@@ -5,7 +5,7 @@
 import type { Invocation, TestEvent } from '../history.ts';
 import type { Network } from '../network/network.ts';
 import type { Client, MaelstromWorkload, WorkloadOptions } from '../workloads/workload.ts';
-import { completionOf } from './completion.ts';
+import { performOperation } from './completion.ts';
 import { Connection } from './connection.ts';
 
 export interface WorkerOptions {
@@ -21,36 +21,39 @@ export interface WorkerOptions {
 }
 
 export class Worker {
-  readonly #o: WorkerOptions;
+  readonly #options: WorkerOptions;
   #connection: Connection;
-  #line: Client;
+  #client: Client;
   process: number;
 
   constructor(options: WorkerOptions) {
-    this.#o = options;
+    this.#options = options;
     this.process = options.client;
-    [this.#connection, this.#line] = this.#open();
+    [this.#connection, this.#client] = this.#open();
   }
 
   get client(): number {
-    return this.#o.client;
+    return this.#options.client;
   }
 
   get node(): string {
-    return this.#o.node;
+    return this.#options.node;
   }
 
   async setup(): Promise<void> {
-    await this.#line.setup?.();
+    await this.#client.setup?.();
   }
 
   async invoke(op: Invocation): Promise<TestEvent> {
-    const { node, record } = this.#o;
+    const { node, record } = this.#options;
     const common = { ...op, process: this.process, node, via: this.#connection.name };
     const { index } = record({ ...common, type: 'invoke' });
-    const completion = await completionOf({ workload: this.#o.workload, client: this.#line }, op);
+    const completion = await performOperation(
+      { workload: this.#options.workload, client: this.#client },
+      op,
+    );
     const event = record({ ...common, ...completion, of: index });
-    if (event.type === 'info') this.#renew();
+    if (event.type === 'info') this.#reconnect();
     return event;
   }
 
@@ -59,7 +62,7 @@ export class Worker {
   }
 
   #open(): [Connection, Client] {
-    const { network, node, workload, options, nextName } = this.#o;
+    const { network, node, workload, options, nextName } = this.#options;
     const connection = new Connection(network, nextName());
     return [
       connection,
@@ -67,9 +70,9 @@ export class Worker {
     ];
   }
 
-  #renew(): void {
-    this.process += this.#o.options.concurrency;
+  #reconnect(): void {
+    this.process += this.#options.options.concurrency;
     this.#connection.close();
-    [this.#connection, this.#line] = this.#open();
+    [this.#connection, this.#client] = this.#open();
   }
 }

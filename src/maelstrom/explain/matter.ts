@@ -6,13 +6,13 @@ import {
   type Body,
   type Message,
   isClient,
-  isOfClient,
-  shown,
+  involvesClient,
+  formatValue,
 } from '../../harness/wire/node-protocol/message.ts';
 import type { Problem } from '../workloads/workload.ts';
 
 /** A message with the times at which it was sent and delivered or dropped. */
-export interface Letter extends Message {
+export interface TrackedMessage extends Message {
   readonly id: number;
   /** The send time, in µs since the test began. */
   readonly sentAt: number;
@@ -20,31 +20,31 @@ export interface Letter extends Message {
   readonly lostAt?: number;
 }
 
-export function lettersOf(journal: Iterable<JournalEvent>): Letter[] {
-  const letters: (Letter & { arrivedAt?: number; lostAt?: number })[] = [];
+export function trackMessages(journal: Iterable<JournalEvent>): TrackedMessage[] {
+  const messages: (TrackedMessage & { arrivedAt?: number; lostAt?: number })[] = [];
   for (const { at, type, id, message } of journal) {
-    if (type === 'send' && message !== undefined) letters[id] = { id, sentAt: at, ...message };
-    else if (type === 'recv') (letters[id] as { arrivedAt?: number }).arrivedAt = at;
-    else (letters[id] as { lostAt?: number }).lostAt = at;
+    if (type === 'send' && message !== undefined) messages[id] = { id, sentAt: at, ...message };
+    else if (type === 'recv') (messages[id] as { arrivedAt?: number }).arrivedAt = at;
+    else (messages[id] as { lostAt?: number }).lostAt = at;
   }
-  return letters;
+  return messages;
 }
 
 /** Returns the client messages of the problem's operations and the inter-node messages that concern it. */
-export function lettersThatMatter(
-  letters: readonly Letter[],
+export function selectRelevantMessages(
+  messages: readonly TrackedMessage[],
   { operations, about }: Problem,
   history: readonly TestEvent[],
-): Letter[] {
+): TrackedMessage[] {
   const spans = operations.map((index) => {
     const { via, time } = history[index] as TestEvent;
     const end = history.find(({ of }) => of === index)?.time ?? Infinity;
     return { via, from: Math.floor(time / 1000), to: end / 1000 };
   });
   const last = Math.max(0, ...spans.map(({ to }) => (to === Infinity ? 0 : to)));
-  return letters.filter((letter) => {
-    const { src, dest, sentAt, body } = letter;
-    if (isOfClient(letter))
+  return messages.filter((tracked) => {
+    const { src, dest, sentAt, body } = tracked;
+    if (involvesClient(tracked))
       return spans.some(
         ({ via, from, to }) => (via === src || via === dest) && sentAt >= from && sentAt <= to,
       );
@@ -53,19 +53,19 @@ export function lettersThatMatter(
 }
 
 /** Converts messages to the trace events that diagrams use. */
-export function traceOf(letters: readonly Letter[]): TraceEvent[] {
-  const events = letters.flatMap((letter): TraceEvent[] => {
-    const { id, src, dest, body, sentAt, arrivedAt, lostAt } = letter;
+export function toTraceEvents(messages: readonly TrackedMessage[]): TraceEvent[] {
+  const events = messages.flatMap((tracked): TraceEvent[] => {
+    const { id, src, dest, body, sentAt, arrivedAt, lostAt } = tracked;
     if (isClient(src)) {
       const op = { op: Number(body.msg_id ?? 0), client: src };
-      return [{ at: sentAt, node: dest, type: 'request', ...op, text: textOf(body) }];
+      return [{ at: sentAt, node: dest, type: 'request', ...op, text: summarizeBody(body) }];
     }
     if (isClient(dest)) {
       const op = { op: Number(body.in_reply_to ?? 0), client: dest };
       const outcome = body.type === 'error' ? 'fail' : 'ok';
-      return [{ at: sentAt, node: src, type: 'reply', ...op, text: textOf(body), outcome }];
+      return [{ at: sentAt, node: src, type: 'reply', ...op, text: summarizeBody(body), outcome }];
     }
-    const message = { id: String(id), kind: String(body.type), text: fieldsOf(body) };
+    const message = { id: String(id), kind: String(body.type), text: formatFields(body) };
     const sent: TraceEvent = { at: sentAt, node: src, type: 'send', to: dest, ...message };
     if (arrivedAt !== undefined)
       return [sent, { at: arrivedAt, node: dest, type: 'receive', from: src, ...message }];
@@ -77,17 +77,19 @@ export function traceOf(letters: readonly Letter[]): TraceEvent[] {
 }
 
 /** Returns a short summary of a message body. */
-export function textOf(body: Body, most = 32): string {
-  return `${String(body.type)} ${fieldsOf(body, most)}`.trim();
+export function summarizeBody(body: Body, maxLength = 32): string {
+  return `${String(body.type)} ${formatFields(body, maxLength)}`.trim();
 }
 
 /** Formats a body's fields, except its type and message IDs. */
-function fieldsOf(
+function formatFields(
   { type: _type, msg_id: _id, in_reply_to: _to, ...fields }: Body,
-  most = 32,
+  maxLength = 32,
 ): string {
   const entries = Object.entries(fields);
   const [only] = entries;
-  if (entries.length === 1 && only !== undefined) return shown(only[1], most);
-  return entries.map(([name, value]) => `${name}=${shown(value, Math.ceil(most / 2))}`).join(' ');
+  if (entries.length === 1 && only !== undefined) return formatValue(only[1], maxLength);
+  return entries
+    .map(([name, value]) => `${name}=${formatValue(value, Math.ceil(maxLength / 2))}`)
+    .join(' ');
 }

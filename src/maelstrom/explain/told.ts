@@ -1,13 +1,13 @@
 /** Formats the summary of a test: why it failed, how it compares with a challenge's limits, and any caveats. */
 import { drawText } from '../../base/diagram/draw-text.ts';
 import { wrap } from '../../base/wrap.ts';
-import type { Measured } from '../challenges.ts';
+import type { LimitResult } from '../challenges.ts';
 import type { Valid } from '../judge/results.ts';
 import type { TestResult } from '../run-test.ts';
-import type { Judged } from '../store/stored-test.ts';
+import type { Analysis } from '../store/stored-test.ts';
 import type { TestOptions } from '../test-options.ts';
 import type { Problem } from '../workloads/workload.ts';
-import { type Letter, lettersThatMatter, traceOf } from './matter.ts';
+import { type TrackedMessage, selectRelevantMessages, toTraceEvents } from './matter.ts';
 
 const COLUMNS = 100;
 const ROWS = 30;
@@ -20,18 +20,22 @@ export function closingLine(valid: Valid): string {
 }
 
 /** Explains the problems, with a diagram of the messages relevant to the first one. */
-export function whyText(
-  { problems, history }: Pick<Judged, 'problems' | 'history'>,
-  letters: readonly Letter[],
+export function explainProblems(
+  { problems, history }: Pick<Analysis, 'problems' | 'history'>,
+  messages: readonly TrackedMessage[],
 ): string {
   const [first] = problems;
   if (first === undefined) return '';
   const sentences = problems.slice(0, 5).flatMap(({ why }) => ['', ...paragraph(why)]);
   const more = problems.length > 5 ? ['', `and ${problems.length - 5} more problems`] : [];
-  const drawn = diagramOf(first, letters, history);
-  return ['Why', ...sentences, ...more, ...(drawn === '' ? [] : ['', drawn.trimEnd()]), ''].join(
-    '\n',
-  );
+  const diagram = drawProblem(first, messages, history);
+  return [
+    'Why',
+    ...sentences,
+    ...more,
+    ...(diagram === '' ? [] : ['', diagram.trimEnd()]),
+    '',
+  ].join('\n');
 }
 
 function paragraph(text: string): string[] {
@@ -41,13 +45,15 @@ function paragraph(text: string): string[] {
     .map((line) => `  ${line}`);
 }
 
-function diagramOf(
+function drawProblem(
   problem: Problem,
-  letters: readonly Letter[],
-  history: Judged['history'],
+  messages: readonly TrackedMessage[],
+  history: Analysis['history'],
 ): string {
-  const some = lettersThatMatter(letters, problem, history);
-  return some.length === 0 ? '' : drawText(traceOf(some), { rows: ROWS, keyless: true });
+  const relevant = selectRelevantMessages(messages, problem, history);
+  return relevant.length === 0
+    ? ''
+    : drawText(toTraceEvents(relevant), { rows: ROWS, keyless: true });
 }
 
 /** The facts that are only known right after a run and are not stored. */
@@ -58,16 +64,16 @@ export interface RunFacts extends Pick<TestResult, 'lost' | 'load' | 'lateMs'> {
 }
 
 /** Returns the caveats that apply regardless of the verdict. */
-export function remarksText(
-  { history, valid }: Pick<Judged, 'history' | 'valid'>,
+export function listCaveats(
+  { history, valid }: Pick<Analysis, 'history' | 'valid'>,
   { options, lost, load, lateMs, quick }: RunFacts,
 ): string[] {
   const remarks: string[] = [];
   if (options.nemesis.includes('partition') && options.nodes.length > 1 && lost === 0) {
-    const none = history.some(({ f }) => f === 'start-partition')
+    const reason = history.some(({ f }) => f === 'start-partition')
       ? 'The partitions dropped no messages, so this run did not test them.'
       : 'No partition occurred during this run.';
-    remarks.push(`${none} Try a shorter --nemesis-interval or a longer --time-limit.`);
+    remarks.push(`${reason} Try a shorter --nemesis-interval or a longer --time-limit.`);
   }
   if (load.due > 20 && load.made < 0.9 * load.due)
     remarks.push(
@@ -85,10 +91,14 @@ export function remarksText(
 }
 
 /** Formats each limit of a challenge with the measured value and whether it passed. */
-export function challengeText(title: string, valid: Valid, limits: readonly Measured[]): string {
+export function formatChallenge(
+  title: string,
+  valid: Valid,
+  limits: readonly LimitResult[],
+): string {
   const rows = limits.map(({ name, below, unit, value, passed }) => {
-    const said = value === undefined ? 'not measured' : `${round(value)} ${unit}`.trimEnd();
-    return `  ${passed ? 'pass' : 'FAIL'}  ${name.padEnd(24)}${said.padEnd(12)} (below ${`${below} ${unit}`.trimEnd()})`;
+    const formatted = value === undefined ? 'not measured' : `${round(value)} ${unit}`.trimEnd();
+    return `  ${passed ? 'pass' : 'FAIL'}  ${name.padEnd(24)}${formatted.padEnd(12)} (below ${`${below} ${unit}`.trimEnd()})`;
   });
   const verdict = `  ${valid === true ? 'pass' : 'FAIL'}  correct`;
   return [`Challenge ${title}`, verdict, ...rows].join('\n');

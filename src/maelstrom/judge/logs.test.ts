@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Op, sequential } from '../history.case.ts';
-import { judgeLogs } from './logs.ts';
+import { checkLogs } from './logs.ts';
 
 const send = (process: number, message: number, offset: number): Op => [
   process,
@@ -15,7 +15,7 @@ const poll = (process: number, ...entries: (readonly [number, number])[]): Op =>
   { ok: [['poll', { k: entries }]] },
 ];
 const kinds = (...ops: Op[]): unknown =>
-  judgeLogs(sequential(ops))
+  checkLogs(sequential(ops))
     .problems.map(({ kind }) => kind)
     .filter((kind, i, all) => all.indexOf(kind) === i);
 
@@ -59,7 +59,7 @@ test.each<[string, Op[]]>([
   ],
 ])('%s', (kind, ops) => {
   expect(kinds(...ops)).toContain(kind);
-  expect(judgeLogs(sequential(ops)).results['valid?']).toBe(false);
+  expect(checkLogs(sequential(ops)).results['valid?']).toBe(false);
 });
 
 test('allows a poll to skip offsets after an assignment', () => {

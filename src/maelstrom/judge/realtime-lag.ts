@@ -1,8 +1,8 @@
 /** Measures consumer lag: how long a log has held a message newer than the last one that a consumer has seen. */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
 import { fromJson } from '../../history/formats/write-edn.ts';
-import { highestOf } from '../workloads/log-steps.ts';
+import { highestOffsets } from '../workloads/log-steps.ts';
 
 export interface Lag {
   /** The time in ns since the test began. */
@@ -14,21 +14,21 @@ export interface Lag {
 }
 
 /** Yields a lag for every assigned key at each successful poll. */
-export function* lagsOf(history: readonly TestEvent[]): Generator<Lag> {
-  const since = known(history);
+export function* computeLags(history: readonly TestEvent[]): Generator<Lag> {
+  const since = offsetKnownTimes(history);
   const positions = new Map<number, Map<string, number>>();
   for (const event of history) {
     const { process, f, type, value } = event;
     if (type !== 'ok' || process === 'nemesis') continue;
-    const own = within(positions, process, () => new Map<string, number>());
+    const offsets = getOrCreate(positions, process, () => new Map<string, number>());
     if (f === 'assign') {
       const keys = value as readonly string[];
-      positions.set(process, new Map(keys.map((key) => [key, own.get(key) ?? -1])));
+      positions.set(process, new Map(keys.map((key) => [key, offsets.get(key) ?? -1])));
     } else if (f === 'poll') {
-      for (const [key, offset] of highestOf(event))
-        own.set(key, Math.max(own.get(key) ?? -1, offset));
+      for (const [key, offset] of highestOffsets(event))
+        offsets.set(key, Math.max(offsets.get(key) ?? -1, offset));
       const { time } = history[event.of as number] as TestEvent;
-      for (const [key, offset] of own) {
+      for (const [key, offset] of offsets) {
         const newer = since.get(key)?.get(offset + 1) ?? Infinity;
         yield { time, process, key, lag: Math.max(0, time - newer) };
       }
@@ -37,20 +37,22 @@ export function* lagsOf(history: readonly TestEvent[]): Generator<Lag> {
 }
 
 /** Returns the time by which each offset of each key was known to exist. */
-function known(history: readonly TestEvent[]): ReadonlyMap<string, ReadonlyMap<number, number>> {
+function offsetKnownTimes(
+  history: readonly TestEvent[],
+): ReadonlyMap<string, ReadonlyMap<number, number>> {
   const since = new Map<string, Map<number, number>>();
   for (const event of history) {
     if (event.type !== 'ok' || (event.f !== 'poll' && event.f !== 'send')) continue;
-    for (const [key, highest] of highestOf(event)) {
-      const own = within(since, key, () => new Map<number, number>());
-      for (let i = highest; i >= 0 && !own.has(i); i--) own.set(i, event.time);
+    for (const [key, highest] of highestOffsets(event)) {
+      const offsets = getOrCreate(since, key, () => new Map<number, number>());
+      for (let i = highest; i >= 0 && !offsets.has(i); i--) offsets.set(i, event.time);
     }
   }
   return since;
 }
 
 /** Returns the worst lag in the format of `results.edn`, in seconds. */
-export function worstOf(lags: Iterable<Lag>): object {
+export function worstLag(lags: Iterable<Lag>): object {
   let worst: Lag | undefined;
   for (const each of lags) if (each.lag > (worst?.lag ?? 0)) worst = each;
   if (worst === undefined) return { time: 0, lag: 0 };

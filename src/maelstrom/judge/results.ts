@@ -2,16 +2,16 @@
 import { worst } from '../../checkers/verdict.ts';
 import type { TestEvent } from '../history.ts';
 import type { Count, Traffic } from '../network/journal.ts';
-import { shown } from '../../harness/wire/node-protocol/message.ts';
+import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import { keyword } from '../../history/formats/write-edn.ts';
-import type { Judgement, Problem } from '../workloads/workload.ts';
+import type { WorkloadResult, Problem } from '../workloads/workload.ts';
 
 export type Valid = boolean | 'unknown';
 
 /** A section of the results, with its verdict. */
-type Part = Readonly<Record<string, unknown>> & { readonly 'valid?': Valid };
+type Section = Readonly<Record<string, unknown>> & { readonly 'valid?': Valid };
 
-export interface Results extends Pick<Judgement, 'evidence' | 'documents'> {
+export interface Results extends Pick<WorkloadResult, 'evidence' | 'documents'> {
   readonly valid: Valid;
   /** The results in Maelstrom's format. */
   readonly document: Readonly<Record<string, unknown>>;
@@ -19,29 +19,35 @@ export interface Results extends Pick<Judgement, 'evidence' | 'documents'> {
   readonly remarks: readonly string[];
 }
 
-export interface Asked {
+export interface ResultsInput {
   readonly history: readonly TestEvent[];
   readonly traffic: Traffic;
-  readonly judgement: Judgement;
+  readonly judgement: WorkloadResult;
   readonly availability: number | undefined;
   /** The protocol violations of nodes that wrote invalid messages. */
   readonly broken: readonly string[];
 }
 
-export function resultsOf({ history, traffic, judgement, availability, broken }: Asked): Results {
+export function buildResults({
+  history,
+  traffic,
+  judgement: workloadResult,
+  availability,
+  broken,
+}: ResultsInput): Results {
   const clients = history.filter(({ process }) => process !== 'nemesis');
-  const parts: Record<string, Part> = {
+  const parts: Record<string, Section> = {
     perf: { 'latency-graph': { 'valid?': true }, 'rate-graph': { 'valid?': true }, 'valid?': true },
     timeline: { 'valid?': true },
-    exceptions: exceptionsOf(clients),
-    stats: statsOf(clients),
-    availability: availabilityOf(clients, availability),
-    net: netOf(clients, traffic),
-    workload: judgement.results,
+    exceptions: summarizeExceptions(clients),
+    stats: checkStats(clients),
+    availability: checkAvailability(clients, availability),
+    net: summarizeNetwork(clients, traffic),
+    workload: workloadResult.results,
   };
   const verdicts = Object.values(parts).map((part) => ({ valid: part['valid?'] }));
   const valid = broken.length === 0 && worst(verdicts);
-  const { evidence, documents } = judgement;
+  const { evidence, documents } = workloadResult;
   return {
     valid,
     ...(evidence && { evidence }),
@@ -49,16 +55,16 @@ export function resultsOf({ history, traffic, judgement, availability, broken }:
     document: { ...parts, 'valid?': valid },
     problems: [
       ...broken.map((why) => ({ kind: 'protocol', why, operations: [] })),
-      ...judgement.problems,
-      ...neverDone(clients),
-      ...tooFew(parts['availability'] as Part, availability),
+      ...workloadResult.problems,
+      ...findNeverSucceeded(clients),
+      ...availabilityProblems(parts['availability'] as Section, availability),
     ],
-    remarks: judgement.remarks ?? [],
+    remarks: workloadResult.remarks ?? [],
   };
 }
 
 /** Reports the number of malformed responses, with the first as an example. */
-function exceptionsOf(clients: readonly TestEvent[]): Part {
+function summarizeExceptions(clients: readonly TestEvent[]): Section {
   const malformed = clients.filter(({ exception }) => exception !== undefined);
   if (malformed.length === 0) return { 'valid?': true };
   const [first] = malformed as [TestEvent];
@@ -68,7 +74,7 @@ function exceptionsOf(clients: readonly TestEvent[]): Part {
   return { 'valid?': true, exceptions: [kind] };
 }
 
-function counted(events: readonly TestEvent[]): Part {
+function countOutcomes(events: readonly TestEvent[]): Section {
   const of = (type: TestEvent['type']): number => events.filter((e) => e.type === type).length;
   const [ok, fail, info] = [of('ok'), of('fail'), of('info')];
   return {
@@ -84,20 +90,21 @@ function counted(events: readonly TestEvent[]): Part {
 const NEVER_OK = 'crash';
 
 /** Counts operations by type and requires each type to succeed at least once. */
-function statsOf(clients: readonly TestEvent[]): Part {
+function checkStats(clients: readonly TestEvent[]): Section {
   const kinds = Map.groupBy(clients, ({ f }) => f);
   const names = [...kinds].toSorted(([a], [b]) => (a < b ? -1 : 1));
-  const byF = names.map(([f, events]) => [f, counted(events)] as const);
+  const byF = names.map(([f, events]) => [f, countOutcomes(events)] as const);
   const valid = byF.every(([f, part]) => f === NEVER_OK || part['valid?'] === true);
-  return { ...counted(clients), 'valid?': valid, 'by-f': Object.fromEntries(byF) };
+  return { ...countOutcomes(clients), 'valid?': valid, 'by-f': Object.fromEntries(byF) };
 }
 
-function neverDone(clients: readonly TestEvent[]): Problem[] {
+function findNeverSucceeded(clients: readonly TestEvent[]): Problem[] {
   const kinds = Map.groupBy(clients, ({ f }) => f);
   return [...kinds].flatMap(([f, events]) => {
     if (f === NEVER_OK || events.some(({ type }) => type === 'ok')) return [];
     const bad = events.find(({ type }) => type !== 'invoke');
-    const why = bad?.exception ?? (bad?.error === undefined ? 'no response' : shown(bad.error));
+    const why =
+      bad?.exception ?? (bad?.error === undefined ? 'no response' : formatValue(bad.error));
     const of = bad?.of === undefined ? [] : [bad.of];
     return [
       {
@@ -109,28 +116,28 @@ function neverDone(clients: readonly TestEvent[]): Problem[] {
   });
 }
 
-function availabilityOf(clients: readonly TestEvent[], least: number | undefined): Part {
+function checkAvailability(clients: readonly TestEvent[], minimum: number | undefined): Section {
   const invoked = clients.filter(({ type }) => type === 'invoke').length;
   const ok = clients.filter(({ type }) => type === 'ok').length;
   const share = invoked === 0 ? 1 : ok / invoked;
-  return { 'valid?': least === undefined || share >= least, 'ok-fraction': rounded(share) };
+  return { 'valid?': minimum === undefined || share >= minimum, 'ok-fraction': rounded(share) };
 }
 
-function tooFew(part: Part, least: number | undefined): Problem[] {
+function availabilityProblems(part: Section, minimum: number | undefined): Problem[] {
   if (part['valid?'] === true) return [];
-  const asked = least === 1 ? 'all' : `at least ${least}`;
+  const required = minimum === 1 ? 'all' : `at least ${minimum}`;
   return [
     {
       kind: 'availability',
-      why: `The fraction of requests that succeeded is ${String(part['ok-fraction'])}, but --availability requires ${asked}.`,
+      why: `The fraction of requests that succeeded is ${String(part['ok-fraction'])}, but --availability requires ${required}.`,
       operations: [],
     },
   ];
 }
 
-function netOf(clients: readonly TestEvent[], counts: Traffic): Part {
+function summarizeNetwork(clients: readonly TestEvent[], counts: Traffic): Section {
   const operations = clients.filter(({ type }) => type === 'invoke').length;
-  const told = ({ sent, received }: Count, perOp: boolean): object => ({
+  const summarize = ({ sent, received }: Count, perOp: boolean): object => ({
     'send-count': sent,
     'recv-count': received,
     'msg-count': sent,
@@ -139,9 +146,9 @@ function netOf(clients: readonly TestEvent[], counts: Traffic): Part {
   const { clients: c, servers: s } = counts;
   const all = { sent: c.sent + s.sent, received: c.received + s.received };
   return {
-    all: told(all, true),
-    clients: told(c, false),
-    servers: told(s, true),
+    all: summarize(all, true),
+    clients: summarize(c, false),
+    servers: summarize(s, true),
     'valid?': true,
   };
 }

@@ -3,10 +3,10 @@ import { expect, test } from 'vitest';
 import { type Op, overlapping, sequential } from '../history.case.ts';
 import type { TestEvent } from '../history.ts';
 import type { Seq } from '../../history/formats/write-edn.ts';
-import { judgeSet } from './set-full.ts';
+import { checkSet } from './set-full.ts';
 
-const judge = (history: readonly TestEvent[]): Record<string, unknown> => {
-  const { results } = judgeSet(history, 'broadcast', 'message');
+const check = (history: readonly TestEvent[]): Record<string, unknown> => {
+  const { results } = checkSet(history, 'broadcast', 'message');
   const list = (name: string): unknown => (results[name] as Seq).items;
   return { valid: results['valid?'], lost: list('lost'), never: list('never-read') };
 };
@@ -14,12 +14,12 @@ const add = (value: number, ending: Op[3] = { ok: value }): Op => [0, 'broadcast
 const read = (process: number, ...ok: number[]): Op => [process, 'read', null, { ok }];
 
 test('uses the last read to begin to decide whether an element is lost', () => {
-  expect(judge(sequential([add(1), read(1, 1), read(2)]))).toEqual({
+  expect(check(sequential([add(1), read(1, 1), read(2)]))).toEqual({
     valid: false,
     lost: [1],
     never: [],
   });
-  expect(judge(sequential([add(1), read(1), read(2, 1)]))).toEqual({
+  expect(check(sequential([add(1), read(1), read(2, 1)]))).toEqual({
     valid: true,
     lost: [],
     never: [],
@@ -27,13 +27,13 @@ test('uses the last read to begin to decide whether an element is lost', () => {
 });
 
 test('does not count an unacknowledged, unseen element as lost, and returns unknown without a stable element', () => {
-  expect(judge(sequential([add(1, 'info'), read(1)]))).toEqual({
+  expect(check(sequential([add(1, 'info'), read(1)]))).toEqual({
     valid: 'unknown',
     lost: [],
     never: [1],
   });
   // An element that was read once is known to exist, even without an acknowledgement.
-  expect(judge(sequential([add(1, 'info'), read(1, 1), read(2)]))['lost']).toEqual([1]);
+  expect(check(sequential([add(1, 'info'), read(1, 1), read(2)]))['lost']).toEqual([1]);
 });
 
 test('reports a node that is missing elements at the end of a valid test', () => {
@@ -43,7 +43,7 @@ test('reports a node that is missing elements at the end of a valid test', () =>
     null,
     { ok, final: true },
   ];
-  const { results, remarks } = judgeSet(
+  const { results, remarks } = checkSet(
     sequential([add(1), last(1), last(2, 1)]),
     'broadcast',
     'message',
@@ -53,9 +53,9 @@ test('reports a node that is missing elements at the end of a valid test', () =>
 });
 
 /** A naive reference implementation that compares every element with every read. */
-function slowly(history: readonly TestEvent[]): { lost: number[]; never: number[] } {
+function referenceCheck(history: readonly TestEvent[]): { lost: number[]; never: number[] } {
   const adds = history.filter(({ f, type }) => f === 'broadcast' && type === 'invoke');
-  const fates = adds.map(({ value, index }) => {
+  const outcomes = adds.map(({ value, index }) => {
     const reads = history.filter((e) => e.f === 'read' && e.type === 'ok' && e.index > index);
     const has = (each: TestEvent): boolean => (each.value as unknown[]).includes(value);
     const known = history.find(
@@ -64,16 +64,16 @@ function slowly(history: readonly TestEvent[]): { lost: number[]; never: number[
     const began = (some: readonly TestEvent[]): number =>
       Math.max(-1, ...some.map(({ of }) => of as number));
     const [seen, missed] = [began(reads.filter(has)), began(reads.filter((e) => !has(e)))];
-    const fate =
+    const outcome =
       seen > missed
         ? 'stable'
         : known !== undefined && missed > seen && missed > known.index
           ? 'lost'
           : 'never';
-    return { value: value as number, fate };
+    return { value: value as number, fate: outcome };
   });
-  const of = (fate: string): number[] =>
-    fates.filter((each) => each.fate === fate).map(({ value }) => value);
+  const of = (outcome: string): number[] =>
+    outcomes.filter((each) => each.fate === outcome).map(({ value }) => value);
   return { lost: of('lost'), never: of('never') };
 }
 
@@ -106,8 +106,8 @@ test('agrees with the reference implementation on random histories', () => {
           ])
           .toSorted((a, b) => a.at - b.at);
         const history = overlapping(steps.map(({ step }) => step));
-        const { lost, never } = judge(history);
-        expect({ lost, never }).toEqual(slowly(history));
+        const { lost, never } = check(history);
+        expect({ lost, never }).toEqual(referenceCheck(history));
       },
     ),
   );

@@ -5,10 +5,10 @@
  */
 import { quantile } from '../../base/quantile.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { shown } from '../../harness/wire/node-protocol/message.ts';
+import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import type { TestEvent } from '../history.ts';
 import { Seq, fromJson, keyword } from '../../history/formats/write-edn.ts';
-import type { Judgement, Problem } from '../workloads/workload.ts';
+import type { WorkloadResult, Problem } from '../workloads/workload.ts';
 
 interface Element {
   readonly value: unknown;
@@ -21,11 +21,11 @@ interface Element {
   seenBy: number;
 }
 
-type Fate = 'stable' | 'lost' | 'never-read';
+type ElementOutcome = 'stable' | 'lost' | 'never-read';
 
-interface Result {
+interface ElementResult {
   readonly element: Element;
-  readonly fate: Fate;
+  readonly fate: ElementOutcome;
   /** The time in ms from when the element was known until it was permanently present or permanently absent. */
   readonly latency: number | undefined;
 }
@@ -36,15 +36,24 @@ const POINTS = [0, 0.5, 0.95, 0.99, 1];
  * Checks a set history. `add` is the name of the add operation, and `field` is the request field that holds the
  * element.
  */
-export function judgeSet(history: readonly TestEvent[], add: string, field: string): Judgement {
-  const { elements, twice } = follow(history, add);
-  const results = elements.map(resultOf);
-  const of = (fate: Fate): Result[] => results.filter((each) => each.fate === fate);
-  const [stable, lost, never] = [of('stable'), of('lost'), of('never-read')];
+export function checkSet(
+  history: readonly TestEvent[],
+  add: string,
+  field: string,
+): WorkloadResult {
+  const { elements, twice: duplicates } = trackElements(history, add);
+  const results = elements.map(classifyElement);
+  const withOutcome = (outcome: ElementOutcome): ElementResult[] =>
+    results.filter((each) => each.fate === outcome);
+  const [stable, lost, never] = [
+    withOutcome('stable'),
+    withOutcome('lost'),
+    withOutcome('never-read'),
+  ];
   const stale = stable.filter(({ latency = 0 }) => latency > 0);
   const worst = stale.toSorted((a, b) => (b.latency ?? 0) - (a.latency ?? 0)).slice(0, 8);
-  const latencies = (some: readonly Result[]): Map<number, number> | undefined =>
-    some.length === 0 ? undefined : quantiles(some.map(({ latency = 0 }) => latency));
+  const latencies = (listBriefly: readonly ElementResult[]): Map<number, number> | undefined =>
+    listBriefly.length === 0 ? undefined : quantiles(listBriefly.map(({ latency = 0 }) => latency));
   const valid = lost.length > 0 ? false : stable.length === 0 ? 'unknown' : true;
   return {
     results: {
@@ -52,28 +61,28 @@ export function judgeSet(history: readonly TestEvent[], add: string, field: stri
       'attempt-count': results.length,
       'stable-count': stable.length,
       'lost-count': lost.length,
-      lost: valuesOf(lost),
+      lost: sortedValues(lost),
       'never-read-count': never.length,
-      'never-read': valuesOf(never),
+      'never-read': sortedValues(never),
       'stale-count': stale.length,
-      stale: valuesOf(stale),
+      stale: sortedValues(stale),
       'worst-stale': worst.map(describe),
       'stable-latencies': latencies(stable),
       'lost-latencies': latencies(lost),
       'duplicated-count': 0,
       duplicated: {},
     },
-    problems: lost.slice(0, 8).map((each) => problemOf(each, field)),
-    remarks: [...behindAtTheEnd(history, elements), ...twice],
+    problems: lost.slice(0, 8).map((each) => describeLostElement(each, field)),
+    remarks: [...findLaggingNodes(history, elements), ...duplicates],
   };
 }
 
-function follow(
+function trackElements(
   history: readonly TestEvent[],
   add: string,
 ): { elements: Element[]; twice: string[] } {
   const elements = new Map<string, Element>();
-  const twice: string[] = [];
+  const duplicates: string[] = [];
   for (const event of history) {
     if (event.f === add && event.type === 'invoke')
       elements.set(jsonKey(event.value), { value: event.value, add: event, seenBy: -1 });
@@ -85,9 +94,9 @@ function follow(
       for (const item of items) {
         const element = elements.get(jsonKey(item));
         if (element === undefined) continue;
-        if (element.seenBy === event.index && twice.length === 0)
-          twice.push(
-            `${event.node} returned ${shown(item)} twice in one response. Maelstrom does not treat this as an error.`,
+        if (element.seenBy === event.index && duplicates.length === 0)
+          duplicates.push(
+            `${event.node} returned ${formatValue(item)} twice in one response. Maelstrom does not treat this as an error.`,
           );
         element.seenBy = event.index;
       }
@@ -98,10 +107,10 @@ function follow(
         } else if ((element.absent?.index ?? -1) < invoke.index) element.absent = invoke;
     }
   }
-  return { elements: [...elements.values()], twice };
+  return { elements: [...elements.values()], twice: duplicates };
 }
 
-function resultOf(element: Element): Result {
+function classifyElement(element: Element): ElementResult {
   const { known, present, absent } = element;
   const [seen, missed] = [present?.index ?? -1, absent?.index ?? -1];
   const since = (last: TestEvent | undefined): number =>
@@ -113,7 +122,7 @@ function resultOf(element: Element): Result {
   return { element, fate: 'never-read', latency: undefined };
 }
 
-function valuesOf(results: readonly Result[]): Seq {
+function sortedValues(results: readonly ElementResult[]): Seq {
   const values = results.map(({ element }) => element.value);
   return new Seq(values.toSorted(byValue).map(fromJson));
 }
@@ -128,7 +137,7 @@ function quantiles(latencies: readonly number[]): Map<number, number> {
   return new Map(POINTS.map((point) => [point, quantile(sorted, point) as number]));
 }
 
-function describe({ element, fate, latency }: Result): object {
+function describe({ element, fate: outcome, latency }: ElementResult): object {
   const op = (event: TestEvent | undefined): object | null =>
     event === undefined
       ? null
@@ -142,7 +151,7 @@ function describe({ element, fate, latency }: Result): object {
         };
   return {
     element: fromJson(element.value),
-    outcome: keyword(fate),
+    outcome: keyword(outcome),
     'stable-latency': latency,
     'lost-latency': null,
     known: op(element.known),
@@ -150,7 +159,7 @@ function describe({ element, fate, latency }: Result): object {
   };
 }
 
-function problemOf({ element }: Result, field: string): Problem {
+function describeLostElement({ element }: ElementResult, field: string): Problem {
   const { value, add, known, present, absent } = element;
   const missed = absent as TestEvent;
   const how =
@@ -158,7 +167,7 @@ function problemOf({ element }: Result, field: string): Problem {
   const after = present === undefined ? 'no read ever returned it' : 'no later read returned it';
   return {
     kind: 'lost',
-    why: `${shown(value)} is lost: it ${how} at ${seconds(known)}, but the read from ${missed.node} that began at ${seconds(missed)} did not return it, and ${after}.`,
+    why: `${formatValue(value)} is lost: it ${how} at ${seconds(known)}, but the read from ${missed.node} that began at ${seconds(missed)} did not return it, and ${after}.`,
     operations: [add.index, missed.index],
     about: (body) => jsonKey(body[field]) === jsonKey(value) || mentions(body, value),
   };
@@ -188,29 +197,29 @@ function jsonKeyOfScalar(x: unknown): string | undefined {
 /**
  * Reports nodes whose final read omits stable elements. The rules allow this if the deciding read was on another node.
  */
-function behindAtTheEnd(history: readonly TestEvent[], elements: readonly Element[]): string[] {
+function findLaggingNodes(history: readonly TestEvent[], elements: readonly Element[]): string[] {
   const last = new Map<string, TestEvent>();
   for (const event of history)
     if (event.final === true && event.f === 'read' && event.type === 'ok')
       last.set(event.node ?? '', event);
   const known = elements.filter(
-    (each) => each.known !== undefined && resultOf(each).fate === 'stable',
+    (each) => each.known !== undefined && classifyElement(each).fate === 'stable',
   );
   const lacking = [...last].flatMap(([node, read]) => {
     const has = new Set(((read.value ?? []) as readonly unknown[]).map(jsonKey));
     const missing = known.filter(({ value }) => !has.has(jsonKey(value)));
     return missing.length === 0
       ? []
-      : [{ node, what: some(missing.map(({ value }) => shown(value))) }];
+      : [{ node, what: listBriefly(missing.map(({ value }) => formatValue(value))) }];
   });
   // Nodes on the same side of a partition are missing the same elements.
   return [...Map.groupBy(lacking, ({ what }) => what)].slice(0, 3).map(([what, nodes]) => {
-    const who = some(nodes.map(({ node }) => node));
+    const who = listBriefly(nodes.map(({ node }) => node));
     return `${who} ${nodes.length === 1 ? 'is' : 'are'} missing ${what} at the end. Maelstrom accepts this because the deciding read was on another node.`;
   });
 }
 
-function some(names: readonly string[]): string {
+function listBriefly(names: readonly string[]): string {
   const more = names.length > 5 ? ` and ${names.length - 5} more` : '';
   return `${names.slice(0, 5).join(', ')}${more}`;
 }

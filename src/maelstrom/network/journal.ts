@@ -6,8 +6,8 @@ import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseJson } from '../../harness/wire/node-protocol/json.ts';
-import { type Message, isOfClient } from '../../harness/wire/node-protocol/message.ts';
-import { GrowingFile } from '../store/growing-file.ts';
+import { type Message, involvesClient } from '../../harness/wire/node-protocol/message.ts';
+import { BufferedFile } from '../store/growing-file.ts';
 
 export interface JournalEvent {
   /** The time in µs since the test began. */
@@ -30,26 +30,26 @@ export interface Traffic {
   readonly servers: Count;
 }
 
-class Counter implements Traffic {
+class TrafficCounter implements Traffic {
   readonly clients = { sent: 0, received: 0 };
   readonly servers = { sent: 0, received: 0 };
   /** The number of messages dropped by partitions. */
   lost = 0;
 
   add(type: JournalEvent['type'], message: Message): void {
-    const side = isOfClient(message) ? this.clients : this.servers;
+    const side = involvesClient(message) ? this.clients : this.servers;
     if (type === 'send') side.sent++;
     else if (type === 'recv') side.received++;
     else this.lost++;
   }
 }
 
-const NAME = 'messages.jsonl';
+const JOURNAL_FILE = 'messages.jsonl';
 
 /** Reads the journal from a test directory. */
-export async function readJournal(folder: string): Promise<JournalEvent[]> {
+export async function readJournal(dir: string): Promise<JournalEvent[]> {
   const events: JournalEvent[] = [];
-  for await (const line of createInterface({ input: createReadStream(join(folder, NAME)) }))
+  for await (const line of createInterface({ input: createReadStream(join(dir, JOURNAL_FILE)) }))
     events.push(parseJson(line) as JournalEvent);
   return events;
 }
@@ -58,8 +58,8 @@ export async function readJournal(folder: string): Promise<JournalEvent[]> {
 const UNKNOWN: Message = { src: '', dest: '', body: { type: '' } };
 
 /** Counts the messages in a stored journal. */
-export function trafficOf(record: readonly JournalEvent[]): Traffic {
-  const traffic = new Counter();
+export function countTraffic(record: readonly JournalEvent[]): Traffic {
+  const traffic = new TrafficCounter();
   const sent = new Map<number, Message>();
   for (const { type, id, message } of record) {
     if (message !== undefined) sent.set(id, message);
@@ -69,11 +69,11 @@ export function trafficOf(record: readonly JournalEvent[]): Traffic {
 }
 
 export class Journal {
-  readonly traffic = new Counter();
-  readonly #file: GrowingFile;
+  readonly traffic = new TrafficCounter();
+  readonly #file: BufferedFile;
 
-  constructor(folder: string) {
-    this.#file = new GrowingFile(join(folder, NAME));
+  constructor(dir: string) {
+    this.#file = new BufferedFile(join(dir, JOURNAL_FILE));
   }
 
   add(at: number, type: JournalEvent['type'], id: number, message: Message): void {

@@ -4,8 +4,8 @@
  * partitioned.
  */
 import { type Random, random } from '../../base/random.ts';
-import { within } from '../../base/within.ts';
-import { type Message, isOfClient } from '../../harness/wire/node-protocol/message.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { type Message, involvesClient } from '../../harness/wire/node-protocol/message.ts';
 import type { Journal } from './journal.ts';
 import type { Grudge } from './partitions.ts';
 
@@ -34,9 +34,9 @@ export interface NetworkOptions {
 }
 
 /** A message transport with named endpoints. */
-export interface Post {
+export interface Transport {
   has(name: string): boolean;
-  join(name: string, take: (message: Delivered) => void): void;
+  join(name: string, receive: (message: Delivered) => void): void;
   leave(name: string): void;
   /** Sends a message. Its `dest` must be a known endpoint. */
   send(message: Message): void;
@@ -46,12 +46,12 @@ export interface Post {
   release(name: string): void;
 }
 
-export class Network implements Post {
-  readonly #o: NetworkOptions;
-  readonly #ends = new Map<string, (message: Delivered) => void>();
+export class Network implements Transport {
+  readonly #options: NetworkOptions;
+  readonly #endpoints = new Map<string, (message: Delivered) => void>();
   /** One PRNG per link, so that the k-th message on a link has the same latency in every run with this seed. */
-  readonly #chance = new Map<string, Random>();
-  #cut: ReadonlyMap<string, readonly string[]> = new Map();
+  readonly #linkRandoms = new Map<string, Random>();
+  #grudge: ReadonlyMap<string, readonly string[]> = new Map();
   readonly #held = new Map<string, Delivered[]>();
   #next = 0;
   #open = true;
@@ -59,27 +59,29 @@ export class Network implements Post {
   worstDelayMs = 0;
 
   constructor(options: NetworkOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   has(name: string): boolean {
-    return this.#ends.has(name);
+    return this.#endpoints.has(name);
   }
 
-  join(name: string, take: (message: Delivered) => void): void {
-    this.#ends.set(name, take);
+  join(name: string, receive: (message: Delivered) => void): void {
+    this.#endpoints.set(name, receive);
   }
 
   leave(name: string): void {
-    this.#ends.delete(name);
+    this.#endpoints.delete(name);
   }
 
   send({ src, dest, body }: Message): void {
     const message: Delivered = { id: this.#next++, src, dest, body };
-    const { journal, nowUs, watch } = this.#o;
+    const { journal, nowUs, watch } = this.#options;
     journal.add(nowUs(), 'send', message.id, message);
     watch?.send?.(message);
-    const delay = isOfClient(message) ? 0 : drawLatency(this.#chanceOf(src, dest), this.#o.latency);
+    const delay = involvesClient(message)
+      ? 0
+      : drawLatency(this.#linkRandom(src, dest), this.#options.latency);
     if (delay === 0) this.#arrive(message);
     else {
       const due = performance.now() + delay;
@@ -101,11 +103,11 @@ export class Network implements Post {
   }
 
   cut(links: Grudge): void {
-    this.#cut = new Map(Object.entries(links));
+    this.#grudge = new Map(Object.entries(links));
   }
 
   heal(): void {
-    this.#cut = new Map();
+    this.#grudge = new Map();
   }
 
   /** Stops all further deliveries. */
@@ -116,28 +118,28 @@ export class Network implements Post {
   #arrive(message: Delivered): void {
     if (!this.#open) return;
     const { src, dest } = message;
-    const held = isOfClient(message) ? undefined : this.#held.get(dest);
+    const held = involvesClient(message) ? undefined : this.#held.get(dest);
     if (held !== undefined) return void held.push(message);
-    const { journal, nowUs, watch } = this.#o;
-    const lost = this.#cut.get(dest)?.includes(src) === true;
-    const take = this.#ends.get(dest);
+    const { journal, nowUs, watch } = this.#options;
+    const lost = this.#grudge.get(dest)?.includes(src) === true;
+    const receive = this.#endpoints.get(dest);
     // Responses to a closed client are discarded.
-    if (take === undefined) return;
+    if (receive === undefined) return;
     journal.add(nowUs(), lost ? 'lost' : 'recv', message.id, message);
     if (lost) return;
     watch?.recv?.(message);
-    take(message);
+    receive(message);
   }
 
-  #chanceOf(src: string, dest: string): Random {
+  #linkRandom(src: string, dest: string): Random {
     const link = `${src}>${dest}`;
-    return within(this.#chance, link, () => random(`${this.#o.seed}/${link}`));
+    return getOrCreate(this.#linkRandoms, link, () => random(`${this.#options.seed}/${link}`));
   }
 }
 
 /** Draws the latency of one message, in ms. */
-function drawLatency(chance: Random, { mean, distribution }: Latency): number {
+function drawLatency(rng: Random, { mean, distribution }: Latency): number {
   if (mean === 0 || distribution === 'constant') return mean;
-  if (distribution === 'uniform') return chance.below(2 * mean + 1);
-  return Math.floor(-mean * Math.log((chance.next() + 1) / 2 ** 32));
+  if (distribution === 'uniform') return rng.below(2 * mean + 1);
+  return Math.floor(-mean * Math.log((rng.next() + 1) / 2 ** 32));
 }

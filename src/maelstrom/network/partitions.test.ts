@@ -19,11 +19,11 @@ test('every partition cuts a link and keeps a majority connected; in a ring each
       const cuts = drawCuts(random(seed), nodes, pace);
       for (const { at, until, kind, links } of cuts) {
         expect(until).toBeGreaterThanOrEqual(at);
-        const hears = nodes.map((node) => n - (links[node]?.length ?? 0));
-        expect(Math.min(...hears)).toBeLessThan(n);
+        const reachable = nodes.map((node) => n - (links[node]?.length ?? 0));
+        expect(Math.min(...reachable)).toBeLessThan(n);
         const whole = Math.floor(n / 2) + 1;
-        if (kind === 'majorities-ring') expect(hears).toEqual(nodes.map(() => whole));
-        else if (n > 2) expect(Math.max(...hears)).toBeGreaterThanOrEqual(whole);
+        if (kind === 'majorities-ring') expect(reachable).toEqual(nodes.map(() => whole));
+        else if (n > 2) expect(Math.max(...reachable)).toBeGreaterThanOrEqual(whole);
       }
     }),
   );

@@ -26,59 +26,59 @@ export function drawSteps(
   { intervalS, limitS }: Pace,
 ): { readonly at: number; readonly until: number }[] {
   const limit = limitS * 1000;
-  const distance = (): number => (random.next() / 2 ** 32) * 2 * intervalS * 1000;
+  const drawInterval = (): number => (random.next() / 2 ** 32) * 2 * intervalS * 1000;
   const steps: { at: number; until: number }[] = [];
-  for (let at = distance(); at < limit;) {
-    const until = at + distance();
+  for (let at = drawInterval(); at < limit;) {
+    const until = at + drawInterval();
     steps.push({ at, until: Math.min(until, limit) });
-    at = until + distance();
+    at = until + drawInterval();
   }
   return steps;
 }
 
 export function drawCuts(random: Random, nodes: readonly string[], pace: Pace): Cut[] {
   // Some kinds would cut nothing in a small cluster.
-  const kinds = PARTITIONS.filter((kind) => smaller(kind, nodes.length) > 0);
+  const kinds = PARTITIONS.filter((kind) => minoritySize(kind, nodes.length) > 0);
   if (kinds.length === 0) return [];
   return drawSteps(random, pace).map((times, i) => {
-    const own = random.split(`cut ${i}`);
-    const kind = own.pick(kinds);
-    return { ...times, kind, links: grudge(own, kind, nodes) };
+    const cutRandom = random.split(`cut ${i}`);
+    const kind = cutRandom.pick(kinds);
+    return { ...times, kind, links: grudge(cutRandom, kind, nodes) };
   });
 }
 
 function grudge(random: Random, kind: PartitionKind, nodes: readonly string[]): Grudge {
   const order = random.shuffle(nodes);
   if (kind === 'majorities-ring') return ring(order);
-  const size = smaller(kind, order.length);
-  return apart(order.slice(0, size), order.slice(size));
+  const size = minoritySize(kind, order.length);
+  return separate(order.slice(0, size), order.slice(size));
 }
 
 /** Returns the size of the smaller side, or 0 if the cluster is too small for this kind. */
-function smaller(kind: PartitionKind, n: number): number {
+function minoritySize(kind: PartitionKind, n: number): number {
   if (kind === 'one') return n > 1 ? 1 : 0;
   if (kind === 'minority-third') return Math.floor((n - 1) / 3);
   return Math.floor((n - 1) / 2);
 }
 
 /** Returns a grudge that separates two groups. */
-function apart(some: readonly string[], others: readonly string[]): Grudge {
-  if (some.length === 0 || others.length === 0) return {};
+function separate(group: readonly string[], others: readonly string[]): Grudge {
+  if (group.length === 0 || others.length === 0) return {};
   return Object.fromEntries([
-    ...some.map((node): [string, readonly string[]] => [node, others]),
-    ...others.map((node): [string, readonly string[]] => [node, some]),
+    ...group.map((node): [string, readonly string[]] => [node, others]),
+    ...others.map((node): [string, readonly string[]] => [node, group]),
   ]);
 }
 
 /** Returns a grudge in which every node sees a different majority, including itself. */
 function ring(order: readonly string[]): Grudge {
   const n = order.length;
-  const heard = Math.floor(n / 2) + 1;
+  const majority = Math.floor(n / 2) + 1;
   return Object.fromEntries(
     order.map((node, i) => {
-      const before = Math.floor((heard - 1) / 2);
+      const before = Math.floor((majority - 1) / 2);
       const near = new Set(
-        Array.from({ length: heard }, (_, k) => order[(i + k - before + n) % n] as string),
+        Array.from({ length: majority }, (_, k) => order[(i + k - before + n) % n] as string),
       );
       return [node, order.filter((other) => !near.has(other))];
     }),

@@ -2,9 +2,10 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import type { Body } from '../../harness/wire/node-protocol/message.ts';
-import { type Service, services } from './services.ts';
+import { type Service, createServices } from './services.ts';
 
-const named = (name: string, seed = 1): Service => services(random(seed)).get(name) as Service;
+const named = (name: string, seed = 1): Service =>
+  createServices(random(seed)).get(name) as Service;
 const read = (key: unknown): Body => ({ type: 'read', key });
 const write = (key: unknown, value: unknown): Body => ({ type: 'write', key, value });
 

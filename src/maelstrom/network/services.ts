@@ -8,7 +8,7 @@ import {
   PRECONDITION_FAILED,
 } from '../../harness/wire/node-protocol/errors.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { type Body, type Message, shown } from '../../harness/wire/node-protocol/message.ts';
+import { type Body, type Message, formatValue } from '../../harness/wire/node-protocol/message.ts';
 
 export interface Service {
   /** Returns the response body, without `in_reply_to`. */
@@ -16,11 +16,11 @@ export interface Service {
 }
 
 /** Creates the services, keyed by name. */
-export function services(chance: Random): ReadonlyMap<string, Service> {
+export function createServices(rng: Random): ReadonlyMap<string, Service> {
   return new Map<string, Service>([
     ['lin-kv', new Linearizable()],
-    ['seq-kv', new Sequential(chance.split('seq-kv'))],
-    ['lww-kv', new LastWriteWins(chance.split('lww-kv'))],
+    ['seq-kv', new Sequential(rng.split('seq-kv'))],
+    ['lww-kv', new LastWriteWins(rng.split('lww-kv'))],
     ['lin-tso', new Timestamps()],
   ]);
 }
@@ -28,7 +28,7 @@ export function services(chance: Random): ReadonlyMap<string, Service> {
 /** Creates a test's services as functions from a request message to its response. */
 export function seededServices(seed: string): Map<string, (message: Message) => Message> {
   return new Map(
-    [...services(random(`${seed}/services`))].map(([name, service]) => [
+    [...createServices(random(`${seed}/services`))].map(([name, service]) => [
       name,
       ({ src, body }) => ({
         src: name,
@@ -50,7 +50,7 @@ type State = ReadonlyMap<string, Entry>;
 const NO_KEY: Body = { type: 'error', code: KEY_DOES_NOT_EXIST, text: 'key does not exist' };
 
 /** Evaluates a request against a state and returns the response and the value to write, if any. */
-function answer(
+function evaluate(
   state: State,
   { type, key, value, from, to, create_if_not_exists: create }: Body,
 ): { readonly body: Body; readonly write?: unknown } {
@@ -68,7 +68,7 @@ function answer(
         body: {
           type: 'error',
           code: PRECONDITION_FAILED,
-          text: `current value ${shown(entry.value)} is not ${shown(from)}`,
+          text: `current value ${formatValue(entry.value)} is not ${formatValue(from)}`,
         },
       };
     default:
@@ -77,7 +77,7 @@ function answer(
 }
 
 function notSupported(type: unknown): Body {
-  return { type: 'error', code: 10, text: `unsupported request type ${shown(type)}` };
+  return { type: 'error', code: 10, text: `unsupported request type ${formatValue(type)}` };
 }
 
 /** A single copy that applies requests in order. */
@@ -85,7 +85,7 @@ class Linearizable implements Service {
   readonly #state = new Map<string, Entry>();
 
   handle(_: string, request: Body): Body {
-    const { body, ...written } = answer(this.#state, request);
+    const { body, ...written } = evaluate(this.#state, request);
     if ('write' in written)
       this.#state.set(jsonKey(request['key']), { value: written.write, at: 0 });
     return body;
@@ -93,7 +93,7 @@ class Linearizable implements Service {
 }
 
 /** The number of past states that a reader may still observe. */
-const KEPT = 32;
+const RETAINED_STATES = 32;
 
 /**
  * A sequentially consistent store. Each request is evaluated against a random state no older than the last one that its
@@ -114,16 +114,16 @@ class Sequential implements Service {
     const newest = this.#first + this.#states.length - 1;
     const position = Math.max(this.#first, this.#seen.get(client) ?? 0);
     const at = this.#random.between(position, newest);
-    const tried = this.#on(at, request);
+    const tried = this.#evaluateAt(at, request);
     if (!this.#changes(at, request, tried)) {
       this.#seen.set(client, at);
       return tried.body;
     }
-    const done = this.#on(newest, request);
+    const done = this.#evaluateAt(newest, request);
     const state = new Map(this.#states.at(-1));
     if ('write' in done) state.set(jsonKey(request['key']), { value: done.write, at: 0 });
     this.#states.push(state);
-    if (this.#states.length > KEPT) {
+    if (this.#states.length > RETAINED_STATES) {
       this.#states.shift();
       this.#first++;
     }
@@ -131,12 +131,12 @@ class Sequential implements Service {
     return done.body;
   }
 
-  #on(at: number, request: Body): ReturnType<typeof answer> {
-    return answer(this.#states[at - this.#first] as State, request);
+  #evaluateAt(at: number, request: Body): ReturnType<typeof evaluate> {
+    return evaluate(this.#states[at - this.#first] as State, request);
   }
 
   /** Returns whether the request changes the state. Writing the current value does not. */
-  #changes(at: number, { key }: Body, tried: ReturnType<typeof answer>): boolean {
+  #changes(at: number, { key }: Body, tried: ReturnType<typeof evaluate>): boolean {
     if (!('write' in tried)) return false;
     const entry = (this.#states[at - this.#first] as State).get(jsonKey(key));
     return entry === undefined || jsonKey(entry.value) !== jsonKey(tried.write);
@@ -158,8 +158,8 @@ class LastWriteWins implements Service {
     for (const [key, entry] of from.state)
       if ((to.state.get(key)?.at ?? -1) < entry.at) to.state.set(key, entry);
     const copy = this.#random.pick(this.#copies);
-    const { create_if_not_exists: _ignored, ...asked } = request;
-    const { body, ...written } = answer(copy.state, asked);
+    const { create_if_not_exists: _ignored, ...plainRequest } = request;
+    const { body, ...written } = evaluate(copy.state, plainRequest);
     if ('write' in written)
       copy.state.set(jsonKey(request['key']), { value: written.write, at: copy.clock++ });
     return body;

@@ -16,8 +16,11 @@ export function topology(name: string, nodes: readonly string[]): Topology {
   return (SHAPES[name] as (nodes: readonly string[]) => Topology)(nodes);
 }
 
-function neighbours(nodes: readonly string[], of: (i: number) => readonly number[]): Topology {
-  const named = (i: number): string[] => of(i).flatMap((j) => nodes[j] ?? []);
+function neighbours(
+  nodes: readonly string[],
+  neighbourIndexes: (i: number) => readonly number[],
+): Topology {
+  const named = (i: number): string[] => neighbourIndexes(i).flatMap((j) => nodes[j] ?? []);
   return Object.fromEntries(nodes.map((node, i) => [node, named(i)]));
 }
 

@@ -1,7 +1,7 @@
 /** Manages the node processes of a test: starts them, sends `init`, and stops them along with their child processes. */
 import { join } from 'node:path';
-import { cut } from '../../base/cut.ts';
-import type { Post } from '../network/network.ts';
+import { truncate } from '../../base/cut.ts';
+import type { Transport } from '../network/network.ts';
 import { isClient, readMessage } from '../../harness/wire/node-protocol/message.ts';
 import { Connection } from '../clients/connection.ts';
 import { NodeProcess } from '../../harness/wire/node-protocol/node-process.ts';
@@ -14,13 +14,13 @@ export interface NodesOptions {
   readonly names: readonly string[];
   readonly bin: string;
   readonly args: readonly string[];
-  readonly logFolder: string;
-  readonly network: Post;
+  readonly logDir: string;
+  readonly network: Transport;
   readonly nextName: () => string;
   /** Called for each line that a node writes to stderr. */
   readonly onLog: (node: string, line: string) => void;
   /** Called at most once per node, with the reason, if it writes an invalid message or uses an unknown destination. */
-  readonly onBroken: (why: string) => void;
+  readonly onViolation: (why: string) => void;
   /** Called when a node exits unexpectedly. */
   readonly onExit: (exit: NodeExit) => void;
 }
@@ -34,13 +34,13 @@ export interface NodeExit {
 }
 
 /** Describes how a node exited, with its last lines of output. */
-export function lastWords({ node, how, logged, said }: NodeExit): string {
-  const last = [...logged, ...said].slice(-8).map((line) => `\n  ${cut(line, LINE_MAX)}`);
+export function describeExit({ node, how, logged, said }: NodeExit): string {
+  const last = [...logged, ...said].slice(-8).map((line) => `\n  ${truncate(line, LINE_MAX)}`);
   return `Node ${node} terminated ${how}.${last.length > 0 ? ` Its last output was:${last.join('')}` : ''}`;
 }
 
 export class Nodes {
-  readonly #o: NodesOptions;
+  readonly #options: NodesOptions;
   readonly #processes = new Map<string, NodeProcess>();
   /** The processes that have responded to `init`. */
   readonly #serving = new WeakSet<NodeProcess>();
@@ -48,7 +48,7 @@ export class Nodes {
   readonly #broken = new Set<string>();
 
   constructor(options: NodesOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   /** Starts the nodes concurrently and resolves when all have responded to `init`. */
@@ -58,10 +58,10 @@ export class Nodes {
   }
 
   /** Spawns node processes. Set `externalInit` if the caller sends them `init`. */
-  spawn(names: readonly string[], told = false): void {
+  spawn(names: readonly string[], externalInit = false): void {
     for (const name of names) {
       const process = this.#spawn(name);
-      if (told) this.#serving.add(process);
+      if (externalInit) this.#serving.add(process);
     }
   }
 
@@ -86,17 +86,17 @@ export class Nodes {
   }
 
   #spawn(name: string): NodeProcess {
-    const { bin, args, logFolder, network, onLog, onExit } = this.#o;
+    const { bin, args, logDir: logFolder, network, onLog, onExit } = this.#options;
     const process: NodeProcess = new NodeProcess({
       bin,
       args,
       logFile: join(logFolder, `${name}.log`),
-      onLine: (line) => this.#take(name, line),
+      onLine: (line) => this.#handleLine(name, line),
       onError: (line) => onLog(name, line),
       onExit: (how) => {
         // An exit before `init_ok` is reported by the code that waits for it.
         if (this.#serving.has(process))
-          onExit({ node: name, how, said: process.said, logged: process.logged });
+          onExit({ node: name, how, said: process.stdoutTail, logged: process.stderrTail });
         else process.how = how;
       },
     });
@@ -108,39 +108,39 @@ export class Nodes {
     return process;
   }
 
-  #take(name: string, line: string): void {
+  #handleLine(name: string, line: string): void {
     const message = readMessage(line);
     // A node that sends a message knows its name. Some contact other nodes before they respond to `init`.
-    if (typeof message !== 'string' && message.src === name) this.#o.network.release(name);
+    if (typeof message !== 'string' && message.src === name) this.#options.network.release(name);
     if (typeof message === 'string')
-      this.#complain(name, `${name} printed ${cut(line, LINE_MAX)}: ${message}.`);
-    else if (this.#o.network.has(message.dest)) this.#o.network.send(message);
+      this.#reportViolation(name, `${name} printed ${truncate(line, LINE_MAX)}: ${message}.`);
+    else if (this.#options.network.has(message.dest)) this.#options.network.send(message);
     else if (!isClient(message.dest))
-      this.#complain(
+      this.#reportViolation(
         name,
         `${name} sent a message to the unknown destination ${JSON.stringify(message.dest)}.`,
       );
   }
 
-  #complain(node: string, why: string): void {
-    if (!this.#broken.has(node)) this.#o.onBroken(why);
+  #reportViolation(node: string, why: string): void {
+    if (!this.#broken.has(node)) this.#options.onViolation(why);
     this.#broken.add(node);
   }
 
   async #init(name: string): Promise<void> {
-    const { network, names, nextName } = this.#o;
+    const { network, names, nextName } = this.#options;
     const connection = new Connection(network, nextName());
     const fields = { node_id: name, node_ids: names };
     const process = this.#process(name);
-    const gone = process.ended.then(() => {
+    const exited = process.ended.then(() => {
       throw new Error(`it terminated ${process.how}`);
     });
     try {
       await Promise.race([
         connection.ask(name, 'init', fields, { type: 'init_ok' }, INIT_MS),
-        gone,
+        exited,
       ]);
-      gone.catch(() => {});
+      exited.catch(() => {});
       this.#serving.add(process);
     } catch (error) {
       throw new InitFailed(name, (error as Error).message, process);
@@ -156,8 +156,12 @@ export class InitFailed extends Error {
   /** Maelstrom uses the same exit code. */
   readonly exitCode = 255;
 
-  constructor(node: string, why: string, { said, logged, unfinished }: NodeProcess) {
-    const last = [...said, ...logged].slice(-8).map((line) => `  ${cut(line, LINE_MAX)}`);
+  constructor(
+    node: string,
+    why: string,
+    { stdoutTail: said, stderrTail: logged, unfinished }: NodeProcess,
+  ) {
+    const last = [...said, ...logged].slice(-8).map((line) => `  ${truncate(line, LINE_MAX)}`);
     const hint =
       unfinished === ''
         ? []

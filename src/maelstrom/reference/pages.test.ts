@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { testFolder } from '../../history/folder.case.ts';
-import { services } from '../network/services.ts';
-import { wrongWith } from '../../harness/wire/node-protocol/form.ts';
+import { testDirectory } from '../../history/folder.case.ts';
+import { createServices } from '../network/services.ts';
+import { findResponseProblem } from '../../harness/wire/node-protocol/form.ts';
 import type { WorkloadOptions } from '../workloads/workload.ts';
 import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
 import { WORKLOADS } from '../workloads/workloads.ts';
@@ -28,12 +28,12 @@ test.each(WORKLOADS.map((workload) => [workload.name, workload] as const))(
   '%s: clients send the documented requests and accept the documented responses',
   async (name, workload) => {
     const { exchanges } = WORKLOAD_REFERENCE[name] ?? { exchanges: [] };
-    const asked = new Set<unknown>();
+    const sent = new Set<unknown>();
     const ask: Ask = (type, fields, form) => {
       const exchange = exchanges.find(({ request }) => request.type === type);
-      const { request = {}, answer = {} } = exchange ?? {};
+      const { request = {}, response: answer = {} } = exchange ?? {};
       const same = Object.keys({ type, ...fields }).join() === Object.keys(request).join();
-      asked.add(same ? (wrongWith(answer, form) ?? type) : { type, ...fields });
+      sent.add(same ? (findResponseProblem(answer, form) ?? type) : { type, ...fields });
       return Promise.resolve(answer);
     };
     const client = workload.connect(ask, 'n1', OPTIONS);
@@ -45,7 +45,7 @@ test.each(WORKLOADS.map((workload) => [workload.name, workload] as const))(
       // Errors are expected: the example response is for another transaction, and a crashed client throws.
       await client.invoke(op).catch(() => {});
     }
-    expect(asked).toEqual(new Set(exchanges.map(({ request }) => request.type)));
+    expect(sent).toEqual(new Set(exchanges.map(({ request }) => request.type)));
   },
 );
 
@@ -53,17 +53,17 @@ test.each(
   SERVICE_REFERENCE.flatMap(({ names, exchanges }) => names.map((n) => [n, exchanges] as const)),
 )('%s responds as documented', (name, exchanges) => {
   // A random replica serves each request, so some seed gives the documented response.
-  const answers = Array.from({ length: 50 }, (_, seed) => {
-    const service = services(random(`${seed}`)).get(name);
+  const responses = Array.from({ length: 50 }, (_, seed) => {
+    const service = createServices(random(`${seed}`)).get(name);
     return exchanges.map(({ request }) => service?.handle('n1', request));
   });
-  expect(answers).toContainEqual(exchanges.map(({ answer }) => answer));
+  expect(responses).toContainEqual(exchanges.map(({ response: answer }) => answer));
 });
 
-const folder = testFolder();
+const dir = testDirectory();
 test('overwrites its own pages but no other files', () => {
-  expect(writePages(folder)).toHaveLength(2);
-  writePages(folder);
-  writeFileSync(join(folder, 'workloads.md'), '# Mine\n');
-  expect(() => writePages(folder)).toThrow(/workloads.md already exists/);
+  expect(writePages(dir)).toHaveLength(2);
+  writePages(dir);
+  writeFileSync(join(dir, 'workloads.md'), '# Mine\n');
+  expect(() => writePages(dir)).toThrow(/workloads.md already exists/);
 });

@@ -4,22 +4,22 @@ import type { Body } from '../../harness/wire/node-protocol/message.ts';
 /** An example request and its response. Tests check the examples against the implementation. */
 export interface Exchange {
   /** A sentence that describes the request. */
-  readonly does: string;
+  readonly description: string;
   readonly request: Body;
-  readonly answer: Body;
+  readonly response: Body;
 }
 
 /**
  * Builds an example. `requestText` is the request type followed by its fields as JSON. `responseText` holds the fields
  * of the response, whose type is the request's with `_ok` appended.
  */
-export function exchange(does: string, asked: string, said = '{}'): Exchange {
-  const [type = '', fields = '{}'] = asked.split(/ (.*)/);
+export function exchange(description: string, requestText: string, responseText = '{}'): Exchange {
+  const [type = '', fields = '{}'] = requestText.split(/ (.*)/);
   const parse = (text: string): object => JSON.parse(text) as object;
   return {
-    does,
+    description,
     request: { type, ...parse(fields) },
-    answer: { type: `${type}_ok`, ...parse(said) },
+    response: { type: `${type}_ok`, ...parse(responseText) },
   };
 }
 

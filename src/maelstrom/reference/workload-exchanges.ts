@@ -15,14 +15,14 @@ const counter = (delta: number, bound: string): WorkloadReference => ({
   ],
 });
 
-const transactions = (asked: string, said: string): WorkloadReference => ({
+const transactions = (request: string, response: string): WorkloadReference => ({
   invalid:
     'The history has an anomaly that --consistency-models forbids (default: strict-serializable).',
   exchanges: [
     exchange(
       'Executes the operations atomically and in order. A key that was never written reads as null.',
-      `txn {"txn":${asked}}`,
-      `{"txn":${said}}`,
+      `txn {"txn":${request}}`,
+      `{"txn":${response}}`,
     ),
   ],
 });

@@ -3,19 +3,19 @@
  * message is delivered at its recorded position. Client requests come from the recording, and services use the recorded
  * seed. A node that depends only on its messages therefore behaves identically.
  */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { JournalEvent } from '../network/journal.ts';
 import type { Delivered } from '../network/network.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { type Body, type Message, isClient } from '../../harness/wire/node-protocol/message.ts';
 
 /** A recorded message and the body sent in its place during the replay, if any. */
-export interface Pair {
+export interface ReplayedMessage {
   readonly id: number;
   /** The time in µs since the recorded test began. */
   readonly at: number;
   readonly recorded: Message;
-  readonly said: Body | undefined;
+  readonly actual: Body | undefined;
 }
 
 export interface RecordedOrderOptions {
@@ -28,34 +28,34 @@ export interface RecordedOrderOptions {
 /** How long to wait for an exact match after a similar message has been sent, in ms. */
 const GRACE_MS = 30;
 /** The bounds on the timeout for a message, in ms. Within them, it is three times the recorded delay. */
-const PATIENCE_MS = [1000, 10_000] as const;
+const TIMEOUT_BOUNDS_MS = [1000, 10_000] as const;
 /** The number of full timeouts per link and message type, after which missing messages are not awaited. */
-const WAITS = 3;
+const MAX_TIMEOUTS = 3;
 
 export class RecordedOrder {
-  readonly #o: RecordedOrderOptions;
-  readonly #ends = new Map<string, (message: Delivered) => void>();
+  readonly #options: RecordedOrderOptions;
+  readonly #endpoints = new Map<string, (message: Delivered) => void>();
   /** The messages of each sender that have not yet been matched with the recording. */
-  readonly #said = new Map<string, Message[]>();
+  readonly #unmatched = new Map<string, Message[]>();
   readonly #missed = new Map<string, number>();
   #wake: () => void = () => {};
   /** The number of recorded messages that were not sent during the replay. */
   missing = 0;
 
   constructor(options: RecordedOrderOptions) {
-    this.#o = options;
+    this.#options = options;
   }
 
   has(name: string): boolean {
-    return this.#ends.has(name) || this.#o.services.has(name) || isClient(name);
+    return this.#endpoints.has(name) || this.#options.services.has(name) || isClient(name);
   }
 
-  join(name: string, take: (message: Delivered) => void): void {
-    this.#ends.set(name, take);
+  join(name: string, receive: (message: Delivered) => void): void {
+    this.#endpoints.set(name, receive);
   }
 
   leave(name: string): void {
-    this.#ends.delete(name);
+    this.#endpoints.delete(name);
   }
 
   /** Does nothing, because the recording determines when messages arrive. */
@@ -63,91 +63,94 @@ export class RecordedOrder {
   release(): void {}
 
   send(message: Message): void {
-    within(this.#said, message.src, () => []).push(message);
+    getOrCreate(this.#unmatched, message.src, () => []).push(message);
     this.#wake();
   }
 
   /** The number of messages that were withheld because they are not in the recording. */
   get surplus(): number {
-    return [...this.#said.values()].reduce((sum, { length }) => sum + length, 0);
+    return [...this.#unmatched.values()].reduce((sum, { length }) => sum + length, 0);
   }
 
   /** Replays the recording and yields each client response, as recorded and as replayed. */
-  async *run(record: readonly JournalEvent[]): AsyncGenerator<Pair> {
+  async *run(record: readonly JournalEvent[]): AsyncGenerator<ReplayedMessage> {
     const sent = new Map<number, { message: Message; said: Body | undefined }>();
     let last = 0;
     for (const [i, { at, type, id, message }] of record.entries()) {
-      if (this.#o.signal.aborted) return;
-      if (i % 64 === 0) this.#o.progress?.(i / record.length);
+      if (this.#options.signal.aborted) return;
+      if (i % 64 === 0) this.#options.progress?.(i / record.length);
       if (type === 'send' && message !== undefined) {
-        const said = isClient(message.src)
+        const actual = isClient(message.src)
           ? message.body
-          : await this.#sayingOf(message, (at - last) / 1000);
-        sent.set(id, { message, said });
+          : await this.#awaitCounterpart(message, (at - last) / 1000);
+        sent.set(id, { message, said: actual });
       } else if (type === 'recv') {
-        const { message: recorded, said } = sent.get(id) as { message: Message; said?: Body };
+        const { message: recorded, said: actual } = sent.get(id) as {
+          message: Message;
+          said?: Body;
+        };
         sent.delete(id);
         const { src, dest } = recorded;
-        if (isClient(dest)) yield { id, at, recorded, said };
-        else if (said !== undefined) this.#deliver({ id, src, dest, body: said });
+        if (isClient(dest)) yield { id, at, recorded, actual };
+        else if (actual !== undefined) this.#deliver({ id, src, dest, body: actual });
       }
       last = at;
     }
   }
 
   #deliver(message: Delivered): void {
-    const service = this.#o.services.get(message.dest);
-    if (service === undefined) this.#ends.get(message.dest)?.(message);
+    const service = this.#options.services.get(message.dest);
+    if (service === undefined) this.#endpoints.get(message.dest)?.(message);
     else this.send(service(message));
   }
 
   /** Waits for the message that the sender produces in place of a recorded one. */
-  async #sayingOf(recorded: Message, tookMs: number): Promise<Body | undefined> {
+  async #awaitCounterpart(recorded: Message, tookMs: number): Promise<Body | undefined> {
     const kind = `${recorded.src} ${recorded.dest} ${String(recorded.body.type)}`;
     const missed = this.#missed.get(kind) ?? 0;
-    const [least, most] = PATIENCE_MS;
-    const patience = missed >= WAITS ? 0 : Math.min(most, Math.max(least, 3 * tookMs));
-    const until = performance.now() + patience;
-    let otherSince: number | undefined;
+    const [min, max] = TIMEOUT_BOUNDS_MS;
+    const timeoutMs = missed >= MAX_TIMEOUTS ? 0 : Math.min(max, Math.max(min, 3 * tookMs));
+    const until = performance.now() + timeoutMs;
+    let similarSince: number | undefined;
     for (;;) {
       const found = this.#find(recorded);
       const now = performance.now();
-      if (found !== undefined && !found.exact) otherSince ??= now;
-      const settled = found?.exact === true || now - (otherSince ?? now) >= GRACE_MS;
-      if (found !== undefined && (settled || patience === 0))
+      if (found !== undefined && !found.exact) similarSince ??= now;
+      const settled = found?.exact === true || now - (similarSince ?? now) >= GRACE_MS;
+      if (found !== undefined && (settled || timeoutMs === 0))
         return this.#take(recorded.src, found.at);
-      if (now >= until || this.#o.signal.aborted) {
+      if (now >= until || this.#options.signal.aborted) {
         this.#missed.set(kind, missed + 1);
         this.missing++;
         return undefined;
       }
-      await this.#news(found === undefined ? until - now : GRACE_MS);
+      await this.#nextMessage(found === undefined ? until - now : GRACE_MS);
     }
   }
 
   #take(src: string, at: number): Body {
-    const [message] = (this.#said.get(src) as Message[]).splice(at, 1);
+    const [message] = (this.#unmatched.get(src) as Message[]).splice(at, 1);
     return (message as Message).body;
   }
 
   /** Finds an identical message, or else the first with the same type and destination. */
   #find({ src, dest, body }: Message): { at: number; exact: boolean } | undefined {
-    const said = this.#said.get(src) ?? [];
+    const actual = this.#unmatched.get(src) ?? [];
     const toClient = isClient(dest);
     let other: number | undefined;
-    const text = contentOf(body);
-    for (const [at, each] of said.entries()) {
+    const text = contentKey(body);
+    for (const [at, each] of actual.entries()) {
       if (each.dest !== dest) continue;
       // A response to a client is matched by its request ID alone, whatever its content.
       if (toClient && each.body.in_reply_to === body.in_reply_to) return { at, exact: true };
       if (toClient || each.body.type !== body.type) continue;
-      if (contentOf(each.body) === text) return { at, exact: true };
+      if (contentKey(each.body) === text) return { at, exact: true };
       other ??= at;
     }
     return other === undefined ? undefined : { at: other, exact: false };
   }
 
-  #news(ms: number): Promise<void> {
+  #nextMessage(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, ms);
       this.#wake = () => {
@@ -159,6 +162,6 @@ export class RecordedOrder {
 }
 
 /** Serializes a message body without its `msg_id` and `in_reply_to`. */
-export function contentOf({ msg_id: _, in_reply_to: __, ...content }: Body): string {
+export function contentKey({ msg_id: _, in_reply_to: __, ...content }: Body): string {
   return jsonKey(content);
 }

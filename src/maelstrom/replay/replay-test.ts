@@ -2,20 +2,25 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { within } from '../../base/within.ts';
-import { type Connected, completionOf } from '../clients/completion.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { type WorkloadClient, performOperation } from '../clients/completion.ts';
 import type { TestEvent } from '../history.ts';
-import { type JournalEvent, readJournal, trafficOf } from '../network/journal.ts';
+import { type JournalEvent, readJournal, countTraffic } from '../network/journal.ts';
 import { seededServices } from '../network/services.ts';
-import { Nodes, type NodeExit, lastWords } from '../nodes/nodes.ts';
+import { Nodes, type NodeExit, describeExit } from '../nodes/nodes.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
-import { NoAnswer } from '../../harness/wire/node-protocol/errors.ts';
-import { checkedAnswer } from '../../harness/wire/node-protocol/form.ts';
-import { type Body, shown } from '../../harness/wire/node-protocol/message.ts';
-import { type Judged, type StoredTest, judgeTest, workloadOptions } from '../store/stored-test.ts';
+import { ResponseTimeout } from '../../harness/wire/node-protocol/errors.ts';
+import { validateResponse } from '../../harness/wire/node-protocol/form.ts';
+import { type Body, formatValue } from '../../harness/wire/node-protocol/message.ts';
+import {
+  type Analysis,
+  type StoredTest,
+  checkTest,
+  workloadOptions,
+} from '../store/stored-test.ts';
 import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
-import { workloadNamed } from '../workloads/workloads.ts';
-import { type Pair, RecordedOrder, contentOf } from './recorded-order.ts';
+import { getWorkload } from '../workloads/workloads.ts';
+import { type ReplayedMessage, RecordedOrder, contentKey } from './recorded-order.ts';
 
 export interface ReplayHooks {
   readonly signal: AbortSignal;
@@ -23,7 +28,7 @@ export interface ReplayHooks {
   readonly progress?: (share: number) => void;
 }
 
-export interface Replayed extends Judged {
+export interface ReplayResult extends Analysis {
   /** The number of responses to clients. */
   readonly answers: number;
   /** The first response that differs from the recording, if any. */
@@ -50,16 +55,16 @@ export async function replayTest(
   stored: StoredTest,
   bin: string | undefined,
   { signal, note, progress }: ReplayHooks,
-): Promise<Replayed> {
-  const { test, folder, history } = stored;
+): Promise<ReplayResult> {
+  const { test, folder: dir, history } = stored;
   const program = await resolveBin(bin ?? test.bin);
-  const record = await readJournal(folder);
-  const logFolder = mkdtempSync(join(tmpdir(), 'hermes-replay-'));
+  const record = await readJournal(dir);
+  const logDir = mkdtempSync(join(tmpdir(), 'hermes-replay-'));
   // The replay is meaningless once a node has crashed.
-  const lost = new AbortController();
+  const crash = new AbortController();
   const network = new RecordedOrder({
     services: seededServices(test.seed),
-    signal: AbortSignal.any([signal, lost.signal]),
+    signal: AbortSignal.any([signal, crash.signal]),
     ...(progress && { progress }),
   });
   const crashed: NodeExit[] = [];
@@ -68,58 +73,62 @@ export async function replayTest(
     names: test.nodes,
     bin: program,
     args: test.args,
-    logFolder,
+    logDir,
     network,
     nextName: () => '',
     onLog: () => {},
-    onBroken: (why) => {
+    onViolation: (why) => {
       broken.push(why);
       note(why);
     },
     onExit: (exit) => {
       crashed.push(exit);
-      lost.abort();
-      note(lastWords(exit));
+      crash.abort();
+      note(describeExit(exit));
     },
   });
-  const pairs: Pair[] = [];
+  const pairs: ReplayedMessage[] = [];
   try {
     nodes.spawn(test.nodes, true);
-    for (const { restarted, events } of partsOf(record, history)) {
+    for (const { restarted, events } of splitAtRestarts(record, history)) {
       await nodes.kill(restarted);
       nodes.spawn(restarted, true);
       for await (const pair of network.run(events)) pairs.push(pair);
     }
   } finally {
     await nodes.stop();
-    rmSync(logFolder, { recursive: true, force: true });
+    rmSync(logDir, { recursive: true, force: true });
   }
-  const again = await historyOf(stored, pairs, record);
+  const replayedHistory = await rebuildHistory(stored, pairs, record);
   const different = pairs.filter(
-    ({ recorded, said }) => said === undefined || contentOf(said) !== contentOf(recorded.body),
+    ({ recorded, actual: said }) =>
+      said === undefined || contentKey(said) !== contentKey(recorded.body),
   );
   const [first] = different;
   return {
-    ...judgeTest({ test, history: again, broken, traffic: trafficOf(record) }),
+    ...checkTest({ test, history: replayedHistory, broken, traffic: countTraffic(record) }),
     answers: pairs.length,
     different: different.length,
-    first: first && differenceOf(first, record),
+    first: first && buildDifference(first, record),
     missing: network.missing,
     surplus: network.surplus,
     crashed,
   };
 }
 
-interface Part {
+interface Segment {
   /** The nodes that the nemesis killed and restarted before these events. */
   readonly restarted: readonly string[];
   readonly events: readonly JournalEvent[];
 }
 
 /** Splits the recording at each node restart. */
-function partsOf(record: readonly JournalEvent[], history: readonly TestEvent[]): Part[] {
+function splitAtRestarts(
+  record: readonly JournalEvent[],
+  history: readonly TestEvent[],
+): Segment[] {
   const starts = history.filter(({ process, f }) => process === 'nemesis' && f === 'start');
-  const parts: Part[] = [];
+  const parts: Segment[] = [];
   let [from, restarted]: [number, readonly string[]] = [0, []];
   for (const { time, value } of starts) {
     const found = record.findIndex(({ at }, i) => i >= from && at * 1000 >= time);
@@ -131,78 +140,87 @@ function partsOf(record: readonly JournalEvent[], history: readonly TestEvent[])
 }
 
 /** Rebuilds the recorded history with the replayed responses. */
-async function historyOf(
+async function rebuildHistory(
   { test, history }: StoredTest,
-  pairs: readonly Pair[],
+  pairs: readonly ReplayedMessage[],
   record: readonly JournalEvent[],
 ): Promise<TestEvent[]> {
-  const answers = new Map<string, Body | undefined>();
-  for (const { recorded, said } of pairs)
-    answers.set(`${recorded.dest} ${String(recorded.body.in_reply_to)}`, said);
+  const responses = new Map<string, Body | undefined>();
+  for (const { recorded, actual: said } of pairs)
+    responses.set(`${recorded.dest} ${String(recorded.body.in_reply_to)}`, said);
   const requests = Map.groupBy(
     record.flatMap(({ message }) => message ?? []),
     ({ src }) => src,
   );
-  const workload = workloadNamed(test.workload);
+  const workload = getWorkload(test.workload);
   const options = workloadOptions(test);
-  const clients = new Map<string, Connected>();
-  const connect = (via: string, node: string): Connected => {
+  const clients = new Map<string, WorkloadClient>();
+  const connect = (via: string, node: string): WorkloadClient => {
     let next = 0;
-    const own = requests.get(via) ?? [];
-    const ask: Ask = async (type, _, form) => {
-      while (own[next] !== undefined && own[next]?.body.type !== type) next++;
-      const request = own[next++];
-      const said = answers.get(`${via} ${String(request?.body.msg_id)}`);
-      if (request === undefined || said === undefined) throw new NoAnswer('no response');
-      return checkedAnswer(node, request.body, said, form);
+    const clientRequests = requests.get(via) ?? [];
+    const ask: Ask = async (type, _, schema) => {
+      while (clientRequests[next] !== undefined && clientRequests[next]?.body.type !== type) next++;
+      const request = clientRequests[next++];
+      const said = responses.get(`${via} ${String(request?.body.msg_id)}`);
+      if (request === undefined || said === undefined) throw new ResponseTimeout('no response');
+      return validateResponse(node, request.body, said, schema);
     };
     return { workload, client: workload.connect(ask, node, options) };
   };
   const completions = new Map(
     history.flatMap((event) => (event.of === undefined ? [] : [[event.of, event]])),
   );
-  const again = [...history];
+  const replayedHistory = [...history];
   for (const invoked of history) {
     const { type, process, via = '', node = '', index } = invoked;
     const completed = completions.get(index);
     if (type !== 'invoke' || process === 'nemesis' || completed === undefined) continue;
-    const client = within(clients, via, () => connect(via, node));
-    const ending = await completionOf(client, invoked);
+    const client = getOrCreate(clients, via, () => connect(via, node));
+    const completion = await performOperation(client, invoked);
     // A response that timed out in the recording still counts as a timeout.
     if (completed.error === 'net-timeout') continue;
     const { error: _, exception: __, ...rest } = completed;
-    again[completed.index] = { ...rest, value: invoked.value, ...ending };
+    replayedHistory[completed.index] = { ...rest, value: invoked.value, ...completion };
   }
-  return again;
+  return replayedHistory;
 }
 
-function differenceOf({ at, recorded, said }: Pair, record: readonly JournalEvent[]): Difference {
+function buildDifference(
+  { at, recorded, actual: said }: ReplayedMessage,
+  record: readonly JournalEvent[],
+): Difference {
   const { src: node, dest: client, body } = recorded;
-  const asked = record.find(
+  const requestEvent = record.find(
     ({ message }) => message?.src === client && message.body.msg_id === body.in_reply_to,
   );
-  return { at, node, client, request: asked?.message?.body, recorded: body, said };
+  return { at, node, client, request: requestEvent?.message?.body, recorded: body, said };
 }
 
 /** Summarizes the replay and describes the first difference, if any. */
-export function replayText({ answers, different, first, missing, surplus }: Replayed): string {
-  const between =
+export function formatReplay({
+  answers: responses,
+  different,
+  first,
+  missing,
+  surplus,
+}: ReplayResult): string {
+  const trafficNote =
     missing + surplus === 0
       ? ''
       : ` Inter-node traffic differed: ${missing} recorded messages were not sent, and ${surplus} additional ones were withheld.`;
-  if (first === undefined) return `All ${answers} responses match the recording.${between}`;
+  if (first === undefined) return `All ${responses} responses match the recording.${trafficNote}`;
   const { at, node, client, request, recorded, said } = first;
   return [
-    `${different} of ${answers} responses differ from the recording. The first is from ${node} to ${client} at ${(at / 1e6).toFixed(3)} s:`,
-    `  request   ${saying(request)}`,
-    `  recorded  ${saying(recorded)}`,
-    `  replayed  ${said === undefined ? 'no response' : saying(said)}`,
-    ...(between === '' ? [] : [between.trim()]),
+    `${different} of ${responses} responses differ from the recording. The first is from ${node} to ${client} at ${(at / 1e6).toFixed(3)} s:`,
+    `  request   ${formatBody(request)}`,
+    `  recorded  ${formatBody(recorded)}`,
+    `  replayed  ${said === undefined ? 'no response' : formatBody(said)}`,
+    ...(trafficNote === '' ? [] : [trafficNote.trim()]),
   ].join('\n');
 }
 
-function saying(body: Body | undefined): string {
+function formatBody(body: Body | undefined): string {
   if (body === undefined) return '';
   const { msg_id: _, in_reply_to: __, ...content } = body;
-  return shown(content, 160);
+  return formatValue(content, 160);
 }

@@ -11,7 +11,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { TestEvent } from '../history.ts';
 import { readJournal } from '../network/journal.ts';
 import type { TestPlan } from '../plan.ts';
-import { isOfClient } from '../../harness/wire/node-protocol/message.ts';
+import { involvesClient } from '../../harness/wire/node-protocol/message.ts';
 import { type TestHooks, type TestResult, QUIET_MS, runTest } from '../run-test.ts';
 import type { StoredTest } from '../store/stored-test.ts';
 import type { Problem } from '../workloads/workload.ts';
@@ -26,7 +26,7 @@ export interface ShrinkOptions {
   readonly problems: readonly Problem[];
 }
 
-export interface Shrunk {
+export interface ShrinkResult {
   readonly before: TestPlan;
   /** The smallest failing test. */
   readonly smallest: TestResult;
@@ -36,7 +36,7 @@ export interface Shrunk {
 }
 
 /** The length to which longer waits are shortened, in ms, before adding an allowance for latency. */
-const SHORT_MS = 200;
+const MAX_GAP_MS = 200;
 /** The minimum and maximum number of final repetitions of the smallest test. */
 const REPETITIONS = [5, 10] as const;
 
@@ -45,7 +45,7 @@ export async function shrinkTest(
   stored: StoredTest,
   options: ShrinkOptions,
   hooks: TestHooks,
-): Promise<Shrunk | undefined> {
+): Promise<ShrinkResult | undefined> {
   const [problem] = options.problems;
   if (problem === undefined)
     throw new UserError(
@@ -62,10 +62,10 @@ export async function shrinkTest(
 
 class Search {
   readonly #stored: StoredTest;
-  readonly #o: ShrinkOptions;
+  readonly #options: ShrinkOptions;
   readonly #hooks: TestHooks;
   readonly #kind: string;
-  readonly #place = mkdtempSync(join(tmpdir(), 'hermes-shrink-'));
+  readonly #scratchDir = mkdtempSync(join(tmpdir(), 'hermes-shrink-'));
   readonly #until: number;
   #best: TestResult | undefined;
   readonly #quietMs: Promise<number>;
@@ -73,7 +73,7 @@ class Search {
 
   constructor(stored: StoredTest, options: ShrinkOptions, hooks: TestHooks, kind: string) {
     this.#stored = stored;
-    this.#o = options;
+    this.#options = options;
     this.#hooks = hooks;
     this.#kind = kind;
     this.#quietMs = longestPause(stored.folder).then((ms) => Math.max(QUIET_MS, 1.5 * ms));
@@ -81,25 +81,25 @@ class Search {
   }
 
   clean(): void {
-    rmSync(this.#place, { recursive: true, force: true });
+    rmSync(this.#scratchDir, { recursive: true, force: true });
   }
 
-  async run(problem: Problem): Promise<Shrunk | undefined> {
+  async run(problem: Problem): Promise<ShrinkResult | undefined> {
     const { plan, history, folder, test } = this.#stored;
     const latency = test.latency.mean;
-    const evident = evidence(plan, history, problem, test.concurrency);
-    const likely = [sooner(evident, latency), evident, sooner(plan, latency), plan];
+    const minimal = planForProblem(plan, history, problem, test.concurrency);
+    const likely = [compressWaits(minimal, latency), minimal, compressWaits(plan, latency), plan];
     for (const candidate of likely) if (await this.#try(candidate)) break;
     if (this.#best === undefined) return undefined;
-    await this.#without(
+    await this.#reduce(
       ({ faults }) => faults,
       (now, out) => ({ ...now, faults: now.faults.filter((fault) => !out.has(fault)) }),
     );
-    await this.#without(
+    await this.#reduce(
       ({ requests }) => requests,
       (now, out) => ({ ...now, requests: now.requests.filter((request) => !out.has(request)) }),
     );
-    await this.#try(sooner(this.#smallest, latency));
+    await this.#try(compressWaits(this.#smallest, latency));
     const best = this.#best as TestResult;
     const smallest = { ...best, folder: join(folder, 'shrunk') };
     rmSync(smallest.folder, { recursive: true, force: true });
@@ -111,53 +111,53 @@ class Search {
     return (this.#best as TestResult).plan;
   }
 
-  get #over(): boolean {
+  get #isFinished(): boolean {
     return performance.now() > this.#until || this.#hooks.signal.aborted;
   }
 
   /** Removes as many units as possible while the test still fails. */
-  async #without<T>(
+  async #reduce<T>(
     units: (plan: TestPlan) => readonly T[],
-    leaveOut: (plan: TestPlan, out: ReadonlySet<T>) => TestPlan,
+    remove: (plan: TestPlan, out: ReadonlySet<T>) => TestPlan,
   ): Promise<void> {
     const walk = reductions(() => units(this.#smallest));
-    for (let next = walk.next(); !next.done && !this.#over;) {
-      next = walk.next(await this.#try(leaveOut(this.#smallest, new Set(next.value))));
+    for (let next = walk.next(); !next.done && !this.#isFinished;) {
+      next = walk.next(await this.#try(remove(this.#smallest, new Set(next.value))));
     }
   }
 
   async #try(plan: TestPlan): Promise<boolean> {
-    if (plan.requests.length + plan.faults.length === 0 || this.#over) return false;
+    if (plan.requests.length + plan.faults.length === 0 || this.#isFinished) return false;
     if (this.#best !== undefined && JSON.stringify(plan) === JSON.stringify(this.#smallest))
       return false;
-    const result = await this.#mostly(plan);
+    const result = await this.#failsReliably(plan);
     if (result === undefined) return false;
     // Keep the planned times rather than the observed ones, because the next candidate is derived from them.
     this.#best = { ...result, plan };
-    this.#hooks.note(`fails with ${sizeText(plan)}`);
+    this.#hooks.note(`fails with ${formatPlanSize(plan)}`);
     return true;
   }
 
   /** Returns a failing run if more than half of the runs fail. A rarely failing test is of little use. */
-  async #mostly(plan: TestPlan): Promise<TestResult | undefined> {
-    const enough = Math.floor(this.#o.tries / 2) + 1;
+  async #failsReliably(plan: TestPlan): Promise<TestResult | undefined> {
+    const enough = Math.floor(this.#options.tries / 2) + 1;
     let [failed, passed] = [0, 0];
     let failing: TestResult | undefined;
-    while (failed < enough && passed <= this.#o.tries - enough) {
-      if (this.#over) return undefined;
-      const result = await this.#once(plan);
+    while (failed < enough && passed <= this.#options.tries - enough) {
+      if (this.#isFinished) return undefined;
+      const result = await this.#runOnce(plan);
       if (this.#fails(result)) [failed, failing] = [failed + 1, result];
       else passed++;
     }
     return failed < enough ? undefined : failing;
   }
 
-  async #repeat(plan: TestPlan): Promise<Shrunk['shows']> {
+  async #repeat(plan: TestPlan): Promise<ShrinkResult['shows']> {
     const shows = { failures: 0, runs: 0 };
     while (shows.runs < REPETITIONS[1] && !this.#hooks.signal.aborted) {
-      if (shows.runs >= REPETITIONS[0] && this.#over) break;
+      if (shows.runs >= REPETITIONS[0] && this.#isFinished) break;
       shows.runs++;
-      if (this.#fails(await this.#once(plan))) shows.failures++;
+      if (this.#fails(await this.#runOnce(plan))) shows.failures++;
     }
     return shows;
   }
@@ -166,13 +166,13 @@ class Search {
     return problems.some(({ kind }) => kind === this.#kind);
   }
 
-  async #once(plan: TestPlan): Promise<TestResult> {
+  async #runOnce(plan: TestPlan): Promise<TestResult> {
     const { test } = this.#stored;
     return runTest(
       {
-        test: { ...test, bin: this.#o.bin ?? test.bin },
+        test: { ...test, bin: this.#options.bin ?? test.bin },
         plan,
-        folder: join(this.#place, String(this.#runs++)),
+        folder: join(this.#scratchDir, String(this.#runs++)),
         quietMs: await this.#quietMs,
       },
       { ...this.#hooks, note: () => {} },
@@ -183,20 +183,20 @@ class Search {
 /** Returns the longest gap between two server messages, in ms. */
 async function longestPause(folder: string): Promise<number> {
   const times = (await readJournal(folder)).flatMap(({ at, message }) =>
-    message === undefined || isOfClient(message) ? [] : [at / 1000],
+    message === undefined || involvesClient(message) ? [] : [at / 1000],
   );
   return Math.max(0, ...times.slice(1).map((at, i) => at - (times[i] as number)));
 }
 
 /** Returns a plan with only the problem's operations and the faults that precede them. */
-function evidence(
+function planForProblem(
   { requests, faults }: TestPlan,
   history: readonly TestEvent[],
   { operations }: Problem,
   clients: number,
 ): TestPlan {
   // The k-th request of a client in the plan is its k-th invocation in the history.
-  const [invoked, planned] = [namesInOrder(), namesInOrder()];
+  const [invoked, planned] = [requestNumberer(), requestNumberer()];
   const wanted = new Set<string>();
   for (const { index, type, process, final } of history) {
     if (type !== 'invoke' || process === 'nemesis' || final === true) continue;
@@ -209,7 +209,7 @@ function evidence(
 }
 
 /** Returns a function that numbers each client's requests: `3 0`, `3 1`, … for client 3. */
-function namesInOrder(): (client: number) => string {
+function requestNumberer(): (client: number) => string {
   const counts = new Map<number, number>();
   return (client) => {
     const count = counts.get(client) ?? 0;
@@ -219,7 +219,7 @@ function namesInOrder(): (client: number) => string {
 }
 
 /** Shortens the long waits in a plan without changing the order of events. */
-function sooner({ requests, faults }: TestPlan, latencyMs: number): TestPlan {
+function compressWaits({ requests, faults }: TestPlan, latencyMs: number): TestPlan {
   const times = [
     ...requests.map(({ at }) => at),
     ...faults.flatMap(({ at, until }) => [at, until]),
@@ -227,7 +227,7 @@ function sooner({ requests, faults }: TestPlan, latencyMs: number): TestPlan {
   const moved = new Map<number, number>();
   let [before, now] = [0, 0];
   for (const at of [...new Set(times)].sort((a, b) => a - b)) {
-    now += Math.min(SHORT_MS + 4 * latencyMs, at - before);
+    now += Math.min(MAX_GAP_MS + 4 * latencyMs, at - before);
     before = at;
     moved.set(at, Math.round(now * 100) / 100);
   }
@@ -238,6 +238,6 @@ function sooner({ requests, faults }: TestPlan, latencyMs: number): TestPlan {
   };
 }
 
-export function sizeText({ requests, faults }: TestPlan): string {
+export function formatPlanSize({ requests, faults }: TestPlan): string {
   return `${plural(requests.length, 'request')}, ${plural(faults.length, 'fault')}`;
 }

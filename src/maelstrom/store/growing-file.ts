@@ -1,9 +1,9 @@
 /** An append-only file with buffered writes. */
 import { closeSync, openSync, writeSync } from 'node:fs';
 
-const BLOCK = 1 << 14;
+const BUFFER_SIZE = 1 << 14;
 
-export class GrowingFile {
+export class BufferedFile {
   readonly #fd: number;
   #text = '';
 
@@ -13,7 +13,7 @@ export class GrowingFile {
 
   add(text: string): void {
     this.#text += text;
-    if (this.#text.length > BLOCK) this.#flush();
+    if (this.#text.length > BUFFER_SIZE) this.#flush();
   }
 
   close(): void {

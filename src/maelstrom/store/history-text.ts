@@ -12,8 +12,8 @@ export function historyEdn(history: readonly TestEvent[]): string {
       type: keyword(type),
       process: process === 'nemesis' ? keyword(process) : process,
       f: keyword(f),
-      value: valueOf(event),
-      error: errorOf(error),
+      value: valueToEdn(event),
+      error: errorToEdn(error),
       exception,
       'final?': final,
       'seek-to-beginning?': seekToBeginning,
@@ -28,28 +28,28 @@ export function historyText(history: readonly TestEvent[]): string {
 /** Formats an event as a line of `history.txt`, such as `0 :invoke :write [0 3]` with tabs. */
 export function operationText(event: TestEvent): string {
   const { type, process, f, error, exception } = event;
-  const who = process === 'nemesis' ? ':nemesis' : String(process);
-  const why = error ?? exception?.split('\n')[0];
-  const said = why === undefined ? [] : [edn(errorOf(why))];
-  return [who, `:${type}`, `:${f}`, valueText(event), ...said].join('\t');
+  const processText = process === 'nemesis' ? ':nemesis' : String(process);
+  const reason = error ?? exception?.split('\n')[0];
+  const errorFields = reason === undefined ? [] : [edn(errorToEdn(reason))];
+  return [processText, `:${type}`, `:${f}`, valueText(event), ...errorFields].join('\t');
 }
 
 /** Formats an event's value as EDN. */
 export function valueText(event: TestEvent): string {
-  return edn(valueOf(event));
+  return edn(valueToEdn(event));
 }
 
 function lines(history: readonly TestEvent[], line: (event: TestEvent) => string): string {
   return history.map((event) => `${line(event)}\n`).join('');
 }
 
-function errorOf(error: TestEvent['error']): unknown {
+function errorToEdn(error: TestEvent['error']): unknown {
   if (typeof error === 'string') return /^[\w-]+$/.test(error) ? keyword(error) : error;
   return error && [keyword(error[0]), error[1]];
 }
 
 /** Converts an event's value for EDN. Micro-operation names become keywords, and all other strings stay strings. */
-function valueOf({ process, f, value }: TestEvent): unknown {
+function valueToEdn({ process, f, value }: TestEvent): unknown {
   if (process === 'nemesis') return nemesisValue(value);
   if ((f === 'txn' || f === 'poll' || f === 'send') && Array.isArray(value))
     return (value as readonly LogStep[]).map(([step, ...rest]) => [

@@ -7,25 +7,25 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import type { TestEvent } from '../history.ts';
-import { type Results, resultsOf } from '../judge/results.ts';
+import { type Results, buildResults } from '../judge/results.ts';
 import type { Traffic } from '../network/journal.ts';
 import { topology } from '../network/topology.ts';
 import type { TestPlan } from '../plan.ts';
 import { parseJson } from '../../harness/wire/node-protocol/json.ts';
 import type { TestOptions } from '../test-options.ts';
 import type { WorkloadOptions } from '../workloads/workload.ts';
-import { workloadNamed } from '../workloads/workloads.ts';
+import { getWorkload } from '../workloads/workloads.ts';
 import { prettyEdn } from '../../history/formats/write-edn.ts';
 import { historyEdn, historyText } from './history-text.ts';
 
 /** The format version of `test.json`. */
 const FORMAT = 1;
 
-export interface Judged extends Results {
+export interface Analysis extends Results {
   readonly history: readonly TestEvent[];
 }
 
-export interface ToJudge {
+export interface CheckInput {
   readonly test: TestOptions;
   readonly history: readonly TestEvent[];
   /** The protocol violations of nodes that wrote invalid messages. */
@@ -33,10 +33,13 @@ export interface ToJudge {
   readonly traffic: Traffic;
 }
 
-export function judgeTest({ test, history, broken, traffic }: ToJudge): Judged {
-  const judgement = workloadNamed(test.workload).judge(history, workloadOptions(test));
+export function checkTest({ test, history, broken, traffic }: CheckInput): Analysis {
+  const workloadResult = getWorkload(test.workload).check(history, workloadOptions(test));
   const { availability } = test;
-  return { ...resultsOf({ history, traffic, judgement, availability, broken }), history };
+  return {
+    ...buildResults({ history, traffic, judgement: workloadResult, availability, broken }),
+    history,
+  };
 }
 
 export function workloadOptions(test: TestOptions): WorkloadOptions {
@@ -52,37 +55,37 @@ export interface StoredTest {
   readonly broken: readonly string[];
 }
 
-interface ToWrite {
+interface TestRecord {
   readonly test: TestOptions;
   readonly plan: TestPlan;
-  readonly judged: Judged;
+  readonly analysis: Analysis;
   readonly broken: readonly string[];
 }
 
-export function writeTest(folder: string, { test, plan, judged, broken }: ToWrite): void {
-  const write = (name: string, text: string): void => writeFileSync(join(folder, name), text);
-  const { history } = judged;
+export function writeTest(dir: string, { test, plan, analysis, broken }: TestRecord): void {
+  const write = (name: string, text: string): void => writeFileSync(join(dir, name), text);
+  const { history } = analysis;
   write('events.jsonl', history.map((event) => `${JSON.stringify(event)}\n`).join(''));
   write('plan.json', `${JSON.stringify(plan)}\n`);
   write('test.json', `${JSON.stringify({ format: FORMAT, ...test, broken }, null, 2)}\n`);
   write('history.edn', historyEdn(history));
   write('history.txt', historyText(history));
-  writeResults(folder, judged);
+  writeResults(dir, analysis);
 }
 
-export function writeResults(folder: string, judged: Judged): void {
-  const { document, documents = {} } = judged;
+export function writeResults(dir: string, analysis: Analysis): void {
+  const { document, documents = {} } = analysis;
   for (const [name, content] of Object.entries({ ...documents, results: document }))
-    writeFileSync(join(folder, `${name}.edn`), `${prettyEdn(content)}\n`);
-  for (const { key, result, history } of registersOf(judged)) {
-    const place = join(folder, 'independent', String(key));
-    mkdirSync(place, { recursive: true });
-    writeFileSync(join(place, 'history.edn'), historyEdn(history));
-    writeFileSync(join(place, 'results.edn'), `${prettyEdn(result)}\n`);
+    writeFileSync(join(dir, `${name}.edn`), `${prettyEdn(content)}\n`);
+  for (const { key, result, history } of splitRegisters(analysis)) {
+    const keyDir = join(dir, 'independent', String(key));
+    mkdirSync(keyDir, { recursive: true });
+    writeFileSync(join(keyDir, 'history.edn'), historyEdn(history));
+    writeFileSync(join(keyDir, 'results.edn'), `${prettyEdn(result)}\n`);
   }
 }
 
-export interface JudgedRegister {
+export interface RegisterResult {
   readonly key: unknown;
   readonly result: unknown;
   readonly history: readonly TestEvent[];
@@ -91,7 +94,7 @@ export interface JudgedRegister {
 /**
  * Returns the per-key results of a register workload, each of which gets its own directory. Other workloads have none.
  */
-export function registersOf({ document, history }: Judged): JudgedRegister[] {
+export function splitRegisters({ document, history }: Analysis): RegisterResult[] {
   const { results } = document['workload'] as { results?: unknown };
   if (!(results instanceof Map)) return [];
   const clients = history.filter(({ process }) => process !== 'nemesis');
@@ -107,21 +110,21 @@ export function registersOf({ document, history }: Judged): JudgedRegister[] {
 }
 
 /** Returns whether a directory holds a test, complete or not. */
-export function isTestFolder(folder: string): boolean {
-  return existsSync(join(folder, 'messages.jsonl'));
+export function isTestDirectory(dir: string): boolean {
+  return existsSync(join(dir, 'messages.jsonl'));
 }
 
-export function isWhole(folder: string): boolean {
-  return existsSync(join(folder, 'test.json'));
+export function isComplete(dir: string): boolean {
+  return existsSync(join(dir, 'test.json'));
 }
 
 /** Reads a test. Throws a `UserError` if it is missing or incomplete. */
-export function readTest(folder: string): StoredTest {
+export function readTest(dir: string): StoredTest {
   const read = (name: string): string => {
-    const path = join(folder, name);
+    const path = join(dir, name);
     if (existsSync(path)) return readFileSync(path, 'utf8');
     throw new UserError(
-      `${folder} does not contain a completed test: ${name} is missing.`,
+      `${dir} does not contain a completed test: ${name} is missing.`,
       'Choose a test directory under store/, such as store/latest.',
     );
   };
@@ -131,12 +134,12 @@ export function readTest(folder: string): StoredTest {
   };
   if (format > FORMAT)
     throw new UserError(
-      `${folder} was written by a newer version of hermes (format ${format}).`,
+      `${dir} was written by a newer version of hermes (format ${format}).`,
       'Upgrade hermes to read it.',
     );
   const lines = read('events.jsonl').split('\n').filter(Boolean);
   return {
-    folder,
+    folder: dir,
     test,
     broken,
     plan: parseJson(read('plan.json')) as TestPlan,

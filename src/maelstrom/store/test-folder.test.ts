@@ -1,11 +1,13 @@
 import { expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
-import { makeTestFolder } from './test-folder.ts';
+import { testDirectory } from '../../history/folder.case.ts';
+import { createTestDirectory } from './test-folder.ts';
 
-const store = testFolder();
+const store = testDirectory();
 
 test('tests that begin in the same millisecond get their own directories', async () => {
   const now = new Date();
-  const directories = await Promise.all([1, 2, 3].map(() => makeTestFolder(store, 'echo', now)));
+  const directories = await Promise.all(
+    [1, 2, 3].map(() => createTestDirectory(store, 'echo', now)),
+  );
   expect(new Set(directories).size).toBe(3);
 });

@@ -1,32 +1,32 @@
 /** Eventually consistent counters. `g-counter` only increases, and `pn-counter` can also decrease. */
 import type { TestEvent } from '../history.ts';
-import { whole } from '../../harness/wire/node-protocol/form.ts';
-import { shown } from '../../harness/wire/node-protocol/message.ts';
+import { integer } from '../../harness/wire/node-protocol/form.ts';
+import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import { Seq } from '../../history/formats/write-edn.ts';
 import { finalRead } from './sets.ts';
-import { type Judgement, type MaelstromWorkload, adder, mix } from './workload.ts';
+import { type WorkloadResult, type MaelstromWorkload, addAndReadClient, mix } from './workload.ts';
 
 function counter(
   name: string,
   summary: string,
-  [least, most]: readonly [number, number],
+  [min, max]: readonly [number, number],
 ): MaelstromWorkload {
   return {
     name,
     summary,
     idempotent: new Set(),
-    allErrorsOpen: true,
-    connect: (ask) => adder(ask, 'delta', ['value', whole]),
+    allErrorsIndeterminate: true,
+    connect: (ask) => addAndReadClient(ask, 'delta', ['value', integer]),
     requests: () => ({
       next: (random) =>
         mix(
           random,
-          () => ({ f: 'add', value: random.between(least, most) }),
+          () => ({ f: 'add', value: random.between(min, max) }),
           () => ({ f: 'read', value: null }),
         ),
     }),
     final: finalRead,
-    judge: judgeCounter,
+    check: checkCounter,
   };
 }
 
@@ -40,45 +40,45 @@ const SUMS_MAX = 1_000_000;
  * Checks that every final read equals the sum of all acknowledged additions plus some subset of the indeterminate ones.
  * Earlier reads are not checked.
  */
-function judgeCounter(history: readonly TestEvent[]): Judgement {
+function checkCounter(history: readonly TestEvent[]): WorkloadResult {
   const adds = history.filter(({ f }) => f === 'add');
   const sum = (some: readonly TestEvent[]): number =>
     some.reduce((total, { value }) => total + (value as number), 0);
-  const open = adds.filter(({ type }) => type === 'info');
+  const indeterminate = adds.filter(({ type }) => type === 'info');
   const definite = sum(adds.filter(({ type }) => type === 'ok'));
-  const sums = reachable(
+  const sums = possibleSums(
     definite,
-    open.map(({ value }) => value as number),
+    indeterminate.map(({ value }) => value as number),
   );
   const reads = history.filter(({ final, type, f }) => final && type === 'ok' && f === 'read');
   const wrong = reads.filter(({ value }) => !sums.has(Number(value)));
-  const ranges = rangesOf(sums);
+  const ranges = toRanges(sums);
   const expected =
-    open.length === 0
+    indeterminate.length === 0
       ? `${definite}`
-      : `${ranges.map(([a, b]) => (a === b ? a : `${a} to ${b}`)).join(', ')} (${open.length} additions are indeterminate)`;
+      : `${ranges.map(([a, b]) => (a === b ? a : `${a} to ${b}`)).join(', ')} (${indeterminate.length} additions are indeterminate)`;
   return {
     results: {
       'valid?': wrong.length === 0,
-      errors: wrong.length === 0 ? null : new Seq(wrong.map(opOf)),
+      errors: wrong.length === 0 ? null : new Seq(wrong.map(summarizeOp)),
       'final-reads': new Seq(reads.map(({ value }) => value)),
       acceptable: new Seq(ranges),
     },
     problems: wrong.map(({ node, value, of }) => ({
       kind: 'wrong-sum',
-      why: `The final read from ${node} returned ${shown(value)}, but the sum of all additions is ${expected}.`,
+      why: `The final read from ${node} returned ${formatValue(value)}, but the sum of all additions is ${expected}.`,
       operations: [of as number],
     })),
   };
 }
 
-function opOf({ process, value, index, time }: TestEvent): object {
+function summarizeOp({ process, value, index, time }: TestEvent): object {
   return { process, value, index, time };
 }
 
-function reachable(definite: number, open: readonly number[]): Set<number> {
+function possibleSums(definite: number, indeterminate: readonly number[]): Set<number> {
   let sums = new Set([definite]);
-  for (const delta of open) {
+  for (const delta of indeterminate) {
     const more = new Set(sums);
     for (const each of sums) more.add(each + delta);
     sums = more;
@@ -88,7 +88,7 @@ function reachable(definite: number, open: readonly number[]): Set<number> {
 }
 
 /** Merges consecutive sums into inclusive `[lower, upper]` ranges. */
-function rangesOf(sums: ReadonlySet<number>): [number, number][] {
+function toRanges(sums: ReadonlySet<number>): [number, number][] {
   const ranges: [number, number][] = [];
   for (const sum of [...sums].sort((a, b) => a - b)) {
     const last = ranges.at(-1);

@@ -2,45 +2,45 @@
 import type { TestEvent } from '../history.ts';
 import { anything } from '../../harness/wire/node-protocol/form.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { shown } from '../../harness/wire/node-protocol/message.ts';
+import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import type { MaelstromWorkload } from './workload.ts';
 
-const ANSWER = { type: 'echo_ok', fields: { echo: anything } };
+const RESPONSE = { type: 'echo_ok', fields: { echo: anything } };
 
 export const echo: MaelstromWorkload = {
   name: 'echo',
   summary: 'return the value that was sent',
   idempotent: new Set(),
   connect: (ask) => ({
-    invoke: async ({ value }) => (await ask('echo', { echo: value }, ANSWER))['echo'],
+    invoke: async ({ value }) => (await ask('echo', { echo: value }, RESPONSE))['echo'],
   }),
   requests: () => ({
     next: (random) => ({ f: 'echo', value: `Please echo ${random.below(128)}` }),
   }),
-  judge(history) {
+  check(history) {
     const wrong = history.flatMap((event) => {
       if (event.of === undefined || event.process === 'nemesis') return [];
-      const asked = history[event.of] as TestEvent;
-      const right = event.type === 'ok' && jsonKey(event.value) === jsonKey(asked.value);
-      return right ? [] : [{ asked, event }];
+      const invocation = history[event.of] as TestEvent;
+      const isCorrect = event.type === 'ok' && jsonKey(event.value) === jsonKey(invocation.value);
+      return isCorrect ? [] : [{ asked: invocation, event }];
     });
     return {
       results: {
         'valid?': wrong.length === 0,
-        errors: wrong.map(({ asked, event }) => [
+        errors: wrong.map(({ asked: invocation, event }) => [
           'Expected a message with :echo',
-          asked.value,
+          invocation.value,
           'But received',
           event.type === 'ok' ? event.value : null,
         ]),
       },
-      problems: wrong.slice(0, 8).map(({ asked, event }) => ({
+      problems: wrong.slice(0, 8).map(({ asked: invocation, event }) => ({
         kind: 'echo',
         why:
           event.type === 'ok'
-            ? `${event.node} was sent ${shown(asked.value)} and echoed ${shown(event.value)}.`
-            : `${event.node} did not return a valid response to ${shown(asked.value)}: ${event.exception ?? String(event.error)}.`,
-        operations: [asked.index],
+            ? `${event.node} was sent ${formatValue(invocation.value)} and echoed ${formatValue(event.value)}.`
+            : `${event.node} did not return a valid response to ${formatValue(invocation.value)}: ${event.exception ?? String(event.error)}.`,
+        operations: [invocation.index],
       })),
     };
   },

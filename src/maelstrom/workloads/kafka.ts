@@ -1,17 +1,17 @@
 /** Kafka-style append-only logs. Clients send messages, poll from their current offsets and commit their progress. */
 import type { Random } from '../../base/random.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { Invocation, TestEvent } from '../history.ts';
-import { judgeLogs } from '../judge/logs.ts';
-import { anything, listOf, mapOf, tuple, whole } from '../../harness/wire/node-protocol/form.ts';
-import { type Entries, type LogStep, highestOf } from './log-steps.ts';
+import { checkLogs } from '../judge/logs.ts';
+import { anything, listOf, mapOf, tuple, integer } from '../../harness/wire/node-protocol/form.ts';
+import { type Entries, type LogStep, highestOffsets } from './log-steps.ts';
 import {
   type Client,
   type FinalRequests,
   type MaelstromWorkload,
   type Requests,
   type WorkloadOptions,
-  keysInUse,
+  keyGenerator,
 } from './workload.ts';
 import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
 
@@ -21,11 +21,11 @@ export const kafka: MaelstromWorkload = {
   idempotent: new Set(['assign']),
   connect: (ask) => new Consumer(ask),
   requests: (options) => new LogRequests(options),
-  final: (_, requests) => new LastPolls((requests as LogRequests).highest),
-  judge: judgeLogs,
+  final: (_, requests) => new FinalPolls((requests as LogRequests).highest),
+  check: checkLogs,
 };
 
-const ENTRIES = mapOf(listOf(tuple(whole, anything)));
+const ENTRIES = mapOf(listOf(tuple(integer, anything)));
 
 /** A client that tracks the offset at which the next poll of each key begins. */
 class Consumer implements Client {
@@ -49,22 +49,25 @@ class Consumer implements Client {
       this.#next = new Map(keys.map((key) => [key, 0]));
       return keys;
     }
-    const form = { type: 'list_committed_offsets_ok', fields: { offsets: mapOf(whole) } };
-    const { offsets } = await this.#ask('list_committed_offsets', { keys }, form);
+    const schema = { type: 'list_committed_offsets_ok', fields: { offsets: mapOf(integer) } };
+    const { offsets } = await this.#ask('list_committed_offsets', { keys }, schema);
     const committed = (offsets ?? {}) as Readonly<Record<string, number>>;
     this.#next = new Map(keys.map((key) => [key, this.#next.get(key) ?? committed[key] ?? 0]));
     return keys;
   }
 
   async #send(key: string, msg: unknown): Promise<unknown> {
-    const form = { type: 'send_ok', fields: { offset: whole } };
-    return ['send', key, [(await this.#ask('send', { key, msg }, form))['offset'], msg]];
+    const schema = { type: 'send_ok', fields: { offset: integer } };
+    return ['send', key, [(await this.#ask('send', { key, msg }, schema))['offset'], msg]];
   }
 
   async #poll(): Promise<Readonly<Record<string, Entries>>> {
-    const form = { type: 'poll_ok', fields: { msgs: ENTRIES } };
-    const asked = { offsets: Object.fromEntries(this.#next) };
-    const msgs = ((await this.#ask('poll', asked, form))['msgs'] ?? {}) as Record<string, Entries>;
+    const schema = { type: 'poll_ok', fields: { msgs: ENTRIES } };
+    const request = { offsets: Object.fromEntries(this.#next) };
+    const msgs = ((await this.#ask('poll', request, schema))['msgs'] ?? {}) as Record<
+      string,
+      Entries
+    >;
     const highest: Record<string, number> = {};
     for (const [key, entries] of Object.entries(msgs)) {
       const last = Math.max(-1, ...(entries ?? []).map(([offset]) => offset));
@@ -80,11 +83,11 @@ class Consumer implements Client {
 /** The mean time between simulated crashes of each client, in ms. */
 const CRASH_MS = 30_000;
 /** One in this many requests is an `assign`. */
-const ASSIGN = 64;
+const ASSIGN_ODDS = 64;
 
 class LogRequests implements Requests {
   readonly #concurrency: number;
-  readonly #draw: ReturnType<typeof keysInUse>;
+  readonly #draw: ReturnType<typeof keyGenerator>;
   readonly #sent = new Map<string, number>();
   readonly #polled = new Map<string, number>();
   /** The highest offset of each key that any client has seen. */
@@ -93,7 +96,7 @@ class LogRequests implements Requests {
 
   constructor(options: WorkloadOptions) {
     this.#concurrency = options.concurrency;
-    this.#draw = keysInUse(options);
+    this.#draw = keyGenerator(options);
   }
 
   next(random: Random, { atMs }: { atMs: number }): Invocation {
@@ -105,7 +108,7 @@ class LogRequests implements Requests {
       return { f: 'crash', value: null };
     }
     const { key, nextValue } = this.#draw(random);
-    if (random.chance(1, ASSIGN)) return this.#assign(random.chance(1, 3), String(key));
+    if (random.chance(1, ASSIGN_ODDS)) return this.#assign(random.chance(1, 3), String(key));
     if (random.chance(1, 2)) return { f: 'poll', value: [['poll']] };
     return { f: 'send', value: [['send', String(key), nextValue()]] };
   }
@@ -121,7 +124,7 @@ class LogRequests implements Requests {
   seen(event: TestEvent): void {
     if (event.type !== 'ok' || (event.f !== 'poll' && event.f !== 'send')) return;
     const seen = event.f === 'poll' ? this.#polled : this.#sent;
-    for (const [key, offset] of highestOf(event)) {
+    for (const [key, offset] of highestOffsets(event)) {
       seen.set(key, Math.max(seen.get(key) ?? -1, offset));
       this.highest.set(key, Math.max(this.highest.get(key) ?? -1, offset));
     }
@@ -129,11 +132,11 @@ class LogRequests implements Requests {
 }
 
 /** The final polls, in which every client reads all keys from the beginning up to the highest known offsets. */
-class LastPolls implements FinalRequests {
+class FinalPolls implements FinalRequests {
   readonly everyMs = 200;
   readonly limitMs = 10_000;
   readonly #highest: ReadonlyMap<string, number>;
-  readonly #left = new Map<number, { step: number; keys: Map<string, number> }>();
+  readonly #remaining = new Map<number, { step: number; keys: Map<string, number> }>();
   readonly #clientOf = new Map<number, number>();
 
   constructor(highest: ReadonlyMap<string, number>) {
@@ -142,14 +145,17 @@ class LastPolls implements FinalRequests {
 
   next({ client, process }: { client: number; process: number }): Invocation | undefined {
     this.#clientOf.set(process, client);
-    const own = within(this.#left, client, () => ({ step: 0, keys: new Map(this.#highest) }));
-    if (own.keys.size === 0) return undefined;
+    const progress = getOrCreate(this.#remaining, client, () => ({
+      step: 0,
+      keys: new Map(this.#highest),
+    }));
+    if (progress.keys.size === 0) return undefined;
     const final = true;
-    switch (own.step++) {
+    switch (progress.step++) {
       case 0:
         return { f: 'crash', value: null, final };
       case 1:
-        return { f: 'assign', value: [...own.keys.keys()], seekToBeginning: true, final };
+        return { f: 'assign', value: [...progress.keys.keys()], seekToBeginning: true, final };
       default:
         return { f: 'poll', value: [['poll']], final };
     }
@@ -157,8 +163,8 @@ class LastPolls implements FinalRequests {
 
   seen(event: TestEvent): void {
     if (event.type !== 'ok' || event.f !== 'poll') return;
-    const own = this.#left.get(this.#clientOf.get(event.process as number) ?? -1);
-    for (const [key, offset] of highestOf(event))
-      if ((own?.keys.get(key) ?? Infinity) <= offset) own?.keys.delete(key);
+    const progress = this.#remaining.get(this.#clientOf.get(event.process as number) ?? -1);
+    for (const [key, offset] of highestOffsets(event))
+      if ((progress?.keys.get(key) ?? Infinity) <= offset) progress?.keys.delete(key);
   }
 }

@@ -1,10 +1,10 @@
 /** Independent linearizable registers with read, write and compare-and-set. */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { TestEvent } from '../history.ts';
 import { toValue } from '../judge/values.ts';
-import type { Judgement, MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
+import type { WorkloadResult, MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
 import { requestRegister } from '../../harness/wire/node-protocol/requests.ts';
 
 /** The number of processes that use a key before it is replaced. */
@@ -22,20 +22,20 @@ export const linKv: MaelstromWorkload = {
     },
   }),
   requests,
-  judge,
+  check: checkRegisters,
 };
 
 /** Generates requests. Each key is shared by a group of clients with one reader and one writer per node. */
 function requests({ nodes }: WorkloadOptions): Requests {
   const size = 2 * nodes.length;
-  const most = Math.max(PROCESSES, 2 * size);
+  const maxProcesses = Math.max(PROCESSES, 2 * size);
   const groups = new Map<number, { key: number; processes: Set<number> }>();
   let keys = 0;
   return {
     next(random, { client, process }) {
       const group = Math.floor(client / size);
       let at = groups.get(group);
-      if (at === undefined || (!at.processes.has(process) && at.processes.size === most))
+      if (at === undefined || (!at.processes.has(process) && at.processes.size === maxProcesses))
         groups.set(group, (at = { key: keys++, processes: new Set() }));
       at.processes.add(process);
       const { key } = at;
@@ -46,14 +46,14 @@ function requests({ nodes }: WorkloadOptions): Requests {
   };
 }
 
-function judge(history: readonly TestEvent[]): Judgement {
+function checkRegisters(history: readonly TestEvent[]): WorkloadResult {
   const byKey = new Map<number, HistoryEvent[]>();
   for (const event of history) {
     if (event.process === 'nemesis') continue;
     const [key, value] = event.value as readonly [number, unknown];
     const { index, process, type, f, time } = event;
-    const told = { index, process, type, f, key, value: toValue(value), time };
-    within(byKey, key, () => []).push(told);
+    const historyEvent = { index, process, type, f, key, value: toValue(value), time };
+    getOrCreate(byKey, key, () => []).push(historyEvent);
   }
   const verdicts = [...byKey].map(([key, events]) => {
     const of = { header: { hermes: 1 as const, model: 'cas-register' }, events, nemesis: [] };
@@ -64,11 +64,11 @@ function judge(history: readonly TestEvent[]): Judgement {
     };
   });
   const wrong = verdicts.filter(({ verdict }) => verdict.valid === false);
-  const open = verdicts.filter(({ verdict }) => verdict.valid === 'unknown');
+  const undecided = verdicts.filter(({ verdict }) => verdict.valid === 'unknown');
   const vacuous = verdicts.length === 0;
   return {
     results: {
-      'valid?': wrong.length > 0 ? false : open.length > 0 || vacuous ? 'unknown' : true,
+      'valid?': wrong.length > 0 ? false : undecided.length > 0 || vacuous ? 'unknown' : true,
       results: new Map(
         verdicts.map(({ key, verdict }) => [
           key,
@@ -93,7 +93,7 @@ function judge(history: readonly TestEvent[]): Judgement {
     evidence: wrong.flatMap(({ events, verdict }) =>
       verdict.valid === false ? verdict.anomalies.map((anomaly) => ({ anomaly, events })) : [],
     ),
-    remarks: open.map(({ key, verdict }) =>
+    remarks: undecided.map(({ key, verdict }) =>
       verdict.valid === 'unknown' ? `Key ${key}: ${verdict.why}` : '',
     ),
   };

@@ -9,7 +9,7 @@ export type LogStep =
   | readonly ['send', key: string, message: unknown];
 
 /** Returns the highest offset of each key that an operation sent or polled. */
-export function highestOf({ value }: Pick<TestEvent, 'value'>): [string, number][] {
+export function highestOffsets({ value }: Pick<TestEvent, 'value'>): [string, number][] {
   return (value as readonly LogStep[]).flatMap((step): [string, number][] => {
     if (step[0] === 'send') {
       const [offset] = Array.isArray(step[2]) ? (step[2] as [number]) : [];
@@ -22,7 +22,7 @@ export function highestOf({ value }: Pick<TestEvent, 'value'>): [string, number]
 }
 
 /** Returns the entries of a poll, by key. */
-export function pollsOf({ f, value }: Pick<TestEvent, 'f' | 'value'>): [string, Entries][] {
+export function polledEntries({ f, value }: Pick<TestEvent, 'f' | 'value'>): [string, Entries][] {
   if (f !== 'poll') return [];
   return (value as readonly LogStep[]).flatMap((step) =>
     step[0] === 'poll'

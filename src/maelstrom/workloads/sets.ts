@@ -1,8 +1,8 @@
 /** The `broadcast` and `g-set` workloads, in which every node must eventually have every element. */
-import { judgeSet } from '../judge/set-full.ts';
+import { checkSet } from '../judge/set-full.ts';
 import { anything, listOf } from '../../harness/wire/node-protocol/form.ts';
 import type { Invocation } from '../history.ts';
-import { type MaelstromWorkload, type Requests, adder, mix } from './workload.ts';
+import { type MaelstromWorkload, type Requests, addAndReadClient, mix } from './workload.ts';
 
 const READ: Invocation = { f: 'read', value: null };
 
@@ -36,21 +36,21 @@ export const broadcast: MaelstromWorkload = {
   summary: 'deliver every message to all nodes',
   idempotent: new Set(['read']),
   connect: (ask, _, { topology }) => ({
-    ...adder(ask, 'message', ['messages', listOf(anything)]),
+    ...addAndReadClient(ask, 'message', ['messages', listOf(anything)]),
     setup: async () => void (await ask('topology', { topology }, { type: 'topology_ok' })),
   }),
   requests: () => adds('broadcast'),
   final: finalRead,
-  judge: (history) => judgeSet(history, 'broadcast', 'message'),
+  check: (history) => checkSet(history, 'broadcast', 'message'),
 };
 
 export const gSet: MaelstromWorkload = {
   name: 'g-set',
   summary: 'a grow-only set',
   idempotent: new Set(),
-  allErrorsOpen: true,
-  connect: (ask) => adder(ask, 'element', ['value', listOf(anything)]),
+  allErrorsIndeterminate: true,
+  connect: (ask) => addAndReadClient(ask, 'element', ['value', listOf(anything)]),
   requests: () => adds('add'),
   final: finalRead,
-  judge: (history) => judgeSet(history, 'add', 'element'),
+  check: (history) => checkSet(history, 'add', 'element'),
 };

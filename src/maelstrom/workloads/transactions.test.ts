@@ -12,7 +12,7 @@ test('reports a value that was never written but accepts it, as Maelstrom does',
     txn(1, [['w', 1, 5]], [['w', 1, 5]]),
     txn(2, [['r', 1, null]], [['r', 1, 5]]),
   ]);
-  const { results, problems, remarks = [] } = txnRwRegister.judge(history, options);
+  const { results, problems, remarks = [] } = txnRwRegister.check(history, options);
   expect(results['valid?']).toBe(true);
   expect(results['not']).toEqual(new Set());
   expect(problems).toEqual([]);
@@ -26,5 +26,5 @@ test("rejects a read of a failed transaction's write", () => {
     [0, 'txn', [['w', 1, 5]], 'fail'],
     txn(2, [['r', 1, null]], [['r', 1, 5]]),
   ]);
-  expect(txnRwRegister.judge(history, options).problems[0]?.kind).toBe('G1a');
+  expect(txnRwRegister.check(history, options).problems[0]?.kind).toBe('G1a');
 });

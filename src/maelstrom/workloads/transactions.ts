@@ -1,17 +1,17 @@
 /** The `txn-list-append` and `txn-rw-register` workloads: multi-key transactions checked against consistency models. */
 import { checkHistory } from '../../checkers/check.ts';
-import { judgeModels } from '../../checkers/elle/models.ts';
+import { summarizeRefuted } from '../../checkers/elle/models.ts';
 import type { Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { TestEvent } from '../history.ts';
 import { toValue } from '../judge/values.ts';
 import { fromJson, keyword } from '../../history/formats/write-edn.ts';
 import {
-  type Judgement,
+  type WorkloadResult,
   type MaelstromWorkload,
   type Requests,
   type WorkloadOptions,
-  keysInUse,
+  keyGenerator,
 } from './workload.ts';
 import {
   type MicroOperation,
@@ -27,7 +27,7 @@ function transactions(name: string, summary: string, write: 'append' | 'w'): Mae
       invoke: ({ value }) => requestTransaction(ask, value as readonly MicroOperation[], write),
     }),
     requests: (options) => txnRequests(options, write),
-    judge: (history, options) => judge(history, options, write),
+    check: (history, options) => checkTransactions(history, options, write),
   };
 }
 
@@ -43,7 +43,7 @@ export const txnRwRegister = transactions(
 );
 
 function txnRequests(options: WorkloadOptions, write: string): Requests {
-  const draw = keysInUse(options);
+  const draw = keyGenerator(options);
   const step = (random: Random): MicroOperation => {
     const { key, nextValue } = draw(random);
     return random.chance(1, 2) ? ['r', key, null] : [write, key, nextValue()];
@@ -57,13 +57,13 @@ function txnRequests(options: WorkloadOptions, write: string): Requests {
 }
 
 /** The anomalies that Jepsen's Elle does not detect. They are reported but do not affect the verdict. */
-const OURS: ReadonlySet<string> = new Set(['garbage-read', 'no-serial-order']);
+const EXTRA_ANOMALIES: ReadonlySet<string> = new Set(['garbage-read', 'no-serial-order']);
 
-function judge(
+function checkTransactions(
   history: readonly TestEvent[],
   { consistencyModels }: WorkloadOptions,
   write: 'append' | 'w',
-): Judgement {
+): WorkloadResult {
   const model = write === 'append' ? 'list-append' : 'rw-register';
   const events = history.flatMap((event) => {
     if (event.process === 'nemesis') return [];
@@ -79,11 +79,13 @@ function judge(
     },
   );
   const found = verdict.valid === false ? verdict.anomalies : [];
-  const anomalies = found.filter(({ type }) => !OURS.has(type));
-  const beyond = found.filter(({ type }) => OURS.has(type));
-  const valid = beyond.length > 0 && anomalies.length === 0 ? true : verdict.valid;
-  const types = Object.keys(verdict.consistency?.found ?? {}).filter((type) => !OURS.has(type));
-  const { not, alsoNot } = judgeModels(types);
+  const anomalies = found.filter(({ type }) => !EXTRA_ANOMALIES.has(type));
+  const extra = found.filter(({ type }) => EXTRA_ANOMALIES.has(type));
+  const valid = extra.length > 0 && anomalies.length === 0 ? true : verdict.valid;
+  const types = Object.keys(verdict.consistency?.found ?? {}).filter(
+    (type) => !EXTRA_ANOMALIES.has(type),
+  );
+  const { not, alsoNot } = summarizeRefuted(types);
   const byType = new Map<string, Value[]>();
   for (const { type, operations } of anomalies)
     byType.set(type, [...(byType.get(type) ?? []), [...operations]]);
@@ -104,7 +106,7 @@ function judge(
       .map(({ type, why, operations }) => ({ kind: type, why: `${type}: ${why}`, operations })),
     remarks: [
       ...(verdict.valid === 'unknown' ? [verdict.why] : []),
-      ...beyond.slice(0, 3).map(({ why }) => `${why} Maelstrom does not treat this as an error.`),
+      ...extra.slice(0, 3).map(({ why }) => `${why} Maelstrom does not treat this as an error.`),
     ],
     evidence: anomalies.map((anomaly) => ({ anomaly, events })),
   };

@@ -1,28 +1,28 @@
 /** The `unique-ids` workload, in which nodes generate globally unique IDs of any type. */
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { TestEvent } from '../history.ts';
 import { anything } from '../../harness/wire/node-protocol/form.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { shown } from '../../harness/wire/node-protocol/message.ts';
+import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import { fromJson } from '../../history/formats/write-edn.ts';
 import type { MaelstromWorkload } from './workload.ts';
 
-const ANSWER = { type: 'generate_ok', fields: { id: anything } };
+const RESPONSE = { type: 'generate_ok', fields: { id: anything } };
 
 export const uniqueIds: MaelstromWorkload = {
   name: 'unique-ids',
   summary: 'generate globally unique IDs',
   idempotent: new Set(),
-  connect: (ask) => ({ invoke: async () => (await ask('generate', {}, ANSWER))['id'] }),
+  connect: (ask) => ({ invoke: async () => (await ask('generate', {}, RESPONSE))['id'] }),
   requests: () => ({ next: () => ({ f: 'generate', value: null }) }),
-  judge(history) {
+  check(history) {
     const given = new Map<string, TestEvent[]>();
     let acknowledged = 0;
     let range: [unknown, unknown] | undefined;
     for (const event of history) {
       if (event.f !== 'generate' || event.type !== 'ok') continue;
       acknowledged++;
-      within(given, jsonKey(event.value), () => []).push(event);
+      getOrCreate(given, jsonKey(event.value), () => []).push(event);
       range = [
         range === undefined || less(event.value, range[0]) ? event.value : range[0],
         range === undefined || less(range[1], event.value) ? event.value : range[1],
@@ -48,7 +48,7 @@ export const uniqueIds: MaelstromWorkload = {
           first.node === second.node ? `${first.node} twice` : `${first.node} and ${second.node}`;
         return {
           kind: 'duplicate-id',
-          why: `The ID ${shown(first.value)} was returned by ${who}${same.length > 2 ? `, ${same.length} times in total` : ''}.`,
+          why: `The ID ${formatValue(first.value)} was returned by ${who}${same.length > 2 ? `, ${same.length} times in total` : ''}.`,
           operations: [first.of as number, second.of as number],
         };
       }),

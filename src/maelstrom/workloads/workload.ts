@@ -3,7 +3,7 @@ import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Invocation, TestEvent } from '../history.ts';
-import type { Form } from '../../harness/wire/node-protocol/form.ts';
+import type { Schema } from '../../harness/wire/node-protocol/form.ts';
 import type { Body } from '../../harness/wire/node-protocol/message.ts';
 import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
 
@@ -30,7 +30,7 @@ export interface Client {
 }
 
 /** The client that is about to send a request. */
-export interface Asker {
+export interface RequestContext {
   /** The client's zero-based index. */
   readonly client: number;
   readonly process: number;
@@ -41,21 +41,21 @@ export interface Asker {
 /** A generator of requests. */
 export interface Requests {
   /** Returns the next request. Each request has its own `random`. */
-  next(random: Random, asker: Asker): Invocation;
+  next(random: Random, context: RequestContext): Invocation;
   /** Observes the completion of a request. */
   seen?(event: TestEvent): void;
 }
 
 /** A generator of each client's final requests. `next` returns undefined when the client is done. */
 export interface FinalRequests {
-  next(asker: Asker): Invocation | undefined;
+  next(context: RequestContext): Invocation | undefined;
   seen?(event: TestEvent): void;
   /** The optional delay between a client's requests and the optional overall time limit, in ms. */
   readonly everyMs?: number;
   readonly limitMs?: number;
 }
 
-export interface Judgement {
+export interface WorkloadResult {
   /** The workload's section of Maelstrom's `results.edn`. */
   readonly results: Readonly<Record<string, unknown>> & { readonly 'valid?': boolean | 'unknown' };
   /** The problems found, most informative first. */
@@ -95,20 +95,24 @@ export interface MaelstromWorkload {
   /** The operations without side effects, which can be recorded as failed after any error or timeout. */
   readonly idempotent: ReadonlySet<string>;
   /** Whether every error is treated as indeterminate. */
-  readonly allErrorsOpen?: true;
-  judge(history: readonly TestEvent[], options: WorkloadOptions): Judgement;
+  readonly allErrorsIndeterminate?: true;
+  check(history: readonly TestEvent[], options: WorkloadOptions): WorkloadResult;
 }
 
 /** Picks one of the generators uniformly at random. */
-export function mix(random: Random, ...makes: readonly (() => Invocation)[]): Invocation {
-  return random.pick(makes)();
+export function mix(random: Random, ...generators: readonly (() => Invocation)[]): Invocation {
+  return random.pick(generators)();
 }
 
 /**
  * Returns a client for a set or counter. `added` is the request field for the added value, and `read` is the response
  * field and its schema.
  */
-export function adder(ask: Ask, added: string, [read, form]: readonly [string, Form]): Client {
+export function addAndReadClient(
+  ask: Ask,
+  added: string,
+  [read, form]: readonly [string, Schema],
+): Client {
   return {
     async invoke({ f, value }) {
       if (f === 'read')
@@ -123,7 +127,7 @@ export function adder(ask: Ask, added: string, [read, form]: readonly [string, F
  * Returns a key generator with an exponential distribution: each active key is twice as likely as the previous one.
  * Written values are unique per key, and a key is replaced after `maxWritesPerKey` writes.
  */
-export function keysInUse({
+export function keyGenerator({
   keyCount,
   maxWritesPerKey,
 }: Pick<WorkloadOptions, 'keyCount' | 'maxWritesPerKey'>): (random: Random) => {

@@ -22,6 +22,6 @@ export const WORKLOADS: readonly MaelstromWorkload[] = [
 ];
 
 /** Returns the workload with this name, which must exist. */
-export function workloadNamed(name: string): MaelstromWorkload {
+export function getWorkload(name: string): MaelstromWorkload {
   return WORKLOADS.find((workload) => workload.name === name) as MaelstromWorkload;
 }

@@ -1,10 +1,10 @@
 /** Builds the charts of a benchmark, one for each parameter that varied while the others were constant. */
 import type { Crash } from '../../bench/crash.ts';
-import { chosenText } from '../../bench/mix.ts';
+import { formatDistribution } from '../../bench/mix.ts';
 import { PAPER_RIVALS, paperRatio } from '../../bench/paper.ts';
-import { loadKey, ratioOf } from '../../bench/ratio.ts';
+import { loadKey, throughputRatio } from '../../bench/ratio.ts';
 import type { Row, Spread } from '../../bench/row.ts';
-import { type Chart, type Point, type Series, colorOf } from '../charts/line-chart.ts';
+import { type Chart, type Point, type Series, seriesColor } from '../charts/line-chart.ts';
 
 /** The parameter on a chart's x axis. */
 interface Axis {
@@ -18,7 +18,7 @@ interface Axis {
 }
 
 const keysText = ({ mix }: Row): string =>
-  mix.chosen === 'uniform' ? 'uniform keys' : `${chosenText(mix.chosen)} keys`;
+  mix.chosen === 'uniform' ? 'uniform keys' : `${formatDistribution(mix.chosen)} keys`;
 
 const OVER_WRITES: Axis = {
   name: 'writes (%)',
@@ -44,10 +44,10 @@ const AXES: readonly Axis[] = [
   },
 ];
 
-type Measured = Pick<Row, 'store' | 'durability'>;
+type StoreIdentity = Pick<Row, 'store' | 'durability'>;
 
 /** Returns a function that labels a store, adding its durability if it was measured with more than one. */
-export function labels(rows: readonly Measured[]): (row: Measured) => string {
+export function storeLabeler(rows: readonly StoreIdentity[]): (row: StoreIdentity) => string {
   return (row) =>
     rows.some(({ store, durability }) => store === row.store && durability !== row.durability)
       ? `${row.store}, ${row.durability}`
@@ -68,7 +68,7 @@ function throughput(closed: readonly Row[], all: readonly Row[], axis: Axis): Ch
   const key = (row: Row): string =>
     `${axis.across === true ? '' : row.session} ${loadKey(axis.without(row))}`;
   return groups(closed, key).flatMap((group) => {
-    const series = seriesOf(group, all, (row) => point(axis.of(row), row.perSecond));
+    const series = buildSeries(group, all, (row) => point(axis.of(row), row.perSecond));
     // If several stores were measured, a chart with only one of them is omitted.
     if (series.length < Math.min(2, stores)) return [];
     const title = axis.title(group[0] as Row);
@@ -80,7 +80,7 @@ function latency(rows: readonly Row[], title: string, of: (row: Row) => Spread):
   const open = rows.filter(({ rate }) => rate !== null);
   return groups(open, (row) => `${row.session} ${loadKey({ ...row, rate: 0 })}`).flatMap(
     (group) => {
-      const series = seriesOf(group, rows, (row) => point(row.perSecond.median, of(row)));
+      const series = buildSeries(group, rows, (row) => point(row.perSecond.median, of(row)));
       const { mix, nodes } = group[0] as Row;
       if (series.length === 0) return [];
       return [
@@ -105,17 +105,17 @@ export function ratioCharts(rows: readonly Row[]): readonly Chart[] {
     const series = PAPER_RIVALS.flatMap((rival, i): Series[] => {
       const pairs = hermes.flatMap((own) => {
         const other = group.find((row) => row.store === rival && loadKey(row) === loadKey(own));
-        const ratio = other && ratioOf(own, other);
+        const ratio = other && throughputRatio(own, other);
         const paper = paperRatio(rival, own);
         return ratio === undefined || paper === undefined ? [] : [{ own, ratio, paper }];
       });
       if (pairs.length < 2) return [];
-      const here = pairs.map(({ own, ratio }) => point(own.mix.writes, ratio));
-      const there = pairs.map(({ own, paper }) => ({ x: own.mix.writes, y: paper }));
-      const color = colorOf(i + 1);
+      const measured = pairs.map(({ own: row, ratio }) => point(row.mix.writes, ratio));
+      const published = pairs.map(({ own: row, paper }) => ({ x: row.mix.writes, y: paper }));
+      const color = seriesColor(i + 1);
       return [
-        { name: rival, color, shape: i + 1, line: 'plain', points: sorted(here) },
-        { name: `${rival}, paper`, color, line: 'dashed', points: sorted(there) },
+        { name: rival, color, shape: i + 1, line: 'plain', points: sorted(measured) },
+        { name: `${rival}, paper`, color, line: 'dashed', points: sorted(published) },
       ];
     });
     if (series.length === 0) return [];
@@ -128,34 +128,40 @@ export function ratioCharts(rows: readonly Row[]): readonly Chart[] {
 const BIN = 5;
 
 export function crashCharts(crashes: readonly Crash[]): readonly Chart[] {
-  const label = labels(crashes);
+  const label = storeLabeler(crashes);
   return crashes.map((crash, i) => {
     const { victim, steps, stepMs, killedMs, revivedMs } = crash;
     const store = label(crash);
     const points = Array.from({ length: Math.floor(steps.length / BIN) }, (_, bin) => {
-      const answers = steps.slice(bin * BIN, (bin + 1) * BIN).reduce((sum, each) => sum + each, 0);
-      return { x: (bin * BIN * stepMs) / 1000, y: (answers * 1000) / (BIN * stepMs) };
+      const responses = steps
+        .slice(bin * BIN, (bin + 1) * BIN)
+        .reduce((sum, each) => sum + each, 0);
+      return { x: (bin * BIN * stepMs) / 1000, y: (responses * 1000) / (BIN * stepMs) };
     });
     return {
       title: `${store}: ${victim} crash`,
       x: 'seconds',
       y: 'operations per second',
-      series: [{ name: store, color: colorOf(i), line: 'plain', points }],
+      series: [{ name: store, color: seriesColor(i), line: 'plain', points }],
       faults: [{ kind: 'kill', name: 'killed', from: killedMs / 1000, to: revivedMs / 1000 }],
     };
   });
 }
 
 /** Builds one series per store, omitting those with fewer than two points. */
-function seriesOf(group: readonly Row[], all: readonly Row[], of: (row: Row) => Point): Series[] {
-  const label = labels(all);
+function buildSeries(
+  group: readonly Row[],
+  all: readonly Row[],
+  of: (row: Row) => Point,
+): Series[] {
+  const label = storeLabeler(all);
   const order = [...new Set(all.map(label))];
   return groups(group, label)
-    .map((own): Series => {
-      const name = label(own[0] as Row);
+    .map((row): Series => {
+      const name = label(row[0] as Row);
       const shape = order.indexOf(name);
-      const points = sorted(onePerX(own.map(of)));
-      return { name, color: colorOf(shape), shape, line: 'plain', points };
+      const points = sorted(onePerX(row.map(of)));
+      return { name, color: seriesColor(shape), shape, line: 'plain', points };
     })
     .filter(({ points }) => new Set(points.map(({ x }) => x)).size > 1);
 }

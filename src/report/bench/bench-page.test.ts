@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { BenchDocument } from '../../bench/document.ts';
-import { USUAL } from '../../bench/mix.ts';
-import { type Row, spreadOf } from '../../bench/row.ts';
+import { DEFAULT_MIX } from '../../bench/mix.ts';
+import { type Row, computeSpread } from '../../bench/row.ts';
 import { benchCharts, ratioCharts } from './bench-charts.ts';
 import { benchPage } from './bench-page.ts';
 import { benchText } from './bench-text.ts';
@@ -22,14 +22,14 @@ function row(store: string, writes: number, answers: number, more: Partial<Row> 
     durability: 'in memory',
     reads: 'linearizable',
     nodes: 5,
-    mix: { ...USUAL, writes },
+    mix: { ...DEFAULT_MIX, writes },
     clients: 50,
     depth: 16,
     rate: null,
     cores: 0.2,
-    perSecond: spreadOf([answers, answers * 1.1, answers * 0.9]),
-    p50Ms: spreadOf([1, 2, 3]),
-    p99Ms: spreadOf([10]),
+    perSecond: computeSpread([answers, answers * 1.1, answers * 0.9]),
+    p50Ms: computeSpread([1, 2, 3]),
+    p99Ms: computeSpread([10]),
     latencyMs: { '99.9': 20 },
     failed: 0,
     error: null,

@@ -7,8 +7,8 @@ import { CHART_STYLE, type Chart, chart } from '../charts/line-chart.ts';
 import { type Html, html, trusted } from '../html/html.ts';
 import { page } from '../html/page.ts';
 import { table } from '../html/tables.ts';
-import { benchCharts, crashCharts, labels, ratioCharts } from './bench-charts.ts';
-import { LOAD, answerCells, cpuCells, limitText, loadCells } from './cells.ts';
+import { benchCharts, crashCharts, storeLabeler, ratioCharts } from './bench-charts.ts';
+import { LOAD_COLUMNS, performanceCells, cpuCells, limitText, loadCells } from './cells.ts';
 import { ratioTables } from './ratio-table.ts';
 
 const STYLE = [
@@ -22,19 +22,27 @@ const STYLE = [
 export function benchPage(document: BenchDocument): string {
   const { rows, crashes, missing = [] } = document;
   const body = html`<h1>Throughput and latency benchmark</h1>
-    ${aboutOf(document)} ${missing.map((text) => html`<p class="doubt">Not measured: ${text}</p>`)}
-    ${figures('Throughput and latency', benchCharts(rows))}
-    ${figures('Hermes relative to other protocols, measured and published', ratioCharts(rows), PAPER)}
-    ${figures('Replica failure', crashCharts(crashes), OUTAGE)} ${crashTable(document)}
+    ${renderConditions(document)}
+    ${missing.map((text) => html`<p class="doubt">Not measured: ${text}</p>`)}
+    ${chartSection('Throughput and latency', benchCharts(rows))}
+    ${chartSection('Hermes relative to other protocols, measured and published', ratioCharts(rows), PAPER_NOTE)}
+    ${chartSection('Replica failure', crashCharts(crashes), OUTAGE_NOTE)} ${crashTable(document)}
     ${ratioTables(rows)} ${rowTable(rows)}`;
   return page('hermes bench', body, { style: STYLE, script: '' });
 }
 
-const PAPER =
+const PAPER_NOTE =
   'Dashed lines are the published results on five 20-core servers with RDMA (Katsarakis et al., ASPLOS 2020, Figures 5 and 7).';
-const OUTAGE = 'Total throughput of all replicas.';
+const OUTAGE_NOTE = 'Total throughput of all replicas.';
 
-function aboutOf({ command, at, machine, loadBefore, equalCpu, rows }: BenchDocument): Html {
+function renderConditions({
+  command,
+  at,
+  machine,
+  loadBefore,
+  equalCpu,
+  rows,
+}: BenchDocument): Html {
   const { cores = null, clients = 0, mix } = rows[0] ?? {};
   const busy = availableParallelism() / 2;
   const shares =
@@ -65,7 +73,7 @@ function aboutOf({ command, at, machine, loadBefore, equalCpu, rows }: BenchDocu
   </dl>`;
 }
 
-function figures(title: string, charts: readonly Chart[], remark = ''): Html | undefined {
+function chartSection(title: string, charts: readonly Chart[], remark = ''): Html | undefined {
   if (charts.length === 0) return undefined;
   return html`<section>
     <h2>${title}</h2>
@@ -79,7 +87,7 @@ function figures(title: string, charts: readonly Chart[], remark = ''): Html | u
 function crashTable({ crashes }: BenchDocument): Html | undefined {
   if (crashes.length === 0) return undefined;
   const columns = ['', 'killed', 'outage', 'ops/s before', 'ops/s while down'];
-  const label = labels(crashes);
+  const label = storeLabeler(crashes);
   const rows = crashes.map((crash) => [
     label(crash),
     `a ${crash.victim}`,
@@ -97,7 +105,7 @@ function rowTable(rows: readonly Row[]): Html | undefined {
   if (rows.length === 0) return undefined;
   const columns = [
     { name: 'store' },
-    ...LOAD,
+    ...LOAD_COLUMNS,
     ...['target/s', 'ops/s', '±', 'p50', 'p99', 'p99.9', 'CPU µs', 'busiest'].map((name) => ({
       name,
       figures: true,
@@ -108,7 +116,7 @@ function rowTable(rows: readonly Row[]): Html | undefined {
     row.store,
     ...loadCells(row),
     row.rate === null ? '' : typeof row.rate === 'number' ? count(row.rate) : row.rate,
-    ...answerCells(row),
+    ...performanceCells(row),
     duration(row.latencyMs['99.9'] ?? 0),
     ...cpuCells(row),
     limitText(row),

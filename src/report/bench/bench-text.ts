@@ -2,18 +2,23 @@
 import { availableParallelism } from 'node:os';
 import { count, duration, plural } from '../../base/figures.ts';
 import type { Crash } from '../../bench/crash.ts';
-import { mixText } from '../../bench/mix.ts';
+import { formatMix } from '../../bench/mix.ts';
 import type { BenchDocument } from '../../bench/document.ts';
 import type { Row } from '../../bench/row.ts';
 import { aligned } from '../text.ts';
-import { labels } from './bench-charts.ts';
-import { answerCells, cpuCells, limitText } from './cells.ts';
+import { storeLabeler } from './bench-charts.ts';
+import { performanceCells, cpuCells, limitText } from './cells.ts';
 
 /** Formats one table per load, with a row for each store. */
 export function benchText(document: BenchDocument): string {
   const { rows, crashes, loadBefore, equalCpu, missing = [] } = document;
   return [
-    ...[...Map.groupBy(rows, headOf)].flatMap(([head, own]) => [head, '', ...table(own), '']),
+    ...[...Map.groupBy(rows, formatHeading)].flatMap(([head, group]) => [
+      head,
+      '',
+      ...table(group),
+      '',
+    ]),
     ...crashText(crashes),
     ...remarks(rows),
     ...missing.map((text) => `Not measured: ${text}`),
@@ -30,7 +35,7 @@ export function benchText(document: BenchDocument): string {
     .trimEnd();
 }
 
-function headOf({ nodes, mix, clients, depth, rate, cores }: Row): string {
+function formatHeading({ nodes, mix, clients, depth, rate, cores }: Row): string {
   const each = cores === null ? '' : ` with ${cores} cores each`;
   const keys = `${count(mix.keys)} keys, ${count(mix.valueBytes)}-byte values`;
   const open = depth === 1 ? '' : `, ${depth} requests in flight each`;
@@ -40,14 +45,14 @@ function headOf({ nodes, mix, clients, depth, rate, cores }: Row): string {
       : rate === 'recorded'
         ? ', recorded timing'
         : `, target ${count(rate)} requests/s`;
-  return `${plural(nodes, 'replica')}${each}, ${mixText(mix)}, ${keys}\n${plural(clients, 'client')}${open}${due}`;
+  return `${plural(nodes, 'replica')}${each}, ${formatMix(mix)}, ${keys}\n${plural(clients, 'client')}${open}${due}`;
 }
 
 function table(rows: readonly Row[]): string[] {
   const head = ['', 'ops/s', '', 'p50', 'p99', 'CPU µs', 'limit', 'durability'];
   const cells = rows.map((row) => [
     row.store,
-    ...answerCells(row),
+    ...performanceCells(row),
     cpuCells(row)[0],
     limitText(row),
     row.durability,
@@ -79,17 +84,17 @@ const WIDTH = 64;
 function crashText(crashes: readonly Crash[]): string[] {
   const [first] = crashes;
   if (first === undefined) return [];
-  const label = labels(crashes);
+  const label = storeLabeler(crashes);
   const { victim, nodes } = first;
   const who = victim === 'leader' ? 'the leader' : 'a follower';
   return [
     `${plural(nodes, 'replica')}; ${who} is killed at ✘ and restarted at ↑`,
-    ...crashes.flatMap((crash) => ['', ...linesOf(crash, label(crash))]),
+    ...crashes.flatMap((crash) => ['', ...formatCrash(crash, label(crash))]),
     '',
   ];
 }
 
-function linesOf(crash: Crash, store: string): string[] {
+function formatCrash(crash: Crash, store: string): string[] {
   const { outageMs, before, after, steps, stepMs, killedMs, revivedMs } = crash;
   const ends = `${duration(outageMs.least)} to ${duration(outageMs.most)}`;
   const spread = outageMs.all.length > 1 ? ` (${ends})` : '';
@@ -98,17 +103,17 @@ function linesOf(crash: Crash, store: string): string[] {
   const marks = ' '.repeat(at(killedMs)) + '✘'.padEnd(at(revivedMs) - at(killedMs)) + '↑';
   return [
     `  ${store}: outage ${duration(outageMs.median)}${spread}; ${count(before)} ops/s before, ${count(after)} while the replica was down`,
-    `  ${bars(steps)}`,
+    `  ${sparkline(steps)}`,
     `  ${marks}`,
   ];
 }
 
-function bars(steps: readonly number[]): string {
+function sparkline(steps: readonly number[]): string {
   const means = Array.from({ length: WIDTH }, (_, i) => {
     const from = Math.floor((i * steps.length) / WIDTH);
     const part = steps.slice(from, Math.max(from + 1, ((i + 1) * steps.length) / WIDTH));
     return part.reduce((sum, each) => sum + each, 0) / part.length;
   });
-  const most = Math.max(1, ...means);
-  return means.map((mean) => BLOCKS[Math.ceil((mean / most) * (BLOCKS.length - 1))]).join('');
+  const max = Math.max(1, ...means);
+  return means.map((mean) => BLOCKS[Math.ceil((mean / max) * (BLOCKS.length - 1))]).join('');
 }

@@ -1,9 +1,9 @@
 /** Formats benchmark rows as table cells. */
 import { count, duration } from '../../base/figures.ts';
-import { chosenText } from '../../bench/mix.ts';
+import { formatDistribution } from '../../bench/mix.ts';
 import type { Row, Spread } from '../../bench/row.ts';
 
-export const LOAD = [
+export const LOAD_COLUMNS = [
   { name: 'replicas', figures: true },
   { name: 'writes', figures: true },
   { name: 'keys' },
@@ -12,11 +12,11 @@ export const LOAD = [
 
 export function loadCells({ nodes, mix, clients, depth }: Row): string[] {
   const writes = mix.rmws > 0 ? `${mix.writes} % + ${mix.rmws} % rmw` : `${mix.writes} %`;
-  return [String(nodes), writes, chosenText(mix.chosen), `${clients} × ${depth}`];
+  return [String(nodes), writes, formatDistribution(mix.chosen), `${clients} × ${depth}`];
 }
 
 /** Formats the throughput with its spread, and the p50 and p99 latencies. */
-export function answerCells({ perSecond, p50Ms, p99Ms }: Row): string[] {
+export function performanceCells({ perSecond, p50Ms, p99Ms }: Row): string[] {
   const rate = count(Math.round(perSecond.median));
   return [rate, spreadText(perSecond), duration(p50Ms.median), duration(p99Ms.median)];
 }

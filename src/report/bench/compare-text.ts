@@ -1,18 +1,22 @@
 /** Formats the comparison of two benchmarks for a terminal. */
 import { plural } from '../../base/figures.ts';
-import { mixText } from '../../bench/mix.ts';
+import { formatMix } from '../../bench/mix.ts';
 import type { Change, Comparison } from '../../bench/compare.ts';
 
-const FIGURES = { perSecond: 'ops/s', p50Ms: 'median', p99Ms: 'p99' } as const;
+const METRIC_NAMES = { perSecond: 'ops/s', p50Ms: 'median', p99Ms: 'p99' } as const;
 
 export function compareText({ changes, unmatched, otherMachine }: Comparison): string {
-  const of = (judgement: Change['judgement']): Change[] =>
-    changes.filter((change) => change.judgement === judgement);
-  const [worse, better, unknown] = [of('worse'), of('better'), of('unknown')];
+  const withVerdict = (verdict: Change['judgement']): Change[] =>
+    changes.filter((change) => change.judgement === verdict);
+  const [worse, better, unknown] = [
+    withVerdict('worse'),
+    withVerdict('better'),
+    withVerdict('unknown'),
+  ];
   return [
     ...worse.map((change) => `✘ worse    ${changeText(change)}`),
     ...better.map((change) => `✔ better   ${changeText(change)}`),
-    `${plural(of('same').length, 'metric')} within the noise, ${worse.length} worse, ${better.length} better`,
+    `${plural(withVerdict('same').length, 'metric')} within the noise, ${worse.length} worse, ${better.length} better`,
     ...(unknown.length > 0
       ? [
           `? ${plural(unknown.length, 'metric')} cannot be compared: one round gives no estimate of the noise`,
@@ -30,6 +34,6 @@ function changeText({ before, after, figure, ratio }: Change): string {
   const percent = `${ratio > 1 ? '+' : '−'}${Math.abs(Math.round(100 * (ratio - 1)))} %`;
   const from = before[figure].median.toLocaleString('en-US');
   const to = after[figure].median.toLocaleString('en-US');
-  const load = `${nodes} replicas, ${mixText(mix)}, ${depth} in flight`;
-  return `${store} (${durability}), ${load}: ${FIGURES[figure]} ${percent} (${from} → ${to})`;
+  const load = `${nodes} replicas, ${formatMix(mix)}, ${depth} in flight`;
+  return `${store} (${durability}), ${load}: ${METRIC_NAMES[figure]} ${percent} (${from} → ${to})`;
 }

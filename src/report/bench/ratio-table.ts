@@ -1,25 +1,27 @@
 /** Renders tables that compare Hermes with each store measured in turns with it at the same durability. */
 import { PAPER_RIVALS, paperRatio } from '../../bench/paper.ts';
-import { ratioOf, sameDurability, tookTurns } from '../../bench/ratio.ts';
+import { throughputRatio, sameDurability, tookTurns } from '../../bench/ratio.ts';
 import type { Row } from '../../bench/row.ts';
 import { type Html, html } from '../html/html.ts';
 import { table } from '../html/tables.ts';
-import { labels } from './bench-charts.ts';
-import { LOAD, loadCells, spreadText } from './cells.ts';
+import { storeLabeler } from './bench-charts.ts';
+import { LOAD_COLUMNS, loadCells, spreadText } from './cells.ts';
 
 export function ratioTables(rows: readonly Row[]): Html | undefined {
-  const answers = ratioTable(rows, (own, other) => {
-    const ratio = ratioOf(own, other);
+  const throughput = ratioTable(rows, (hermes, other) => {
+    const ratio = throughputRatio(hermes, other);
     return ratio && `${ratio.median.toFixed(2)} ${spreadText(ratio)}`;
   });
-  if (answers === undefined) return undefined;
-  const cpu = ratioTable(rows, (own, other) => {
-    const [mine, its] = [own.cpuUs?.busiest, other.cpuUs?.busiest];
-    return mine === undefined || its === undefined ? undefined : (its / mine).toFixed(2);
+  if (throughput === undefined) return undefined;
+  const cpu = ratioTable(rows, (hermes, other) => {
+    const [hermesUs, otherUs] = [hermes.cpuUs?.busiest, other.cpuUs?.busiest];
+    return hermesUs === undefined || otherUs === undefined
+      ? undefined
+      : (otherUs / hermesUs).toFixed(2);
   });
   return html`<section>
     <h2>Throughput of Hermes relative to other stores</h2>
-    ${answers}
+    ${throughput}
     <p class="soft">
       Each value is the median of the per-round ratios, with the paper's ratio in parentheses.
       Stores that sync to disk are not compared with stores that do not.
@@ -36,32 +38,35 @@ export function ratioTables(rows: readonly Row[]): Html | undefined {
 
 function ratioTable(
   rows: readonly Row[],
-  textOf: (own: Row, other: Row) => string | undefined,
+  formatCell: (hermes: Row, other: Row) => string | undefined,
 ): Html | undefined {
-  const label = labels(rows);
+  const label = storeLabeler(rows);
   const base = rows.filter(({ store, rate }) => store === 'hermes' && rate === null);
   const others = rows.filter(
-    (row) => row.store !== 'hermes' && base.some((own) => comparable(own, row)),
+    (row) => row.store !== 'hermes' && base.some((hermes) => comparable(hermes, row)),
   );
   const names = [...new Set(others.map(label))];
-  const lines = base.flatMap((own) => {
+  const lines = base.flatMap((hermes) => {
     const cells = names.map((name) => {
-      const other = others.find((row) => label(row) === name && comparable(own, row));
-      const text = other && textOf(own, other);
-      return text === undefined ? '' : `${text}${paperText(own, other as Row)}`;
+      const other = others.find((row) => label(row) === name && comparable(hermes, row));
+      const text = other && formatCell(hermes, other);
+      return text === undefined ? '' : `${text}${paperText(hermes, other as Row)}`;
     });
-    return cells.every((cell) => cell === '') ? [] : [[...loadCells(own), ...cells]];
+    return cells.every((cell) => cell === '') ? [] : [[...loadCells(hermes), ...cells]];
   });
   if (lines.length === 0) return undefined;
-  return table([...LOAD, ...names.map((name) => ({ name: `vs. ${name}`, figures: true }))], lines);
+  return table(
+    [...LOAD_COLUMNS, ...names.map((name) => ({ name: `vs. ${name}`, figures: true }))],
+    lines,
+  );
 }
 
-function comparable(own: Row, other: Row): boolean {
-  return tookTurns(own, other) && sameDurability(own, other);
+function comparable(hermes: Row, other: Row): boolean {
+  return tookTurns(hermes, other) && sameDurability(hermes, other);
 }
 
-function paperText(own: Row, { store }: Row): string {
+function paperText(hermes: Row, { store }: Row): string {
   const rival = PAPER_RIVALS.find((name) => name === store);
-  const paper = rival && paperRatio(rival, own);
+  const paper = rival && paperRatio(rival, hermes);
   return paper === undefined ? '' : ` (${paper.toFixed(1)})`;
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { roundDown, roundUp, short, ticks } from './axis.ts';
+import { roundDown, roundUp, formatCompact, ticks } from './axis.ts';
 
 test('starts an axis at 0 with round, even steps that do not exceed its end', () => {
   expect(ticks(2000, 4)).toEqual([0, 500, 1000, 1500, 2000]);
@@ -31,7 +31,7 @@ test('rounds a step down to a round number', () => {
 });
 
 test('abbreviates large numbers', () => {
-  expect([0, 0.5, 800, 2500, 12_500, 3_000_000].map(short)).toEqual([
+  expect([0, 0.5, 800, 2500, 12_500, 3_000_000].map(formatCompact)).toEqual([
     '0',
     '0.5',
     '800',

@@ -26,7 +26,7 @@ export function roundDown(max: number): number {
 }
 
 /** Formats a number compactly for an axis, such as `12 k` or `800`. */
-export function short(x: number): string {
+export function formatCompact(x: number): string {
   if (x >= 1e6) return `${Number((x / 1e6).toPrecision(3))} M`;
   return x >= 10_000 ? `${Number((x / 1e3).toPrecision(3))} k` : String(Number(x.toPrecision(4)));
 }

@@ -1,14 +1,14 @@
 /** Tests the diagrams of anomalies found in randomly generated histories. */
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { judgeTransactions } from '../../checkers/elle/judge-transactions.ts';
+import { checkTxnHistory } from '../../checkers/elle/judge-transactions.ts';
 import { LEVELS, type Level, runStore } from '../../checkers/elle/store.case.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { TXN_KINDS, type TxnKind } from '../../history/columnar/txns.ts';
 import { cycleText } from '../cycle-text.ts';
 import { cycleFigure, cycleFile } from './cycle-figure.ts';
 import { layOut } from './cycle-layout.ts';
-import { shownCycle } from './shown-cycle.ts';
+import { buildCycleDiagram } from './shown-cycle.ts';
 
 function anomalies(cases: number): Anomaly[] {
   return Array.from({ length: cases }, (_, i) => {
@@ -18,7 +18,7 @@ function anomalies(cases: number): Anomaly[] {
     const shape = { clients: 4, keys: 2, microsMax: 4, crashed: 10, aborted: 10 };
     const events = runStore(r, { kind, level, txns: 30, ...shape });
     const history = { header: { hermes: 1 as const }, events, nemesis: [] };
-    const verdict = judgeTransactions(history, {
+    const verdict = checkTxnHistory(history, {
       keyAssumptions: i % 4 === 1 ? ['linearizable-keys'] : [],
     });
     return verdict.valid === false ? verdict.anomalies : [];
@@ -35,7 +35,7 @@ test('covers every type of anomaly', () => {
 
 test('keeps boxes from overlapping and within the diagram', () => {
   for (const anomaly of DRAWN) {
-    const shown = shownCycle(anomaly);
+    const shown = buildCycleDiagram(anomaly);
     if (shown === undefined) throw new Error(`${anomaly.type} is not drawn`);
     const { boxes, width, height, arrows } = layOut(shown);
     for (const [i, a] of boxes.entries()) {
@@ -54,7 +54,7 @@ test('keeps boxes from overlapping and within the diagram', () => {
 test('gives each transaction in a cycle an incoming and an outgoing arrow', () => {
   for (const anomaly of DRAWN) {
     if (anomaly.detail?.['cycle'] === undefined) continue;
-    const { boxes, arrows } = shownCycle(anomaly) ?? { boxes: [], arrows: [] };
+    const { boxes, arrows } = buildCycleDiagram(anomaly) ?? { boxes: [], arrows: [] };
     for (const i of boxes.keys()) {
       expect(arrows.some(({ from }) => from === i)).toBe(true);
       expect(arrows.some(({ to }) => to === i)).toBe(true);
@@ -83,7 +83,7 @@ test('produces a well-formed SVG file for any keys and values', () => {
 test('fits the text diagram in a terminal and labels every edge', () => {
   for (const anomaly of DRAWN) {
     const lines = cycleText(anomaly);
-    const { arrows } = shownCycle(anomaly) ?? { arrows: [] };
+    const { arrows } = buildCycleDiagram(anomaly) ?? { arrows: [] };
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(80);
     for (const { label } of arrows) expect(lines.join('\n')).toContain(label);
   }

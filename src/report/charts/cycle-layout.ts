@@ -1,10 +1,10 @@
 /** Lays out the boxes and arrows of a cycle diagram. */
-import { within } from '../../base/within.ts';
-import { type Point, type Way, along, cornered, curved } from './cycle-route.ts';
-import { LETTER } from './frame.ts';
-import type { Arrow, Box, ShownCycle } from './shown-cycle.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { type Point, type Route, bezierPoint, polylineRoute, curveRoute } from './cycle-route.ts';
+import { CHAR_WIDTH } from './frame.ts';
+import type { Arrow, Box, CycleDiagram } from './shown-cycle.ts';
 
-export interface Placed {
+export interface PlacedBox {
   readonly box: Box;
   readonly x: number;
   readonly y: number;
@@ -25,7 +25,7 @@ export interface Layout {
   readonly width: number;
   readonly height: number;
   readonly rows: readonly { readonly name: string; readonly y: number; readonly height: number }[];
-  readonly boxes: readonly Placed[];
+  readonly boxes: readonly PlacedBox[];
   readonly arrows: readonly DrawnArrow[];
 }
 
@@ -34,18 +34,18 @@ const RIGHT = 24;
 const TOP = 22;
 /** The spacing between events, between boxes in a row, and between rows. */
 const STEP = 26;
-const BESIDE = 112;
+const BOX_GAP = 112;
 const BETWEEN_ROWS = 74;
 const LINE = 16;
 /** Longer lines are truncated. */
-const LETTERS_MAX = 46;
+const MAX_LINE_LENGTH = 46;
 
 /** Computes the layout. Rows are ordered by the start of their first box. */
-export function layOut({ boxes, arrows }: ShownCycle): Layout {
+export function layOut({ boxes, arrows }: CycleDiagram): Layout {
   const names = [...new Set([...boxes].toSorted((a, b) => a.from - b.from).map(({ row }) => row))];
   const across = columns(boxes);
   const heights = names.map((name) =>
-    Math.max(...boxes.filter(({ row }) => row === name).map(heightOf)),
+    Math.max(...boxes.filter(({ row }) => row === name).map(boxHeight)),
   );
   let y = TOP;
   const rows = names.map((name, i) => {
@@ -54,11 +54,11 @@ export function layOut({ boxes, arrows }: ShownCycle): Layout {
     y += height + BETWEEN_ROWS;
     return row;
   });
-  const placed = boxes.map((box, i): Placed => {
+  const placed = boxes.map((box, i): PlacedBox => {
     const [x, width] = across[i] as readonly [number, number];
-    return { box, x, width, y: rows[names.indexOf(box.row)]?.y ?? TOP, height: heightOf(box) };
+    return { box, x, width, y: rows[names.indexOf(box.row)]?.y ?? TOP, height: boxHeight(box) };
   });
-  const drawn = new Arrows(placed, rows).draw(arrows);
+  const drawn = new ArrowRouter(placed, rows).draw(arrows);
   const below = arrows.some(({ from, to }) => isArc(placed, from, to)) ? BETWEEN_ROWS - 16 : 0;
   return {
     width: Math.ceil(
@@ -74,14 +74,17 @@ export function layOut({ boxes, arrows }: ShownCycle): Layout {
   };
 }
 
-function heightOf({ lines }: Box): number {
+function boxHeight({ lines }: Box): number {
   return 27 + LINE * lines.length;
 }
 
-function widthOf({ name, lines, from }: Box): number {
+function boxWidth({ name, lines, from }: Box): number {
   const head = name.length + (lines.length === 0 ? 0 : ` · event ${from} · unknown`.length);
-  const letters = Math.max(head, ...lines.map((line) => Math.min(LETTERS_MAX, line.length) + 2));
-  return Math.max(70, (LETTER + 0.8) * letters + 18);
+  const characters = Math.max(
+    head,
+    ...lines.map((line) => Math.min(MAX_LINE_LENGTH, line.length) + 2),
+  );
+  return Math.max(70, (CHAR_WIDTH + 0.8) * characters + 18);
 }
 
 /** Returns each box's left edge and width. Events keep their order and are spaced so that the text fits. */
@@ -99,11 +102,11 @@ function columns(boxes: readonly Box[]): (readonly [x: number, width: number])[]
   for (const { i, ends } of events) {
     const box = boxes[i] as Box;
     if (ends) {
-      x = Math.max(x + STEP, (begin[i] as number) + widthOf(box));
+      x = Math.max(x + STEP, (begin[i] as number) + boxWidth(box));
       end[i] = x;
       rowEnd.set(box.row, x);
     } else {
-      x = Math.max(x + STEP, (rowEnd.get(box.row) ?? -Infinity) + BESIDE);
+      x = Math.max(x + STEP, (rowEnd.get(box.row) ?? -Infinity) + BOX_GAP);
       begin[i] = x;
     }
   }
@@ -113,12 +116,12 @@ function columns(boxes: readonly Box[]): (readonly [x: number, width: number])[]
 type Side = 'top' | 'bottom';
 
 /** Returns whether two boxes are in the same row but not adjacent. */
-function isArc(placed: readonly Placed[], from: number, to: number): boolean {
-  const [a, b] = [placed[from] as Placed, placed[to] as Placed];
-  return a.y === b.y && !isNext(placed, a, b);
+function isArc(placed: readonly PlacedBox[], from: number, to: number): boolean {
+  const [a, b] = [placed[from] as PlacedBox, placed[to] as PlacedBox];
+  return a.y === b.y && !isAdjacent(placed, a, b);
 }
 
-function isNext(placed: readonly Placed[], a: Placed, b: Placed): boolean {
+function isAdjacent(placed: readonly PlacedBox[], a: PlacedBox, b: PlacedBox): boolean {
   return (
     a.y === b.y &&
     a.x < b.x &&
@@ -127,20 +130,20 @@ function isNext(placed: readonly Placed[], a: Placed, b: Placed): boolean {
 }
 
 /** The clearance between a routed arrow and boxes, rows or other routed arrows. */
-const CLEAR = 14;
+const CLEARANCE = 14;
 
-class Arrows {
-  readonly #placed: readonly Placed[];
+class ArrowRouter {
+  readonly #placed: readonly PlacedBox[];
   readonly #rows: Layout['rows'];
   /** The vertical segments of the arrows that are routed around boxes. */
-  readonly #uprights: { readonly x: number; readonly top: number; readonly bottom: number }[] = [];
+  readonly #verticals: { readonly x: number; readonly top: number; readonly bottom: number }[] = [];
   /** The number of arrows that run along each side of each row. */
   readonly #alongside = new Map<string, number>();
   /** The arrows that touch each side of a box. */
   readonly #ends = new Map<string, { arrow: number; other: number }[]>();
   readonly #labels: { x: number; y: number; width: number }[] = [];
 
-  constructor(placed: readonly Placed[], rows: Layout['rows']) {
+  constructor(placed: readonly PlacedBox[], rows: Layout['rows']) {
     this.#placed = placed;
     this.#rows = rows;
   }
@@ -148,20 +151,20 @@ class Arrows {
   draw(arrows: readonly Arrow[]): DrawnArrow[] {
     const sides = arrows.map(({ from, to }, i) => this.#sides(from, to, i));
     return arrows.map((arrow, i) => {
-      const labelWidth = (LETTER + 1.2) * arrow.label.length + 8;
-      const way = this.#way(arrow, i, sides[i] as readonly [Side, Side], labelWidth);
-      const { path, head, labels } = way;
-      return { ...arrow, path, head, labelWidth, at: this.#labelPlace(labels, labelWidth) };
+      const labelWidth = (CHAR_WIDTH + 1.2) * arrow.label.length + 8;
+      const route = this.#route(arrow, i, sides[i] as readonly [Side, Side], labelWidth);
+      const { path, head, labels } = route;
+      return { ...arrow, path, head, labelWidth, at: this.#placeLabel(labels, labelWidth) };
     });
   }
 
   #sides(from: number, to: number, arrow: number): readonly [Side, Side] {
-    const [a, b] = [this.#placed[from] as Placed, this.#placed[to] as Placed];
+    const [a, b] = [this.#placed[from] as PlacedBox, this.#placed[to] as PlacedBox];
     const sides = (a.y > b.y ? ['top', 'bottom'] : ['bottom', a.y < b.y ? 'top' : 'bottom']) as [
       Side,
       Side,
     ];
-    if (!isNext(this.#placed, a, b)) {
+    if (!isAdjacent(this.#placed, a, b)) {
       this.#touch(from, sides[0], arrow, middle(b));
       this.#touch(to, sides[1], arrow, middle(a));
     }
@@ -169,21 +172,21 @@ class Arrows {
   }
 
   #touch(box: number, side: Side, arrow: number, other: number): void {
-    within(this.#ends, `${box} ${side}`, () => []).push({ arrow, other });
+    getOrCreate(this.#ends, `${box} ${side}`, () => []).push({ arrow, other });
   }
 
-  #way(
+  #route(
     { from, to }: Arrow,
     i: number,
     [out, into]: readonly [Side, Side],
     labelWidth: number,
-  ): Way {
-    const [a, b] = [this.#placed[from] as Placed, this.#placed[to] as Placed];
-    if (isNext(this.#placed, a, b)) {
+  ): Route {
+    const [a, b] = [this.#placed[from] as PlacedBox, this.#placed[to] as PlacedBox];
+    if (isAdjacent(this.#placed, a, b)) {
       const y = a.y + Math.min(a.height, b.height) / 2;
       const [x1, x2] = [a.x + a.width, b.x];
       const third = (x2 - x1) / 3;
-      return curved([
+      return curveRoute([
         [x1, y],
         [x1 + third, y],
         [x2 - third, y],
@@ -200,13 +203,13 @@ class Arrows {
       [x2, y2],
     ] as const;
     return this.#isFree(curve, a, b)
-      ? curved(curve)
-      : this.#around([x1, y1], [x2, y2], [a, b, out, into], labelWidth);
+      ? curveRoute(curve)
+      : this.#routeAround([x1, y1], [x2, y2], [a, b, out, into], labelWidth);
   }
 
   /** Returns whether a curve avoids all boxes except its two endpoints. */
-  #isFree(curve: readonly [Point, Point, Point, Point], a: Placed, b: Placed): boolean {
-    const points = Array.from({ length: 24 }, (_, i) => along(curve, (i + 1) / 25));
+  #isFree(curve: readonly [Point, Point, Point, Point], a: PlacedBox, b: PlacedBox): boolean {
+    const points = Array.from({ length: 24 }, (_, i) => bezierPoint(curve, (i + 1) / 25));
     return this.#placed.every(
       (box) =>
         box === a ||
@@ -222,17 +225,17 @@ class Arrows {
   }
 
   /** Routes an arrow around the boxes: along the rows of both endpoints, and vertically between them. */
-  #around(
+  #routeAround(
     [x1, y1]: Point,
     [x2, y2]: Point,
-    [a, b, out, into]: readonly [Placed, Placed, Side, Side],
+    [a, b, out, into]: readonly [PlacedBox, PlacedBox, Side, Side],
     labelWidth: number,
-  ): Way {
+  ): Route {
     const [leave, arrive] = [this.#besideRow(a, out), this.#besideRow(b, into)];
     const [top, bottom] = [Math.min(leave, arrive), Math.max(leave, arrive)];
-    const x = this.#upright([x1, x2], top, bottom, labelWidth);
-    this.#uprights.push({ x, top, bottom });
-    return cornered([
+    const x = this.#findVertical([x1, x2], top, bottom, labelWidth);
+    this.#verticals.push({ x, top, bottom });
+    return polylineRoute([
       [x1, y1],
       [x1, leave],
       [x, leave],
@@ -243,31 +246,31 @@ class Arrows {
   }
 
   /** Returns the x coordinate of a free vertical segment between two heights that minimizes the detour. */
-  #upright(ends: readonly number[], top: number, bottom: number, labelWidth: number): number {
-    const away = CLEAR + labelWidth / 2;
+  #findVertical(ends: readonly number[], top: number, bottom: number, labelWidth: number): number {
+    const away = CLEARANCE + labelWidth / 2;
     const boxes = this.#placed.filter(({ y, height }) => y < bottom && y + height > top);
-    const others = this.#uprights.filter((other) => other.top < bottom && other.bottom > top);
+    const others = this.#verticals.filter((other) => other.top < bottom && other.bottom > top);
     const isFree = (x: number): boolean =>
       x > LEFT &&
       boxes.every((box) => x <= box.x - away || x >= box.x + box.width + away) &&
       others.every((other) => Math.abs(other.x - x) >= labelWidth + 6);
     const detour = (x: number): number => ends.reduce((sum, end) => sum + Math.abs(end - x), 0);
-    const places = [
+    const candidates = [
       ...ends,
       ...boxes.flatMap((box) => [box.x - away, box.x + box.width + away]),
       ...others.flatMap((other) => [other.x - labelWidth - 6, other.x + labelWidth + 6]),
     ];
     // There is always space to the right of all boxes.
-    const farthest = Math.max(...places);
-    return places.filter(isFree).toSorted((a, b) => detour(a) - detour(b))[0] ?? farthest;
+    const farthest = Math.max(...candidates);
+    return candidates.filter(isFree).toSorted((a, b) => detour(a) - detour(b))[0] ?? farthest;
   }
 
   /** Returns the y coordinate at which the next arrow runs along a box's row. */
-  #besideRow({ box: { row } }: Placed, side: Side): number {
+  #besideRow({ box: { row } }: PlacedBox, side: Side): number {
     const { y, height } = this.#rows.find(({ name }) => name === row) as Layout['rows'][number];
     const count = this.#alongside.get(`${side} ${row}`) ?? 0;
     this.#alongside.set(`${side} ${row}`, count + 1);
-    const away = CLEAR + 7 * (count % 4);
+    const away = CLEARANCE + 7 * (count % 4);
     return side === 'top' ? y - away : y + height + away;
   }
 
@@ -276,7 +279,7 @@ class Arrows {
    * other ends.
    */
   #anchor(box: number, side: Side, arrow: number): number {
-    const { x, width } = this.#placed[box] as Placed;
+    const { x, width } = this.#placed[box] as PlacedBox;
     const ends = (this.#ends.get(`${box} ${side}`) ?? []).toSorted(
       (p, q) => p.other - q.other || p.arrow - q.arrow,
     );
@@ -285,22 +288,22 @@ class Arrows {
   }
 
   /** Returns the first candidate position that does not overlap another label. */
-  #labelPlace(places: readonly Point[], width: number): Point {
+  #placeLabel(candidates: readonly Point[], width: number): Point {
     const free = ([x, y]: Point): boolean =>
       this.#labels.every(
         (other) =>
           Math.abs(other.y - y) > 17 || Math.abs(other.x - x) > (other.width + width) / 2 + 8,
       );
-    const at = places.find(free) ?? (places[0] as Point);
+    const at = candidates.find(free) ?? (candidates[0] as Point);
     this.#labels.push({ x: at[0], y: at[1], width });
     return at;
   }
 }
 
-function middle({ x, width }: Placed): number {
+function middle({ x, width }: PlacedBox): number {
   return x + width / 2;
 }
 
-function edge({ y, height }: Placed, side: Side): number {
+function edge({ y, height }: PlacedBox, side: Side): number {
   return side === 'top' ? y : y + height;
 }

@@ -3,7 +3,7 @@ import { round } from './frame.ts';
 
 export type Point = readonly [x: number, y: number];
 
-export interface Way {
+export interface Route {
   /** The path up to the arrowhead. */
   readonly path: string;
   /** The corners of the arrowhead. */
@@ -16,18 +16,18 @@ const HEAD = 9;
 const CORNER = 12;
 
 /** Builds a route from a cubic Bézier curve. */
-export function curved(curve: readonly [Point, Point, Point, Point]): Way {
+export function curveRoute(curve: readonly [Point, Point, Point, Point]): Route {
   const [p, q, r, s] = curve;
   const [back, head] = headAt(r, s);
   return {
     path: `M${text(p)} C${text(q)} ${text(r)} ${text(back)}`,
     head,
-    labels: [0.5, 0.38, 0.62, 0.28, 0.72].map((t) => along(curve, t)),
+    labels: [0.5, 0.38, 0.62, 0.28, 0.72].map((t) => bezierPoint(curve, t)),
   };
 }
 
 /** Builds a route from a polyline. Labels are placed on its longest vertical segment. */
-export function cornered(points: readonly Point[]): Way {
+export function polylineRoute(points: readonly Point[]): Route {
   const last = points.length - 1;
   const [back, head] = headAt(points[last - 1] as Point, points[last] as Point);
   const stops = [...points.slice(0, last), back];
@@ -35,7 +35,7 @@ export function cornered(points: readonly Point[]): Way {
     const [before, after] = [stops[i] as Point, stops[i + 2] as Point];
     return `L${text(towards(corner, before))} Q${text(corner)} ${text(towards(corner, after))}`;
   });
-  const [from, to] = longestUpright(points);
+  const [from, to] = longestVertical(points);
   return {
     path: `M${text(points[0] as Point)} ${pieces.join(' ')} L${text(back)}`,
     head,
@@ -43,7 +43,7 @@ export function cornered(points: readonly Point[]): Way {
   };
 }
 
-function longestUpright(points: readonly Point[]): readonly [Point, Point] {
+function longestVertical(points: readonly Point[]): readonly [Point, Point] {
   const length = (i: number): number =>
     points[i]?.[0] === points[i + 1]?.[0]
       ? Math.abs((points[i + 1] as Point)[1] - (points[i] as Point)[1])
@@ -75,7 +75,7 @@ function headAt(from: Point, tip: Point): readonly [back: Point, head: string] {
 }
 
 /** Evaluates a cubic Bézier curve at `t`, from 0 to 1. */
-export function along([p, q, r, s]: readonly [Point, Point, Point, Point], t: number): Point {
+export function bezierPoint([p, q, r, s]: readonly [Point, Point, Point, Point], t: number): Point {
   const u = 1 - t;
   const of = (axis: 0 | 1): number =>
     u * u * u * p[axis] + 3 * u * u * t * q[axis] + 3 * u * t * t * r[axis] + t * t * t * s[axis];

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { lanesOf } from './fault-bars.ts';
+import { assignLanes } from './fault-bars.ts';
 
 test('never overlaps items in a lane and uses the minimum number of lanes', () => {
   const extent = fc.record({ from: fc.nat(500), width: fc.integer({ min: 1, max: 90 }) });
@@ -9,7 +9,7 @@ test('never overlaps items in a lane and uses the minimum number of lanes', () =
       const items = drawn
         .map(({ from, width }) => ({ from, to: from + width }))
         .toSorted((a, b) => a.from - b.from);
-      const lanes = lanesOf(items, 5);
+      const lanes = assignLanes(items, 5);
       items.forEach((a, i) =>
         items.slice(i + 1).forEach((b, j) => {
           if (lanes[i] === lanes[i + 1 + j]) expect(b.from).toBeGreaterThanOrEqual(a.to + 5);

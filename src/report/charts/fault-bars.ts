@@ -1,8 +1,17 @@
 /** Draws faults as labelled bars below a plot and as bands behind it. */
 import { count, duration } from '../../base/figures.ts';
-import { cut } from '../../base/cut.ts';
-import { xmlText } from '../../base/xml-text.ts';
-import { LANE, LETTER, RIGHT, TOTAL_HEIGHT, WIDTH, classOf, round, timeScale } from './frame.ts';
+import { truncate } from '../../base/cut.ts';
+import { escapeXml } from '../../base/xml-text.ts';
+import {
+  LANE,
+  CHAR_WIDTH,
+  RIGHT,
+  TOTAL_HEIGHT,
+  WIDTH,
+  faultClass,
+  round,
+  timeScale,
+} from './frame.ts';
 import type { Frame } from './frame.ts';
 import type { FaultSpan, RunSeries } from './run-series.ts';
 
@@ -19,7 +28,7 @@ export interface Bar {
   readonly lane: number;
 }
 
-const MOST_LETTERS = 34;
+const MAX_LABEL_LENGTH = 34;
 
 /** Lays out the faults that began before the end, each in a lane where its label fits. */
 export function faultBars({ faults, endNs }: RunSeries): Bar[] {
@@ -30,34 +39,35 @@ export function faultBars({ faults, endNs }: RunSeries): Bar[] {
       const { kind, text, bitten, fromNs, toNs } = span;
       const fromX = x(fromNs);
       const toX = Math.max(x(toNs), fromX + 2);
-      return { kind, text, title: titleOf(span), missed: bitten === false, fromX, toX };
+      return { kind, text, title: formatTooltip(span), missed: bitten === false, fromX, toX };
     });
   const extents = bars.map(({ text, fromX, toX }) => {
-    const width = shown(text).length * LETTER;
+    const width = truncateLabel(text).length * CHAR_WIDTH;
     // A label that would overflow the right edge is shifted left.
     const from = Math.min(fromX, WIDTH - RIGHT - width);
     return { from, to: Math.max(toX, from + width) };
   });
-  const lanes = lanesOf(extents, 8);
+  const lanes = assignLanes(extents, 8);
   return bars.map((bar, i) => ({ ...bar, lane: lanes[i] as number }));
 }
 
 /** Formats a tooltip such as `kill one {n2}, 1.20 s from 3.400 s: killed 1`. */
-function titleOf({ text, bitten, counters = {}, fromNs, toNs }: FaultSpan): string {
-  const did = Object.entries(counters).map(([name, n]) => `${name} ${count(n)}`);
-  const bite = bitten === false ? ': had no effect' : did.length > 0 ? `: ${did.join(', ')}` : '';
-  return `${text}, ${duration((toNs - fromNs) / 1e6)} from ${(fromNs / 1e9).toFixed(3)} s${bite}`;
+function formatTooltip({ text, bitten, counters = {}, fromNs, toNs }: FaultSpan): string {
+  const effects = Object.entries(counters).map(([name, n]) => `${name} ${count(n)}`);
+  const effect =
+    bitten === false ? ': had no effect' : effects.length > 0 ? `: ${effects.join(', ')}` : '';
+  return `${text}, ${duration((toNs - fromNs) / 1e6)} from ${(fromNs / 1e9).toFixed(3)} s${effect}`;
 }
 
-function shown(text: string): string {
-  return cut(text, MOST_LETTERS);
+function truncateLabel(text: string): string {
+  return truncate(text, MAX_LABEL_LENGTH);
 }
 
 /** Draws bands behind a plot, so that a dip lines up with its cause. */
 export function faultBands(bars: readonly Bar[], top: number, height = TOTAL_HEIGHT): string[] {
   return bars.map(
     ({ kind, fromX, toX }) =>
-      `<rect class="band ${classOf(kind)}" x="${round(fromX)}" y="${top}" width="${round(toX - fromX)}" height="${height}"/>`,
+      `<rect class="band ${faultClass(kind)}" x="${round(fromX)}" y="${top}" width="${round(toX - fromX)}" height="${height}"/>`,
   );
 }
 
@@ -67,11 +77,11 @@ export function faultBar(
   { lanesTop }: Frame,
 ): string[] {
   const y = lanesTop + lane * LANE;
-  const at = Math.min(fromX, WIDTH - RIGHT - shown(text).length * LETTER);
+  const at = Math.min(fromX, WIDTH - RIGHT - truncateLabel(text).length * CHAR_WIDTH);
   return [
-    `<g class="fault"><title>${xmlText(title)}</title>`,
-    `<text class="name" x="${round(at)}" y="${y + 10}">${xmlText(shown(text))}</text>`,
-    `<rect class="bar ${classOf(kind)}${missed ? ' missed' : ''}" x="${round(fromX)}" y="${y + 13}" width="${round(toX - fromX)}" height="4" rx="1"/></g>`,
+    `<g class="fault"><title>${escapeXml(title)}</title>`,
+    `<text class="name" x="${round(at)}" y="${y + 10}">${escapeXml(truncateLabel(text))}</text>`,
+    `<rect class="bar ${faultClass(kind)}${missed ? ' missed' : ''}" x="${round(fromX)}" y="${y + 13}" width="${round(toX - fromX)}" height="4" rx="1"/></g>`,
   ];
 }
 
@@ -82,7 +92,7 @@ interface Extent {
 }
 
 /** Assigns each item to the first free lane, numbered from 0. The items must be sorted by `from`. */
-export function lanesOf(items: readonly Extent[], gap: number): number[] {
+export function assignLanes(items: readonly Extent[], gap: number): number[] {
   const ends: number[] = [];
   return items.map(({ from, to }) => {
     const free = ends.findIndex((end) => end + gap <= from);

@@ -6,13 +6,13 @@ import { COLORED_KINDS } from './style.ts';
 export const WIDTH = 960;
 export const LEFT = 68;
 export const RIGHT = 20;
-export const PLOT = WIDTH - LEFT - RIGHT;
+export const PLOT_WIDTH = WIDTH - LEFT - RIGHT;
 /** The heights of the main plot, a fault lane and a node row. */
 export const TOTAL_HEIGHT = 170;
 export const LANE = 19;
 export const ROW = 34;
 /** The mean width of a character. */
-export const LETTER = 5.9;
+export const CHAR_WIDTH = 5.9;
 
 /** The positions of a chart's parts. */
 export interface Frame {
@@ -27,7 +27,7 @@ export interface Frame {
 
 /** Returns the scale of a run's time axis. */
 export function timeScale({ endNs }: Pick<RunSeries, 'endNs'>): (ns: number) => number {
-  return (ns) => LEFT + (PLOT * Math.min(ns, endNs)) / endNs;
+  return (ns) => LEFT + (PLOT_WIDTH * Math.min(ns, endNs)) / endNs;
 }
 
 /** Returns the unit of the time axis: seconds, or a smaller unit for a short run. */
@@ -37,7 +37,7 @@ export function timeUnit({ endNs }: Pick<RunSeries, 'endNs'>): { name: string; n
 }
 
 /** Returns the CSS class of a fault. Only known kinds have their own colour. */
-export function classOf(kind: string): string {
+export function faultClass(kind: string): string {
   return COLORED_KINDS.includes(kind) ? kind : 'other';
 }
 

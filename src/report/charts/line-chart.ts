@@ -3,10 +3,10 @@
  * parameter.
  */
 import { duration } from '../../base/figures.ts';
-import { xmlText } from '../../base/xml-text.ts';
-import { roundUp, short, ticks } from './axis.ts';
-import { LEFT, LETTER, RIGHT, WIDTH, classOf, round } from './frame.ts';
-import { levelLine, timeLine } from './plots.ts';
+import { escapeXml } from '../../base/xml-text.ts';
+import { roundUp, formatCompact, ticks } from './axis.ts';
+import { LEFT, CHAR_WIDTH, RIGHT, WIDTH, faultClass, round } from './frame.ts';
+import { horizontalGridLine, verticalGridLine } from './plots.ts';
 import { STYLE } from './style.ts';
 
 export interface Point {
@@ -54,14 +54,14 @@ export interface Band {
 const TOP = 62;
 const HEIGHT = 260;
 const BASE = TOP + HEIGHT;
-const KEY_ROW = 18;
+const LEGEND_ROW = 18;
 /** Charts with fewer points than this get larger markers. */
-const MANY = 100;
+const FEW_POINTS = 100;
 
 /** The palette for series that have no colour of their own. */
 const COLORS = ['line', 'loss', 'messages', 'partition', 'clock', 'pause', 'link', 'disk'];
 
-export function colorOf(i: number): string {
+export function seriesColor(i: number): string {
   return COLORS[i % COLORS.length] as string;
 }
 
@@ -89,33 +89,33 @@ export function chartFile(of: Chart): string {
 export function chart(of: Chart, style = ''): string {
   const { title, series, faults = [], width = WIDTH } = of;
   const right = width - RIGHT;
-  const [x, columns] = acrossScale(of, right);
+  const [x, columns] = xScale(of, right);
   const [y, rows] = of.latencies === true ? latencyScale(series) : countScale(series);
-  const keys = placed(series, right);
-  const height = BASE + 56 + KEY_ROW * (1 + Math.max(0, ...keys.map(({ row }) => row)));
-  const few = series.reduce((sum, { points }) => sum + points.length, 0) < MANY;
+  const legend = layOutLegend(series, right);
+  const height = BASE + 56 + LEGEND_ROW * (1 + Math.max(0, ...legend.map(({ row }) => row)));
+  const few = series.reduce((sum, { points }) => sum + points.length, 0) < FEW_POINTS;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" role="img"${few ? ' class="few"' : ''}>`,
-    `<title>${xmlText(title)}</title>${style}`,
+    `<title>${escapeXml(title)}</title>${style}`,
     `<rect class="page" width="${width}" height="${height}"/>`,
-    `<text class="head" x="${LEFT}" y="26">${xmlText(title)}</text>`,
+    `<text class="head" x="${LEFT}" y="26">${escapeXml(title)}</text>`,
     ...faults.flatMap((fault) => band(fault, x)),
-    ...rows.flatMap(([at, text]) => levelLine(at, text, right)),
-    ...columns.flatMap(([at, text]) => timeLine(at, text, TOP, BASE)),
-    `<text class="label" transform="translate(16 ${TOP + HEIGHT / 2}) rotate(-90)" text-anchor="middle">${xmlText(of.y)}</text>`,
-    `<text class="label" x="${(LEFT + right) / 2}" y="${BASE + 34}" text-anchor="middle">${xmlText(of.x)}</text>`,
+    ...rows.flatMap(([at, text]) => horizontalGridLine(at, text, right)),
+    ...columns.flatMap(([at, text]) => verticalGridLine(at, text, TOP, BASE)),
+    `<text class="label" transform="translate(16 ${TOP + HEIGHT / 2}) rotate(-90)" text-anchor="middle">${escapeXml(of.y)}</text>`,
+    `<text class="label" x="${(LEFT + right) / 2}" y="${BASE + 34}" text-anchor="middle">${escapeXml(of.x)}</text>`,
     // Series with fewer points are drawn later, on top. Ties favour the earlier series.
     ...series
       .toReversed()
       .toSorted((a, b) => b.points.length - a.points.length)
-      .flatMap((one) => drawn(one, x, y, shapeOf(one, few))),
-    ...keys.flatMap(({ of: own, at, row }) => [
+      .flatMap((one) => drawSeries(one, x, y, markerPath(one, few))),
+    ...legend.flatMap(({ of: own, at, row }) => [
       stroke(
         own,
         own.line === 'dashed' ? 'mark dashed' : 'mark',
-        `M${at} ${BASE + 54 + row * KEY_ROW}${shapeOf(own, few)}`,
+        `M${at} ${BASE + 54 + row * LEGEND_ROW}${markerPath(own, few)}`,
       ),
-      `<text x="${at + 9}" y="${BASE + 58 + row * KEY_ROW}">${xmlText(own.name)}</text>`,
+      `<text x="${at + 9}" y="${BASE + 58 + row * LEGEND_ROW}">${escapeXml(own.name)}</text>`,
     ]),
     '</svg>',
     '',
@@ -128,7 +128,7 @@ type Scale = readonly [
   marks: readonly (readonly [at: number, text: string])[],
 ];
 
-function acrossScale({ series, end }: Chart, right: number): Scale {
+function xScale({ series, end }: Chart, right: number): Scale {
   const width = right - LEFT;
   const values = (): number[] => [
     ...new Set(series.flatMap(({ points }) => points.map(({ x }) => x))),
@@ -136,22 +136,22 @@ function acrossScale({ series, end }: Chart, right: number): Scale {
   if (end === 'steps') {
     const all = values().toSorted((a, b) => a - b);
     const x = (value: number): number => LEFT + (width * (all.indexOf(value) + 0.5)) / all.length;
-    return [x, all.map((value) => [x(value), short(value)])];
+    return [x, all.map((value) => [x(value), formatCompact(value)])];
   }
   const last = end ?? roundUp(Math.max(0, ...values()));
   const x = (value: number): number => LEFT + (width * Math.min(value, last)) / last;
-  return [x, ticks(last, Math.round(width / 87)).map((value) => [x(value), short(value)])];
+  return [x, ticks(last, Math.round(width / 87)).map((value) => [x(value), formatCompact(value)])];
 }
 
 function countScale(series: readonly Series[]): Scale {
-  const most = roundUp(extentOf(series)[1]);
+  const most = roundUp(valueRange(series)[1]);
   const y = (value: number): number => BASE - (HEIGHT * value) / most;
-  return [y, ticks(most, 5).map((value) => [y(value), short(value)])];
+  return [y, ticks(most, 5).map((value) => [y(value), formatCompact(value)])];
 }
 
 /** Returns a logarithmic scale between the powers of ten that enclose all values. */
 function latencyScale(series: readonly Series[]): Scale {
-  const [least, most] = extentOf(series);
+  const [least, most] = valueRange(series);
   const from = Math.max(-2, Math.floor(Math.log10(Math.min(least, 1000))));
   const to = Math.max(from + 1, Math.ceil(Math.log10(Math.max(most, 0.01))));
   const y = (ms: number): number =>
@@ -164,7 +164,7 @@ function latencyScale(series: readonly Series[]): Scale {
 }
 
 /** Returns the lowest and highest values, including error bars. */
-function extentOf(series: readonly Series[]): readonly [least: number, most: number] {
+function valueRange(series: readonly Series[]): readonly [least: number, most: number] {
   let extent: readonly [number, number] = [Infinity, 0];
   for (const { points } of series)
     for (const { y, least = y, most = y } of points)
@@ -175,15 +175,15 @@ function extentOf(series: readonly Series[]): readonly [least: number, most: num
 function band({ kind, name, from, to }: Band, x: Scale[0]): string[] {
   const [left, right] = [x(from), x(to)];
   return [
-    `<rect class="band ${classOf(kind)}" x="${round(left)}" y="${TOP}" width="${round(Math.max(1, right - left))}" height="${HEIGHT}"><title>${name}</title></rect>`,
-    ...(right - left > name.length * LETTER
+    `<rect class="band ${faultClass(kind)}" x="${round(left)}" y="${TOP}" width="${round(Math.max(1, right - left))}" height="${HEIGHT}"><title>${name}</title></rect>`,
+    ...(right - left > name.length * CHAR_WIDTH
       ? [`<text class="tick" x="${round(left + 2)}" y="${TOP - 6}">${name}</text>`]
       : []),
   ];
 }
 
 /** Returns a series' marker, or a line segment if it has none. */
-function shapeOf({ shape }: Series, large: boolean): string {
+function markerPath({ shape }: Series, large: boolean): string {
   if (shape === undefined) return LINE;
   const path = SHAPES[shape % SHAPES.length] as string;
   return large ? path.replaceAll(/\d+/g, (length) => `${2 * Number(length)}`) : path;
@@ -194,10 +194,10 @@ function stroke({ color }: Series, kind: string, path: string): string {
 }
 
 /** Draws a series. Points that would coincide are drawn once. */
-function drawn(series: Series, x: Scale[0], y: Scale[0], mark: string): string[] {
+function drawSeries(series: Series, x: Scale[0], y: Scale[0], mark: string): string[] {
   const { shape, line, points } = series;
   const all = points.map((point) => `${Math.round(x(point.x))} ${Math.round(y(point.y))}`);
-  const way = all.filter((place, i) => place !== all[i - 1]).join('L');
+  const path = all.filter((place, i) => place !== all[i - 1]).join('L');
   const spreads = points.flatMap(({ x: at, least, most }) =>
     least === undefined || most === undefined
       ? []
@@ -205,7 +205,7 @@ function drawn(series: Series, x: Scale[0], y: Scale[0], mark: string): string[]
   );
   const kind = `${shape === undefined ? 'mark' : 'way'}${line === 'dashed' ? ' dashed' : ''}`;
   return [
-    ...(line !== undefined && all.length > 1 ? [stroke(series, kind, `M${way}`)] : []),
+    ...(line !== undefined && all.length > 1 ? [stroke(series, kind, `M${path}`)] : []),
     ...(spreads.length > 0 ? [stroke(series, 'spread', spreads.join(''))] : []),
     ...(shape === undefined
       ? []
@@ -214,13 +214,13 @@ function drawn(series: Series, x: Scale[0], y: Scale[0], mark: string): string[]
 }
 
 /** Lays out the legend below the chart, in as many rows as necessary. */
-function placed(
+function layOutLegend(
   series: readonly Series[],
   right: number,
 ): { of: Series; at: number; row: number }[] {
   let [at, row] = [LEFT, 0];
   return series.map((of) => {
-    const width = 28 + of.name.length * LETTER;
+    const width = 28 + of.name.length * CHAR_WIDTH;
     if (at + width > right && at > LEFT) [at, row] = [LEFT, row + 1];
     const here = { of, at, row };
     at += width;

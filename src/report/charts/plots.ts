@@ -1,13 +1,13 @@
 /** Draws the plots of a run over time: total and per-node throughput, view changes and the time axis. */
-import { xmlText } from '../../base/xml-text.ts';
-import { roundUp, short, ticks } from './axis.ts';
+import { escapeXml } from '../../base/xml-text.ts';
+import { roundUp, formatCompact, ticks } from './axis.ts';
 import { faultBands, faultBar, faultBars } from './fault-bars.ts';
 import {
   type Frame,
   LANE,
   LEFT,
-  LETTER,
-  PLOT,
+  CHAR_WIDTH,
+  PLOT_WIDTH,
   RIGHT,
   ROW,
   TOTAL_HEIGHT,
@@ -56,14 +56,14 @@ function timeGrid({ series, x, top, bottom }: Frame): string[] {
   const unit = timeUnit(series);
   return [
     ...ticks(series.endNs / unit.ns, 10).flatMap((s) =>
-      timeLine(x(s * unit.ns), short(s), top, bottom),
+      verticalGridLine(x(s * unit.ns), formatCompact(s), top, bottom),
     ),
-    `<text class="label" x="${LEFT + PLOT / 2}" y="${bottom + 34}" text-anchor="middle">${unit.name} since the first operation</text>`,
+    `<text class="label" x="${LEFT + PLOT_WIDTH / 2}" y="${bottom + 34}" text-anchor="middle">${unit.name} since the first operation</text>`,
   ];
 }
 
 /** Draws a vertical grid line with its time below. */
-export function timeLine(x: number, text: string, top: number, bottom: number): string[] {
+export function verticalGridLine(x: number, text: string, top: number, bottom: number): string[] {
   return [
     `<line class="grid" x1="${round(x)}" y1="${top}" x2="${round(x)}" y2="${bottom}"/>`,
     `<text class="tick" x="${round(x)}" y="${bottom + 16}" text-anchor="middle">${text}</text>`,
@@ -71,7 +71,7 @@ export function timeLine(x: number, text: string, top: number, bottom: number): 
 }
 
 /** Draws a horizontal grid line with its value on the left. */
-export function levelLine(y: number, text: string, right = WIDTH - RIGHT): string[] {
+export function horizontalGridLine(y: number, text: string, right = WIDTH - RIGHT): string[] {
   return [
     `<line class="grid" x1="${LEFT}" y1="${round(y)}" x2="${right}" y2="${round(y)}"/>`,
     `<text class="tick" x="${LEFT - 8}" y="${round(y + 4)}" text-anchor="end">${text}</text>`,
@@ -81,14 +81,14 @@ export function levelLine(y: number, text: string, right = WIDTH - RIGHT): strin
 /** Draws the main plot, the total throughput of all nodes. */
 function totalPlot(frame: Frame): string[] {
   const { series, top } = frame;
-  const most = roundUp(Math.max(...series.total));
-  const y = (rate: number): number => top + TOTAL_HEIGHT * (1 - rate / most);
+  const max = roundUp(Math.max(...series.total));
+  const y = (rate: number): number => top + TOTAL_HEIGHT * (1 - rate / max);
   const base = top + TOTAL_HEIGHT;
   return [
-    ...ticks(most, 4).flatMap((rate) => levelLine(y(rate), short(rate))),
+    ...ticks(max, 4).flatMap((rate) => horizontalGridLine(y(rate), formatCompact(rate))),
     `<text class="label" transform="translate(16 ${top + TOTAL_HEIGHT / 2}) rotate(-90)" text-anchor="middle">operations per second, all nodes</text>`,
-    `<path class="area" d="${areaOf(series.total, frame, y, base)}"/>`,
-    `<path class="line" d="${lineOf(series.total, frame, y)}"/>`,
+    `<path class="area" d="${stepAreaPath(series.total, frame, y, base)}"/>`,
+    `<path class="line" d="${stepLinePath(series.total, frame, y)}"/>`,
   ];
 }
 
@@ -96,35 +96,35 @@ function totalPlot(frame: Frame): string[] {
 function nodeRows(frame: Frame): string[] {
   const { series, rowsTop } = frame;
   if (series.nodes.length === 0) return [];
-  const most = roundUp(Math.max(...[...series.byNode.values()].map((row) => Math.max(...row))));
+  const max = roundUp(Math.max(...[...series.byNode.values()].map((row) => Math.max(...row))));
   return [
-    `<text class="label" x="${LEFT}" y="${rowsTop - 8}">per node, 0 to ${short(most)} operations per second; shaded while not serving</text>`,
+    `<text class="label" x="${LEFT}" y="${rowsTop - 8}">per node, 0 to ${formatCompact(max)} operations per second; shaded while not serving</text>`,
     ...series.nodes.flatMap((node, i) => {
       const base = rowsTop + (i + 1) * ROW - 4;
-      const y = (rate: number): number => base - ((ROW - 8) * rate) / most;
+      const y = (rate: number): number => base - ((ROW - 8) * rate) / max;
       const rates = series.byNode.get(node) ?? [];
       return [
-        `<text class="node" x="${LEFT - 8}" y="${base - 8}" text-anchor="end">${xmlText(node)}</text>`,
-        ...outagesIn(node, frame, base),
-        `<path class="area" d="${areaOf(rates, frame, y, base)}"/>`,
-        `<path class="line thin" d="${lineOf(rates, frame, y)}"/>`,
+        `<text class="node" x="${LEFT - 8}" y="${base - 8}" text-anchor="end">${escapeXml(node)}</text>`,
+        ...drawOutages(node, frame, base),
+        `<path class="area" d="${stepAreaPath(rates, frame, y, base)}"/>`,
+        `<path class="line thin" d="${stepLinePath(rates, frame, y)}"/>`,
         `<line class="axis" x1="${LEFT}" y1="${base}" x2="${WIDTH - RIGHT}" y2="${base}"/>`,
       ];
     }),
   ];
 }
 
-function outagesIn(node: string, { series, x }: Frame, base: number): string[] {
+function drawOutages(node: string, { series, x }: Frame, base: number): string[] {
   return series.outages
     .filter((outage) => outage.node === node)
     .flatMap(({ state, fromNs, toNs }) => {
       const [from, to] = [x(fromNs), x(toNs)];
-      const fits = to - from > state.length * LETTER + 6;
+      const fits = to - from > state.length * CHAR_WIDTH + 6;
       return [
-        `<rect class="out" x="${round(from)}" y="${base - ROW + 6}" width="${round(Math.max(1, to - from))}" height="${ROW - 6}"><title>${xmlText(`${node} ${state}`)}</title></rect>`,
+        `<rect class="out" x="${round(from)}" y="${base - ROW + 6}" width="${round(Math.max(1, to - from))}" height="${ROW - 6}"><title>${escapeXml(`${node} ${state}`)}</title></rect>`,
         ...(fits
           ? [
-              `<text class="state" x="${round((from + to) / 2)}" y="${base - 10}" text-anchor="middle">${xmlText(state)}</text>`,
+              `<text class="state" x="${round((from + to) / 2)}" y="${base - 10}" text-anchor="middle">${escapeXml(state)}</text>`,
             ]
           : []),
       ];
@@ -138,7 +138,7 @@ function viewMarks({ series, x, top, bottom }: Frame): string[] {
   const marks = changes.flatMap(({ atNs, epoch }) => {
     const at = x(atNs);
     const line = `<line class="view" x1="${round(at)}" y1="${top - 8}" x2="${round(at)}" y2="${bottom}"><title>view ${epoch}</title></line>`;
-    const half = (String(epoch).length * LETTER) / 2 + 2;
+    const half = (String(epoch).length * CHAR_WIDTH) / 2 + 2;
     if (at - half < free) return [line];
     free = at + half;
     return [
@@ -155,7 +155,7 @@ function viewMarks({ series, x, top, bottom }: Frame): string[] {
 }
 
 /** Returns the path of a step line. */
-export function lineOf(
+export function stepLinePath(
   rates: readonly number[],
   frame: Frame,
   y: (rate: number) => number,
@@ -173,11 +173,11 @@ export function lineOf(
 }
 
 /** Returns the path of the area below a step line. */
-export function areaOf(
+export function stepAreaPath(
   rates: readonly number[],
   frame: Frame,
   y: (rate: number) => number,
   base: number,
 ): string {
-  return `${lineOf(rates, frame, y)}V${base}H${LEFT}Z`;
+  return `${stepLinePath(rates, frame, y)}V${base}H${LEFT}Z`;
 }

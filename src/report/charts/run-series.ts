@@ -4,7 +4,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Link } from '../../harness/nemesis/fault.ts';
-import { faultText } from '../../harness/nemesis/fault-text.ts';
+import { formatFault } from '../../harness/nemesis/fault-text.ts';
 import type { History, NemesisEvent } from '../../history/event.ts';
 import { roundDown } from './axis.ts';
 
@@ -54,27 +54,27 @@ export interface Outage {
 
 const STEP_NS = 100e6;
 /** The maximum number of intervals, and the number to aim for in a short run. */
-const MOST_STEPS = 900;
-const LEAST_STEPS = 30;
+const MAX_STEPS = 900;
+const MIN_STEPS = 30;
 
 /** Builds the chart data. `samples` must be sorted by time. */
 export function runSeries(
   history: Pick<History, 'header' | 'events' | 'nemesis'>,
   samples: readonly Sample[],
 ): RunSeries {
-  const nodes = nodesOf(history);
-  const endNs = endOf(history, samples);
-  const answers = history.events.filter(
+  const nodes = listNodes(history);
+  const endNs = findEnd(history, samples);
+  const responses = history.events.filter(
     ({ type, observed, time }) =>
       time < endNs && (type === 'ok' || (type === 'fail' && observed !== undefined)),
   );
-  const stepNs = stepOf(endNs, answers.length);
+  const stepNs = chooseStep(endNs, responses.length);
   const steps = Math.max(1, Math.ceil(endNs / stepNs));
   const rate = (node?: NodeName): number[] => {
     const counts = Array.from({ length: steps }, () => 0);
-    for (const answer of answers) {
-      const step = Math.floor(answer.time / stepNs);
-      if (node === undefined || answer.node === node) counts[step] = (counts[step] ?? 0) + 1;
+    for (const response of responses) {
+      const step = Math.floor(response.time / stepNs);
+      if (node === undefined || response.node === node) counts[step] = (counts[step] ?? 0) + 1;
     }
     return counts.map((count) => (count * 1e9) / stepNs);
   };
@@ -86,7 +86,7 @@ export function runSeries(
     byNode: new Map(nodes.map((node) => [node, rate(node)])),
     faults: faultSpans(history.nemesis, nodes, endNs),
     views: viewChanges(samples, endNs),
-    outages: nodes.flatMap((node) => outagesOf(node, samples, endNs)),
+    outages: nodes.flatMap((node) => findOutages(node, samples, endNs)),
   };
 }
 
@@ -94,24 +94,24 @@ export function runSeries(
  * Chooses the interval length: a multiple of 0.1 s, or for a short run a round value that gives each interval a few
  * responses.
  */
-function stepOf(endNs: number, answers: number): number {
-  if (endNs >= LEAST_STEPS * STEP_NS) return STEP_NS * Math.ceil(endNs / STEP_NS / MOST_STEPS);
-  const steps = Math.min(LEAST_STEPS, Math.max(4, answers / 8));
+function chooseStep(endNs: number, responses: number): number {
+  if (endNs >= MIN_STEPS * STEP_NS) return STEP_NS * Math.ceil(endNs / STEP_NS / MAX_STEPS);
+  const steps = Math.min(MIN_STEPS, Math.max(4, responses / 8));
   return Math.max(1, roundDown(endNs / steps));
 }
 
-function nodesOf({ header, events }: Pick<History, 'header' | 'events'>): readonly NodeName[] {
+function listNodes({ header, events }: Pick<History, 'header' | 'events'>): readonly NodeName[] {
   const named = header['nodes'];
   if (Array.isArray(named)) return named.map(String);
   return [...new Set(events.flatMap(({ node }) => node ?? []))].toSorted();
 }
 
-function endOf({ events }: Pick<History, 'events'>, samples: readonly Sample[]): number {
+function findEnd({ events }: Pick<History, 'events'>, samples: readonly Sample[]): number {
   const healed = samples.find(({ type, phase }) => type === 'phase' && phase === 'rejoining');
-  return Math.max(timeOf(healed) ?? events.at(-1)?.time ?? 0, 1);
+  return Math.max(sampleTime(healed) ?? events.at(-1)?.time ?? 0, 1);
 }
 
-function timeOf(sample: Sample | undefined): number | undefined {
+function sampleTime(sample: Sample | undefined): number | undefined {
   const time = sample?.['time'];
   return typeof time === 'number' ? time : undefined;
 }
@@ -126,14 +126,14 @@ function faultSpans(
     const kind = f.replace(/^start /, '');
     if (kind === f) return [];
     const stop = stops.find((other) => other.value.id === value.id && other.time >= time);
-    const { nodes: struck, links } = stop?.value ?? value;
+    const { nodes: affected, links } = stop?.value ?? value;
     return [
       {
         id: value.id,
         kind,
-        text: textOf(kind, { ...value, nodes: struck, links }, nodes),
+        text: describeFault(kind, { ...value, nodes: affected, links }, nodes),
         fromNs: time,
-        toNs: toldToEnd(stop) ?? endNs,
+        toNs: stopTime(stop) ?? endNs,
         counters: stop?.value.counters,
         bitten: typeof stop?.value['bitten'] === 'boolean' ? stop.value['bitten'] : undefined,
       },
@@ -142,16 +142,20 @@ function faultSpans(
 }
 
 /** Returns the time at which a fault was asked to stop, which is when recovery begins. */
-function toldToEnd(stop: NemesisEvent | undefined): number | undefined {
+function stopTime(stop: NemesisEvent | undefined): number | undefined {
   const ended = stop?.value['endedNs'];
   return typeof ended === 'number' ? ended : stop?.time;
 }
 
-function textOf(kind: string, value: NemesisEvent['value'], nodes: readonly NodeName[]): string {
+function describeFault(
+  kind: string,
+  value: NemesisEvent['value'],
+  nodes: readonly NodeName[],
+): string {
   const { shape, params } = value as { shape?: unknown; params?: Record<string, number> };
-  return faultText(
+  return formatFault(
     {
-      kind: kind as Parameters<typeof faultText>[0]['kind'],
+      kind: kind as Parameters<typeof formatFault>[0]['kind'],
       shape: typeof shape === 'string' ? shape : '',
       nodes: value.nodes,
       links: value.links as readonly Link[],
@@ -165,7 +169,7 @@ function viewChanges(samples: readonly Sample[], endNs: number): ViewChange[] {
   const seen = new Set<unknown>();
   return samples.flatMap((sample) => {
     const { type, epoch } = sample;
-    const atNs = timeOf(sample) ?? 0;
+    const atNs = sampleTime(sample) ?? 0;
     if (type !== 'view' || typeof epoch !== 'number' || seen.has(epoch) || atNs > endNs) return [];
     // Epoch 0 means that the node has not learned of a view yet.
     if (epoch === 0) return [];
@@ -174,13 +178,13 @@ function viewChanges(samples: readonly Sample[], endNs: number): ViewChange[] {
   });
 }
 
-function outagesOf(node: NodeName, samples: readonly Sample[], endNs: number): Outage[] {
+function findOutages(node: NodeName, samples: readonly Sample[], endNs: number): Outage[] {
   const states = samples.filter((sample) => sample['type'] === 'state' && sample['node'] === node);
   // Some systems never report the `serving` state even though they serve requests.
   if (!states.some(({ state }) => state === 'serving')) return [];
   return states.flatMap((sample, i) => {
-    const fromNs = timeOf(sample) ?? 0;
-    const toNs = Math.min(endNs, timeOf(states[i + 1]) ?? endNs);
+    const fromNs = sampleTime(sample) ?? 0;
+    const toNs = Math.min(endNs, sampleTime(states[i + 1]) ?? endNs);
     const state = String(sample['state']);
     return state === 'serving' || fromNs >= toNs ? [] : [{ node, state, fromNs, toNs }];
   });

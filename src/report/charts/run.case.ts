@@ -4,7 +4,7 @@ import type { FigureInput } from './throughput-figure.ts';
 
 const MS = 1e6;
 
-function answer(index: number, node: string, ms: number, more: Partial<HistoryEvent> = {}) {
+function response(index: number, node: string, ms: number, more: Partial<HistoryEvent> = {}) {
   return {
     index,
     process: 0,
@@ -27,13 +27,13 @@ function nemesis(f: string, ms: number, more: Record<string, unknown> = {}): Nem
 export function figureInput(): FigureInput {
   const events: HistoryEvent[] = [];
   for (let ms = 5; ms < 3000; ms += 10) {
-    events.push(answer(events.length, 'n1', ms));
-    if (ms < 1000 || ms > 2000) events.push(answer(events.length, 'n2', ms));
-    else events.push(answer(events.length, 'n2', ms, { type: 'fail', error: 'NOTMEMBER' }));
+    events.push(response(events.length, 'n1', ms));
+    if (ms < 1000 || ms > 2000) events.push(response(events.length, 'n2', ms));
+    else events.push(response(events.length, 'n2', ms, { type: 'fail', error: 'NOTMEMBER' }));
   }
   events.push(
-    answer(events.length, 'n1', 2995, { type: 'fail', error: 'mismatch', observed: 4 }),
-    answer(events.length, 'n1', 3200),
+    response(events.length, 'n1', 2995, { type: 'fail', error: 'mismatch', observed: 4 }),
+    response(events.length, 'n1', 3200),
   );
   return {
     history: {

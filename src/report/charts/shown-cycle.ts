@@ -2,11 +2,11 @@
  * Converts the evidence of a transactional anomaly into boxes (transactions, or versions of a key) and the arrows
  * between them.
  */
-import type { ShownStep, StepKind } from '../../checkers/elle/steps.ts';
+import type { ExplainedEdge, StepKind } from '../../checkers/elle/steps.ts';
 import type { ShownTxn } from '../../checkers/elle/txn-text.ts';
 import type { VersionStep } from '../../checkers/elle/version-order.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import { cut } from '../../base/cut.ts';
+import { truncate } from '../../base/cut.ts';
 
 export type ArrowKind = StepKind | 'version';
 
@@ -33,65 +33,68 @@ export interface Arrow {
   readonly why: string;
 }
 
-export interface ShownCycle {
+export interface CycleDiagram {
   readonly boxes: readonly Box[];
   readonly arrows: readonly Arrow[];
 }
 
 /** Builds the diagram. Returns undefined if the anomaly is not transactional or comes from an older result format. */
-export function shownCycle({ type, key, why, detail }: Anomaly): ShownCycle | undefined {
+export function buildCycleDiagram({ type, key, why, detail }: Anomaly): CycleDiagram | undefined {
   const versions = detail?.['versions'] as readonly VersionStep[] | undefined;
   if (versions !== undefined) return versionCycle(versions, key);
   const transactions = (detail?.['transactions'] ?? []) as readonly ShownTxn[];
   if (transactions.length === 0 || transactions[0]?.micros === undefined) return undefined;
-  const steps = (detail?.['cycle'] ?? detail?.['steps']) as readonly ShownStep[] | undefined;
-  const place = (event: number): number => transactions.findIndex((t) => t.event === event);
+  const steps = (detail?.['cycle'] ?? detail?.['steps']) as readonly ExplainedEdge[] | undefined;
+  const indexOfEvent = (event: number): number => transactions.findIndex((t) => t.event === event);
   const arrows =
     steps?.map((step): Arrow => ({
-      from: place(step.from),
-      to: place(step.to),
+      from: indexOfEvent(step.from),
+      to: indexOfEvent(step.to),
       kind: step.kind,
-      label: labelOf(step.kind, step.key),
+      label: edgeLabel(step.kind, step.key),
       why: step.why,
-    })) ?? between(type, transactions.length - 1, { key: key ?? '', why });
+    })) ?? impliedArrows(type, transactions.length - 1, { key: key ?? '', why });
   return {
-    boxes: transactions.map(boxOf),
+    boxes: transactions.map(toBox),
     arrows: arrows.filter(({ from, to }) => from >= 0 && to >= 0 && from !== to),
   };
 }
 
-function labelOf(kind: string, key: number | string | undefined): string {
-  return key === undefined ? kind : `${kind} ${cut(String(key), 20)}`;
+function edgeLabel(kind: string, key: number | string | undefined): string {
+  return key === undefined ? kind : `${kind} ${truncate(String(key), 20)}`;
 }
 
-function boxOf({ name, micros, process, event, completed, end }: ShownTxn): Box {
+function toBox({ name, micros, process, event, completed, end }: ShownTxn): Box {
   return { name, lines: micros, row: `process ${process}`, from: event, to: completed, fate: end };
 }
 
 /** For anomalies that are not cycles, the edges from the first transaction to the last and back. */
-const BETWEEN: Readonly<Record<string, readonly [there: ArrowKind, back?: ArrowKind]>> = {
+const IMPLIED_EDGES: Readonly<Record<string, readonly [there: ArrowKind, back?: ArrowKind]>> = {
   G1a: ['wr'],
   G1b: ['wr'],
   'dirty-update': ['ww'],
   'lost-update': ['rw', 'rw'],
 };
 
-function between(
+function impliedArrows(
   type: string,
   last: number,
   { key, why }: { key: number | string; why: string },
 ): Arrow[] {
-  const [there, back] = BETWEEN[type] ?? [];
+  const [forward, back] = IMPLIED_EDGES[type] ?? [];
   const arrows: Arrow[] = [];
-  if (there !== undefined)
-    arrows.push({ from: 0, to: last, kind: there, label: labelOf(there, key), why });
+  if (forward !== undefined)
+    arrows.push({ from: 0, to: last, kind: forward, label: edgeLabel(forward, key), why });
   if (back !== undefined)
-    arrows.push({ from: last, to: 0, kind: back, label: labelOf(back, key), why });
+    arrows.push({ from: last, to: 0, kind: back, label: edgeLabel(back, key), why });
   return arrows;
 }
 
 /** Builds the diagram of a cycle among a key's versions, with one box per version. */
-function versionCycle(steps: readonly VersionStep[], key: number | string | undefined): ShownCycle {
+function versionCycle(
+  steps: readonly VersionStep[],
+  key: number | string | undefined,
+): CycleDiagram {
   return {
     boxes: steps.map(({ from }, i) => ({
       name: from === null ? 'nil' : JSON.stringify(from),

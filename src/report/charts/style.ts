@@ -49,9 +49,9 @@ const DARK = {
 };
 
 function variables(colors: Readonly<Record<string, string>>, dark: 0 | 1): string {
-  const own = Object.entries(colors).map(([name, value]) => `--${name}:${value}`);
+  const base = Object.entries(colors).map(([name, value]) => `--${name}:${value}`);
   const kinds = Object.entries(KINDS).map(([kind, pair]) => `--${kind}:${pair[dark]}`);
-  return [...own, ...kinds].join(';');
+  return [...base, ...kinds].join(';');
 }
 
 /** The colours as CSS variables, for pages that contain charts. */

@@ -4,8 +4,8 @@
  */
 import { count, duration, plural } from '../../base/figures.ts';
 import type { History } from '../../history/event.ts';
-import type { DrawnRun } from '../../harness/runner/fuzz-run.ts';
-import { xmlText } from '../../base/xml-text.ts';
+import type { ChartInput } from '../../harness/runner/fuzz-run.ts';
+import { escapeXml } from '../../base/xml-text.ts';
 import { LEFT, WIDTH } from './frame.ts';
 import { timeChart } from './plots.ts';
 import { type RunSeries, runSeries, type Sample } from './run-series.ts';
@@ -22,7 +22,7 @@ export interface FigureInput {
 const TOP = 74;
 
 /** Returns the contents of a run's `throughput.svg`. */
-export function runFigure({ plan, history, samples }: DrawnRun): string {
+export function runFigure({ plan, history, samples }: ChartInput): string {
   const { system, bugs, nodes, runtime, workload, clients, ops, seed } = plan;
   const subtitle = [
     bugs.length > 0 ? `${system} with ${bugs.join(', ')}` : system,
@@ -41,11 +41,11 @@ export function throughputFigure(input: FigureInput): string {
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" role="img" aria-labelledby="title summary">`,
     `<title id="title">Throughput under faults</title>`,
-    `<desc id="summary">${xmlText(summary(series))}</desc>`,
+    `<desc id="summary">${escapeXml(summary(series))}</desc>`,
     `<style>${STYLE}</style>`,
     `<rect class="page" width="${WIDTH}" height="${height}"/>`,
     `<text class="head" x="${LEFT}" y="26">Throughput under faults</text>`,
-    `<text class="sub" x="${LEFT}" y="44">${xmlText(input.subtitle)}</text>`,
+    `<text class="sub" x="${LEFT}" y="44">${escapeXml(input.subtitle)}</text>`,
     ...elements,
     '</svg>',
     '',

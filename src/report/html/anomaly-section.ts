@@ -5,75 +5,78 @@ import { count, plural } from '../../base/figures.ts';
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../../checkers/calls.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import { type AnomalyWalk, type Judgement, walkAnomaly } from '../../checkers/walk-anomaly.ts';
+import { type AnomalyWalk, type CheckSettings, walkAnomaly } from '../../checkers/walk-anomaly.ts';
 import { cycleFigure } from '../charts/cycle-figure.ts';
-import { momentOf } from '../told.ts';
+import { formatMoment } from '../told.ts';
 import { type ShownTransaction, edgesIn, transactionsIn } from '../transaction-text.ts';
-import { headline, suffices } from '../verdict-text.ts';
+import { headline, describeEvidenceSize } from '../verdict-text.ts';
 import { type Html, type Part, html, trusted } from './html.ts';
-import { answered, asked, shownValue } from './operations.ts';
+import { formatResult, formatInvocation, displayValue } from './operations.ts';
 import { table } from './tables.ts';
-import { outlook, walkSection } from './walk-section.ts';
-import { type Window, type WindowOperation, windowOf } from './window.ts';
-import { type Around, windowFigure, windowKey, windowScale } from './window-figure.ts';
+import { describeStates, walkSection } from './walk-section.ts';
+import { type Window, type WindowOperation, selectWindow } from './window.ts';
+import { type WindowContext, windowFigure, windowLegend, windowScale } from './window-figure.ts';
 
 /** The number of anomalies shown in full. The rest get one line each. */
-const MOST_SHOWN = 8;
-const MOST_NAMED = 200;
+const MAX_DETAILED = 8;
+const MAX_LISTED = 200;
 
 /** The parts of the history that anomaly diagrams need. */
-export interface Scene extends Pick<Around, 'faults' | 'timed'> {
+export interface AnomalyContext extends Pick<WindowContext, 'faults' | 'timed'> {
   readonly operations: readonly Call[];
   /** The checker settings, or undefined if `operations` is incomplete and cannot be stepped through. */
-  readonly judgement: Judgement | undefined;
+  readonly judgement: CheckSettings | undefined;
 }
 
 /** Renders the anomalies, or returns undefined if there are none. */
-export function anomaliesSection(anomalies: readonly Anomaly[], scene: Scene): Html | undefined {
+export function anomaliesSection(
+  anomalies: readonly Anomaly[],
+  context: AnomalyContext,
+): Html | undefined {
   if (anomalies.length === 0) return undefined;
-  const rest = anomalies.slice(MOST_SHOWN);
-  const shown = anomalies.slice(0, MOST_SHOWN);
+  const rest = anomalies.slice(MAX_DETAILED);
+  const shown = anomalies.slice(0, MAX_DETAILED);
   return html`${shown.some(isCycle) && HOW_TO_READ_CYCLES}
-  ${shown.map((anomaly) => one(anomaly, scene, anomalies.length === 1))}
+  ${shown.map((anomaly) => renderAnomaly(anomaly, context, anomalies.length === 1))}
   ${
     rest.length > 0 &&
     html`<section>
       <h2>${plural(rest.length, 'more anomaly', 'more anomalies')}</h2>
       <ul>
-        ${rest.slice(0, MOST_NAMED).map((anomaly) => html`<li>${headline(anomaly)}: ${anomaly.why}</li>`)}
+        ${rest.slice(0, MAX_LISTED).map((anomaly) => html`<li>${headline(anomaly)}: ${anomaly.why}</li>`)}
       </ul>
-      ${rest.length > MOST_NAMED && html`<p class="soft">and ${count(rest.length - MOST_NAMED)} more</p>`}
+      ${rest.length > MAX_LISTED && html`<p class="soft">and ${count(rest.length - MAX_LISTED)} more</p>`}
     </section>`
   }`;
 }
 
 /** Renders one anomaly. If it is the `only` one, the page heading already names it. */
-function one(anomaly: Anomaly, scene: Scene, only: boolean): Html {
+function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean): Html {
   const { detail = {} } = anomaly;
-  const { operations, judgement } = scene;
+  const { operations, judgement } = context;
   const walk = judgement && walkAnomaly(anomaly, operations, judgement);
   const named = [...anomaly.operations, ...(anomaly.optional ?? [])];
   const together = walk !== undefined && named.includes(walk.stuck);
-  const window = windowOf(anomaly, operations, together ? walk.stuck : undefined);
+  const window = selectWindow(anomaly, operations, together ? walk.stuck : undefined);
   const of = detail['of'];
   const figure = cycleFigure(anomaly);
   const txns = transactionsIn(anomaly);
   return html`<section>
     <h2><span class="bad">✘</span> ${only ? 'Why' : headline(anomaly)}</h2>
-    <p>${figure === undefined ? anomaly.why : meaningOf(anomaly)}</p>
-    ${typeof of === 'number' && html`<p class="soft">${suffices(anomaly, of)}</p>`}
+    <p>${figure === undefined ? anomaly.why : cycleIntroduction(anomaly)}</p>
+    ${typeof of === 'number' && html`<p class="soft">${describeEvidenceSize(anomaly, of)}</p>`}
     ${figure !== undefined && html`<figure><div class="wide" tabindex="0">${trusted(figure)}</div></figure>`}
     ${figure === undefined && txns.map(({ name, text }) => html`<p><b>${name}</b> ${text}</p>`)}
     ${steps(anomaly)}
-    ${window !== undefined && figure === undefined && drawing(window, scene, together ? walk : undefined)}
-    ${walk !== undefined && !together && prefixEnd(walk, scene)}
+    ${window !== undefined && figure === undefined && renderTimeline(window, context, together ? walk : undefined)}
+    ${walk !== undefined && !together && prefixEnd(walk, context)}
     ${walk === undefined && states(detail)}
-    ${window !== undefined && evidence(window, scene.timed, txns)} ${logged(detail)}
+    ${window !== undefined && evidenceTable(window, context.timed, txns)} ${renderLog(detail)}
   </section>`;
 }
 
 /** Returns the introduction of a cycle's explanation. The sentences about its edges appear below the diagram. */
-function meaningOf(anomaly: Anomaly): string {
+function cycleIntroduction(anomaly: Anomaly): string {
   const { why } = anomaly;
   const [first] = edgesIn(anomaly);
   const at = first === undefined ? -1 : why.indexOf(first.why);
@@ -81,44 +84,55 @@ function meaningOf(anomaly: Anomaly): string {
 }
 
 /** The number of responses drawn before the non-linearizable one when the evidence involves other operations. */
-const ANSWERS_DRAWN = 6;
+const RESPONSES_DRAWN = 6;
 
 /** Renders the end of the longest linearizable prefix of the history. */
-function prefixEnd(walk: AnomalyWalk, scene: Scene): Html | undefined {
-  const last = walk.steps.slice(-ANSWERS_DRAWN);
+function prefixEnd(walk: AnomalyWalk, context: AnomalyContext): Html | undefined {
+  const last = walk.steps.slice(-RESPONSES_DRAWN);
   const before = last.flatMap(({ event }) => event ?? []);
   const open = last.at(-1)?.next.map(({ event }) => event) ?? [];
   const running = open.filter((event) => event !== walk.stuck);
-  const window = windowOf({ operations: [...before, ...running, walk.stuck] }, scene.operations);
+  const window = selectWindow(
+    { operations: [...before, ...running, walk.stuck] },
+    context.operations,
+  );
   return (
     window &&
     html`<h3>End of the longest linearizable prefix</h3>
-      ${drawing(window, scene, walk)}`
+      ${renderTimeline(window, context, walk)}`
   );
 }
 
-function drawing(window: Window, scene: Scene, walk: AnomalyWalk | undefined): Html {
+function renderTimeline(
+  window: Window,
+  context: AnomalyContext,
+  walk: AnomalyWalk | undefined,
+): Html {
   const hidden =
     window.hidden > 0
       ? ` ${plural(window.hidden, 'more operation')} on this key in the window ${window.hidden === 1 ? 'is' : 'are'} not drawn.`
       : '';
-  const remark = (event: number): string | undefined => walk && outlook(event, walk);
+  const remark = (event: number): string | undefined => walk && describeStates(event, walk);
   return html`<div class="case">
     <figure>
-      <div class="wide">${windowFigure(window, { ...scene, remark })}</div>
+      <div class="wide">${windowFigure(window, { ...context, remark })}</div>
       <p class="detail" aria-live="polite"></p>
-      ${windowKey(window, walk !== undefined)}
+      ${windowLegend(window, walk !== undefined)}
       <figcaption>
         Each row is a process, and each bar is an operation from invocation to response. Hover over
         a bar or focus it with Tab for details.${hidden}
       </figcaption>
     </figure>
-    ${walk !== undefined && walkSection(walk, scene.operations, windowScale(window))}
+    ${walk !== undefined && walkSection(walk, context.operations, windowScale(window))}
   </div>`;
 }
 
 /** Renders the evidence as a table, in invocation order. */
-function evidence({ operations }: Window, timed: boolean, txns: readonly ShownTransaction[]): Html {
+function evidenceTable(
+  { operations }: Window,
+  timed: boolean,
+  txns: readonly ShownTransaction[],
+): Html {
   const rows = operations.filter(({ role }) => role !== 'near');
   const unit = timed ? ', ms' : ' event';
   const columns = [
@@ -135,11 +149,11 @@ function evidence({ operations }: Window, timed: boolean, txns: readonly ShownTr
     return [
       invoke.index,
       txn === undefined
-        ? `${asked(operation)} → ${answered(operation)}`
+        ? `${formatInvocation(operation)} → ${formatResult(operation)}`
         : html`<b>${txn.name}</b> ${txn.text}`,
       `${invoke.process}${invoke.node === undefined ? '' : ` on ${invoke.node}`}`,
-      momentOf(invoke, timed),
-      end === undefined ? '' : momentOf(end, timed),
+      formatMoment(invoke, timed),
+      end === undefined ? '' : formatMoment(end, timed),
       marked && txn === undefined ? '✘ cannot be linearized' : REMARKS[role],
     ];
   });
@@ -159,7 +173,7 @@ const REMARKS: Readonly<Record<WindowOperation['role'], string>> = {
 /** Lists the states that were possible before the operation that cannot be linearized. */
 function states({ states: possible }: Readonly<Record<string, unknown>>): Html | undefined {
   if (!Array.isArray(possible) || possible.length === 0) return undefined;
-  const shown = possible.map((state) => shownValue(state as Value)).join(', ');
+  const shown = possible.map((state) => displayValue(state as Value)).join(', ');
   return html`<p>
     Before this response the key could hold <code>${shown}</code>. None of these states explains the
     response.
@@ -188,6 +202,6 @@ function steps(anomaly: Anomaly): Html | undefined {
     <p>Each of these transactions would have to precede itself, which is a contradiction.</p>`;
 }
 
-function logged({ log }: Readonly<Record<string, unknown>>): Html | undefined {
+function renderLog({ log }: Readonly<Record<string, unknown>>): Html | undefined {
   return Array.isArray(log) ? html`<pre>${log.slice(-20).map(String).join('\n')}</pre>` : undefined;
 }

@@ -3,13 +3,22 @@
  * and lease. The page's script adds zooming and panning; without it the chart shows the whole run.
  */
 import { duration } from '../../base/figures.ts';
-import { type Frame, LEFT, PLOT, RIGHT, ROW, WIDTH, round, timeUnit } from '../charts/frame.ts';
-import { levelLine, timeChart } from '../charts/plots.ts';
+import {
+  type Frame,
+  LEFT,
+  PLOT_WIDTH,
+  RIGHT,
+  ROW,
+  WIDTH,
+  round,
+  timeUnit,
+} from '../charts/frame.ts';
+import { horizontalGridLine, timeChart } from '../charts/plots.ts';
 import type { RunSeries, Sample } from '../charts/run-series.ts';
-import { xmlText } from '../../base/xml-text.ts';
+import { escapeXml } from '../../base/xml-text.ts';
 import { type Html, trusted } from './html.ts';
-import { type Latencies, latencies } from './latencies.ts';
-import { answered, asked, type Operation, type OutcomeName } from './operations.ts';
+import { type Latencies, aggregateLatencies } from './latencies.ts';
+import { formatResult, formatInvocation, type Operation, type OutcomeName } from './operations.ts';
 
 export interface AxisFigure {
   readonly svg: Html;
@@ -21,7 +30,7 @@ const TOP = 26;
 const LATENCY_HEIGHT = 150;
 /** The size of a latency cell, which is also the size of a dot. */
 const CELL = 2;
-const GRID = { columns: PLOT / CELL, rows: LATENCY_HEIGHT / CELL };
+const GRID = { columns: PLOT_WIDTH / CELL, rows: LATENCY_HEIGHT / CELL };
 
 /**
  * Draws the chart. `samples` are the lines of `events.jsonl`, and `impossible` are the operations that cannot be
@@ -33,28 +42,28 @@ export function axisFigure(
   samples: readonly Sample[],
   impossible: readonly Operation[] = [],
 ): AxisFigure {
-  const drawn = latencies(operations, series.endNs, GRID);
+  const drawn = aggregateLatencies(operations, series.endNs, GRID);
   const { frame, height, elements } = timeChart(series, TOP, {
     height: LATENCY_HEIGHT,
     draw: (layout, top) => latencyPlot(drawn, layout, top),
   });
   const lines = [
-    `<svg class="axis zoomable" viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${xmlText(summaryOf(series))}" data-left="${LEFT}" data-right="${WIDTH - RIGHT}" data-bottom="${frame.bottom}" data-top="${TOP}" data-end="${series.endNs / timeUnit(series).ns}">`,
-    `<clipPath id="plot"><rect x="${LEFT}" y="0" width="${PLOT}" height="${height}"/></clipPath>`,
+    `<svg class="axis zoomable" viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${escapeXml(ariaLabel(series))}" data-left="${LEFT}" data-right="${WIDTH - RIGHT}" data-bottom="${frame.bottom}" data-top="${TOP}" data-end="${series.endNs / timeUnit(series).ns}">`,
+    `<clipPath id="plot"><rect x="${LEFT}" y="0" width="${PLOT_WIDTH}" height="${height}"/></clipPath>`,
     ...elements,
     ...series.nodes.flatMap((node, i) => nodeMarks(node, i, samples, frame)),
-    ...impossible.flatMap((operation) => wrongMark(operation, frame)),
+    ...impossible.flatMap((operation) => anomalyMark(operation, frame)),
     '</svg>',
   ];
   return { svg: trusted(lines.join('\n')), latencies: drawn };
 }
 
 /** Marks an anomalous operation with a full-height line, because the operation itself may be too short to see. */
-function wrongMark(operation: Operation, { x, top, bottom }: Frame): string[] {
+function anomalyMark(operation: Operation, { x, top, bottom }: Frame): string[] {
   const atNs = (operation.end ?? operation.invoke).time;
   const at = round(x(atNs));
-  const text = xmlText(
-    `${asked(operation)} → ${answered(operation)}: anomalous, at ${(atNs / 1e9).toFixed(3)} s`,
+  const text = escapeXml(
+    `${formatInvocation(operation)} → ${formatResult(operation)}: anomalous, at ${(atNs / 1e9).toFixed(3)} s`,
   );
   return [
     `<line class="wrong" x1="${at}" y1="${top - 4}" x2="${at}" y2="${bottom}"><title>${text}</title></line>`,
@@ -62,7 +71,7 @@ function wrongMark(operation: Operation, { x, top, bottom }: Frame): string[] {
   ];
 }
 
-function summaryOf({ endNs, nodes, faults }: RunSeries): string {
+function ariaLabel({ endNs, nodes, faults }: RunSeries): string {
   return `Throughput, ${faults.length} faults, latencies and ${nodes.length} nodes over ${duration(endNs / 1e6)}. Use plus and minus to zoom, the arrow keys to pan, and 0 to reset.`;
 }
 
@@ -79,7 +88,7 @@ function latencyPlot(drawn: Latencies, { x, series }: Frame, top: number): strin
   return [
     `<text class="label" x="${LEFT}" y="${top - 8}">latency by outcome, log scale; lines show the median and 99th percentile of completed operations</text>`,
     ...Array.from({ length: decades + 1 }, (_, i) => fromMs * 10 ** i).flatMap((ms) =>
-      levelLine(y(ms), duration(ms)),
+      horizontalGridLine(y(ms), duration(ms)),
     ),
     ...OUTCOMES.map((outcome) => `<path class="dots ${outcome}" d="${dots(outcome)}"/>`),
     `<path class="quantile" d="${quantiles(p50Ms)}"/>`,
@@ -114,15 +123,15 @@ function brokenLine(
 function nodeMarks(node: string, row: number, samples: readonly Sample[], frame: Frame): string[] {
   const { x, series, rowsTop } = frame;
   const base = rowsTop + (row + 1) * ROW - 4;
-  const own = samples.filter((sample) => sample['node'] === node);
+  const nodeSamples = samples.filter((sample) => sample['node'] === node);
   const times = (type: string): { atNs: number; sample: Sample }[] =>
-    own.flatMap((sample) => {
+    nodeSamples.flatMap((sample) => {
       const time = sample['time'];
       return sample['type'] === type && typeof time === 'number' && time < series.endNs
         ? [{ atNs: time, sample }]
         : [];
     });
-  const bar = (kind: string, { fromNs, toNs }: Stretch, text: string): string => {
+  const bar = (kind: string, { fromNs, toNs }: Interval, text: string): string => {
     const width = round(Math.max(0.5, x(toNs) - x(fromNs)));
     return `<rect class="${kind}" x="${round(x(fromNs))}" y="${base + 1}" width="${width}" height="2.5"><title>${text}</title></rect>`;
   };
@@ -131,7 +140,7 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
   const held = leases
     .flatMap(({ atNs, sample }, i) =>
       sample['held'] === true
-        ? without({ fromNs: atNs, toNs: leases[i + 1]?.atNs ?? series.endNs }, silent)
+        ? subtractGaps({ fromNs: atNs, toNs: leases[i + 1]?.atNs ?? series.endNs }, silent)
         : [],
     )
     .map((part) =>
@@ -142,10 +151,10 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
     const { of } = sample;
     if (typeof of !== 'string') return [];
     const toNs = roles[i + 1]?.atNs ?? series.endNs;
-    const text = xmlText(`${node} is the leader from ${(atNs / 1e9).toFixed(3)} s: ${of}`);
-    const name = `<text class="own" x="${round(x(atNs) + 3)}" y="${base - ROW + 13}">${xmlText(of)}<title>${text}</title></text>`;
+    const text = escapeXml(`${node} is the leader from ${(atNs / 1e9).toFixed(3)} s: ${of}`);
+    const name = `<text class="own" x="${round(x(atNs) + 3)}" y="${base - ROW + 13}">${escapeXml(of)}<title>${text}</title></text>`;
     return [
-      ...without({ fromNs: atNs, toNs }, silent).map((part) => bar('leads', part, text)),
+      ...subtractGaps({ fromNs: atNs, toNs }, silent).map((part) => bar('leads', part, text)),
       ...(x(toNs) - x(atNs) > of.length * 5 ? [name] : []),
     ];
   });
@@ -154,7 +163,7 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
     const epoch = Number(sample['epoch']);
     const at = x(atNs);
     if (!(epoch > 0)) return [];
-    const text = xmlText(`${node} in view ${epoch} at ${(atNs / 1e9).toFixed(3)} s`);
+    const text = escapeXml(`${node} in view ${epoch} at ${(atNs / 1e9).toFixed(3)} s`);
     const line = `<line class="joined" x1="${round(at)}" y1="${base - ROW + 8}" x2="${round(at)}" y2="${base - ROW + 14}"><title>${text}</title></line>`;
     if (at < free) return [line];
     free = at + String(epoch).length * 5 + 6;
@@ -166,19 +175,19 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
   return [...held, ...led, ...views];
 }
 
-interface Stretch {
+interface Interval {
   readonly fromNs: number;
   readonly toNs: number;
 }
 
 /** Subtracts sorted gaps from an interval, so that no lease is drawn while a node was unresponsive. */
-function without({ fromNs, toNs }: Stretch, gaps: readonly Stretch[]): Stretch[] {
-  const left: Stretch[] = [];
+function subtractGaps({ fromNs, toNs }: Interval, gaps: readonly Interval[]): Interval[] {
+  const remaining: Interval[] = [];
   let from = fromNs;
   for (const gap of gaps) {
     if (gap.toNs <= from || gap.fromNs >= toNs) continue;
-    if (gap.fromNs > from) left.push({ fromNs: from, toNs: gap.fromNs });
+    if (gap.fromNs > from) remaining.push({ fromNs: from, toNs: gap.fromNs });
     from = gap.toNs;
   }
-  return from < toNs ? [...left, { fromNs: from, toNs }] : left;
+  return from < toNs ? [...remaining, { fromNs: from, toNs }] : remaining;
 }

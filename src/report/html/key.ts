@@ -2,10 +2,10 @@
 import { type Html, html, trusted } from './html.ts';
 
 /** A legend entry: an SVG fragment of 26 × 12 units and its meaning. */
-export type Sign = readonly [drawing: string, meaning: string];
+export type LegendEntry = readonly [drawing: string, meaning: string];
 
-export function keyOf(signs: readonly Sign[]): Html {
+export function renderLegend(entries: readonly LegendEntry[]): Html {
   return html`<ul class="key">
-    ${signs.map(([drawing, text]) => html`<li>${trusted(`<svg viewBox="0 0 26 12" aria-hidden="true">${drawing}</svg>`)}${text}</li>`)}
+    ${entries.map(([drawing, text]) => html`<li>${trusted(`<svg viewBox="0 0 26 12" aria-hidden="true">${drawing}</svg>`)}${text}</li>`)}
   </ul>`;
 }

@@ -3,7 +3,7 @@
  * each occupied cell and outcome, and quantiles for each interval.
  */
 import { quantile } from '../../base/quantile.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import { type Operation, type OutcomeName, outcomeName } from './operations.ts';
 
 /** The width and height of the plot, in cells. */
@@ -30,9 +30,13 @@ export interface Latencies {
 const STEPS = 120;
 
 /** Places each operation at its invocation time. Operations that never completed have no latency and are omitted. */
-export function latencies(all: readonly Operation[], endNs: number, grid: Grid): Latencies {
+export function aggregateLatencies(
+  all: readonly Operation[],
+  endNs: number,
+  grid: Grid,
+): Latencies {
   const timed = all.filter(({ invoke, end }) => end !== undefined && invoke.time < endNs);
-  const ms = Float64Array.from(timed, msOf);
+  const ms = Float64Array.from(timed, latencyMs);
   const { fromMs, toMs } = bounds(ms);
   const decades = Math.log10(toMs / fromMs);
   const seen = new Map<OutcomeName, Set<number>>();
@@ -44,7 +48,7 @@ export function latencies(all: readonly Operation[], endNs: number, grid: Grid):
     const height = Math.log10(Math.max(latency, fromMs) / fromMs) / decades;
     const column = Math.min(grid.columns - 1, Math.floor(at * grid.columns));
     const row = Math.min(grid.rows - 1, Math.floor(height * grid.rows));
-    within(seen, outcome, () => new Set<number>()).add(column * grid.rows + row);
+    getOrCreate(seen, outcome, () => new Set<number>()).add(column * grid.rows + row);
     if (outcome === 'ok' || outcome === 'mismatch')
       steps[Math.min(STEPS - 1, Math.floor(at * STEPS))]?.push(latency);
   }
@@ -66,18 +70,18 @@ export function latencies(all: readonly Operation[], endNs: number, grid: Grid):
   };
 }
 
-function msOf({ invoke, end }: Operation): number {
+function latencyMs({ invoke, end }: Operation): number {
   return ((end?.time ?? invoke.time) - invoke.time) / 1e6;
 }
 
 /** Returns the powers of ten that enclose all latencies, spanning at least one decade. */
 function bounds(ms: Float64Array): { fromMs: number; toMs: number } {
-  let [least, most] = [Infinity, 0];
+  let [min, max] = [Infinity, 0];
   for (const latency of ms) {
-    least = Math.min(least, latency);
-    most = Math.max(most, latency);
+    min = Math.min(min, latency);
+    max = Math.max(max, latency);
   }
-  const from = Math.max(-3, Math.floor(Math.log10(Number.isFinite(least) ? least : 1)));
-  const to = Math.max(from + 1, Math.ceil(Math.log10(Math.max(most, 1e-3))));
+  const from = Math.max(-3, Math.floor(Math.log10(Number.isFinite(min) ? min : 1)));
+  const to = Math.max(from + 1, Math.ceil(Math.log10(Math.max(max, 1e-3))));
   return { fromMs: 10 ** from, toMs: 10 ** to };
 }

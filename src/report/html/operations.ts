@@ -1,10 +1,10 @@
 /** Pairs the invocations and completions of a history, and formats them for diagrams. */
-import { cut } from '../../base/cut.ts';
+import { truncate } from '../../base/cut.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER } from '../../checkers/calls.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { quoted } from '../../history/exact-numbers.ts';
-import { answerText } from '../told.ts';
+import { quoteUnlessInteger } from '../../history/exact-numbers.ts';
+import { formatResponse } from '../told.ts';
 
 /**
  * An invocation and its completion. `end` is undefined if the operation was still pending at the end of the history.
@@ -21,7 +21,7 @@ export type OutcomeName = 'ok' | 'mismatch' | 'fail' | 'info';
  * Returns the operations in invocation order. `call` and `ret` are indices into `events`. Completions without an
  * invocation are skipped.
  */
-export function operationsOf({ events }: Pick<History, 'events'>): Call[] {
+export function pairOperations({ events }: Pick<History, 'events'>): Call[] {
   const open = new Map<unknown, { -readonly [K in keyof Call]: Call[K] }>();
   const all: Call[] = [];
   for (const [rank, event] of events.entries()) {
@@ -48,29 +48,30 @@ export function outcomeName({ end }: Operation): OutcomeName {
 }
 
 /** Formats an invocation, such as `write 4`, `cas 4 → 9` or `read`. */
-export function asked({ invoke: { f, value } }: Operation): string {
+export function formatInvocation({ invoke: { f, value } }: Operation): string {
   if (f === 'read' || value === null) return f;
   if (f === 'cas' && Array.isArray(value) && value.length === 2)
-    return `${f} ${shownValue(value[0] as Value)} → ${shownValue(value[1] as Value)}`;
-  return `${f} ${shownValue(value)}`;
+    return `${f} ${displayValue(value[0] as Value)} → ${displayValue(value[1] as Value)}`;
+  return `${f} ${displayValue(value)}`;
 }
 
 /** Formats a result, such as `4`, `ok`, `found 7`, `failed: …` or `unknown: …`. */
-export function answered({ invoke, end }: Operation): string {
+export function formatResult({ invoke, end }: Operation): string {
   if (end === undefined) return 'unknown: still pending at the end of the history';
   const { type, observed, error } = end;
-  const text = answerText(invoke, end, shownValue);
+  const text = formatResponse(invoke, end, displayValue);
   return type === 'ok' || observed !== undefined || error === undefined
     ? text
     : `${text}: ${error}`;
 }
 
-const LONGEST = 160;
+const MAX_VALUE_LENGTH = 160;
 
 /** Formats a value, truncating it if it is too long for a page. */
-export function shownValue(value: Value): string {
-  const text = value === null ? 'nil' : typeof value === 'string' ? quoted(value) : json(value);
-  return cut(text, LONGEST);
+export function displayValue(value: Value): string {
+  const text =
+    value === null ? 'nil' : typeof value === 'string' ? quoteUnlessInteger(value) : json(value);
+  return truncate(text, MAX_VALUE_LENGTH);
 }
 
 function json(value: Value): string {

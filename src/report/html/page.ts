@@ -8,7 +8,7 @@ import { PAGE_STYLE } from './page-style.ts';
 import { buildPolicy } from './policy.ts';
 
 /** The options that vary between pages. */
-export interface PageParts {
+export interface PageOptions {
   /** A script that replaces the default one. */
   readonly script?: string;
   /** Additional CSS. */
@@ -21,7 +21,7 @@ export interface PageParts {
 export function page(
   title: string,
   body: Html,
-  { script = PAGE_SCRIPT, style = '', served = false }: PageParts = {},
+  { script = PAGE_SCRIPT, style = '', served = false }: PageOptions = {},
 ): string {
   return html`<!doctype html>
     <html lang="en">

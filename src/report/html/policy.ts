@@ -7,8 +7,8 @@ import { createHash } from 'node:crypto';
  */
 export function buildPolicy(script: string, served = false): string {
   const digest = createHash('sha256').update(script).digest('base64');
-  const own = served
+  const directives = served
     ? "img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'self'"
     : "img-src data:; base-uri 'none'; form-action 'none'";
-  return `default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-${digest}'; ${own}`;
+  return `default-src 'none'; style-src 'unsafe-inline'; script-src 'sha256-${digest}'; ${directives}`;
 }

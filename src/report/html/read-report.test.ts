@@ -1,14 +1,14 @@
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { checkArgument } from '../../checkers/analyze/check-argument.ts';
-import { withDrawings } from '../draw-check.ts';
-import { filesOfRun, renewLinks } from './renew-links.ts';
+import { writeReportFiles } from '../draw-check.ts';
+import { listRunFiles, updateLinks } from './renew-links.ts';
 import { runLinks } from './run-links.ts';
 import { besideHistory, writeCheckPage, writeReport } from './read-report.ts';
 
-const dir = testFolder();
+const dir = testDirectory();
 beforeAll(async () => {
   for (const name of ['valid', 'read-while-invalid'])
     await copyFile(`histories/examples/${name}.jsonl`, join(dir, `${name}.jsonl`));
@@ -35,7 +35,7 @@ test('check writes a page only for an invalid history', async () => {
   const check = (name: string) =>
     checkArgument(join(dir, name), { store: dir, model: undefined, request: {}, limits: LIMITS });
   const bad = await check('read-while-invalid.jsonl');
-  const { page, document } = await withDrawings(bad);
+  const { page, document } = await writeReportFiles(bad);
   expect(page).toBe(join(dir, 'read-while-invalid.check.html'));
   expect(await readFile(page as string, 'utf8')).toMatch(/class="op strong[^"]* marked/);
   expect(document.files).toMatchObject({ page });
@@ -52,7 +52,7 @@ test('reports a page that cannot be written without affecting the verdict', asyn
   });
   const beside = { ...bad, located: { history: join(dir, 'read-while-invalid.jsonl') } };
   await mkdir(join(dir, 'read-while-invalid.check.html', 'full'), { recursive: true });
-  const { document, page } = await withDrawings(beside);
+  const { document, page } = await writeReportFiles(beside);
   expect(page).toBeUndefined();
   expect(document.notes.at(-1)).toMatch(/check\.html cannot be written: /);
   expect(document.valid).toBe(false);
@@ -66,9 +66,9 @@ test('links the pages of a run to each other, including pages written later', as
   await writeFile(report, `<main>${runLinks(['plan.json'], 'report.html').text}<p>$&</p></main>`);
   expect(await readFile(report, 'utf8')).not.toContain('shrunk');
   await writeFile(join(run, 'shrunk/diagram.svg'), '<svg/>');
-  await renewLinks(run);
+  await updateLinks(run);
   const page = await readFile(report, 'utf8');
-  expect(await filesOfRun(run)).toEqual(['report.html', 'shrunk/diagram.svg']);
+  expect(await listRunFiles(run)).toEqual(['report.html', 'shrunk/diagram.svg']);
   expect(page).toContain('<a href="shrunk/diagram.svg">shrunk run</a>');
   expect(page).toContain('<b aria-current="page">report</b>');
   expect(page).not.toContain('plan.json');

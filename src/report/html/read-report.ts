@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { shellWord } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-word.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { readHistory } from '../../history/read.ts';
 import { type Located, locate } from '../../history/store.ts';
@@ -11,11 +11,11 @@ import { readDocument } from '../../harness/runner/read-run.ts';
 import { readSamples } from '../../harness/runner/read-samples.ts';
 import type { Results } from '../../harness/runner/results.ts';
 import { checkArgument, type FileReport } from '../../checkers/analyze/check-argument.ts';
-import { expectWritable, writeWhole } from '../../history/write-whole.ts';
+import { expectWritable, writeAtomically } from '../../history/write-whole.ts';
 import type { ReportInput } from './report-input.ts';
-import { filesOfRun, renewLinks } from './renew-links.ts';
+import { listRunFiles, updateLinks } from './renew-links.ts';
 import { runPage } from './run-page.ts';
-import { shownHistory } from './shown-history.ts';
+import { loadReportHistory } from './shown-history.ts';
 
 export interface ReportOptions {
   readonly store: string;
@@ -42,8 +42,8 @@ export async function writeReport(
   const input = await readReport(located);
   // The links are relative to the run directory, so they would break elsewhere.
   const text = runPage(out === undefined ? input : { ...input, links: undefined });
-  await writeWhole(file, [text]);
-  if (out === undefined && located.run !== undefined) await renewLinks(located.run.dir);
+  await writeAtomically(file, [text]);
+  if (out === undefined && located.run !== undefined) await updateLinks(located.run.dir);
   const { valid } = input.verdict;
   return { file, bytes: Buffer.byteLength(text), valid, history: located.history };
 }
@@ -59,11 +59,11 @@ function defaultFile({ history, run }: Located): string {
 }
 
 /** Derives a sibling path, such as `mine.report.html` from `mine.jsonl.gz`. */
-export function besideHistory(history: string, what: string, ending = '.html'): string {
+export function besideHistory(history: string, suffix: string, extension = '.html'): string {
   const stem = basename(history)
     .replace(/\.gz$/, '')
     .replace(/\.(jsonl|json|edn|log|csv|tsv)$/, '');
-  return join(dirname(history), `${stem}.${what}${ending}`);
+  return join(dirname(history), `${stem}.${suffix}${extension}`);
 }
 
 /**
@@ -71,26 +71,26 @@ export function besideHistory(history: string, what: string, ending = '.html'): 
  * `UserError` if the file cannot be written.
  */
 export async function writeCheckPage(report: FileReport): Promise<string | undefined> {
-  const { located, again, document: judged } = report;
-  if (judged.valid !== false) return undefined;
+  const { located, again, document: verdict } = report;
+  if (verdict.valid !== false) return undefined;
   const { history: path, run } = located;
   const { size } = await stat(path);
   const file = besideHistory(path, 'check');
   const text = runPage({
-    ...(await aboutRun(located)),
-    ...(await shownHistory(report, size)),
-    links: run && { there: await filesOfRun(run.dir), here: 'history.check.html' },
-    verdict: judged,
+    ...(await readRunMetadata(located)),
+    ...(await loadReportHistory(report, size)),
+    links: run && { there: await listRunFiles(run.dir), here: 'history.check.html' },
+    verdict,
     again,
-    notes: judged.notes,
+    notes: verdict.notes,
   });
-  await writeWhole(file, [text]);
-  if (run !== undefined) await renewLinks(run.dir);
+  await writeAtomically(file, [text]);
+  if (run !== undefined) await updateLinks(run.dir);
   return file;
 }
 
 /** Reads the name of a run or history, and the run's other files. */
-async function aboutRun({
+async function readRunMetadata({
   history,
   run,
 }: Located): Promise<Pick<ReportInput, 'name' | 'samples' | 'results' | 'plan'>> {
@@ -105,23 +105,23 @@ async function aboutRun({
 
 async function readReport(located: Located): Promise<ReportInput> {
   const { history: path, run } = located;
-  const about = await aboutRun(located);
-  const { results } = about;
+  const metadata = await readRunMetadata(located);
+  const { results } = metadata;
   const { history, notes } = await readHistory(path);
-  const judged = results ?? (await judge(path));
+  const verdict = results ?? (await checkFile(path));
   return {
-    ...about,
+    ...metadata,
     history,
-    links: run && { there: await filesOfRun(run.dir), here: 'report.html' },
-    verdict: judged,
-    again: results?.again ?? `hermes check ${shellWord(path)}`,
+    links: run && { there: await listRunFiles(run.dir), here: 'report.html' },
+    verdict,
+    again: results?.again ?? `hermes check ${shellQuote(path)}`,
     notes: [
-      ...new Set([...notes, ...('notes' in judged && results === undefined ? judged.notes : [])]),
+      ...new Set([...notes, ...('notes' in verdict && results === undefined ? verdict.notes : [])]),
     ],
   };
 }
 
-async function judge(path: string) {
+async function checkFile(path: string) {
   const limits = { timeLimitS: 60, memoryMb: undefined };
   return (await checkArgument(path, { store: '', request: {}, limits })).document;
 }

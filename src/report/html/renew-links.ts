@@ -1,11 +1,11 @@
 /** Keeps the links between a run's pages current, because checking or shrinking can add files later. */
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeWhole } from '../../history/write-whole.ts';
+import { writeAtomically } from '../../history/write-whole.ts';
 import { LINKS, type RunFile, runLinks } from './run-links.ts';
 
 /** Returns the files in `LINKS` that exist in a run directory. */
-export async function filesOfRun(dir: string): Promise<RunFile[]> {
+export async function listRunFiles(dir: string): Promise<RunFile[]> {
   const found = await Promise.all(
     LINKS.map(([path]) =>
       access(join(dir, path)).then(
@@ -18,11 +18,11 @@ export async function filesOfRun(dir: string): Promise<RunFile[]> {
 }
 
 /** Updates the links on all pages in a run directory. */
-export async function renewLinks(dir: string): Promise<void> {
-  const there = await filesOfRun(dir);
-  for (const path of there.filter((each) => each.endsWith('.html'))) {
+export async function updateLinks(dir: string): Promise<void> {
+  const existing = await listRunFiles(dir);
+  for (const path of existing.filter((each) => each.endsWith('.html'))) {
     const before = await readFile(join(dir, path), 'utf8');
-    const after = before.replace(/<nav [\s\S]*?<\/nav>/, () => runLinks(there, path).text);
-    if (after !== before) await writeWhole(join(dir, path), [after]);
+    const after = before.replace(/<nav [\s\S]*?<\/nav>/, () => runLinks(existing, path).text);
+    if (after !== before) await writeAtomically(join(dir, path), [after]);
   }
 }

@@ -1,5 +1,5 @@
 /** The input from which a report is rendered. */
-import type { Judgement } from '../../checkers/walk-anomaly.ts';
+import type { CheckSettings } from '../../checkers/walk-anomaly.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import type { Results } from '../../harness/runner/results.ts';
@@ -17,7 +17,7 @@ export interface ReportInput {
   readonly samples: readonly Sample[];
   readonly verdict: VerdictDocument;
   /** The checker settings, if they differ from the history's header. */
-  readonly judgement?: Judgement | undefined;
+  readonly judgement?: CheckSettings | undefined;
   /** The run's existing files, and which of them this page is. */
   readonly links?: { readonly there: readonly string[]; readonly here: RunFile } | undefined;
   /** The run's results. They are missing for an unfinished run or a standalone history. */

@@ -16,8 +16,8 @@ export const LINKS = [
 export type RunFile = (typeof LINKS)[number][0];
 
 /** Renders the links for the page `here`. */
-export function runLinks(there: readonly string[], here: RunFile): Html {
-  const shown = LINKS.filter(([path]) => path === here || there.includes(path));
+export function runLinks(existing: readonly string[], here: RunFile): Html {
+  const shown = LINKS.filter(([path]) => path === here || existing.includes(path));
   return html`<nav aria-label="Files of this run" data-here="${here}">
     ${shown.map(([path, text]) => (path === here ? html`<b aria-current="page">${text}</b> ` : html`<a href="${path}">${text}</a> `))}
   </nav>`;

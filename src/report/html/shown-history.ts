@@ -2,21 +2,21 @@
  * Chooses the history that a check's report shows: all of it, or for a large one only the operations cited by the
  * verdict.
  */
-import { readToJudge } from '../../checkers/analyze/check-events.ts';
+import { prepareHistory } from '../../checkers/analyze/check-events.ts';
 import type { FileReport } from '../../checkers/analyze/check-argument.ts';
 import type { ReportInput } from './report-input.ts';
 
 /** Above these limits, rereading the history as objects takes many times longer than the check. */
-const MOST = { operations: 200_000, bytes: 100e6 };
+const LIMITS = { operations: 200_000, bytes: 100e6 };
 
 /** Loads the history to show. `bytes` is the size of its file. */
-export async function shownHistory(
+export async function loadReportHistory(
   { job, checked }: Pick<FileReport, 'job' | 'checked'>,
   bytes: number,
 ): Promise<Pick<ReportInput, 'history' | 'judgement' | 'evidenceOnly'>> {
   const { verdict, queueModel = job.model, shown } = checked;
-  if (verdict.operations > MOST.operations || bytes > MOST.bytes)
+  if (verdict.operations > LIMITS.operations || bytes > LIMITS.bytes)
     return { history: shown, evidenceOnly: true };
-  const { history, judgement } = await readToJudge({ ...job, model: queueModel });
+  const { history, judgement } = await prepareHistory({ ...job, model: queueModel });
   return { history, judgement };
 }

@@ -1,17 +1,17 @@
 /** Renders the tables of a report: faults, operations, errors and nodes. */
 import { count, duration, plural } from '../../base/figures.ts';
-import { within } from '../../base/within.ts';
+import { getOrCreate } from '../../base/within.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
 import type { FaultResult } from '../../harness/runner/results.ts';
 import type { RunSeries, Sample } from '../charts/run-series.ts';
-import { figureTexts, words } from '../property-text.ts';
-import { signOf } from '../verdict-sign.ts';
+import { formatMetrics, splitCamelCase } from '../property-text.ts';
+import { verdictSign } from '../verdict-sign.ts';
 import { type Html, type Part, html } from './html.ts';
 import { quantile } from '../../base/quantile.ts';
 import { type Operation, outcomeName } from './operations.ts';
 
 /** The maximum number of rows in a table. The rest are only counted. */
-const MOST_ROWS = 500;
+const MAX_ROWS = 500;
 
 interface Column {
   readonly name: string;
@@ -22,9 +22,9 @@ interface Column {
 export function table(
   columns: readonly Column[],
   rows: readonly (readonly Part[])[],
-  most = MOST_ROWS,
+  maxRows = MAX_ROWS,
 ): Html {
-  const left = rows.length - most;
+  const omitted = rows.length - maxRows;
   const cell = (name: 'td' | 'th', i: number, text: Part): Html => {
     const right = columns[i]?.figures === true;
     if (name === 'th')
@@ -41,7 +41,7 @@ export function table(
         </tr>
       </thead>
       <tbody>
-        ${rows.slice(0, most).map(
+        ${rows.slice(0, maxRows).map(
           (row) =>
             html`<tr>
               ${row.map((text, i) => cell('td', i, text))}
@@ -49,17 +49,17 @@ export function table(
         )}
       </tbody>
     </table>
-    ${left > 0 && html`<p class="soft">and ${count(left)} more; see results.json</p>`}
+    ${omitted > 0 && html`<p class="soft">and ${count(omitted)} more; see results.json</p>`}
   </div>`;
 }
 
 /** Renders each property's result and counts. */
 export function propertiesTable(properties: readonly PropertyResult[] = []): Html | undefined {
   if (properties.length === 0) return undefined;
-  const rows = properties.map(({ name, valid, demands, figures }) => [
-    `${signOf(valid).sign} ${name}`,
+  const rows = properties.map(({ name, valid, demands, figures: numericColumns }) => [
+    `${verdictSign(valid).sign} ${name}`,
     demands,
-    figureTexts(figures).join(', '),
+    formatMetrics(numericColumns).join(', '),
   ]);
   return html`<section>
     <h2>Properties</h2>
@@ -73,14 +73,16 @@ export function faultsTable(faults: readonly FaultResult[]): Html | undefined {
   const seconds = (ms: number | null): string => (ms === null ? '' : (ms / 1000).toFixed(3));
   const rows = faults.map((fault) => {
     const { id, text, startMs, stopMs, bitten, counters, gapMs, recoveryMs, error } = fault;
-    const did = Object.entries(counters).map(([name, n]) => `${words(name)} ${count(n)}`);
+    const effects = Object.entries(counters).map(
+      ([name, n]) => `${splitCamelCase(name)} ${count(n)}`,
+    );
     return [
       String(id),
       error === undefined ? text : `${text}: ${error}`,
       seconds(startMs),
       startMs === null || stopMs === null ? '' : duration(stopMs - startMs),
       startMs === null ? 'never started' : bitten ? 'yes' : 'no',
-      did.join(', '),
+      effects.join(', '),
       gapMs === null ? '' : duration(gapMs),
       recoveryMs === null ? 'not observed' : recoveryMs === 0 ? 'immediate' : duration(recoveryMs),
     ];
@@ -102,7 +104,7 @@ export function operationsTable(operations: readonly Operation[], timed: boolean
   const kinds = new Map<string, ReturnType<typeof make>>();
   for (const operation of operations) {
     const { invoke, end } = operation;
-    const kind = within(kinds, invoke.f, make);
+    const kind = getOrCreate(kinds, invoke.f, make);
     const outcome = outcomeName(operation);
     kind.counts[outcome]++;
     if (end !== undefined && (outcome === 'ok' || outcome === 'mismatch'))
@@ -118,10 +120,10 @@ export function operationsTable(operations: readonly Operation[], timed: boolean
     return [f, ...numbers, ...(timed ? [at(0.5), at(0.99), at(1)] : [])];
   });
   const latencies = timed ? ['median', 'p99', 'max'] : [];
-  const figures = ['ok', 'mismatch', 'fail', 'info', ...latencies];
+  const numericColumns = ['ok', 'mismatch', 'fail', 'info', ...latencies];
   return html`<section>
     <h2>Operations</h2>
-    ${table([{ name: 'kind' }, ...figures.map((name) => ({ name, figures: true }))], rows)}
+    ${table([{ name: 'kind' }, ...numericColumns.map((name) => ({ name, figures: true }))], rows)}
     <p class="soft">
       An ok operation took effect, and a failed one did not. A mismatch is a compare-and-set that
       found a different value; it is checked as a read of that value. An info operation is
@@ -153,17 +155,19 @@ export function errorsTable(operations: readonly Operation[]): Html | undefined 
 export function nodesTable(series: RunSeries, samples: readonly Sample[]): Html | undefined {
   if (series.nodes.length === 0) return undefined;
   const rows = series.nodes.map((node) => {
-    const own = samples.filter((sample) => sample['node'] === node);
-    const of = (type: string): Sample[] => own.filter((sample) => sample['type'] === type);
+    const nodeSamples = samples.filter((sample) => sample['node'] === node);
+    const of = (type: string): Sample[] => nodeSamples.filter((sample) => sample['type'] === type);
     const rates = series.byNode.get(node) ?? [];
-    const answered = rates.reduce((sum, rate) => sum + (rate * series.stepNs) / 1e9, 0);
-    const out = series.outages.filter((outage) => outage.node === node);
-    const outNs = out.reduce((sum, { fromNs, toNs }) => sum + toNs - fromNs, 0);
+    const responses = rates.reduce((sum, rate) => sum + (rate * series.stepNs) / 1e9, 0);
+    const outages = series.outages.filter((outage) => outage.node === node);
+    const outNs = outages.reduce((sum, { fromNs, toNs }) => sum + toNs - fromNs, 0);
     const view = of('view').at(-1)?.['epoch'];
     return [
       node,
-      count(Math.round(answered)),
-      of('state').length === 0 ? '' : `${duration(outNs / 1e6)} in ${plural(out.length, 'outage')}`,
+      count(Math.round(responses)),
+      of('state').length === 0
+        ? ''
+        : `${duration(outNs / 1e6)} in ${plural(outages.length, 'outage')}`,
       typeof view === 'number' ? String(view) : '',
       count(of('exit').length),
     ];

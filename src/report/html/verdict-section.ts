@@ -1,5 +1,5 @@
 /** Renders the header of a report: the verdict, what it means, and what was run. */
-import { pasteable } from '../../base/pasteable.ts';
+import { rewriteCommands } from '../../base/pasteable.ts';
 import { count, duration, plural } from '../../base/figures.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
@@ -7,19 +7,19 @@ import type { Results } from '../../harness/runner/results.ts';
 import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
 import { modelLines } from '../transaction-text.ts';
 import { type Line, withText } from '../text.ts';
-import { leadersText, logRows, servedText } from '../run-text.ts';
-import { signOf } from '../verdict-sign.ts';
-import { headline, praise } from '../verdict-text.ts';
-import { judgedLateText, seenText } from '../seen-text.ts';
+import { leadersText, logRows, describeOutage } from '../run-text.ts';
+import { verdictSign } from '../verdict-sign.ts';
+import { headline, describeValid } from '../verdict-text.ts';
+import { describeDeferred, describeOnlineViolation } from '../seen-text.ts';
 import { type Html, html } from './html.ts';
 import type { ReportInput } from './report-input.ts';
 import { runLinks } from './run-links.ts';
 
 /** Formats the verdict as one line, such as `valid: 2,000 operations on 10 keys are linearizable`. */
-export function verdictWords(verdict: VerdictDocument): string {
+export function formatVerdictLine(verdict: VerdictDocument): string {
   switch (verdict.valid) {
     case true:
-      return `valid: ${praise({ ...verdict, operations: verdict.ops })}`;
+      return `valid: ${describeValid({ ...verdict, operations: verdict.ops })}`;
     case false: {
       const [first, ...rest] = verdict.anomalies;
       const more =
@@ -34,15 +34,15 @@ export function verdictWords(verdict: VerdictDocument): string {
 /** Renders everything above the charts. */
 export function verdictSection(input: ReportInput): Html {
   const { verdict, notes = [], links, evidenceOnly } = input;
-  const { sign, tone } = signOf(verdict.valid);
-  const all = evidenceOnly === true ? [...notes, notDrawn(verdict)] : notes;
+  const { sign, tone } = verdictSign(verdict.valid);
+  const all = evidenceOnly === true ? [...notes, largeHistoryNote(verdict)] : notes;
   const lines = [...facts(input), ...all.map((note): Line => ['note', note])];
   return html`<header>
     ${links !== undefined && runLinks(links.there, links.here)}
-    <p class="soft">${aboutText(input)}</p>
-    <h1><span class="${tone}">${sign}</span> ${verdictWords(verdict)}</h1>
+    <p class="soft">${describeRun(input)}</p>
+    <h1><span class="${tone}">${sign}</span> ${formatVerdictLine(verdict)}</h1>
     ${verdict.valid === 'unknown' && verdict.why !== undefined && html`<p>${verdict.why}</p>`}
-    <p>${meaning(verdict)}</p>
+    <p>${explainVerdict(verdict)}</p>
     <dl>
       ${lines.map(
         ([label, text]) =>
@@ -51,30 +51,30 @@ export function verdictSection(input: ReportInput): Html {
       )}
     </dl>
     <h3>Reproduce</h3>
-    <pre>${pasteable(input.again)}</pre>
+    <pre>${rewriteCommands(input.again)}</pre>
   </header>`;
 }
 
-function notDrawn({ valid }: VerdictDocument): string {
+function largeHistoryNote({ valid }: VerdictDocument): string {
   return `the history is large, so this page omits its operations${valid === false ? ', except those that show the anomaly' : ''}`;
 }
 
 /** Formats the system, seed and date, such as `hermes, 3 nodes · seed 7 · Saturday 19 December 2026, 04:57 UTC`. */
-export function aboutText({ name, plan, history: { header } }: ReportInput): string {
+export function describeRun({ name, plan, history: { header } }: ReportInput): string {
   const { nodes = header['nodes'], seed = header['seed'], bugs = [header['bug']] } = plan ?? {};
-  const planted = bugs.filter((bug) => typeof bug === 'string').join(', ');
+  const injected = bugs.filter((bug) => typeof bug === 'string').join(', ');
   const size = Array.isArray(nodes) ? `, ${plural(nodes.length, 'node')}` : '';
   const system = plan?.system ?? (size === '' ? undefined : 'hermes');
   const parts = [
-    system && `${system}${planted === '' ? '' : ` with ${planted}`}${size}`,
+    system && `${system}${injected === '' ? '' : ` with ${injected}`}${size}`,
     typeof seed === 'number' && `seed ${seed}`,
-    dateOf(name) ?? name,
+    formatRunDate(name) ?? name,
   ];
   return parts.filter((part) => typeof part === 'string').join(' · ');
 }
 
 /** Formats a run's start time from its directory name, such as `20261219T045732Z-7`. */
-export function dateOf(name: string): string | undefined {
+export function formatRunDate(name: string): string | undefined {
   const stamp = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z/.exec(name);
   if (stamp === null) return undefined;
   const [year, month, day, hour, minute] = stamp.slice(1).map(Number);
@@ -89,7 +89,7 @@ const DATE = new Intl.DateTimeFormat('en-GB', {
 });
 
 /** Explains the verdict for readers who do not know the terminology. */
-function meaning(verdict: VerdictDocument): string {
+function explainVerdict(verdict: VerdictDocument): string {
   const { valid, weak, consistency, onlyProperties, ops, reason } = verdict;
   if (valid === 'unknown')
     return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the history is inconclusive or could not be checked within the limits.`;
@@ -105,7 +105,7 @@ function meaning(verdict: VerdictDocument): string {
 function facts({ name, verdict, plan, results, history: { header } }: ReportInput): Line[] {
   const { checker, checkMs, power, consistency } = verdict;
   return withText([
-    ['run', dateOf(name) && name],
+    ['run', formatRunDate(name) && name],
     ['checked', `${checkMs === null ? '' : `in ${duration(checkMs)} by `}${checker}`],
     ...modelLines(consistency),
     [
@@ -125,9 +125,9 @@ function runFacts(results: Results): Line[] {
     ['caveat', results.caveat],
     ...logRows(results),
     ['clients', `${outcomeTexts(outcomes).join(', ')} in ${duration(durationMs)}${cut}`],
-    ['observed', seenText(results)],
-    ['at the end', judgedLateText(results)],
-    ['served', servedText(results)],
+    ['observed', describeOnlineViolation(results)],
+    ['at the end', describeDeferred(results)],
+    ['served', describeOutage(results)],
     ['views', epochs === null ? undefined : `epoch ${epochs.first} to ${epochs.last}`],
     ['leaders', leadersText(results)],
     ...skipped.map(({ kind, reason }): Line => ['skipped', `${kind}: ${reason}`]),
@@ -137,11 +137,11 @@ function runFacts(results: Results): Line[] {
 
 function planFacts(plan: Plan): Line[] {
   const { system, protocol, bugs, nodes, runtime, workload, clients, seed, commit } = plan;
-  const planted = bugs.length > 0 ? ` with injected ${bugs.join(', ')}` : '';
+  const injected = bugs.length > 0 ? ` with injected ${bugs.join(', ')}` : '';
   return [
     [
       'system',
-      `${[system, ''].includes(protocol) ? system : `${system}, ${protocol}`}${planted}, ${plural(nodes.length, 'node')}, ${runtime}`,
+      `${[system, ''].includes(protocol) ? system : `${system}, ${protocol}`}${injected}, ${plural(nodes.length, 'node')}, ${runtime}`,
     ],
     [
       'workload',

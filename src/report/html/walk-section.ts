@@ -5,9 +5,9 @@
  */
 import { plural } from '../../base/figures.ts';
 import type { AnomalyWalk } from '../../checkers/walk-anomaly.ts';
-import type { Next, Standing, Walk, Way } from '../../checkers/walk.ts';
+import type { NextEffect, WalkStep, Walk, WalkOrder } from '../../checkers/walk.ts';
 import { type Html, html } from './html.ts';
-import { answered, asked, type Operation } from './operations.ts';
+import { formatResult, formatInvocation, type Operation } from './operations.ts';
 
 /** The operations by the index of their invocation. */
 type ByEvent = ReadonlyMap<number, Operation>;
@@ -19,7 +19,7 @@ export function walkSection(
   x: (ns: number) => number,
 ): Html {
   const { steps, skipped } = walk;
-  const by = operationsIn(walk, all);
+  const operations = operationsIn(walk, all);
   const begin = steps[0]?.event;
   return html`<div class="walk">
     <h3>Longest linearizable prefix</h3>
@@ -41,8 +41,8 @@ export function walkSection(
       /><button type="button" data-by="1">next →</button><span class="soft step-count"></span>
     </div>
     <ol class="steps" start="${begin === undefined ? 0 : skipped}">
-      ${steps.map((step, i) => stepItem(step, steps[i + 1]?.event ?? walk.stuck, by, x))}
-      ${lastItem(walk, by, x)}
+      ${steps.map((step, i) => stepItem(step, steps[i + 1]?.event ?? walk.stuck, operations, x))}
+      ${lastItem(walk, operations, x)}
     </ol>
   </div>`;
 }
@@ -62,27 +62,37 @@ function operationsIn({ steps, stuck, tried }: Walk, all: readonly Operation[]):
   );
 }
 
-function stepItem(step: Standing, soon: number, by: ByEvent, x: (ns: number) => number): Html {
+function stepItem(
+  step: WalkStep,
+  nextEvent: number,
+  operations: ByEvent,
+  x: (ns: number) => number,
+): Html {
   const { event, states, ways, next } = step;
-  const at = (event === undefined ? by.get(soon)?.invoke : by.get(event)?.end)?.time;
+  const at = (event === undefined ? operations.get(nextEvent)?.invoke : operations.get(event)?.end)
+    ?.time;
   return html`<li
     data-x="${at === undefined ? '' : Math.round(10 * x(at)) / 10}"
     data-answered="${event ?? ''}"
     data-running="${next.map((n) => n.event).join(' ')}"
   >
     <p>
-      ${event === undefined ? 'No operation has completed yet.' : html`${operationText(event, by)} completed.`}
-      The key ${states.length === 1 ? 'holds' : 'can hold'} ${choice(states)}.
+      ${event === undefined ? 'No operation has completed yet.' : html`${operationText(event, operations)} completed.`}
+      The key ${states.length === 1 ? 'holds' : 'can hold'} ${formatAlternatives(states)}.
     </p>
-    ${event !== undefined && orders(ways, by)}
+    ${event !== undefined && orders(ways, operations)}
     <ul class="running">
-      ${next.map((one) => html`<li data-op="${one.event}">${operationText(one.event, by)} ${prospects(one)}</li>`)}
+      ${next.map((one) => html`<li data-op="${one.event}">${operationText(one.event, operations)} ${describeEffects(one)}</li>`)}
     </ul>
   </li>`;
 }
 
-function lastItem({ steps, stuck, tried }: Walk, by: ByEvent, x: (ns: number) => number): Html {
-  const at = by.get(stuck)?.end?.time;
+function lastItem(
+  { steps, stuck, tried }: Walk,
+  operations: ByEvent,
+  x: (ns: number) => number,
+): Html {
+  const at = operations.get(stuck)?.end?.time;
   const states = [...new Set(tried.map(({ state }) => state))];
   return html`<li
     class="stuck"
@@ -91,8 +101,8 @@ function lastItem({ steps, stuck, tried }: Walk, by: ByEvent, x: (ns: number) =>
     data-running="${(steps.at(-1)?.next ?? []).flatMap(({ event }) => (event === stuck ? [] : [event])).join(' ')}"
   >
     <p>
-      <span class="bad">✘</span> ${operationText(stuck, by)} cannot be linearized: every order that
-      explains the earlier responses leaves ${choice(states)}.
+      <span class="bad">✘</span> ${operationText(stuck, operations)} cannot be linearized: every
+      order that explains the earlier responses leaves ${formatAlternatives(states)}.
     </p>
     <table>
       <thead>
@@ -106,9 +116,9 @@ function lastItem({ steps, stuck, tried }: Walk, by: ByEvent, x: (ns: number) =>
         ${tried.map(
           (way) =>
             html`<tr data-op="${stuck}">
-              <td>${trail(way, by)}</td>
+              <td>${formatOrder(way, operations)}</td>
               <td><code>${way.state}</code></td>
-              <td>${operationText(stuck, by)} <span class="bad">✘ impossible</span></td>
+              <td>${operationText(stuck, operations)} <span class="bad">✘ impossible</span></td>
             </tr>`,
         )}
       </tbody>
@@ -116,12 +126,12 @@ function lastItem({ steps, stuck, tried }: Walk, by: ByEvent, x: (ns: number) =>
   </li>`;
 }
 
-function orders(ways: readonly Way[], by: ByEvent): Html {
+function orders(ways: readonly WalkOrder[], operations: ByEvent): Html {
   return html`<ul class="orders">
     ${ways.map((way) => {
-      const early = way.early.map((event) => operationText(event, by));
+      const early = way.early.map((event) => operationText(event, operations));
       return html`<li>
-        ${trail(way, by)} →
+        ${formatOrder(way, operations)} →
         <code>${way.state}</code
         >${early.length > 0 && html`<span class="soft"> (still pending: ${listed(early)})</span>`}
       </li>`;
@@ -130,24 +140,27 @@ function orders(ways: readonly Way[], by: ByEvent): Html {
 }
 
 /** Formats the last few operations of an order. */
-function trail({ last, longer }: Way, by: ByEvent): Html {
+function formatOrder({ last, longer }: WalkOrder, operations: ByEvent): Html {
   if (last.length === 0) return html`<span class="soft">nothing yet</span>`;
-  return html`${longer && '… '}${last.map((event) => briefly(event, by)).join(', ')}`;
+  return html`${longer && '… '}${last.map((event) => formatBriefly(event, operations)).join(', ')}`;
 }
 
 /**
  * Describes a pending operation's possible effects, such as `would change 4 to 5; is impossible while the key holds 9`.
  */
-function prospects({ gives, never, done }: Next): Html {
+function describeEffects({ gives, never, done }: NextEffect): Html {
   const changes = gives.filter(([from, to]) => from !== to);
   const fits = gives.filter(([from, to]) => from === to).map(([from]) => from);
   const parts: Html[] = [
     ...changes.map(([from, to]) => html`would change <code>${from}</code> to <code>${to}</code>`),
     ...(fits.length > 0
-      ? [html`<span class="good">is consistent with</span> ${choice(fits)}`]
+      ? [html`<span class="good">is consistent with</span> ${formatAlternatives(fits)}`]
       : []),
     ...(never.length > 0
-      ? [html`<span class="bad">is impossible</span> while the key holds ${choice(never)}`]
+      ? [
+          html`<span class="bad">is impossible</span> while the key holds
+            ${formatAlternatives(never)}`,
+        ]
       : []),
     ...(done ? [html`has already taken effect in some orders`] : []),
   ];
@@ -158,7 +171,7 @@ function prospects({ gives, never, done }: Next): Html {
  * Describes the possible states before and after an operation's response, for its tooltip. Returns undefined if it is
  * not part of a step.
  */
-export function outlook(event: number, { steps, stuck, tried }: Walk): string | undefined {
+export function describeStates(event: number, { steps, stuck, tried }: Walk): string | undefined {
   if (event === stuck) {
     const states = [...new Set(tried.map(({ state }) => state))];
     return `Every order of the other operations leaves ${states.join(' or ')}, so this result is impossible`;
@@ -169,7 +182,7 @@ export function outlook(event: number, { steps, stuck, tried }: Walk): string | 
   return `The key could hold ${before.states.join(' or ')} before this response and ${after.states.join(' or ')} after it`;
 }
 
-function choice(states: readonly string[]): Html {
+function formatAlternatives(states: readonly string[]): Html {
   const shown = states.slice(0, 12);
   const more = states.length - shown.length;
   return html`${shown.map((state, i) => html`${i > 0 && (i === shown.length - 1 && more === 0 ? ' or ' : ', ')}<code>${state}</code>`)}${more > 0 && ` or one of ${more} more`}`;
@@ -179,19 +192,19 @@ function listed(parts: readonly Html[]): Html {
   return html`${parts.map((part, i) => html`${i > 0 && ', '}${part}`)}`;
 }
 
-function operationText(event: number, by: ByEvent): Html {
-  const operation = by.get(event);
+function operationText(event: number, operations: ByEvent): Html {
+  const operation = operations.get(event);
   if (operation === undefined) return html`event ${event}`;
   const { process } = operation.invoke;
-  return html`<b>${asked(operation)} → ${answered(operation)}</b>
+  return html`<b>${formatInvocation(operation)} → ${formatResult(operation)}</b>
     <span class="soft">(process ${process}, event ${event})</span>`;
 }
 
-function briefly(event: number, by: ByEvent): string {
-  const operation = by.get(event);
+function formatBriefly(event: number, operations: ByEvent): string {
+  const operation = operations.get(event);
   if (operation === undefined) return `event ${event}`;
   const { end } = operation;
   return end?.type === 'ok' && operation.invoke.f !== 'write'
-    ? `${asked(operation)} → ${answered(operation)}`
-    : asked(operation);
+    ? `${formatInvocation(operation)} → ${formatResult(operation)}`
+    : formatInvocation(operation);
 }

@@ -4,15 +4,15 @@
  */
 import { duration } from '../../base/figures.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { short, ticks } from '../charts/axis.ts';
-import { classOf, round, WIDTH } from '../charts/frame.ts';
-import { timeLine } from '../charts/plots.ts';
+import { formatCompact, ticks } from '../charts/axis.ts';
+import { faultClass, round, WIDTH } from '../charts/frame.ts';
+import { verticalGridLine } from '../charts/plots.ts';
 import type { FaultSpan } from '../charts/run-series.ts';
-import { cut } from '../../base/cut.ts';
-import { xmlText } from '../../base/xml-text.ts';
+import { truncate } from '../../base/cut.ts';
+import { escapeXml } from '../../base/xml-text.ts';
 import { type Html, trusted } from './html.ts';
-import { type Sign, keyOf } from './key.ts';
-import { answered, asked, type Operation } from './operations.ts';
+import { type LegendEntry, renderLegend } from './key.ts';
+import { formatResult, formatInvocation, type Operation } from './operations.ts';
 import type { Window, WindowOperation } from './window.ts';
 
 const LEFT = 118;
@@ -20,11 +20,11 @@ const RIGHT = 16;
 const PLOT = WIDTH - LEFT - RIGHT;
 const ROW = 36;
 /** The character widths for regular and bold text. Labels are mostly digits, which are wide. */
-const LETTER = 6.7;
-const BOLD = 7.5;
+const CHAR_WIDTH = 6.7;
+const BOLD_CHAR_WIDTH = 7.5;
 
 /** The context that the diagram needs in addition to its window. */
-export interface Around {
+export interface WindowContext {
   /** The faults of the whole run. */
   readonly faults: readonly FaultSpan[];
   /** Whether the history has timestamps. If not, event indices serve as times in ms. */
@@ -51,11 +51,11 @@ export type Remark = (event: number) => string | undefined;
 
 export function windowFigure(
   window: Window,
-  { faults, timed, remark = () => undefined }: Around,
+  { faults, timed, remark = () => undefined }: WindowContext,
 ): Html {
   const { operations, fromNs, toNs } = window;
-  const telling = operations.filter(({ role }) => role !== 'near');
-  const processes = [...new Set([...processesOf(telling), ...processesOf(operations)])];
+  const evidence = operations.filter(({ role }) => role !== 'near');
+  const processes = [...new Set([...listProcesses(evidence), ...listProcesses(operations)])];
   const on = faults.filter((fault) => fault.fromNs <= toNs && fault.toNs >= fromNs);
   const rowsTop = 12 + on.length * 18;
   const bottom = rowsTop + processes.length * ROW;
@@ -65,7 +65,7 @@ export function windowFigure(
     `<svg class="window" viewBox="0 0 ${WIDTH} ${height}" role="group" aria-label="The operations around the anomaly, a row per process">`,
     ...grid(view),
     ...on.flatMap((fault, i) => faultRow(fault, i, view)),
-    ...operations.flatMap((o) => (o.marked ? here(o, view) : [])),
+    ...operations.flatMap((o) => (o.marked ? highlightColumn(o, view) : [])),
     ...processes.flatMap((process, row) => processRow(process, row, view)),
     `<line class="now" x1="0" x2="0" y1="6" y2="${bottom}" visibility="hidden"/>`,
     '</svg>',
@@ -74,7 +74,7 @@ export function windowFigure(
 }
 
 /** Highlights the time span of the non-linearizable operation across all rows. */
-function here({ invoke, end }: WindowOperation, { x, window, bottom }: View): string[] {
+function highlightColumn({ invoke, end }: WindowOperation, { x, window, bottom }: View): string[] {
   const from = Math.max(LEFT, x(invoke.time));
   const width = Math.max(10, x(Math.min(end?.time ?? window.toNs, window.toNs)) - from);
   return [
@@ -82,29 +82,29 @@ function here({ invoke, end }: WindowOperation, { x, window, bottom }: View): st
   ];
 }
 
-const bar26 = (classes: string): string =>
+const legendBar = (classes: string): string =>
   `<g class="op ${classes}"><rect x="1" y="1" width="24" height="10" rx="2"/></g>`;
 
 /** Renders the legend. Set `hasSteps` if the page can step through the window. */
-export function windowKey({ operations, hidden }: Window, walked: boolean): Html {
+export function windowLegend({ operations, hidden }: Window, hasSteps: boolean): Html {
   const has = (role: WindowOperation['role']): boolean =>
     operations.some((o) => o.role === role && !o.marked);
   const open = ({ end, role }: WindowOperation): boolean =>
     role !== 'optional' && (end === undefined || end.type === 'info');
-  const signs: (Sign | false)[] = [
-    operations.some(({ marked }) => marked) && [bar26('marked'), '✘ cannot be linearized'],
-    has('strong') && [bar26('strong'), 'other evidence'],
-    has('optional') && [bar26('optional'), 'indeterminate; neither outcome is linearizable'],
-    has('related') && [bar26('related'), '◆ tried to write the observed value'],
-    operations.some(open) && [bar26('near open'), 'indeterminate'],
-    (has('near') || hidden > 0) && [bar26('near'), 'other operations on this key'],
-    walked && [bar26('near running'), 'pending at the current step'],
+  const entries: (LegendEntry | false)[] = [
+    operations.some(({ marked }) => marked) && [legendBar('marked'), '✘ cannot be linearized'],
+    has('strong') && [legendBar('strong'), 'other evidence'],
+    has('optional') && [legendBar('optional'), 'indeterminate; neither outcome is linearizable'],
+    has('related') && [legendBar('related'), '◆ tried to write the observed value'],
+    operations.some(open) && [legendBar('near open'), 'indeterminate'],
+    (has('near') || hidden > 0) && [legendBar('near'), 'other operations on this key'],
+    hasSteps && [legendBar('near running'), 'pending at the current step'],
   ];
-  return keyOf(signs.filter((sign) => sign !== false));
+  return renderLegend(entries.filter((sign) => sign !== false));
 }
 
 /** Returns the distinct processes in sorted order. */
-function processesOf(operations: readonly Operation[]): (number | string)[] {
+function listProcesses(operations: readonly Operation[]): (number | string)[] {
   return [...new Set(operations.map(({ invoke }) => invoke.process))].toSorted(inOrder);
 }
 
@@ -121,7 +121,12 @@ function grid({ window: { fromNs, toNs }, timed, x, bottom }: View): string[] {
     : 'event index (the history has no real timestamps)';
   return [
     ...marks.flatMap((mark) =>
-      timeLine(x((begin + mark) * 1e6), short(timed ? mark : begin + mark), 6, bottom),
+      verticalGridLine(
+        x((begin + mark) * 1e6),
+        formatCompact(timed ? mark : begin + mark),
+        6,
+        bottom,
+      ),
     ),
     `<text class="label" x="${LEFT + PLOT / 2}" y="${bottom + 33}" text-anchor="middle">${label}</text>`,
   ];
@@ -132,80 +137,87 @@ function faultRow({ kind, text, fromNs, toNs }: FaultSpan, row: number, view: Vi
   const y = 8 + row * 18;
   const [from, to] = [x(Math.max(fromNs, window.fromNs)), x(Math.min(toNs, window.toNs))];
   const width = round(Math.max(1, to - from));
-  const at = Math.min(from, WIDTH - RIGHT - cut(text, 60).length * LETTER);
+  const at = Math.min(from, WIDTH - RIGHT - truncate(text, 60).length * CHAR_WIDTH);
   return [
-    `<rect class="band ${classOf(kind)}" x="${round(from)}" y="${y + 13}" width="${width}" height="${bottom - y - 13}"/>`,
-    `<rect class="${classOf(kind)}" x="${round(from)}" y="${y + 12}" width="${width}" height="3"/>`,
-    `<text class="name" x="${round(at + 2)}" y="${y + 9}">${xmlText(cut(text, 60))}</text>`,
+    `<rect class="band ${faultClass(kind)}" x="${round(from)}" y="${y + 13}" width="${width}" height="${bottom - y - 13}"/>`,
+    `<rect class="${faultClass(kind)}" x="${round(from)}" y="${y + 12}" width="${width}" height="3"/>`,
+    `<text class="name" x="${round(at + 2)}" y="${y + 9}">${escapeXml(truncate(text, 60))}</text>`,
   ];
 }
 
 function processRow(process: number | string, row: number, view: View): string[] {
   const y = view.rowsTop + row * ROW;
-  const own = view.window.operations.filter(({ invoke }) => invoke.process === process);
-  const node = own[0]?.invoke.node;
+  const operations = view.window.operations.filter(({ invoke }) => invoke.process === process);
+  const node = operations[0]?.invoke.node;
   let free = LEFT;
-  const bars = own.flatMap((operation, i) => {
-    const rest = own.slice(i + 1);
-    const telling = rest.find(({ role }) => role !== 'near');
-    const { lines, labelEnd } = bar(operation, { next: rest[0], telling, y, free }, view);
+  const bars = operations.flatMap((operation, i) => {
+    const rest = operations.slice(i + 1);
+    const evidence = rest.find(({ role }) => role !== 'near');
+    const { lines, labelEnd } = bar(
+      operation,
+      { next: rest[0], nextEvidence: evidence, y, free },
+      view,
+    );
     free = Math.max(free, labelEnd);
     return lines;
   });
   const name = `process ${process}${node === undefined ? '' : `, ${node}`}`;
   return [
-    `<text class="node" x="${LEFT - 8}" y="${y + 25}" text-anchor="end">${xmlText(cut(name, 18))}</text>`,
+    `<text class="node" x="${LEFT - 8}" y="${y + 25}" text-anchor="end">${escapeXml(truncate(name, 18))}</text>`,
     `<line class="axis" x1="${LEFT}" y1="${y + ROW}" x2="${WIDTH - RIGHT}" y2="${y + ROW}"/>`,
     ...bars,
   ];
 }
 
 /** A bar's position in its row: the bars that follow it, and where there is space for a label. */
-interface Place {
+interface BarPosition {
   readonly next: WindowOperation | undefined;
   /** The next bar that must be labelled. */
-  readonly telling: WindowOperation | undefined;
+  readonly nextEvidence: WindowOperation | undefined;
   readonly y: number;
   readonly free: number;
 }
 
 function bar(
   o: WindowOperation,
-  { next, telling, y, free }: Place,
+  { next, nextEvidence: evidence, y, free }: BarPosition,
   { window, x, remark, timed }: View,
 ): { readonly lines: string[]; readonly labelEnd: number } {
   const open = o.end === undefined || o.end.type === 'info';
   const endNs = open ? window.toNs : Math.min(o.end?.time ?? window.toNs, window.toNs);
   const from = Math.max(LEFT, x(o.invoke.time));
   // Evidence bars get a larger minimum width so that they stay visible on a long axis.
-  const least = o.marked ? 10 : o.role === 'near' ? 3 : 7;
-  const width = Math.max(least, Math.min(WIDTH - RIGHT, x(endNs)) - from);
-  const letters = (before: WindowOperation | undefined): number => {
-    const until = before === undefined ? WIDTH - RIGHT : nameBegin(before, x);
-    return from < free ? 0 : Math.floor((until - from - 4) / LETTER);
+  const minWidth = o.marked ? 10 : o.role === 'near' ? 3 : 7;
+  const width = Math.max(minWidth, Math.min(WIDTH - RIGHT, x(endNs)) - from);
+  const availableChars = (before: WindowOperation | undefined): number => {
+    const until = before === undefined ? WIDTH - RIGHT : labelStart(before, x);
+    return from < free ? 0 : Math.floor((until - from - 4) / CHAR_WIDTH);
   };
-  const text = nameOf(o);
-  const label = labelOf(o, text, letters(next), letters(telling));
-  const at = Math.min(from, WIDTH - RIGHT - label.length * (o.marked ? BOLD : LETTER));
+  const text = operationLabel(o);
+  const label = fitLabel(o, text, availableChars(next), availableChars(evidence));
+  const at = Math.min(
+    from,
+    WIDTH - RIGHT - label.length * (o.marked ? BOLD_CHAR_WIDTH : CHAR_WIDTH),
+  );
   const classes = ['op', o.role, ...(o.marked ? ['marked'] : []), ...(open ? ['open'] : [])];
   const lines = [
-    `<g class="${classes.join(' ')}" data-op="${o.invoke.index}" tabindex="0"><title>${xmlText(described(o, timed, remark(o.invoke.index)))}</title>`,
+    `<g class="${classes.join(' ')}" data-op="${o.invoke.index}" tabindex="0"><title>${escapeXml(formatTooltip(o, timed, remark(o.invoke.index)))}</title>`,
     `<rect x="${round(from)}" y="${y + 16}" width="${round(width)}" height="13" rx="2"/>`,
     ...(label === ''
       ? []
-      : [`<text class="name" x="${round(at)}" y="${y + 12}">${xmlText(label)}</text>`]),
+      : [`<text class="name" x="${round(at)}" y="${y + 12}">${escapeXml(label)}</text>`]),
     '</g>',
   ];
-  return { lines, labelEnd: label === '' ? 0 : at + (label.length + 1) * LETTER };
+  return { lines, labelEnd: label === '' ? 0 : at + (label.length + 1) * CHAR_WIDTH };
 }
 
-function nameOf(o: WindowOperation): string {
-  return `${o.marked ? '✘ ' : o.role === 'related' ? '◆ ' : ''}${asked(o)} → ${answered(o)}`;
+function operationLabel(o: WindowOperation): string {
+  return `${o.marked ? '✘ ' : o.role === 'related' ? '◆ ' : ''}${formatInvocation(o)} → ${formatResult(o)}`;
 }
 
 /** Returns the x coordinate of a label: that of its bar, shifted left if it would overflow the right edge. */
-function nameBegin(o: WindowOperation, x: View['x']): number {
-  const width = o.marked ? Math.min(nameOf(o).length, 26) * BOLD : 0;
+function labelStart(o: WindowOperation, x: View['x']): number {
+  const width = o.marked ? Math.min(operationLabel(o).length, 26) * BOLD_CHAR_WIDTH : 0;
   return Math.min(x(o.invoke.time), WIDTH - RIGHT - width);
 }
 
@@ -213,16 +225,16 @@ function nameBegin(o: WindowOperation, x: View['x']): number {
  * Fits a label. The non-linearizable operation is always labelled, other evidence is labelled up to the next piece of
  * evidence, and the remaining bars only where there is space.
  */
-function labelOf(
+function fitLabel(
   { role, marked }: WindowOperation,
   text: string,
-  room: number,
-  roomOfEvidence: number,
+  space: number,
+  spaceToNextEvidence: number,
 ): string {
-  if (role === 'near') return text.length <= room ? text : '';
-  if (marked) return cut(text, Math.max(room, 26));
-  const most = Math.min(roomOfEvidence, Math.max(room, 26));
-  return most < 5 ? '' : cut(text, most);
+  if (role === 'near') return text.length <= space ? text : '';
+  if (marked) return truncate(text, Math.max(space, 26));
+  const maxLength = Math.min(spaceToNextEvidence, Math.max(space, 26));
+  return maxLength < 5 ? '' : truncate(text, maxLength);
 }
 
 const ROLES: Readonly<Record<WindowOperation['role'], string>> = {
@@ -233,7 +245,7 @@ const ROLES: Readonly<Record<WindowOperation['role'], string>> = {
 };
 
 /** Returns an operation's tooltip. */
-function described(o: WindowOperation, timed: boolean, more?: string): string {
+function formatTooltip(o: WindowOperation, timed: boolean, more?: string): string {
   const { invoke, end } = o;
   const at = ({ time, index }: HistoryEvent): string =>
     timed ? `${(time / 1e6).toFixed(3)} ms` : `event ${index}`;
@@ -245,5 +257,5 @@ function described(o: WindowOperation, timed: boolean, more?: string): string {
       : `from ${at(invoke)} to ${at(end)}${lasted}`;
   const role = o.marked ? '. It cannot be linearized' : ROLES[o.role];
   const who = `process ${invoke.process}${invoke.node === undefined ? '' : ` on ${invoke.node}`}`;
-  return `event ${invoke.index}, ${who}: ${asked(o)} → ${answered(o)}, ${took}${role}.${more === undefined ? '' : ` ${more}.`}`;
+  return `event ${invoke.index}, ${who}: ${formatInvocation(o)} → ${formatResult(o)}, ${took}${role}.${more === undefined ? '' : ` ${more}.`}`;
 }

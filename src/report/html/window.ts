@@ -22,14 +22,14 @@ export interface WindowOperation extends Operation {
 }
 
 /** The maximum numbers of context operations and of rows. */
-const MOST_NEAR = 150;
-const MOST_ROWS = 24;
+const MAX_NEAR = 150;
+const MAX_ROWS = 24;
 
 /**
  * Selects the window, or returns undefined if the anomaly cites no operations. `last` is the operation that cannot be
  * linearized.
  */
-export function windowOf(
+export function selectWindow(
   anomaly: Pick<Anomaly, 'operations' | 'optional'>,
   all: readonly Operation[],
   last = anomaly.operations.at(-1),
@@ -41,8 +41,8 @@ export function windowOf(
   if (culprit === undefined) return undefined;
   const { key } = culprit.invoke;
   const related = all.filter((o) => o.invoke.key === key && writesSeenBy(culprit, o));
-  const linked = new Set(related.slice(0, MOST_RELATED).map(({ invoke }) => invoke.index));
-  const [fromNs, toNs] = boundsOf(culprit, evidence, related.slice(0, MOST_RELATED));
+  const linked = new Set(related.slice(0, MAX_RELATED).map(({ invoke }) => invoke.index));
+  const [fromNs, toNs] = windowBounds(culprit, evidence, related.slice(0, MAX_RELATED));
   const near = all.filter(
     ({ invoke, end: e }) =>
       invoke.key === key &&
@@ -53,10 +53,10 @@ export function windowOf(
   );
   const nearest = near.toSorted((a, b) => distance(a, culprit) - distance(b, culprit));
   const rows = new Set(
-    [...evidence, ...nearest.slice(0, MOST_NEAR)].map(({ invoke }) => invoke.process),
+    [...evidence, ...nearest.slice(0, MAX_NEAR)].map(({ invoke }) => invoke.process),
   );
-  const drawn = new Set([...rows].slice(0, MOST_ROWS));
-  const shown = nearest.slice(0, MOST_NEAR).filter(({ invoke }) => drawn.has(invoke.process));
+  const drawn = new Set([...rows].slice(0, MAX_ROWS));
+  const shown = nearest.slice(0, MAX_NEAR).filter(({ invoke }) => drawn.has(invoke.process));
   // An acknowledged operation took effect, even if the proof does not rely on that.
   const role = ({ invoke: { index }, end }: Operation): WindowOperation['role'] =>
     strong.has(index) || (optional.has(index) && end?.type === 'ok')
@@ -73,9 +73,9 @@ export function windowOf(
 }
 
 /** The maximum number of writers of the observed value to include. */
-const MOST_RELATED = 4;
+const MAX_RELATED = 4;
 /** Related operations may extend the window by at most this factor. */
-const STRETCH = 12;
+const MAX_EXTENSION = 12;
 
 /** Returns whether an operation tried to write the value that `culprit` observed. */
 function writesSeenBy(culprit: Operation, { invoke }: Operation): boolean {
@@ -86,26 +86,26 @@ function writesSeenBy(culprit: Operation, { invoke }: Operation): boolean {
 }
 
 /** Returns the time range of the evidence plus a margin, extended to the related operations that are close enough. */
-function boundsOf(
+function windowBounds(
   culprit: Operation,
   evidence: readonly Operation[],
   related: readonly Operation[],
 ): readonly [fromNs: number, toNs: number] {
-  const own = endOf(culprit) - culprit.invoke.time;
+  const culpritNs = endTime(culprit) - culprit.invoke.time;
   let begin = Math.min(...evidence.map(({ invoke }) => invoke.time));
-  let end = Math.max(...evidence.map(endOf));
-  const most = STRETCH * Math.max(end - begin, 4 * own, 1e6);
+  let end = Math.max(...evidence.map(endTime));
+  const maxNs = MAX_EXTENSION * Math.max(end - begin, 4 * culpritNs, 1e6);
   for (const operation of related) {
-    const [from, to] = [operation.invoke.time, endOf(operation)];
-    if (Math.max(end, to) - Math.min(begin, from) > most) continue;
+    const [from, to] = [operation.invoke.time, endTime(operation)];
+    if (Math.max(end, to) - Math.min(begin, from) > maxNs) continue;
     begin = Math.min(begin, from);
     end = Math.max(end, to);
   }
-  const margin = Math.max(0.12 * (end - begin), 2 * own, 200e3);
+  const margin = Math.max(0.12 * (end - begin), 2 * culpritNs, 200e3);
   return [Math.max(0, begin - margin), end + margin];
 }
 
-function endOf({ invoke, end }: Operation): number {
+function endTime({ invoke, end }: Operation): number {
   return end?.time ?? invoke.time;
 }
 

@@ -15,20 +15,20 @@ export interface FaultSpan {
   readonly nodes: readonly string[];
 }
 
-const ENDS: Readonly<Record<string, string>> = {
+const END_OPERATIONS: Readonly<Record<string, string>> = {
   'start-partition': 'stop-partition',
   kill: 'start',
   pause: 'resume',
 };
 
 /** Returns the time axis and fault bands shared by all charts of a test. */
-export function overTest(
+export function testTimeAxis(
   history: readonly TestEvent[],
 ): Pick<Chart, 'x' | 'faults'> & { readonly end: number } {
   return {
     x: 'seconds since the test began',
     end: Math.max((history.at(-1)?.time ?? 0) / 1e9, 1e-3),
-    faults: faultsOf(history).map(({ kind, name, from, to }) => ({
+    faults: extractFaults(history).map(({ kind, name, from, to }) => ({
       kind,
       name,
       from: from / 1e6,
@@ -37,10 +37,10 @@ export function overTest(
   };
 }
 
-export function faultsOf(history: readonly TestEvent[]): FaultSpan[] {
+export function extractFaults(history: readonly TestEvent[]): FaultSpan[] {
   const last = (history.at(-1)?.time ?? 0) / 1000;
   return history.flatMap(({ process, f, value, time, index }): FaultSpan[] => {
-    const end = ENDS[f];
+    const end = END_OPERATIONS[f];
     if (process !== 'nemesis' || end === undefined || typeof value === 'string') return [];
     const ended = history.find((event) => event.index > index && event.f === end);
     const kind = f.replace('start-', '');

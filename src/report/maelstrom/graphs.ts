@@ -3,8 +3,8 @@ import type { TestEvent } from '../../maelstrom/history.ts';
 import { roundUp } from '../charts/axis.ts';
 import { type Chart, type Series, chartFile } from '../charts/line-chart.ts';
 import { quantile } from '../../base/quantile.ts';
-import { overTest } from './faults.ts';
-import { type Operation, operationsOf } from './operations.ts';
+import { testTimeAxis } from './faults.ts';
+import { type Operation, pairOperations } from './operations.ts';
 
 /** The outcomes with Maelstrom's colours: blue, orange and pink. */
 const TYPES = [
@@ -28,24 +28,24 @@ export function graphs(
   workload: string,
   history: readonly TestEvent[],
 ): ReadonlyMap<string, string> {
-  const common = overTest(history);
+  const common = testTimeAxis(history);
   const step = roundUp(common.end / STEPS);
-  const operations = operationsOf(history).filter(({ end }) => end !== undefined);
+  const operations = pairOperations(history).filter(({ end }) => end !== undefined);
   const byF = [...Map.groupBy(operations, ({ invoke }) => invoke.f)].toSorted(([a], [b]) =>
     a < b ? -1 : 1,
   );
-  const drawn: Readonly<Record<string, Chart>> = {
+  const charts: Readonly<Record<string, Chart>> = {
     'latency-raw': {
       ...common,
       title: `${workload}: latency of each request`,
       y: 'latency',
       latencies: true,
-      series: byF.flatMap(([f, own], shape) =>
-        ofEachType(own, (name, color, some) => ({
+      series: byF.flatMap(([f, ofFunction], shape) =>
+        seriesByOutcome(ofFunction, (name, color, group) => ({
           name: `${f} ${name}`,
           color,
           shape,
-          points: some.map((o) => ({ x: secondsOf(o.invoke), y: latencyOf(o) })),
+          points: group.map((o) => ({ x: timeSeconds(o.invoke), y: latencyMs(o) })),
         })),
       ),
     },
@@ -54,11 +54,11 @@ export function graphs(
       title: `${workload}: latency quantiles`,
       y: 'latency',
       latencies: true,
-      series: byF.flatMap(([f, own], shape) => {
-        const steps = inSteps(own, ({ invoke }) => invoke, step);
+      series: byF.flatMap(([f, ofFunction], shape) => {
+        const steps = bucketByTime(ofFunction, ({ invoke }) => invoke, step);
         return QUANTILES.map(([q, color]): Series => {
-          const points = steps.map(([x, some]) => {
-            const sorted = some.map(latencyOf).toSorted((a, b) => a - b);
+          const points = steps.map(([x, group]) => {
+            const sorted = group.map(latencyMs).toSorted((a, b) => a - b);
             return { x, y: quantile(sorted, q) ?? 0 };
           });
           return { name: `${f} ${q}`, color, shape, line: 'plain', points };
@@ -69,9 +69,9 @@ export function graphs(
       ...common,
       title: `${workload}: throughput`,
       y: 'operations per second',
-      series: byF.flatMap(([f, own], shape) =>
-        ofEachType(own, (name, color, some) => {
-          const steps = new Map(inSteps(some, ({ invoke, end }) => end ?? invoke, step));
+      series: byF.flatMap(([f, ofFunction], shape) =>
+        seriesByOutcome(ofFunction, (name, color, group) => {
+          const steps = new Map(bucketByTime(group, ({ invoke, end }) => end ?? invoke, step));
           const points = Array.from({ length: Math.ceil(common.end / step) }, (_, i) => {
             const x = (i + 0.5) * step;
             return { x, y: (steps.get(x)?.length ?? 0) / step };
@@ -81,33 +81,33 @@ export function graphs(
       ),
     },
   };
-  return new Map(Object.entries(drawn).map(([name, of]) => [`${name}.svg`, chartFile(of)]));
+  return new Map(Object.entries(charts).map(([name, of]) => [`${name}.svg`, chartFile(of)]));
 }
 
-function ofEachType(
+function seriesByOutcome(
   operations: readonly Operation[],
-  make: (name: string, color: string, some: readonly Operation[]) => Series,
+  make: (name: string, color: string, group: readonly Operation[]) => Series,
 ): Series[] {
   return TYPES.flatMap(([type, color]) => {
-    const some = operations.filter(({ end }) => end?.type === type);
-    return some.length === 0 ? [] : [make(type, color, some)];
+    const group = operations.filter(({ end }) => end?.type === type);
+    return group.length === 0 ? [] : [make(type, color, group)];
   });
 }
 
 /** Groups operations into time buckets, each keyed by its midpoint. */
-function inSteps(
+function bucketByTime(
   operations: readonly Operation[],
   when: (operation: Operation) => TestEvent,
   step: number,
 ): [middle: number, operations: Operation[]][] {
-  const steps = Map.groupBy(operations, (o) => Math.floor(secondsOf(when(o)) / step));
-  return [...steps].toSorted(([a], [b]) => a - b).map(([i, some]) => [(i + 0.5) * step, some]);
+  const steps = Map.groupBy(operations, (o) => Math.floor(timeSeconds(when(o)) / step));
+  return [...steps].toSorted(([a], [b]) => a - b).map(([i, group]) => [(i + 0.5) * step, group]);
 }
 
-function secondsOf({ time }: TestEvent): number {
+function timeSeconds({ time }: TestEvent): number {
   return time / 1e9;
 }
 
-function latencyOf({ invoke, end }: Operation): number {
+function latencyMs({ invoke, end }: Operation): number {
   return ((end?.time ?? invoke.time) - invoke.time) / 1e6;
 }

@@ -1,18 +1,18 @@
 /** Draws the charts of the Kafka workload: consumer lag and unseen messages. */
 import type { TestEvent } from '../../maelstrom/history.ts';
-import { within } from '../../base/within.ts';
-import { lagsOf } from '../../maelstrom/judge/realtime-lag.ts';
+import { getOrCreate } from '../../base/within.ts';
+import { computeLags } from '../../maelstrom/judge/realtime-lag.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
-import { type LogStep, pollsOf } from '../../maelstrom/workloads/log-steps.ts';
-import { type Point, type Series, chartFile, colorOf } from '../charts/line-chart.ts';
-import { overTest } from './faults.ts';
+import { type LogStep, polledEntries } from '../../maelstrom/workloads/log-steps.ts';
+import { type Point, type Series, chartFile, seriesColor } from '../charts/line-chart.ts';
+import { testTimeAxis } from './faults.ts';
 
 /** Returns the charts by file name. `clients` is the test's concurrency. */
 export function logGraphs(
   history: readonly TestEvent[],
   clients: number,
 ): ReadonlyMap<string, string> {
-  const common = overTest(history);
+  const common = testTimeAxis(history);
   const lag = { title: 'kafka: consumer lag by client', y: 'seconds' };
   const unseen = {
     title: 'kafka: acknowledged messages not yet polled',
@@ -29,19 +29,19 @@ export function logGraphs(
 
 /** Returns each client's maximum lag across all logs. */
 function lagSeries(history: readonly TestEvent[], clients: number): Series[] {
-  const most = new Map<number, Map<number, number>>();
-  for (const { time, process, lag } of lagsOf(history)) {
-    const own = within(most, process % clients, () => new Map<number, number>());
-    own.set(time, Math.max(lag, own.get(time) ?? 0));
+  const maxLags = new Map<number, Map<number, number>>();
+  for (const { time, process, lag } of computeLags(history)) {
+    const byTime = getOrCreate(maxLags, process % clients, () => new Map<number, number>());
+    byTime.set(time, Math.max(lag, byTime.get(time) ?? 0));
   }
-  return [...most]
+  return [...maxLags]
     .toSorted(([a], [b]) => a - b)
-    .map(([client, own], i) => ({
+    .map(([client, byTime], i) => ({
       name: `client ${client}`,
-      color: colorOf(i),
+      color: seriesColor(i),
       shape: i,
       line: 'plain',
-      points: [...own].map(([time, lag]) => ({ x: time / 1e9, y: lag / 1e9 })),
+      points: [...byTime].map(([time, lag]) => ({ x: time / 1e9, y: lag / 1e9 })),
     }));
 }
 
@@ -50,16 +50,16 @@ function unseenSeries(history: readonly TestEvent[]): Series {
   const points = history.flatMap((event): Point[] => {
     if (event.type !== 'ok' || (event.f !== 'send' && event.f !== 'poll')) return [];
     const [x, before] = [event.time / 1e9, sent.size];
-    for (const [key, entries] of pollsOf(event))
+    for (const [key, entries] of polledEntries(event))
       for (const [, message] of entries) {
         read.add(jsonKey([key, message]));
         sent.delete(jsonKey([key, message]));
       }
     if (event.f === 'send') {
-      const [[, key, said]] = event.value as readonly [
+      const [[, key, payload]] = event.value as readonly [
         Extract<LogStep, readonly ['send', ...unknown[]]>,
       ];
-      const id = jsonKey([key, (said as readonly unknown[])[1]]);
+      const id = jsonKey([key, (payload as readonly unknown[])[1]]);
       if (!read.has(id)) sent.add(id);
     }
     return [

@@ -8,7 +8,7 @@ export interface Operation {
 }
 
 /** Returns the operations in invocation order. */
-export function operationsOf(history: readonly TestEvent[]): Operation[] {
+export function pairOperations(history: readonly TestEvent[]): Operation[] {
   const ends = new Map(history.map((event) => [event.of, event]));
   return history
     .filter(({ type, process }) => type === 'invoke' && process !== 'nemesis')

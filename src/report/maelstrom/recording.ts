@@ -1,10 +1,14 @@
 /** Builds `play.html`: the playground page with the messages and faults of one test embedded in it. */
 import { count, plural } from '../../base/figures.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { type Letter, lettersThatMatter, traceOf } from '../../maelstrom/explain/matter.ts';
-import type { Judged } from '../../maelstrom/store/stored-test.ts';
+import {
+  type TrackedMessage,
+  selectRelevantMessages,
+  toTraceEvents,
+} from '../../maelstrom/explain/matter.ts';
+import type { Analysis } from '../../maelstrom/store/stored-test.ts';
 import type { TestOptions } from '../../maelstrom/test-options.ts';
-import { type FaultSpan, faultsOf } from './faults.ts';
+import { type FaultSpan, extractFaults } from './faults.ts';
 
 /** The maximum number of messages on the page. More would make it slow to open. */
 const MAX_MESSAGES = 10_000;
@@ -16,14 +20,14 @@ const MAX_MESSAGES = 10_000;
 export function embedRecording(
   playground: string,
   test: TestOptions,
-  { problems: [problem], history, valid }: Judged,
-  messages: readonly Letter[],
+  { problems: [problem], history, valid }: Analysis,
+  messages: readonly TrackedMessage[],
 ): string {
-  const relevant = problem === undefined ? [] : lettersThatMatter(messages, problem, history);
+  const relevant = problem === undefined ? [] : selectRelevantMessages(messages, problem, history);
   const shown = (relevant.length > 0 ? relevant : messages).slice(0, MAX_MESSAGES);
-  const trace = traceOf(shown);
+  const trace = toTraceEvents(shown);
   const end = trace.at(-1)?.at ?? 0;
-  const faults = faultsOf(history)
+  const faults = extractFaults(history)
     .flatMap(faultEvents)
     .filter(({ at }) => at <= end);
   const subset =

@@ -2,21 +2,21 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { type Op, sequential } from '../../maelstrom/history.case.ts';
 import type { TestEvent } from '../../maelstrom/history.ts';
-import { judgeTest, writeResults } from '../../maelstrom/store/stored-test.ts';
+import { checkTest, writeResults } from '../../maelstrom/store/stored-test.ts';
 import { testOptions } from '../../maelstrom/test-flags.ts';
-import { writePictures } from './test-files.ts';
+import { writeTestReports } from './test-files.ts';
 
-const all = testFolder();
-let folder: string;
+const all = testDirectory();
+let dir: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(all, 'test-'));
-  writeFileSync(join(folder, 'messages.jsonl'), '');
+  dir = mkdtempSync(join(all, 'test-'));
+  writeFileSync(join(dir, 'messages.jsonl'), '');
 });
 
-const read = (...path: string[]): string => readFileSync(join(folder, ...path), 'utf8');
+const read = (...path: string[]): string => readFileSync(join(dir, ...path), 'utf8');
 
 async function write(workload: string, history: readonly TestEvent[]): Promise<void> {
   const flags = {
@@ -39,9 +39,9 @@ async function write(workload: string, history: readonly TestEvent[]): Promise<v
   const { options } = testOptions(flags, []);
   const none = { sent: 0, received: 0 };
   const traffic = { clients: none, servers: none };
-  const judged = judgeTest({ test: options, history, broken: [], traffic });
-  writeResults(folder, judged);
-  await writePictures(folder, options, judged, '<body></body>');
+  const analysis = checkTest({ test: options, history, broken: [], traffic });
+  writeResults(dir, analysis);
+  await writeTestReports(dir, options, analysis, '<body></body>');
 }
 
 test("draws a non-linearizable register in its key's directory", async () => {
@@ -53,7 +53,7 @@ test("draws a non-linearizable register in its key's directory", async () => {
   await write('lin-kv', sequential(ops));
   expect(read('independent', '7', 'linear.svg')).toContain('✘ read → 3');
   expect(read('independent', '7', 'timeline.html')).toMatch(/class="call ok"[^>]*>read 3</);
-  expect(existsSync(join(folder, 'independent', '8', 'linear.svg'))).toBe(false);
+  expect(existsSync(join(dir, 'independent', '8', 'linear.svg'))).toBe(false);
   expect(read('timeline.html')).toMatch(/class="call info"[^>]*>write \[8 1\]</);
 });
 
@@ -82,7 +82,7 @@ test('includes every operation type, outcome and fault in the charts', async () 
 });
 
 test('writes transactional anomalies to elle/ as text and diagrams, replacing older files', async () => {
-  mkdirSync(join(folder, 'elle', 'G0'), { recursive: true });
+  mkdirSync(join(dir, 'elle', 'G0'), { recursive: true });
   const ops: Op[] = [
     [0, 'txn', [['append', 5, 1]], { ok: [['append', 5, 1]] }],
     [1, 'txn', [['append', 5, 2]], 'fail'],
@@ -91,7 +91,7 @@ test('writes transactional anomalies to elle/ as text and diagrams, replacing ol
   await write('txn-list-append', sequential(ops));
   expect(read('elle', 'G1a.txt')).toMatch(/G1a #0[^]*append 5 2/);
   expect(read('elle', 'G1a', '0.svg')).toContain('<svg');
-  expect(existsSync(join(folder, 'elle', 'G0'))).toBe(false);
+  expect(existsSync(join(dir, 'elle', 'G0'))).toBe(false);
 });
 
 test('counts a message that a consumer received twice', async () => {
@@ -115,7 +115,7 @@ test('embeds the first problem in play.html without letting a message close the 
   const hostile = '</script>$&';
   const message = { src: 'n0', dest: 'n1', body: { type: 'gossip', text: hostile } };
   const journal = JSON.stringify({ at: 10, type: 'send', id: 0, message });
-  writeFileSync(join(folder, 'messages.jsonl'), `${journal}\n`);
+  writeFileSync(join(dir, 'messages.jsonl'), `${journal}\n`);
   await write('echo', sequential([[0, 'echo', 'a', { ok: 'b' }]]));
   const [, json = ''] =
     /^<body><script [^>]*>([^<]*)<\/script><\/body>$/.exec(read('play.html')) ?? [];

@@ -7,11 +7,11 @@ import type { TestEvent } from '../../maelstrom/history.ts';
 import { valueText } from '../../maelstrom/store/history-text.ts';
 import { type Html, html } from '../html/html.ts';
 import { page } from '../html/page.ts';
-import { cut } from '../../base/cut.ts';
-import { type Operation, operationsOf } from './operations.ts';
+import { truncate } from '../../base/cut.ts';
+import { type Operation, pairOperations } from './operations.ts';
 
 /** The maximum number of operations on a page. More would make it slow to open. */
-const MOST = 10_000;
+const MAX_OPERATIONS = 10_000;
 const ROW = 17;
 const COLUMN = 128;
 
@@ -30,33 +30,33 @@ export interface Timeline {
 }
 
 export function timelinePage({ title, history, clients }: Timeline): string {
-  const all = operationsOf(history);
-  const shown = all.slice(0, MOST);
+  const all = pairOperations(history);
+  const shown = all.slice(0, MAX_OPERATIONS);
   const rows = new Map(history.map(({ index }, row) => [index, row]));
-  const columns = [...new Set(shown.map((o) => clientOf(o, clients)))].toSorted((a, b) => a - b);
+  const columns = [...new Set(shown.map((o) => clientIndex(o, clients)))].toSorted((a, b) => a - b);
   const last = shown.at(-1)?.end ?? history.at(-1);
   const height = ROW * ((rows.get(last?.index ?? 0) ?? 0) + 2);
-  const nodes = new Map(shown.map((o) => [clientOf(o, clients), o.invoke.node]));
-  const place = (o: Operation): string => {
+  const nodes = new Map(shown.map((o) => [clientIndex(o, clients), o.invoke.node]));
+  const positionStyle = (o: Operation): string => {
     const from = rows.get(o.invoke.index) ?? 0;
     const to = rows.get(o.end?.index ?? Infinity) ?? rows.size;
-    const left = COLUMN * columns.indexOf(clientOf(o, clients));
+    const left = COLUMN * columns.indexOf(clientIndex(o, clients));
     return `left:${left}px;top:${ROW * (from + 2)}px;width:${COLUMN - 4}px;height:${ROW * (to - from) - 1}px`;
   };
   const body = html`<h1>${title}</h1>
     <p class="soft">
       Time runs downwards, one row per event. Blue operations succeeded, orange ones are
       indeterminate, and pink ones failed.
-      ${all.length > MOST && `Only the first ${count(MOST)} of ${count(all.length)} requests are shown.`}
+      ${all.length > MAX_OPERATIONS && `Only the first ${count(MAX_OPERATIONS)} of ${count(all.length)} requests are shown.`}
     </p>
     <div id="timeline" style="width:${COLUMN * columns.length}px;height:${height}px">
       ${columns.map((client) => html`<b style="width:${COLUMN}px">${client} → ${nodes.get(client) ?? ''}</b>`)}
-      ${shown.map((o) => box(o, place(o)))}
+      ${shown.map((o) => box(o, positionStyle(o)))}
     </div>`;
   return page(title, body, { script: '', style: STYLE });
 }
 
-function clientOf({ invoke: { process } }: Operation, clients: number): number {
+function clientIndex({ invoke: { process } }: Operation, clients: number): number {
   return Number(process) % clients;
 }
 
@@ -68,10 +68,10 @@ function box({ invoke, end }: Operation, style: string): Html {
       : `${end.type} after ${duration((end.time - invoke.time) / 1e6)}`;
   const why = end?.exception ?? (end?.error === undefined ? '' : JSON.stringify(end.error));
   const title = [
-    `${invoke.f} ${cut(value, 800)}`,
+    `${invoke.f} ${truncate(value, 800)}`,
     `${took}, ${(invoke.time / 1e9).toFixed(3)} s after the test began`,
     `process ${invoke.process}, event ${invoke.index}`,
-    ...(why === '' ? [] : [cut(why, 800)]),
+    ...(why === '' ? [] : [truncate(why, 800)]),
   ];
   const id = `i${invoke.index}`;
   return html`<a
@@ -80,6 +80,6 @@ function box({ invoke, end }: Operation, style: string): Html {
     href="#${id}"
     style="${style}"
     title="${title.join('\n')}"
-    >${invoke.f} ${value === 'nil' ? '' : cut(value, 160)}</a
+    >${invoke.f} ${value === 'nil' ? '' : truncate(value, 160)}</a
   >`;
 }

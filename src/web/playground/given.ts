@@ -1,23 +1,23 @@
 /** A file or text that the user dropped or pasted. */
 import { useEffect, useRef } from 'preact/hooks';
 
-export interface Given {
+export interface DroppedFile {
   readonly name: string;
   readonly file: Blob;
 }
 
 /** Calls `onFile` for every drop or paste, in any view. */
-export function useGiven(take: (given: Given) => void): void {
-  const takeRef = useRef(take);
+export function useDroppedFile(onFile: (dropped: DroppedFile) => void): void {
+  const onFileRef = useRef(onFile);
   useEffect(() => {
-    takeRef.current = take;
+    onFileRef.current = onFile;
   });
   useEffect(() => {
     const from = (data: DataTransfer | null, name: string): void => {
       const [file] = data?.files ?? [];
       const text = data?.getData('text') ?? '';
-      if (file !== undefined) takeRef.current({ name: file.name, file });
-      else if (text !== '') takeRef.current({ name, file: new Blob([text]) });
+      if (file !== undefined) onFileRef.current({ name: file.name, file });
+      else if (text !== '') onFileRef.current({ name, file: new Blob([text]) });
     };
     const over = (event: DragEvent): void => event.preventDefault();
     const drop = (event: DragEvent): void => {

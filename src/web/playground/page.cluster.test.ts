@@ -11,21 +11,21 @@ import { STORIES } from './watch/stories.ts';
 import type { CheckDocument } from '../../checkers/analyze/check-document.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const asked: string[] = [];
+const requests: string[] = [];
 let browser: Browser;
 let page: Page;
 
 beforeAll(async () => {
   browser = await launchBrowser();
   page = await browser.newPage();
-  page.on('request', (request) => asked.push(request.url()));
-  page.on('pageerror', (error) => asked.push(String(error)));
+  page.on('request', (request) => requests.push(request.url()));
+  page.on('pageerror', (error) => requests.push(String(error)));
   await page.goto(`file://${root}dist/page.html#check`);
 });
 afterAll(async () => browser?.close());
 
 /** Checks a file in the page and returns the resulting text. */
-async function judged(name: string, buffer: Buffer, flags = ''): Promise<string> {
+async function checkInPage(name: string, buffer: Buffer, flags = ''): Promise<string> {
   await page.getByLabel('Flags').fill(flags);
   await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/plain', buffer });
   const report = page.frameLocator('iframe.report');
@@ -43,7 +43,7 @@ test('reports an invalid history as hermes check does, also when it is gzipped',
     printed = (error as { stdout: string }).stdout;
   }
   const { anomalies } = JSON.parse(printed) as CheckDocument;
-  const text = await judged('mine.jsonl.gz', gzipSync(readFileSync(file)));
+  const text = await checkInPage('mine.jsonl.gz', gzipSync(readFileSync(file)));
   expect(text).toContain('invalid: key');
   for (const { why } of anomalies) expect(text.replaceAll(/\s+/g, ' ')).toContain(why);
   expect(text).toContain('hermes check mine.jsonl.gz');
@@ -137,5 +137,5 @@ test('plays an embedded Maelstrom test up to its first problem and shows its par
 });
 
 test('makes no network requests', () => {
-  expect(asked.filter((url) => !/^(file|blob|data|about):/.test(url))).toEqual([]);
+  expect(requests.filter((url) => !/^(file|blob|data|about):/.test(url))).toEqual([]);
 });

@@ -2,9 +2,9 @@
 import { useEffect, useState } from 'preact/hooks';
 import { CheckView } from './check/check-view.tsx';
 import { unpackScene } from '../../kv/scene/scene-link.ts';
-import { type Given, useGiven } from './given.ts';
+import { type DroppedFile, useDroppedFile } from './given.ts';
 import type { Scene } from '../../kv/scene/scene.ts';
-import { readEmbeddedRecording, sceneOfFile } from './watch/recorded.ts';
+import { readEmbeddedRecording, loadRecording } from './watch/recorded.ts';
 import { WatchView } from './watch/watch-view.tsx';
 
 export function Page() {
@@ -16,16 +16,16 @@ export function Page() {
   }, []);
   const checks = address === 'check';
   const text = useScene(address);
-  const [given, setGiven] = useState<Given>();
+  const [given, setGiven] = useState<DroppedFile>();
   const [story, setStory] = useState<Scene | undefined>(readEmbeddedRecording);
-  const take = (file: Given): void => {
-    void sceneOfFile(file).then((scene) => {
+  const take = (file: DroppedFile): void => {
+    void loadRecording(file).then((scene) => {
       setStory(scene);
       if (scene === undefined) setGiven(file);
       location.hash = scene === undefined ? 'check' : '';
     });
   };
-  useGiven(take);
+  useDroppedFile(take);
   return (
     <>
       <header class="top">
@@ -41,7 +41,7 @@ export function Page() {
       </header>
       <main>
         {checks ? (
-          <CheckView given={given} onGive={take} />
+          <CheckView input={given} onInput={take} />
         ) : (
           text !== undefined && (
             <WatchView key={story?.told?.title ?? text} text={text} story={story} />

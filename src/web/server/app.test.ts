@@ -5,18 +5,18 @@ import { mkdir, mkdtemp, readdir, symlink, writeFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { unpackRuns } from './archive.ts';
-import { type Serving, listen } from './listen.ts';
+import { type RunningServer, listen } from './listen.ts';
 import { StoredRuns } from './stored-runs.ts';
 
 /** Creating thousands of files is slow on a busy machine. */
 const SLOW = { timeout: 120_000 };
 
-const all = testFolder();
+const all = testDirectory();
 let dir = '';
 let store = '';
-let serving: Serving;
+let serving: RunningServer;
 let port = 0;
 
 beforeEach(async () => {
@@ -43,7 +43,7 @@ async function add(run: string, results: object): Promise<void> {
   await write(`histories/${run}/results.json`, JSON.stringify(results));
 }
 
-interface Answer {
+interface TestResponse {
   readonly status: number | undefined;
   readonly headers: Readonly<Record<string, unknown>>;
   readonly body: Buffer;
@@ -51,7 +51,11 @@ interface Answer {
 }
 
 /** Sends a request verbatim. `fetch` would normalize the path and set `Host` itself. */
-function ask(path: string, headers: Record<string, string> = {}, form?: string): Promise<Answer> {
+function send(
+  path: string,
+  headers: Record<string, string> = {},
+  form?: string,
+): Promise<TestResponse> {
   const type = form === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded' };
   return new Promise((resolve, reject) => {
     const options = { port, path, agent: false, method: form === undefined ? 'GET' : 'POST' };
@@ -81,14 +85,14 @@ function listed(text: string): string[] {
 }
 
 test('lists all runs, newest first, and filters by text and verdict', async () => {
-  const { status, text } = await ask('/');
+  const { status, text } = await send('/');
   expect([status, listed(text)]).toEqual([
     200,
     ['rmw/20261202T120000Z-2', 'rmw/20261201T120000Z-1'],
   ]);
-  expect(listed((await ask('/?q=seed+1+RMW')).text)).toEqual(['rmw/20261201T120000Z-1']);
-  expect(listed((await ask('/?verdict=invalid')).text)).toEqual(['rmw/20261202T120000Z-2']);
-  expect((await ask('/?q=nothing')).text).toContain('No runs match');
+  expect(listed((await send('/?q=seed+1+RMW')).text)).toEqual(['rmw/20261201T120000Z-1']);
+  expect(listed((await send('/?verdict=invalid')).text)).toEqual(['rmw/20261202T120000Z-2']);
+  expect((await send('/?q=nothing')).text).toContain('No runs match');
   // The page references no other site.
   expect(text).not.toMatch(/(?:src|href|action)="(?:https?:)?\/\//);
 });
@@ -105,7 +109,7 @@ test('lists Jepsen tests and marks corrupt runs as broken', async () => {
     { id: 'set/20261204T120000Z-4', broken: 'results.json breaks off' },
     { startedAt: '2026-12-03T09:00:00.000Z', workload: 'etcd', valid: false, foreign: true },
   ]);
-  const { text } = await ask('/?verdict=broken');
+  const { text } = await send('/?verdict=broken');
   expect(listed(text)).toHaveLength(2);
   expect(text).toContain('results.json breaks off');
 });
@@ -120,7 +124,7 @@ test('escapes the names and contents of runs', async () => {
     '/?q=<script>',
     `/runs/${encodeURIComponent(name)}/20261206T120000Z-6/`,
   ]) {
-    const { status, text } = await ask(encodeURI(path).replaceAll('%25', '%'));
+    const { status, text } = await send(encodeURI(path).replaceAll('%25', '%'));
     expect(status, path).toBe(200);
     expect(text).not.toMatch(/<img src=x|<script>alert|<b> with|"><img/);
   }
@@ -128,9 +132,9 @@ test('escapes the names and contents of runs', async () => {
 
 test('serves the files of a run and nothing outside it', async () => {
   const run = '/runs/rmw/20261201T120000Z-1';
-  expect((await ask(`${run}/results.json`)).text).toBe('{"valid":true,"ops":5}');
-  expect((await ask(run)).headers).toMatchObject({ location: `${run}/` });
-  expect((await ask(`${run}/`)).text).toContain('results.json');
+  expect((await send(`${run}/results.json`)).text).toBe('{"valid":true,"ops":5}');
+  expect((await send(run)).headers).toMatchObject({ location: `${run}/` });
+  expect((await send(`${run}/`)).text).toContain('results.json');
   await symlink(join(dir, 'secret.txt'), join(store, 'rmw/20261201T120000Z-1/link'));
   const outside = [
     '/../../../../secret.txt',
@@ -140,19 +144,19 @@ test('serves the files of a run and nothing outside it', async () => {
     '/%',
   ];
   for (const path of outside) {
-    const { status, text } = await ask(`${run}${path}`);
+    const { status, text } = await send(`${run}${path}`);
     expect([400, 404], path).toContain(status);
     expect(text).not.toContain('not for anybody');
   }
   // Untrusted scripts may run, but not with the server's origin.
   await write('histories/rmw/20261201T120000Z-1/report.html', '<script>fetch("/")</script>');
-  const policy = String((await ask(`${run}/report.html`)).headers['content-security-policy']);
+  const policy = String((await send(`${run}/report.html`)).headers['content-security-policy']);
   expect(policy).toMatch(/^sandbox allow-scripts[^;]*; default-src 'none'/);
   expect(policy).not.toContain('allow-same-origin');
 });
 
 test('rejects cross-site requests by host, origin or fetch metadata', async () => {
-  const refused: Record<string, string>[] = [
+  const rejected: Record<string, string>[] = [
     { host: `evil.example:${port}` },
     { host: `localhost.evil.example:${port}` },
     { origin: 'http://evil.example' },
@@ -162,8 +166,8 @@ test('rejects cross-site requests by host, origin or fetch metadata', async () =
     { 'sec-fetch-site': 'same-site', 'sec-fetch-mode': 'cors', 'sec-fetch-dest': 'empty' },
     { 'sec-fetch-site': 'cross-site', 'sec-fetch-mode': 'navigate', 'sec-fetch-dest': 'iframe' },
   ];
-  for (const headers of refused)
-    expect([headers, (await ask('/', headers)).status]).toEqual([headers, 403]);
+  for (const headers of rejected)
+    expect([headers, (await send('/', headers)).status]).toEqual([headers, 403]);
   const opened = {
     'sec-fetch-site': 'cross-site',
     'sec-fetch-mode': 'navigate',
@@ -176,8 +180,8 @@ test('rejects cross-site requests by host, origin or fetch metadata', async () =
     { host: `[::1]:${port}` },
     own(),
   ])
-    expect([headers, (await ask('/', headers)).status]).toEqual([headers, 200]);
-  expect((await ask('/')).headers).toMatchObject({
+    expect([headers, (await send('/', headers)).status]).toEqual([headers, 200]);
+  expect((await send('/')).headers).toMatchObject({
     'x-frame-options': 'DENY',
     'cross-origin-resource-policy': 'same-origin',
   });
@@ -185,15 +189,15 @@ test('rejects cross-site requests by host, origin or fetch metadata', async () =
 
 test('removes only runs, and only after confirmation from its own page', async () => {
   const form = 'run=rmw%2F20261201T120000Z-1&run=..%2Fsecret.txt&run=rmw&run=';
-  const question = await ask(`/remove?${form}`);
-  expect(question.text).toContain('Remove 1 run?');
-  expect((await ask('/remove', {}, form)).status).toBe(403);
-  expect((await ask('/remove', { origin: 'http://evil.example' }, form)).status).toBe(403);
-  expect((await ask('/remove', { ...own(), 'sec-fetch-site': 'cross-site' }, form)).status).toBe(
+  const confirmation = await send(`/remove?${form}`);
+  expect(confirmation.text).toContain('Remove 1 run?');
+  expect((await send('/remove', {}, form)).status).toBe(403);
+  expect((await send('/remove', { origin: 'http://evil.example' }, form)).status).toBe(403);
+  expect((await send('/remove', { ...own(), 'sec-fetch-site': 'cross-site' }, form)).status).toBe(
     403,
   );
   expect(await readdir(join(store, 'rmw'))).toHaveLength(2);
-  expect((await ask('/remove', own(), form)).status).toBe(303);
+  expect((await send('/remove', own(), form)).status).toBe(303);
   expect(await readdir(join(store, 'rmw'))).toEqual(['20261202T120000Z-2', 'latest']);
   expect(await readdir(dir)).toContain('secret.txt');
 });
@@ -219,26 +223,26 @@ test('shows the progress of an active run and does not remove it', async () => {
   );
   await write(`histories/${run}/history.jsonl`, `{"hermes":1}\n${lines}{"process":1,"ty`);
   const look = async (): Promise<string> =>
-    (await ask(`/runs/${run}/`)).text.replaceAll(/\s+/g, ' ');
+    (await send(`/runs/${run}/`)).text.replaceAll(/\s+/g, ' ');
   expect(await look()).toContain('2 of 40 operations in 3.00 s: ok 1,');
   expect(await look()).toContain('kill {n1}');
   const more = { process: 1, type: 'fail', f: 'read', time: 4e9 };
   await write(`histories/${run}/history.jsonl`, `{"hermes":1}\n${lines}${JSON.stringify(more)}\n`);
   expect(await look()).toContain('in 4.00 s: ok 1, mismatch 0, fail 1,');
-  expect((await ask('/remove', own(), `run=${encodeURIComponent(run)}`)).status).toBe(303);
+  expect((await send('/remove', own(), `run=${encodeURIComponent(run)}`)).status).toBe(303);
   expect(await readdir(join(store, run))).toContain('plan.json');
 });
 
 test('compares exactly two runs', async () => {
   const [a, b] = ['run=rmw%2F20261201T120000Z-1', 'run=rmw%2F20261202T120000Z-2'];
-  expect((await ask(`/compare?${a}&${b}`)).status).toBe(200);
-  expect((await ask(`/compare?${a}`)).status).toBe(400);
+  expect((await send(`/compare?${a}&${b}`)).status).toBe(200);
+  expect((await send(`/compare?${a}`)).status).toBe(400);
 });
 
 test('exports a run that another store can import once', async () => {
   // Links in an untrusted archive are skipped.
   await symlink(join(dir, 'secret.txt'), join(store, 'rmw/20261202T120000Z-2/link'));
-  const { body, headers } = await ask('/pack?run=rmw%2F20261202T120000Z-2');
+  const { body, headers } = await send('/pack?run=rmw%2F20261202T120000Z-2');
   expect(headers['content-disposition']).toBe(
     'attachment; filename="rmw-20261202T120000Z-2.tar.gz"',
   );
@@ -266,7 +270,7 @@ test('reads a thousand runs once and rereads only those that changed', SLOW, asy
   expect(second.filter((run) => !first.includes(run)).map(({ id, valid }) => [id, valid])).toEqual([
     [many[500], false],
   ]);
-  const { text } = await ask('/?from=100');
+  const { text } = await send('/?from=100');
   expect([listed(text).length, text.includes('101 to 200 of 1,002')]).toEqual([100, true]);
 });
 

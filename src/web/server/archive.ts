@@ -3,9 +3,9 @@ import { mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { create, extract } from 'tar';
-import { reasonOf } from '../../base/file-error.ts';
+import { errorReason } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
-import { makeFolder } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-folder.ts';
 
 /** Streams the archive of a run. `id` is the run's path in its store, and prefixes every path in the archive. */
 export function packRun(store: string, id: string): Readable {
@@ -20,52 +20,50 @@ const IN_RUN = /^(?:\.\/)?[^/.][^/]*\/\d{8}T\d{6}[^/]*(?:\/|$)/;
  * Throws a `UserError` if the archive has no run or a run already exists.
  */
 export async function unpackRuns(file: string, store: string): Promise<string[]> {
-  makeFolder(store);
-  const fresh = await mkdtemp(join(store, '.added-'));
+  makeDirectory(store);
+  const staging = await mkdtemp(join(store, '.added-'));
   try {
-    const runs = await unpack(file, fresh);
+    const runs = await unpack(file, staging);
     const [first] = runs;
     if (first === undefined)
       throw new UserError(
         `${file} does not contain a run.`,
         'Export one from the page of hermes serve.',
       );
-    for (const run of runs) await expectNew(join(store, run));
+    for (const run of runs) await assertAbsent(join(store, run));
     for (const run of runs) {
-      makeFolder(dirname(join(store, run)));
-      await rename(join(fresh, run), join(store, run));
+      makeDirectory(dirname(join(store, run)));
+      await rename(join(staging, run), join(store, run));
     }
     return runs.map((run) => join(store, run));
   } finally {
-    await rm(fresh, { recursive: true, force: true });
+    await rm(staging, { recursive: true, force: true });
   }
 }
 
-async function unpack(file: string, folder: string): Promise<string[]> {
+async function unpack(file: string, dir: string): Promise<string[]> {
   try {
     await extract({
       file,
-      cwd: folder,
+      cwd: dir,
       strict: true,
       filter: (path, entry) =>
         IN_RUN.test(path) && 'type' in entry && ['File', 'Directory'].includes(entry.type),
     });
   } catch (error) {
     throw new UserError(
-      `Cannot extract ${file}: ${reasonOf(error)}.`,
+      `Cannot extract ${file}: ${errorReason(error)}.`,
       'Expected a .tar.gz of a run.',
     );
   }
-  const workloads = await readdir(folder);
+  const workloads = await readdir(dir);
   const runs = await Promise.all(
-    workloads.map(async (name) =>
-      (await readdir(join(folder, name))).map((run) => `${name}/${run}`),
-    ),
+    workloads.map(async (name) => (await readdir(join(dir, name))).map((run) => `${name}/${run}`)),
   );
   return runs.flat();
 }
 
-async function expectNew(dir: string): Promise<void> {
+async function assertAbsent(dir: string): Promise<void> {
   if ((await stat(dir).catch(() => undefined)) !== undefined)
     throw new UserError(`${dir} already exists.`, 'Remove it first, or choose another --store.');
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { testFolder } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/folder.case.ts';
 import { launchBrowser } from '../playground/browser.case.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
@@ -11,13 +11,13 @@ import { fuzzRun } from '../../harness/runner/fuzz-run.ts';
 import { pageText } from '../../kv/scene/page-text.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { unpackRuns } from './archive.ts';
-import { listen, type Serving } from './listen.ts';
+import { listen, type RunningServer } from './listen.ts';
 
-const directory = testFolder();
+const directory = testDirectory();
 const store = join(directory, 'histories');
 /** Failed requests, script errors and policy violations, which no test may cause. */
 const errors: string[] = [];
-let serving: Serving;
+let serving: RunningServer;
 let browser: Browser;
 let page: Page;
 let valid: string;
@@ -29,7 +29,7 @@ async function record(seed: number, bugs: readonly string[]): Promise<string> {
   const never = new AbortController().signal;
   const check = { timeLimitS: undefined, memoryMb: undefined };
   const options = { store, keep: 'never', allowMissingFaults: true, check } as const;
-  const { folder } = await fuzzRun(
+  const { directory: folder } = await fuzzRun(
     await prepareTest(request),
     seed,
     { ...options, draw: runFigure, page: pageOfRun, interrupt: never, abort: never },

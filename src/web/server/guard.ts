@@ -6,16 +6,16 @@
 import { isIP } from 'node:net';
 
 /** Returns whether the host is localhost or an IP address. After DNS rebinding it would be the other site's domain. */
-function isOurs(host: string): boolean {
+function isLocalHost(host: string): boolean {
   const name = host.replace(/:\d+$/, '');
   return name === 'localhost' || isIP(name.replace(/^\[(.*)\]$/, '$1')) > 0;
 }
 
 /** Returns the reason to reject a request, or undefined if it is allowed. */
-export function refusal(request: Request): string | undefined {
+export function rejectionReason(request: Request): string | undefined {
   const { method, headers } = request;
   const host = headers.get('host') ?? '';
-  if (!isOurs(host))
+  if (!isLocalHost(host))
     return `Invalid Host "${host}": expected localhost or an IP address such as 127.0.0.1.`;
   const origin = headers.get('origin');
   const writes = method !== 'GET' && method !== 'HEAD';
@@ -23,9 +23,9 @@ export function refusal(request: Request): string | undefined {
     return 'Cross-site requests are not allowed.';
   const site = headers.get('sec-fetch-site') ?? 'none';
   // Other sites may link to these pages but may not load anything from this server.
-  const opened =
+  const isNavigation =
     headers.get('sec-fetch-mode') === 'navigate' && headers.get('sec-fetch-dest') === 'document';
-  return site === 'same-origin' || site === 'none' || (opened && !writes)
+  return site === 'same-origin' || site === 'none' || (isNavigation && !writes)
     ? undefined
     : 'Cross-site requests are not allowed.';
 }
@@ -34,7 +34,7 @@ export function refusal(request: Request): string | undefined {
  * Sent with every response: other sites can neither frame nor read it, it is not cached, and links to other sites send
  * no referrer. The policy cannot be `no-referrer`, under which browsers submit our own forms with `Origin: null`.
  */
-export const GUARDING_HEADERS: Readonly<Record<string, string>> = {
+export const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
   'cross-origin-opener-policy': 'same-origin',
   'cross-origin-resource-policy': 'same-origin',

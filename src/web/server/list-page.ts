@@ -1,13 +1,13 @@
 /** Renders the page that lists the store's runs. */
 import { count, plural } from '../../base/figures.ts';
-import { pasteable } from '../../base/pasteable.ts';
-import { size } from '../../report/kept-text.ts';
+import { rewriteCommands } from '../../base/pasteable.ts';
+import { formatBytes } from '../../report/kept-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
-import { runRow, servedPage, verdictOf } from './page-parts.ts';
+import { runRow, servedPage, verdictLabel } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';
 
 /** The search parameters from the page's URL. */
-export interface Wanted {
+export interface RunQuery {
   /** The words that must all occur in a row. */
   readonly text: string;
   readonly verdict: string;
@@ -16,7 +16,7 @@ export interface Wanted {
   readonly from: number;
 }
 
-export function wantedOf(query: URLSearchParams): Wanted {
+export function parseQuery(query: URLSearchParams): RunQuery {
   const from = Number(query.get('from'));
   return {
     text: query.get('q') ?? '',
@@ -29,17 +29,19 @@ export function wantedOf(query: URLSearchParams): Wanted {
 const VERDICTS = ['valid', 'invalid', 'unknown', 'unjudged', 'running', 'broken'];
 
 /** Returns the runs that match every word. A number of up to 7 digits must be a prefix of the seed. */
-export function found(
+export function filterRuns(
   runs: readonly StoredRun[],
-  { text, verdict, workload }: Wanted,
+  { text, verdict, workload }: RunQuery,
 ): StoredRun[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   return runs.filter((run) => {
-    const said = verdictOf(run)[1].slice(2);
-    if (verdict !== '' && said !== verdict) return false;
+    const runVerdict = verdictLabel(run)[1].slice(2);
+    if (verdict !== '' && runVerdict !== verdict) return false;
     if (workload !== '' && run.workload !== workload) return false;
     const { id, what, faults, seed, broken } = run;
-    const row = [id, run.workload, what, ...faults, 'seed', said, broken].join(' ').toLowerCase();
+    const row = [id, run.workload, what, ...faults, 'seed', runVerdict, broken]
+      .join(' ')
+      .toLowerCase();
     return words.every((word) =>
       /^\d{1,7}$/.test(word) ? `${seed}`.startsWith(word) : row.includes(word),
     );
@@ -47,15 +49,15 @@ export function found(
 }
 
 /** The number of rows per page. */
-const SHOWN = 100;
+const PAGE_SIZE = 100;
 
 export function listPage(
   store: string,
   runs: readonly StoredRun[],
-  wanted: Wanted,
+  query: RunQuery,
   hasChecker: boolean,
 ): string {
-  const fitting = found(runs, wanted);
+  const matching = filterRuns(runs, query);
   const bytes = runs.reduce((sum, run) => sum + run.bytes, 0);
   const workloads = [...new Set(runs.map(({ workload }) => workload))].toSorted();
   return servedPage(
@@ -64,20 +66,20 @@ export function listPage(
         <h1>Runs</h1>
         <p class="soft">
           ${store} · ${plural(runs.length, 'run')},
-          ${size(bytes)}${hasChecker && html` · <a href="/page#check">check a history in the browser</a>`}
+          ${formatBytes(bytes)}${hasChecker && html` · <a href="/page#check">check a history in the browser</a>`}
         </p>
       </header>
       <form role="search" class="bar" action="/">
         <input
           type="search"
           name="q"
-          value="${wanted.text}"
+          value="${query.text}"
           placeholder="Search: workload, system, fault, seed"
           aria-label="Search"
           autocomplete="off"
         />
-        ${choice('verdict', 'any verdict', VERDICTS, wanted.verdict)}
-        ${choice('workload', 'any workload', workloads, wanted.workload)}
+        ${choice('verdict', 'any verdict', VERDICTS, query.verdict)}
+        ${choice('workload', 'any workload', workloads, query.workload)}
         <noscript><button>Search</button></noscript>
       </form>
       <form action="/compare">
@@ -87,7 +89,7 @@ export function listPage(
           <span class="said soft" role="status"></span>
         </div>
         <div id="runs" data-live>
-          ${runs.length === 0 ? noRuns(store) : tableOf(fitting, wanted)}
+          ${runs.length === 0 ? noRuns(store) : renderTable(matching, query)}
         </div>
       </form>`,
   );
@@ -111,12 +113,12 @@ function noRuns(store: string): Html {
       There are no runs in ${store} yet. Start one with this command and its progress will appear
       here:
     </p>
-    <pre>${pasteable('hermes fuzz')}</pre>`;
+    <pre>${rewriteCommands('hermes fuzz')}</pre>`;
 }
 
-function tableOf(runs: readonly StoredRun[], wanted: Wanted): Html {
-  const { from } = wanted;
-  const shown = runs.slice(from, from + SHOWN);
+function renderTable(runs: readonly StoredRun[], query: RunQuery): Html {
+  const { from } = query;
+  const shown = runs.slice(from, from + PAGE_SIZE);
   if (shown.length === 0) return html`<p>No runs match. <a href="/">Show all</a></p>`;
   return html`<table class="runs">
       <thead>
@@ -130,14 +132,14 @@ function tableOf(runs: readonly StoredRun[], wanted: Wanted): Html {
       </tbody>
     </table>
     <nav class="bar" aria-label="Pages">
-      ${from > 0 && html`<a href="${pageAt(wanted, from - SHOWN)}">← newer</a>`}
+      ${from > 0 && html`<a href="${pageUrl(query, from - PAGE_SIZE)}">← newer</a>`}
       <span class="soft"
         >${count(from + 1)} to ${count(from + shown.length)} of ${count(runs.length)}</span
       >
-      ${from + SHOWN < runs.length && html`<a href="${pageAt(wanted, from + SHOWN)}">older →</a>`}
+      ${from + PAGE_SIZE < runs.length && html`<a href="${pageUrl(query, from + PAGE_SIZE)}">older →</a>`}
     </nav>`;
 }
 
-function pageAt({ text, verdict, workload }: Wanted, from: number): string {
+function pageUrl({ text, verdict, workload }: RunQuery, from: number): string {
   return `/?${new URLSearchParams({ q: text, verdict, workload, from: `${Math.max(0, from)}` })}`;
 }

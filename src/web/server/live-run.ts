@@ -1,12 +1,12 @@
 /** The progress of an active run, read from its growing history. */
 import { open } from 'node:fs/promises';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
-import { runFolder } from '../../history/store.ts';
-import { faultText } from '../../harness/nemesis/fault-text.ts';
+import { runDirectory } from '../../history/store.ts';
+import { formatFault } from '../../harness/nemesis/fault-text.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { readDocument } from '../../harness/runner/read-run.ts';
 
-export interface LiveLook {
+export interface RunProgress {
   /** The numbers of operations invoked so far and planned in total. */
   readonly begun: number;
   readonly of: number;
@@ -20,12 +20,12 @@ export interface LiveLook {
 
 type Outcome = 'ok' | 'mismatch' | 'fail' | 'info';
 
-const PIECE_BYTES = 1 << 20;
+const CHUNK_BYTES = 1 << 20;
 
 export class LiveRun {
   readonly #path: string;
   readonly #plan: Promise<Partial<Plan> | undefined>;
-  #at = 0;
+  #offset = 0;
   #timeNs = 0;
   #begun = 0;
   readonly #outcomes: Record<Outcome, number> = { ok: 0, mismatch: 0, fail: 0, info: 0 };
@@ -34,13 +34,13 @@ export class LiveRun {
   #reading: Promise<void> | undefined;
 
   constructor(dir: string) {
-    const { history, plan } = runFolder(dir);
+    const { history, plan } = runDirectory(dir);
     this.#path = history;
     this.#plan = readDocument(plan);
   }
 
   /** Reads the new part of the history and returns the progress. Concurrent calls share one read. */
-  async look(): Promise<LiveLook> {
+  async poll(): Promise<RunProgress> {
     this.#reading ??= this.#read().finally(() => (this.#reading = undefined));
     await this.#reading;
     const { ops = 0, nodes = [] } = (await this.#plan) ?? {};
@@ -52,7 +52,7 @@ export class LiveRun {
       outcomes: { ...this.#outcomes },
       perSecond: Array.from({ length: Math.floor(seconds) }, (_, i) => this.#perSecond[i] ?? 0),
       faults: [...this.#faults.values()].map(({ f, value }) =>
-        faultText({ shape: '', params: {}, ...value, kind: f.split(' ')[1] } as never, nodes),
+        formatFault({ shape: '', params: {}, ...value, kind: f.split(' ')[1] } as never, nodes),
       ),
     };
   }
@@ -62,24 +62,25 @@ export class LiveRun {
     if (file === undefined) return;
     try {
       for (;;) {
-        const buffer = Buffer.alloc(PIECE_BYTES);
-        const { bytesRead } = await file.read({ buffer, position: this.#at });
+        const buffer = Buffer.alloc(CHUNK_BYTES);
+        const { bytesRead } = await file.read({ buffer, position: this.#offset });
         if (bytesRead === 0) return;
-        const whole = buffer.lastIndexOf(10, bytesRead - 1) + 1;
-        if (whole === 0) return;
-        this.#at += whole;
-        for (const line of buffer.toString('utf8', 0, whole).split('\n')) this.#take(line);
+        const completeBytes = buffer.lastIndexOf(10, bytesRead - 1) + 1;
+        if (completeBytes === 0) return;
+        this.#offset += completeBytes;
+        for (const line of buffer.toString('utf8', 0, completeBytes).split('\n'))
+          this.#handleLine(line);
       }
     } finally {
       await file.close();
     }
   }
 
-  #take(line: string): void {
-    const event = parsed(line);
+  #handleLine(line: string): void {
+    const event = parseEvent(line);
     if (event === undefined || event.process === 'final') return;
     this.#timeNs = Math.max(this.#timeNs, event.time);
-    if (event.process === 'nemesis') return this.#takeFault(event as NemesisEvent);
+    if (event.process === 'nemesis') return this.#handleFault(event as NemesisEvent);
     if (event.type === 'invoke') {
       this.#begun++;
       return;
@@ -90,14 +91,14 @@ export class LiveRun {
     this.#perSecond[second] = (this.#perSecond[second] ?? 0) + 1;
   }
 
-  #takeFault(event: NemesisEvent): void {
+  #handleFault(event: NemesisEvent): void {
     if (event.f.startsWith('start ')) this.#faults.set(event.value.id, event);
     else this.#faults.delete(event.value.id);
   }
 }
 
 /** Parses an event. Returns undefined for the header or a corrupt line. */
-function parsed(line: string): HistoryEvent | NemesisEvent | undefined {
+function parseEvent(line: string): HistoryEvent | NemesisEvent | undefined {
   try {
     const event = JSON.parse(line) as Partial<HistoryEvent>;
     return typeof event.time === 'number' && event.process !== undefined

@@ -1,29 +1,29 @@
 /** Renders the comparison page, the removal confirmation and error pages. */
 import { plural } from '../../base/figures.ts';
-import { size } from '../../report/kept-text.ts';
+import { formatBytes } from '../../report/kept-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { comparedRows } from '../../report/side-by-side.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import type { Results } from '../../harness/runner/results.ts';
-import { addressOf, firstAddress, runRow, servedPage, verdictOf } from './page-parts.ts';
+import { runUrl, primaryUrl, runRow, servedPage, verdictLabel } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';
 
 /** A run with the contents of its files, which are undefined if missing. */
-export interface ReadRun {
+export interface LoadedRun {
   readonly run: StoredRun;
   readonly plan: Plan | undefined;
   /** The results. Runs from older versions may lack some fields. */
   readonly results: Partial<Results> | undefined;
-  readonly drawn: boolean;
+  readonly hasChart: boolean;
 }
 
 type Row = readonly [what: string, ...cells: string[]];
 
-export function comparePage(pair: readonly [ReadRun, ReadRun]): string {
-  const [a, b] = pair.map(({ results }) => (hasFigures(results) ? results : undefined));
+export function comparePage(pair: readonly [LoadedRun, LoadedRun]): string {
+  const [a, b] = pair.map(({ results }) => (hasMetrics(results) ? results : undefined));
   const rows: readonly Row[] = [
-    ...PLANNED.map(([what, of]): Row => [what, ...pair.map((each) => of(each) || '-')]),
-    ...(a === undefined || b === undefined ? [] : comparedRows([a, b]).filter(isTelling)),
+    ...PLAN_ROWS.map(([label, of]): Row => [label, ...pair.map((each) => of(each) || '-')]),
+    ...(a === undefined || b === undefined ? [] : comparedRows([a, b]).filter(isInformative)),
     ...faultRows(pair),
   ];
   return servedPage(
@@ -35,42 +35,42 @@ export function comparePage(pair: readonly [ReadRun, ReadRun]): string {
           <thead>
             <tr>
               <th></th>
-              ${pair.map(({ run }) => html`<th scope="col"><a href="${firstAddress(run)}">${run.id}</a></th>`)}
+              ${pair.map(({ run }) => html`<th scope="col"><a href="${primaryUrl(run)}">${run.id}</a></th>`)}
             </tr>
           </thead>
           <tbody>
-            ${rows.map(rowOf)}
+            ${rows.map(renderRow)}
           </tbody>
         </table>
       </div>
       ${
-        pair.some(({ drawn }) => drawn) &&
+        pair.some(({ hasChart }) => hasChart) &&
         html`<h2>Operations per second</h2>
-          <div class="pair">${pair.map(figureOf)}</div>`
+          <div class="pair">${pair.map(renderChart)}</div>`
       }`,
   );
 }
 
-function hasFigures(results: Partial<Results> | undefined): results is Results {
+function hasMetrics(results: Partial<Results> | undefined): results is Results {
   const { outcomes, service, operations, anomalies } = results ?? {};
   return [outcomes, service, operations, anomalies].every((part) => part !== undefined);
 }
 
 /** Excludes empty rows and the verdict, which `PLAN_ROWS` already includes. */
-function isTelling([what, a, b]: Row): boolean {
-  return what !== 'verdict' && !(a === '-' && b === '-');
+function isInformative([label, a, b]: Row): boolean {
+  return label !== 'verdict' && !(a === '-' && b === '-');
 }
 
-function rowOf([what, ...cells]: Row): Html {
+function renderRow([label, ...cells]: Row): Html {
   const tone = new Set(cells).size === 1 ? 'same' : 'differs';
   return html`<tr>
-    <th scope="row">${what}</th>
+    <th scope="row">${label}</th>
     ${cells.map((cell) => html`<td class="${tone}">${cell}</td>`)}
   </tr>`;
 }
 
-const PLANNED: readonly (readonly [string, (read: ReadRun) => string | undefined])[] = [
-  ['verdict', ({ run }) => verdictOf(run)[1]],
+const PLAN_ROWS: readonly (readonly [string, (read: LoadedRun) => string | undefined])[] = [
+  ['verdict', ({ run }) => verdictLabel(run)[1]],
   ['workload', ({ run }) => run.workload],
   ['configuration', ({ run }) => run.what],
   ['seed', ({ run }) => run.seed?.toString()],
@@ -83,7 +83,7 @@ const PLANNED: readonly (readonly [string, (read: ReadRun) => string | undefined
 ];
 
 /** Returns a row for each kind of fault with the number that took effect. */
-function faultRows(pair: readonly ReadRun[]): Row[] {
+function faultRows(pair: readonly LoadedRun[]): Row[] {
   const kinds = new Set(
     pair.flatMap(({ results }) => results?.faultKinds?.map(({ kind }) => kind) ?? []),
   );
@@ -96,9 +96,9 @@ function faultRows(pair: readonly ReadRun[]): Row[] {
   ]);
 }
 
-function figureOf({ run, drawn }: ReadRun): Html {
+function renderChart({ run, hasChart }: LoadedRun): Html {
   return html`<figure>
-    ${drawn ? html`<img src="${addressOf(run, 'throughput.svg')}" alt="${`throughput of ${run.id}`}" />` : html`<p>no chart</p>`}
+    ${hasChart ? html`<img src="${runUrl(run, 'throughput.svg')}" alt="${`throughput of ${run.id}`}" />` : html`<p>no chart</p>`}
     <figcaption>${run.id}</figcaption>
   </figure>`;
 }
@@ -106,19 +106,19 @@ function figureOf({ run, drawn }: ReadRun): Html {
 /** Renders the confirmation page for removing runs. */
 export function removePage(runs: readonly StoredRun[], running: number): string {
   const bytes = runs.reduce((sum, run) => sum + run.bytes, 0);
-  const what = `Remove ${plural(runs.length, 'run')}`;
+  const label = `Remove ${plural(runs.length, 'run')}`;
   return servedPage(
-    what,
+    label,
     html`<nav aria-label="Breadcrumb"><a href="/">Runs</a></nav>
-      <h1>${what}?</h1>
+      <h1>${label}?</h1>
       <p>
-        This permanently deletes their directories, ${size(bytes)} in
+        This permanently deletes their directories, ${formatBytes(bytes)} in
         total.${running > 0 && ` ${plural(running, 'active run')} will be kept.`}
       </p>
       <form method="post" action="/remove">
         ${runs.map(({ id }) => html`<input type="hidden" name="run" value="${id}" />`)}
         <div class="bar">
-          <button class="danger">${what}</button> <a class="button" href="/">Cancel</a>
+          <button class="danger">${label}</button> <a class="button" href="/">Cancel</a>
         </div>
       </form>
       <table class="runs">
@@ -129,11 +129,11 @@ export function removePage(runs: readonly StoredRun[], running: number): string 
   );
 }
 
-export function sentencePage(title: string, sentence: string): string {
+export function messagePage(title: string, message: string): string {
   return servedPage(
     title,
     html`<h1>${title}</h1>
-      <p>${sentence}</p>
+      <p>${message}</p>
       <p><a href="/">All runs</a></p>`,
   );
 }

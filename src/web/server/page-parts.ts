@@ -1,9 +1,9 @@
 /** The style, script and run summaries shared by the pages of `hermes serve`. */
 import { count } from '../../base/figures.ts';
-import { dayAndTime, size } from '../../report/kept-text.ts';
+import { dayAndTime, formatBytes } from '../../report/kept-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { page } from '../../report/html/page.ts';
-import { signOf } from '../../report/verdict-sign.ts';
+import { verdictSign } from '../../report/verdict-sign.ts';
 import type { StoredRun } from './stored-runs.ts';
 
 const STYLE = [
@@ -94,35 +94,35 @@ export function servedPage(title: string, body: Html): string {
 }
 
 /** Returns the URL of a path in a run directory. */
-export function addressOf({ id }: Pick<StoredRun, 'id'>, file = ''): string {
+export function runUrl({ id }: Pick<StoredRun, 'id'>, file = ''): string {
   return `/runs/${[...id.split('/'), ...file.split('/')].map(encodeURIComponent).join('/')}`;
 }
 
 /** Returns the CSS class and text of a run's verdict. */
-export function verdictOf({ valid, goesOn, broken }: StoredRun): readonly [string, string] {
+export function verdictLabel({ valid, goesOn, broken }: StoredRun): readonly [string, string] {
   if (broken !== undefined) return ['bad', '! broken'];
   if (goesOn) return ['going', '… running'];
-  const { tone, word } = signOf(valid);
+  const { tone, word } = verdictSign(valid);
   return [tone, word];
 }
 
 /** Returns the URL of a run's report, or of its directory if it has no report. */
-export function firstAddress(run: StoredRun): string {
-  return addressOf(run, run.goesOn || run.broken !== undefined || run.foreign ? '' : 'report.html');
+export function primaryUrl(run: StoredRun): string {
+  return runUrl(run, run.goesOn || run.broken !== undefined || run.foreign ? '' : 'report.html');
 }
 
 /** Renders a run's table row, with a checkbox if it is `selectable`. */
-export function runRow(run: StoredRun, choosable = true): Html {
-  const [tone, verdict] = verdictOf(run);
+export function runRow(run: StoredRun, selectable = true): Html {
+  const [tone, verdict] = verdictLabel(run);
   const { id, startedAt, workload, faults, seed, ops, bytes, goesOn } = run;
   const about = run.broken ?? run.what;
   const planned = run.what !== '' && !run.foreign;
   return html`<tr class="run">
     <td class="choose">
-      ${choosable && html`<input type="checkbox" name="run" value="${id}" aria-label="${`select ${id}`}" />`}
+      ${selectable && html`<input type="checkbox" name="run" value="${id}" aria-label="${`select ${id}`}" />`}
     </td>
     <td>
-      <a class="${`verdict ${tone}`}" href="${firstAddress(run)}">${verdict}</a
+      <a class="${`verdict ${tone}`}" href="${primaryUrl(run)}">${verdict}</a
       >${goesOn && html`<span data-goes-on></span>`}
     </td>
     <td class="began"><time datetime="${startedAt}">${dayAndTime(startedAt)}</time></td>
@@ -131,8 +131,8 @@ export function runRow(run: StoredRun, choosable = true): Html {
     <td class="n seed">${seed ?? ''}</td>
     <td class="n ops">${ops === null ? '' : count(ops)}</td>
     <td class="n">
-      <a href="${addressOf(run)}" aria-label="${`files of ${id}, ${size(bytes)}`}"
-        >${size(bytes)}</a
+      <a href="${runUrl(run)}" aria-label="${`files of ${id}, ${formatBytes(bytes)}`}"
+        >${formatBytes(bytes)}</a
       >
     </td>
   </tr>`;

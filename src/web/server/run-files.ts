@@ -7,28 +7,28 @@ import { basename, join, sep } from 'node:path';
 import { Readable } from 'node:stream';
 import { getMimeType } from 'hono/utils/mime';
 import { FILE_POLICY } from './guard.ts';
-import type { ShownFile } from './run-page.ts';
+import type { FileEntry } from './run-page.ts';
 
-export interface Place {
+export interface RunEntry {
   /** The path relative to the run directory, which is empty for the directory itself. */
   readonly path: string;
   readonly real: string;
-  readonly isFolder: boolean;
+  readonly isDirectory: boolean;
 }
 
 /** Resolves a path within a run directory. Returns undefined if it does not exist or leads outside. */
-export async function placeIn(dir: string, path: string): Promise<Place | undefined> {
+export async function resolveEntry(dir: string, path: string): Promise<RunEntry | undefined> {
   try {
     const [root, real] = await Promise.all([realpath(dir), realpath(join(dir, path))]);
     if (real !== root && !real.startsWith(`${root}${sep}`)) return undefined;
-    return { path, real, isFolder: (await stat(real)).isDirectory() };
+    return { path, real, isDirectory: (await stat(real)).isDirectory() };
   } catch {
     return undefined;
   }
 }
 
 /** Lists a directory's files and then its subdirectories, each sorted by name. */
-export async function filesIn({ real }: Place): Promise<ShownFile[]> {
+export async function listFiles({ real }: RunEntry): Promise<FileEntry[]> {
   const entries = await readdir(real, { withFileTypes: true });
   const files = entries
     .filter((entry) => entry.isFile() || entry.isDirectory())
@@ -46,28 +46,28 @@ export async function filesIn({ real }: Place): Promise<ShownFile[]> {
 const SHOWN_AS_IS = /^(?:text\/html|image\/)/;
 
 /** Sends a file. With `saveAs`, the browser downloads it under that name. */
-export function fileResponse({ real }: Place, saveAs: string | undefined): Response {
+export function fileResponse({ real }: RunEntry, saveAs: string | undefined): Response {
   const known = getMimeType(basename(real)) ?? '';
-  const packed = /\.(?:gz|jepsen|fressian)$/.test(real);
+  const isBinary = /\.(?:gz|jepsen|fressian)$/.test(real);
   const type = SHOWN_AS_IS.test(known)
     ? known
-    : packed
+    : isBinary
       ? 'application/octet-stream'
       : 'text/plain; charset=utf-8';
-  return new Response(bodyOf(createReadStream(real)), {
+  return new Response(toWebStream(createReadStream(real)), {
     headers: {
       'content-type': type,
       'content-security-policy': FILE_POLICY,
-      ...(saveAs !== undefined && savedAs(saveAs)),
+      ...(saveAs !== undefined && downloadHeaders(saveAs)),
     },
   });
 }
 
 /** Returns the header that makes a browser download a response. Unusual characters in the name become dashes. */
-export function savedAs(name: string): Record<string, string> {
+export function downloadHeaders(name: string): Record<string, string> {
   return { 'content-disposition': `attachment; filename="${name.replaceAll(/[^\w.-]+/g, '-')}"` };
 }
 
-export function bodyOf(stream: Readable): ReadableStream {
+export function toWebStream(stream: Readable): ReadableStream {
   return Readable.toWeb(stream) as ReadableStream;
 }

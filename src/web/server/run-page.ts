@@ -1,14 +1,14 @@
 /** Renders the page of a run directory: its verdict or progress, its files, and buttons to download or remove it. */
 import { count, duration, plural } from '../../base/figures.ts';
-import { pasteable } from '../../base/pasteable.ts';
-import { size } from '../../report/kept-text.ts';
-import { dateOf } from '../../report/html/verdict-section.ts';
+import { rewriteCommands } from '../../base/pasteable.ts';
+import { formatBytes } from '../../report/kept-text.ts';
+import { formatRunDate } from '../../report/html/verdict-section.ts';
 import { type Html, html } from '../../report/html/html.ts';
-import type { LiveLook } from './live-run.ts';
-import { addressOf, servedPage, verdictOf } from './page-parts.ts';
+import type { RunProgress } from './live-run.ts';
+import { runUrl, servedPage, verdictLabel } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';
 
-export interface ShownFile {
+export interface FileEntry {
   readonly name: string;
   /** The file's size, or null for a directory. */
   readonly bytes: number | null;
@@ -18,26 +18,31 @@ export interface ShownFile {
 export function runPage(
   run: StoredRun,
   path: string,
-  files: readonly ShownFile[],
-  live: LiveLook | undefined,
+  files: readonly FileEntry[],
+  live: RunProgress | undefined,
 ): string {
-  const [tone, verdict] = verdictOf(run);
+  const [tone, verdict] = verdictLabel(run);
   const name = run.id.split('/').at(-1) ?? '';
   return servedPage(
     run.id,
     html`<nav aria-label="Breadcrumb">
         <a href="/">Runs</a>
-        <a href="${addressOf(run)}">${run.id}</a> ${path !== '' && html`<span>${path}</span>`}
+        <a href="${runUrl(run)}">${run.id}</a> ${path !== '' && html`<span>${path}</span>`}
       </nav>
       <div id="about" data-live>
         <h1><span class="${tone}">${verdict}</span> · ${run.workload}</h1>
         ${run.goesOn && html`<span data-goes-on></span>`}
         <p>
-          ${[run.broken ?? run.what, run.seed !== null && `seed ${run.seed}`, dateOf(name) ?? name]
+          ${[
+            run.broken ?? run.what,
+            run.seed !== null && `seed ${run.seed}`,
+            formatRunDate(name) ?? name,
+          ]
             .filter(Boolean)
             .join(' · ')}
         </p>
-        ${live !== undefined && liveSection(live)} ${path === '' && !run.goesOn && ways(run)}
+        ${live !== undefined && liveSection(live)}
+        ${path === '' && !run.goesOn && renderActions(run)}
       </div>
       <h2>Files <span class="said soft" role="status"></span></h2>
       <table id="files" data-live>
@@ -46,11 +51,11 @@ export function runPage(
             html`<tr>
               <td>
                 <a
-                  href="${addressOf(run, `${path === '' ? '' : `${path}/`}${file.name}${file.bytes === null ? '/' : ''}`)}"
+                  href="${runUrl(run, `${path === '' ? '' : `${path}/`}${file.name}${file.bytes === null ? '/' : ''}`)}"
                   >${file.name}</a
                 >
               </td>
-              <td class="n">${file.bytes === null ? 'directory' : size(file.bytes)}</td>
+              <td class="n">${file.bytes === null ? 'directory' : formatBytes(file.bytes)}</td>
             </tr>`,
         )}
       </table>`,
@@ -58,9 +63,9 @@ export function runPage(
 }
 
 /** Renders the actions for a finished run. */
-function ways(run: StoredRun): Html {
+function renderActions(run: StoredRun): Html {
   const { id, broken } = run;
-  const report = addressOf(run, 'report.html');
+  const report = runUrl(run, 'report.html');
   return html`<div class="bar">
       ${
         broken === undefined &&
@@ -72,11 +77,11 @@ function ways(run: StoredRun): Html {
     </div>
     <p class="soft">
       The report is a self-contained HTML file. The whole run is a .tar.gz, which
-      <code>${pasteable('hermes runs add FILE')}</code> imports into another store.
+      <code>${rewriteCommands('hermes runs add FILE')}</code> imports into another store.
     </p>`;
 }
 
-function liveSection({ begun, of, seconds, outcomes, perSecond, faults }: LiveLook): Html {
+function liveSection({ begun, of, seconds, outcomes, perSecond, faults }: RunProgress): Html {
   const kinds = Object.entries(outcomes).map(([kind, times]) => `${kind} ${count(times)}`);
   return html`<section class="live" aria-label="Progress">
     <progress max="${Math.max(of, 1)}" value="${begun}"></progress>
@@ -90,15 +95,15 @@ function liveSection({ begun, of, seconds, outcomes, perSecond, faults }: LiveLo
 }
 
 /** The number of most recent seconds that are drawn. */
-const MOST_BARS = 120;
+const MAX_BARS = 120;
 
 function bars(perSecond: readonly number[]): Html {
-  const shown = perSecond.slice(-MOST_BARS);
-  const most = Math.max(1, ...shown);
+  const shown = perSecond.slice(-MAX_BARS);
+  const max = Math.max(1, ...shown);
   return html`<figure>
-    <svg viewBox="0 0 ${MOST_BARS} 30" preserveAspectRatio="none" aria-hidden="true">
+    <svg viewBox="0 0 ${MAX_BARS} 30" preserveAspectRatio="none" aria-hidden="true">
       ${shown.map((n, i) => {
-        const height = (30 * n) / most;
+        const height = (30 * n) / max;
         return html`<rect
           class="area"
           x="${i}"
@@ -108,6 +113,6 @@ function bars(perSecond: readonly number[]): Html {
         />`;
       })}
     </svg>
-    <figcaption>operations per second, peak ${count(most)}</figcaption>
+    <figcaption>operations per second, peak ${count(max)}</figcaption>
   </figure>`;
 }

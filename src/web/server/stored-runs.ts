@@ -3,9 +3,9 @@ import { open, stat } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import { jepsenRuns } from '../../history/jepsen-store.ts';
 import { runsIn } from '../../history/store.ts';
-import { type KeptRun, readKept } from '../../kv/replay/kept-runs.ts';
+import { type StoredRunSummary, summarizeStoredRun } from '../../kv/replay/kept-runs.ts';
 
-export interface StoredRun extends KeptRun {
+export interface StoredRun extends StoredRunSummary {
   /** The run's slash-separated path in the store, such as `rmw/20261222T201357Z-2`. */
   readonly id: string;
   /** Whether it is a Jepsen or Maelstrom test. */
@@ -15,7 +15,7 @@ export interface StoredRun extends KeptRun {
 /** A cache of a store's runs. A run is reread only when it has changed. */
 export class StoredRuns {
   readonly store: string;
-  readonly #known = new Map<string, { readonly stamp: string; readonly run: StoredRun }>();
+  readonly #cache = new Map<string, { readonly stamp: string; readonly run: StoredRun }>();
 
   constructor(store: string) {
     this.store = resolve(store);
@@ -23,10 +23,10 @@ export class StoredRuns {
 
   /** Returns all runs, newest first. */
   async all(): Promise<StoredRun[]> {
-    const foreign = new Set(await jepsenRuns(this.store));
-    const dirs = new Set([...(await runsIn(this.store)), ...foreign]);
-    for (const dir of this.#known.keys()) if (!dirs.has(dir)) this.#known.delete(dir);
-    const runs = await Promise.all([...dirs].map((dir) => this.#read(dir, foreign.has(dir))));
+    const jepsen = new Set(await jepsenRuns(this.store));
+    const dirs = new Set([...(await runsIn(this.store)), ...jepsen]);
+    for (const dir of this.#cache.keys()) if (!dirs.has(dir)) this.#cache.delete(dir);
+    const runs = await Promise.all([...dirs].map((dir) => this.#read(dir, jepsen.has(dir))));
     return runs.toSorted((a, b) => (a.startedAt < b.startedAt ? 1 : -1));
   }
 
@@ -35,31 +35,31 @@ export class StoredRuns {
     return (await this.all()).find(({ id }) => path === id || path.startsWith(`${id}/`));
   }
 
-  async #read(dir: string, foreign: boolean): Promise<StoredRun> {
-    const stamp = await stampOf(dir);
-    const known = this.#known.get(dir);
+  async #read(dir: string, jepsen: boolean): Promise<StoredRun> {
+    const stamp = await readFingerprint(dir);
+    const known = this.#cache.get(dir);
     if (known?.stamp === stamp && !known.run.goesOn) return known.run;
-    const kept = await readKept(dir);
+    const kept = await summarizeStoredRun(dir);
     const run: StoredRun = {
-      ...(foreign ? await asForeign(kept) : kept),
+      ...(jepsen ? await readJepsenRun(kept) : kept),
       id: relative(this.store, dir).split(sep).join('/'),
-      foreign,
+      foreign: jepsen,
     };
-    this.#known.set(dir, { stamp, run });
+    this.#cache.set(dir, { stamp, run });
     return run;
   }
 }
 
 /** Returns a fingerprint that changes when files are added or removed and when results are written. */
-async function stampOf(dir: string): Promise<string> {
+async function readFingerprint(dir: string): Promise<string> {
   const files = ['', 'results.json', 'results.edn'].map((name) => join(dir, name));
   const found = await Promise.all(files.map((file) => stat(file).catch(() => undefined)));
   return found.map((file) => file?.mtimeMs ?? 0).join(' ');
 }
 
 /** Fills in the details of a Jepsen test, whose directory has a different layout. */
-async function asForeign({ broken: _, ...kept }: KeptRun): Promise<KeptRun> {
-  const valid = lastVerdict(await endOf(join(kept.dir, 'results.edn')));
+async function readJepsenRun({ broken: _, ...kept }: StoredRunSummary): Promise<StoredRunSummary> {
+  const valid = lastVerdict(await readTail(join(kept.dir, 'results.edn')));
   const maelstrom = await stat(join(kept.dir, 'node-logs')).catch(() => undefined);
   const what = `${maelstrom === undefined ? 'Jepsen' : 'Maelstrom'} test`;
   return { ...kept, seed: null, what, valid, goesOn: false };
@@ -71,16 +71,16 @@ function lastVerdict(text: string): StoredRun['valid'] {
   return word === undefined ? null : word === 'unknown' ? word : word === 'true';
 }
 
-const END_BYTES = 8192;
+const TAIL_BYTES = 8192;
 
-async function endOf(path: string): Promise<string> {
+async function readTail(path: string): Promise<string> {
   const file = await open(path).catch(() => undefined);
   if (file === undefined) return '';
   try {
     const { size } = await file.stat();
     const { buffer, bytesRead } = await file.read({
-      buffer: Buffer.alloc(END_BYTES),
-      position: Math.max(0, size - END_BYTES),
+      buffer: Buffer.alloc(TAIL_BYTES),
+      position: Math.max(0, size - TAIL_BYTES),
     });
     return buffer.toString('utf8', 0, bytesRead);
   } finally {

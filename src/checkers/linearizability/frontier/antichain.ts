@@ -20,7 +20,7 @@ export const SETS = 5;
  * The initial capacity in configurations. There are twice as many buckets, and their number doubles when half are in
  * use.
  */
-const ROOM = 16;
+const INITIAL_CAPACITY = 16;
 
 const NOTHING = new Int32Array(0);
 
@@ -38,11 +38,16 @@ export class Antichain {
   readonly #multisets: Multisets | undefined;
   readonly #deadState: number;
 
-  constructor(words: number, multisets: Multisets | undefined, deadState: number, room = ROOM) {
+  constructor(
+    words: number,
+    multisets: Multisets | undefined,
+    deadState: number,
+    capacity = INITIAL_CAPACITY,
+  ) {
     this.words = words;
     this.stride = SETS + 2 * words;
-    this.data = room === 0 ? NOTHING : new Int32Array(room * this.stride);
-    this.#head = room === 0 ? NOTHING : new Int32Array(2 * room).fill(-1);
+    this.data = capacity === 0 ? NOTHING : new Int32Array(capacity * this.stride);
+    this.#head = capacity === 0 ? NOTHING : new Int32Array(2 * capacity).fill(-1);
     this.#multisets = multisets;
     this.#deadState = deadState;
   }
@@ -66,14 +71,14 @@ export class Antichain {
    * those of D.
    */
   add(state: number, used: number, sets: Int32Array): number {
-    if (2 * this.#used >= this.#head.length) this.#spread();
+    if (2 * this.#used >= this.#head.length) this.#rehash();
     const bucket = this.#bucket(state);
     const first = this.#head[bucket] as number;
     if (state === this.#deadState) {
       for (let o = 0; o < this.end; o += this.stride)
         if (this.data[o + DEAD] === 0 && (this.#compare(o, used, sets) & 1) === 1) return -1;
-    } else if (!this.#place(first, state, used, sets)) return -1;
-    if (this.#deadState !== -1 && this.live > 0) this.#killDead(used, sets);
+    } else if (!this.#admit(first, state, used, sets)) return -1;
+    if (this.#deadState !== -1 && this.live > 0) this.#pruneDeadState(used, sets);
     return this.#append(bucket, first, state, used, sets);
   }
 
@@ -82,7 +87,7 @@ export class Antichain {
   }
 
   /** Doubles the number of buckets. */
-  #spread(): void {
+  #rehash(): void {
     this.#head = new Int32Array(Math.max(2, 2 * this.#head.length)).fill(-1);
     this.#used = 0;
     const { data } = this;
@@ -99,7 +104,7 @@ export class Antichain {
    * Returns false if an entry with the same state dominates the configuration. Otherwise marks the entries that it
    * dominates.
    */
-  #place(first: number, state: number, used: number, sets: Int32Array): boolean {
+  #admit(first: number, state: number, used: number, sets: Int32Array): boolean {
     const { data } = this;
     for (let o = first; o !== -1; o = data[o + NEXT] as number) {
       if (data[o + STATE] !== state || data[o + DEAD] === 1) continue;
@@ -113,7 +118,7 @@ export class Antichain {
     return true;
   }
 
-  #killDead(used: number, sets: Int32Array): void {
+  #pruneDeadState(used: number, sets: Int32Array): void {
     const { data } = this;
     const state = this.#deadState;
     const bucket = this.#bucket(state);

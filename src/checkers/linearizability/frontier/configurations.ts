@@ -35,7 +35,7 @@ export class Configurations {
   }
 
   states(): number[] {
-    return [...new Set(fieldOf([this.data.subarray(0, this.end)], this.stride, STATE))];
+    return [...new Set(collectField([this.data.subarray(0, this.end)], this.stride, STATE))];
   }
 
   /**
@@ -76,7 +76,7 @@ export class Configurations {
 }
 
 /** Collects one field from every configuration in the given arrays. */
-export function fieldOf(all: readonly Int32Array[], stride: number, field: number): number[] {
+export function collectField(all: readonly Int32Array[], stride: number, field: number): number[] {
   const found: number[] = [];
   for (const data of all)
     for (let o = 0; o < data.length; o += stride) found.push(data[o + field] as number);
@@ -84,7 +84,7 @@ export function fieldOf(all: readonly Int32Array[], stride: number, field: numbe
 }
 
 /** Rewrites one field of every configuration in the given arrays. */
-export function rename(
+export function remapField(
   all: readonly Int32Array[],
   stride: number,
   field: number,
@@ -95,7 +95,7 @@ export function rename(
 }
 
 /** Counts the set bits. */
-export function ones(x: number): number {
+export function popcount(x: number): number {
   let v = x - ((x >>> 1) & 0x55555555);
   v = (v & 0x33333333) + ((v >>> 2) & 0x33333333);
   return Math.imul((v + (v >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;

@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { random } from '../../../base/random.ts';
-import { type Call, callsByKey, isUnknown } from '../../calls.ts';
+import { type Call, callsByKey, isIndeterminate } from '../../calls.ts';
 import type { Model } from '../../checker.ts';
 import { type ObjectKind, builtInModel } from '../../models/models.ts';
 import {
@@ -21,7 +21,7 @@ import {
 } from '../../random-history.case.ts';
 import { bruteForce } from '../brute-force.ts';
 import { verifyLinearization } from '../verify.ts';
-import { type FrontierAnswer, type RungName, judgeFrontier } from './judge.ts';
+import { type FrontierResult, type TierName, checkFrontier } from './judge.ts';
 import { modelTask } from './model-task.ts';
 
 const FAMILIES: readonly (readonly [ObjectKind, Family])[] = [
@@ -38,9 +38,9 @@ const FAMILIES: readonly (readonly [ObjectKind, Family])[] = [
   ['multi-register', multiRegisterFamily()],
 ];
 
-function judged(calls: readonly Call[], model: Model, rung: RungName): FrontierAnswer {
+function check(calls: readonly Call[], model: Model, rung: TierName): FrontierResult {
   const late: Model = { ...model, observed: 'late' };
-  return judgeFrontier(modelTask(calls, late), { wantOrder: true }, rung);
+  return checkFrontier(modelTask(calls, late), { wantOrder: true }, rung);
 }
 
 describe('any model marked as observed late', () => {
@@ -51,12 +51,12 @@ describe('any model marked as observed late', () => {
       const { calls } = callsByKey(events)[0] ?? { calls: [] };
       const plain = builtInModel(kind, [], family.initial);
       const model = builtInModel(kind, calls, family.initial);
-      const right = bruteForce(calls, plain);
-      const { answer } = judged(calls, model, 'depth');
-      expect(answer.type, `seed ${i}`).toBe(right ? 'valid' : 'invalid');
+      const expected = bruteForce(calls, plain);
+      const { answer } = check(calls, model, 'depth');
+      expect(answer.type, `seed ${i}`).toBe(expected ? 'valid' : 'invalid');
       if (answer.type === 'valid')
         expect(verifyLinearization(calls, answer.order, plain), `seed ${i}`).toBeUndefined();
-      counts[right ? 'valid' : 'invalid']++;
+      counts[expected ? 'valid' : 'invalid']++;
     }
     expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(100);
   });
@@ -64,16 +64,16 @@ describe('any model marked as observed late', () => {
 
 describe('a stack', () => {
   const shape = { operationsMin: 2000, operationsMax: 2000, processesMax: 5, sound: true };
-  const longOnes = Array.from({ length: 8 }, (_, i) => {
+  const longHistories = Array.from({ length: 8 }, (_, i) => {
     const events = randomEvents(random(`deep/${i}`), stackFamily(0), shape);
     return (callsByKey(events)[0] as { calls: readonly Call[] }).calls;
-  }).filter((calls) => calls.filter(isUnknown).length < 6);
+  }).filter((calls) => calls.filter(isIndeterminate).length < 6);
 
   test('checks a history of thousands of operations', () => {
-    expect(longOnes.length).toBeGreaterThan(1);
-    for (const calls of longOnes) {
+    expect(longHistories.length).toBeGreaterThan(1);
+    for (const calls of longHistories) {
       const model = builtInModel('stack', calls, null);
-      const { answer } = judged(calls, model, 'depth');
+      const { answer } = check(calls, model, 'depth');
       expect(answer.type).toBe('valid');
       if (answer.type === 'valid')
         expect(verifyLinearization(calls, answer.order, model)).toBeUndefined();
@@ -81,14 +81,14 @@ describe('a stack', () => {
   });
 
   test('limits the number of configurations and reports where the search stopped', () => {
-    const calls = longOnes.find((each) => each.length > 500) as readonly Call[];
+    const calls = longHistories.find((each) => each.length > 500) as readonly Call[];
     const model = builtInModel('stack', calls, null);
-    const { answer } = judgeFrontier(modelTask(calls, model), { limits: { steps: 200 } }, 'depth');
+    const { answer } = checkFrontier(modelTask(calls, model), { limits: { steps: 200 } }, 'depth');
     expect(answer).toMatchObject({ type: 'undecided', reason: 'budget' });
     const { at, width } = answer as Extract<typeof answer, { type: 'undecided' }>;
     expect(at).toBeGreaterThan(0);
     expect(width).toBeGreaterThan(0);
-    const memory = judgeFrontier(modelTask(calls, model), { limits: { bytes: 2000 } }, 'depth');
+    const memory = checkFrontier(modelTask(calls, model), { limits: { bytes: 2000 } }, 'depth');
     expect(memory.answer).toMatchObject({ type: 'undecided', reason: 'memory' });
   });
 });

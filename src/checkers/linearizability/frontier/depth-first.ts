@@ -12,11 +12,11 @@
  */
 import { NEVER } from '../../calls.ts';
 import { type Antichain, DEAD, SETS, STATE, TRAIL, USED } from './antichain.ts';
-import { Configurations, ones } from './configurations.ts';
+import { Configurations, popcount } from './configurations.ts';
 import { type FrontierLimits, LimitReached } from './limits.ts';
-import { ModelInsight } from './model-insight.ts';
-import { type Chains, Passage } from './passage.ts';
-import type { Searched } from './search.ts';
+import { ModelIndex } from './model-insight.ts';
+import { type Chains, ReturnSearch } from './passage.ts';
+import type { SearchOutcome } from './search.ts';
 import type { Task } from './task.ts';
 import { Timeline } from './timeline.ts';
 import { Trails } from './trails.ts';
@@ -29,7 +29,7 @@ interface Choice {
   readonly number: number;
   readonly which: 0 | 1 | 2;
   readonly o: number;
-  readonly debt: number;
+  readonly cost: number;
 }
 
 export class DepthFirst {
@@ -38,8 +38,8 @@ export class DepthFirst {
   readonly #timeline: Timeline;
   readonly #returns: number[] = [];
   readonly #trails: Trails | undefined;
-  readonly #passage: Passage;
-  readonly #one: Configurations;
+  readonly #passage: ReturnSearch;
+  readonly #current: Configurations;
   /** The antichains of every return reached so far. */
   readonly #chains: Chains[] = [];
   readonly #choices: Choice[] = [];
@@ -61,13 +61,13 @@ export class DepthFirst {
     lost.usable = lost.kinds.length > 0;
     this.#trails = limits.trails ? new Trails() : undefined;
     const { moves } = task;
-    const insight = new ModelInsight(moves, open);
-    open.tell(insight);
-    this.#passage = new Passage(moves, open, lost, insight, limits, this.#trails);
-    this.#one = new Configurations(SETS + 2 * open.words, moves.init);
+    const index = new ModelIndex(moves, open);
+    open.attach(index);
+    this.#passage = new ReturnSearch(moves, open, lost, index, limits, this.#trails);
+    this.#current = new Configurations(SETS + 2 * open.words, moves.init);
   }
 
-  run(): Searched {
+  run(): SearchOutcome {
     const at = (): number => this.#op(Math.max(0, this.#chains.length - 1));
     try {
       const trail = this.#walk();
@@ -90,12 +90,12 @@ export class DepthFirst {
       const { number, which, o } = choice;
       const chain = (this.#chains[number] as Chains)[CHAINS[which]];
       if (chain.data[o + DEAD] === 1) continue;
-      this.#goBack(number);
+      this.#backtrack(number);
       if (CHAINS[which] !== 'out')
         this.#choose(() => this.#passage.expand(chain.data, o, CHAINS[which] === 'last'));
       else if (number === this.#returns.length - 1) return chain.data[o + TRAIL] as number;
       else {
-        this.#one.restore(chain.data.subarray(o, o + chain.stride));
+        this.#current.restore(chain.data.subarray(o, o + chain.stride));
         this.#timeline.open.remove(this.#op(number));
         this.#at++;
         this.#callFrom((this.#returns[number] as number) + 1);
@@ -116,7 +116,7 @@ export class DepthFirst {
       this.#chains.push(this.#passage.newChains(0));
       this.#limits.onReached?.(this.#op(this.#at), this.#width);
     }
-    this.#choose(() => this.#passage.begin(this.#one));
+    this.#choose(() => this.#passage.begin(this.#current));
   }
 
   /** Runs `move` and pushes the resulting configurations onto the stack, with the best on top. */
@@ -124,11 +124,11 @@ export class DepthFirst {
     const chains = this.#chains[this.#at] as Chains;
     const x = this.#op(this.#at);
     const idle = this.#task.moves.pure[this.#task.kind[x] as number] === 1;
-    this.#passage.aim(x, this.#returns[this.#at] as number, idle, chains);
+    this.#passage.selectReturn(x, this.#returns[this.#at] as number, idle, chains);
     const before = this.#passage.bytes;
     const ends = [chains.last.end, chains.work.end, chains.out.end] as const;
     move();
-    this.#wait(chains, ends);
+    this.#pushChoices(chains, ends);
     if (chains.out.live > this.widest) this.widest = chains.out.live;
     this.#bytes += this.#passage.bytes - before;
     if (this.#bytes + (this.#trails?.bytes ?? 0) > this.#limits.bytes)
@@ -136,25 +136,26 @@ export class DepthFirst {
   }
 
   /** Pushes the configurations that were appended after the given offsets onto the stack. */
-  #wait(chains: Chains, ends: readonly [number, number, number]): void {
+  #pushChoices(chains: Chains, ends: readonly [number, number, number]): void {
     const choices = this.#choices;
     const found: Choice[] = [];
     for (const which of [0, 1, 2] as const) {
       const chain = chains[CHAINS[which]];
       for (let o = ends[which]; o < chain.end; o += chain.stride)
-        found.push({ number: this.#at, which, o, debt: this.#debt(chain, o) });
+        found.push({ number: this.#at, which, o, cost: this.#cost(chain, o) });
     }
-    if (found.length > 1) found.sort((x, y) => y.debt - x.debt || x.which - y.which || y.o - x.o);
+    if (found.length > 1) found.sort((x, y) => y.cost - x.cost || x.which - y.which || y.o - x.o);
     for (const choice of found) choices.push(choice);
   }
 
   /**
    * Ranks a configuration by the number of indeterminate operations used, and then by the number of pending operations.
    */
-  #debt({ data }: Antichain, o: number): number {
-    let owing = 0;
-    for (let w = 0; w < this.#timeline.open.words; w++) owing += ones(data[o + SETS + w] as number);
-    return this.#timeline.lost.size(data[o + USED] as number) * 4096 + owing;
+  #cost({ data }: Antichain, o: number): number {
+    let pending = 0;
+    for (let w = 0; w < this.#timeline.open.words; w++)
+      pending += popcount(data[o + SETS + w] as number);
+    return this.#timeline.lost.size(data[o + USED] as number) * 4096 + pending;
   }
 
   /**
@@ -164,13 +165,13 @@ export class DepthFirst {
   #callFrom(rank: number): void {
     const { moves, kind, ret } = this.#task;
     const { events, open } = this.#timeline;
-    const { data } = this.#one;
+    const { data } = this.#current;
     for (let r = rank; r < (this.#returns[this.#at] as number); r++) {
       const code = events[r] as number;
       if (code < 0) continue;
       const op = code >> 1;
       if (ret[op] === NEVER) {
-        this.#timeline.lose(op, 1);
+        this.#timeline.countIndeterminate(op, 1);
         continue;
       }
       open.add(op);
@@ -180,7 +181,7 @@ export class DepthFirst {
     }
   }
 
-  #goBack(number: number): void {
+  #backtrack(number: number): void {
     if (number === this.#at) return;
     this.#timeline.rewind(this.#returns[this.#at] as number, this.#returns[number] as number);
     this.#at = number;

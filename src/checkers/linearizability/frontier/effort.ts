@@ -4,18 +4,18 @@
  */
 
 /** The search first backtracks by one return, and multiplies the distance by this factor on each attempt. */
-const FARTHER = 4;
+const BACKTRACK_FACTOR = 4;
 /** The number of attempts at a return before the next wider beam is used. */
 const ATTEMPTS = 2;
 
-const NOWHERE = new Uint8Array(0);
+const NO_LEVELS = new Uint8Array(0);
 
-export class Effort {
+export class BeamSchedule {
   /** The beam width of each level. */
   readonly #beams: readonly number[];
   readonly #returns: number;
   /** The level of each return. The array stays empty while all levels are 0. */
-  #level = NOWHERE;
+  #level = NO_LEVELS;
   /** The number of attempts made at each return that could not be passed. */
   readonly #attempts = new Map<number, number>();
 
@@ -44,8 +44,9 @@ export class Effort {
     const top = this.#beams.length - 1;
     const level = Math.min(top, 1 + Math.floor(attempt / ATTEMPTS));
     const all = this.#beams[level] === Infinity;
-    const window = FARTHER ** attempt;
-    const exhausted = attempt > ATTEMPTS * (top - 1) && (all || window / FARTHER >= number);
+    const window = BACKTRACK_FACTOR ** attempt;
+    const exhausted =
+      attempt > ATTEMPTS * (top - 1) && (all || window / BACKTRACK_FACTOR >= number);
     if (top === 0 || exhausted) return undefined;
     const from = all ? Math.min(firstCut, number) : Math.max(0, number - window);
     if (this.#level.length === 0) this.#level = new Uint8Array(this.#returns);

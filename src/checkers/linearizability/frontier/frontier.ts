@@ -18,29 +18,29 @@
  * needs it.
  */
 import { SETS, STATE, TRAIL, USED } from './antichain.ts';
-import { Configurations, fieldOf, ones, rename } from './configurations.ts';
-import type { Insight } from './insight.ts';
+import { Configurations, collectField, popcount, remapField } from './configurations.ts';
+import type { OperationIndex } from './insight.ts';
 import type { FrontierLimits } from './limits.ts';
-import type { LostOperations } from './lost-operations.ts';
-import { ModelInsight } from './model-insight.ts';
+import type { IndeterminateOperations } from './lost-operations.ts';
+import { ModelIndex } from './model-insight.ts';
 import type { OpenOperations } from './open-operations.ts';
-import { Passage } from './passage.ts';
-import { RegisterInsight } from './register-insight.ts';
-import type { Moves } from './task.ts';
+import { ReturnSearch } from './passage.ts';
+import { RegisterIndex } from './register-insight.ts';
+import type { Transitions } from './task.ts';
 import type { Step, Trails } from './trails.ts';
 
 /** Unused multisets are discarded once more than this many are stored. */
 const MULTISETS_MAX = 4096;
 
 export class Frontier {
-  readonly #moves: Moves;
-  readonly #insight: Insight;
+  readonly #moves: Transitions;
+  readonly #index: OperationIndex;
   readonly #open: OpenOperations;
-  readonly #lost: LostOperations;
+  readonly #indeterminate: IndeterminateOperations;
   readonly #trails: Trails | undefined;
   readonly #limits: FrontierLimits;
   /** This is created lazily, because histories with little concurrency never need it. */
-  #passage: Passage | undefined;
+  #passage: ReturnSearch | undefined;
   readonly #words: number;
   readonly #stride: number;
   /** The set of operations invoked since the last return. */
@@ -55,23 +55,23 @@ export class Frontier {
   cut = false;
 
   constructor(
-    moves: Moves,
+    moves: Transitions,
     open: OpenOperations,
-    lost: LostOperations,
+    lost: IndeterminateOperations,
     limits: FrontierLimits,
     trails?: Trails,
   ) {
     const { register } = moves;
     this.#moves = moves;
     this.#open = open;
-    this.#lost = lost;
+    this.#indeterminate = lost;
     this.#trails = trails;
     this.#words = open.words;
-    this.#insight =
+    this.#index =
       register === undefined
-        ? new ModelInsight(moves, open)
-        : new RegisterInsight(register, open, lost);
-    open.tell(this.#insight);
+        ? new ModelIndex(moves, open)
+        : new RegisterIndex(register, open, lost);
+    open.attach(this.#index);
     this.#limits = limits;
     this.#stride = SETS + 2 * open.words;
     this.now = new Configurations(this.#stride, moves.init);
@@ -105,14 +105,14 @@ export class Frontier {
    * otherwise.
    */
   applyCalls(): void {
-    const insight = this.#insight;
+    const index = this.#index;
     const { data: now, end } = this.now;
     for (let w = 0; w < this.#words; w++) {
       const fresh = this.#fresh[w] as number;
       if (fresh === 0) continue;
       for (let o = 0; o < end; o += this.#stride) {
-        const owing = fresh & ~insight.standing(now[o + STATE] as number, w, fresh);
-        now[o + SETS + w] = (now[o + SETS + w] as number) | owing;
+        const pending = fresh & ~index.noOps(now[o + STATE] as number, w, fresh);
+        now[o + SETS + w] = (now[o + SETS + w] as number) | pending;
       }
       this.#fresh[w] = 0;
     }
@@ -126,10 +126,10 @@ export class Frontier {
     this.at = x;
     const k = this.#open.of.kind[x] as number;
     this.cut = false;
-    const idle = this.#moves.pure[k] === 1 || this.#insight.makesDead(k, rank);
-    if (!this.#passQuickly(x, idle) && !this.#passAlone(x, rank)) {
+    const effectIrrelevant = this.#moves.pure[k] === 1 || this.#index.makesDead(k, rank);
+    if (!this.#passQuickly(x, effectIrrelevant) && !this.#passAlone(x, rank)) {
       const passage = (this.#passage ??= this.#newPassage());
-      passage.run(this.now, x, rank, idle);
+      passage.run(this.now, x, rank, effectIrrelevant);
       const { out } = passage;
       if (out.live === 0) return false;
       if (out.live > this.widest) this.widest = out.live;
@@ -139,19 +139,19 @@ export class Frontier {
     return true;
   }
 
-  #newPassage(): Passage {
-    return new Passage(
+  #newPassage(): ReturnSearch {
+    return new ReturnSearch(
       this.#moves,
       this.#open,
-      this.#lost,
-      this.#insight,
+      this.#indeterminate,
+      this.#index,
       this.#limits,
       this.#trails,
     );
   }
 
   /** Handles the common case in which, in every configuration, x is either done or free with an irrelevant effect. */
-  #passQuickly(x: number, idle: boolean): boolean {
+  #passQuickly(x: number, effectIrrelevant: boolean): boolean {
     const { data: now, end } = this.now;
     const slot = this.#open.of.slot[x] as number;
     const u = SETS + (slot >> 5);
@@ -159,7 +159,7 @@ export class Frontier {
     const bit = 1 << (slot & 31);
     for (let o = 0; o < end; o += this.#stride) {
       if (((now[o + d] as number) & bit) !== 0) continue;
-      if (((now[o + u] as number) & bit) !== 0 || !idle) return false;
+      if (((now[o + u] as number) & bit) !== 0 || !effectIrrelevant) return false;
     }
     for (let o = 0; o < end; o += this.#stride) now[o + d] = (now[o + d] as number) & ~bit;
     return true;
@@ -167,7 +167,8 @@ export class Frontier {
 
   /** Handles a return with no other open operation, where the only configuration has no choice but to apply x. */
   #passAlone(x: number, rank: number): boolean {
-    if (this.#open.count !== 1 || this.#lost.usable || this.now.end !== this.#stride) return false;
+    if (this.#open.count !== 1 || this.#indeterminate.usable || this.now.end !== this.#stride)
+      return false;
     const { kind, slot } = this.#open.of;
     const u = SETS + ((slot[x] as number) >> 5);
     const bit = 1 << ((slot[x] as number) & 31);
@@ -185,36 +186,39 @@ export class Frontier {
    * pending, fewer done, and a state that is not dead.
    */
   readonly #score = (data: Int32Array, o: number): number => {
-    let [owing, done] = [0, 0];
+    let [pending, done] = [0, 0];
     for (let w = 0; w < this.#words; w++) {
-      owing += ones(data[o + SETS + w] as number);
-      done += ones(data[o + SETS + this.#words + w] as number);
+      pending += popcount(data[o + SETS + w] as number);
+      done += popcount(data[o + SETS + this.#words + w] as number);
     }
-    const used = this.#lost.size(data[o + USED] as number);
+    const used = this.#indeterminate.size(data[o + USED] as number);
     const dead = data[o + STATE] === this.#moves.register?.dead ? 1 : 0;
-    return ((used * 4096 + owing) * 4096 + done) * 2 + dead;
+    return ((used * 4096 + pending) * 4096 + done) * 2 + dead;
   };
 
   /**
    * Garbage-collects the steps and multisets that neither the current configurations nor `others` refer to, once there
    * are many.
    */
-  thinOut(others: readonly Int32Array[]): void {
+  collectGarbage(others: readonly Int32Array[]): void {
     const all = [this.now.data.subarray(0, this.now.end), ...others];
     const stride = this.#stride;
     const trails = this.#trails;
-    if (trails?.crowded === true) {
-      const renamed = trails.keep(fieldOf(all, stride, TRAIL));
-      rename(all, stride, TRAIL, (old) => (old === -1 ? -1 : (renamed[old] as number)));
+    if (trails?.needsCollection === true) {
+      const renamed = trails.keep(collectField(all, stride, TRAIL));
+      remapField(all, stride, TRAIL, (old) => (old === -1 ? -1 : (renamed[old] as number)));
     }
-    const { multisets } = this.#lost;
+    const { multisets } = this.#indeterminate;
     if (multisets !== undefined && multisets.stored > MULTISETS_MAX) {
-      const renamed = multisets.keep(fieldOf(all, stride, USED));
-      rename(all, stride, USED, (old) => renamed.get(old) as number);
+      const renamed = multisets.keep(collectField(all, stride, USED));
+      remapField(all, stride, USED, (old) => renamed.get(old) as number);
     }
   }
 
-  get crowded(): boolean {
-    return this.#trails?.crowded === true || (this.#lost.multisets?.stored ?? 0) > MULTISETS_MAX;
+  get needsCollection(): boolean {
+    return (
+      this.#trails?.needsCollection === true ||
+      (this.#indeterminate.multisets?.stored ?? 0) > MULTISETS_MAX
+    );
   }
 }

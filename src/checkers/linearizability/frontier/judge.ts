@@ -4,28 +4,33 @@
  * can prove both.
  */
 import type { Limits } from '../../verdict.ts';
-import { DEFAULT_BYTES, type Reached } from '../wgl.ts';
-import type { Answer } from '../conflict.ts';
+import { DEFAULT_BYTES, type SearchPosition } from '../wgl.ts';
+import type { SearchResult } from '../conflict.ts';
 import { DepthFirst } from './depth-first.ts';
 import type { FrontierLimits } from './limits.ts';
 import type { Comparison } from './multisets.ts';
-import { type Lost, Search, type SearchOptions, type Searched } from './search.ts';
-import { type Task, hasLost } from './task.ts';
+import {
+  type IndeterminateMode,
+  Search,
+  type SearchOptions,
+  type SearchOutcome,
+} from './search.ts';
+import { type Task, hasIndeterminate } from './task.ts';
 import { unroll } from './unroll.ts';
 
 export interface FrontierOptions {
   readonly limits?: Limits | undefined;
   /** Whether to build a linearization. */
   readonly wantOrder?: boolean;
-  readonly onReached?: ((reached: Reached) => void) | undefined;
+  readonly onReached?: ((reached: SearchPosition) => void) | undefined;
   /** Whether to look only for a proof of invalidity, which allows indeterminate operations to be applied repeatedly. */
   readonly onlyInvalid?: boolean;
 }
 
-export type RungName = 'depth' | 'widening' | 'exact' | 'when needed' | 'relaxed' | 'ranked';
+export type TierName = 'depth' | 'widening' | 'exact' | 'when needed' | 'relaxed' | 'ranked';
 
-export interface FrontierAnswer {
-  readonly answer: Answer;
+export interface FrontierResult {
+  readonly answer: SearchResult;
   /** The largest number of configurations that the deciding search kept at once. */
   readonly widest: number;
   /** Whether any tier ran out of memory, even if a later one reached a result. */
@@ -34,9 +39,9 @@ export interface FrontierAnswer {
   readonly states?: readonly number[];
 }
 
-interface Rung {
-  readonly name: RungName;
-  readonly lost: Lost;
+interface Tier {
+  readonly name: TierName;
+  readonly lost: IndeterminateMode;
   /** The beam widths. The first applies at every return, and the others near returns that cannot be passed. */
   readonly beams: readonly number[];
   readonly comparison: Comparison;
@@ -50,26 +55,39 @@ interface Rung {
 
 /** The default number of configurations that a tier may examine, and the additional allowance per operation. */
 const STEPS = 1_000_000;
-const STEPS_EACH = 200;
+const STEPS_PER_OPERATION = 200;
 
 const NARROW = [8, 32, 128, 1024];
 
 /** The tier for models that are observed late. It runs before the breadth-first tiers. */
-const DEPTH = rung('depth', { lost: 'once', valid: true, invalid: 'always' });
+const DEPTH = createTier('depth', { lost: 'once', valid: true, invalid: 'always' });
 
-const PLAIN: readonly Rung[] = [
-  rung('widening', { beams: [...NARROW, Infinity], valid: true, invalid: 'if nothing was cut' }),
-  rung('exact', { valid: true, invalid: 'always' }),
+const DEFAULT_TIERS: readonly Tier[] = [
+  createTier('widening', {
+    beams: [...NARROW, Infinity],
+    valid: true,
+    invalid: 'if nothing was cut',
+  }),
+  createTier('exact', { valid: true, invalid: 'always' }),
 ];
 
-const WITH_LOST: readonly Rung[] = [
-  rung('when needed', { lost: 'when needed', beams: NARROW, comparison: 'size', valid: true }),
-  rung('relaxed', { lost: 'freely', beams: [...NARROW, Infinity], invalid: 'if nothing was cut' }),
-  rung('ranked', { lost: 'once', beams: [512], comparison: 'size', valid: true }),
-  rung('exact', { lost: 'once', valid: true, invalid: 'always' }),
+const INDETERMINATE_TIERS: readonly Tier[] = [
+  createTier('when needed', {
+    lost: 'when needed',
+    beams: NARROW,
+    comparison: 'size',
+    valid: true,
+  }),
+  createTier('relaxed', {
+    lost: 'freely',
+    beams: [...NARROW, Infinity],
+    invalid: 'if nothing was cut',
+  }),
+  createTier('ranked', { lost: 'once', beams: [512], comparison: 'size', valid: true }),
+  createTier('exact', { lost: 'once', valid: true, invalid: 'always' }),
 ];
 
-function rung(name: RungName, more: Partial<Rung>): Rung {
+function createTier(name: TierName, more: Partial<Tier>): Tier {
   return {
     name,
     lost: 'never',
@@ -85,69 +103,69 @@ function rung(name: RungName, more: Partial<Rung>): Rung {
  * Returns the tiers for a task. An indeterminate operation that can be applied repeatedly, such as an add, may produce
  * infinitely many states. `relaxed` is therefore limited to registers, which have no more states than values.
  */
-function rungsOf(task: Task): readonly Rung[] {
-  if (task.late === true) return [DEPTH, ...rungsOf({ ...task, late: false })];
-  if (!hasLost(task)) return PLAIN;
-  if (task.moves.register !== undefined) return WITH_LOST;
-  return WITH_LOST.filter(({ lost }) => lost !== 'freely');
+function selectTiers(task: Task): readonly Tier[] {
+  if (task.late === true) return [DEPTH, ...selectTiers({ ...task, late: false })];
+  if (!hasIndeterminate(task)) return DEFAULT_TIERS;
+  if (task.moves.register !== undefined) return INDETERMINATE_TIERS;
+  return INDETERMINATE_TIERS.filter(({ lost }) => lost !== 'freely');
 }
 
 /** Checks one task. Tests use `only` to run a single tier. */
-export function judgeFrontier(
+export function checkFrontier(
   task: Task,
   options: FrontierOptions = {},
-  only?: RungName,
-): FrontierAnswer {
-  const rungs = rungsOf(task);
-  const refuting = rungs.filter((r) => r.invalid !== 'never');
+  only?: TierName,
+): FrontierResult {
+  const tiers = selectTiers(task);
+  const refuting = tiers.filter((r) => r.invalid !== 'never');
   const cheap = refuting.filter((r) => r.lost !== 'once');
-  const wanted = options.onlyInvalid !== true ? rungs : cheap.length > 0 ? cheap : refuting;
-  let undecided: FrontierAnswer | undefined;
+  const selected = options.onlyInvalid !== true ? tiers : cheap.length > 0 ? cheap : refuting;
+  let undecided: FrontierResult | undefined;
   let short = {};
-  for (const each of wanted) {
-    if (only !== undefined && each.name !== only) continue;
-    const found = { ...tryRung(task, each, options), ...short };
+  for (const tier of selected) {
+    if (only !== undefined && tier.name !== only) continue;
+    const found = { ...runTier(task, tier, options), ...short };
     if (found.answer.type !== 'undecided') return found;
     if (found.answer.reason === 'memory') short = { short: true };
     undecided = { ...found, ...short };
   }
-  return undecided as FrontierAnswer;
+  return undecided as FrontierResult;
 }
 
-function tryRung(task: Task, each: Rung, options: FrontierOptions): FrontierAnswer {
+function runTier(task: Task, tier: Tier, options: FrontierOptions): FrontierResult {
   const { limits = {}, wantOrder = false, onReached } = options;
   const limited: FrontierLimits & Pick<SearchOptions, 'trails'> = {
-    steps: limits.steps ?? STEPS + STEPS_EACH * task.n,
+    steps: limits.steps ?? STEPS + STEPS_PER_OPERATION * task.n,
     bytes: limits.bytes ?? DEFAULT_BYTES,
-    trails: wantOrder && each.valid,
+    trails: wantOrder && tier.valid,
     onReached: onReached && ((at, open) => onReached({ at: task.row[at] as number, width: open })),
   };
-  const { lost, beams, comparison } = each;
+  const { lost, beams, comparison } = tier;
   const search =
-    each === DEPTH
+    tier === DEPTH
       ? new DepthFirst(task, limited)
       : new Search(task, { ...limited, lost, beams, comparison });
-  const searched = search.run();
-  const answer = answerBy(task, each, searched, wantOrder);
-  const states = answer.type === 'invalid' && searched.type === 'died' && searched.states;
+  const outcome = search.run();
+  const answer = interpretOutcome(task, tier, outcome, wantOrder);
+  const states = answer.type === 'invalid' && outcome.type === 'died' && outcome.states;
   return { answer, widest: search.widest, ...(states && { states }) };
 }
 
 /** Converts the outcome of a search into the result that the tier can prove. */
-function answerBy(
+function interpretOutcome(
   task: Task,
-  { valid, invalid }: Rung,
-  searched: Searched,
+  { valid, invalid }: Tier,
+  outcome: SearchOutcome,
   wantOrder: boolean,
-): Answer {
-  if (searched.type === 'survived' && valid)
-    return { type: 'valid', order: wantOrder ? unroll(task, searched.path) : [] };
-  const at = task.row[searched.type === 'survived' ? task.n - 1 : searched.at] as number;
-  if (searched.type === 'gave up')
-    return { type: 'undecided', reason: searched.reason, at, width: searched.open };
+): SearchResult {
+  if (outcome.type === 'survived' && valid)
+    return { type: 'valid', order: wantOrder ? unroll(task, outcome.path) : [] };
+  const at = task.row[outcome.type === 'survived' ? task.n - 1 : outcome.at] as number;
+  if (outcome.type === 'gave up')
+    return { type: 'undecided', reason: outcome.reason, at, width: outcome.open };
   const proved =
-    searched.type === 'died' &&
-    (invalid === 'always' || (invalid === 'if nothing was cut' && !searched.cut));
+    outcome.type === 'died' &&
+    (invalid === 'always' || (invalid === 'if nothing was cut' && !outcome.cut));
   return proved
     ? { type: 'invalid', conflict: { kind: 'exhausted', op: at } }
     : { type: 'undecided', reason: 'budget', at, width: 0 };

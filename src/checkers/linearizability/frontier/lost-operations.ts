@@ -4,9 +4,9 @@
  */
 import { NEVER } from '../../calls.ts';
 import type { Multisets } from './multisets.ts';
-import { type Task, hasLost } from './task.ts';
+import { type Task, hasIndeterminate } from './task.ts';
 
-export class LostOperations {
+export class IndeterminateOperations {
   /** Maps each dense kind number to its kind in the transition table, where these kinds are sparse. */
   readonly kinds: Int32Array;
   /** The number of invoked operations for each kind number. */
@@ -55,8 +55,8 @@ export class LostOperations {
 }
 
 /** Assigns dense numbers to the kinds of indeterminate operations. Operations with no effect get -1. */
-export function lostOf(task: Task): { numberOf: Int32Array; kinds: Int32Array } {
-  if (!hasLost(task)) return { numberOf: NONE, kinds: NONE };
+export function numberIndeterminateKinds(task: Task): { numberOf: Int32Array; kinds: Int32Array } {
+  if (!hasIndeterminate(task)) return { numberOf: NONE, kinds: NONE };
   const { n, kind, ret, moves } = task;
   const numberOf = new Int32Array(n).fill(-1);
   const number = new Map<number, number>();

@@ -1,16 +1,16 @@
 /** The `OperationIndex` for an arbitrary model, which has to try the transition of each open operation. */
-import type { Insight } from './insight.ts';
+import type { OperationIndex } from './insight.ts';
 import type { OpenOperations } from './open-operations.ts';
-import type { Moves } from './task.ts';
+import type { Transitions } from './task.ts';
 
-export class ModelInsight implements Insight {
+export class ModelIndex implements OperationIndex {
   readonly total: Int32Array;
   readonly bytes = 0;
-  readonly #moves: Moves;
+  readonly #moves: Transitions;
   readonly #open: OpenOperations;
   readonly #effective: Int32Array;
 
-  constructor(moves: Moves, open: OpenOperations) {
+  constructor(moves: Transitions, open: OpenOperations) {
     this.#moves = moves;
     this.#open = open;
     this.total = new Int32Array(open.words);
@@ -26,7 +26,7 @@ export class ModelInsight implements Insight {
     if (this.#moves.pure[k] === 0) this.#effective[word] = (this.#effective[word] as number) ^ bit;
   }
 
-  standing(state: number, word: number, set: number): number {
+  noOps(state: number, word: number, set: number): number {
     const { bySlot, of } = this.#open;
     let standing = 0;
     for (let rest = set; rest !== 0;) {
@@ -42,7 +42,7 @@ export class ModelInsight implements Insight {
     return this.#effective[word] as number;
   }
 
-  leadsOn(): boolean {
+  enablesOthers(): boolean {
     return true;
   }
 

@@ -3,10 +3,10 @@
  * are encountered, and transitions are memoized.
  */
 import type { Op, Outcome } from '../../../base/operation.ts';
-import { within } from '../../../base/within.ts';
-import { type Call, NEVER, isCertain, isUnknown, opOf, outcomeOf } from '../../calls.ts';
+import { getOrCreate } from '../../../base/within.ts';
+import { type Call, NEVER, isDefinite, isIndeterminate, toOp, toOutcome } from '../../calls.ts';
 import type { Foreseen, Foresight, Model } from '../../checker.ts';
-import type { Moves, Task } from './task.ts';
+import type { Transitions, Task } from './task.ts';
 
 /** Builds the task for one key or part. Errors thrown by the model propagate from here and from the search. */
 export function modelTask<S>(calls: readonly Call[], model: Model<S>): Task {
@@ -15,34 +15,34 @@ export function modelTask<S>(calls: readonly Call[], model: Model<S>): Task {
   const kind: number[] = [];
   for (let row = 0; row < calls.length; row++) {
     const call = calls[row] as Call;
-    if (!isCertain(call) && !isUnknown(call)) continue;
+    if (!isDefinite(call) && !isIndeterminate(call)) continue;
     const k = kinds.numberOf(call);
-    if (isUnknown(call) && kinds.all[k]?.pure === true) continue;
+    if (isIndeterminate(call) && kinds.all[k]?.pure === true) continue;
     rows.push(row);
     kind.push(k);
   }
   const { all } = kinds;
   const late = model.observed === 'late';
   const tableMax = late ? 0 : TABLE_MAX;
-  const foresight = model.foresee?.(foreseen(rows, calls));
+  const foresight = model.foresee?.(buildLookahead(rows, calls));
   return {
     n: rows.length,
     kind: Int32Array.from(kind),
     call: Int32Array.from(rows, (row) => (calls[row] as Call).call),
     ret: Int32Array.from(rows, (row) => (calls[row] as Call).ret),
     row: Int32Array.from(rows),
-    moves: new ModelMoves(model, all, all.length, tableMax, foresight),
+    moves: new ModelTransitions(model, all, all.length, tableMax, foresight),
     late,
   };
 }
 
 /** Builds the view of the whole history that is passed to a model's `foresee`. */
-function foreseen(rows: readonly number[], calls: readonly Call[]): Foreseen[] {
+function buildLookahead(rows: readonly number[], calls: readonly Call[]): Foreseen[] {
   return rows.map((row) => {
     const call = calls[row] as Call;
     return {
-      op: opOf(call),
-      result: outcomeOf(call),
+      op: toOp(call),
+      result: toOutcome(call),
       call: call.call,
       ret: call.ret === NEVER ? Infinity : call.ret,
     };
@@ -70,12 +70,12 @@ export class Kinds<S> {
 
   numberOf(call: Call): number {
     const { f, key, value } = call.invoke;
-    const text = JSON.stringify([f, key, value, { ...outcomeOf(call), error: undefined }]);
-    return within(this.#known, text, () => this.all.push(this.kindOf(call)) - 1);
+    const text = JSON.stringify([f, key, value, { ...toOutcome(call), error: undefined }]);
+    return getOrCreate(this.#known, text, () => this.all.push(this.kindOf(call)) - 1);
   }
 
   kindOf(call: Call): Kind {
-    const [op, outcome] = [opOf(call), outcomeOf(call)];
+    const [op, outcome] = [toOp(call), toOutcome(call)];
     const { pure = false, total = false, reset = false } = this.#model.traits?.(op, outcome) ?? {};
     return { op, outcome, pure: pure || op.f === 'read', total, reset };
   }
@@ -88,7 +88,7 @@ export class Kinds<S> {
 const TABLE_MAX = 1 << 23;
 const UNKNOWN = -2;
 
-export class ModelMoves<S> implements Moves {
+export class ModelTransitions<S> implements Transitions {
   readonly init: number;
   readonly kinds: number;
   readonly pure: Uint8Array;
@@ -165,7 +165,7 @@ export class ModelMoves<S> implements Moves {
   }
 
   number(state: S): number {
-    return within(this.#ids, this.#model.key(state), () => this.#states.push(state) - 1);
+    return getOrCreate(this.#ids, this.#model.key(state), () => this.#states.push(state) - 1);
   }
 
   #step(state: number, kind: number): number {

@@ -2,7 +2,7 @@
  * Interns the multisets of indeterminate operations that configurations have used. Operations of the same kind are
  * interchangeable, so a multiset is a vector of counts by kind.
  */
-import { within } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/within.ts';
 
 /** Whether multisets are compared by content or only by size. Comparing by size drops more configurations. */
 export type Comparison = 'exact' | 'size';
@@ -118,6 +118,6 @@ export class Multisets {
   #register(size: number, hash: number): void {
     const id = this.#size.push(size) - 1;
     this.#hash.push(hash);
-    within(this.#byHash, hash, () => []).push(id);
+    getOrCreate(this.#byHash, hash, () => []).push(id);
   }
 }

@@ -2,7 +2,7 @@
  * The open operations. Each occupies a *slot*, a bit that it releases when it returns, so the number of slots equals
  * the maximum concurrency.
  */
-import type { Insight } from './insight.ts';
+import type { OperationIndex } from './insight.ts';
 
 export interface Operations {
   readonly kind: Int32Array;
@@ -20,7 +20,7 @@ export class OpenOperations {
   /** The first `count` entries are the open operations, in the order of their returns. */
   readonly list: Int32Array;
   count = 0;
-  #insight: Insight | undefined;
+  #index: OperationIndex | undefined;
 
   constructor(of: Operations, slots: number) {
     this.of = of;
@@ -30,23 +30,23 @@ export class OpenOperations {
   }
 
   /** Attaches an index, which is notified of the current open operations and of all later changes. */
-  tell(insight: Insight): void {
-    this.#insight = insight;
-    for (let i = 0; i < this.count; i++) insight.toggle(this.list[i] as number);
+  attach(index: OperationIndex): void {
+    this.#index = index;
+    for (let i = 0; i < this.count; i++) index.toggle(this.list[i] as number);
   }
 
   add(op: number): void {
     const { ret, slot } = this.of;
     const { list } = this;
     this.bySlot[slot[op] as number] = op;
-    const mine = ret[op] as number;
+    const returnRank = ret[op] as number;
     let at = this.count++;
-    while (at > 0 && (ret[list[at - 1] as number] as number) > mine) {
+    while (at > 0 && (ret[list[at - 1] as number] as number) > returnRank) {
       list[at] = list[at - 1] as number;
       at--;
     }
     list[at] = op;
-    this.#insight?.toggle(op);
+    this.#index?.toggle(op);
   }
 
   remove(op: number): void {
@@ -55,6 +55,6 @@ export class OpenOperations {
     while (list[at] !== op) at++;
     this.count--;
     for (; at < this.count; at++) list[at] = list[at + 1] as number;
-    this.#insight?.toggle(op);
+    this.#index?.toggle(op);
   }
 }

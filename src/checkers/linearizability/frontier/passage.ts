@@ -7,25 +7,25 @@
  */
 import { Antichain, DEAD, SETS, STATE, TRAIL, USED } from './antichain.ts';
 import type { Configurations } from './configurations.ts';
-import type { Insight } from './insight.ts';
+import type { OperationIndex } from './insight.ts';
 import { type FrontierLimits, LimitReached } from './limits.ts';
-import type { LostOperations } from './lost-operations.ts';
+import type { IndeterminateOperations } from './lost-operations.ts';
 import type { OpenOperations } from './open-operations.ts';
-import type { Moves } from './task.ts';
+import type { Transitions } from './task.ts';
 import type { Trails } from './trails.ts';
 
 /**
  * Flags for what a step settled: an operation with no effect in the new state, or one that can be linearized just
  * before a reset.
  */
-const STANDS = 1;
+const NO_OP = 1;
 const HIDDEN = 2;
 
 /** Marks a configuration that was reached without applying an operation. */
 const NO_STEP = 0x7fff_ffff;
 
 /** The number of steps between memory checks. */
-const LOOK_EVERY = 1 << 12;
+const MEMORY_CHECK_INTERVAL = 1 << 12;
 
 /** The queued configurations and those that have passed the return. */
 export interface Chains {
@@ -34,23 +34,23 @@ export interface Chains {
   readonly out: Antichain;
 }
 
-export class Passage {
+export class ReturnSearch {
   #chains: Chains;
-  readonly #moves: Moves;
+  readonly #moves: Transitions;
   readonly #open: OpenOperations;
-  readonly #lost: LostOperations;
-  readonly #insight: Insight;
+  readonly #indeterminate: IndeterminateOperations;
+  readonly #index: OperationIndex;
   readonly #limits: FrontierLimits;
   readonly #trails: Trails | undefined;
   readonly #words: number;
   /** Scratch space for the current configuration's sets, its usable operations, and the successor's sets. */
-  readonly #own: Int32Array;
+  readonly #current: Int32Array;
   readonly #usable: Int32Array;
-  readonly #made: Int32Array;
+  readonly #next: Int32Array;
   /** For each kind, the last expansion that applied a pending operation, and the last that applied a free one. */
-  readonly #seenOwing: Int32Array;
+  readonly #seenPending: Int32Array;
   readonly #seenFree: Int32Array;
-  #looks = 0;
+  #expansions = 0;
   /** The returning operation, its kind, the position of its bit, and the rank of its return. */
   #x = 0;
   #kx = 0;
@@ -58,30 +58,30 @@ export class Passage {
   #xBit = 0;
   #rank = 0;
   /** Whether the effect of x is never observed. */
-  #idle = false;
+  #effectIrrelevant = false;
   /** The number of configurations examined. */
   steps = 0;
 
   constructor(
-    moves: Moves,
+    moves: Transitions,
     open: OpenOperations,
-    lost: LostOperations,
-    insight: Insight,
+    lost: IndeterminateOperations,
+    index: OperationIndex,
     limits: FrontierLimits,
     trails: Trails | undefined,
   ) {
     this.#moves = moves;
     this.#open = open;
-    this.#lost = lost;
-    this.#insight = insight;
+    this.#indeterminate = lost;
+    this.#index = index;
     this.#limits = limits;
     this.#trails = trails;
     this.#words = open.words;
     this.#chains = this.newChains();
-    this.#own = new Int32Array(2 * open.words);
+    this.#current = new Int32Array(2 * open.words);
     this.#usable = new Int32Array(open.words);
-    this.#made = new Int32Array(2 * open.words);
-    this.#seenOwing = new Int32Array(moves.kinds);
+    this.#next = new Int32Array(2 * open.words);
+    this.#seenPending = new Int32Array(moves.kinds);
     this.#seenFree = new Int32Array(moves.kinds);
   }
 
@@ -95,21 +95,26 @@ export class Passage {
   }
 
   /** Creates empty antichains with the given initial capacity. */
-  newChains(room?: number): Chains {
+  newChains(capacity?: number): Chains {
     const chain = (): Antichain =>
-      new Antichain(this.#words, this.#lost.multisets, this.#moves.register?.dead ?? -1, room);
+      new Antichain(
+        this.#words,
+        this.#indeterminate.multisets,
+        this.#moves.register?.dead ?? -1,
+        capacity,
+      );
     return { work: chain(), last: chain(), out: chain() };
   }
 
   /**
    * Advances the configurations past the return of x. `effectIrrelevant` means that the effect of x is never observed.
    */
-  run(from: Configurations, x: number, rank: number, idle: boolean): void {
+  run(from: Configurations, x: number, rank: number, effectIrrelevant: boolean): void {
     const { work, last, out } = this.#chains;
     work.clear();
     last.clear();
     out.clear();
-    this.aim(x, rank, idle);
+    this.selectReturn(x, rank, effectIrrelevant);
     this.begin(from);
     const { stride } = out;
     for (let o = 0; o < work.end; o += stride) this.expand(work.data, o, false);
@@ -117,22 +122,27 @@ export class Passage {
   }
 
   /** Selects the return that subsequent calls process, and the antichains that they fill. */
-  aim(x: number, rank: number, idle: boolean, chains: Chains = this.#chains): void {
+  selectReturn(
+    x: number,
+    rank: number,
+    effectIrrelevant: boolean,
+    chains: Chains = this.#chains,
+  ): void {
     const slot = this.#open.of.slot[x] as number;
     this.#x = x;
     this.#kx = this.#open.of.kind[x] as number;
     this.#xWord = slot >> 5;
     this.#xBit = 1 << (slot & 31);
     this.#rank = rank;
-    this.#idle = idle;
+    this.#effectIrrelevant = effectIrrelevant;
     this.#chains = chains;
   }
 
   /** Seeds the search with the configurations that exist when x returns. */
   begin({ data, end }: Configurations): void {
-    const made = this.#made;
-    for (let o = 0; o < end; o += SETS + made.length) {
-      for (let i = 0; i < made.length; i++) made[i] = data[o + SETS + i] as number;
+    const next = this.#next;
+    for (let o = 0; o < end; o += SETS + next.length) {
+      for (let i = 0; i < next.length; i++) next[i] = data[o + SETS + i] as number;
       const state = data[o + STATE] as number;
       this.#emit(state, data[o + USED] as number, data[o + TRAIL] as number, NO_STEP);
     }
@@ -140,27 +150,27 @@ export class Passage {
 
   /** Routes the configuration in `#next` to an antichain according to the status of x. */
   #emit(state: number, used: number, trail: number, step: number): void {
-    const made = this.#made;
+    const next = this.#next;
     const u = this.#xWord;
     const d = u + this.#words;
     const bit = this.#xBit;
-    const owing = made[u] as number;
-    const done = made[d] as number;
+    const pending = next[u] as number;
+    const done = next[d] as number;
     if ((done & bit) !== 0) {
-      made[d] = done & ~bit;
-      this.#arrive(state, used, trail, step);
+      next[d] = done & ~bit;
+      this.#pass(state, used, trail, step);
       return;
     }
     const reset = this.#moves.reset[this.#kx] === 1;
-    if ((owing & bit) !== 0) {
+    if ((pending & bit) !== 0) {
       if (reset) this.#push(this.#chains.last, state, used, trail, step);
       else if (this.#viable(state, used)) this.#push(this.#chains.work, state, used, trail, step);
       return;
     }
-    this.#arrive(state, used, trail, step);
-    if (this.#idle) return;
+    this.#pass(state, used, trail, step);
+    if (this.#effectIrrelevant) return;
     // This is the last opportunity to apply x for its effect.
-    made[u] = owing | bit;
+    next[u] = pending | bit;
     if (reset || this.#viable(state, used)) this.#push(this.#chains.last, state, used, trail, step);
   }
 
@@ -170,12 +180,12 @@ export class Passage {
     const state = data[o + STATE] as number;
     const used = data[o + USED] as number;
     const trail = data[o + TRAIL] as number;
-    const own = this.#own;
-    for (let i = 0; i < own.length; i++) own[i] = data[o + SETS + i] as number;
+    const current = this.#current;
+    for (let i = 0; i < current.length; i++) current[i] = data[o + SETS + i] as number;
     const usable = this.#usable;
     for (let w = 0; w < usable.length; w++)
-      usable[w] = this.#insight.effective(state, w) & ~(own[w + this.#words] as number);
-    const look = ++this.#looks;
+      usable[w] = this.#index.effective(state, w) & ~(current[w + this.#words] as number);
+    const expansion = ++this.#expansions;
     const { list, count, of } = this.#open;
     for (let i = 0; i < count; i++) {
       const y = list[i] as number;
@@ -183,21 +193,22 @@ export class Passage {
       const bit = 1 << (slot & 31);
       if (((usable[slot >> 5] as number) & bit) === 0) continue;
       const k = of.kind[y] as number;
-      const owes = ((own[slot >> 5] as number) & bit) !== 0;
+      const isPending = ((current[slot >> 5] as number) & bit) !== 0;
       // Operations of the same kind are interchangeable, so apply only the one that returns first. A pending operation
       // also subsumes the free ones.
-      if (this.#seenOwing[k] === look || (!owes && this.#seenFree[k] === look)) continue;
-      if (owes) this.#seenOwing[k] = look;
-      else this.#seenFree[k] = look;
-      this.#use(y, owes, state, used, trail, mustUse);
+      if (this.#seenPending[k] === expansion || (!isPending && this.#seenFree[k] === expansion))
+        continue;
+      if (isPending) this.#seenPending[k] = expansion;
+      else this.#seenFree[k] = expansion;
+      this.#use(y, isPending, state, used, trail, mustUse);
     }
-    if (this.#lost.usable) this.#expandLost(state, used, trail, mustUse);
+    if (this.#indeterminate.usable) this.#expandIndeterminate(state, used, trail, mustUse);
   }
 
   /** Applies an open operation to the configuration whose sets are in `#current`. */
   #use(
     y: number,
-    owes: boolean,
+    isPending: boolean,
     state: number,
     used: number,
     trail: number,
@@ -210,26 +221,26 @@ export class Passage {
     const ends = y === this.#x;
     if (after < 0 || (after === state && !reset && !(mustUse && ends))) return;
     this.#countStep();
-    const made = this.#made;
-    const own = this.#own;
-    for (let i = 0; i < own.length; i++) made[i] = own[i] as number;
+    const next = this.#next;
+    const current = this.#current;
+    for (let i = 0; i < current.length; i++) next[i] = current[i] as number;
     const u = (slot[y] as number) >> 5;
     const d = u + this.#words;
     const bit = 1 << ((slot[y] as number) & 31);
-    made[u] = (made[u] as number) & ~bit;
-    made[d] = (made[d] as number) | bit;
+    next[u] = (next[u] as number) & ~bit;
+    next[d] = (next[d] as number) | bit;
     const gain = this.#settle(after, reset, mustUse);
-    if (!ends && !this.#useful(state, after, used, gain, reset, owes)) return;
+    if (!ends && !this.#useful(state, after, used, gain, reset, isPending)) return;
     if (!mustUse) this.#emit(after, used, trail, y);
     else if (ends) {
-      made[d] = (made[d] as number) & ~bit;
-      this.#arrive(after, used, trail, y);
-    } else this.#wait(after, used, trail, y);
+      next[d] = (next[d] as number) & ~bit;
+      this.#pass(after, used, trail, y);
+    } else this.#enqueueLast(after, used, trail, y);
   }
 
-  #expandLost(state: number, used: number, trail: number, mustUse: boolean): void {
+  #expandIndeterminate(state: number, used: number, trail: number, mustUse: boolean): void {
     const moves = this.#moves;
-    const lost = this.#lost;
+    const lost = this.#indeterminate;
     for (let c = 0; c < lost.kinds.length; c++) {
       if (!lost.has(c, used)) continue;
       const k = lost.kinds[c] as number;
@@ -237,11 +248,11 @@ export class Passage {
       const reset = moves.reset[k] === 1;
       if (after < 0 || (after === state && !reset)) continue;
       this.#countStep();
-      for (let i = 0; i < this.#own.length; i++) this.#made[i] = this.#own[i] as number;
+      for (let i = 0; i < this.#current.length; i++) this.#next[i] = this.#current[i] as number;
       const gain = this.#settle(after, reset, mustUse);
       if (!this.#useful(state, after, used, gain, reset, false)) continue;
       const more = lost.plus(used, c);
-      if (mustUse) this.#wait(after, more, trail, -1 - c);
+      if (mustUse) this.#enqueueLast(after, more, trail, -1 - c);
       else this.#emit(after, more, trail, -1 - c);
     }
   }
@@ -251,18 +262,18 @@ export class Passage {
    * linearized just before it. Returns flags for which of the two occurred.
    */
   #settle(state: number, reset: boolean, mustUse: boolean): number {
-    const made = this.#made;
-    const insight = this.#insight;
+    const next = this.#next;
+    const index = this.#index;
     let gain = 0;
     for (let w = 0; w < this.#words; w++) {
-      let owing = made[w] as number;
-      if (mustUse && w === this.#xWord) owing &= ~this.#xBit;
-      if (owing === 0) continue;
-      const standing = insight.standing(state, w, owing);
-      const hidden = reset ? owing & ~standing & (insight.total[w] as number) : 0;
-      if (standing !== 0) gain |= STANDS;
+      let pending = next[w] as number;
+      if (mustUse && w === this.#xWord) pending &= ~this.#xBit;
+      if (pending === 0) continue;
+      const noOps = index.noOps(state, w, pending);
+      const hidden = reset ? pending & ~noOps & (index.total[w] as number) : 0;
+      if (noOps !== 0) gain |= NO_OP;
       if (hidden !== 0) gain |= HIDDEN;
-      made[w] = (made[w] as number) & ~(standing | hidden);
+      next[w] = (next[w] as number) & ~(noOps | hidden);
     }
     return gain;
   }
@@ -278,42 +289,42 @@ export class Passage {
     used: number,
     gain: number,
     reset: boolean,
-    owes: boolean,
+    isPending: boolean,
   ): boolean {
     if (before === after) return (gain & HIDDEN) !== 0;
-    if ((gain & STANDS) !== 0 || (owes && !reset)) return true;
-    return this.#insight.leadsOn(this.#made, after, used);
+    if ((gain & NO_OP) !== 0 || (isPending && !reset)) return true;
+    return this.#index.enablesOthers(this.#next, after, used);
   }
 
   /** Returns whether x can still become legal. */
   #viable(state: number, used: number): boolean {
-    return this.#insight.viable(this.#made, state, used, this.#kx);
+    return this.#index.viable(this.#next, state, used, this.#kx);
   }
 
   /** Emits the configuration in `#next`, which has settled x. */
-  #arrive(state: number, used: number, trail: number, step: number): void {
-    const settled = this.#insight.settled(this.#made, state, this.#x, this.#rank);
+  #pass(state: number, used: number, trail: number, step: number): void {
+    const settled = this.#index.settled(this.#next, state, this.#x, this.#rank);
     this.#push(this.#chains.out, settled, used, trail, step);
   }
 
   /** Queues the configuration in `#next`, which still has to apply x. */
-  #wait(state: number, used: number, trail: number, step: number): void {
+  #enqueueLast(state: number, used: number, trail: number, step: number): void {
     if (this.#moves.reset[this.#kx] === 1 || this.#viable(state, used))
       this.#push(this.#chains.last, state, used, trail, step);
   }
 
   #push(chain: Antichain, state: number, used: number, trail: number, step: number): void {
-    const at = chain.add(state, used, this.#made);
+    const at = chain.add(state, used, this.#next);
     if (at === -1 || this.#trails === undefined) return;
     chain.data[at + TRAIL] = step === NO_STEP ? trail : this.#trails.push(trail, step, this.#rank);
   }
 
   #countStep(): void {
     if (++this.steps > this.#limits.steps) throw new LimitReached('budget');
-    if (this.steps % LOOK_EVERY !== 0) return;
+    if (this.steps % MEMORY_CHECK_INTERVAL !== 0) return;
     this.#limits.onReached?.(this.#x, this.#open.count);
     const more =
-      (this.#trails?.bytes ?? 0) + (this.#lost.multisets?.bytes ?? 0) + this.#insight.bytes;
+      (this.#trails?.bytes ?? 0) + (this.#indeterminate.multisets?.bytes ?? 0) + this.#index.bytes;
     if (2 * this.bytes + more > this.#limits.bytes) throw new LimitReached('memory');
   }
 }

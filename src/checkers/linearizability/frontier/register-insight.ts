@@ -3,17 +3,17 @@
  * three extra optimizations, all of them exact: values that are never observed again are merged, a step must have an
  * immediate benefit, and an operation is enabled only by the value that it requires.
  */
-import type { Insight } from './insight.ts';
-import type { LostOperations } from './lost-operations.ts';
+import type { OperationIndex } from './insight.ts';
+import type { IndeterminateOperations } from './lost-operations.ts';
 import type { OpenOperations } from './open-operations.ts';
 import type { RegisterFacts } from './task.ts';
 
-export class RegisterInsight implements Insight {
+export class RegisterIndex implements OperationIndex {
   /** The open writes, one word at a time. */
   readonly total: Int32Array;
   readonly #facts: RegisterFacts;
   readonly #open: OpenOperations;
-  readonly #lost: LostOperations;
+  readonly #lost: IndeterminateOperations;
   readonly #words: number;
   /** The open operations that assert that the register does not hold some value. */
   readonly #nots: Int32Array;
@@ -28,7 +28,7 @@ export class RegisterInsight implements Insight {
   #to: Int32Array;
   #not: Int32Array;
 
-  constructor(facts: RegisterFacts, open: OpenOperations, lost: LostOperations) {
+  constructor(facts: RegisterFacts, open: OpenOperations, lost: IndeterminateOperations) {
     this.#facts = facts;
     this.#open = open;
     this.#lost = lost;
@@ -53,7 +53,7 @@ export class RegisterInsight implements Insight {
     const word = (slot[op] as number) >> 5;
     const bit = 1 << ((slot[op] as number) & 31);
     const needs = this.#facts.needs[k] as number;
-    const makes = this.#facts.makes[k] as number;
+    const makes = this.#facts.writes[k] as number;
     const refuses = this.#facts.refuses[k] as number;
     if (needs >= this.#size || makes >= this.#size || refuses >= this.#size)
       this.#grow(Math.max(needs, makes, refuses));
@@ -82,7 +82,7 @@ export class RegisterInsight implements Insight {
     this.#not = grown(this.#not);
   }
 
-  standing(state: number, word: number, set: number): number {
+  noOps(state: number, word: number, set: number): number {
     const nots = this.#nots[word] as number;
     if (state >= this.#size) return set & nots;
     const at = state * this.#words + word;
@@ -98,19 +98,19 @@ export class RegisterInsight implements Insight {
   }
 
   /** Returns whether an unused operation replaces the new value. */
-  leadsOn(made: Int32Array, after: number, used: number): boolean {
-    if (this.#anyToDo(this.#from, made, after)) return true;
+  enablesOthers(sets: Int32Array, after: number, used: number): boolean {
+    if (this.#anyToDo(this.#from, sets, after)) return true;
     return this.#lost.usable && this.#lost.some(used, this.#facts.needs, after);
   }
 
-  viable(made: Int32Array, state: number, used: number, k: number): boolean {
+  viable(sets: Int32Array, state: number, used: number, k: number): boolean {
     const need = this.#facts.needs[k] as number;
-    if (need === state || need === -1 || this.#anyToDo(this.#to, made, need)) return true;
-    return this.#lost.usable && this.#lost.some(used, this.#facts.makes, need);
+    if (need === state || need === -1 || this.#anyToDo(this.#to, sets, need)) return true;
+    return this.#lost.usable && this.#lost.some(used, this.#facts.writes, need);
   }
 
   makesDead(k: number, now: number): boolean {
-    const { dead, makes, lastUse } = this.#facts;
+    const { dead, writes: makes, lastUse } = this.#facts;
     if (dead === -1) return false;
     const value = makes[k] as number;
     if (value === -1 || (lastUse[value] as number) > now) return false;
@@ -122,15 +122,15 @@ export class RegisterInsight implements Insight {
     return true;
   }
 
-  settled(made: Int32Array, state: number, x: number, now: number): number {
+  settled(sets: Int32Array, state: number, x: number, now: number): number {
     const { dead, lastUse } = this.#facts;
     if (dead === -1 || state === dead || (lastUse[state] as number) > now) return state;
     const slot = this.#open.of.slot[x] as number;
     for (let w = 0; w < this.#words; w++) {
       const at = state * this.#words + w;
       // A read still observes the value while it is pending, and a replacement does so until it is done.
-      const reads = (this.#same[at] as number) & ~(this.total[w] as number) & (made[w] as number);
-      const replaces = (this.#from[at] as number) & ~(made[this.#words + w] as number);
+      const reads = (this.#same[at] as number) & ~(this.total[w] as number) & (sets[w] as number);
+      const replaces = (this.#from[at] as number) & ~(sets[this.#words + w] as number);
       const others = slot >> 5 === w ? ~(1 << (slot & 31)) : -1;
       if (((reads | replaces) & others) !== 0) return state;
     }
@@ -138,11 +138,11 @@ export class RegisterInsight implements Insight {
   }
 
   /** Returns whether the table has an operation for this value that is not yet done. */
-  #anyToDo(table: Int32Array, made: Int32Array, value: number): boolean {
+  #anyToDo(table: Int32Array, sets: Int32Array, value: number): boolean {
     if (value >= this.#size) return false;
     const words = this.#words;
     for (let w = 0; w < words; w++)
-      if (((table[value * words + w] as number) & ~(made[words + w] as number)) !== 0) return true;
+      if (((table[value * words + w] as number) & ~(sets[words + w] as number)) !== 0) return true;
     return false;
   }
 }

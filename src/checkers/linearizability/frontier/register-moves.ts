@@ -2,9 +2,9 @@
  * The transitions of a register. A state is a value ID, and a kind is READ, WRITE, CAS or NOT together with its values.
  */
 import { CAS, NOT, READ, WRITE } from '../../columns.ts';
-import type { Moves, RegisterFacts } from './task.ts';
+import type { Transitions, RegisterFacts } from './task.ts';
 
-export class RegisterMoves implements Moves {
+export class RegisterTransitions implements Transitions {
   readonly init = 0;
   readonly kinds: number;
   readonly pure: Uint8Array;
@@ -21,23 +21,23 @@ export class RegisterMoves implements Moves {
     const needs = new Int32Array(kinds);
     const makes = new Int32Array(kinds);
     const refuses = new Int32Array(kinds);
-    this.register = { needs, makes, refuses, lastUse, dead };
+    this.register = { needs, writes: makes, refuses, lastUse, dead };
   }
 
   set(k: number, f: number, a: number, b: number): void {
     this.pure[k] = f === READ || f === NOT ? 1 : 0;
     this.reset[k] = f === WRITE ? 1 : 0;
     this.register.needs[k] = f === READ || f === CAS ? a : -1;
-    this.register.makes[k] = f === WRITE ? a : f === CAS ? b : -1;
+    this.register.writes[k] = f === WRITE ? a : f === CAS ? b : -1;
     this.register.refuses[k] = f === NOT ? a : -1;
   }
 
   step(state: number, k: number): number {
-    const { needs, makes, refuses } = this.register;
+    const { needs, writes: makes, refuses } = this.register;
     const need = needs[k] as number;
     if (need !== -1 && need !== state) return -1;
-    const made = makes[k] as number;
-    if (made !== -1) return made;
+    const written = makes[k] as number;
+    if (written !== -1) return written;
     return refuses[k] === state ? -1 : state;
   }
 }

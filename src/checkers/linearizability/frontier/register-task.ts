@@ -4,12 +4,12 @@
  * it reaches a fixed point.
  */
 import { NEVER } from '../../calls.ts';
-import { CAS, type Columns, NOT, READ, WRITE, changed } from '../../columns.ts';
-import { RegisterMoves } from './register-moves.ts';
-import { type Task, hasLost } from './task.ts';
+import { CAS, type Columns, NOT, READ, WRITE, withColumns } from '../../columns.ts';
+import { RegisterTransitions } from './register-moves.ts';
+import { type Task, hasIndeterminate } from './task.ts';
 
 export function registerTask(columns: Columns): Task {
-  const kept = dropUnseen(columns);
+  const kept = dropUnobserved(columns);
   const { n, call, ret, row } = kept;
   return { n, call, ret, row, ...kinds(kept) };
 }
@@ -65,7 +65,7 @@ function kinds({ n, f, a, b, call, ret, size }: Columns): Pick<Task, 'kind' | 'm
     if (until > (lastUse[x] as number)) lastUse[x] = until;
   }
   known.close();
-  const moves = new RegisterMoves(first.length, lastUse, exact ? -1 : size);
+  const moves = new RegisterTransitions(first.length, lastUse, exact ? -1 : size);
   for (let k = 0; k < first.length; k++) {
     const i = first[k] as number;
     moves.set(k, f[i] as number, a[i] as number, b[i] as number);
@@ -77,12 +77,12 @@ function kinds({ n, f, a, b, call, ret, size }: Columns): Pick<Task, 'kind' | 'm
  * Drops indeterminate writers of values that are never observed. Nothing is dropped if a failed cas asserts which value
  * was *not* present.
  */
-function dropUnseen(c: Columns): Columns {
-  if (!hasLost(c)) return c;
-  const looks = new Int32Array(c.size);
+function dropUnobserved(c: Columns): Columns {
+  if (!hasIndeterminate(c)) return c;
+  const observers = new Int32Array(c.size);
   for (let i = 0; i < c.n; i++) {
     if (c.f[i] === NOT) return c;
-    if (c.f[i] !== WRITE) looks[c.a[i] as number] = (looks[c.a[i] as number] as number) + 1;
+    if (c.f[i] !== WRITE) observers[c.a[i] as number] = (observers[c.a[i] as number] as number) + 1;
   }
   const out = new Uint8Array(c.n);
   let dropped = 0;
@@ -90,19 +90,19 @@ function dropUnseen(c: Columns): Columns {
     more = false;
     for (let i = 0; i < c.n; i++) {
       if (c.ret[i] !== NEVER || out[i] === 1) continue;
-      const made = (c.f[i] === CAS ? c.b[i] : c.a[i]) as number;
-      if (c.f[i] !== READ && looks[made] !== 0) continue;
+      const written = (c.f[i] === CAS ? c.b[i] : c.a[i]) as number;
+      if (c.f[i] !== READ && observers[written] !== 0) continue;
       out[i] = 1;
       dropped++;
       if (c.f[i] === WRITE) continue;
-      looks[c.a[i] as number] = (looks[c.a[i] as number] as number) - 1;
+      observers[c.a[i] as number] = (observers[c.a[i] as number] as number) - 1;
       more = true;
     }
   }
   if (dropped === 0) return c;
   const keep = <T extends Uint8Array | Int32Array>(column: T): T =>
     column.filter((_, i) => out[i] === 0) as T;
-  return changed(c, {
+  return withColumns(c, {
     n: c.n - dropped,
     f: keep(c.f),
     a: keep(c.a),

@@ -5,7 +5,7 @@
  */
 import { NEVER } from '../../calls.ts';
 import { Frontier } from './frontier.ts';
-import { Effort } from './effort.ts';
+import { BeamSchedule } from './effort.ts';
 import { type FrontierLimits, LimitReached } from './limits.ts';
 import type { Comparison } from './multisets.ts';
 import type { Task } from './task.ts';
@@ -16,10 +16,10 @@ import { type Step, Trails } from './trails.ts';
  * How indeterminate operations are applied. `when needed` applies them only near returns that require it, and `freely`
  * applies them any number of times.
  */
-export type Lost = 'never' | 'when needed' | 'freely' | 'once';
+export type IndeterminateMode = 'never' | 'when needed' | 'freely' | 'once';
 
 export interface SearchOptions extends FrontierLimits {
-  readonly lost: Lost;
+  readonly lost: IndeterminateMode;
   /**
    * The beam widths, where Infinity keeps all configurations. The first applies at every return, and the others where
    * it was insufficient.
@@ -30,7 +30,7 @@ export interface SearchOptions extends FrontierLimits {
   readonly trails: boolean;
 }
 
-export type Searched =
+export type SearchOutcome =
   | { readonly type: 'survived'; readonly path: readonly Step[] }
   /** No configuration passed the return of `at`. `cut` means that some had been dropped earlier. */
   | {
@@ -63,7 +63,7 @@ export class Search {
   readonly #timeline: Timeline;
   readonly #frontier: Frontier;
   #returns = 0;
-  readonly #effort: Effort;
+  readonly #schedule: BeamSchedule;
   /** The index of the first return at which configurations were dropped. */
   #firstCut = Infinity;
   readonly #checkpoints: Checkpoint[] = [];
@@ -76,14 +76,14 @@ export class Search {
     const { open, lost } = this.#timeline;
     const trails = options.trails ? new Trails() : undefined;
     this.#frontier = new Frontier(task.moves, open, lost, options, trails);
-    this.#effort = new Effort(options.beams, task.n);
+    this.#schedule = new BeamSchedule(options.beams, task.n);
   }
 
   get widest(): number {
     return this.#frontier.widest;
   }
 
-  run(): Searched {
+  run(): SearchOutcome {
     try {
       return this.#walk();
     } catch (error) {
@@ -93,7 +93,7 @@ export class Search {
     }
   }
 
-  #walk(): Searched {
+  #walk(): SearchOutcome {
     const frontier = this.#frontier;
     const { events } = this.#timeline;
     const { ret } = this.#task;
@@ -102,13 +102,13 @@ export class Search {
       if (code < 0) continue;
       const op = code >> 1;
       if ((code & 1) === 0) {
-        if (ret[op] === NEVER) this.#timeline.lose(op, 1);
+        if (ret[op] === NEVER) this.#timeline.countIndeterminate(op, 1);
         else frontier.call(op);
         continue;
       }
       frontier.applyCalls();
       if (this.#pass(op, rank)) continue;
-      const back = this.#goBack(rank);
+      const back = this.#backtrack(rank);
       if (back === undefined)
         return { type: 'died', at: op, cut: this.#cut, states: frontier.now.states() };
       rank = back;
@@ -119,11 +119,12 @@ export class Search {
   #pass(op: number, rank: number): boolean {
     const frontier = this.#frontier;
     if (this.#options.beams.length > 1) this.#checkpoint(rank);
-    this.#timeline.lost.usable = this.#mayUseLost();
-    if (!frontier.pass(op, rank, this.#effort.beam(this.#returns))) return false;
+    this.#timeline.lost.usable = this.#mayUseIndeterminate();
+    if (!frontier.pass(op, rank, this.#schedule.beam(this.#returns))) return false;
     if (frontier.cut && !this.#cut) this.#firstCut = this.#returns;
     this.#returns++;
-    if (frontier.crowded) frontier.thinOut(this.#checkpoints.map(({ data }) => data));
+    if (frontier.needsCollection)
+      frontier.collectGarbage(this.#checkpoints.map(({ data }) => data));
     return true;
   }
 
@@ -132,12 +133,12 @@ export class Search {
     return this.#firstCut !== Infinity;
   }
 
-  #mayUseLost(): boolean {
+  #mayUseIndeterminate(): boolean {
     switch (this.#options.lost) {
       case 'never':
         return false;
       case 'when needed':
-        return this.#effort.level(this.#returns) > 0;
+        return this.#schedule.level(this.#returns) > 0;
       default:
         return this.#timeline.lost.kinds.length > 0;
     }
@@ -156,10 +157,10 @@ export class Search {
   }
 
   /** Backtracks to a checkpoint to retry this return with more effort. Returns undefined if that cannot help. */
-  #goBack(rank: number): number | undefined {
+  #backtrack(rank: number): number | undefined {
     const whenNeeded = this.#options.lost === 'when needed' && this.#timeline.lost.kinds.length > 0;
     if (!whenNeeded && !this.#cut) return undefined;
-    const from = this.#effort.raise(this.#returns, this.#firstCut);
+    const from = this.#schedule.raise(this.#returns, this.#firstCut);
     if (from === undefined) return undefined;
     while ((this.#checkpoints.at(-1) as Checkpoint).number > from) this.#checkpoints.pop();
     const to = this.#checkpoints.at(-1) as Checkpoint;

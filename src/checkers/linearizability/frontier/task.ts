@@ -8,7 +8,7 @@ import { NEVER } from '../../calls.ts';
  * The object's transition table. A *kind* is an operation with its arguments and result. Operations of the same kind
  * are interchangeable.
  */
-export interface Moves {
+export interface Transitions {
   readonly init: number;
   readonly kinds: number;
   /** Returns the next state, or -1 if the operation is illegal in this state. */
@@ -29,7 +29,7 @@ export interface RegisterFacts {
   /** The value that each kind requires, or -1 if it accepts any. */
   readonly needs: Int32Array;
   /** The value that each kind writes, or -1 if it writes none. */
-  readonly makes: Int32Array;
+  readonly writes: Int32Array;
   /** The one value with which each kind is illegal, or -1 if there is none. */
   readonly refuses: Int32Array;
   /**
@@ -50,12 +50,12 @@ export interface Task {
   readonly ret: Int32Array;
   /** The index of each operation among the original calls. */
   readonly row: Int32Array;
-  readonly moves: Moves;
+  readonly moves: Transitions;
   /** Whether effects are observed late, in which case the search is depth-first. */
   readonly late?: boolean;
 }
 
 /** Returns whether any operation is indeterminate. */
-export function hasLost({ ret }: Pick<Task, 'ret'>): boolean {
+export function hasIndeterminate({ ret }: Pick<Task, 'ret'>): boolean {
   return ret.includes(NEVER);
 }

@@ -1,6 +1,6 @@
 /** The events of a task in time order, and the operations that are open at the search's current position. */
 import { NEVER } from '../../calls.ts';
-import { LostOperations, lostOf } from './lost-operations.ts';
+import { IndeterminateOperations, numberIndeterminateKinds } from './lost-operations.ts';
 import { type Comparison, Multisets } from './multisets.ts';
 import { OpenOperations } from './open-operations.ts';
 import type { Task } from './task.ts';
@@ -11,31 +11,31 @@ export class Timeline {
    */
   readonly events: Int32Array;
   readonly open: OpenOperations;
-  readonly lost: LostOperations;
+  readonly lost: IndeterminateOperations;
   readonly #ret: Int32Array;
   /** The kind number of each indeterminate operation, or -1 if it has no effect. */
-  readonly #lostNumber: Int32Array;
+  readonly #kindNumber: Int32Array;
 
   /**
    * `comparison` applies to the multisets of indeterminate operations used. If it is undefined, their use is not
    * tracked.
    */
   constructor(task: Task, comparison: Comparison | undefined) {
-    const { numberOf, kinds } = lostOf(task);
+    const { numberOf, kinds } = numberIndeterminateKinds(task);
     const counted = comparison !== undefined && kinds.length > 0;
-    this.events = eventsOf(task);
+    this.events = encodeEvents(task);
     this.open = openOperations(task, this.events);
-    this.lost = new LostOperations(
+    this.lost = new IndeterminateOperations(
       kinds,
       counted ? new Multisets(kinds.length, comparison) : undefined,
     );
     this.#ret = task.ret;
-    this.#lostNumber = numberOf;
+    this.#kindNumber = numberOf;
   }
 
   /** Counts the invocation of an indeterminate operation. `by` is -1 when the search backtracks past it. */
-  lose(op: number, by: 1 | -1): void {
-    const number = this.#lostNumber[op] as number;
+  countIndeterminate(op: number, by: 1 | -1): void {
+    const number = this.#kindNumber[op] as number;
     if (number !== -1) this.lost.count(number, by);
   }
 
@@ -46,13 +46,13 @@ export class Timeline {
       if (code < 0) continue;
       const op = code >> 1;
       if ((code & 1) === 1) this.open.add(op);
-      else if (this.#ret[op] === NEVER) this.lose(op, -1);
+      else if (this.#ret[op] === NEVER) this.countIndeterminate(op, -1);
       else this.open.remove(op);
     }
   }
 }
 
-function eventsOf({ n, call, ret }: Task): Int32Array {
+function encodeEvents({ n, call, ret }: Task): Int32Array {
   let length = 0;
   for (let i = 0; i < n; i++) {
     if ((call[i] as number) >= length) length = (call[i] as number) + 1;

@@ -25,7 +25,7 @@ export class Trails {
     return this.#steps.byteLength;
   }
 
-  get crowded(): boolean {
+  get needsCollection(): boolean {
     return this.#count > this.#next;
   }
 

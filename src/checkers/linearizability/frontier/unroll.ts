@@ -3,7 +3,7 @@
  * inserted at the first point where it has no effect, or just before the write that hides it.
  */
 import { NEVER } from '../../calls.ts';
-import { lostOf } from './lost-operations.ts';
+import { numberIndeterminateKinds } from './lost-operations.ts';
 import type { Task } from './task.ts';
 import type { Step } from './trails.ts';
 
@@ -28,7 +28,7 @@ class Unroll {
     this.#state = task.moves.init;
     this.#inPath = new Uint8Array(task.n);
     for (const { operation } of path) if (operation >= 0) this.#inPath[operation] = 1;
-    const { numberOf, kinds } = lostOf(task);
+    const { numberOf, kinds } = numberIndeterminateKinds(task);
     this.#lost = Array.from(kinds, (): number[] => []);
     for (const [op, number] of numberOf.entries())
       if (number !== -1) (this.#lost[number] as number[]).push(op);

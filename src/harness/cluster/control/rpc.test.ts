@@ -19,9 +19,9 @@ describe('JSON-lines RPC', () => {
       await new Promise((resolve) => setTimeout(resolve, (args as { ms: number }).ms));
       return op;
     });
-    const answers = [caller.call('slow', { ms: 300 }), caller.call('quick', { ms: 0 })];
-    expect(await Promise.race(answers)).toBe('quick');
-    expect(await Promise.all(answers)).toEqual(['slow', 'quick']);
+    const responses = [caller.call('slow', { ms: 300 }), caller.call('quick', { ms: 0 })];
+    expect(await Promise.race(responses)).toBe('quick');
+    expect(await Promise.all(responses)).toEqual(['slow', 'quick']);
   });
 
   test("preserves an error's message, and a UserError's type and hint", async () => {

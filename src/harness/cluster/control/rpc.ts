@@ -17,7 +17,7 @@ interface Call {
 }
 
 /** The functions that implement each call. */
-export type Answers<C extends Record<keyof C, Call>> = {
+export type Methods<C extends Record<keyof C, Call>> = {
   readonly [K in keyof C]: (args: C[K]['args']) => C[K]['result'] | Promise<C[K]['result']>;
 };
 
@@ -25,38 +25,39 @@ export type Answers<C extends Record<keyof C, Call>> = {
 export type Handler = (op: string, args: unknown) => unknown;
 
 /** Builds a handler from a table of methods. `serverName` appears in the error for an unknown call. */
-export function handlerOf<C extends Record<keyof C, Call>>(
-  who: string,
-  answers: Answers<C>,
+export function createHandler<C extends Record<keyof C, Call>>(
+  serverName: string,
+  methods: Methods<C>,
 ): Handler {
   return (op, args) => {
-    if (!Object.hasOwn(answers, op)) throw new Error(`${who} does not support the call "${op}"`);
-    const answer = answers[op as keyof C] as (args: unknown) => unknown;
-    return answer(args ?? {});
+    if (!Object.hasOwn(methods, op))
+      throw new Error(`${serverName} does not support the call "${op}"`);
+    const response = methods[op as keyof C] as (args: unknown) => unknown;
+    return response(args ?? {});
   };
 }
 
 type Functions = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 
 /** Builds a handler that dispatches calls to an object's methods. The other side calls them through `createRemote`. */
-export function answerBy(object: object): Handler {
+export function createObjectHandler(object: object): Handler {
   return (op, args) => {
-    const act = (object as Functions)[op];
-    if (act === undefined) throw new Error(`unknown call "${op}"`);
-    return act.apply(object, args as unknown[]);
+    const method = (object as Functions)[op];
+    if (method === undefined) throw new Error(`unknown call "${op}"`);
+    return method.apply(object, args as unknown[]);
   };
 }
 
 /** Returns a factory of stubs, each of which forwards its arguments to the remote method of the same name. */
-export function remote<T>(rpc: () => Rpc): <K extends keyof T & string>(name: K) => T[K] {
+export function createRemote<T>(rpc: () => Rpc): <K extends keyof T & string>(name: K) => T[K] {
   return <K extends keyof T & string>(name: K) =>
     ((...args: unknown[]) => rpc().call(name, args)) as T[K];
 }
 
 /** Thrown when the connection has closed or the peer sent a malformed message. */
 export class RpcClosed extends Error {
-  constructor(why: string) {
-    super(why);
+  constructor(reason: string) {
+    super(reason);
     this.name = 'RpcClosed';
   }
 }
@@ -80,10 +81,10 @@ export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
   readonly #input: Readable;
   readonly #output: Writable;
   readonly #handler: Handler | undefined;
-  readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>();
+  readonly #pending = new Map<number, PromiseWithResolvers<unknown>>();
   #next = 1;
-  #rest = '';
-  #why: string | undefined;
+  #partialLine = '';
+  #closeReason: string | undefined;
 
   constructor(input: Readable, output: Writable, handler?: Handler) {
     this.#input = input;
@@ -99,24 +100,24 @@ export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
 
   /** Calls the peer. Rejects with the peer's error, or with `RpcClosed`. */
   call<K extends keyof C>(op: K, args: C[K]['args']): Promise<C[K]['result']> {
-    if (this.#why !== undefined) return Promise.reject(new RpcClosed(this.#why));
+    if (this.#closeReason !== undefined) return Promise.reject(new RpcClosed(this.#closeReason));
     const id = this.#next++;
-    const answer = Promise.withResolvers<unknown>();
-    this.#waiting.set(id, answer);
+    const response = Promise.withResolvers<unknown>();
+    this.#pending.set(id, response);
     this.#send({ id, op, args });
-    return answer.promise as Promise<C[K]['result']>;
+    return response.promise as Promise<C[K]['result']>;
   }
 
   emit(event: unknown): void {
-    if (this.#why === undefined) this.#send({ event });
+    if (this.#closeReason === undefined) this.#send({ event });
   }
 
   /** Closes the connection and rejects all pending calls. */
-  close(why = 'closed'): void {
-    if (this.#why !== undefined) return;
-    this.#why = why;
-    for (const { reject } of this.#waiting.values()) reject(new RpcClosed(why));
-    this.#waiting.clear();
+  close(reason = 'closed'): void {
+    if (this.#closeReason !== undefined) return;
+    this.#closeReason = reason;
+    for (const { reject } of this.#pending.values()) reject(new RpcClosed(reason));
+    this.#pending.clear();
     this.#output.end();
     this.#input.destroy();
     this.#end.resolve();
@@ -127,13 +128,13 @@ export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
   }
 
   #read(text: string): void {
-    const lines = (this.#rest + text).split('\n');
-    this.#rest = lines.pop() ?? '';
-    for (const line of lines) if (this.#why === undefined) this.#line(line);
-    if (this.#rest.length > MAX_LINE_BYTES) this.close('a line exceeds the size limit');
+    const lines = (this.#partialLine + text).split('\n');
+    this.#partialLine = lines.pop() ?? '';
+    for (const line of lines) if (this.#closeReason === undefined) this.#handleLine(line);
+    if (this.#partialLine.length > MAX_LINE_BYTES) this.close('a line exceeds the size limit');
   }
 
-  #line(line: string): void {
+  #handleLine(line: string): void {
     const message = parse(line);
     if (message === undefined) {
       this.#send({ error: { message: 'invalid JSON line' } });
@@ -143,25 +144,25 @@ export class Rpc<C extends Record<keyof C, Call> = Record<string, Call>> {
       this.#send({ error: { message: 'the message has no id' } });
       this.close('the message is neither a request nor a response');
     } else if (typeof message.op === 'string')
-      void this.#answer(message.id, message.op, message.args);
+      void this.#respond(message.id, message.op, message.args);
     else this.#settle(message.id, message);
   }
 
-  async #answer(id: number, op: string, args: unknown): Promise<void> {
+  async #respond(id: number, op: string, args: unknown): Promise<void> {
     try {
       if (this.#handler === undefined) throw new Error('this endpoint does not accept calls');
       const result = (await this.#handler(op, args)) ?? null;
-      if (this.#why === undefined) this.#send({ id, result });
+      if (this.#closeReason === undefined) this.#send({ id, result });
     } catch (thrown) {
-      if (this.#why === undefined) this.#send({ id, error: describe(thrown) });
+      if (this.#closeReason === undefined) this.#send({ id, error: serializeError(thrown) });
     }
   }
 
   #settle(id: number, { result, error }: Message): void {
-    const waiting = this.#waiting.get(id);
-    this.#waiting.delete(id);
+    const waiting = this.#pending.get(id);
+    this.#pending.delete(id);
     if (error === undefined) waiting?.resolve(result);
-    else waiting?.reject(revive(error));
+    else waiting?.reject(deserializeError(error));
   }
 }
 
@@ -174,13 +175,13 @@ function parse(line: string): Message | undefined {
   }
 }
 
-function describe(thrown: unknown): { message: string; user: boolean; hint?: string } {
+function serializeError(thrown: unknown): { message: string; user: boolean; hint?: string } {
   const error = thrown instanceof Error ? thrown : new Error(String(thrown));
   const user = error instanceof UserError;
   return { message: error.message, user, ...(user && error.hint ? { hint: error.hint } : {}) };
 }
 
-function revive(error: unknown): Error {
-  const { message, user, hint } = error as ReturnType<typeof describe>;
+function deserializeError(error: unknown): Error {
+  const { message, user, hint } = error as ReturnType<typeof serializeError>;
   return user ? new UserError(message, hint) : new Error(message);
 }

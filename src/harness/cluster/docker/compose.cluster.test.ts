@@ -7,16 +7,16 @@ import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePorts } from '../testbed/ports.ts';
-import { noDocker } from '../lab.case.ts';
+import { dockerSkipReason } from '../lab.case.ts';
 import { RespClient } from '../../target/resp-client.ts';
-import { type Engine, engineOf } from './engine.ts';
+import { type Engine, resolveEngine } from './engine.ts';
 import { ensureImage } from './image/program-image.ts';
 import { freshName } from './lab.case.ts';
 import { removeAll } from './remains.ts';
 
 const FILE = fileURLToPath(new URL('../../../../docker/compose.yaml', import.meta.url));
-const trouble = await noDocker();
-const why = trouble === undefined ? '' : ` (skipped: ${trouble})`;
+const problem = await dockerSkipReason();
+const skipNote = problem === undefined ? '' : ` (skipped: ${problem})`;
 
 /** The keys of a compose service that this test understands. Any other key is an error. */
 interface Service {
@@ -68,16 +68,18 @@ test('the compose file uses only keys that this test covers, and no privileged o
   expect(secrets).toEqual({ hermes: { file: './secret' } });
 });
 
-describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
+describe.skipIf(problem !== undefined)(`the compose file${skipNote}`, () => {
   const name = freshName();
   const label = `hermes.test=${name}`;
   let engine: Engine;
-  let folder: string;
+  let directory: string;
   let ports: number[];
   beforeAll(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'hermes-compose-'));
-    writeFileSync(join(folder, 'secret'), `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
-    engine = await engineOf(undefined);
+    directory = mkdtempSync(join(tmpdir(), 'hermes-compose-'));
+    writeFileSync(join(directory, 'secret'), `${randomBytes(32).toString('hex')}\n`, {
+      mode: 0o600,
+    });
+    engine = await resolveEngine(undefined);
     ports = await freePorts('127.0.0.1', 3);
     const tag = await ensureImage(engine, () => {});
     const [{ subnet, gateway } = { subnet: '', gateway: '' }] = networks.replicas.ipam.config;
@@ -85,17 +87,17 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
     await engine.call(['network', 'create', ...place, name]);
     await Promise.all(
       Object.entries(services).map(([node, service], i) =>
-        engine.call(['run', '--detach', ...flagsOf(node, service, ports[i] as number, tag)]),
+        engine.call(['run', '--detach', ...serviceFlags(node, service, ports[i] as number, tag)]),
       ),
     );
   });
   afterAll(async () => {
     if (engine !== undefined) await removeAll(engine, label);
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(directory, { recursive: true, force: true });
   });
 
   /** Returns the `docker` flags equivalent to a compose service, with a different name and host port. */
-  function flagsOf(node: string, service: Service, port: number, tag: string): string[] {
+  function serviceFlags(node: string, service: Service, port: number, tag: string): string[] {
     const [, inside] = /^127\.0\.0\.1:\d+:(\d+)$/.exec(service.ports[0] ?? '') ?? [];
     const [volume, target] = (service.volumes[0] ?? '').split(':');
     return [
@@ -113,7 +115,7 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
       ...(service.read_only ? ['--read-only'] : []),
       ...['--restart', service.restart],
       ...['--mount', `type=volume,src=${name}-${volume},dst=${target},volume-label=${label}`],
-      ...['--volume', `${join(folder, 'secret')}:/run/secrets/hermes:ro`],
+      ...['--volume', `${join(directory, 'secret')}:/run/secrets/hermes:ro`],
       ...['--entrypoint', service.entrypoint[0] ?? '', tag],
       ...service.entrypoint.slice(1),
       ...service.command,
@@ -128,9 +130,9 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
         { host: '127.0.0.1', port: ports[at] as number },
         signal,
       );
-      const late = setTimeout(() => client.close(), 2_000);
+      const deadline = setTimeout(() => client.close(), 2_000);
       const reply = await client.request(words);
-      clearTimeout(late);
+      clearTimeout(deadline);
       client.close();
       return reply.type === 'bulk'
         ? utf8Text(reply.value)
@@ -142,14 +144,14 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
     }
   }
 
-  async function becomes(said: string, at: number, ...words: string[]): Promise<void> {
+  async function becomes(output: string, at: number, ...words: string[]): Promise<void> {
     let last: string | undefined;
     const end = performance.now() + 20_000;
-    while (last !== said && performance.now() < end) {
+    while (last !== output && performance.now() < end) {
       last = await ask(at, ...words);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
-    expect(last).toBe(said);
+    expect(last).toBe(output);
   }
 
   test('starts three replicas that form one cluster', async () => {
@@ -164,17 +166,17 @@ describe.skipIf(trouble !== undefined)(`the compose file${why}`, () => {
   });
 });
 
-const composed = trouble === undefined && (await hasCompose());
+const composed = problem === undefined && (await hasCompose());
 test.skipIf(!composed)(
   `docker compose accepts the file${composed ? '' : ' (skipped: it is not installed)'}`,
   async () => {
-    const engine = await engineOf(undefined);
+    const engine = await resolveEngine(undefined);
     await expect(engine.call(['compose', '--file', FILE, 'config', '--quiet'])).resolves.toBe('');
   },
 );
 
 async function hasCompose(): Promise<boolean> {
-  const engine = await engineOf(undefined);
+  const engine = await resolveEngine(undefined);
   return engine.call(['compose', 'version']).then(
     () => true,
     () => false,

@@ -8,7 +8,7 @@ import { LABEL } from './labels.ts';
 
 type Action = 'start' | 'die' | 'pause' | 'unpause';
 
-interface Waiting {
+interface Waiter {
   readonly action: Action;
   readonly container: string;
   readonly done: () => void;
@@ -18,7 +18,7 @@ export class ContainerEvents {
   /** Called with each event's action and container name. */
   onEvent: (action: string, container: string) => void = () => {};
   readonly #client: ChildProcess;
-  readonly #waiting = new Set<Waiting>();
+  readonly #waiting = new Set<Waiter>();
 
   /** @param id The cluster's id, as stored in `LABEL.id`. */
   constructor(engine: Engine, id: string, onGroup: OnGroup) {
@@ -31,7 +31,7 @@ export class ContainerEvents {
     const options: SpawnOptions = { stdio: ['ignore', 'pipe', 'ignore'], env: clientEnv() };
     this.#client = spawnGroup(command, options, onGroup);
     const lines = createInterface({ input: this.#client.stdout as Readable });
-    lines.on('line', (line) => this.#hear(line));
+    lines.on('line', (line) => this.#handleLine(line));
   }
 
   /** Resolves on the next event with this action for this container. */
@@ -43,7 +43,7 @@ export class ContainerEvents {
     this.#client.kill('SIGKILL');
   }
 
-  #hear(line: string): void {
+  #handleLine(line: string): void {
     const [action = '', container = ''] = line.split(' ');
     for (const waiting of this.#waiting) {
       if (waiting.action !== action || waiting.container !== container) continue;

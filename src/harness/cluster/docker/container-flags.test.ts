@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { besideFlags, createFlags } from './container-flags.ts';
+import { sidecarFlags, createFlags } from './container-flags.ts';
 
 const SPEC = {
   name: 'hermes-a-n1',
@@ -34,7 +34,7 @@ test('adds limit and volume flags only when requested', () => {
 
 test("runs an external system without capabilities, sharing its node's network and data", () => {
   const spec = { ...SPEC, name: 'p', beside: 'hermes-a-n1', cpus: 0.5, memory: undefined };
-  const line = besideFlags({ ...spec, env: { A: 'b c' } }, ['etcd', '--name', 'n1']);
+  const line = sidecarFlags({ ...spec, env: { A: 'b c' } }, ['etcd', '--name', 'n1']);
   expect(line.join(' ')).toContain('--network container:hermes-a-n1 --volumes-from hermes-a-n1');
   expect(line).not.toContain('--cap-add');
   expect(line).toContain('A=b c');

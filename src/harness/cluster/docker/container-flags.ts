@@ -23,8 +23,8 @@ export interface ContainerSpec {
 /** The limit is enough for a replica's threads and the commands that faults run, but stops a fork bomb. */
 const MAX_PROCESSES = 256;
 
-const LOGGED = ['--log-driver', 'local', '--log-opt', 'max-size=4m', '--log-opt', 'max-file=2'];
-const NETWORK_ADMIN = ['--user', '0:0', '--cap-add', 'NET_ADMIN', ...LOGGED];
+const LOG_FLAGS = ['--log-driver', 'local', '--log-opt', 'max-size=4m', '--log-opt', 'max-file=2'];
+const NETWORK_ADMIN = ['--user', '0:0', '--cap-add', 'NET_ADMIN', ...LOG_FLAGS];
 const ROLES = {
   /** A replica needs the additional capabilities to switch to `nobody`, which drops all of them. */
   node: [...NETWORK_ADMIN, ...['CHOWN', 'SETGID', 'SETUID'].flatMap((name) => ['--cap-add', name])],
@@ -48,7 +48,7 @@ export function createFlags(spec: ContainerSpec): string[] {
   ];
 }
 
-export interface BesideSpec extends Pick<
+export interface SidecarSpec extends Pick<
   ContainerSpec,
   'name' | 'image' | 'labels' | 'cpus' | 'memory'
 > {
@@ -58,8 +58,8 @@ export interface BesideSpec extends Pick<
 }
 
 /** Builds the flags of the sidecar container that runs an external system, as `nobody` and without capabilities. */
-export function besideFlags(
-  spec: BesideSpec,
+export function sidecarFlags(
+  spec: SidecarSpec,
   [program = '', ...args]: readonly string[],
 ): string[] {
   const { name, image, labels, beside, env = {} } = spec;

@@ -13,19 +13,19 @@ import type { Readable, Writable } from 'node:stream';
 import type { NodeName } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { Rpc } from '../control/rpc.ts';
-import type { Network, Outside } from '../testbed/network.ts';
+import type { Network, RemotePaths } from '../testbed/network.ts';
 import type { Command } from '../testbed/node-handle.ts';
 import { type OnGroup, spawnGroup } from '../testbed/spawn-group.ts';
 import type { Subnet } from '../netns/addresses.ts';
 import { NodePackets } from '../netns/node-packets.ts';
 import { type ClientRoute, directRoute } from './client-route.ts';
 import { ContainerEvents } from './container-events.ts';
-import { besideFlags, createFlags } from './container-flags.ts';
+import { sidecarFlags, createFlags } from './container-flags.ts';
 import type { DockerConfig } from './docker-config.ts';
 import { dockerSite } from './docker-site.ts';
-import { clientEnv, type Engine, stderrOf } from './engine.ts';
-import type { EngineGuard } from './engine-guard.ts';
-import { engineTrouble } from './engine-trouble.ts';
+import { clientEnv, type Engine, getStderr } from './engine.ts';
+import type { EngineWatchdog } from './engine-guard.ts';
+import { toEngineError } from './engine-trouble.ts';
 import { INSIDE } from './inside-paths.ts';
 import { LABEL, labelFlags } from './labels.ts';
 import { removeAll } from './remains.ts';
@@ -40,11 +40,11 @@ export interface NetworkOptions {
   /** Whether to run a hub, and whether it proxies raw bytes or the built-in store's frames. */
   readonly hub: 'none' | 'bytes' | 'frames';
   readonly onGroup: OnGroup;
-  readonly guard: EngineGuard;
+  readonly guard: EngineWatchdog;
 }
 
 /** How many subnets to try if other clusters keep taking them first. */
-const TRIES = 8;
+const MAX_ATTEMPTS = 8;
 
 export class DockerNetwork implements Network {
   readonly kind = 'docker';
@@ -65,7 +65,7 @@ export class DockerNetwork implements Network {
   readonly #attached: ChildProcess[] = [];
   #removed: Promise<readonly string[]> | undefined;
   /** The creation requests that are in flight. */
-  readonly #making = new Set<Promise<unknown>>();
+  readonly #pendingCreates = new Set<Promise<unknown>>();
 
   constructor(options: NetworkOptions) {
     this.#options = options;
@@ -78,13 +78,13 @@ export class DockerNetwork implements Network {
       image: config.image,
       container: (node) => this.container(node),
       state: (node) => this.#states.get(node) ?? 'down',
-      addresses: (node) => this.#laid().addresses(node),
+      addresses: (node) => this.#requireSubnet().addresses(node),
     });
     this.packets = new NodePackets('iptables', site);
   }
 
   async create(nodes: readonly NodeName[]): Promise<void> {
-    const id = await this.#layNetwork();
+    const id = await this.#createNetwork();
     await Promise.all([
       this.#startHub(nodes),
       this.#openRoute(id),
@@ -95,7 +95,7 @@ export class DockerNetwork implements Network {
   async add(node: NodeName): Promise<void> {
     await this.#createNode(node);
     try {
-      await this.#tellAddress(node);
+      await this.#addProxyAddress(node);
     } catch (error) {
       await this.remove(node);
       throw error;
@@ -125,7 +125,7 @@ export class DockerNetwork implements Network {
     await engine.call(['volume', 'rm', '--force', name]).catch(() => {});
   }
 
-  outside(): Outside {
+  outside(): RemotePaths {
     return { dataDir: INSIDE.data };
   }
 
@@ -144,11 +144,11 @@ export class DockerNetwork implements Network {
   }
 
   host(node: NodeName): string {
-    return this.#laid().node(node);
+    return this.#requireSubnet().node(node);
   }
 
   proxy(node: NodeName): string {
-    return this.#laid().proxy(node);
+    return this.#requireSubnet().proxy(node);
   }
 
   /** Returns the command unchanged, because a process in the node's container is already in its network. */
@@ -168,22 +168,26 @@ export class DockerNetwork implements Network {
   }
 
   /** Recreates the sidecar container of an external system. The node's network and data are preserved. */
-  async make(node: NodeName, argv: readonly string[], { env = {} }: Command): Promise<void> {
+  async createSidecar(
+    node: NodeName,
+    argv: readonly string[],
+    { env = {} }: Command,
+  ): Promise<void> {
     const { engine, config, labels } = this.#options;
     const { system: image = '', cpus, memory } = config;
     const name = this.program(node);
-    if (!this.#states.has(node)) await this.#open(node);
+    if (!this.#states.has(node)) await this.#startNodeContainer(node);
     await engine.call(['rm', '--force', name]).catch(() => {});
     const spec = { name, image, labels, beside: this.container(node), env, cpus, memory };
-    const flags = besideFlags(spec, argv);
-    await this.#make(() => engine.step(`create the sidecar container of ${node}`, flags));
+    const flags = sidecarFlags(spec, argv);
+    await this.#track(() => engine.step(`create the sidecar container of ${node}`, flags));
   }
 
   /**
    * Starts the node container that provides the network and data for a sidecar. The data directory is made
    * world-writable, because the sidecar runs as `nobody`.
    */
-  async #open(node: NodeName): Promise<void> {
+  async #startNodeContainer(node: NodeName): Promise<void> {
     const { engine } = this;
     const name = this.container(node);
     await engine.step(`start the container of ${node}`, ['start', name]);
@@ -236,7 +240,7 @@ export class DockerNetwork implements Network {
     const { engine, labels } = this.#options;
     this.#hub?.close();
     this.#route?.close();
-    await Promise.allSettled(this.#making);
+    await Promise.allSettled(this.#pendingCreates);
     const left = await removeAll(engine, `${LABEL.id}=${labels[LABEL.id]}`);
     this.events.close();
     for (const client of this.#attached) client.kill('SIGKILL');
@@ -248,18 +252,18 @@ export class DockerNetwork implements Network {
    * Tracks a creation request so that removal can wait for it. Requests made after removal has begun are rejected,
    * because their resources would leak.
    */
-  async #make<T>(work: () => Promise<T>): Promise<T> {
+  async #track<T>(work: () => Promise<T>): Promise<T> {
     if (this.#removed !== undefined) throw new Error('the cluster is being removed');
-    const made = work();
-    this.#making.add(made);
+    const pending = work();
+    this.#pendingCreates.add(pending);
     try {
-      return await made;
+      return await pending;
     } finally {
-      this.#making.delete(made);
+      this.#pendingCreates.delete(pending);
     }
   }
 
-  #laid(): Subnet {
+  #requireSubnet(): Subnet {
     if (this.#subnet === undefined) throw new Error('the network has not been created yet');
     return this.#subnet;
   }
@@ -268,25 +272,32 @@ export class DockerNetwork implements Network {
    * Creates the network with a free name and subnet, and returns its id. It tries a random subnet first and lists the
    * engine's subnets only if that one overlaps.
    */
-  async #layNetwork(): Promise<string> {
+  async #createNetwork(): Promise<string> {
     const { engine, labels } = this.#options;
     let name = `hermes-${labels[LABEL.cluster]}`;
     let subnets = freeSubnets([], randomInt(1 << 16));
-    for (let attempt = 0; attempt < TRIES && subnets[0] !== undefined; attempt++) {
+    for (let attempt = 0; attempt < MAX_ATTEMPTS && subnets[0] !== undefined; attempt++) {
       const [subnet] = subnets;
-      const place = ['--subnet', subnet.cidr, '--gateway', subnet.gateway];
+      const subnetFlags = ['--subnet', subnet.cidr, '--gateway', subnet.gateway];
       try {
-        const command = ['network', 'create', '--internal', ...place, ...labelFlags(labels), name];
-        const id = await this.#make(() => engine.call(command));
+        const command = [
+          'network',
+          'create',
+          '--internal',
+          ...subnetFlags,
+          ...labelFlags(labels),
+          name,
+        ];
+        const id = await this.#track(() => engine.call(command));
         this.#name = name;
         this.#subnet = subnet;
         return id.trim();
       } catch (error) {
-        const stderr = stderrOf(error);
+        const stderr = getStderr(error);
         if (/already exists/i.test(stderr)) name = `${name}-${randomBytes(2).toString('hex')}`;
         else if (/overlap/i.test(stderr))
           subnets = freeSubnets(await subnetsInUse(engine), randomInt(1 << 16));
-        else throw engineTrouble('create a network', stderr, error as Error);
+        else throw toEngineError('create a network', stderr, error as Error);
       }
     }
     throw new UserError(
@@ -305,7 +316,7 @@ export class DockerNetwork implements Network {
     const flags = createFlags({
       name,
       network: this.#name,
-      address: this.#laid().node(node),
+      address: this.#requireSubnet().node(node),
       image,
       labels: { ...labels, [LABEL.node]: node },
       role: 'node',
@@ -313,18 +324,18 @@ export class DockerNetwork implements Network {
       cpus,
       memory,
     });
-    await this.#make(() => engine.step(`create the container of ${node}`, flags));
+    await this.#track(() => engine.step(`create the container of ${node}`, flags));
   }
 
   async #startHub(nodes: readonly NodeName[]): Promise<void> {
     const { hub } = this.#options;
     if (hub === 'none') return;
     this.#hub = new Rpc(...(await this.#startService('hub', [hub])));
-    await Promise.all(nodes.map((node) => this.#tellAddress(node)));
+    await Promise.all(nodes.map((node) => this.#addProxyAddress(node)));
   }
 
   async #openRoute(id: string): Promise<void> {
-    this.#route = await directRoute(id, this.#laid().gateway);
+    this.#route = await directRoute(id, this.#requireSubnet().gateway);
     if (this.#route !== undefined) return;
     const tunnel = new Tunnel(...(await this.#startService('tunnel', [])));
     this.#route = tunnel;
@@ -342,11 +353,11 @@ export class DockerNetwork implements Network {
       name,
       role,
       network: this.#name,
-      address: this.#laid()[role],
+      address: this.#requireSubnet()[role],
       image: config.image,
       labels: { ...labels, [LABEL.node]: role },
     };
-    await this.#make(() => engine.step(`create the ${role} container`, createFlags(spec)));
+    await this.#track(() => engine.step(`create the ${role} container`, createFlags(spec)));
     const start = engine.argv(['start', '--attach', '--interactive', name]);
     const client = spawnGroup(
       start,
@@ -359,8 +370,8 @@ export class DockerNetwork implements Network {
     return [client.stdout as Readable, client.stdin as Writable];
   }
 
-  async #tellAddress(node: NodeName): Promise<void> {
-    await this.#hub?.call('address', [`${this.#laid().proxy(node)}/24`]);
+  async #addProxyAddress(node: NodeName): Promise<void> {
+    await this.#hub?.call('address', [`${this.#requireSubnet().proxy(node)}/24`]);
   }
 }
 
@@ -370,6 +381,6 @@ async function subnetsInUse(engine: Engine): Promise<string[]> {
   const format = '{{range .IPAM.Config}}{{.Subnet}} {{end}}';
   const args = ['network', 'inspect', '--format', format, ...ids.trim().split(/\s+/)];
   // This fails if a network was removed after it was listed. The caller then tries another random subnet.
-  const said = await engine.call(args).catch(() => '');
-  return said.split(/\s+/).filter((cidr) => cidr !== '');
+  const output = await engine.call(args).catch(() => '');
+  return output.split(/\s+/).filter((cidr) => cidr !== '');
 }

@@ -11,8 +11,8 @@ import { UserError } from '../../../base/user-error.ts';
 import type { Command, Exit, NodeHandle, ProcessState } from '../testbed/node-handle.ts';
 import { lastLines } from '../testbed/node-process.ts';
 import type { DockerNetwork } from './docker-network.ts';
-import { clientEnv, stderrOf } from './engine.ts';
-import { engineTrouble } from './engine-trouble.ts';
+import { clientEnv, getStderr } from './engine.ts';
+import { toEngineError } from './engine-trouble.ts';
 import { SOURCE } from './image/program-files.ts';
 import { insideCommand } from './inside-paths.ts';
 import type { Launch } from './inside/launch.ts';
@@ -26,7 +26,7 @@ const SIGNALS: Readonly<Record<number, string>> = {
 };
 
 /** How long the engine may take to kill a container. */
-const KILLED_WITHIN_MS = 3_000;
+const KILL_TIMEOUT_MS = 3_000;
 
 export class DockerNode implements NodeHandle {
   readonly node: NodeName;
@@ -39,15 +39,15 @@ export class DockerNode implements NodeHandle {
   #pid: number | undefined;
   #paused = false;
   #expected = false;
-  #making = false;
+  #creating = false;
   /** Whether the container was started outside hermes, so that no client is attached yet. */
-  #alone = false;
+  #unattached = false;
   /**
    * `#lastEvent` is the engine's last event for the attached container. `#restartPending` is set if the container was
    * restarted outside hermes and the old client has not exited yet.
    */
-  #heard: 'nothing' | 'start' | 'die' = 'nothing';
-  #again = false;
+  #lastEvent: 'nothing' | 'start' | 'die' = 'nothing';
+  #restartPending = false;
 
   /** @param startedOutside Called when the container is started outside hermes, as by `docker start`. */
   constructor(
@@ -65,7 +65,7 @@ export class DockerNode implements NodeHandle {
   }
 
   get state(): ProcessState {
-    if (this.#making) return 'running';
+    if (this.#creating) return 'running';
     if (this.#client === undefined) return 'down';
     return this.#paused ? 'paused' : 'running';
   }
@@ -84,16 +84,16 @@ export class DockerNode implements NodeHandle {
     if (this.state !== 'down') throw new Error(`${this.node} is already running`);
     const { engine, events, config } = this.#network;
     const container = this.#network.program(this.node);
-    const ours = config.system === undefined;
-    if (!ours && !this.#alone) await this.#make(argv, program);
-    const first = ours ? this.#launch(argv, program) : '';
-    const started = this.#alone ? undefined : events.next('start', container);
-    const words = this.#alone
+    const isBuiltIn = config.system === undefined;
+    if (!isBuiltIn && !this.#unattached) await this.#createSidecar(argv, program);
+    const launchLine = isBuiltIn ? this.#launch(argv, program) : '';
+    const started = this.#unattached ? undefined : events.next('start', container);
+    const args = this.#unattached
       ? ['attach', '--sig-proxy=false', container]
       : ['start', '--attach', '--interactive', container];
-    const client = this.#attach(engine.argv(words), program.appendsTo);
+    const client = this.#attach(engine.argv(args), program.appendsTo);
     try {
-      await Promise.race([started, this.#failed()]);
+      await Promise.race([started, this.#rejectOnExit()]);
       await this.#network.renew(this.node);
     } catch (error) {
       this.#expected = true;
@@ -101,8 +101,8 @@ export class DockerNode implements NodeHandle {
       await this.gone;
       throw error;
     }
-    client.stdin?.write(`${first}${program.stdin ?? ''}`);
-    void this.#look();
+    client.stdin?.write(`${launchLine}${program.stdin ?? ''}`);
+    void this.#fetchPid();
   }
 
   /** Returns the line that tells `inside/launch.ts` which command to run. */
@@ -112,32 +112,34 @@ export class DockerNode implements NodeHandle {
     return `${JSON.stringify(launch)}\n`;
   }
 
-  async #make(argv: readonly string[], program: Command): Promise<void> {
-    this.#making = true;
-    await this.#network.make(this.node, argv, program).finally(() => (this.#making = false));
+  async #createSidecar(argv: readonly string[], program: Command): Promise<void> {
+    this.#creating = true;
+    await this.#network
+      .createSidecar(this.node, argv, program)
+      .finally(() => (this.#creating = false));
   }
 
   /**
    * Handles the engine's events in order. Containers may be started, paused or killed manually as well as by faults.
    */
-  hear(action: string): void {
+  handleEvent(action: string): void {
     const attached = this.#client !== undefined;
     if (action === 'start') {
-      if (!attached) this.#startedAlone();
+      if (!attached) this.#onExternalStart();
       // After `docker restart`, the previously attached client is about to exit.
-      else if (this.#heard === 'die') this.#again = true;
-      else this.#heard = 'start';
+      else if (this.#lastEvent === 'die') this.#restartPending = true;
+      else this.#lastEvent = 'start';
     } else if (action === 'die') {
-      this.#alone = false;
-      this.#again = false;
+      this.#unattached = false;
+      this.#restartPending = false;
       // Without a preceding start, this event belongs to the container's previous run.
-      if (this.#heard === 'start') this.#heard = 'die';
+      if (this.#lastEvent === 'start') this.#lastEvent = 'die';
     } else if (attached && (action === 'pause' || action === 'unpause'))
       this.#setPaused(action === 'pause');
   }
 
-  #startedAlone(): void {
-    this.#alone = true;
+  #onExternalStart(): void {
+    this.#unattached = true;
     this.#startedOutside();
   }
 
@@ -155,7 +157,7 @@ export class DockerNode implements NodeHandle {
   async kill(): Promise<boolean> {
     if (this.#client === undefined) return false;
     this.#expected = true;
-    await this.#order('kill');
+    await this.#sendCommand('kill');
     await this.gone;
     return true;
   }
@@ -169,9 +171,9 @@ export class DockerNode implements NodeHandle {
     await Promise.race([this.gone, grace]);
     if (this.#client === undefined) return;
     // If this fails, removing the container will report the reason.
-    await this.#order('kill').catch(() => {});
-    const late = new Promise((resolve) => setTimeout(resolve, KILLED_WITHIN_MS));
-    await Promise.race([this.gone, late]);
+    await this.#sendCommand('kill').catch(() => {});
+    const timeout = new Promise((resolve) => setTimeout(resolve, KILL_TIMEOUT_MS));
+    await Promise.race([this.gone, timeout]);
     client.kill('SIGKILL');
     await this.gone;
   }
@@ -193,58 +195,58 @@ export class DockerNode implements NodeHandle {
     if (out !== log) closeSync(out);
     client.stdin?.on('error', () => {});
     this.#client = client;
-    this.#heard = this.#alone ? 'start' : 'nothing';
-    this.#alone = false;
-    this.#again = false;
+    this.#lastEvent = this.#unattached ? 'start' : 'nothing';
+    this.#unattached = false;
+    this.#restartPending = false;
     this.#pid = undefined;
     this.#paused = false;
     this.#expected = false;
     this.gone = new Promise((resolve) => {
-      client.once('exit', (code) => this.#ended(code, resolve));
-      client.once('error', () => this.#ended(null, resolve));
+      client.once('exit', (code) => this.#onClientExit(code, resolve));
+      client.once('error', () => this.#onClientExit(null, resolve));
     });
     return client;
   }
 
   /** Rejects if the client exits before the container is running. */
-  async #failed(): Promise<never> {
+  async #rejectOnExit(): Promise<never> {
     await this.gone;
-    const said = lastLines(this.#logFile).join('\n');
-    throw engineTrouble(
+    const output = lastLines(this.#logFile).join('\n');
+    throw toEngineError(
       `start the container of ${this.node}`,
-      said,
+      output,
       new Error('it exited immediately'),
     );
   }
 
-  #ended(code: number | null, resolve: () => void): void {
+  #onClientExit(code: number | null, resolve: () => void): void {
     this.#client = undefined;
     this.#paused = false;
     this.#network.ended(this.node);
     resolve();
-    if (this.#again) this.#startedAlone();
+    if (this.#restartPending) this.#onExternalStart();
     if (this.#expected) return;
     const signal = SIGNALS[code ?? 0] ?? null;
     const log = lastLines(this.#logFile);
     this.#onExit({ node: this.node, code: signal === null ? code : null, signal, log });
   }
 
-  async #look(): Promise<void> {
+  async #fetchPid(): Promise<void> {
     const { engine } = this.#network;
     const container = this.#network.program(this.node);
-    const said = await engine
+    const output = await engine
       .call(['inspect', '--format', '{{.State.Pid}}', container])
       .catch(() => '0');
-    this.#pid = Number(said) || undefined;
+    this.#pid = Number(output) || undefined;
   }
 
   /** Makes up to three attempts, because freezing can fail while a process is starting in the container. */
   async #freeze(paused: boolean): Promise<boolean> {
-    const { turns } = this.#network.engine;
-    const order = paused ? 'pause' : 'unpause';
+    const { mutex: turns } = this.#network.engine;
+    const command = paused ? 'pause' : 'unpause';
     for (let tries = 1; ; tries += 1) {
       try {
-        return await turns.take(this.#network.program(this.node), () => this.#order(order));
+        return await turns.run(this.#network.program(this.node), () => this.#sendCommand(command));
       } catch (error) {
         if (tries === 3 || !/unable to (un)?freeze|unable to thaw/i.test((error as Error).message))
           throw error;
@@ -253,12 +255,12 @@ export class DockerNode implements NodeHandle {
   }
 
   /** Sends a command to the engine. Returns false if the container's state does not allow it. */
-  async #order(order: 'pause' | 'unpause' | 'kill'): Promise<boolean> {
+  async #sendCommand(command: 'pause' | 'unpause' | 'kill'): Promise<boolean> {
     try {
-      await this.#network.engine.call([order, this.#network.program(this.node)]);
+      await this.#network.engine.call([command, this.#network.program(this.node)]);
       return true;
     } catch (error) {
-      const stderr = stderrOf(error);
+      const stderr = getStderr(error);
       if (/is not running|is not paused|already paused|No such container/i.test(stderr))
         return false;
       throw new UserError((error as Error).message);

@@ -13,7 +13,7 @@ export interface DockerSettings {
 }
 
 /** Parses the resource limits. Throws a `UserError` if one is invalid. */
-export function limitsOf({ cpus, memory }: DockerSettings): { cpus?: number; memory?: string } {
+export function parseLimits({ cpus, memory }: DockerSettings): { cpus?: number; memory?: string } {
   const cores = Number(cpus);
   if (cpus !== undefined && !(cores > 0 && Number.isFinite(cores)))
     throw new UserError(
@@ -32,7 +32,7 @@ export function limitsOf({ cpus, memory }: DockerSettings): { cpus?: number; mem
 }
 
 /** Throws a `UserError` if any Docker setting is given. It is called for runtimes without containers. */
-export function refuseSettings(settings: DockerSettings, runtime: string): void {
+export function rejectDockerSettings(settings: DockerSettings, runtime: string): void {
   const flags = {
     dockerHost: '--docker-host',
     cpus: '--cpus',

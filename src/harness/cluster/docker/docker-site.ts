@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Site } from '../netns/site.ts';
-import { type Engine, stderrOf } from './engine.ts';
+import { type Engine, getStderr } from './engine.ts';
 import { LABEL } from './labels.ts';
 
 export interface DockerSiteOptions {
@@ -20,39 +20,43 @@ export interface DockerSiteOptions {
 /**
  * How long to wait for the engine to report a container's death. Commands running in it are killed slightly earlier.
  */
-const TOLD_WITHIN_MS = 300;
+const DEATH_EVENT_DELAY_MS = 300;
 
 export function dockerSite(options: DockerSiteOptions): Site {
   const { engine, image, container, state, addresses } = options;
   return {
     addresses,
     run: (node, argv, input = '') =>
-      engine.turns.take(container(node), () => run(node, argv, input)),
+      engine.mutex.run(container(node), () => run(node, argv, input)),
   };
 
   async function run(node: NodeName, argv: readonly string[], input: string): Promise<string> {
     // Active faults are reapplied when the container restarts.
     if (state(node) === 'down') return '';
     const name = container(node);
-    if (state(node) === 'paused') return engine.call(beside(name, image, argv), { input });
+    if (state(node) === 'paused') return engine.call(sidecarArgs(name, image, argv), { input });
     try {
       return await engine.call(['exec', '--interactive', '--user', '0:0', name, ...argv], {
         input,
       });
     } catch (error) {
-      const stderr = stderrOf(error);
-      if ((error as Error).message.endsWith('exit 137')) await sleep(TOLD_WITHIN_MS);
+      const stderr = getStderr(error);
+      if ((error as Error).message.endsWith('exit 137')) await sleep(DEATH_EVENT_DELAY_MS);
       const down = /is not running|No such container/i.test(stderr);
       if (down || (state(node) as string) === 'down') return '';
       // The container was paused outside hermes.
-      if (/is paused/i.test(stderr)) return engine.call(beside(name, image, argv), { input });
+      if (/is paused/i.test(stderr)) return engine.call(sidecarArgs(name, image, argv), { input });
       throw error;
     }
   }
 }
 
 /** Returns the `docker run` arguments that run a command in another container's network. */
-function beside(name: string, image: string, [program = '', ...args]: readonly string[]): string[] {
+function sidecarArgs(
+  name: string,
+  image: string,
+  [program = '', ...args]: readonly string[],
+): string[] {
   return [
     ...['run', '--rm', '--interactive', '--network', `container:${name}`, '--user', '0:0'],
     ...['--cap-drop', 'ALL', '--cap-add', 'NET_ADMIN', '--security-opt', 'no-new-privileges'],

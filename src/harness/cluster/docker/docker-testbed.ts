@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
 import type { NodeName } from '../../../base/operation.ts';
-import { remote, type Rpc } from '../control/rpc.ts';
+import { createRemote, type Rpc } from '../control/rpc.ts';
 import type { Links } from '../testbed/links.ts';
 import type { TestbedConfig } from '../testbed/testbed.ts';
 import { LocalTestbed } from '../testbed/local-testbed.ts';
@@ -15,7 +15,7 @@ import type { DockerConfig } from './docker-config.ts';
 import { DockerNetwork } from './docker-network.ts';
 import { DockerNode } from './docker-node.ts';
 import { Engine } from './engine.ts';
-import { EngineGuard } from './engine-guard.ts';
+import { EngineWatchdog } from './engine-guard.ts';
 import { LABEL } from './labels.ts';
 
 export function makeDockerTestbed(
@@ -33,13 +33,13 @@ export function makeDockerTestbed(
   };
   const framed = config.frames === 'replica' ? 'frames' : 'bytes';
   const hub = config.links === 'proxy' ? framed : 'none';
-  const guard = new EngineGuard(engine, id);
+  const guard = new EngineWatchdog(engine, id);
   const network = new DockerNetwork({ config: docker, engine, labels, hub, onGroup, guard });
   const links = hub === 'none' ? undefined : hubLinks(network.hub);
   const nodes = new Map<NodeName, DockerNode>();
   network.events.onEvent = (action, container) => {
     for (const node of nodes.values())
-      if (network.program(node.node) === container) node.hear(action);
+      if (network.program(node.node) === container) node.handleEvent(action);
   };
   const testbed: LocalTestbed = new LocalTestbed(
     config,
@@ -49,9 +49,9 @@ export function makeDockerTestbed(
     (node, log, onExit) => {
       // The container is waiting for its launch line, so the node is restarted in the usual way.
       const restart = (): void => void testbed.restart(node).catch(() => {});
-      const made = new DockerNode(network, node, log, onExit, restart);
-      nodes.set(node, made);
-      return made;
+      const handle = new DockerNode(network, node, log, onExit, restart);
+      nodes.set(node, handle);
+      return handle;
     },
   );
   return testbed;
@@ -59,7 +59,7 @@ export function makeDockerTestbed(
 
 /** Controls the link proxies in the hub. `hub` returns the connection to it, once it has started. */
 function hubLinks(hub: () => Rpc): Links {
-  const inHub = remote<Links>(hub);
+  const inHub = createRemote<Links>(hub);
   return {
     listen: inHub('listen'),
     apply: inHub('apply'),

@@ -5,48 +5,54 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Link } from '../../nemesis/fault.ts';
 import type { System } from '../../target.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { downOne } from '../../../cli/cluster/down.ts';
-import { findHolder } from '../supervisor/holder-client.ts';
-import { eventually, noDocker, onEngine, ownStateFolder, processesOf } from '../lab.case.ts';
+import { stopCluster } from '../../../cli/cluster/down.ts';
+import { findSupervisor } from '../supervisor/holder-client.ts';
+import {
+  eventually,
+  dockerSkipReason,
+  listEngineResources,
+  usePrivateStateDirectory,
+  findClusterProcesses,
+} from '../lab.case.ts';
 import { isClean } from '../netns/rules.ts';
 import { clusterDir } from '../state/state-folder.ts';
 import { dockerRuntime } from '../runtimes.ts';
 import { replicaTarget } from '../../../kv/target/replica.ts';
-import { type Engine, engineOf } from './engine.ts';
+import { type Engine, resolveEngine } from './engine.ts';
 import { ensureImage } from './image/program-image.ts';
 import { SOURCE } from './image/program-files.ts';
 import { freshName, inject, NODES, once, openContainers, serves, undo } from './lab.case.ts';
 import { probeDocker } from './probe.ts';
 
-const state = ownStateFolder();
-const trouble = await noDocker();
-const why = trouble === undefined ? '' : ` (skipped: ${trouble})`;
+const state = usePrivateStateDirectory();
+const problem = await dockerSkipReason();
+const skipNote = problem === undefined ? '' : ` (skipped: ${problem})`;
 let engine: Engine;
 beforeAll(async () => {
-  if (trouble === undefined) engine = await engineOf(undefined);
+  if (problem === undefined) engine = await resolveEngine(undefined);
 });
 afterAll(() => state.remove());
 
-describe.skipIf(trouble !== undefined)(`the image${why}`, () => {
-  let folder: string;
+describe.skipIf(problem !== undefined)(`the image${skipNote}`, () => {
+  let directory: string;
   beforeAll(() => {
-    folder = mkdtempSync(join(tmpdir(), 'hermes-program-'));
-    cpSync(SOURCE, join(folder, 'src'), {
+    directory = mkdtempSync(join(tmpdir(), 'hermes-program-'));
+    cpSync(SOURCE, join(directory, 'src'), {
       recursive: true,
       filter: (path) => !/\.(test|case)\.tsx?$/.test(path),
     });
-    cpSync(join(SOURCE, '../package.json'), join(folder, 'package.json'));
-    const main = join(folder, 'src/kv/server/main.ts');
+    cpSync(join(SOURCE, '../package.json'), join(directory, 'package.json'));
+    const main = join(directory, 'src/kv/server/main.ts');
     writeFileSync(main, `${readFileSync(main, 'utf8')}// ${freshName()}\n`);
   });
-  afterAll(() => rmSync(folder, { recursive: true }));
+  afterAll(() => rmSync(directory, { recursive: true }));
 
   test('gets a new tag when the code changes, and is built once for two concurrent requests', async () => {
     // This image is built first, because it also builds the base image if that is missing.
     const own = await ensureImage(engine, () => {});
     const steps: string[] = [];
     const ensure = (): Promise<string> =>
-      ensureImage(engine, (text) => steps.push(text), join(folder, 'src'));
+      ensureImage(engine, (text) => steps.push(text), join(directory, 'src'));
     const [one, two] = await Promise.all([ensure(), ensure()]);
     expect(one).toBe(two);
     expect(steps.filter((text) => text === 'image: adding hermes')).toHaveLength(1);
@@ -68,7 +74,7 @@ describe.skipIf(trouble !== undefined)(`the image${why}`, () => {
   });
 });
 
-describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
+describe.skipIf(problem !== undefined)(`a cluster in containers${skipNote}`, () => {
   const name = freshName();
   let system: System;
   beforeAll(async () => {
@@ -76,12 +82,12 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
   });
   afterAll(() => system?.stop());
   const container = (node: string): string => `hermes-${name}-${node}`;
-  const rulesOf = (node: string): Promise<string> =>
+  const readRules = (node: string): Promise<string> =>
     engine.call(['exec', '--user', '0:0', container(node), 'iptables-save']);
 
   test('grants containers only network capabilities and enforces their limits', async () => {
-    const said = await engine.call(['inspect', container('n1')]);
-    const [{ HostConfig, Config, Args, NetworkSettings }] = JSON.parse(said);
+    const output = await engine.call(['inspect', container('n1')]);
+    const [{ HostConfig, Config, Args, NetworkSettings }] = JSON.parse(output);
     expect(HostConfig).toMatchObject({
       Privileged: false,
       CapDrop: ['ALL'],
@@ -140,21 +146,21 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
     ];
     const cut = await inject(system, { id: 1, kind: 'partition', shape: 'links', links });
     expect(cut.error).toBeUndefined();
-    expect(await rulesOf('n3')).toMatch(/HERMES-1-INPUT/);
-    expect(isClean(await rulesOf('n2'))).toBe(true);
+    expect(await readRules('n3')).toMatch(/HERMES-1-INPUT/);
+    expect(isClean(await readRules('n2'))).toBe(true);
     const killed = await inject(system, { id: 2, kind: 'kill', nodes: ['n3'] });
     expect(killed).toMatchObject({ bitten: true, nodes: ['n3'] });
     // This fault is injected while the container is down and has no network stack.
     const loss = await inject(system, { id: 3, kind: 'loss', links, params: { percent: 50 } });
     expect(loss.error).toBeUndefined();
     expect((await undo(system, 2)).counters['restarted']).toBe(1);
-    const rules = await rulesOf('n3');
+    const rules = await readRules('n3');
     expect(rules).toMatch(/HERMES-1-INPUT .*DROP/);
     expect(rules).toMatch(/HERMES-3-INPUT .*probability 0.5/);
     expect((await undo(system, 3)).error).toBeUndefined();
-    expect(await rulesOf('n3')).not.toMatch(/HERMES-3/);
+    expect(await readRules('n3')).not.toMatch(/HERMES-3/);
     expect((await undo(system, 1)).bitten).toBe(true);
-    for (const node of NODES) expect(isClean(await rulesOf(node)), node).toBe(true);
+    for (const node of NODES) expect(isClean(await readRules(node)), node).toBe(true);
     expect(await serves(system, 'n3')).toBe(true);
   });
 
@@ -175,50 +181,53 @@ describe.skipIf(trouble !== undefined)(`a cluster in containers${why}`, () => {
       (await inject(system, { id: 5, kind: 'partition', shape: 'links', links })).error,
     ).toBeUndefined();
     expect((await undo(system, 4)).counters['stoppedMs']).toBeGreaterThan(0);
-    expect(await rulesOf('n2')).toMatch(/HERMES-5-INPUT/);
+    expect(await readRules('n2')).toMatch(/HERMES-5-INPUT/);
     expect((await undo(system, 5)).error).toBeUndefined();
-    expect(isClean(await rulesOf('n2'))).toBe(true);
+    expect(isClean(await readRules('n2'))).toBe(true);
     expect(await serves(system, 'n2')).toBe(true);
   });
 
   test('leaves nothing behind when stopped', async () => {
     expect(await system.stop()).toEqual({ left: [] });
-    expect(await onEngine(state.root)).toEqual([]);
-    expect(processesOf(state.root)).toEqual([]);
+    expect(await listEngineResources(state.root)).toEqual([]);
+    expect(findClusterProcesses(state.root)).toEqual([]);
   });
 });
 
-describe.skipIf(trouble !== undefined)(`cleanup after SIGKILL${why}`, () => {
+describe.skipIf(problem !== undefined)(`cleanup after SIGKILL${skipNote}`, () => {
   test('leaves nothing when only the supervisor is killed', async () => {
     const name = freshName();
     const system = await openContainers(name);
     await inject(system, { id: 1, kind: 'pause', nodes: ['n1'] });
-    const holder = await findHolder(name);
-    const { pid } = (await holder?.call('describe', {})) ?? {};
+    const supervisor = await findSupervisor(name);
+    const { pid } = (await supervisor?.call('describe', {})) ?? {};
     process.kill(pid as number, 'SIGKILL');
     await system.stop();
-    const gone = await until(async () => (await onEngine(state.root)).length === 0, 20_000);
+    const gone = await until(
+      async () => (await listEngineResources(state.root)).length === 0,
+      20_000,
+    );
     expect(gone).toBe(true);
-    expect(eventually(() => processesOf(state.root).length === 0, 2_000)).toBeTruthy();
+    expect(eventually(() => findClusterProcesses(state.root).length === 0, 2_000)).toBeTruthy();
     rmSync(dirname(join(clusterDir(name), 'x')), { recursive: true, force: true });
   });
 
   test('lets doctor find and cluster down remove the leftovers when every process is killed', async () => {
     const name = freshName();
     const system = await openContainers(name);
-    for (const pid of processesOf(state.root)) process.kill(pid, 'SIGKILL');
+    for (const pid of findClusterProcesses(state.root)) process.kill(pid, 'SIGKILL');
     await system.stop();
     const { dead } = await probeDocker();
     const found = dead.find((cluster) => cluster.name === name);
     expect(found?.objects).toContain(`container hermes-${name}-n1`);
     expect(found?.objects).toContain(`network hermes-${name}`);
     expect(found?.objects).toContain(`volume hermes-${name}-n3`);
-    expect(await downOne(name)).toEqual({ name, left: [] });
-    expect(await onEngine(state.root)).toEqual([]);
+    expect(await stopCluster(name)).toEqual({ name, left: [] });
+    expect(await listEngineResources(state.root)).toEqual([]);
   });
 });
 
-describe.skipIf(trouble !== undefined)(`user errors${why}`, () => {
+describe.skipIf(problem !== undefined)(`user errors${skipNote}`, () => {
   const trying = async (work: Promise<unknown>): Promise<UserError> => {
     const error = await work.then(
       () => undefined,
@@ -238,20 +247,20 @@ describe.skipIf(trouble !== undefined)(`user errors${why}`, () => {
   test('reports limits that the engine cannot enforce', async () => {
     const { message } = await trying(openContainers(freshName(), { cpus: '4096' }));
     expect(message).toMatch(/cannot enforce these limits/);
-    expect(await onEngine(state.root)).toEqual([]);
+    expect(await listEngineResources(state.root)).toEqual([]);
   });
 
   test('reports a port that another container uses', async () => {
     const tag = await ensureImage(engine, () => {});
-    const made = await engine.call(['create', '-i', '--publish', '127.0.0.1:9992:1', tag]);
+    const created = await engine.call(['create', '-i', '--publish', '127.0.0.1:9992:1', tag]);
     try {
-      await engine.call(['start', made.trim()]);
+      await engine.call(['start', created.trim()]);
       const { message } = await trying(openContainers(freshName(), {}, 9_990));
       expect(message).toMatch(/port 9992 is in use/);
     } finally {
-      await engine.call(['rm', '--force', made.trim()]);
+      await engine.call(['rm', '--force', created.trim()]);
     }
-    expect(await onEngine(state.root)).toEqual([]);
+    expect(await listEngineResources(state.root)).toEqual([]);
   });
 });
 

@@ -23,9 +23,9 @@ for try in 1 2 3; do
 done
 `;
 
-const ENDS_WITHIN_MS = 500;
+const EXIT_TIMEOUT_MS = 500;
 
-export class EngineGuard {
+export class EngineWatchdog {
   readonly #shell: ChildProcess;
 
   /** @param id The cluster's id, as stored in `LABEL.id`. */
@@ -46,8 +46,8 @@ export class EngineGuard {
   async release(): Promise<void> {
     const shell = this.#shell;
     if (shell.exitCode !== null || shell.pid === undefined) return;
-    const ended = new Promise<void>((resolve) => shell.once('exit', () => resolve()));
+    const exited = new Promise<void>((resolve) => shell.once('exit', () => resolve()));
     shell.stdin?.end('done\n');
-    await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, ENDS_WITHIN_MS))]);
+    await Promise.race([exited, new Promise((resolve) => setTimeout(resolve, EXIT_TIMEOUT_MS))]);
   }
 }

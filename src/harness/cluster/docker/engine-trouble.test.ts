@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { UserError } from '../../../base/user-error.ts';
-import { engineTrouble } from './engine-trouble.ts';
+import { toEngineError } from './engine-trouble.ts';
 
-const said = (stderr: string): UserError => engineTrouble('do it', stderr, new Error('exit 1'));
+const output = (stderr: string): UserError => toEngineError('do it', stderr, new Error('exit 1'));
 
 test.each([
   [
@@ -31,9 +31,9 @@ test.each([
     'Error response from daemon: Range of CPUs is from 0.01 to 2.00, as there are only 2 CPUs available.',
     /limits/,
   ],
-])('%s', (stderr, why) => {
-  const { message, hint } = said(stderr);
-  expect(message).toMatch(why);
+])('%s', (stderr, reason) => {
+  const { message, hint } = output(stderr);
+  expect(message).toMatch(reason);
   expect(message).toMatch(/^docker could not do it: .*\.$/);
   // The hint ends with Docker's own message in parentheses.
   expect(hint).toMatch(/\w+.*\(.*\)$/s);
@@ -41,12 +41,12 @@ test.each([
 
 test('passes an unrecognized error through verbatim', () => {
   expect(
-    said('Error response from daemon: the moon is full\nSee "docker run --help".').message,
+    output('Error response from daemon: the moon is full\nSee "docker run --help".').message,
   ).toBe('docker could not do it: See "docker run --help".');
-  expect(said('Error response from daemon: the moon is full').message).toBe(
+  expect(output('Error response from daemon: the moon is full').message).toBe(
     'docker could not do it: the moon is full',
   );
-  expect(said('').message).toBe('docker could not do it: exit 1');
+  expect(output('').message).toBe('docker could not do it: exit 1');
   const own = new UserError('mine');
-  expect(engineTrouble('do it', 'x', own)).toBe(own);
+  expect(toEngineError('do it', 'x', own)).toBe(own);
 });

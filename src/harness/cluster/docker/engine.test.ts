@@ -2,21 +2,21 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import { Engine, engineOf, engineVersion, isHere, stderrOf } from './engine.ts';
+import { Engine, resolveEngine, engineVersion, isLocalEngine, getStderr } from './engine.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'hermes-engine-'));
+  directory = mkdtempSync(join(tmpdir(), 'hermes-engine-'));
 });
 afterEach(() => {
   vi.unstubAllEnvs();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 /** Installs a fake program that runs the script and shadows any real one in PATH. */
 function program(name: string, script: string): void {
-  writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`);
+  writeFileSync(join(directory, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
 }
 
 function client(script: string): void {
@@ -33,31 +33,31 @@ test.each([
   ['tcp://[fd00::5]:2376', false],
   ['ssh://me@build.example:22', false],
 ])('detects whether the engine at %s is local: %s', (url, here) => {
-  expect(isHere({ flags: [], url })).toBe(here);
+  expect(isLocalEngine({ flags: [], url })).toBe(here);
 });
 
 describe('engine selection', () => {
   beforeEach(() => {
     vi.stubEnv('DOCKER_HOST', '');
     vi.stubEnv('DOCKER_CONTEXT', '');
-    vi.stubEnv('DOCKER_CONFIG', folder);
+    vi.stubEnv('DOCKER_CONFIG', directory);
     client('case "$*" in *"context inspect"*) echo ssh://me@far.example;; esac');
   });
   const flags = async (host?: string): Promise<string> =>
-    (await engineOf(host)).address.flags.join(' ');
+    (await resolveEngine(host)).address.flags.join(' ');
 
   test('uses the default socket', async () => {
     expect(await flags()).toBe('--host unix:///var/run/docker.sock');
   });
 
   test('uses the current context, so that its certificates apply', async () => {
-    writeFileSync(join(folder, 'config.json'), '{"currentContext":"far"}');
-    const { address } = await engineOf(undefined);
+    writeFileSync(join(directory, 'config.json'), '{"currentContext":"far"}');
+    const { address } = await resolveEngine(undefined);
     expect(address).toMatchObject({ flags: ['--context', 'far'], url: 'ssh://me@far.example' });
   });
 
   test('prefers the flag, then DOCKER_HOST, then DOCKER_CONTEXT, then the current context', async () => {
-    writeFileSync(join(folder, 'config.json'), '{"currentContext":"far"}');
+    writeFileSync(join(directory, 'config.json'), '{"currentContext":"far"}');
     vi.stubEnv('DOCKER_CONTEXT', 'near');
     expect(await flags()).toBe('--context near');
     vi.stubEnv('DOCKER_HOST', 'tcp://127.0.0.1:1');
@@ -67,7 +67,7 @@ describe('engine selection', () => {
 
   test('rejects Podman before anything else', async () => {
     client('echo podman version 4.3.1');
-    await expect(engineOf(undefined)).rejects.toMatchObject({
+    await expect(resolveEngine(undefined)).rejects.toMatchObject({
       message: expect.stringContaining('is Podman'),
       hint: expect.stringContaining('--runtime netns'),
     });
@@ -77,7 +77,7 @@ describe('engine selection', () => {
   });
 
   test('ignores an unreadable config file', async () => {
-    writeFileSync(join(folder, 'config.json'), '{');
+    writeFileSync(join(directory, 'config.json'), '{');
     expect(await flags()).toBe('--host unix:///var/run/docker.sock');
   });
 });
@@ -90,14 +90,14 @@ describe('calls', () => {
     const input = (async function* () {
       for (let i = 0; i < 40; i++) yield new Uint8Array(65_536);
     })();
-    const said = await engine.call(['import', '-'], { input });
-    expect(said.split(/\s+/).filter(Boolean)).toEqual(['--host', 'x', 'import', '-', '2621440']);
+    const output = await engine.call(['import', '-'], { input });
+    expect(output.split(/\s+/).filter(Boolean)).toEqual(['--host', 'x', 'import', '-', '2621440']);
   });
 
   test("fail with Docker's message and a usable hint", async () => {
     client('echo "Error response from daemon: no space left on device" >&2; exit 1');
     const error = await engine.call(['import']).catch((thrown: unknown) => thrown);
-    expect(stderrOf(error)).toMatch(/no space/);
+    expect(getStderr(error)).toMatch(/no space/);
     await expect(engine.step('import an image', ['import'])).rejects.toMatchObject({
       message: "docker could not import an image: the Docker host's disk is full.",
       hint: expect.stringContaining('docker system prune'),

@@ -7,9 +7,9 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
 import { findTool, toolEnv } from '../netns/tool.ts';
-import { engineTrouble } from './engine-trouble.ts';
+import { toEngineError } from './engine-trouble.ts';
 import { readOutput, type RunOptions, runProgram } from '../run-program.ts';
-import { Turns } from '../turns.ts';
+import { KeyedMutex } from '../turns.ts';
 
 /** Identifies an engine. It can be serialized as JSON. */
 export interface EngineAddress {
@@ -20,25 +20,25 @@ export interface EngineAddress {
 }
 
 /** Returns whether the engine's URL refers to this machine. */
-export function isHere({ url }: EngineAddress): boolean {
+export function isLocalEngine({ url }: EngineAddress): boolean {
   const host = /^(?:tcp|ssh|https?):\/\/(?:[^@/]*@)?(\[[^\]]+\]|[^:/]+)/.exec(url)?.[1];
   return host === undefined || /^(localhost$|127\.|\[::1\]$)/.test(host);
 }
 
 /** Thrown when a `docker` command fails. */
-export class EngineFailed extends Error {
+export class EngineError extends Error {
   readonly stderr: string;
-  constructor(args: readonly string[], how: string, stderr: string) {
-    const said = stderr.trim().split('\n').slice(-3).join('; ');
-    super(`docker ${args.slice(0, 2).join(' ')}: ${said === '' ? how : said}`);
+  constructor(args: readonly string[], fallback: string, stderr: string) {
+    const output = stderr.trim().split('\n').slice(-3).join('; ');
+    super(`docker ${args.slice(0, 2).join(' ')}: ${output === '' ? fallback : output}`);
     this.name = 'EngineError';
     this.stderr = stderr;
   }
 }
 
 /** Returns the stderr of a failed `docker` command, or an empty string for any other error. */
-export function stderrOf(error: unknown): string {
-  return error instanceof EngineFailed ? error.stderr : '';
+export function getStderr(error: unknown): string {
+  return error instanceof EngineError ? error.stderr : '';
 }
 
 /** The options of a `docker` command. The default timeout is 20 s. */
@@ -53,7 +53,7 @@ export class Engine {
    * Serializes freezing a container and starting processes in it. Freezing a half-started process hangs, and so does
    * every later command for that container.
    */
-  readonly turns = new Turns();
+  readonly mutex = new KeyedMutex();
 
   constructor(address: EngineAddress) {
     this.address = address;
@@ -69,7 +69,7 @@ export class Engine {
     const timeoutMs = call.timeoutMs ?? TIMEOUT_MS;
     const env = { ...clientEnv(), ...call.env };
     const result = await runProgram(this.argv(args), { ...call, timeoutMs, env });
-    if (!result.succeeded) throw new EngineFailed(args, result.status, result.stderr);
+    if (!result.succeeded) throw new EngineError(args, result.status, result.stderr);
     return result.stdout;
   }
 
@@ -77,11 +77,11 @@ export class Engine {
    * Like `call`, but throws a `UserError` with a suggested fix. `action` names the operation, such as "create a
    * network".
    */
-  async step(doing: string, args: readonly string[], call: EngineCall = {}): Promise<string> {
+  async step(action: string, args: readonly string[], call: EngineCall = {}): Promise<string> {
     try {
       return await this.call(args, call);
     } catch (error) {
-      throw engineTrouble(doing, stderrOf(error), error as Error);
+      throw toEngineError(action, getStderr(error), error as Error);
     }
   }
 }
@@ -94,9 +94,9 @@ export async function engineVersion(engine: Engine, timeoutMs?: number): Promise
   const format =
     '{{.Server.Version}}, {{.Server.Os}}/{{.Server.Arch}}\n{{json .Server.Components}}';
   const args = ['version', '--format', format];
-  const said = await engine.step('reach the engine', args, { timeoutMs });
-  const [version = '', parts = ''] = said.trim().split('\n');
-  refusePodmanEngine(parts, engine.address.url);
+  const output = await engine.step('reach the engine', args, { timeoutMs });
+  const [version = '', components = ''] = output.trim().split('\n');
+  rejectPodmanEngine(components, engine.address.url);
   return version;
 }
 
@@ -108,9 +108,9 @@ export function clientEnv(): NodeJS.ProcessEnv {
  * Resolves the engine as the `docker` client would: `--docker-host`, then DOCKER_HOST, then the current context. Throws
  * a `UserError` if the client is not installed.
  */
-export async function engineOf(dockerHost: string | undefined): Promise<Engine> {
-  if (findTool('docker') === undefined) throw noClient();
-  await refusePodman();
+export async function resolveEngine(dockerHost: string | undefined): Promise<Engine> {
+  if (findTool('docker') === undefined) throw missingClientError();
+  await rejectPodman();
   const url = dockerHost ?? (process.env['DOCKER_HOST'] || undefined);
   if (url !== undefined) return new Engine({ flags: ['--host', url], url });
   const context = process.env['DOCKER_CONTEXT'] || currentContext();
@@ -118,12 +118,12 @@ export async function engineOf(dockerHost: string | undefined): Promise<Engine> 
     return new Engine({ flags: ['--host', DEFAULT_SOCKET], url: DEFAULT_SOCKET });
   const flags = ['--context', context];
   const inspect = ['context', 'inspect', context, '--format', '{{.Endpoints.docker.Host}}'];
-  const any = new Engine({ flags: [], url: DEFAULT_SOCKET });
-  const said = await any.step(`read the docker context ${context}`, inspect);
-  return new Engine({ flags, url: said.trim() });
+  const defaultEngine = new Engine({ flags: [], url: DEFAULT_SOCKET });
+  const output = await defaultEngine.step(`read the docker context ${context}`, inspect);
+  return new Engine({ flags, url: output.trim() });
 }
 
-export function noClient(): UserError {
+export function missingClientError(): UserError {
   return new UserError(
     'the docker client is not installed.',
     'Install Docker (on Debian: apt-get install docker.io), or use --runtime netns or process.',
@@ -131,9 +131,9 @@ export function noClient(): UserError {
 }
 
 function currentContext(): string | undefined {
-  const folder = process.env['DOCKER_CONFIG'] || join(homedir(), '.docker');
+  const directory = process.env['DOCKER_CONFIG'] || join(homedir(), '.docker');
   try {
-    const config = JSON.parse(readFileSync(join(folder, 'config.json'), 'utf8')) as {
+    const config = JSON.parse(readFileSync(join(directory, 'config.json'), 'utf8')) as {
       currentContext?: unknown;
     };
     return typeof config.currentContext === 'string' ? config.currentContext : undefined;
@@ -146,24 +146,27 @@ function currentContext(): string | undefined {
  * Throws a `UserError` if the `docker` command is Podman. Podman accepts most of the same commands, but differs in ways
  * that matter here, such as committing a container and the errors for missing objects.
  */
-async function refusePodman(): Promise<void> {
-  const said = await readOutput(['docker', '--version']).catch(() => '');
-  if (/podman/i.test(said))
-    throw refusal('the "docker" command on this machine is Podman, which is not supported.', '');
+async function rejectPodman(): Promise<void> {
+  const output = await readOutput(['docker', '--version']).catch(() => '');
+  if (/podman/i.test(output))
+    throw podmanError(
+      'the "docker" command on this machine is Podman, which is not supported.',
+      '',
+    );
 }
 
 /** Throws a `UserError` if the components that `docker version` lists show that the engine is Podman. */
-function refusePodmanEngine(parts: string, url: string): void {
-  if (/podman/i.test(parts))
-    throw refusal(
+function rejectPodmanEngine(components: string, url: string): void {
+  if (/podman/i.test(components))
+    throw podmanError(
       `the engine at ${url} is Podman, which is not supported.`,
       'select another engine with --docker-host, ',
     );
 }
 
-function refusal(what: string, mend: string): UserError {
+function podmanError(message: string, alternative: string): UserError {
   return new UserError(
-    what,
-    `Install Docker (on Debian: apt-get install docker.io), ${mend}or use --runtime netns or process.`,
+    message,
+    `Install Docker (on Debian: apt-get install docker.io), ${alternative}or use --runtime netns or process.`,
   );
 }

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Engine } from './engine.ts';
-import type { PacketMeans } from './inside/measure.ts';
-import { knownPacketMeans, measurePacketMeans } from './packet-means.ts';
+import type { PacketFeatures } from './inside/measure.ts';
+import { cachedPacketFeatures, probePacketFeatures } from './packet-means.ts';
 
 const ALL = {
   drop: true,
@@ -28,25 +28,25 @@ afterEach(() => {
 });
 
 /** Returns an engine whose cached probe result is `means`. */
-async function measured(means: PacketMeans): Promise<Engine> {
+async function measured(features: PacketFeatures): Promise<Engine> {
   const step: Engine['step'] = async (_doing, [command]) =>
-    command === 'run' ? JSON.stringify(means) : 'id kernel';
+    command === 'run' ? JSON.stringify(features) : 'id kernel';
   const engine = { step } as Engine;
-  await measurePacketMeans(engine, 'image', () => {});
+  await probePacketFeatures(engine, 'image', () => {});
   return engine;
 }
 
 test('caches a result indefinitely if every fault works', async () => {
   const engine = await measured(ALL);
   vi.setSystemTime(Date.now() + HOUR_MS);
-  expect(await knownPacketMeans(engine, 0)).toEqual(ALL);
+  expect(await cachedPacketFeatures(engine, 0)).toEqual(ALL);
 });
 
 test('a result without netem expires, since the module may have been installed', async () => {
-  const means = { ...ALL, netem: 'the kernel has no sch_netem' };
-  const engine = await measured(means);
-  expect(await knownPacketMeans(engine)).toEqual(means);
-  expect(await knownPacketMeans(engine, 0)).toBeUndefined();
+  const features = { ...ALL, netem: 'the kernel has no sch_netem' };
+  const engine = await measured(features);
+  expect(await cachedPacketFeatures(engine)).toEqual(features);
+  expect(await cachedPacketFeatures(engine, 0)).toBeUndefined();
   vi.setSystemTime(Date.now() + HOUR_MS);
-  expect(await knownPacketMeans(engine)).toBeUndefined();
+  expect(await cachedPacketFeatures(engine)).toBeUndefined();
 });

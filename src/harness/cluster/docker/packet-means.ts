@@ -7,58 +7,59 @@ import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Engine } from './engine.ts';
 import { baseTag } from './image/base-image.ts';
-import { cacheFolder } from './image/image-lock.ts';
+import { cacheDirectory } from './image/image-lock.ts';
 import { INSIDE } from './inside-paths.ts';
-import type { PacketMeans } from './inside/measure.ts';
+import type { PacketFeatures } from './inside/measure.ts';
 
-const MEASURE_WITHIN_MS = 30_000;
+const PROBE_TIMEOUT_MS = 30_000;
 /** Increment this when the probe changes. */
-const MEASURE = 1;
+const PROBE_VERSION = 1;
 /** A missing kernel module can be installed at any time, so a result that lacks a fault expires. */
 const INCOMPLETE_TTL_MS = 60_000;
 
 /** Runs the probe and caches the result. Throws a `UserError` if no container can run. */
-export async function measurePacketMeans(
+export async function probePacketFeatures(
   engine: Engine,
   image: string,
   onStep: (text: string) => void,
-): Promise<PacketMeans> {
+): Promise<PacketFeatures> {
   onStep('network: probing which faults the engine supports');
-  const said = await engine.step('run a container', runArgs(image), {
+  const output = await engine.step('run a container', runArgs(image), {
     input: `${JSON.stringify({ command: INSIDE.node, args: [ENTRY] })}\n`,
-    timeoutMs: MEASURE_WITHIN_MS,
+    timeoutMs: PROBE_TIMEOUT_MS,
   });
-  const means = JSON.parse(said) as PacketMeans;
+  const features = JSON.parse(output) as PacketFeatures;
   // This result is not cached, so that the probe runs again once the user has fixed the problem.
-  if (means.drop !== true) return means;
-  const file = await fileFor(engine);
-  writeFileSync(`${file}.${process.pid}`, said);
+  if (features.drop !== true) return features;
+  const file = await cacheFile(engine);
+  writeFileSync(`${file}.${process.pid}`, output);
   renameSync(`${file}.${process.pid}`, file);
-  return means;
+  return features;
 }
 
 /**
  * Returns the cached result, unless it lacks a fault and is older than `ttlMs`. Throws a `UserError` if no engine
  * responds.
  */
-export async function knownPacketMeans(
+export async function cachedPacketFeatures(
   engine: Engine,
   ttlMs: number = INCOMPLETE_TTL_MS,
-): Promise<PacketMeans | undefined> {
-  const file = await fileFor(engine);
-  const means = read(file);
-  if (means === undefined || Object.values(means).every((each) => each === true)) return means;
-  return Math.abs(Date.now() - statSync(file).mtimeMs) < ttlMs ? means : undefined;
+): Promise<PacketFeatures | undefined> {
+  const file = await cacheFile(engine);
+  const features = readCache(file);
+  if (features === undefined || Object.values(features).every((each) => each === true))
+    return features;
+  return Math.abs(Date.now() - statSync(file).mtimeMs) < ttlMs ? features : undefined;
 }
 
-async function fileFor(engine: Engine): Promise<string> {
-  const which = '{{.ID}} {{.KernelVersion}}';
-  const said = await engine.step('report its kernel version', ['info', '--format', which]);
+async function cacheFile(engine: Engine): Promise<string> {
+  const format = '{{.ID}} {{.KernelVersion}}';
+  const output = await engine.step('report its kernel version', ['info', '--format', format]);
   const key = createHash('sha256')
-    .update(`${MEASURE} ${said.trim()} ${baseTag()}`)
+    .update(`${PROBE_VERSION} ${output.trim()} ${baseTag()}`)
     .digest('hex')
     .slice(0, 16);
-  return join(cacheFolder(), `packets-${key}.json`);
+  return join(cacheDirectory(), `packets-${key}.json`);
 }
 
 /** Returns the `docker run` arguments of the probe, which has the same privileges as a node's container. */
@@ -72,9 +73,9 @@ function runArgs(image: string): string[] {
 
 const ENTRY = `${INSIDE.source}/harness/cluster/docker/inside/measure.js`;
 
-function read(file: string): PacketMeans | undefined {
+function readCache(file: string): PacketFeatures | undefined {
   try {
-    return JSON.parse(readFileSync(file, 'utf8')) as PacketMeans;
+    return JSON.parse(readFileSync(file, 'utf8')) as PacketFeatures;
   } catch {
     return undefined;
   }

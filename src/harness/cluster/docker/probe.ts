@@ -5,18 +5,18 @@
 import { connect } from 'node:net';
 import { hostname } from 'node:os';
 import { UserError } from '../../../base/user-error.ts';
-import type { Trouble } from '../netns/probe.ts';
+import type { Problem } from '../netns/probe.ts';
 import { FILES } from '../state/state-folder.ts';
-import { engineOf, engineVersion, type Engine } from './engine.ts';
+import { resolveEngine, engineVersion, type Engine } from './engine.ts';
 import { hasImage } from './image/base-image.ts';
 import { imageTag, oldImages } from './image/program-image.ts';
-import type { PacketMeans } from './inside/measure.ts';
-import { knownPacketMeans, measurePacketMeans } from './packet-means.ts';
-import { findClusters, type Found } from './remains.ts';
+import type { PacketFeatures } from './inside/measure.ts';
+import { cachedPacketFeatures, probePacketFeatures } from './packet-means.ts';
+import { findClusters, type EngineCluster } from './remains.ts';
 
 export interface DockerProbe {
   /** The problem that prevents Docker clusters from running, if any. */
-  readonly trouble: Trouble | undefined;
+  readonly trouble: Problem | undefined;
   /**
    * A description such as `20.10.24, linux/amd64, at unix:///var/run/docker.sock`. It is empty if the engine is
    * unreachable.
@@ -27,13 +27,13 @@ export interface DockerProbe {
   /** The unused images of older hermes versions. */
   readonly oldImages: readonly string[];
   /** The supported packet faults, or undefined if they have not been probed yet. */
-  readonly packets: PacketMeans | undefined;
+  readonly packets: PacketFeatures | undefined;
   /** The leftovers of clusters from this machine whose supervisor has exited. */
-  readonly dead: readonly Found[];
+  readonly dead: readonly EngineCluster[];
 }
 
 /** An engine that takes longer to respond is considered unreachable. */
-const ANSWER_WITHIN_MS = 2_000;
+const RESPONSE_TIMEOUT_MS = 2_000;
 
 /**
  * Reports every failure in the result instead of throwing. If `measure` is set, packet faults that did not work before
@@ -41,31 +41,31 @@ const ANSWER_WITHIN_MS = 2_000;
  */
 export async function probeDocker({ measure = false } = {}): Promise<DockerProbe> {
   try {
-    const engine = await engineOf(undefined);
-    const version = await engineVersion(engine, ANSWER_WITHIN_MS);
+    const engine = await resolveEngine(undefined);
+    const version = await engineVersion(engine, RESPONSE_TIMEOUT_MS);
     const tag = imageTag();
     const [imageReady, old, known, dead] = await Promise.all([
       hasImage(engine, tag),
       oldImages(engine, tag),
-      knownPacketMeans(engine, measure ? 0 : undefined),
-      deadClusters(engine),
+      cachedPacketFeatures(engine, measure ? 0 : undefined),
+      findDeadClusters(engine),
     ]);
     const packets =
       known ??
       (measure && imageReady
-        ? await measurePacketMeans(engine, tag, () => {}).catch(() => undefined)
+        ? await probePacketFeatures(engine, tag, () => {}).catch(() => undefined)
         : undefined);
-    const said = `${version}, at ${engine.address.url}`;
-    return { trouble: undefined, engine: said, imageReady, oldImages: old, packets, dead };
+    const description = `${version}, at ${engine.address.url}`;
+    return { trouble: undefined, engine: description, imageReady, oldImages: old, packets, dead };
   } catch (error) {
     const { message, hint } =
       error instanceof UserError ? error : new UserError((error as Error).message);
-    const trouble = { reason: message.replace(/\.$/, ''), fix: hint ?? '' };
-    return { ...NOTHING, trouble };
+    const problem = { reason: message.replace(/\.$/, ''), fix: hint ?? '' };
+    return { ...EMPTY_PROBE, trouble: problem };
   }
 }
 
-const NOTHING: Omit<DockerProbe, 'trouble'> = {
+const EMPTY_PROBE: Omit<DockerProbe, 'trouble'> = {
   engine: '',
   imageReady: false,
   oldImages: [],
@@ -74,22 +74,22 @@ const NOTHING: Omit<DockerProbe, 'trouble'> = {
 };
 
 /** Returns the clusters started from this machine whose supervisor no longer responds. Throws `EngineError`. */
-export async function deadClusters(engine: Engine): Promise<Found[]> {
+export async function findDeadClusters(engine: Engine): Promise<EngineCluster[]> {
   const found = (await findClusters(engine)).filter(({ host }) => host === hostname());
-  const alive = await Promise.all(found.map(({ dir }) => answers(FILES.control(dir))));
+  const alive = await Promise.all(found.map(({ dir }) => isListening(FILES.control(dir))));
   return found.filter((_, i) => !alive[i]);
 }
 
-function answers(socket: string): Promise<boolean> {
+function isListening(socket: string): Promise<boolean> {
   return new Promise((resolve) => {
-    const line = connect(socket);
-    const end = (answered: boolean): void => {
-      line.destroy();
-      resolve(answered);
+    const connection = connect(socket);
+    const end = (listening: boolean): void => {
+      connection.destroy();
+      resolve(listening);
     };
-    line.once('connect', () => end(true));
+    connection.once('connect', () => end(true));
     // A socket that belongs to another user is assumed to be alive.
-    line.once('error', ({ code }: NodeJS.ErrnoException) =>
+    connection.once('error', ({ code }: NodeJS.ErrnoException) =>
       end(code === 'EACCES' || code === 'EPERM'),
     );
   });

@@ -1,5 +1,5 @@
 /** Finds and removes a cluster's resources on an engine. Resources are always selected by label, never by name. */
-import { within } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/within.ts';
 import type { Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
@@ -11,11 +11,11 @@ export async function removeAll(engine: Engine, label: string): Promise<string[]
   const filter = ['--filter', `label=${label}`];
   const left: string[] = [];
   const list = async (args: readonly string[]): Promise<string[]> => {
-    const said = await engine.call([...args, ...filter, '--quiet']).catch((error: Error) => {
+    const output = await engine.call([...args, ...filter, '--quiet']).catch((error: Error) => {
       left.push(error.message);
       return '';
     });
-    return said.split('\n').filter((line) => line !== '');
+    return output.split('\n').filter((line) => line !== '');
   };
   const remove = async (args: readonly string[], names: readonly string[]): Promise<void> => {
     if (names.length === 0) return;
@@ -33,10 +33,10 @@ export async function removeAll(engine: Engine, label: string): Promise<string[]
 }
 
 /** The timeout is short, so that an unreachable remote engine does not stall the command. */
-const FOUND_WITHIN_MS = 5_000;
+const LIST_TIMEOUT_MS = 5_000;
 
 /** A cluster that has resources on an engine. */
-export interface Found {
+export interface EngineCluster {
   readonly id: string;
   readonly name: string;
   /** The cluster's state directory. `host` names the machine that it is on. */
@@ -47,21 +47,21 @@ export interface Found {
 }
 
 /** Returns every cluster that has resources on the engine, regardless of its owner. Throws `EngineError`. */
-export async function findClusters(engine: Engine): Promise<Found[]> {
+export async function findClusters(engine: Engine): Promise<EngineCluster[]> {
   const filter = ['--filter', `label=${LABEL.id}`];
   const labels = [LABEL.id, LABEL.cluster, LABEL.dir, LABEL.host].map((l) => `{{.Label "${l}"}}`);
   const format = (name: string): string[] => ['--format', [`{{.${name}}}`, ...labels].join('\t')];
-  const soon = { timeoutMs: FOUND_WITHIN_MS };
+  const options = { timeoutMs: LIST_TIMEOUT_MS };
   const [containers, networks, volumes] = await Promise.all([
-    engine.call(['ps', '--all', ...filter, ...format('Names')], soon),
-    engine.call(['network', 'ls', ...filter, ...format('Name')], soon),
-    engine.call(['volume', 'ls', ...filter, ...format('Name')], soon),
+    engine.call(['ps', '--all', ...filter, ...format('Names')], options),
+    engine.call(['network', 'ls', ...filter, ...format('Name')], options),
+    engine.call(['volume', 'ls', ...filter, ...format('Name')], options),
   ]);
-  const found = new Map<string, Found & { objects: string[] }>();
-  const add = (kind: string, said: string): void => {
-    for (const line of said.split('\n').filter((each) => each !== '')) {
+  const found = new Map<string, EngineCluster & { objects: string[] }>();
+  const add = (kind: string, output: string): void => {
+    for (const line of output.split('\n').filter((each) => each !== '')) {
       const [object = '', id = '', name = '', dir = '', host = ''] = line.split('\t');
-      const cluster = within(found, id, () => ({ id, name, dir, host, objects: [] }));
+      const cluster = getOrCreate(found, id, () => ({ id, name, dir, host, objects: [] }));
       cluster.objects.push(`${kind} ${object}`);
     }
   };

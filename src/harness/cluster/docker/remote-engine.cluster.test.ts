@@ -1,15 +1,19 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { listClusters } from '../supervisor/holder-client.ts';
-import { ownStateFolder, processesOf } from '../lab.case.ts';
+import { usePrivateStateDirectory, findClusterProcesses } from '../lab.case.ts';
 import { freshName, inject, once, openContainers, serves, undo } from './lab.case.ts';
 import { findClusters } from './remains.ts';
-import { noSecondEngine, startSecondEngine, type SecondEngine } from './second-engine.case.ts';
+import {
+  secondEngineSkipReason,
+  startSecondEngine,
+  type SecondEngine,
+} from './second-engine.case.ts';
 
-const state = ownStateFolder();
-const trouble = noSecondEngine();
-const why = trouble === undefined ? '' : ` (skipped: ${trouble})`;
+const state = usePrivateStateDirectory();
+const problem = secondEngineSkipReason();
+const skipNote = problem === undefined ? '' : ` (skipped: ${problem})`;
 
-describe.skipIf(trouble !== undefined)(`an engine on another host${why}`, () => {
+describe.skipIf(problem !== undefined)(`an engine on another host${skipNote}`, () => {
   let second: SecondEngine;
   beforeAll(async () => {
     second = await startSecondEngine();
@@ -61,6 +65,6 @@ describe.skipIf(trouble !== undefined)(`an engine on another host${why}`, () => 
       expect(await system.stop()).toEqual({ left: [] });
     }
     expect(await findClusters(second.engine)).toEqual([]);
-    expect(processesOf(state.root).filter((pid) => pid !== process.pid)).toEqual([]);
+    expect(findClusterProcesses(state.root).filter((pid) => pid !== process.pid)).toEqual([]);
   });
 });

@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { findTool, tool, toolPath } from '../netns/tool.ts';
+import { findTool, runTool, toolPath } from '../netns/tool.ts';
 import { Engine } from './engine.ts';
 
 /** This subnet is outside the ranges that clusters use. */
@@ -15,8 +15,8 @@ const ENGINE = '10.218.7.2';
 const PORT = 2375;
 /** The two ends of the link between the engine's host and its neighbour. */
 const [ROUTER, NEIGHBOUR] = ['10.218.7.5', '10.218.7.6'];
-const UP_WITHIN_MS = 30_000;
-const DOWN_WITHIN_MS = 10_000;
+const START_TIMEOUT_MS = 30_000;
+const STOP_TIMEOUT_MS = 10_000;
 
 export interface SecondEngine {
   readonly url: string;
@@ -30,29 +30,29 @@ export interface SecondEngine {
 }
 
 /** Returns the reason why a second engine cannot run here, if any. */
-export function noSecondEngine(): string | undefined {
+export function secondEngineSkipReason(): string | undefined {
   if (process.platform !== 'linux' || userInfo().uid !== 0) return 'needs root on Linux';
   return findTool('dockerd') === undefined ? 'needs dockerd' : undefined;
 }
 
 export async function startSecondEngine(): Promise<SecondEngine> {
-  const folder = mkdtempSync(join(tmpdir(), 'hermes-engine-'));
+  const directory = mkdtempSync(join(tmpdir(), 'hermes-engine-'));
   const name = `hermes-e${process.pid}`;
   const [outer, inner] = [`heo${process.pid}`, `hei${process.pid}`];
   const inside = ['nsenter', `--net=/run/netns/${name}`, '--'];
-  await tool(['ip', 'netns', 'add', name]);
-  await tool(['ip', 'link', 'add', outer, 'type', 'veth', 'peer', 'name', inner, 'netns', name]);
-  await tool(['ip', 'addr', 'add', `${HOST}/30`, 'dev', outer]);
-  await tool(['ip', 'link', 'set', outer, 'up']);
-  await tool(['ip', '-n', name, 'addr', 'add', `${ENGINE}/30`, 'dev', inner]);
-  await tool(['ip', '-n', name, 'link', 'set', inner, 'up']);
-  await tool(['ip', '-n', name, 'link', 'set', 'lo', 'up']);
-  await tool(['ip', '-n', name, 'route', 'add', 'default', 'via', HOST]);
+  await runTool(['ip', 'netns', 'add', name]);
+  await runTool(['ip', 'link', 'add', outer, 'type', 'veth', 'peer', 'name', inner, 'netns', name]);
+  await runTool(['ip', 'addr', 'add', `${HOST}/30`, 'dev', outer]);
+  await runTool(['ip', 'link', 'set', outer, 'up']);
+  await runTool(['ip', '-n', name, 'addr', 'add', `${ENGINE}/30`, 'dev', inner]);
+  await runTool(['ip', '-n', name, 'link', 'set', inner, 'up']);
+  await runTool(['ip', '-n', name, 'link', 'set', 'lo', 'up']);
+  await runTool(['ip', '-n', name, 'route', 'add', 'default', 'via', HOST]);
   await addNeighbour(name);
-  const log = openSync(join(folder, 'log'), 'a');
+  const log = openSync(join(directory, 'log'), 'a');
   const flags = [
-    ...['--data-root', join(folder, 'data'), '--exec-root', join(folder, 'exec')],
-    ...['--pidfile', join(folder, 'pid'), '--host', `tcp://${ENGINE}:${PORT}`, '--tls=false'],
+    ...['--data-root', join(directory, 'data'), '--exec-root', join(directory, 'exec')],
+    ...['--pidfile', join(directory, 'pid'), '--host', `tcp://${ENGINE}:${PORT}`, '--tls=false'],
     ...['--bridge', 'none'],
   ];
   const daemon = spawn(inside[0] as string, [...inside.slice(1), 'dockerd', ...flags], {
@@ -68,11 +68,12 @@ export async function startSecondEngine(): Promise<SecondEngine> {
   let stopped: Promise<void> | undefined;
   const stop = async (): Promise<void> => {
     if (daemon.pid !== undefined && daemon.exitCode === null) process.kill(daemon.pid, 'SIGTERM');
-    await Promise.race([ended, wait(DOWN_WITHIN_MS)]);
+    await Promise.race([ended, wait(STOP_TIMEOUT_MS)]);
     if (daemon.exitCode === null && daemon.signalCode === null) daemon.kill('SIGKILL');
-    for (const each of [name, `${name}n`]) await tool(['ip', 'netns', 'del', each]).catch(() => {});
-    await tool(['ip', 'link', 'del', outer]).catch(() => {});
-    rmSync(folder, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
+    for (const each of [name, `${name}n`])
+      await runTool(['ip', 'netns', 'del', each]).catch(() => {});
+    await runTool(['ip', 'link', 'del', outer]).catch(() => {});
+    rmSync(directory, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
   };
   const second: SecondEngine = {
     url,
@@ -81,19 +82,19 @@ export async function startSecondEngine(): Promise<SecondEngine> {
     reaches: (from, host, port) => reaches(from === 'engine' ? name : `${name}n`, host, port),
     stop: () => (stopped ??= stop()),
   };
-  const late = performance.now() + UP_WITHIN_MS;
+  const deadline = performance.now() + START_TIMEOUT_MS;
   for (;;) {
     try {
       await engine.call(['version', '--format', '{{.Server.Version}}'], { timeoutMs: 2_000 });
       return second;
     } catch (error) {
-      if (performance.now() < late && daemon.exitCode === null) {
+      if (performance.now() < deadline && daemon.exitCode === null) {
         await wait(100);
         continue;
       }
-      const said = readFileSync(join(folder, 'log'), 'utf8').split('\n').slice(-5).join('\n');
+      const output = readFileSync(join(directory, 'log'), 'utf8').split('\n').slice(-5).join('\n');
       await second.stop();
-      throw new Error(`the second engine is not responding: ${said}`, { cause: error });
+      throw new Error(`the second engine is not responding: ${output}`, { cause: error });
     }
   }
 }
@@ -109,21 +110,21 @@ ip -n ${name} addr add ${ROUTER}/30 dev lan; ip -n ${name} link set lan up
 ip -n ${name}n addr add ${NEIGHBOUR}/30 dev lan; ip -n ${name}n link set lan up
 ip -n ${name}n route add default via ${ROUTER}
 nsenter --net=/run/netns/${name} sh -c 'echo 1 > /proc/sys/net/ipv4/ip_forward'`;
-  await tool(['sh', '-c', script]);
+  await runTool(['sh', '-c', script]);
 }
 
 async function reaches(namespace: string, host: string, port: number): Promise<boolean> {
   const code = `const end = (reached) => { console.log(reached); process.exit(); };
 net.connect({ host: '${host}', port: ${port}, timeout: 500 })
   .on('connect', () => end(true)).on('error', () => end(false)).on('timeout', () => end(false));`;
-  const said = await tool([
+  const output = await runTool([
     'nsenter',
     `--net=/run/netns/${namespace}`,
     process.execPath,
     '-e',
     code,
   ]);
-  return said.includes('true');
+  return output.includes('true');
 }
 
 function wait(ms: number): Promise<void> {

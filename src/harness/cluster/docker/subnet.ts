@@ -14,16 +14,16 @@ export function freeSubnets(taken: readonly string[], start: number): Subnet[] {
   const count = LAST - FIRST + 1;
   const numbers = Array.from({ length: count }, (_, i) => FIRST + ((start + i) % count));
   const blocks = new BlockList();
-  const begins: string[] = [];
+  const baseAddresses: string[] = [];
   for (const cidr of taken) {
     const [address = '', bits] = cidr.trim().split('/');
     if (!isIPv4(address)) continue;
     blocks.addSubnet(address, Number(bits));
-    begins.push(address);
+    baseAddresses.push(address);
   }
   return numbers
     .map((number) => `${RANGE}.${number}`)
     .filter((prefix) => !blocks.check(`${prefix}.0`))
-    .filter((prefix) => !begins.some((address) => address.startsWith(`${prefix}.`)))
+    .filter((prefix) => !baseAddresses.some((address) => address.startsWith(`${prefix}.`)))
     .map((prefix) => new Subnet(prefix));
 }

@@ -22,8 +22,8 @@ async function tunnelTo(port: number): Promise<{ dial: () => Socket; back: PassT
   const tunnel = new Tunnel(back, forth);
   onTestFinished(() => tunnel.close());
   await tunnel.opened();
-  const near = await listen((client) => tunnel.forward(client, { host: HOST, port }));
-  return { dial: () => connect(near, HOST).on('error', () => {}), back };
+  const incoming = await listen((client) => tunnel.forward(client, { host: HOST, port }));
+  return { dial: () => connect(incoming, HOST).on('error', () => {}), back };
 }
 
 const closed = (socket: Socket): Promise<unknown> =>

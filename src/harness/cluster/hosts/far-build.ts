@@ -2,11 +2,11 @@
 import { UserError } from '../../../base/user-error.ts';
 import type { Target } from '../../target.ts';
 import type { Build } from '../../target/find-program.ts';
-import type { FarHost } from './far-host.ts';
-import type { SaidBuild } from './inside/build.ts';
-import { farHosts } from './look-at-hosts.ts';
+import type { RemoteHost } from './far-host.ts';
+import type { BuildResponse } from './inside/build.ts';
+import { getRemoteHosts } from './look-at-hosts.ts';
 import { runSsh } from './run-ssh.ts';
-import { buildLine } from './shell-lines.ts';
+import { buildInfoCommand } from './shell-lines.ts';
 
 /**
  * Returns the build that all hosts share, or undefined if the target needs no programs. `bin` overrides the installed
@@ -17,31 +17,31 @@ export async function buildOnHosts(
   target: Target,
   bin: string | undefined,
 ): Promise<Build | undefined> {
-  const hosts = await farHosts(names);
+  const hosts = await getRemoteHosts(names);
   const builds = await Promise.all(hosts.map((host) => buildOn(host, target, bin)));
   const [first] = builds;
-  const other = builds.findIndex(
+  const mismatch = builds.findIndex(
     (build) => build?.path !== first?.path || build?.sha256 !== first?.sha256,
   );
-  if (first === undefined || other < 0) return first;
+  if (first === undefined || mismatch < 0) return first;
   throw new UserError(
-    `${names[0]} and ${names[other]} have different builds of ${target.name}: ${text(first)} and ${text(builds[other])}.`,
+    `${names[0]} and ${names[mismatch]} have different builds of ${target.name}: ${formatBuild(first)} and ${formatBuild(builds[mismatch])}.`,
     'Install the same build on all hosts, or use --bin PATH to select one that they all have.',
   );
 }
 
 async function buildOn(
-  host: FarHost,
+  host: RemoteHost,
   { name, needs }: Target,
   bin: string | undefined,
 ): Promise<Build | undefined> {
-  const said = await runSsh(host.name, buildLine(host, { name, needs, bin }));
-  const found = JSON.parse(/^hermes-build (.+)$/m.exec(said)?.[1] ?? '{}') as SaidBuild;
+  const output = await runSsh(host.name, buildInfoCommand(host, { name, needs, bin }));
+  const found = JSON.parse(/^hermes-build (.+)$/m.exec(output)?.[1] ?? '{}') as BuildResponse;
   if (!('trouble' in found)) return found.build;
   const [message, hint] = found.trouble;
   throw new UserError(`${host.name}: ${message}`, hint && `On ${host.name}: ${hint}`);
 }
 
-function text(build: Build | undefined): string {
+function formatBuild(build: Build | undefined): string {
   return `${build?.version ?? build?.sha256.slice(0, 12)} at ${build?.path}`;
 }

@@ -5,7 +5,7 @@ import type { Privilege } from '../netns/unshare.ts';
  * A remote machine that runs nodes. It is reached through the user's `ssh` and has Node and hermes installed. The value
  * is JSON-serializable.
  */
-export interface FarHost {
+export interface RemoteHost {
   /** The host's name in the user's SSH configuration. */
   readonly name: string;
   /** The path of Node on the host. */

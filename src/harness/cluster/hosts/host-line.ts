@@ -8,71 +8,71 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
 import { Rpc } from '../control/rpc.ts';
-import { inTime } from '../in-time.ts';
+import { withTimeout } from '../in-time.ts';
 import { forward } from '../proxy/forward.ts';
 import type { OnGroup } from '../testbed/spawn-group.ts';
-import type { FarHost } from './far-host.ts';
-import type { AgentCalls, AgentEvent, WayDown, WayUp } from './inside/agent-calls.ts';
+import type { RemoteHost } from './far-host.ts';
+import type { AgentCalls, AgentEvent, InboundLabel, OutboundLabel } from './inside/agent-calls.ts';
 import { readLabel, writeLabel } from './label.ts';
-import { noSsh } from './run-ssh.ts';
-import { agentLine } from './shell-lines.ts';
+import { missingSshError } from './run-ssh.ts';
+import { agentCommand } from './shell-lines.ts';
 import { sshCommand } from './ssh-command.ts';
 import { SshProcess } from './ssh-process.ts';
-import { sshTrouble } from './ssh-trouble.ts';
+import { toSshError } from './ssh-trouble.ts';
 
-const OPEN_WITHIN_MS = 20_000;
-const BEAT_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 20_000;
+const HEARTBEAT_INTERVAL_MS = 5_000;
 
 /**
  * Opens the local connection to which a connection from a host is forwarded. `source` is the address of the remote
  * process that connected.
  */
-export type Way = (by: string | undefined) => Socket;
+export type Route = (source: string | undefined) => Socket;
 
-export interface LineOptions {
+export interface HostConnectionOptions {
   /** The local directory for the tunnel's sockets. */
   readonly dir: string;
   /** The routes of incoming connections, keyed by the label that each connection sends first. */
-  readonly ways: ReadonlyMap<string, Way>;
+  readonly routes: ReadonlyMap<string, Route>;
   readonly onEvent: (event: AgentEvent) => void;
   /** Called when the host is lost, together with everything that ran on it. */
-  readonly onGone: (why: string) => void;
+  readonly onLost: (reason: string) => void;
   readonly onGroup: OnGroup;
 }
 
-export class HostLine {
-  readonly host: FarHost;
+export class HostConnection {
+  readonly host: RemoteHost;
   /** The cluster's directory on the host. */
   readonly folder = `/tmp/hermes-host-${randomBytes(6).toString('hex')}`;
-  readonly #options: LineOptions;
+  readonly #options: HostConnectionOptions;
   readonly #ssh: SshProcess;
   readonly #server: Server;
   #rpc: Rpc<AgentCalls> | undefined;
   readonly #agent = Promise.withResolvers<Rpc<AgentCalls>>();
-  #beats: NodeJS.Timeout | undefined;
+  #heartbeat: NodeJS.Timeout | undefined;
   #closed = false;
 
-  private constructor(host: FarHost, options: LineOptions) {
+  private constructor(host: RemoteHost, options: HostConnectionOptions) {
     this.host = host;
     this.#options = options;
-    this.#server = createServer((near) => void this.#accept(near));
+    this.#server = createServer((incoming) => void this.#accept(incoming));
     this.#server.listen(this.#socket('up'));
     const tunnel = {
       down: { here: this.#socket('in'), there: join(this.folder, 'in') },
       up: { here: this.#socket('up'), there: `${this.folder}.up` },
     };
-    const command = sshCommand(host.name, agentLine(host, this.folder), tunnel);
+    const command = sshCommand(host.name, agentCommand(host, this.folder), tunnel);
     this.#ssh = new SshProcess(command, options.onGroup);
   }
 
   /** Connects to the host. Throws a `UserError` that describes the failure. */
-  static async open(host: FarHost, options: LineOptions): Promise<HostLine> {
-    const line = new HostLine(host, options);
+  static async open(host: RemoteHost, options: HostConnectionOptions): Promise<HostConnection> {
+    const connection = new HostConnection(host, options);
     try {
-      await line.#open();
-      return line;
+      await connection.#open();
+      return connection;
     } catch (error) {
-      await line.close();
+      await connection.close();
       throw error;
     }
   }
@@ -92,7 +92,7 @@ export class HostLine {
   }
 
   /** Connects to an address from the host. */
-  dial(way: WayDown): Socket {
+  dial(way: InboundLabel): Socket {
     const socket = connect(this.#socket('in'));
     writeLabel(socket, way);
     return socket;
@@ -101,7 +101,7 @@ export class HostLine {
   /** Stops the agent and everything that it started. It is safe to call this more than once. */
   async close(): Promise<void> {
     this.#closed = true;
-    clearInterval(this.#beats);
+    clearInterval(this.#heartbeat);
     this.#rpc?.close();
     this.#rpc = undefined;
     await this.#ssh.end();
@@ -115,46 +115,53 @@ export class HostLine {
   }
 
   async #open(): Promise<void> {
-    const failed = this.#ssh.ended.then((how) => {
-      throw how === undefined ? noSsh() : this.#trouble(how);
+    const failed = this.#ssh.ended.then((fallback) => {
+      throw fallback === undefined ? missingSshError() : this.#toError(fallback);
     });
-    const late = (): Error => this.#trouble('no response');
-    this.#rpc = await inTime(OPEN_WITHIN_MS, Promise.race([this.#agent.promise, failed]), late);
+    const timeoutError = (): Error => this.#toError('no response');
+    this.#rpc = await withTimeout(
+      CONNECT_TIMEOUT_MS,
+      Promise.race([this.#agent.promise, failed]),
+      timeoutError,
+    );
     this.#rpc.onEvent = (event) => this.#options.onEvent(event as AgentEvent);
-    this.#beats = setInterval(() => void this.call('beat', {}).catch(() => {}), BEAT_MS);
-    void this.#rpc.closed.then(() => this.#lost());
+    this.#heartbeat = setInterval(
+      () => void this.call('beat', {}).catch(() => {}),
+      HEARTBEAT_INTERVAL_MS,
+    );
+    void this.#rpc.closed.then(() => this.#onLost());
   }
 
-  #trouble(how: string): UserError {
+  #toError(fallback: string): UserError {
     if (
       !/cannot connect back to the controlling machine|forwarding failed|administratively prohibited/.test(
-        this.#ssh.said,
+        this.#ssh.stderr,
       )
     )
-      return sshTrouble(this.host.name, this.#ssh.said, how);
+      return toSshError(this.host.name, this.#ssh.stderr, fallback);
     return new UserError(
       `the sshd on ${this.host.name} does not allow socket forwarding.`,
       'Set "AllowStreamLocalForwarding yes" and "DisableForwarding no" in its sshd_config.',
     );
   }
 
-  #lost(): void {
+  #onLost(): void {
     if (this.#closed) return;
-    clearInterval(this.#beats);
+    clearInterval(this.#heartbeat);
     this.#rpc = undefined;
     this.#ssh.kill();
     void this.#ssh.ended.then(() => {
-      const why = this.#ssh.said.trim().split('\n').at(-1) ?? '';
-      this.#options.onGone(why === '' ? 'the connection closed' : why.trim());
+      const reason = this.#ssh.stderr.trim().split('\n').at(-1) ?? '';
+      this.#options.onLost(reason === '' ? 'the connection closed' : reason.trim());
     });
   }
 
-  async #accept(near: Socket): Promise<void> {
-    const label = (await readLabel(near)) as WayUp | undefined;
-    if (label === undefined) return void near.destroy();
-    if (label.way === undefined) return this.#agent.resolve(new Rpc(near, near));
-    const { way, by } = label;
-    const dial = this.#options.ways.get(way);
-    forward(near, dial === undefined ? [] : [() => dial(by)]);
+  async #accept(incoming: Socket): Promise<void> {
+    const label = (await readLabel(incoming)) as OutboundLabel | undefined;
+    if (label === undefined) return void incoming.destroy();
+    if (label.way === undefined) return this.#agent.resolve(new Rpc(incoming, incoming));
+    const { way, by: source } = label;
+    const dial = this.#options.routes.get(way);
+    forward(incoming, dial === undefined ? [] : [() => dial(source)]);
   }
 }

@@ -1,9 +1,13 @@
 import { expect, test } from 'vitest';
-import { hostNames, refuseHosts } from './host-names.ts';
+import { parseHosts, rejectHosts } from './host-names.ts';
 
 test('parses a comma-separated list of SSH destinations', () => {
-  expect(hostNames('m1')).toEqual(['m1']);
-  expect(hostNames('m1, me@db-2.example ,10.0.0.3')).toEqual(['m1', 'me@db-2.example', '10.0.0.3']);
+  expect(parseHosts('m1')).toEqual(['m1']);
+  expect(parseHosts('m1, me@db-2.example ,10.0.0.3')).toEqual([
+    'm1',
+    'me@db-2.example',
+    '10.0.0.3',
+  ]);
 });
 
 test.each([
@@ -12,11 +16,11 @@ test.each([
   ['-oProxyCommand=x', /"-oProxyCommand=x" is not a valid host name/],
   ['m1,m 2', /"m 2" is not a valid host name/],
   ['m1,m2,m1', /m1 is listed twice/],
-])('rejects %s', (text, why) => {
-  expect(() => hostNames(text)).toThrow(why);
+])('rejects %s', (text, reason) => {
+  expect(() => parseHosts(text)).toThrow(reason);
 });
 
 test('rejects hosts for a runtime that cannot use them', () => {
-  expect(() => refuseHosts(undefined, 'docker')).not.toThrow();
-  expect(() => refuseHosts(['m1'], 'docker')).toThrow(/cannot be used with the docker runtime/);
+  expect(() => rejectHosts(undefined, 'docker')).not.toThrow();
+  expect(() => rejectHosts(['m1'], 'docker')).toThrow(/cannot be used with the docker runtime/);
 });

@@ -5,11 +5,11 @@ import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Command, Exit, NodeHandle, ProcessState } from '../testbed/node-handle.ts';
-import type { HostLine } from './host-line.ts';
+import type { HostConnection } from './host-line.ts';
 
-export interface HostPlace {
+export interface NodeLocation {
   /** Returns the connection to the node's host, once it is open. */
-  line(): HostLine;
+  line(): HostConnection;
   /** Returns the node's data directory on the host. */
   folder(): string;
 }
@@ -18,7 +18,7 @@ export class HostNode implements NodeHandle {
   readonly node: NodeName;
   /** The node has no local process group. */
   readonly group = undefined;
-  readonly #place: HostPlace;
+  readonly #location: NodeLocation;
   readonly #logFile: string;
   readonly #onExit: (exit: Exit) => void;
   state: ProcessState = 'down';
@@ -26,10 +26,15 @@ export class HostNode implements NodeHandle {
   pid: number | undefined;
   lost = false;
   gone = Promise.resolve();
-  #ended: () => void = () => {};
+  #resolveGone: () => void = () => {};
 
-  constructor(place: HostPlace, node: NodeName, logFile: string, onExit: (exit: Exit) => void) {
-    this.#place = place;
+  constructor(
+    location: NodeLocation,
+    node: NodeName,
+    logFile: string,
+    onExit: (exit: Exit) => void,
+  ) {
+    this.#location = location;
     this.node = node;
     this.#logFile = logFile;
     this.#onExit = onExit;
@@ -37,18 +42,18 @@ export class HostNode implements NodeHandle {
   }
 
   get machine(): string {
-    return this.#place.line().host.name;
+    return this.#location.line().host.name;
   }
 
   async start(argv: readonly string[], program: Command): Promise<void> {
     if (this.state !== 'down') throw new Error(`${this.node} is already running`);
-    this.gone = new Promise((resolve) => (this.#ended = resolve));
+    this.gone = new Promise((resolve) => (this.#resolveGone = resolve));
     this.state = 'running';
     try {
-      const order = { node: this.node, argv, program, folder: this.#place.folder() };
-      this.pid = (await this.#place.line().call('start', order)) ?? undefined;
+      const request = { node: this.node, argv, program, folder: this.#location.folder() };
+      this.pid = (await this.#location.line().call('start', request)) ?? undefined;
     } catch (error) {
-      this.#down();
+      this.#markDown();
       throw error;
     }
   }
@@ -56,46 +61,46 @@ export class HostNode implements NodeHandle {
   async hold(paused: boolean): Promise<boolean> {
     if (this.state === 'down') return false;
     this.state = paused ? 'paused' : 'running';
-    return this.#place.line().call('hold', { node: this.node, paused });
+    return this.#location.line().call('hold', { node: this.node, paused });
   }
 
   async kill(): Promise<boolean> {
     if (this.state === 'down') return false;
-    const killed = await this.#place.line().call('kill', { node: this.node });
-    this.#down();
+    const killed = await this.#location.line().call('kill', { node: this.node });
+    this.#markDown();
     return killed;
   }
 
   async stop(graceMs: number): Promise<void> {
     if (this.state === 'down') return;
     // If the host is lost, the process is gone too.
-    await this.#place
+    await this.#location
       .line()
       .call('stop', { node: this.node, graceMs })
       .catch(() => {});
-    this.#down();
+    this.#markDown();
   }
 
   /** Appends the process's output to the log. */
-  wrote(text: string): void {
+  appendLog(text: string): void {
     appendFileSync(this.#logFile, text);
   }
 
   /** Must be called when the process exits unexpectedly. */
   exited(exit: Exit): void {
-    this.#down();
+    this.#markDown();
     this.#onExit(exit);
   }
 
   /** Must be called when the node's host is lost permanently. */
-  lose(host: string, why: string): void {
+  lose(host: string, reason: string): void {
     this.lost = true;
-    this.exited({ node: this.node, code: null, signal: null, lost: host, log: [why] });
+    this.exited({ node: this.node, code: null, signal: null, lost: host, log: [reason] });
   }
 
-  #down(): void {
+  #markDown(): void {
     this.state = 'down';
     this.pid = undefined;
-    this.#ended();
+    this.#resolveGone();
   }
 }

@@ -9,21 +9,21 @@ import { nodeId } from '../../../base/node-name.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import { SOURCE } from '../docker/image/program-files.ts';
 import { insidePath } from '../docker/inside-paths.ts';
-import type { Address, Network, Outside } from '../testbed/network.ts';
+import type { Address, Network, RemotePaths } from '../testbed/network.ts';
 import { NETNS } from '../netns/addresses.ts';
 import { insideNode } from '../netns/lay-network.ts';
 import { NodePackets } from '../netns/node-packets.ts';
 import { forward } from '../proxy/forward.ts';
 import { LOOPBACK } from '../testbed/loopback.ts';
 import type { OnGroup } from '../testbed/spawn-group.ts';
-import type { FarHost } from './far-host.ts';
-import { HostLine, type Way } from './host-line.ts';
+import type { RemoteHost } from './far-host.ts';
+import { HostConnection, type Route } from './host-line.ts';
 import type { HostNode } from './host-node.ts';
 import type { AgentEvent } from './inside/agent-calls.ts';
 
 export interface HostsOptions {
   /** Either all of the hosts use network namespaces or none does. */
-  readonly hosts: readonly FarHost[];
+  readonly hosts: readonly RemoteHost[];
   /** The cluster's directory on this machine. */
   readonly dir: string;
   readonly onGroup: OnGroup;
@@ -36,14 +36,14 @@ export class HostsNetwork implements Network {
   readonly nodes = new Map<NodeName, HostNode>();
   readonly #options: HostsOptions;
   /** Whether each node has its own network namespace. */
-  readonly #own: boolean;
-  readonly #ways = new Map<string, Way>();
-  #lines: readonly HostLine[] = [];
+  readonly #hasNamespaces: boolean;
+  readonly #routes = new Map<string, Route>();
+  #connections: readonly HostConnection[] = [];
 
   constructor(options: HostsOptions) {
     this.#options = options;
-    this.#own = options.hosts.every(({ netns }) => netns !== undefined);
-    this.packets = this.#own
+    this.#hasNamespaces = options.hosts.every(({ netns }) => netns !== undefined);
+    this.packets = this.#hasNamespaces
       ? new NodePackets('iptables', {
           addresses: (node) => NETNS.addresses(node),
           run: (node, argv, input = '') => this.#run(node, argv, input),
@@ -54,14 +54,14 @@ export class HostsNetwork implements Network {
   async create(nodes: readonly NodeName[]): Promise<void> {
     const used = this.#options.hosts.slice(0, nodes.length);
     const opened = await Promise.allSettled(used.map((host) => this.#open(host)));
-    this.#lines = opened.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+    this.#connections = opened.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
     const failed = opened.find((each) => each.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
-    await this.#lay(nodes);
+    await this.#createNamespaces(nodes);
   }
 
   add(node: NodeName): Promise<void> {
-    return this.#lay([node]);
+    return this.#createNamespaces([node]);
   }
 
   async remove(node: NodeName): Promise<void> {
@@ -69,9 +69,11 @@ export class HostsNetwork implements Network {
     await this.empty(node).catch(() => {});
     if (typeof this.packets === 'string') return;
     this.packets.forget(node);
-    const own = this.line(node);
+    const local = this.line(node);
     await Promise.all(
-      this.#lines.map((line) => line.call('clear', { node, own: line === own }).catch(() => {})),
+      this.#connections.map((connection) =>
+        connection.call('clear', { node, own: connection === local }).catch(() => {}),
+      ),
     );
   }
 
@@ -80,7 +82,7 @@ export class HostsNetwork implements Network {
   }
 
   host(node: NodeName): string {
-    return this.#own ? NETNS.node(node) : LOOPBACK;
+    return this.#hasNamespaces ? NETNS.node(node) : LOOPBACK;
   }
 
   proxy(): undefined {
@@ -90,20 +92,20 @@ export class HostsNetwork implements Network {
   /** Replaces the paths of Node and hermes with their paths on the host. */
   command(node: NodeName, argv: readonly string[]): readonly string[] {
     const { host } = this.line(node);
-    const there = argv.map((word) => {
+    const remoteArgv = argv.map((word) => {
       if (word === process.execPath) return host.node;
       const inside = insidePath(word, SOURCE);
       return inside === undefined ? word : host.program + inside;
     });
-    return this.#own ? [...insideNode(node), ...there] : there;
+    return this.#hasNamespaces ? [...insideNode(node), ...remoteArgv] : remoteArgv;
   }
 
-  outside(node: NodeName): Outside {
+  outside(node: NodeName): RemotePaths {
     return { dataDir: this.folder(node) };
   }
 
   async peerPorts(nodes: readonly NodeName[]): Promise<readonly number[] | undefined> {
-    if (this.#own) return undefined;
+    if (this.#hasNamespaces) return undefined;
     return Promise.all(
       nodes.map(async (node) => {
         const [port] = await this.line(node).call('ports', { count: 1 });
@@ -112,26 +114,26 @@ export class HostsNetwork implements Network {
     );
   }
 
-  async door(from: NodeName, to: NodeName, port: number): Promise<Address> {
+  async exposeProxy(from: NodeName, to: NodeName, port: number): Promise<Address> {
     const way = `${from}>${to}`;
-    const host = this.#own ? NETNS.proxy(to) : LOOPBACK;
-    this.#ways.set(way, () => connect({ host: LOOPBACK, port, noDelay: true }));
+    const host = this.#hasNamespaces ? NETNS.proxy(to) : LOOPBACK;
+    this.#routes.set(way, () => connect({ host: LOOPBACK, port, noDelay: true }));
     return { host, port: await this.line(from).call('listen', { host, port: 0, way }) };
   }
 
   async publish(node: NodeName, ports: readonly number[]): Promise<void> {
-    const others = this.#lines.filter((line) => line !== this.line(node));
+    const others = this.#connections.filter((connection) => connection !== this.line(node));
     const host = this.host(node);
     const opened = ports.flatMap((port) => {
       const way = `${node}:${port}`;
-      this.#ways.set(way, (by) => this.dial(node, port, this.#nodeAt(by)));
-      return others.map((line) => line.call('listen', { host, port, way }));
+      this.#routes.set(way, (by) => this.dial(node, port, this.#nodeAt(by)));
+      return others.map((connection) => connection.call('listen', { host, port, way }));
     });
     await Promise.all(opened);
   }
 
   dial(node: NodeName, port: number, from?: NodeName): Socket {
-    const source = this.#own && from !== undefined && { localAddress: NETNS.proxy(from) };
+    const source = this.#hasNamespaces && from !== undefined && { localAddress: NETNS.proxy(from) };
     return this.line(node).dial({ host: this.host(node), port, ...source });
   }
 
@@ -140,15 +142,15 @@ export class HostsNetwork implements Network {
   }
 
   async destroy(): Promise<readonly string[]> {
-    await Promise.all(this.#lines.map((line) => line.close()));
+    await Promise.all(this.#connections.map((connection) => connection.close()));
     return [];
   }
 
   /** Returns the connection to a node's host. */
-  line(node: NodeName): HostLine {
-    const line = this.#lines[(nodeId(node) ?? 0) % this.#lines.length];
-    if (line === undefined) throw new Error('no hosts are connected yet');
-    return line;
+  line(node: NodeName): HostConnection {
+    const connection = this.#connections[(nodeId(node) ?? 0) % this.#connections.length];
+    if (connection === undefined) throw new Error('no hosts are connected yet');
+    return connection;
   }
 
   /** Returns the node's data directory on its host. */
@@ -156,48 +158,50 @@ export class HostsNetwork implements Network {
     return join(`${this.line(node).folder}.data`, node);
   }
 
-  async #lay(nodes: readonly NodeName[]): Promise<void> {
-    if (!this.#own) return;
+  async #createNamespaces(nodes: readonly NodeName[]): Promise<void> {
+    if (!this.#hasNamespaces) return;
     await Promise.all(
-      this.#lines.map((line) => {
-        const own = nodes.filter((node) => this.line(node) === line);
-        const others = nodes.filter((node) => this.line(node) !== line);
-        return line.call('lay', { own, others });
+      this.#connections.map((connection) => {
+        const local = nodes.filter((node) => this.line(node) === connection);
+        const others = nodes.filter((node) => this.line(node) !== connection);
+        return connection.call('lay', { own: local, others });
       }),
     );
   }
 
   /** Runs a command in a node's network namespace. Does nothing if the host is lost. */
   async #run(node: NodeName, argv: readonly string[], input: string): Promise<string> {
-    const line = this.line(node);
-    if (line.gone) return '';
-    const name = line.host.netns?.iptables ?? 'iptables';
-    const there = argv.map((word, i) => (i === 0 ? word.replace(/^iptables/, name) : word));
-    return line.call('run', { argv: [...insideNode(node), ...there], input });
+    const connection = this.line(node);
+    if (connection.gone) return '';
+    const name = connection.host.netns?.iptables ?? 'iptables';
+    const remoteArgv = argv.map((word, i) => (i === 0 ? word.replace(/^iptables/, name) : word));
+    return connection.call('run', { argv: [...insideNode(node), ...remoteArgv], input });
   }
 
   #nodeAt(address: string | undefined): NodeName | undefined {
-    return [...this.nodes.keys()].find((node) => this.#own && NETNS.node(node) === address);
+    return [...this.nodes.keys()].find(
+      (node) => this.#hasNamespaces && NETNS.node(node) === address,
+    );
   }
 
-  #open(host: FarHost): Promise<HostLine> {
+  #open(host: RemoteHost): Promise<HostConnection> {
     const { dir, onGroup } = this.#options;
-    return HostLine.open(host, {
+    return HostConnection.open(host, {
       dir,
       onGroup,
-      ways: this.#ways,
-      onEvent: (event) => this.#hear(event),
-      onGone: (why) => this.#lost(host, why),
+      routes: this.#routes,
+      onEvent: (event) => this.#handleEvent(event),
+      onLost: (reason) => this.#onHostLost(host, reason),
     });
   }
 
-  #hear(event: AgentEvent): void {
+  #handleEvent(event: AgentEvent): void {
     if ('exit' in event) this.nodes.get(event.exit.node)?.exited(event.exit);
-    else this.nodes.get(event.node)?.wrote(event.log);
+    else this.nodes.get(event.node)?.appendLog(event.log);
   }
 
-  #lost({ name }: FarHost, why: string): void {
+  #onHostLost({ name }: RemoteHost, reason: string): void {
     for (const node of this.nodes.values())
-      if (this.line(node.node).host.name === name) node.lose(name, why);
+      if (this.line(node.node).host.name === name) node.lose(name, reason);
   }
 }

@@ -1,18 +1,23 @@
 /** Provides the process and netns runtimes on the remote hosts of `--hosts`. */
-import { recordOf } from '../../../base/record-of.ts';
+import { fromKeys } from '../../../base/record-of.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Runtime } from '../../target.ts';
-import { able, PACKET_MEANS, type Packets, packetsOf } from '../capabilities.ts';
-import { netnsTrouble } from '../netns/probe.ts';
-import { runtimeBy, sayOnStderr } from '../open-cluster.ts';
-import { lookAtHosts, type Seen } from './look-at-hosts.ts';
+import {
+  computeCapabilities,
+  PACKET_FEATURES,
+  type PacketSupport,
+  getPacketSupport,
+} from '../capabilities.ts';
+import { findNetnsBlocker } from '../netns/probe.ts';
+import { createRuntime, logToStderr } from '../open-cluster.ts';
+import { prepareHosts, type ProbedHost } from './look-at-hosts.ts';
 
-const WANTED = ['auto', 'process', 'netns'] as const;
-type Wanted = (typeof WANTED)[number];
+const HOST_RUNTIMES = ['auto', 'process', 'netns'] as const;
+type HostRuntimeName = (typeof HOST_RUNTIMES)[number];
 
 /** Returns whether the runtime supports remote hosts. */
-export function isForHosts(runtime: string): runtime is Wanted {
-  return WANTED.some((each) => each === runtime);
+export function supportsHosts(runtime: string): runtime is HostRuntimeName {
+  return HOST_RUNTIMES.some((perHost) => perHost === runtime);
 }
 
 /**
@@ -21,62 +26,67 @@ export function isForHosts(runtime: string): runtime is Wanted {
  */
 export async function hostsRuntime(
   names: readonly string[],
-  wanted: Wanted,
+  requested: HostRuntimeName,
 ): Promise<{ runtime: Runtime; why: string }> {
-  const hosts = await lookAtHosts(names, wanted !== 'process', sayOnStderr);
-  const lacking = hosts.flatMap((seen) => troubleOf(seen) ?? []);
+  const hosts = await prepareHosts(names, requested !== 'process', logToStderr);
+  const lacking = hosts.flatMap((probed) => findNetnsProblem(probed) ?? []);
   const [first] = lacking;
-  if (wanted === 'netns' && first !== undefined)
+  if (requested === 'netns' && first !== undefined)
     throw new UserError(
       `${first.name} does not support network namespaces: ${first.reason}.`,
       `On ${first.name}: ${first.fix} Alternatively, use --runtime process, which needs no privileges.`,
     );
-  if (wanted === 'process') return { runtime: runtimeOn(hosts, undefined, PLAIN), why: 'as asked' };
+  if (requested === 'process')
+    return { runtime: createHostsRuntime(hosts, undefined, NO_PACKETS_REASON), why: 'as asked' };
   if (first === undefined)
     return {
-      runtime: runtimeOn(hosts, packetsOfAll(hosts)),
+      runtime: createHostsRuntime(hosts, commonPacketSupport(hosts)),
       why: 'all hosts support network namespaces',
     };
-  const why = `no network namespaces on ${first.name}: ${first.reason}`;
-  return { runtime: runtimeOn(hosts, undefined, why), why };
+  const reason = `no network namespaces on ${first.name}: ${first.reason}`;
+  return { runtime: createHostsRuntime(hosts, undefined, reason), why: reason };
 }
 
 /** The reason why packet faults are unavailable for plain processes on remote hosts. */
-const PLAIN =
+const NO_PACKETS_REASON =
   'the connections between hosts cannot separate the packets of individual nodes; use --runtime netns';
 
 /** @param noPacketsReason The reason why packet faults are unavailable, if they are. */
-function runtimeOn(seen: readonly Seen[], packets: Packets | undefined, none?: string): Runtime {
+function createHostsRuntime(
+  probed: readonly ProbedHost[],
+  packets: PacketSupport | undefined,
+  noPacketsReason?: string,
+): Runtime {
   const runtime = packets === undefined ? 'process' : 'netns';
-  const hosts = seen.map(({ host: { netns, ...plain } }) => ({
+  const hosts = probed.map(({ host: { netns, ...plain } }) => ({
     ...plain,
     ...(packets !== undefined && netns !== undefined && { netns }),
   }));
-  return runtimeBy(runtime, (target, links) => ({
+  return createRuntime(runtime, (target, links) => ({
     runtime,
-    capabilities: able(target, links, packets, none),
+    capabilities: computeCapabilities(target, links, packets, noPacketsReason),
     hosts,
   }));
 }
 
-function troubleOf({
+function findNetnsProblem({
   host,
   packets,
-}: Seen): { name: string; reason: string; fix: string } | undefined {
-  const trouble = packets && netnsTrouble(packets);
-  return trouble && { name: host.name, ...trouble };
+}: ProbedHost): { name: string; reason: string; fix: string } | undefined {
+  const problem = packets && findNetnsBlocker(packets);
+  return problem && { name: host.name, ...problem };
 }
 
 /**
  * Returns the packet features that all hosts support, and for each of the others the reason from one host that lacks
  * it.
  */
-function packetsOfAll(hosts: readonly Seen[]): Packets {
-  const each = hosts.flatMap(({ host: { name }, packets }) =>
-    packets === undefined ? [] : [{ name, packets: packetsOf(packets) }],
+function commonPacketSupport(hosts: readonly ProbedHost[]): PacketSupport {
+  const perHost = hosts.flatMap(({ host: { name }, packets }) =>
+    packets === undefined ? [] : [{ name, packets: getPacketSupport(packets) }],
   );
-  return recordOf(PACKET_MEANS, (means) => {
-    const lacks = each.find(({ packets }) => packets[means] !== true);
-    return lacks === undefined || `${lacks.name}: ${lacks.packets[means]}`;
+  return fromKeys(PACKET_FEATURES, (feature) => {
+    const lacks = perHost.find(({ packets }) => packets[feature] !== true);
+    return lacks === undefined || `${lacks.name}: ${lacks.packets[feature]}`;
   });
 }

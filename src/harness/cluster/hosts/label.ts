@@ -15,12 +15,12 @@ export function readLabel(socket: Socket): Promise<unknown> {
   return new Promise((resolve) => {
     const parts: Buffer[] = [];
     const end = (label: unknown): void => {
-      socket.off('readable', look);
-      socket.off('close', gone);
+      socket.off('readable', onReadable);
+      socket.off('close', onClose);
       resolve(label);
     };
-    const gone = (): void => end(undefined);
-    const look = (): void => {
+    const onClose = (): void => end(undefined);
+    const onReadable = (): void => {
       for (let chunk = read(socket); chunk !== null; chunk = read(socket)) {
         const at = chunk.indexOf(NEWLINE);
         parts.push(at < 0 ? chunk : chunk.subarray(0, at));
@@ -31,8 +31,8 @@ export function readLabel(socket: Socket): Promise<unknown> {
       }
     };
     socket.on('error', () => {});
-    socket.on('readable', look);
-    socket.once('close', gone);
+    socket.on('readable', onReadable);
+    socket.once('close', onClose);
   });
 }
 

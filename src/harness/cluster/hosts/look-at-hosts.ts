@@ -8,15 +8,15 @@ import { constants, createGzip } from 'node:zlib';
 import { UserError } from '../../../base/user-error.ts';
 import { HOST_ENTRIES, programFiles } from '../docker/image/program-files.ts';
 import type { TarEntry } from '../docker/image/archive.ts';
-import { netnsTrouble, type NetnsProbe } from '../netns/probe.ts';
-import type { FarHost } from './far-host.ts';
-import type { Looked } from './inside/look.ts';
+import { findNetnsBlocker, type NetnsProbe } from '../netns/probe.ts';
+import type { RemoteHost } from './far-host.ts';
+import type { HostProbe } from './inside/look.ts';
 import { runSsh } from './run-ssh.ts';
-import { lookLine, takeLine } from './shell-lines.ts';
+import { probeCommand, unpackCommand } from './shell-lines.ts';
 
 /** A host, with the result of its packet probe if one was requested. */
-export interface Seen {
-  readonly host: FarHost;
+export interface ProbedHost {
+  readonly host: RemoteHost;
   readonly packets?: NetnsProbe;
 }
 
@@ -24,24 +24,31 @@ export interface Seen {
  * Probes all hosts concurrently, including packet faults if `packets` is set. `onStep` is called before slow steps.
  * Throws a `UserError` that names the failing host.
  */
-export function lookAtHosts(
+export function prepareHosts(
   names: readonly string[],
   packets: boolean,
   onStep: (text: string) => void,
-): Promise<readonly Seen[]> {
-  return Promise.all(names.map((name) => look(name, packets, onStep)));
+): Promise<readonly ProbedHost[]> {
+  return Promise.all(names.map((name) => prepareHost(name, packets, onStep)));
 }
 
-function seen(name: string, { node, program, packets, sudo = false }: Looked): Seen {
+function toProbedHost(
+  name: string,
+  { node, program, packets, sudo = false }: HostProbe,
+): ProbedHost {
   const host = { name, node, program };
   if (packets === undefined) return { host };
   const { privilege, iptables } = packets;
-  const able = netnsTrouble(packets) === undefined && privilege !== null && iptables !== null;
-  return { host: { ...host, ...(able && { netns: { privilege, iptables, sudo } }) }, packets };
+  const hasNamespaces =
+    findNetnsBlocker(packets) === undefined && privilege !== null && iptables !== null;
+  return {
+    host: { ...host, ...(hasNamespaces && { netns: { privilege, iptables, sudo } }) },
+    packets,
+  };
 }
 
 /** The software that a host is missing. */
-export interface Lacks {
+export interface MissingSoftware {
   /** The operating system, as reported by `uname`. */
   readonly system: string;
   readonly machine: string;
@@ -50,56 +57,63 @@ export interface Lacks {
   readonly program: boolean;
 }
 
-async function look(name: string, packets: boolean, onStep: (text: string) => void): Promise<Seen> {
-  let before: Lacks | undefined;
+async function prepareHost(
+  name: string,
+  packets: boolean,
+  onStep: (text: string) => void,
+): Promise<ProbedHost> {
+  let before: MissingSoftware | undefined;
   for (;;) {
-    const said = await askHost(name, packets);
-    if ('host' in said) return said;
-    if (said.node) before = refuseNode(name, said, before);
+    const response = await queryHost(name, packets);
+    if ('host' in response) return response;
+    if (response.node) before = assertNodeCanBeCopied(name, response, before);
     const files = programFiles(undefined, HOST_ENTRIES);
-    if (said.program) {
+    if (response.program) {
       onStep(`${name}: copying hermes (once per version)`);
       await send(name, `program-${files.hash}`, files.entries());
     }
-    if (said.node) {
+    if (response.node) {
       onStep(`${name}: Node 22.13 or later is missing; copying it from this machine (once)`);
-      await send(name, `node-${process.versions.node}`, [ownNode()]);
+      await send(name, `node-${process.versions.node}`, [localNodeEntry()]);
     }
   }
 }
 
 /** The probe normally takes a second or two, but much longer on a busy machine. */
-const LOOK_WITHIN_MS = 60_000;
+const PROBE_TIMEOUT_MS = 60_000;
 
 /** The hosts that have been probed, by name. */
-const known = new Map<string, FarHost>();
+const known = new Map<string, RemoteHost>();
 
 /** Probes one host without installing anything. Throws a `UserError` on an unexpected response. */
-export async function askHost(name: string, packets: boolean): Promise<Seen | Lacks> {
+export async function queryHost(
+  name: string,
+  packets: boolean,
+): Promise<ProbedHost | MissingSoftware> {
   const { hash } = programFiles(undefined, HOST_ENTRIES);
-  const said = await runSsh(name, lookLine(hash, packets), { timeoutMs: LOOK_WITHIN_MS });
-  const found = /^hermes-host (.+)$/m.exec(said)?.[1];
-  const lacks = lacksIn(said);
-  if (found === undefined && lacks === undefined)
+  const response = await runSsh(name, probeCommand(hash, packets), { timeoutMs: PROBE_TIMEOUT_MS });
+  const found = /^hermes-host (.+)$/m.exec(response)?.[1];
+  const missingSoftware = parseMissingSoftware(response);
+  if (found === undefined && missingSoftware === undefined)
     throw new UserError(
       `${name} does not provide a working POSIX shell.`,
       `Try: ssh ${name} uname`,
     );
-  if (found === undefined) return lacks as Lacks;
-  const looked = seen(name, JSON.parse(found) as Looked);
-  known.set(name, looked.host);
-  return looked;
+  if (found === undefined) return missingSoftware as MissingSoftware;
+  const probed = toProbedHost(name, JSON.parse(found) as HostProbe);
+  known.set(name, probed.host);
+  return probed;
 }
 
 /** Returns the hosts with these names, probing only those that `prepareHosts` has not seen. */
-export async function farHosts(names: readonly string[]): Promise<readonly FarHost[]> {
+export async function getRemoteHosts(names: readonly string[]): Promise<readonly RemoteHost[]> {
   const missing = names.filter((name) => !known.has(name));
-  await lookAtHosts(missing, false, () => {});
-  return names.map((name) => known.get(name) as FarHost);
+  await prepareHosts(missing, false, () => {});
+  return names.map((name) => known.get(name) as RemoteHost);
 }
 
-function lacksIn(said: string): Lacks | undefined {
-  const found = /^hermes-lacks (\S+) (\S+) node=(\S*) program=(\S*)$/m.exec(said);
+function parseMissingSoftware(response: string): MissingSoftware | undefined {
+  const found = /^hermes-lacks (\S+) (\S+) node=(\S*) program=(\S*)$/m.exec(response);
   if (found === null) return undefined;
   const [, system = '', machine = '', node, program] = found;
   return { system, machine, node: node === '', program: program === '' };
@@ -115,20 +129,24 @@ const MACHINES: Readonly<Record<string, string>> = {
 };
 
 /** Throws if this machine's Node cannot run on the host, or was already copied there and failed to run. */
-function refuseNode(name: string, lacks: Lacks, before: Lacks | undefined): Lacks {
-  const { system, machine } = lacks;
-  const fits = SYSTEMS[system] === process.platform && MACHINES[machine] === process.arch;
-  if (fits && before === undefined) return lacks;
-  const why = fits
+function assertNodeCanBeCopied(
+  name: string,
+  missingSoftware: MissingSoftware,
+  before: MissingSoftware | undefined,
+): MissingSoftware {
+  const { system, machine } = missingSoftware;
+  const samePlatform = SYSTEMS[system] === process.platform && MACHINES[machine] === process.arch;
+  if (samePlatform && before === undefined) return missingSoftware;
+  const reason = samePlatform
     ? 'the Node binary from this machine does not run there'
     : `its platform (${system} on ${machine}) differs from this machine's`;
   throw new UserError(
-    `${name} has no Node 22.13 or later, and ${why}.`,
+    `${name} has no Node 22.13 or later, and ${reason}.`,
     `Install Node on ${name} (https://nodejs.org) so that "ssh ${name} node --version" works.`,
   );
 }
 
-function ownNode(): TarEntry {
+function localNodeEntry(): TarEntry {
   const file = process.execPath;
   return { path: 'node', content: { file, size: statSync(file).size }, mode: 0o755 };
 }
@@ -136,6 +154,6 @@ function ownNode(): TarEntry {
 async function send(host: string, name: string, entries: readonly TarEntry[]): Promise<void> {
   const { createArchive } = await import('../docker/image/archive.ts');
   const level = constants.Z_BEST_SPEED;
-  const packed = Readable.from(createArchive(entries)).pipe(createGzip({ level }));
-  await runSsh(host, takeLine(name), { input: packed });
+  const archive = Readable.from(createArchive(entries)).pipe(createGzip({ level }));
+  await runSsh(host, unpackCommand(name), { input: archive });
 }

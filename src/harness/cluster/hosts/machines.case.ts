@@ -69,7 +69,7 @@ export interface Machines {
 }
 
 /** Returns the reason why machines cannot be simulated here, if any. */
-export function noMachines(): string | undefined {
+export function machinesSkipReason(): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0)
     return 'machines need root on Linux';
   const missing = ['unshare', 'nsenter', 'ip', 'sshd', 'ssh'].find((name) => !findTool(name));
@@ -87,8 +87,8 @@ export async function startMachines(
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(dir, key)]);
   writeFileSync(join(dir, 'machine'), MACHINE);
   for (const name of names) {
-    for (const folder of ['home', 'tmp', 'bin'])
-      mkdirSync(join(dir, name, folder), { recursive: true });
+    for (const directory of ['home', 'tmp', 'bin'])
+      mkdirSync(join(dir, name, directory), { recursive: true });
     chmodSync(join(dir, name, 'tmp'), 0o1777);
     const path = withNode.includes(name) ? [join(process.execPath, '..')] : [];
     writeFileSync(join(dir, name, 'sshd_config'), sshdConfig([...path, '/usr/bin', '/bin']));
@@ -98,7 +98,7 @@ export async function startMachines(
     stdio: ['pipe', 'pipe', 'inherit'],
     env: { PATH: toolPath(), HOME: homedir() },
   });
-  const pids = await numbersOf(lab);
+  const pids = await readMachinePids(lab);
   writeClient(dir, names, lab);
   return {
     dir,
@@ -128,7 +128,7 @@ SetEnv PATH=${path.join(delimiter)}
 }
 
 /** Returns each machine's pid in the lab's PID namespace. */
-async function numbersOf(lab: ChildProcess): Promise<ReadonlyMap<string, string>> {
+async function readMachinePids(lab: ChildProcess): Promise<ReadonlyMap<string, string>> {
   const pids = new Map<string, string>();
   for await (const line of createInterface({
     input: lab.stdout as NonNullable<typeof lab.stdout>,
@@ -151,17 +151,17 @@ function writeClient(dir: string, names: readonly string[], lab: ChildProcess): 
   writeFileSync(join(dir, 'ssh_config'), hosts.join(''));
   appendFileSync(join(dir, 'ssh_config'), all);
   mkdirSync(join(dir, 'bin'));
-  const inside = `nsenter --target ${firstOf(lab)} --net --`;
+  const inside = `nsenter --target ${initPid(lab)} --net --`;
   const script = `#!/bin/sh\nexec ${inside} ${findTool('ssh')} -F ${dir}/ssh_config "$@"\n`;
   writeFileSync(join(dir, 'bin/ssh'), script, { mode: 0o755 });
 }
 
 /** Returns the pid of the lab's init process. */
-function firstOf({ pid }: ChildProcess): string {
+function initPid({ pid }: ChildProcess): string {
   return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim();
 }
 
 function inLab(lab: ChildProcess, argv: readonly string[]): string {
-  const inside = ['--target', firstOf(lab), '--pid', '--mount', '--', ...argv];
+  const inside = ['--target', initPid(lab), '--pid', '--mount', '--', ...argv];
   return execFileSync('nsenter', inside, { encoding: 'utf8' });
 }

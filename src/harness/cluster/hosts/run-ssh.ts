@@ -2,20 +2,20 @@
 import { UserError } from '../../../base/user-error.ts';
 import { type RunOptions, runProgram } from '../run-program.ts';
 import { sshCommand } from './ssh-command.ts';
-import { sshTrouble } from './ssh-trouble.ts';
+import { toSshError } from './ssh-trouble.ts';
 
 /** Returns the command's stdout. Throws a `UserError` if ssh or the command fails. There is no timeout by default. */
 export async function runSsh(
   host: string,
-  line: string,
+  command: string,
   options: Pick<RunOptions, 'input' | 'timeoutMs'> = {},
 ): Promise<string> {
-  const result = await runProgram(sshCommand(host, line), options);
+  const result = await runProgram(sshCommand(host, command), options);
   if (result.succeeded) return result.stdout;
-  throw result.missing ? noSsh() : sshTrouble(host, result.stderr, result.status);
+  throw result.missing ? missingSshError() : toSshError(host, result.stderr, result.status);
 }
 
-export function noSsh(): UserError {
+export function missingSshError(): UserError {
   return new UserError(
     'ssh is not installed.',
     'Install the OpenSSH client (on Debian: apt-get install openssh-client).',

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { findTool } from '../netns/tool.ts';
-import { agentLine, lookLine, takeLine } from './shell-lines.ts';
+import { agentCommand, probeCommand, unpackCommand } from './shell-lines.ts';
 
 const INSIDE = 'opt/hermes/src/harness/cluster/hosts/inside';
 let home: string;
@@ -33,7 +33,7 @@ const shells = ['sh', 'bash', 'zsh', 'fish', 'tcsh'].filter((name) => findTool(n
 
 describe.each(shells)('in %s', (shell) => {
   test('reports what is missing and creates nothing', () => {
-    expect(typed(shell, lookLine('abc', false))).toMatch(
+    expect(typed(shell, probeCommand('abc', false))).toMatch(
       /^hermes-lacks \S+ \S+ node=\S* program=\n$/m,
     );
     expect(readdirSync(home)).toEqual([]);
@@ -43,28 +43,30 @@ describe.each(shells)('in %s', (shell) => {
     const program = install('abc', 'look.js');
     mkdirSync(join(program, '../node-1'));
     symlinkSync(process.execPath, join(program, '../node-1/node'));
-    expect(JSON.parse(typed(shell, lookLine('abc', false)))).toEqual([program]);
+    expect(JSON.parse(typed(shell, probeCommand('abc', false)))).toEqual([program]);
   });
 
   test('unpacks an archive into the cache atomically and leaves no temporary files', () => {
     writeFileSync(join(home, 'file'), 'x');
     const packed = execFileSync('tar', ['-czf', '-', '-C', home, 'file']);
-    typed(shell, takeLine('program-1'), packed);
-    typed(shell, takeLine('program-1'), packed);
+    typed(shell, unpackCommand('program-1'), packed);
+    typed(shell, unpackCommand('program-1'), packed);
     const cache = join(home, '.cache/hermes');
     expect(readdirSync(cache)).toEqual(['program-1']);
     expect(readFileSync(join(cache, 'program-1/file'), 'utf8')).toBe('x');
-    expect(() => typed(shell, takeLine('program-2'), Buffer.from('torn'))).toThrow(/tar|gzip/);
+    expect(() => typed(shell, unpackCommand('program-2'), Buffer.from('torn'))).toThrow(/tar|gzip/);
     expect(readdirSync(cache)).toEqual(['program-1']);
   });
 
   test('passes the agent its directory and removes it afterwards', () => {
     const program = install('abc', 'agent.js');
-    const folder = join(home, '../run');
-    mkdirSync(folder);
+    const directory = join(home, '../run');
+    mkdirSync(directory);
     expect(
-      JSON.parse(typed(shell, agentLine({ name: 'm1', node: process.execPath, program }, folder))),
-    ).toEqual([folder]);
-    expect(existsSync(folder)).toBe(false);
+      JSON.parse(
+        typed(shell, agentCommand({ name: 'm1', node: process.execPath, program }, directory)),
+      ),
+    ).toEqual([directory]);
+    expect(existsSync(directory)).toBe(false);
   });
 });

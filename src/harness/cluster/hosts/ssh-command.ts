@@ -27,8 +27,8 @@ export interface Tunnel {
 }
 
 /** Returns the command line that runs a shell command on a host. Without `tunnel`, nothing is forwarded. */
-export function sshCommand(host: string, line: string, tunnel?: Tunnel): string[] {
-  const ways =
+export function sshCommand(host: string, command: string, tunnel?: Tunnel): string[] {
+  const forwarding =
     tunnel === undefined
       ? ['-o', 'ClearAllForwardings=yes']
       : [
@@ -36,5 +36,5 @@ export function sshCommand(host: string, line: string, tunnel?: Tunnel): string[
           ...['-R', `${tunnel.up.there}:${tunnel.up.here}`],
         ];
   const options = Object.entries(OPTIONS).flatMap(([name, value]) => ['-o', `${name}=${value}`]);
-  return ['ssh', ...options, ...ways, '--', host, line];
+  return ['ssh', ...options, ...forwarding, '--', host, command];
 }

@@ -3,20 +3,20 @@ import type { ChildProcess } from 'node:child_process';
 import { type OnGroup, spawnGroup } from '../testbed/spawn-group.ts';
 
 /** The number of trailing stderr characters that are kept to explain an exit. */
-const WORDS = 4_000;
-const ENDS_WITHIN_MS = 3_000;
+const STDERR_LIMIT = 4_000;
+const EXIT_TIMEOUT_MS = 3_000;
 
 export class SshProcess {
   /** Resolves with the signal or exit code, or with undefined if `ssh` could not be started. */
   readonly ended: Promise<string | undefined>;
   readonly #child: ChildProcess;
-  #said = '';
+  #stderr = '';
 
   constructor(command: readonly string[], onGroup: OnGroup) {
     const child = spawnGroup(command, { stdio: ['pipe', 'ignore', 'pipe'] }, onGroup);
     this.#child = child;
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      this.#said = (this.#said + text).slice(-WORDS);
+      this.#stderr = (this.#stderr + text).slice(-STDERR_LIMIT);
     });
     this.ended = new Promise((resolve) => {
       child.once('error', () => resolve(undefined));
@@ -25,16 +25,16 @@ export class SshProcess {
   }
 
   /** The tail of the process's stderr. */
-  get said(): string {
-    return this.#said;
+  get stderr(): string {
+    return this.#stderr;
   }
 
   /** Closes stdin, which also stops the remote command, and waits for `ssh` to exit. */
   async end(): Promise<void> {
     this.#child.stdin?.end();
-    const late = setTimeout(() => this.kill(), ENDS_WITHIN_MS);
+    const timer = setTimeout(() => this.kill(), EXIT_TIMEOUT_MS);
     await this.ended;
-    clearTimeout(late);
+    clearTimeout(timer);
   }
 
   kill(): void {

@@ -1,6 +1,6 @@
 /** Tests the translation of error messages from OpenSSH 9.2. */
 import { expect, test } from 'vitest';
-import { sshTrouble } from './ssh-trouble.ts';
+import { toSshError } from './ssh-trouble.ts';
 
 const CHANGED = `@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@@
 @    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @
@@ -37,8 +37,8 @@ test.each([
   ['kex_exchange_identification: Connection closed by remote host', /connection closed/, /sshd/],
   ['line 0: Bad configuration option: x', /failed: line 0: Bad conf/, /ssh m1 true/],
   ['', /failed: exit 255/, /ssh m1 true/],
-])('%s', (said, message, mend) => {
-  const { message: told, hint } = sshTrouble('m1', said, 'exit 255');
+])('%s', (output, message, fix) => {
+  const { message: told, hint } = toSshError('m1', output, 'exit 255');
   expect(told).toMatch(message);
-  expect(hint).toMatch(mend);
+  expect(hint).toMatch(fix);
 });

@@ -1,10 +1,13 @@
 /** Translates the error messages of ssh into a one-sentence error and a suggested fix. */
 import { UserError } from '../../../base/user-error.ts';
 
-type Words = readonly [message: string, mend: string];
+type Diagnosis = readonly [message: string, mend: string];
 
 /** The first matching pattern wins. */
-const TROUBLES: readonly (readonly [RegExp, (host: string, said: RegExpExecArray) => Words])[] = [
+const KNOWN_ERRORS: readonly (readonly [
+  RegExp,
+  (host: string, stderr: RegExpExecArray) => Diagnosis,
+])[] = [
   [
     /Could not resolve hostname (\S+?):? /,
     (host) => [
@@ -28,29 +31,29 @@ const TROUBLES: readonly (readonly [RegExp, (host: string, said: RegExpExecArray
   ],
   [
     /Permission denied \((.*)\)/,
-    (host, [, ways]) => [
-      `${host} does not allow a non-interactive login (it accepts: ${ways}).`,
+    (host, [, methods]) => [
+      `${host} does not allow a non-interactive login (it accepts: ${methods}).`,
       `"ssh ${host} true" must work without a prompt. Unlock your key with ssh-add, or install it with ssh-copy-id ${host}.`,
     ],
   ],
   [
     /(Connection timed out|Connection refused|No route to host|Network is unreachable|Operation timed out|Connection (?:closed|reset) by)/,
-    (host, [, how]) => [
-      `${host} is unreachable: ${how?.replace(/ by$/, '').toLowerCase()}.`,
+    (host, [, status]) => [
+      `${host} is unreachable: ${status?.replace(/ by$/, '').toLowerCase()}.`,
       `Check that it is up and running sshd: ssh ${host} true`,
     ],
   ],
 ];
 
 /** Converts a failure of ssh to a `UserError`. The signal or exit code in `how` is reported if stderr is empty. */
-export function sshTrouble(host: string, said: string, how: string): UserError {
-  for (const [pattern, words] of TROUBLES) {
-    const found = pattern.exec(said);
-    if (found !== null) return new UserError(...words(host, found));
+export function toSshError(host: string, stderr: string, status: string): UserError {
+  for (const [pattern, diagnose] of KNOWN_ERRORS) {
+    const found = pattern.exec(stderr);
+    if (found !== null) return new UserError(...diagnose(host, found));
   }
-  const last = said.trim().split('\n').at(-1)?.trim();
+  const last = stderr.trim().split('\n').at(-1)?.trim();
   return new UserError(
-    `the connection to ${host} failed: ${last === undefined || last === '' ? how : last}.`,
+    `the connection to ${host} failed: ${last === undefined || last === '' ? status : last}.`,
     `Try: ssh ${host} true`,
   );
 }

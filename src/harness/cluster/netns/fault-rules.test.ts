@@ -6,12 +6,12 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../../base/user-error.ts';
 import { disconnect, FaultRules } from './fault-rules.ts';
 import { insideNode } from './lay-network.ts';
-import { PretendedIptables } from './pretended-iptables.case.ts';
+import { FakeIptables } from './pretended-iptables.case.ts';
 import { NetnsNetwork } from './netns-network.ts';
 import { unshareCommand } from './unshare.ts';
 
 const PATH = process.env['PATH'];
-let folder: string;
+let directory: string;
 
 /** A stub that records its arguments and stdin, prints the contents of `NAME.says`, and fails on request. */
 const PROGRAM = `#!/bin/sh
@@ -23,20 +23,22 @@ exit 0
 `;
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'hermes-rules-'));
+  directory = mkdtempSync(join(tmpdir(), 'hermes-rules-'));
   for (const name of ['nsenter', 'ip', 'mount']) {
-    writeFileSync(join(folder, name), PROGRAM.replaceAll('$DIR', folder));
-    chmodSync(join(folder, name), 0o755);
+    writeFileSync(join(directory, name), PROGRAM.replaceAll('$DIR', directory));
+    chmodSync(join(directory, name), 0o755);
   }
-  process.env['PATH'] = `${folder}:${PATH}`;
+  process.env['PATH'] = `${directory}:${PATH}`;
 });
 afterEach(() => {
   process.env['PATH'] = PATH;
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 function called(): string {
-  return existsSync(join(folder, 'called')) ? readFileSync(join(folder, 'called'), 'utf8') : '';
+  return existsSync(join(directory, 'called'))
+    ? readFileSync(join(directory, 'called'), 'utf8')
+    : '';
 }
 
 function calls(what: string): string[] {
@@ -49,7 +51,7 @@ describe('fault rules', () => {
   const drop = { type: 'cut' } as const;
 
   test('are installed, counted and removed only on the affected nodes', async () => {
-    const site = new PretendedIptables();
+    const site = new FakeIptables();
     const rules = new FaultRules('iptables', site);
     await rules.apply(2, [['n1', 'n2']], drop);
     const before = [site.rules('n1'), site.rules('n2')];
@@ -74,7 +76,7 @@ describe('fault rules', () => {
   });
 
   test('are rolled back everywhere if installation fails on one node', async () => {
-    const site = new PretendedIptables();
+    const site = new FakeIptables();
     const rules = new FaultRules('iptables', site);
     site.refuse = (node) => (node === 'n9' ? { why: 'no such place' } : undefined);
     await expect(rules.apply(4, [['n1', 'n9']], drop)).rejects.toThrow('no such place');
@@ -84,7 +86,7 @@ describe('fault rules', () => {
   });
 
   test('are removed even if their command was killed after it took effect', async () => {
-    const site = new PretendedIptables();
+    const site = new FakeIptables();
     const rules = new FaultRules('iptables', site);
     site.refuse = (node, command) =>
       node === 'n2' && command.endsWith('restore') ? { why: 'exit 137', late: true } : undefined;
@@ -93,7 +95,7 @@ describe('fault rules', () => {
   });
 
   test('can be removed again from the nodes on which removal failed', async () => {
-    const site = new PretendedIptables();
+    const site = new FakeIptables();
     const rules = new FaultRules('iptables', site);
     await rules.apply(5, [['n1', 'n2']], drop);
     site.refuse = (node) => (node === 'n2' ? { why: 'no such place' } : undefined);
@@ -108,7 +110,7 @@ describe('fault rules', () => {
   });
 
   test('are restored exactly once in a recreated network', async () => {
-    const site = new PretendedIptables();
+    const site = new FakeIptables();
     const rules = new FaultRules('iptables', site);
     await rules.apply(6, [['n1', 'n2']], drop);
     const before = site.rules('n1');
@@ -134,7 +136,7 @@ describe('fault rules', () => {
 });
 
 test('resets connections once per node, matching every address of its peers', async () => {
-  writeFileSync(join(folder, 'says'), 'ESTAB 0 0 a b\nESTAB 0 0 c d\n');
+  writeFileSync(join(directory, 'says'), 'ESTAB 0 0 a b\nESTAB 0 0 c d\n');
   expect(
     await disconnect([
       ['n1', 'n2'],
@@ -167,7 +169,7 @@ describe('the network', () => {
   });
 
   test('reports the failed step and a hint if it cannot be created', async () => {
-    writeFileSync(join(folder, 'refuse'), 'tmpfs /run');
+    writeFileSync(join(directory, 'refuse'), 'tmpfs /run');
     const error = await new NetnsNetwork().create(['n1']).catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(UserError);
     expect((error as UserError).message).toMatch(

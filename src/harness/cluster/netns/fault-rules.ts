@@ -3,17 +3,23 @@
  * serialized.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { within } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/within.ts';
 import type { Link } from '../../nemesis/fault.ts';
-import { applyText, countersIn, rulesOf, undoText, type Treatment } from './rules.ts';
+import {
+  formatInstall,
+  parseCounters,
+  buildRules,
+  formatRemoval,
+  type RuleEffect,
+} from './rules.ts';
 import { NETNS_SITE, type Site } from './site.ts';
-import { Turns } from '../turns.ts';
+import { KeyedMutex } from '../turns.ts';
 
 /** The iptables variant: the machine's default, or the legacy one if the default fails. */
 export type IptablesName = 'iptables' | 'iptables-legacy';
 
 /** The packets and bytes that a fault's rules have matched, summed over all nodes. */
-export interface Struck {
+export interface RuleCounters {
   readonly packets: number;
   readonly bytes: number;
 }
@@ -24,7 +30,7 @@ export class FaultRules {
   /** The installed rules, by fault id and node. */
   readonly #applied = new Map<number, Map<NodeName, string[]>>();
   /** Serializes the changes to each node's rules. */
-  readonly #turns = new Turns();
+  readonly #mutex = new KeyedMutex();
 
   constructor(iptables: IptablesName, site: Site = NETNS_SITE) {
     this.#iptables = iptables;
@@ -40,14 +46,14 @@ export class FaultRules {
    * Installs a fault's rules on all nodes, or on none if it throws. Throws `ToolError`, or a `RangeError` if the fault
    * is already installed.
    */
-  async apply(id: number, links: readonly Link[], treatment: Treatment): Promise<void> {
+  async apply(id: number, links: readonly Link[], treatment: RuleEffect): Promise<void> {
     if (this.#applied.has(id)) throw new RangeError(`fault ${id} is already active`);
-    const rules = rulesOf(id, links, treatment, (node) => this.#site.addresses(node));
+    const rules = buildRules(id, links, treatment, (node) => this.#site.addresses(node));
     this.#applied.set(id, rules);
     const failed = new Map<NodeName, Error>();
     const done = [...rules].map(([node, lines]) =>
-      this.#turns
-        .take(node, () => this.#restore(node, applyText(id, lines)))
+      this.#mutex
+        .run(node, () => this.#restore(node, formatInstall(id, lines)))
         .catch((error: Error) => failed.set(node, error)),
     );
     await Promise.all(done);
@@ -64,12 +70,12 @@ export class FaultRules {
    * Removes a fault's rules and returns their counters. An unknown id is ignored. After a `ToolError`, the nodes that
    * still have rules are remembered, so the call can be retried.
    */
-  async undo(id: number): Promise<Struck> {
+  async undo(id: number): Promise<RuleCounters> {
     const nodes = this.#applied.get(id);
     const total = { packets: 0, bytes: 0 };
     const removed = await Promise.allSettled(
       [...(nodes?.keys() ?? [])].map(async (node) => {
-        const { packets, bytes } = await this.#turns.take(node, () => this.#remove(id, node));
+        const { packets, bytes } = await this.#mutex.run(node, () => this.#remove(id, node));
         total.packets += packets;
         total.bytes += bytes;
         nodes?.delete(node);
@@ -84,7 +90,7 @@ export class FaultRules {
   /** Must be called when a node is removed, since its rules disappear with it. */
   forget(node: NodeName): void {
     for (const nodes of this.#applied.values()) nodes.delete(node);
-    this.#turns.forget(node);
+    this.#mutex.forget(node);
   }
 
   /** Reinstalls the rules in a node's recreated network, as after a container restart. */
@@ -92,25 +98,25 @@ export class FaultRules {
     for (const [id, nodes] of this.#applied) {
       const lines = nodes.get(node);
       if (lines === undefined) continue;
-      await this.#turns.take(node, async () =>
-        this.#restore(node, applyText(id, lines, await this.#saved(node))),
+      await this.#mutex.run(node, async () =>
+        this.#restore(node, formatInstall(id, lines, await this.#save(node))),
       );
     }
   }
 
   /** Removes a fault's rules from one node and returns their counters. */
-  async #remove(id: number, node: NodeName): Promise<Struck> {
-    const saved = await this.#saved(node);
-    const text = undoText(id, saved);
+  async #remove(id: number, node: NodeName): Promise<RuleCounters> {
+    const saved = await this.#save(node);
+    const text = formatRemoval(id, saved);
     if (text !== undefined) await this.#restore(node, text);
-    return countersIn(saved, id);
+    return parseCounters(saved, id);
   }
 
   #restore(node: NodeName, input: string): Promise<string> {
     return this.#site.run(node, [`${this.#iptables}-restore`, '--noflush', '--wait', '5'], input);
   }
 
-  #saved(node: NodeName): Promise<string> {
+  #save(node: NodeName): Promise<string> {
     return this.#site.run(node, [`${this.#iptables}-save`, '-c', '-t', 'filter']);
   }
 }
@@ -122,14 +128,14 @@ export class FaultRules {
 export async function disconnect(links: readonly Link[], site: Site = NETNS_SITE): Promise<number> {
   const peers = new Map<NodeName, Set<string>>();
   for (const [from, to] of links) {
-    const known = within(peers, from, () => new Set<string>());
+    const known = getOrCreate(peers, from, () => new Set<string>());
     for (const address of site.addresses(to)) known.add(address);
   }
   const killed = await Promise.all(
     [...peers].map(async ([node, addresses]) => {
       const filter = [...addresses].map((address) => `dst ${address}`).join(' or ');
-      const said = await site.run(node, ['ss', '-HKtn', `( ${filter} )`]);
-      return said.split('\n').filter((line) => line.trim() !== '').length;
+      const output = await site.run(node, ['ss', '-HKtn', `( ${filter} )`]);
+      return output.split('\n').filter((line) => line.trim() !== '').length;
     }),
   );
   return killed.reduce((sum, count) => sum + count, 0);

@@ -11,11 +11,11 @@ import type { IptablesName } from './fault-rules.ts';
 import { NetnsNetwork } from './netns-network.ts';
 import { isClean } from './rules.ts';
 import { insideNode } from './lay-network.ts';
-import { tool } from './tool.ts';
+import { runTool } from './tool.ts';
 import type { Counters } from '../testbed/network.ts';
 import type { Link } from '../../nemesis/fault.ts';
 
-export type Order =
+export type LabCommand =
   | { readonly do: 'cut'; readonly id: number; readonly links: readonly Link[] }
   | {
       readonly do: 'lose';
@@ -30,31 +30,32 @@ export type Order =
   | { readonly do: 'agent'; readonly node: string; readonly order: ToAgent };
 
 /** The messages that each node has received since the last query. */
-export type Heard = Record<string, FromAgent[]>;
+export type Received = Record<string, FromAgent[]>;
 
 async function lab(iptables: IptablesName, nodes: readonly string[]): Promise<void> {
   const network = new NetnsNetwork({ iptables });
   await network.create(nodes);
   const agents = new Map<string, ChildProcess>();
-  const heard: Heard = {};
-  for (const node of nodes) agents.set(node, await startAgent(network, node, (heard[node] = [])));
+  const received: Received = {};
+  for (const node of nodes)
+    agents.set(node, await startAgent(network, node, (received[node] = [])));
   const sockets = await forwarders(nodes);
-  process.on('message', ({ number, order }: { number: number; order: Order }) => {
-    obey(network, iptables, agents, heard, order)
-      .then((answer) => process.send?.({ number, answer: answer ?? null }))
+  process.on('message', ({ number, order }: { number: number; order: LabCommand }) => {
+    execute(network, iptables, agents, received, order)
+      .then((response) => process.send?.({ number, answer: response ?? null }))
       .catch((error: Error) => process.send?.({ number, error: error.message }));
   });
   process.on('disconnect', () => process.exit(0));
   process.send?.({ number: 0, answer: sockets.size });
 }
 
-async function obey(
+async function execute(
   network: NetnsNetwork,
   iptables: IptablesName,
   agents: ReadonlyMap<string, ChildProcess>,
-  heard: Heard,
-  order: Order,
-): Promise<Counters | number | boolean | Heard | readonly string[] | void> {
+  received: Received,
+  order: LabCommand,
+): Promise<Counters | number | boolean | Received | readonly string[] | void> {
   const { packets } = network;
   if (typeof packets === 'string') throw new Error(packets);
   switch (order.do) {
@@ -72,13 +73,13 @@ async function obey(
       return packets.disconnect(order.links);
     case 'clean': {
       const saved = [...agents.keys()].map((node) =>
-        tool([...insideNode(node), `${iptables}-save`]),
+        runTool([...insideNode(node), `${iptables}-save`]),
       );
       return (await Promise.all(saved)).every(isClean);
     }
     case 'heard': {
-      const all = structuredClone(heard);
-      for (const list of Object.values(heard)) list.length = 0;
+      const all = structuredClone(received);
+      for (const list of Object.values(received)) list.length = 0;
       return all;
     }
     case 'agent':
@@ -101,7 +102,7 @@ function ended(child: ChildProcess): Promise<void> {
 function startAgent(
   network: NetnsNetwork,
   node: string,
-  heard: FromAgent[],
+  received: FromAgent[],
 ): Promise<ChildProcess> {
   const entry = fileURLToPath(new URL('./lab-agent.case.ts', import.meta.url));
   const [command, ...args] = network.command(node, [process.execPath, entry, network.host(node)]);
@@ -109,7 +110,7 @@ function startAgent(
   return new Promise((resolve) => {
     child.on('message', (message: FromAgent) => {
       if (message.type === 'ready') resolve(child);
-      else heard.push(message);
+      else received.push(message);
     });
   });
 }

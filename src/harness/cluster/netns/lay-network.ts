@@ -7,7 +7,7 @@
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { NETNS } from './addresses.ts';
-import { tool } from './tool.ts';
+import { runTool } from './tool.ts';
 
 /**
  * Returns the command prefix that runs a program in a node's namespace. `nsenter` execs the program, so the pid is
@@ -18,10 +18,10 @@ export function insideNode(node: NodeName): string[] {
 }
 
 /** Creates the bridge, namespaces, interfaces and addresses. Throws `ToolError` on failure. */
-export async function layNetwork(nodes: readonly NodeName[]): Promise<void> {
-  await tool(['ip', '-batch', '-'], { input: hubBatch(nodes) });
+export async function createNetwork(nodes: readonly NodeName[]): Promise<void> {
+  await runTool(['ip', '-batch', '-'], { input: hubBatch(nodes) });
   await Promise.all(
-    nodes.map((node) => tool(['ip', '-n', node, '-batch', '-'], { input: nodeBatch(node) })),
+    nodes.map((node) => runTool(['ip', '-n', node, '-batch', '-'], { input: nodeBatch(node) })),
   );
 }
 
@@ -55,10 +55,10 @@ function nodeBatch(node: NodeName): string {
 }
 
 /** Adds a node to an existing network. On failure, rolls back and throws `ToolError`. */
-export async function layNode(node: NodeName): Promise<void> {
+export async function createNodeNamespace(node: NodeName): Promise<void> {
   try {
-    await tool(['ip', '-batch', '-'], { input: hubLines(node).join('\n') });
-    await tool(['ip', '-n', node, '-batch', '-'], { input: nodeBatch(node) });
+    await runTool(['ip', '-batch', '-'], { input: hubLines(node).join('\n') });
+    await runTool(['ip', '-n', node, '-batch', '-'], { input: nodeBatch(node) });
   } catch (error) {
     await removeNode(node).catch(() => {});
     throw error;
@@ -68,11 +68,11 @@ export async function layNode(node: NodeName): Promise<void> {
 /** Removes a node's namespace and proxy address. Its process must have exited. */
 export async function removeNode(node: NodeName): Promise<void> {
   const lines = [`netns del ${node}`, `addr del ${NETNS.proxy(node)}/24 dev br0`];
-  await tool(['ip', '-force', '-batch', '-'], { input: lines.join('\n') });
+  await runTool(['ip', '-force', '-batch', '-'], { input: lines.join('\n') });
 }
 
 /** Removes the network. All processes must have exited, because a running one keeps its namespace alive. */
 export async function removeNetwork(nodes: readonly NodeName[]): Promise<void> {
   const lines = [...nodes.map((node) => `netns del ${node}`), 'link del br0'];
-  await tool(['ip', '-batch', '-'], { input: lines.join('\n') });
+  await runTool(['ip', '-batch', '-'], { input: lines.join('\n') });
 }

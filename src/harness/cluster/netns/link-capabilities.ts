@@ -5,7 +5,7 @@
 import type { Capabilities } from '../../target.ts';
 
 /** For each kernel feature, true or the reason why it is unavailable. */
-export interface LinkMeans {
+export interface LinkFeatures {
   /** Reordering, corruption, delay and duplication with netem. */
   readonly netem: true | string;
   /** Rate limits on individual links. */
@@ -20,21 +20,21 @@ type LinkCapabilities = Pick<Capabilities, 'link'> & Partial<Capabilities>;
  * `proxied` is true if the link proxy is in use, or else the reason why not. The proxy can delay and rate-limit frames
  * when the kernel cannot. All other shapes need the kernel.
  */
-export function linkCapabilities(means: LinkMeans, proxied: true | string): LinkCapabilities {
-  const { netem, rate, copies } = means;
-  const either = (kernel: true | string): true | string =>
+export function linkCapabilities(features: LinkFeatures, proxied: true | string): LinkCapabilities {
+  const { netem, rate, copies } = features;
+  const kernelOrProxy = (kernel: true | string): true | string =>
     kernel === true || proxied === true ? true : `${kernel}, and ${proxied}`;
   // If only netem is missing, the reason also mentions that the link proxy handles delays.
-  const instead = netem !== true && rate === true && proxied === true;
-  const packet = instead ? `${netem}; delays go through the link proxy` : netem;
+  const proxyDelays = netem !== true && rate === true && proxied === true;
+  const packet = proxyDelays ? `${netem}; delays go through the link proxy` : netem;
   const shapes = {
-    'link:delay': either(netem),
-    'link:rate': either(rate),
+    'link:delay': kernelOrProxy(netem),
+    'link:rate': kernelOrProxy(rate),
     'link:reorder': packet,
     'link:duplicate': copies === true ? true : packet,
     'link:corrupt': packet,
   };
-  const lacking = Object.entries(shapes).filter(([, able]) => able !== true);
-  const link = lacking.length < Object.keys(shapes).length ? true : shapes['link:delay'];
-  return { link, ...(Object.fromEntries(lacking) as Partial<Capabilities>) };
+  const unsupported = Object.entries(shapes).filter(([, support]) => support !== true);
+  const link = unsupported.length < Object.keys(shapes).length ? true : shapes['link:delay'];
+  return { link, ...(Object.fromEntries(unsupported) as Partial<Capabilities>) };
 }

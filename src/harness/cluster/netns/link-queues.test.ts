@@ -4,8 +4,8 @@ import type { Link } from '../../nemesis/fault.ts';
 import type { LinkShaping } from '../testbed/network.ts';
 import { NETNS } from './addresses.ts';
 import { LinkQueues } from './link-queues.ts';
-import { PretendedTc } from './pretended-tc.case.ts';
-import { disciplineOf, queueCounts } from './shaping.ts';
+import { FakeTc } from './pretended-tc.case.ts';
+import { qdiscArgs, parseQueueCounts } from './shaping.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 const ALL: readonly Link[] = NODES.flatMap((from) =>
@@ -36,13 +36,13 @@ describe('tc commands', () => {
     [{ type: 'corrupt', percent: 1 / 3 }, 'netem limit 20000 corrupt 0.3333%'],
     [{ type: 'rate', kbit: 64 }, 'tbf rate 64kbit burst 3200b limit 16384b'],
     [{ type: 'rate', kbit: 8000 }, 'tbf rate 8000kbit burst 20000b limit 500000b'],
-  ])('%j', (shaping, line) => expect(disciplineOf(shaping)).toBe(line));
+  ])('%j', (shaping, line) => expect(qdiscArgs(shaping)).toBe(line));
 
   test('parses counters and ignores qdiscs without a handle', () => {
-    expect(queueCounts('')).toEqual([]);
+    expect(parseQueueCounts('')).toEqual([]);
     const json =
       '[{"kind":"noqueue","handle":"0:"},{"kind":"netem","handle":"11:","packets":3,"qlen":2}]';
-    expect(queueCounts(json)).toEqual([
+    expect(parseQueueCounts(json)).toEqual([
       { handle: '11:', packets: 5, waiting: 2, dropped: 0, requeued: 0, throttled: 0 },
     ]);
   });
@@ -50,11 +50,11 @@ describe('tc commands', () => {
 
 describe('queues', () => {
   test('shapes a link by both of its addresses and leaves other links alone', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
     for (const address of NETNS.addresses('n2'))
-      expect(tc.pass('n1', address)).toEqual([disciplineOf(delay(10))]);
+      expect(tc.pass('n1', address)).toEqual([qdiscArgs(delay(10))]);
     for (const address of NETNS.addresses('n3')) expect(tc.pass('n1', address)).toEqual([]);
     expect(tc.kernel('n2').root).toBe(false);
     expect(await queues.undo(1)).toEqual({ packetsDelayed: 2, packetsDiscarded: 0 });
@@ -63,7 +63,7 @@ describe('queues', () => {
   });
 
   test('shares a class between links with the same faults, unless one is a rate limit', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A, B], delay(10));
     expect(tc.kernel('n1').classes.size).toBe(1);
@@ -74,7 +74,7 @@ describe('queues', () => {
   });
 
   test('places a rate limit after delays, regardless of injection order', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], { type: 'rate', kbit: 100 });
     await queues.apply(2, [A], delay(10));
@@ -82,7 +82,7 @@ describe('queues', () => {
   });
 
   test('rejects a duplicate id, and rolls back a failed fault without disturbing others', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
     await expect(queues.apply(1, [B], delay(10))).rejects.toThrow('fault 1 is already active');
@@ -94,7 +94,7 @@ describe('queues', () => {
       'cannot mix',
     );
     expect(queues.has(2)).toBe(false);
-    expect(tc.pass('n1', '10.219.7.2')).toEqual([disciplineOf(delay(10))]);
+    expect(tc.pass('n1', '10.219.7.2')).toEqual([qdiscArgs(delay(10))]);
     for (const node of ['n2', 'n3', 'n4']) expect(tc.kernel(node).root).toBe(false);
     // The counters include packets from before and after the rebuild.
     expect(await queues.undo(1)).toEqual({ packetsDelayed: 2, packetsDiscarded: 0 });
@@ -102,7 +102,7 @@ describe('queues', () => {
   });
 
   test('keeps a fault whose removal failed, so that it can be retried', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
     tc.refuse = () => 'no such device';
@@ -114,7 +114,7 @@ describe('queues', () => {
   });
 
   test('drains a class before removing it', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
     const [held] = [...tc.kernel('n1').qdiscs.values()];
@@ -134,7 +134,7 @@ describe('queues', () => {
   });
 
   test('releases queued packets immediately when a rate limit is healed', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A], delay(10));
     await queues.apply(2, [A], { type: 'rate', kbit: 64 });
@@ -150,12 +150,12 @@ describe('queues', () => {
   });
 
   test('restores faults in a recreated network and tolerates a removed node', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A, ['n2', 'n1']], delay(10));
     tc.reset('n1');
     await queues.renew('n1');
-    expect(tc.pass('n1', '10.219.7.2')).toEqual([disciplineOf(delay(10))]);
+    expect(tc.pass('n1', '10.219.7.2')).toEqual([qdiscArgs(delay(10))]);
     queues.forget('n1');
     tc.refuse = (node) => (node === 'n1' ? 'no such node' : undefined);
     await queues.undo(1);
@@ -163,7 +163,7 @@ describe('queues', () => {
   });
 
   test('reports counters specific to each shape', async () => {
-    const tc = new PretendedTc();
+    const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     const shapings: LinkShaping[] = [
       { type: 'reorder', percent: 30, delayMs: 5 },
@@ -188,14 +188,14 @@ describe('queues', () => {
     'applies exactly the active faults to each link under random changes and tc failures (%i)',
     async (seed) => {
       const chance = random(seed);
-      const tc = new PretendedTc();
+      const tc = new FakeTc();
       const queues = new LinkQueues(tc);
       const on = new Map<number, { links: Link[]; shaping: LinkShaping }>();
       for (let id = 1; id <= 40; id++) {
-        const clumsy = chance.chance(1, 4);
+        const flaky = chance.chance(1, 4);
         let calls = 0;
         const from = chance.below(6);
-        tc.refuse = () => (clumsy && ++calls === from ? 'interrupted' : undefined);
+        tc.refuse = () => (flaky && ++calls === from ? 'interrupted' : undefined);
         const work = Array.from({ length: chance.between(1, 3) }, (_, i) =>
           step(chance, queues, on, id * 10 + i),
         );
@@ -211,20 +211,20 @@ describe('queues', () => {
 
 /** Injects or heals a random fault. */
 async function step(
-  chance: Random,
+  random: Random,
   queues: LinkQueues,
   on: Map<number, { links: Link[]; shaping: LinkShaping }>,
   id: number,
 ): Promise<void> {
-  if (on.size > 0 && chance.chance(1, 2)) {
-    const gone = chance.pick([...on.keys()]);
+  if (on.size > 0 && random.chance(1, 2)) {
+    const gone = random.pick([...on.keys()]);
     const fault = on.get(gone);
     on.delete(gone);
     await queues.undo(gone).catch(() => fault && on.set(gone, fault));
     return;
   }
-  const links = chance.shuffle(ALL).slice(0, chance.between(1, 6));
-  const shaping = chance.pick<LinkShaping>([
+  const links = random.shuffle(ALL).slice(0, random.between(1, 6));
+  const shaping = random.pick<LinkShaping>([
     delay(id),
     { type: 'rate', kbit: id },
     { type: 'reorder', percent: 10, delayMs: id },
@@ -236,14 +236,14 @@ async function step(
 }
 
 function expectExactly(
-  tc: PretendedTc,
+  tc: FakeTc,
   on: ReadonlyMap<number, { links: Link[]; shaping: LinkShaping }>,
 ): void {
   for (const [from, to] of ALL) {
     const faults = [...on]
       .filter(([, { links }]) => links.some(([a, b]) => a === from && b === to))
       .toSorted(([a, x], [b, y]) => rank(x.shaping) - rank(y.shaping) || a - b);
-    const wanted = faults.map(([, { shaping }]) => disciplineOf(shaping));
+    const wanted = faults.map(([, { shaping }]) => qdiscArgs(shaping));
     for (const address of NETNS.addresses(to)) expect(tc.pass(from, address)).toEqual(wanted);
   }
 }

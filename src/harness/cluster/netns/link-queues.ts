@@ -7,19 +7,19 @@
  * each rate-limited destination gets its own class.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { within } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/within.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { Counters, LinkShaping } from '../testbed/network.ts';
 import type { Site } from './site.ts';
-import { Turns } from '../turns.ts';
+import { KeyedMutex } from '../turns.ts';
 import {
   classId,
   classLine,
   DEVICE,
   filterLine,
   handle,
-  openLine,
-  queueCounts,
+  liftRateLine,
+  parseQueueCounts,
   queueLine,
   REMOVE_ROOT_LINE,
   removeClassLine,
@@ -30,8 +30,8 @@ import {
 } from './shaping.ts';
 
 /** How long to wait for a healed fault's queues to drain. */
-const DRAIN_MS = 2_000;
-const LOOK_MS = 25;
+const DRAIN_TIMEOUT_MS = 2_000;
+const POLL_INTERVAL_MS = 25;
 /** tc handles and priorities are 16-bit numbers. The filter with the lowest priority number wins. */
 const FIRST_NUMBER = 0x10;
 const FIRST_PRIORITY = 50_000;
@@ -71,11 +71,11 @@ export class LinkQueues {
   readonly #faults = new Map<number, ShapedFault>();
   readonly #trees = new Map<NodeName, Tree>();
   /** The nodes on which a change failed partway. Their tc state is cleared before the next change. */
-  readonly #unclear = new Set<NodeName>();
+  readonly #dirty = new Set<NodeName>();
   /** The counters of removed classes, by fault. */
-  readonly #past = new Map<number, QueueCount[]>();
+  readonly #savedCounts = new Map<number, QueueCount[]>();
   /** Serializes the changes to each node. */
-  readonly #turns = new Turns();
+  readonly #mutex = new KeyedMutex();
 
   constructor(site: Site) {
     this.#site = site;
@@ -93,13 +93,13 @@ export class LinkQueues {
   async apply(id: number, links: readonly Link[], shaping: LinkShaping): Promise<void> {
     if (this.#faults.has(id)) throw new RangeError(`fault ${id} is already active`);
     this.#faults.set(id, { shaping, links });
-    this.#past.set(id, []);
+    this.#savedCounts.set(id, []);
     try {
-      await this.#settleSenders(links);
+      await this.#reconcileSenders(links);
     } catch (error) {
       this.#faults.delete(id);
-      this.#past.delete(id);
-      await this.#settleSenders(links).catch(() => {});
+      this.#savedCounts.delete(id);
+      await this.#reconcileSenders(links).catch(() => {});
       throw error;
     }
   }
@@ -113,21 +113,21 @@ export class LinkQueues {
     if (fault === undefined) return {};
     this.#faults.delete(id);
     try {
-      await this.#settleSenders(fault.links);
+      await this.#reconcileSenders(fault.links);
     } catch (error) {
       this.#faults.set(id, fault);
-      await this.#settleSenders(fault.links).catch(() => {});
+      await this.#reconcileSenders(fault.links).catch(() => {});
       throw error;
     }
-    const counted = this.#past.get(id) ?? [];
-    this.#past.delete(id);
-    return countersOf(fault.shaping, counted);
+    const counted = this.#savedCounts.get(id) ?? [];
+    this.#savedCounts.delete(id);
+    return computeCounters(fault.shaping, counted);
   }
 
   /** Must be called when a node is removed, since its qdiscs disappear with it. */
   forget(node: NodeName): void {
     this.#trees.delete(node);
-    this.#unclear.delete(node);
+    this.#dirty.delete(node);
     for (const [id, fault] of this.#faults) {
       const links = fault.links.filter(([from]) => from !== node);
       this.#faults.set(id, { ...fault, links });
@@ -136,58 +136,60 @@ export class LinkQueues {
 
   /** Reapplies the faults in a node's recreated network, as after a container restart. */
   async renew(node: NodeName): Promise<void> {
-    await this.#turns.take(node, async () => {
+    await this.#mutex.run(node, async () => {
       this.#trees.delete(node);
-      this.#unclear.delete(node);
+      this.#dirty.delete(node);
     });
-    await this.#settle(node);
+    await this.#reconcile(node);
   }
 
   /** Reconciles every node that sends on these links, and then throws the first error, if any. */
-  async #settleSenders(links: readonly Link[]): Promise<void> {
+  async #reconcileSenders(links: readonly Link[]): Promise<void> {
     const senders = new Set(links.map(([from]) => from));
-    const done = await Promise.allSettled([...senders].map((node) => this.#settle(node)));
+    const done = await Promise.allSettled([...senders].map((node) => this.#reconcile(node)));
     const failed = done.find((result) => result.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
   }
 
   /** Makes a node's tc state match the active faults exactly. */
-  async #settle(node: NodeName): Promise<void> {
-    const unused = await this.#turns.take(node, () =>
+  async #reconcile(node: NodeName): Promise<void> {
+    const unused = await this.#mutex.run(node, () =>
       // After a failure, the second attempt clears the node and rebuilds from scratch.
       this.#change(node).catch(() => this.#change(node)),
     );
     if (unused.length === 0) return;
     await this.#drain(node, unused);
-    await this.#turns.take(node, () => this.#drop(node, unused));
+    await this.#mutex.run(node, () => this.#drop(node, unused));
   }
 
   /** Adds missing classes, moves links to them, and returns the classes that are now unused. */
   async #change(node: NodeName): Promise<readonly LinkClass[]> {
-    if (this.#unclear.has(node)) await this.#clear(node);
-    const wanted = this.#wanted(node);
-    const there = this.#trees.get(node);
-    if (there === undefined && wanted.size === 0) return [];
-    const tree = there ?? newTree();
-    const lines = there === undefined ? [ROOT_LINE] : [];
+    if (this.#dirty.has(node)) await this.#clear(node);
+    const desired = this.#desiredClasses(node);
+    const existing = this.#trees.get(node);
+    if (existing === undefined && desired.size === 0) return [];
+    const tree = existing ?? newTree();
+    const lines = existing === undefined ? [ROOT_LINE] : [];
     const removed: string[] = [];
     // Classes without filters are about to be dropped, so they are not reused.
     const used = [...tree.classes].filter(({ filters }) => filters.size > 0);
     const known = new Map(used.map((each) => [each.key, each]));
     const destinations = used.flatMap(({ filters }) => [...filters.keys()]);
-    for (const destination of new Set([...wanted.keys(), ...destinations])) {
-      const want = wanted.get(destination);
-      const now = used.find(({ filters }) => filters.has(destination));
-      if (now?.key === want?.key) continue;
-      if (want !== undefined) {
-        const { minor, filters } = within(known, want.key, () => this.#newClass(tree, want, lines));
+    for (const destination of new Set([...desired.keys(), ...destinations])) {
+      const target = desired.get(destination);
+      const current = used.find(({ filters }) => filters.has(destination));
+      if (current?.key === target?.key) continue;
+      if (target !== undefined) {
+        const { minor, filters } = getOrCreate(known, target.key, () =>
+          this.#newClass(tree, target, lines),
+        );
         const priority = tree.priority--;
-        lines.push(...want.addresses.map((address) => filterLine(priority, address, minor)));
+        lines.push(...target.addresses.map((address) => filterLine(priority, address, minor)));
         filters.set(destination, priority);
       }
-      const old = now?.filters.get(destination);
+      const old = current?.filters.get(destination);
       if (old !== undefined) removed.push(removeFilterLine(old));
-      now?.filters.delete(destination);
+      current?.filters.delete(destination);
     }
     lines.push(...removed);
     if (lines.length > 0) await this.#batch(node, tree, lines);
@@ -195,7 +197,7 @@ export class LinkQueues {
     return [...tree.classes].filter(({ filters }) => filters.size === 0);
   }
 
-  #newClass(tree: Tree, { key, ids }: Wanted, lines: string[]): LinkClass {
+  #newClass(tree: Tree, { key, ids }: DesiredClass, lines: string[]): LinkClass {
     const minor = tree.number++;
     lines.push(classLine(minor));
     let parent = classId(minor);
@@ -207,20 +209,20 @@ export class LinkQueues {
       parent = queue.handle;
       return queue;
     });
-    const made = { key, minor, queues, filters: new Map<NodeName, number>() };
-    tree.classes.add(made);
-    return made;
+    const linkClass = { key, minor, queues, filters: new Map<NodeName, number>() };
+    tree.classes.add(linkClass);
+    return linkClass;
   }
 
   /** Returns the faults on a node's links, by destination. Links without faults are omitted. */
-  #wanted(node: NodeName): Map<NodeName, Wanted> {
+  #desiredClasses(node: NodeName): Map<NodeName, DesiredClass> {
     const ids = new Map<NodeName, number[]>();
-    const order = [...this.#faults].sort(([a, x], [b, y]) => last(x) - last(y) || a - b);
+    const order = [...this.#faults].sort(([a, x], [b, y]) => rateRank(x) - rateRank(y) || a - b);
     for (const [id, { links }] of order) {
       for (const to of new Set(links.filter(([from]) => from === node).map(([, to]) => to)))
         ids.set(to, [...(ids.get(to) ?? []), id]);
     }
-    const each = [...ids].map(([to, list]): [NodeName, Wanted] => {
+    const each = [...ids].map(([to, list]): [NodeName, DesiredClass] => {
       const limited = list.some((id) => this.#faults.get(id)?.shaping.type === 'rate');
       const key = limited ? `${list.join()}>${to}` : list.join();
       return [to, { ids: list, key, addresses: this.#site.addresses(to) }];
@@ -233,9 +235,9 @@ export class LinkQueues {
     try {
       await this.#run(node, lines);
     } catch (error) {
-      await this.#keep(node, tree.classes).catch(() => {});
+      await this.#saveCounts(node, tree.classes).catch(() => {});
       this.#trees.delete(node);
-      this.#unclear.add(node);
+      this.#dirty.add(node);
       throw error;
     }
   }
@@ -244,54 +246,53 @@ export class LinkQueues {
   async #clear(node: NodeName): Promise<void> {
     const counts = await this.#read(node);
     if (counts.some((count) => count.handle === ROOT)) await this.#run(node, [REMOVE_ROOT_LINE]);
-    this.#unclear.delete(node);
+    this.#dirty.delete(node);
   }
 
   /** Waits until unused classes have sent their queued packets. */
   async #drain(node: NodeName, classes: readonly LinkClass[]): Promise<void> {
     const queues = classes.flatMap((each) => each.queues);
     const slow = queues.filter((each) => each.limits);
-    const lines = slow.map((each) => openLine(each.parent, each.handle));
+    const lines = slow.map((each) => liftRateLine(each.parent, each.handle));
     // If this fails, the packets leave at the limited rate.
-    if (lines.length > 0)
-      await this.#turns.take(node, () => this.#run(node, lines)).catch(() => {});
+    if (lines.length > 0) await this.#mutex.run(node, () => this.#run(node, lines)).catch(() => {});
     const handles = new Set(queues.map((each) => each.handle));
-    const end = performance.now() + DRAIN_MS;
+    const end = performance.now() + DRAIN_TIMEOUT_MS;
     for (;;) {
       const counts = await this.#read(node);
       const waiting = counts.some((count) => handles.has(count.handle) && count.waiting > 0);
       if (!waiting || performance.now() > end) return;
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
   }
 
   /** Removes classes, and the root qdisc together with the last one. */
   async #drop(node: NodeName, classes: readonly LinkClass[]): Promise<void> {
     const tree = this.#trees.get(node);
-    const there = classes.filter((each) => tree?.classes.has(each) === true);
-    if (tree === undefined || there.length === 0) return;
-    await this.#keep(node, there);
-    const all = there.length === tree.classes.size;
-    const lines = there.map(({ minor }) => removeClassLine(minor));
+    const existing = classes.filter((each) => tree?.classes.has(each) === true);
+    if (tree === undefined || existing.length === 0) return;
+    await this.#saveCounts(node, existing);
+    const all = existing.length === tree.classes.size;
+    const lines = existing.map(({ minor }) => removeClassLine(minor));
     await this.#run(node, all ? [REMOVE_ROOT_LINE] : lines);
-    for (const each of there) tree.classes.delete(each);
+    for (const each of existing) tree.classes.delete(each);
     if (all) this.#trees.delete(node);
   }
 
   /** Saves the counters of classes that are about to be removed. */
-  async #keep(node: NodeName, classes: Iterable<LinkClass>): Promise<void> {
+  async #saveCounts(node: NodeName, classes: Iterable<LinkClass>): Promise<void> {
     const queues = [...classes].flatMap((each) => each.queues);
     if (queues.length === 0) return;
     const counts = await this.#read(node);
-    for (const { id, handle: its } of queues) {
-      const count = counts.find((each) => each.handle === its);
-      if (count !== undefined) this.#past.get(id)?.push(count);
+    for (const { id, handle: queueHandle } of queues) {
+      const count = counts.find((each) => each.handle === queueHandle);
+      if (count !== undefined) this.#savedCounts.get(id)?.push(count);
     }
   }
 
   async #read(node: NodeName): Promise<QueueCount[]> {
     const show = ['tc', '-s', '-j', 'qdisc', 'show', 'dev', DEVICE];
-    return queueCounts(await this.#site.run(node, show));
+    return parseQueueCounts(await this.#site.run(node, show));
   }
 
   async #run(node: NodeName, lines: readonly string[]): Promise<void> {
@@ -300,7 +301,7 @@ export class LinkQueues {
 }
 
 /** The faults on one link, the key of their class and the addresses of the link's destination. */
-interface Wanted {
+interface DesiredClass {
   readonly ids: readonly number[];
   readonly key: string;
   readonly addresses: readonly string[];
@@ -311,12 +312,12 @@ function newTree(): Tree {
 }
 
 /** Sorts rate limits last. Otherwise their queue would count the packets that a later netem still holds. */
-function last({ shaping }: ShapedFault): number {
+function rateRank({ shaping }: ShapedFault): number {
   return shaping.type === 'rate' ? 1 : 0;
 }
 
 /** Computes a fault's counters from the statistics of its qdiscs. */
-function countersOf(shaping: LinkShaping, counts: readonly QueueCount[]): Counters {
+function computeCounters(shaping: LinkShaping, counts: readonly QueueCount[]): Counters {
   const sum = (of: (count: QueueCount) => number): number =>
     counts.reduce((total, count) => total + of(count), 0);
   const packets = sum((count) => count.packets);

@@ -5,8 +5,8 @@
 import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { probeNetns } from './probe.ts';
-import type { Heard, LabReport } from './shaping-lab.case.ts';
-import { tool } from './tool.ts';
+import type { Reception, LabReport } from './shaping-lab.case.ts';
+import { runTool } from './tool.ts';
 import { unshareCommand } from './unshare.ts';
 
 const { privilege, abilities } = await probeNetns();
@@ -21,15 +21,16 @@ async function run(names: readonly string[], prefix: readonly string[] = []): Pr
   const lab = fileURLToPath(new URL('./shaping-lab.case.ts', import.meta.url));
   const way = prefix.length > 0 ? 'root' : (privilege ?? 'root');
   const command = [...prefix, ...unshareCommand(way, [process.execPath, lab, ...names])];
-  const said = await tool(command, { timeoutMs: EMULATED_MS });
-  return JSON.parse(said.trim().split('\n').at(-1) as string) as LabReport;
+  const output = await runTool(command, { timeoutMs: EMULATED_MS });
+  return JSON.parse(output.trim().split('\n').at(-1) as string) as LabReport;
 }
 
-const times = ({ arrivals }: Heard): number[] => arrivals.map(({ ms }) => ms);
-const fastest = (heard: Heard): number => Math.min(...times(heard));
-const slowest = (heard: Heard): number => Math.max(...times(heard));
-const numbers = ({ arrivals }: Heard): number => new Set(arrivals.map((each) => each.number)).size;
-const overtaken = ({ arrivals }: Heard): number =>
+const times = ({ arrivals }: Reception): number[] => arrivals.map(({ ms }) => ms);
+const fastest = (received: Reception): number => Math.min(...times(received));
+const slowest = (received: Reception): number => Math.max(...times(received));
+const numbers = ({ arrivals }: Reception): number =>
+  new Set(arrivals.map((each) => each.number)).size;
+const overtaken = ({ arrivals }: Reception): number =>
   arrivals.filter(({ number }, i) => i > 0 && number < (arrivals[i - 1]?.number ?? 0)).length;
 /** Asserts that a count is the expected share of the total, within five standard deviations. */
 function expectShare(count: number, of: number, share: number): void {
@@ -39,15 +40,17 @@ function expectShare(count: number, of: number, share: number): void {
 }
 
 /** Returns the results of both paths to the affected node: its own address and its proxy address. */
-const struck = (report: LabReport, name: string): Heard[] => {
-  const { heard } = report.measured[name] as NonNullable<(typeof report.measured)[string]>;
-  return [heard.n2, heard.hub];
+const affected = (report: LabReport, name: string): Reception[] => {
+  const { heard: received } = report.measured[name] as NonNullable<
+    (typeof report.measured)[string]
+  >;
+  return [received.n2, received.hub];
 };
 const counters = (report: LabReport, name: string): Readonly<Record<string, number>> =>
   report.measured[name]?.counters ?? {};
 
 function expectRateAndCopies(report: LabReport): void {
-  const rate = report.measured['rate']?.heard.n2 as Heard;
+  const rate = report.measured['rate']?.heard.n2 as Reception;
   const { packetsPassed, packetsDiscarded, timesThrottled } = counters(report, 'rate');
   expect(packetsPassed).toBe(rate.arrivals.length);
   expect(packetsDiscarded).toBe(rate.sent - rate.arrivals.length);
@@ -55,9 +58,9 @@ function expectRateAndCopies(report: LabReport): void {
   // 80 kbit/s is 10 bytes per millisecond, after an initial burst of 3,200 bytes.
   expect(slowest(rate)).toBeGreaterThan((rate.arrivals.length * 1000 - 3200) / 10);
 
-  const heard = struck(report, 'duplicate');
-  for (const each of heard) expect(numbers(each)).toBe(each.sent);
-  const arrived = heard.reduce((sum, { arrivals }) => sum + arrivals.length, 0);
+  const received = affected(report, 'duplicate');
+  for (const each of received) expect(numbers(each)).toBe(each.sent);
+  const arrived = received.reduce((sum, { arrivals }) => sum + arrivals.length, 0);
   expectShare(arrived - 160, 160, 0.5);
   const { packetsDuplicated, packetsExposed } = counters(report, 'duplicate');
   if (packetsDuplicated === undefined) expect(packetsExposed).toBe(arrived);
@@ -65,8 +68,8 @@ function expectRateAndCopies(report: LabReport): void {
 }
 
 function expectUndone(report: LabReport): void {
-  for (const heard of [report.before, report.after])
-    for (const each of Object.values(heard)) {
+  for (const received of [report.before, report.after])
+    for (const each of Object.values(received)) {
       expect(each.arrivals).toHaveLength(each.sent);
       expect(fastest(each)).toBeLessThan(60);
     }
@@ -76,12 +79,12 @@ function expectUndone(report: LabReport): void {
 
 /** Asserts that faults on n1 → n2 do not affect n1 → n3. */
 function expectOthersSpared(report: LabReport): void {
-  for (const [name, { heard }] of Object.entries(report.measured)) {
+  for (const [name, { heard: received }] of Object.entries(report.measured)) {
     if (name === 'rate') continue;
-    expect(heard.n3.arrivals, name).toHaveLength(heard.n3.sent);
+    expect(received.n3.arrivals, name).toHaveLength(received.n3.sent);
     // Two CPUs may occasionally swap packets, but a fault would reorder dozens.
-    expect(overtaken(heard.n3), name).toBeLessThan(3);
-    expect(fastest(heard.n3), name).toBeLessThan(60);
+    expect(overtaken(received.n3), name).toBeLessThan(3);
+    expect(fastest(received.n3), name).toBeLessThan(60);
   }
 }
 
@@ -93,8 +96,12 @@ test.skipIf(!natively)('limits the rate and duplicates packets without netem', a
   expectUndone(report);
 });
 
-const why = netemHere ? '' : emulator.length > 0 ? ', emulated' : ' (skipped: no sch_netem here)';
-describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
+const skipNote = netemHere
+  ? ''
+  : emulator.length > 0
+    ? ', emulated'
+    : ' (skipped: no sch_netem here)';
+describe.skipIf(!netemHere && emulator.length === 0)(`netem${skipNote}`, () => {
   let report: LabReport;
   beforeAll(async () => {
     report = await run(NETEM, netemHere ? [] : emulator);
@@ -105,42 +112,43 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
   });
 
   test('delays packets by at least the minimum and with the requested distribution', () => {
-    for (const heard of ['delay', 'uniform', 'normal', 'pareto'].flatMap((name) =>
-      struck(report, name),
+    for (const received of ['delay', 'uniform', 'normal', 'pareto'].flatMap((name) =>
+      affected(report, name),
     ))
-      expect(numbers(heard)).toBe(heard.sent);
-    for (const heard of struck(report, 'delay')) expect(fastest(heard)).toBeGreaterThanOrEqual(80);
-    for (const heard of struck(report, 'uniform')) {
-      expect(fastest(heard)).toBeGreaterThanOrEqual(80);
-      expect(slowest(heard)).toBeGreaterThan(120);
+      expect(numbers(received)).toBe(received.sent);
+    for (const received of affected(report, 'delay'))
+      expect(fastest(received)).toBeGreaterThanOrEqual(80);
+    for (const received of affected(report, 'uniform')) {
+      expect(fastest(received)).toBeGreaterThanOrEqual(80);
+      expect(slowest(received)).toBeGreaterThan(120);
     }
-    for (const heard of struck(report, 'normal')) {
-      expect(fastest(heard)).toBeGreaterThanOrEqual(150 - 4 * 30);
-      expect(fastest(heard)).toBeLessThan(150);
-      expect(slowest(heard)).toBeGreaterThan(180);
+    for (const received of affected(report, 'normal')) {
+      expect(fastest(received)).toBeGreaterThanOrEqual(150 - 4 * 30);
+      expect(fastest(received)).toBeLessThan(150);
+      expect(slowest(received)).toBeGreaterThan(180);
     }
-    for (const heard of struck(report, 'pareto')) {
-      expect(fastest(heard)).toBeGreaterThanOrEqual(100 - (2 / 3) * 60);
-      expect(fastest(heard)).toBeLessThan(100);
-      expect(slowest(heard)).toBeGreaterThan(130);
+    for (const received of affected(report, 'pareto')) {
+      expect(fastest(received)).toBeGreaterThanOrEqual(100 - (2 / 3) * 60);
+      expect(fastest(received)).toBeLessThan(100);
+      expect(slowest(received)).toBeGreaterThan(130);
     }
     for (const name of ['delay', 'uniform', 'normal', 'pareto'])
       expect(counters(report, name)).toEqual({ packetsDelayed: 160, packetsDiscarded: 0 });
   });
 
   test('reorders packets without losing any, and counts them', () => {
-    const heard = struck(report, 'reorder');
-    for (const each of heard) expect(each.arrivals).toHaveLength(each.sent);
+    const received = affected(report, 'reorder');
+    for (const each of received) expect(each.arrivals).toHaveLength(each.sent);
     const { packetsReordered } = counters(report, 'reorder');
     expectShare(packetsReordered ?? 0, 160, 0.3);
-    expect(heard.reduce((sum, each) => sum + overtaken(each), 0)).toBeGreaterThan(10);
-    const held = heard.flatMap(times).filter((ms) => ms >= 60).length;
+    expect(received.reduce((sum, each) => sum + overtaken(each), 0)).toBeGreaterThan(10);
+    const held = received.flatMap(times).filter((ms) => ms >= 60).length;
     expect(held).toBeGreaterThanOrEqual(packetsReordered ?? 0);
   });
 
   test('corrupts packets so that the checksum rejects them and no bad data arrives', () => {
-    const heard = struck(report, 'corrupt');
-    const arrivals = heard.flatMap((each) => each.arrivals);
+    const received = affected(report, 'corrupt');
+    const arrivals = received.flatMap((each) => each.arrivals);
     expectShare(arrivals.length, 160, 0.6);
     expect(arrivals.filter(({ intact }) => !intact)).toEqual([]);
     expect(counters(report, 'corrupt')).toEqual({ packetsExposed: 160, packetsDiscarded: 0 });
@@ -150,8 +158,8 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
 
   test('adds up two delays on a link, and keeps one and all queued packets when the other is healed', () => {
     const { both, during, second } = report.together as NonNullable<LabReport['together']>;
-    for (const heard of [both, during, second])
-      for (const target of [heard.n2, heard.hub]) expect(numbers(target)).toBe(target.sent);
+    for (const received of [both, during, second])
+      for (const target of [received.n2, received.hub]) expect(numbers(target)).toBe(target.sent);
     expect(fastest(both.n2)).toBeGreaterThanOrEqual(210);
     expect(slowest(during.n2)).toBeGreaterThanOrEqual(210);
     expect(fastest(during.n2)).toBeLessThan(210);
@@ -161,9 +169,9 @@ describe.skipIf(!netemHere && emulator.length === 0)(`netem${why}`, () => {
   });
 
   test('leaves other faults intact when tc rejects one', () => {
-    const { said, other } = report.refused as NonNullable<LabReport['refused']>;
+    const { said: output, other } = report.refused as NonNullable<LabReport['refused']>;
     // Older kernels accept both faults.
-    if (said !== '') expect(said).toContain('cannot mix duplicating netems');
+    if (output !== '') expect(output).toContain('cannot mix duplicating netems');
     expect(numbers(other.n2)).toBe(other.n2.sent);
     expect(fastest(other.n2)).toBeGreaterThanOrEqual(80);
     expect(fastest(other.n3)).toBeLessThan(60);

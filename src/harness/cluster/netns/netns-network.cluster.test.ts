@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Link } from '../../nemesis/fault.ts';
 import type { Counters } from '../testbed/network.ts';
-import type { Heard, Order } from './lab.case.ts';
+import type { Received, LabCommand } from './lab.case.ts';
 import { NETNS } from './addresses.ts';
 import { probeNetns } from './probe.ts';
 import { findTool, toolPath } from './tool.ts';
@@ -35,7 +35,7 @@ class Lab {
   readonly outer: ChildProcess;
   readonly #open = new Map<
     number,
-    { resolve(answer: unknown): void; reject(error: Error): void }
+    { resolve(response: unknown): void; reject(error: Error): void }
   >();
   #number = 0;
 
@@ -52,23 +52,31 @@ class Lab {
     });
     this.outer.on(
       'message',
-      ({ number, answer, error }: { number: number; answer?: unknown; error?: string }) => {
+      ({
+        number,
+        answer: response,
+        error,
+      }: {
+        number: number;
+        answer?: unknown;
+        error?: string;
+      }) => {
         const call = this.#open.get(number);
         this.#open.delete(number);
-        if (error === undefined) call?.resolve(answer);
+        if (error === undefined) call?.resolve(response);
         else call?.reject(new Error(error));
       },
     );
   }
 
   ready(): Promise<unknown> {
-    return this.#answer(0);
+    return this.#response(0);
   }
 
-  ask<T>(order: Order): Promise<T> {
+  ask<T>(order: LabCommand): Promise<T> {
     const number = ++this.#number;
     this.outer.send({ number, order });
-    return this.#answer(number) as Promise<T>;
+    return this.#response(number) as Promise<T>;
   }
 
   /** Sends a datagram over every link, directly and through the hub, and returns the links on which none arrived. */
@@ -115,8 +123,8 @@ class Lab {
   async #hear(count: number, type: string): Promise<string[]> {
     const texts: string[] = [];
     for (let quiet = 0; quiet < 30 && texts.length < count; quiet++) {
-      const heard = await this.ask<Heard>({ do: 'heard' });
-      const fresh = Object.values(heard)
+      const received = await this.ask<Received>({ do: 'heard' });
+      const fresh = Object.values(received)
         .flat()
         .filter((message) => message.type === type);
       for (const message of fresh) texts.push('text' in message ? message.text : '');
@@ -126,7 +134,7 @@ class Lab {
     return texts;
   }
 
-  #answer(number: number): Promise<unknown> {
+  #response(number: number): Promise<unknown> {
     return new Promise((resolve, reject) => this.#open.set(number, { resolve, reject }));
   }
 }

@@ -7,9 +7,15 @@ import { UserError } from '../../../base/user-error.ts';
 import type { Network } from '../testbed/network.ts';
 import { NETNS } from './addresses.ts';
 import type { IptablesName } from './fault-rules.ts';
-import { insideNode, layNetwork, layNode, removeNetwork, removeNode } from './lay-network.ts';
+import {
+  insideNode,
+  createNetwork,
+  createNodeNamespace,
+  removeNetwork,
+  removeNode,
+} from './lay-network.ts';
 import { NodePackets } from './node-packets.ts';
-import { ToolFailed } from './tool.ts';
+import { ToolError } from './tool.ts';
 import { prepareMounts } from './unshare.ts';
 
 export interface NetnsOptions {
@@ -33,11 +39,11 @@ export class NetnsNetwork implements Network {
   async create(nodes: readonly NodeName[]): Promise<void> {
     this.#nodes = nodes;
     await step('mount a private /run for the namespaces', () => prepareMounts(this.#keep));
-    await step(`create the network for ${nodes.length} nodes`, () => layNetwork(nodes));
+    await step(`create the network for ${nodes.length} nodes`, () => createNetwork(nodes));
   }
 
   async add(node: NodeName): Promise<void> {
-    await step(`create the namespace of ${node}`, () => layNode(node));
+    await step(`create the namespace of ${node}`, () => createNodeNamespace(node));
     this.#nodes = [...this.#nodes, node];
   }
 
@@ -73,13 +79,13 @@ export class NetnsNetwork implements Network {
   }
 }
 
-async function step(what: string, fn: () => Promise<void>): Promise<void> {
+async function step(action: string, fn: () => Promise<void>): Promise<void> {
   try {
     await fn();
   } catch (error) {
-    if (!(error instanceof ToolFailed)) throw error;
+    if (!(error instanceof ToolError)) throw error;
     throw new UserError(
-      `could not ${what}: ${error.message}`,
+      `could not ${action}: ${error.message}`,
       'Run hermes doctor to see what is missing.',
     );
   }

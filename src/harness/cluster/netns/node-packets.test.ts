@@ -3,15 +3,15 @@ import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import { NodePackets } from './node-packets.ts';
-import { PretendedTc } from './pretended-tc.case.ts';
+import { FakeTc } from './pretended-tc.case.ts';
 import type { Site } from './site.ts';
 
 const LINKS: readonly Link[] = [['n1', 'n2']];
 const UNKNOWN = 'Error: Specified qdisc kind is unknown.';
 
 /** A site with an in-memory tc and an iptables that counts nothing. `lacks` lists the missing kernel modules. */
-class Pretended implements Site {
-  readonly tc = new PretendedTc();
+class FakeSite implements Site {
+  readonly tc = new FakeTc();
   readonly calls: string[] = [];
   readonly #lacks: readonly string[];
 
@@ -41,7 +41,7 @@ class Pretended implements Site {
 
 describe('node packets', () => {
   test('are delayed by netem, which is probed only once', async () => {
-    const site = new Pretended();
+    const site = new FakeSite();
     const packets = new NodePackets('iptables', site);
     for (const shape of ['delay', 'reorder', 'corrupt', 'rate', 'duplicate'] as const)
       expect(await packets.can(shape, 'n1')).toBe(true);
@@ -55,7 +55,7 @@ describe('node packets', () => {
   });
 
   test('are duplicated and counted by an iptables rule if possible, and by netem otherwise', async () => {
-    const site = new Pretended();
+    const site = new FakeSite();
     const packets = new NodePackets('iptables', site);
     await packets.apply(1, LINKS, { type: 'duplicate', percent: 10 });
     expect(site.tc.kernel('n1').root).toBe(false);
@@ -67,7 +67,7 @@ describe('node packets', () => {
     await packets.apply(1, LINKS, { type: 'lose', percent: 10, burst: 1 });
     expect(await packets.undo(1)).toEqual({ packets: 5, bytes: 300 });
 
-    const without = new Pretended('TEE');
+    const without = new FakeSite('TEE');
     const others = new NodePackets('iptables', without);
     await others.apply(1, LINKS, { type: 'duplicate', percent: 10 });
     expect(without.tc.pass('n1', '10.219.7.2')).toEqual(['netem limit 20000 duplicate 10%']);
@@ -75,20 +75,20 @@ describe('node packets', () => {
   });
 
   test('support rate limits and duplication without netem, with a reason for the rest', async () => {
-    const packets = new NodePackets('iptables', new Pretended('netem'));
+    const packets = new NodePackets('iptables', new FakeSite('netem'));
     expect(await packets.can('rate', 'n1')).toBe(true);
     expect(await packets.can('duplicate', 'n1')).toBe(true);
     expect(await packets.can('delay', 'n1')).toBe('the kernel has no sch_netem');
     await expect(packets.apply(1, LINKS, { type: 'corrupt', percent: 10 })).rejects.toThrow(
       'the kernel has no sch_netem',
     );
-    const bare = new NodePackets('iptables', new Pretended('netem', 'tbf', 'TEE'));
+    const bare = new NodePackets('iptables', new FakeSite('netem', 'tbf', 'TEE'));
     expect(await bare.can('duplicate', 'n1')).toBe('the kernel has no sch_netem');
     expect(await bare.can('rate', 'n1')).toBe('the kernel has no sch_tbf');
   });
 
   test('report a transient probe failure and probe again', async () => {
-    const site = new Pretended();
+    const site = new FakeSite();
     const packets = new NodePackets('iptables', site);
     site.tc.refuse = () => 'Operation not permitted';
     expect(await packets.can('rate', 'n1')).toMatch('not permitted');
@@ -104,13 +104,13 @@ describe('node packets', () => {
   });
 
   test('are untouched by a fault without links', async () => {
-    const site = new Pretended();
+    const site = new FakeSite();
     await new NodePackets('iptables', site).apply(1, [], { type: 'rate', kbit: 64 });
     expect([...site.tc.lines, ...site.calls]).toEqual([]);
   });
 
   test('restore rules and queues in a recreated network and forget those of a removed node', async () => {
-    const site = new Pretended();
+    const site = new FakeSite();
     const packets = new NodePackets('iptables', site);
     await packets.apply(1, LINKS, { type: 'cut' });
     await packets.apply(2, LINKS, { type: 'rate', kbit: 64 });
@@ -131,7 +131,7 @@ describe('node packets', () => {
   });
 
   test('have their connections reset through the site', async () => {
-    const site = new Pretended();
+    const site = new FakeSite();
     expect(await new NodePackets('iptables', site).disconnect(LINKS)).toBe(1);
     expect(site.calls).toEqual(['n1: ss -HKtn ( dst 10.219.7.102 or dst 10.219.7.2 )']);
   });

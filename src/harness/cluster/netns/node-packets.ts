@@ -3,13 +3,13 @@
  * packets, and tc does the rest. Each kernel feature is probed once, on first use.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { within } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/within.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 import type { Counters, LinkShape, PacketFaults } from '../testbed/network.ts';
 import { disconnect, FaultRules, type IptablesName } from './fault-rules.ts';
 import { LinkQueues } from './link-queues.ts';
-import { isPassing, tryCopies, tryNetem, tryRate } from './shaping-abilities.ts';
+import { isTransient, probeDuplication, probeNetem, probeRate } from './shaping-abilities.ts';
 import { NETNS_SITE, type Site } from './site.ts';
 
 export class NodePackets implements PacketFaults {
@@ -18,8 +18,8 @@ export class NodePackets implements PacketFaults {
   readonly #rules: FaultRules;
   readonly #queues: LinkQueues;
   /** The faults whose rules duplicate packets instead of dropping them. */
-  readonly #copying = new Set<number>();
-  readonly #tried = new Map<string, Promise<true | string>>();
+  readonly #duplicating = new Set<number>();
+  readonly #probes = new Map<string, Promise<true | string>>();
 
   /** @param iptables The variant that works at this site. */
   constructor(iptables: IptablesName, site: Site = NETNS_SITE) {
@@ -35,26 +35,26 @@ export class NodePackets implements PacketFaults {
     if (this.#rules.has(id)) throw new RangeError(`fault ${id} is already active`);
     const first = links[0]?.[0];
     if (first === undefined) return;
-    const able = await this.can(effect.type, first);
-    if (able !== true) throw new Error(able);
+    const support = await this.can(effect.type, first);
+    if (support !== true) throw new Error(support);
     // An iptables rule is preferred to netem, because it counts the duplicates and allows several such faults at once.
-    if (effect.type === 'duplicate' && (await this.#copies(first)) === true) {
+    if (effect.type === 'duplicate' && (await this.#probeDuplication(first)) === true) {
       await this.#rules.apply(id, links, effect);
-      this.#copying.add(id);
+      this.#duplicating.add(id);
     } else await this.#queues.apply(id, links, effect);
   }
 
   async can(shape: LinkShape, node: NodeName): Promise<true | string> {
-    if (shape === 'rate') return this.#once('rate', () => tryRate(this.#site, node));
-    const netem = await this.#once('netem', () => tryNetem(this.#site, node));
+    if (shape === 'rate') return this.#probeOnce('rate', () => probeRate(this.#site, node));
+    const netem = await this.#probeOnce('netem', () => probeNetem(this.#site, node));
     if (netem === true || shape !== 'duplicate') return netem;
-    return (await this.#copies(node)) === true ? true : netem;
+    return (await this.#probeDuplication(node)) === true ? true : netem;
   }
 
   async undo(id: number): Promise<Counters> {
     if (this.#queues.has(id)) return this.#queues.undo(id);
     const { packets, bytes } = await this.#rules.undo(id);
-    return this.#copying.delete(id) ? { packetsDuplicated: packets } : { packets, bytes };
+    return this.#duplicating.delete(id) ? { packetsDuplicated: packets } : { packets, bytes };
   }
 
   disconnect(links: readonly Link[]): Promise<number> {
@@ -76,13 +76,13 @@ export class NodePackets implements PacketFaults {
     await this.#queues.renew(node);
   }
 
-  #copies(node: NodeName): Promise<true | string> {
-    return this.#once('copies', () => tryCopies(this.#site, this.#iptables, node));
+  #probeDuplication(node: NodeName): Promise<true | string> {
+    return this.#probeOnce('copies', () => probeDuplication(this.#site, this.#iptables, node));
   }
 
-  async #once(what: string, attempt: () => Promise<true | string>): Promise<true | string> {
-    const answer = await within(this.#tried, what, attempt);
-    if (isPassing(answer)) this.#tried.delete(what);
-    return answer;
+  async #probeOnce(feature: string, attempt: () => Promise<true | string>): Promise<true | string> {
+    const result = await getOrCreate(this.#probes, feature, attempt);
+    if (isTransient(result)) this.#probes.delete(feature);
+    return result;
   }
 }

@@ -9,7 +9,7 @@ interface Table {
   readonly chains: Map<string, string[]>;
 }
 
-export class PretendedIptables implements Site {
+export class FakeIptables implements Site {
   readonly calls: string[] = [];
   /** Returns the error with which a command should fail, if any. If `late` is set, it fails after taking effect. */
   refuse: (node: string, command: string) => { why: string; late?: boolean } | undefined = () =>
@@ -25,9 +25,9 @@ export class PretendedIptables implements Site {
     this.calls.push(`${node} ${command}`);
     const refused = this.refuse(node, command);
     if (refused !== undefined && refused.late !== true) throw new Error(refused.why);
-    const said = command.endsWith('-save') ? this.#save(node) : this.#restore(node, input);
+    const output = command.endsWith('-save') ? this.#save(node) : this.#restore(node, input);
     if (refused !== undefined) throw new Error(refused.why);
-    return said;
+    return output;
   }
 
   /** Simulates the recreation of a node's network. */
@@ -73,8 +73,8 @@ export class PretendedIptables implements Site {
 }
 
 function change(chains: Map<string, string[]>, line: string): void {
-  const made = /^:(\S+)/.exec(line)?.[1];
-  if (made !== undefined) return void chains.set(made, []);
+  const created = /^:(\S+)/.exec(line)?.[1];
+  if (created !== undefined) return void chains.set(created, []);
   const [, flag, name = '', rule = ''] = /^-(\w) (\S+) ?(.*)$/.exec(line) ?? [];
   if (flag === undefined) return;
   const rules = chains.get(name);

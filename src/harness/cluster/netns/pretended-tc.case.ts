@@ -29,7 +29,7 @@ const none = (): Kernel => ({
   filters: new Map(),
 });
 
-export class PretendedTc implements Site {
+export class FakeTc implements Site {
   readonly #kernels = new Map<NodeName, Kernel>();
   /** Every command that was applied, with its node. */
   readonly lines: string[] = [];
@@ -52,7 +52,7 @@ export class PretendedTc implements Site {
     const lines =
       argv[1] === '-batch' ? (input ?? '').trim().split('\n') : [argv.slice(1).join(' ')];
     for (const [at, line] of lines.entries()) {
-      const refused = this.refuse(node, line) ?? obey(kernel, line);
+      const refused = this.refuse(node, line) ?? applyCommand(kernel, line);
       if (refused !== undefined) throw new Error(`${refused}; Command failed -:${at + 1}`);
       this.lines.push(`${node}: ${line}`);
     }
@@ -99,7 +99,7 @@ function shown({ handle, parent, packets, qlen, drops, requeues, overlimits }: Q
 }
 
 /** Applies a command. Returns the error if it is rejected. */
-function obey(kernel: Kernel, line: string): string | undefined {
+function applyCommand(kernel: Kernel, line: string): string | undefined {
   const words = line.split(' ');
   const after = (word: string): string => words[words.indexOf(word) + 1] as string;
   switch (words.slice(0, 2).join(' ')) {

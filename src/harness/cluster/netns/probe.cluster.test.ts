@@ -1,22 +1,22 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { ABILITIES } from './abilities.ts';
-import { netnsTrouble, probeNetns } from './probe.ts';
-import { findTool, tool } from './tool.ts';
-import { ownPrivilege, unshareCommand } from './unshare.ts';
+import { NETWORK_FEATURES } from './abilities.ts';
+import { findNetnsBlocker, probeNetns } from './probe.ts';
+import { findTool, runTool } from './tool.ts';
+import { currentPrivilege, unshareCommand } from './unshare.ts';
 
 const isRoot = process.getuid?.() === 0;
 
 test('reports each feature as available, or with a reason and a fix', async () => {
   const probe = await probeNetns();
-  expect(Object.keys(probe.abilities)).toEqual([...ABILITIES]);
+  expect(Object.keys(probe.abilities)).toEqual([...NETWORK_FEATURES]);
   for (const found of Object.values(probe.abilities)) {
     if (found === true) continue;
     expect(found.reason).not.toBe('');
     expect(found.fix).toMatch(/\.$/);
   }
   // Dropping packets needs both iptables and the privilege to create the network.
-  if (netnsTrouble(probe) === undefined)
+  if (findNetnsBlocker(probe) === undefined)
     expect([probe.iptables, probe.privilege]).not.toContain(null);
 });
 
@@ -27,12 +27,12 @@ test('lists the programs to install when they are missing', async () => {
   try {
     // The sbin directories are searched too, so they must be hidden as well.
     const inside = `mount --bind ${empty} /usr/sbin && mount --bind ${empty} /sbin; exec "$@"`;
-    const shell = unshareCommand(ownPrivilege(), ['/bin/sh', '-c', inside, 'sh']);
+    const shell = unshareCommand(currentPrivilege(), ['/bin/sh', '-c', inside, 'sh']);
     const command = [...shell, process.execPath, '--input-type=module', '-e', code];
-    const probe = JSON.parse(await tool(command)) as Awaited<ReturnType<typeof probeNetns>>;
+    const probe = JSON.parse(await runTool(command)) as Awaited<ReturnType<typeof probeNetns>>;
     expect(probe.privilege).toBeNull();
-    expect(netnsTrouble(probe)?.reason).toMatch(/^not installed: .*iptables-restore/);
-    expect(netnsTrouble(probe)?.fix).toContain('apt-get install');
+    expect(findNetnsBlocker(probe)?.reason).toMatch(/^not installed: .*iptables-restore/);
+    expect(findNetnsBlocker(probe)?.fix).toContain('apt-get install');
   } finally {
     rmSync(empty, { recursive: true });
   }
@@ -41,30 +41,32 @@ test('lists the programs to install when they are missing', async () => {
 test.skipIf(!isRoot)(
   'keeps a requested directory under /run visible inside the namespaces',
   async () => {
-    const folder = mkdtempSync('/run/hermes-keep-');
+    const directory = mkdtempSync('/run/hermes-keep-');
     try {
-      writeFileSync(`${folder}/here`, '');
+      writeFileSync(`${directory}/here`, '');
       const url = new URL('./unshare.ts', import.meta.url).href;
       const code = `
       const { prepareMounts } = await import('${url}');
       const { readdirSync, writeFileSync } = await import('node:fs');
-      await prepareMounts(['${folder}', '/tmp']);
-      writeFileSync('${folder}/from-inside', '');
-      console.log(JSON.stringify([readdirSync('/run').sort(), readdirSync('${folder}').sort()]));`;
+      await prepareMounts(['${directory}', '/tmp']);
+      writeFileSync('${directory}/from-inside', '');
+      console.log(JSON.stringify([readdirSync('/run').sort(), readdirSync('${directory}').sort()]));`;
       const command = [process.execPath, '--input-type=module', '-e', code];
-      const said = JSON.parse(await tool(unshareCommand('root', command))) as string[][];
-      const name = folder.slice('/run/'.length);
-      expect(said[0]).toEqual(expect.arrayContaining([name, 'lock', 'netns']));
-      expect(said[1]).toEqual(['from-inside', 'here']);
+      const output = JSON.parse(await runTool(unshareCommand('root', command))) as string[][];
+      const name = directory.slice('/run/'.length);
+      expect(output[0]).toEqual(expect.arrayContaining([name, 'lock', 'netns']));
+      expect(output[1]).toEqual(['from-inside', 'here']);
     } finally {
-      rmSync(folder, { recursive: true });
+      rmSync(directory, { recursive: true });
     }
   },
 );
 
 test('reports the command, exit status and stderr of a failure', async () => {
-  await expect(tool(['ls', '/nowhere'])).rejects.toThrow(/^ls \/nowhere: exit 2: .*No such file/);
-  await expect(tool(['no-such-program'])).rejects.toThrow(/ENOENT/);
-  await expect(tool(['sleep', '5'], { timeoutMs: 50 })).rejects.toThrow('killed by SIGKILL');
+  await expect(runTool(['ls', '/nowhere'])).rejects.toThrow(
+    /^ls \/nowhere: exit 2: .*No such file/,
+  );
+  await expect(runTool(['no-such-program'])).rejects.toThrow(/ENOENT/);
+  await expect(runTool(['sleep', '5'], { timeoutMs: 50 })).rejects.toThrow('killed by SIGKILL');
   expect(findTool('no-such-program')).toBeUndefined();
 });

@@ -3,35 +3,37 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ABILITIES, measureAbilities, type Measured } from './abilities.ts';
-import { layNetwork, removeNetwork } from './lay-network.ts';
-import { netnsTrouble, probeNetns } from './probe.ts';
+import { NETWORK_FEATURES, probeFeatures, type FeatureProbe } from './abilities.ts';
+import { createNetwork, removeNetwork } from './lay-network.ts';
+import { findNetnsBlocker, probeNetns } from './probe.ts';
 
 const real = { path: process.env['PATH'], platform: process.platform };
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'hermes-probe-'));
+  directory = mkdtempSync(join(tmpdir(), 'hermes-probe-'));
   for (const name of ['ip', 'ss', 'tc', 'mount', 'nsenter', 'iptables-restore', 'iptables-save'])
     program(name, 'exit 1');
-  process.env['PATH'] = `${folder}:${real.path}`;
+  process.env['PATH'] = `${directory}:${real.path}`;
 });
 afterEach(() => {
   process.env['PATH'] = real.path;
   Object.defineProperty(process, 'platform', { value: real.platform });
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 function program(name: string, script: string): void {
-  writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`);
-  chmodSync(join(folder, name), 0o755);
+  writeFileSync(join(directory, name), `#!/bin/sh\n${script}\n`);
+  chmodSync(join(directory, name), 0o755);
 }
 
 /** Returns the output that the process inside the namespaces would print. */
 function inside(
-  abilities: Partial<Measured['abilities']>,
-  iptables: Measured['iptables'] = 'iptables',
+  abilities: Partial<FeatureProbe['abilities']>,
+  iptables: FeatureProbe['iptables'] = 'iptables',
 ): void {
-  const all = Object.fromEntries(ABILITIES.map((ability) => [ability, abilities[ability] ?? true]));
+  const all = Object.fromEntries(
+    NETWORK_FEATURES.map((ability) => [ability, abilities[ability] ?? true]),
+  );
   program('unshare', `echo '${JSON.stringify({ iptables, abilities: all })}'`);
 }
 
@@ -39,7 +41,7 @@ describe('probeNetns', () => {
   test('returns the features probed inside and suggests fixes for failures', async () => {
     inside({ netem: 'qdisc kind is unknown' });
     const probe = await probeNetns();
-    expect(netnsTrouble(probe)).toBeUndefined();
+    expect(findNetnsBlocker(probe)).toBeUndefined();
     expect(probe.iptables).toBe('iptables');
     expect(probe.abilities.netem).toMatchObject({
       reason: 'qdisc kind is unknown',
@@ -49,7 +51,7 @@ describe('probeNetns', () => {
 
   test('reports netns as unusable if rules cannot drop packets', async () => {
     inside({ drop: 'no table', loss: 'no table' }, null);
-    expect(netnsTrouble(await probeNetns())).toMatchObject({
+    expect(findNetnsBlocker(await probeNetns())).toMatchObject({
       reason: 'no table',
       fix: expect.stringContaining('modprobe -a nf_tables ip_tables'),
     });
@@ -59,12 +61,12 @@ describe('probeNetns', () => {
     program('unshare', 'echo "unshare failed: Operation not permitted" >&2; exit 1');
     const probe = await probeNetns();
     expect(probe.privilege).toBeNull();
-    const trouble = netnsTrouble(probe);
-    expect(trouble?.reason).toContain('Operation not permitted');
+    const problem = findNetnsBlocker(probe);
+    expect(problem?.reason).toContain('Operation not permitted');
     // Root is not advised to become root or to change settings for other users.
     if (userInfo().uid === 0)
-      expect(trouble?.fix).toMatch(/--cap-add SYS_ADMIN --cap-add NET_ADMIN/);
-    else expect(trouble?.fix).toMatch(/as root/i);
+      expect(problem?.fix).toMatch(/--cap-add SYS_ADMIN --cap-add NET_ADMIN/);
+    else expect(problem?.fix).toMatch(/as root/i);
   });
 
   test('treats namespaces whose network carries no packets as unavailable', async () => {
@@ -74,7 +76,7 @@ describe('probeNetns', () => {
 
   test('reports no namespaces outside Linux', async () => {
     Object.defineProperty(process, 'platform', { value: 'darwin' });
-    expect(netnsTrouble(await probeNetns())).toMatchObject({
+    expect(findNetnsBlocker(await probeNetns())).toMatchObject({
       reason: 'network namespaces require Linux',
       fix: expect.stringContaining('--runtime process'),
     });
@@ -83,22 +85,22 @@ describe('probeNetns', () => {
 
 test('skips the other probes if the network cannot be created', async () => {
   program('mount', 'echo "mount: permission denied" >&2; exit 32');
-  const { iptables, abilities } = await measureAbilities();
+  const { iptables, abilities } = await probeFeatures();
   expect(iptables).toBeNull();
   expect(abilities.network).toContain('permission denied');
-  expect(new Set(ABILITIES.slice(1).map((ability) => abilities[ability]))).toEqual(
+  expect(new Set(NETWORK_FEATURES.slice(1).map((ability) => abilities[ability]))).toEqual(
     new Set(['not probed, because the network could not be created']),
   );
 });
 
 test('creates a network with one command for the hub and one per node', async () => {
-  program('ip', `{ echo "ip $*"; cat; echo; } >> ${folder}/called.$$`);
-  await layNetwork(['n1', 'n2']);
+  program('ip', `{ echo "ip $*"; cat; echo; } >> ${directory}/called.$$`);
+  await createNetwork(['n1', 'n2']);
   await removeNetwork(['n1', 'n2']);
   const calls = new Set(
-    readdirSync(folder)
+    readdirSync(directory)
       .filter((name) => name.startsWith('called.'))
-      .map((name) => readFileSync(join(folder, name), 'utf8')),
+      .map((name) => readFileSync(join(directory, name), 'utf8')),
   );
   expect(calls.size).toBe(4);
   const text = [...calls].join('\n');

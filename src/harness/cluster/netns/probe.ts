@@ -6,14 +6,14 @@
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { recordOf } from '../../../base/record-of.ts';
-import { ABILITIES, type Ability, type Measured } from './abilities.ts';
+import { fromKeys } from '../../../base/record-of.ts';
+import { NETWORK_FEATURES, type NetworkFeature, type FeatureProbe } from './abilities.ts';
 import type { IptablesName } from './fault-rules.ts';
-import { findTool, tool } from './tool.ts';
-import { ownPrivilege, unshareCommand, type Privilege } from './unshare.ts';
+import { findTool, runTool } from './tool.ts';
+import { currentPrivilege, unshareCommand, type Privilege } from './unshare.ts';
 
 /** A failed check, with one sentence each for the reason and the suggested fix. */
-export interface Trouble {
+export interface Problem {
   readonly reason: string;
   readonly fix: string;
 }
@@ -23,11 +23,11 @@ export interface NetnsProbe {
   readonly privilege: Privilege | null;
   /** The iptables variant that can drop packets, or null if none can. */
   readonly iptables: IptablesName | null;
-  readonly abilities: Readonly<Record<Ability, true | Trouble>>;
+  readonly abilities: Readonly<Record<NetworkFeature, true | Problem>>;
 }
 
 /** Returns the problem that prevents netns clusters from running, if any. */
-export function netnsTrouble(probe: NetnsProbe): Trouble | undefined {
+export function findNetnsBlocker(probe: NetnsProbe): Problem | undefined {
   const { network, drop } = probe.abilities;
   if (network !== true) return network;
   return drop === true ? undefined : drop;
@@ -36,16 +36,17 @@ export function netnsTrouble(probe: NetnsProbe): Trouble | undefined {
 /** Runs the probe. Failures are reported in the result rather than thrown. */
 export async function probeNetns(): Promise<NetnsProbe> {
   const missing = missingPrograms();
-  if (missing !== undefined) return nothing(missing);
-  const own = ownPrivilege();
-  const tries: Privilege[] = own === 'root' ? ['root', 'user-namespace'] : ['user-namespace'];
-  let first: Trouble | undefined;
-  for (const privilege of tries) {
+  if (missing !== undefined) return unavailable(missing);
+  const current = currentPrivilege();
+  const privileges: Privilege[] =
+    current === 'root' ? ['root', 'user-namespace'] : ['user-namespace'];
+  let first: Problem | undefined;
+  for (const privilege of privileges) {
     const measured = await measure(privilege);
     if ('reason' in measured) first ??= measured;
-    else return explained(privilege, measured);
+    else return withFixes(privilege, measured);
   }
-  return nothing(first as Trouble);
+  return unavailable(first as Problem);
 }
 
 /** The programs that the netns runtime needs, by Debian package. */
@@ -55,10 +56,10 @@ const PROGRAMS: Readonly<Record<string, readonly string[]>> = {
   iptables: ['iptables-restore', 'iptables-save'],
 };
 
-function missingPrograms(): Trouble | undefined {
+function missingPrograms(): Problem | undefined {
   if (process.platform !== 'linux') {
-    const why = 'network namespaces require Linux';
-    return { reason: why, fix: 'Use --runtime process, whose link proxy needs no privileges.' };
+    const reason = 'network namespaces require Linux';
+    return { reason, fix: 'Use --runtime process, whose link proxy needs no privileges.' };
   }
   const lacking = Object.entries(PROGRAMS).filter(([, names]) =>
     names.some((name) => !findTool(name)),
@@ -76,30 +77,32 @@ function missingPrograms(): Trouble | undefined {
  * Returns the problem that prevents unprivileged users from creating namespaces, if any. Only root needs this check,
  * because `probeNetns` already covers it for other users. It works only on Linux.
  */
-export async function userNamespaceTrouble(): Promise<Trouble | undefined> {
-  if (ownPrivilege() !== 'root') return undefined;
+export async function checkUserNamespaces(): Promise<Problem | undefined> {
+  if (currentPrivilege() !== 'root') return undefined;
   const nobody = ['setpriv', '--reuid', '65534', '--regid', '65534', '--clear-groups', '--'];
   try {
-    await tool([...nobody, ...unshareCommand('user-namespace', ['true'])]);
+    await runTool([...nobody, ...unshareCommand('user-namespace', ['true'])]);
     return undefined;
   } catch (error) {
-    return { reason: (error as Error).message, fix: mendNamespaces('user-namespace') };
+    return { reason: (error as Error).message, fix: suggestNamespaceFix('user-namespace') };
   }
 }
 
 /** The probe normally takes 0.3 s, but much longer on an emulated or very busy machine. */
-const PATIENCE_MS = 40_000;
+const PROBE_TIMEOUT_MS = 40_000;
 
-async function measure(privilege: Privilege): Promise<Measured | Trouble> {
+async function measure(privilege: Privilege): Promise<FeatureProbe | Problem> {
   const entry = fileURLToPath(new URL(`./abilities${extname(import.meta.url)}`, import.meta.url));
   try {
     const command = unshareCommand(privilege, [process.execPath, entry]);
-    const said = await tool(command, { timeoutMs: PATIENCE_MS });
-    const measured = JSON.parse(said) as Measured;
+    const output = await runTool(command, { timeoutMs: PROBE_TIMEOUT_MS });
+    const measured = JSON.parse(output) as FeatureProbe;
     const { network } = measured.abilities;
-    return network === true ? measured : { reason: network, fix: mendNamespaces(ownPrivilege()) };
+    return network === true
+      ? measured
+      : { reason: network, fix: suggestNamespaceFix(currentPrivilege()) };
   } catch (error) {
-    return { reason: (error as Error).message, fix: mendNamespaces(ownPrivilege()) };
+    return { reason: (error as Error).message, fix: suggestNamespaceFix(currentPrivilege()) };
   }
 }
 
@@ -107,22 +110,22 @@ async function measure(privilege: Privilege): Promise<Measured | Trouble> {
  * Suggests a fix for a failure to create namespaces. For unprivileged users the cause is usually a sysctl. For root it
  * is usually a container with reduced capabilities.
  */
-function mendNamespaces(privilege: Privilege): string {
+function suggestNamespaceFix(privilege: Privilege): string {
   if (privilege === 'root')
     return 'Root lacks some capabilities here. If this is a container, start it with --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined.';
-  const userSwitches: readonly (readonly [string, string, string])[] = [
+  const sysctls: readonly (readonly [string, string, string])[] = [
     ['kernel/unprivileged_userns_clone', '0', '1'],
     ['kernel/apparmor_restrict_unprivileged_userns', '1', '0'],
     ['user/max_user_namespaces', '0', '10000'],
   ];
-  for (const [path, bad, good] of userSwitches) {
-    if (kernelSwitch(path) === bad)
+  for (const [path, bad, good] of sysctls) {
+    if (readSysctl(path) === bad)
       return `As root: sysctl ${path.replaceAll('/', '.')}=${good}, or run as root.`;
   }
   return 'Run as root, or enable user namespaces. In a container, enable them with --security-opt seccomp=unconfined --security-opt systempaths=unconfined.';
 }
 
-function kernelSwitch(path: string): string | undefined {
+function readSysctl(path: string): string | undefined {
   try {
     return readFileSync(`/proc/sys/${path}`, 'utf8').trim();
   } catch {
@@ -130,7 +133,7 @@ function kernelSwitch(path: string): string | undefined {
   }
 }
 
-const MEND: Readonly<Record<Ability, string>> = {
+const FIXES: Readonly<Record<NetworkFeature, string>> = {
   network: 'Fix network namespaces first.',
   drop: 'Load the kernel module nf_tables or ip_tables (as root: modprobe -a nf_tables ip_tables).',
   loss: 'Load the kernel module xt_statistic (as root: modprobe xt_statistic).',
@@ -143,14 +146,14 @@ const MEND: Readonly<Record<Ability, string>> = {
     'Load the kernel module sch_netem if it is available (as root: modprobe sch_netem). Without it, the link proxy provides delays, but packets cannot be reordered or corrupted.',
 };
 
-function explained(privilege: Privilege, { iptables, abilities }: Measured): NetnsProbe {
-  const explain = (ability: Ability): true | Trouble => {
-    const said = abilities[ability];
-    return said === true || { reason: said, fix: MEND[ability] };
+function withFixes(privilege: Privilege, { iptables, abilities }: FeatureProbe): NetnsProbe {
+  const explain = (feature: NetworkFeature): true | Problem => {
+    const output = abilities[feature];
+    return output === true || { reason: output, fix: FIXES[feature] };
   };
-  return { privilege, iptables, abilities: recordOf(ABILITIES, explain) };
+  return { privilege, iptables, abilities: fromKeys(NETWORK_FEATURES, explain) };
 }
 
-function nothing(trouble: Trouble): NetnsProbe {
-  return { privilege: null, iptables: null, abilities: recordOf(ABILITIES, () => trouble) };
+function unavailable(problem: Problem): NetnsProbe {
+  return { privilege: null, iptables: null, abilities: fromKeys(NETWORK_FEATURES, () => problem) };
 }

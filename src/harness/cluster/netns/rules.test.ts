@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { NETNS } from './addresses.ts';
-import { applyText, countersIn, isClean, rulesOf, undoText } from './rules.ts';
+import { formatInstall, parseCounters, isClean, buildRules, formatRemoval } from './rules.ts';
 
-const addressesOf = (node: string): readonly string[] => NETNS.addresses(node);
+const getAddresses = (node: string): readonly string[] => NETNS.addresses(node);
 
 describe('addresses', () => {
   test('keeps node and proxy addresses distinct up to the largest cluster', () => {
@@ -18,7 +18,7 @@ describe('addresses', () => {
 
 describe('fault rules', () => {
   test('drops one direction of a cut link at both ends', () => {
-    const rules = rulesOf(7, [['n1', 'n2']], { type: 'cut' }, addressesOf);
+    const rules = buildRules(7, [['n1', 'n2']], { type: 'cut' }, getAddresses);
     expect([...rules]).toEqual([
       [
         'n2',
@@ -32,7 +32,12 @@ describe('fault rules', () => {
   });
 
   test('applies loss once, at the receiver', () => {
-    const rules = rulesOf(7, [['n1', 'n2']], { type: 'lose', percent: 5, burst: 1 }, addressesOf);
+    const rules = buildRules(
+      7,
+      [['n1', 'n2']],
+      { type: 'lose', percent: 5, burst: 1 },
+      getAddresses,
+    );
     expect([...rules.keys()]).toEqual(['n2']);
     expect(rules.get('n2')?.[0]).toBe(
       '-A HERMES-7-INPUT -s 10.219.7.101 -m statistic --mode random --probability 0.050000 -j DROP',
@@ -40,7 +45,12 @@ describe('fault rules', () => {
   });
 
   test('turns 100 percent loss into a plain drop at the receiver', () => {
-    const rules = rulesOf(7, [['n1', 'n2']], { type: 'lose', percent: 100, burst: 3 }, addressesOf);
+    const rules = buildRules(
+      7,
+      [['n1', 'n2']],
+      { type: 'lose', percent: 100, burst: 3 },
+      getAddresses,
+    );
     expect(rules.get('n2')?.[0]).toBe('-A HERMES-7-INPUT -s 10.219.7.101 -j DROP');
   });
 
@@ -49,34 +59,34 @@ describe('fault rules', () => {
     [90, 4, 5],
     [99.9, 8, 9],
   ])('loses %s percent in bursts of %s with one burst per %s packets', (percent, burst, cycle) => {
-    const rules = rulesOf(1, [['n1', 'n2']], { type: 'lose', percent, burst }, addressesOf);
+    const rules = buildRules(1, [['n1', 'n2']], { type: 'lose', percent, burst }, getAddresses);
     const proxied = rules.get('n2')?.filter((line) => line.includes('-s 10.219.7.101 ')) ?? [];
     const every = proxied.map((line) => Number(/--every (\d+)/.exec(line)?.[1]));
     expect(every).toEqual(Array.from({ length: burst }, (_, r) => cycle - r));
   });
 
   test('removes exactly the chains that it created', () => {
-    const made = [...applyText(12, []).matchAll(/^:(\S+)/gm)].map((match) => match[1]);
+    const created = [...formatInstall(12, []).matchAll(/^:(\S+)/gm)].map((match) => match[1]);
     const saved = [
-      ...made.map((name) => `:${name} - [0:0]`),
+      ...created.map((name) => `:${name} - [0:0]`),
       '[3:180] -A INPUT -j HERMES-12-INPUT',
       '[0:0] -A INPUT -j HERMES-12-INPUT',
       '[0:0] -A OUTPUT -j HERMES-12-OUTPUT',
       '[0:0] -A OUTPUT -j HERMES-121-OUTPUT',
     ].join('\n');
-    const text = undoText(12, saved) ?? '';
+    const text = formatRemoval(12, saved) ?? '';
     const removed = [...text.matchAll(/^-X (\S+)/gm)].map((match) => match[1]);
-    expect(removed).toEqual(made);
+    expect(removed).toEqual(created);
     expect(text).not.toMatch(/-F (INPUT|OUTPUT)|-F$/m);
     expect(text.match(/^-D .*/gm)).toEqual([
       '-D INPUT -j HERMES-12-INPUT',
       '-D INPUT -j HERMES-12-INPUT',
       '-D OUTPUT -j HERMES-12-OUTPUT',
     ]);
-    expect(undoText(1, saved)).toBeUndefined();
-    expect(applyText(12, [], saved)).not.toMatch(/^-I/m);
+    expect(formatRemoval(1, saved)).toBeUndefined();
+    expect(formatInstall(12, [], saved)).not.toMatch(/^-I/m);
     // The kernel limits chain names to 28 characters.
-    expect(applyText(2 ** 31, []).match(/HERMES-\S+/)?.[0].length).toBeLessThanOrEqual(28);
+    expect(formatInstall(2 ** 31, []).match(/HERMES-\S+/)?.[0].length).toBeLessThanOrEqual(28);
   });
 });
 
@@ -92,9 +102,9 @@ describe('iptables-save output', () => {
 COMMIT
 `;
   test('is counted only for the fault with exactly that id', () => {
-    expect(countersIn(saved, 1)).toEqual({ packets: 7, bytes: 420 });
-    expect(countersIn(saved, 11)).toEqual({ packets: 5, bytes: 300 });
-    expect(countersIn(saved, 2)).toEqual({ packets: 0, bytes: 0 });
+    expect(parseCounters(saved, 1)).toEqual({ packets: 7, bytes: 420 });
+    expect(parseCounters(saved, 11)).toEqual({ packets: 5, bytes: 300 });
+    expect(parseCounters(saved, 2)).toEqual({ packets: 0, bytes: 0 });
   });
 
   test('shows whether any fault is still installed', () => {

@@ -5,7 +5,7 @@
  * removes them. No other rule or chain is ever modified or flushed.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { within } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/within.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 
@@ -14,32 +14,32 @@ import type { PacketEffect } from '../../nemesis/link-effects.ts';
  * the receiver, either at random or, if `burst` exceeds 1, that many in a row out of every 100·burst/percent packets.
  * With `duplicate`, the copy also passes all other rules and queues.
  */
-export type Treatment = Extract<PacketEffect, { readonly type: 'cut' | 'lose' | 'duplicate' }>;
+export type RuleEffect = Extract<PacketEffect, { readonly type: 'cut' | 'lose' | 'duplicate' }>;
 
 const chain = (id: number, hook: Hook): string => `HERMES-${id}-${hook}`;
 const HOOKS = ['INPUT', 'OUTPUT'] as const;
 type Hook = (typeof HOOKS)[number];
 
 /** Returns the rules of a fault's two chains for each affected node. */
-export function rulesOf(
+export function buildRules(
   id: number,
   links: readonly Link[],
-  treatment: Treatment,
-  addressesOf: (node: NodeName) => readonly string[],
+  effect: RuleEffect,
+  getAddresses: (node: NodeName) => readonly string[],
 ): Map<NodeName, string[]> {
   const rules = new Map<NodeName, string[]>();
   const add = (node: NodeName, hook: Hook, match: string, verdict = 'DROP'): void => {
-    const lines = within(rules, node, (): string[] => []);
-    for (const condition of conditions(treatment))
+    const lines = getOrCreate(rules, node, (): string[] => []);
+    for (const condition of conditions(effect))
       lines.push(`-A ${chain(id, hook)} ${match}${condition} -j ${verdict}`);
   };
   for (const [from, to] of links) {
-    if (treatment.type !== 'duplicate')
-      for (const address of addressesOf(from)) add(to, 'INPUT', `-s ${address}`);
-    if (treatment.type === 'cut')
-      for (const address of addressesOf(to)) add(from, 'OUTPUT', `-d ${address}`);
-    if (treatment.type === 'duplicate')
-      for (const address of addressesOf(to))
+    if (effect.type !== 'duplicate')
+      for (const address of getAddresses(from)) add(to, 'INPUT', `-s ${address}`);
+    if (effect.type === 'cut')
+      for (const address of getAddresses(to)) add(from, 'OUTPUT', `-d ${address}`);
+    if (effect.type === 'duplicate')
+      for (const address of getAddresses(to))
         // `--socket-exists` excludes the copy, which traverses the same chain but has no socket and must not be counted
         // again.
         add(from, 'OUTPUT', `-d ${address} -m owner --socket-exists`, `TEE --gateway ${address}`);
@@ -51,10 +51,10 @@ export function rulesOf(
  * Returns the match conditions of the rules. A burst uses a series of `nth` rules. Each sees only the packets that the
  * previous rules passed, so it drops the packet right after the previous rule's.
  */
-function conditions(treatment: Treatment): string[] {
-  if (treatment.type === 'cut' || treatment.percent >= 100) return [''];
-  const { percent } = treatment;
-  const burst = treatment.type === 'lose' ? treatment.burst : 1;
+function conditions(effect: RuleEffect): string[] {
+  if (effect.type === 'cut' || effect.percent >= 100) return [''];
+  const { percent } = effect;
+  const burst = effect.type === 'lose' ? effect.burst : 1;
   if (burst <= 1)
     return [` -m statistic --mode random --probability ${(percent / 100).toFixed(6)}`];
   const cycle = Math.max(burst + 1, Math.round((burst * 100) / percent));
@@ -68,22 +68,25 @@ function conditions(treatment: Treatment): string[] {
  * Returns the input for `iptables-restore --noflush` that installs a fault's chains in one namespace.
  * @param saved The output of `iptables-save`. Jumps that already exist are not added again.
  */
-export function applyText(id: number, rules: readonly string[], saved = ''): string {
-  const made = HOOKS.map((hook) => `:${chain(id, hook)} - [0:0]`);
-  const jumps = HOOKS.filter((hook) => jumpsIn(saved, id, hook) === 0).map(
+export function formatInstall(id: number, rules: readonly string[], saved = ''): string {
+  const chains = HOOKS.map((hook) => `:${chain(id, hook)} - [0:0]`);
+  const jumps = HOOKS.filter((hook) => countJumps(saved, id, hook) === 0).map(
     (hook) => `-I ${hook} -j ${chain(id, hook)}`,
   );
-  return ['*filter', ...made, ...rules, ...jumps, 'COMMIT', ''].join('\n');
+  return ['*filter', ...chains, ...rules, ...jumps, 'COMMIT', ''].join('\n');
 }
 
 /**
  * Returns the input for `iptables-restore --noflush` that removes a fault's rules. Returns undefined if `iptables-save`
  * shows none, as in a restarted container.
  */
-export function undoText(id: number, saved: string): string | undefined {
+export function formatRemoval(id: number, saved: string): string | undefined {
   const lines = HOOKS.flatMap((hook) => {
     const name = chain(id, hook);
-    const jumps = Array.from({ length: jumpsIn(saved, id, hook) }, () => `-D ${hook} -j ${name}`);
+    const jumps = Array.from(
+      { length: countJumps(saved, id, hook) },
+      () => `-D ${hook} -j ${name}`,
+    );
     return new RegExp(`^:${name} `, 'm').test(saved)
       ? [...jumps, `-F ${name}`, `-X ${name}`]
       : jumps;
@@ -91,13 +94,13 @@ export function undoText(id: number, saved: string): string | undefined {
   return lines.length === 0 ? undefined : ['*filter', ...lines, 'COMMIT', ''].join('\n');
 }
 
-function jumpsIn(saved: string, id: number, hook: Hook): number {
+function countJumps(saved: string, id: number, hook: Hook): number {
   const jump = new RegExp(`^(?:\\[\\d+:\\d+\\] )?-A ${hook} -j ${chain(id, hook)}$`, 'gm');
   return saved.match(jump)?.length ?? 0;
 }
 
 /** Parses the packets and bytes that a fault's rules matched from the output of `iptables-save -c`. */
-export function countersIn(saved: string, id: number): { packets: number; bytes: number } {
+export function parseCounters(saved: string, id: number): { packets: number; bytes: number } {
   const names = new Set(HOOKS.map((hook) => chain(id, hook)));
   const total = { packets: 0, bytes: 0 };
   for (const line of saved.split('\n')) {

@@ -7,33 +7,33 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeName } from '../../../base/operation.ts';
 import type { IptablesName } from './fault-rules.ts';
-import { disciplineOf } from './shaping.ts';
+import { qdiscArgs } from './shaping.ts';
 import type { Site } from './site.ts';
-import { tool } from './tool.ts';
+import { runTool } from './tool.ts';
 
 /** How long a reset connection may take to close. */
-const KILLED_MS = 500;
+const RESET_TIMEOUT_MS = 500;
 
 /** Probes netem under an htb class, which delays, reorders, corrupts and duplicates the packets of a single link. */
-export function tryNetem(site: Site, node: NodeName): Promise<true | string> {
-  const delay = disciplineOf({ type: 'delay', delayMs: 1, jitterMs: 0, distribution: 'uniform' });
-  return tryBehindClasses(site, node, delay, 'sch_netem');
+export function probeNetem(site: Site, node: NodeName): Promise<true | string> {
+  const delay = qdiscArgs({ type: 'delay', delayMs: 1, jitterMs: 0, distribution: 'uniform' });
+  return probeQdisc(site, node, delay, 'sch_netem');
 }
 
 /** Probes tbf under an htb class, which limits the rate of a single link. */
-export function tryRate(site: Site, node: NodeName): Promise<true | string> {
-  return tryBehindClasses(site, node, disciplineOf({ type: 'rate', kbit: 1000 }), 'sch_tbf');
+export function probeRate(site: Site, node: NodeName): Promise<true | string> {
+  return probeQdisc(site, node, qdiscArgs({ type: 'rate', kbit: 1000 }), 'sch_tbf');
 }
 
 /** Probes packet duplication with an iptables rule. */
-export async function tryCopies(
+export async function probeDuplication(
   site: Site,
   iptables: IptablesName,
   node: NodeName,
 ): Promise<true | string> {
   const match = ['-d', '192.0.2.1', '-m', 'owner', '--socket-exists'];
   const rule = ['OUTPUT', ...match, '-j', 'TEE', '--gateway', '192.0.2.1'];
-  return tryWith('xt_TEE with xt_owner', async () => {
+  return probeModule('xt_TEE with xt_owner', async () => {
     await site.run(node, [iptables, '-w', '5', '-A', ...rule]);
     expectIn(await site.run(node, [iptables, '-S', 'OUTPUT']), 'TEE');
     await site.run(node, [iptables, '-w', '5', '-D', ...rule]);
@@ -41,7 +41,7 @@ export async function tryCopies(
 }
 
 /** Resets a TCP connection from this process to itself. Throws an error with the message `failure` if it stays open. */
-export async function tryDisconnect(host: string, stays: string): Promise<void> {
+export async function probeDisconnect(host: string, failure: string): Promise<void> {
   const server = createServer((socket) => socket.on('error', () => {}));
   server.listen(0, host);
   await once(server, 'listening');
@@ -51,31 +51,31 @@ export async function tryDisconnect(host: string, stays: string): Promise<void> 
     await once(socket, 'connect');
     socket.on('error', () => {});
     const closed = new Promise((resolve) => socket.once('close', () => resolve(true)));
-    await tool(['ss', '-HKtn', `( dst ${host} and dport = :${port} )`]);
-    const ended = await Promise.race([closed, sleep(KILLED_MS, false, { ref: false })]);
-    if (ended === false) throw new Error(stays);
+    await runTool(['ss', '-HKtn', `( dst ${host} and dport = :${port} )`]);
+    const ended = await Promise.race([closed, sleep(RESET_TIMEOUT_MS, false, { ref: false })]);
+    if (ended === false) throw new Error(failure);
   } finally {
     socket.destroy();
     server.close();
   }
 }
 
-function tryBehindClasses(
+function probeQdisc(
   site: Site,
   node: NodeName,
-  what: string,
+  qdisc: string,
   module: string,
 ): Promise<true | string> {
   const lines = [
     'qdisc add dev lo root handle 1: htb',
     'class add dev lo parent 1: classid 1:10 htb rate 1gbit quantum 60000',
-    `qdisc add dev lo parent 1:10 handle 10: ${what}`,
+    `qdisc add dev lo parent 1:10 handle 10: ${qdisc}`,
     'filter add dev lo parent 1: protocol ip prio 1 u32 match ip dst 192.0.2.1/32 flowid 1:10',
   ];
-  return tryWith(module, async () => {
+  return probeModule(module, async () => {
     try {
       await site.run(node, ['tc', '-batch', '-'], `${lines.join('\n')}\n`);
-      const kind = what.split(' ')[0] as string;
+      const kind = qdisc.split(' ')[0] as string;
       expectIn(await site.run(node, ['tc', 'qdisc', 'show', 'dev', 'lo']), kind);
     } finally {
       // The qdisc does not exist if the first command failed.
@@ -85,25 +85,25 @@ function tryBehindClasses(
 }
 
 /** This check is needed because, on a node without a network, every command succeeds and prints nothing. */
-function expectIn(said: string, what: string): void {
-  if (!said.includes(what))
-    throw new Error(`cannot probe ${what} because the node currently has no network`);
+function expectIn(output: string, qdisc: string): void {
+  if (!output.includes(qdisc))
+    throw new Error(`cannot probe ${qdisc} because the node currently has no network`);
 }
 
 /** Returns whether a failure may go away on retry. Only a missing kernel module is permanent. */
-export function isPassing(answer: true | string): boolean {
-  return answer !== true && !answer.startsWith(NO_SUCH);
+export function isTransient(result: true | string): boolean {
+  return result !== true && !result.startsWith(MISSING_MODULE_PREFIX);
 }
 
-const NO_SUCH = 'the kernel has no ';
+const MISSING_MODULE_PREFIX = 'the kernel has no ';
 
 /** Matches the errors with which tc and iptables report a missing kernel module. */
 const NO_MODULE =
   /kind is unknown|No chain\/target\/match|Extension .* is not supported|missing kernel module/i;
 
-async function tryWith(module: string, work: () => Promise<void>): Promise<true | string> {
-  const said = await attempt(work);
-  return said !== true && NO_MODULE.test(said) ? `${NO_SUCH}${module}` : said;
+async function probeModule(module: string, work: () => Promise<void>): Promise<true | string> {
+  const output = await attempt(work);
+  return output !== true && NO_MODULE.test(output) ? `${MISSING_MODULE_PREFIX}${module}` : output;
 }
 
 /** Runs `work` and returns true, or the error message if it throws. */

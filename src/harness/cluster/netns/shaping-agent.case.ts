@@ -81,11 +81,11 @@ async function send(socket: Socket, to: readonly string[], burst: Burst): Promis
 if (import.meta.main) {
   const listener = await Listener.open(process.argv[2] as string);
   process.on('message', (order: Order) => {
-    const answer = (value: unknown): void =>
+    const response = (value: unknown): void =>
       void process.send?.({ number: order.number, answer: value });
     if (order.type === 'send')
-      void send(listener.socket, order.to, order.burst).then(() => answer(null));
-    else answer(order.type === 'take' ? listener.take() : listener.count);
+      void send(listener.socket, order.to, order.burst).then(() => response(null));
+    else response(order.type === 'take' ? listener.take() : listener.count);
   });
   process.on('disconnect', () => process.exit(0));
   process.send?.({ number: 0 });

@@ -13,33 +13,37 @@ import { Listener, type Arrival, type Burst } from './shaping-agent.case.ts';
 import { insideNode } from './lay-network.ts';
 import { NetnsNetwork } from './netns-network.ts';
 import type { NodePackets } from './node-packets.ts';
-import { tool } from './tool.ts';
+import { runTool } from './tool.ts';
 
 /** The result of a burst at one receiver. */
-export interface Heard {
+export interface Reception {
   readonly sent: number;
   /** The received datagrams, in order of arrival. */
   readonly arrivals: readonly Arrival[];
 }
 export type Target = 'n2' | 'hub' | 'n3';
-export type Heards = Readonly<Record<Target, Heard>>;
+export type Receptions = Readonly<Record<Target, Reception>>;
 
 /** The results while a fault was active, and its counters when it was healed. */
-export interface Measured {
-  readonly heard: Heards;
+export interface Measurement {
+  readonly heard: Receptions;
   readonly counters: Readonly<Record<string, number>>;
 }
 
 export interface LabReport {
   readonly can: Readonly<Record<LinkShape, true | string>>;
   /** The baseline without faults. */
-  readonly before: Heards;
-  readonly measured: Readonly<Record<string, Measured>>;
+  readonly before: Receptions;
+  readonly measured: Readonly<Record<string, Measurement>>;
   /** The results with two delays, while the first is healed with datagrams in flight, and afterwards. */
-  readonly together?: { readonly both: Heards; readonly during: Heards; readonly second: Heards };
+  readonly together?: {
+    readonly both: Receptions;
+    readonly during: Receptions;
+    readonly second: Receptions;
+  };
   /** The error for a fault that conflicts with another, and the other fault's results afterwards. */
-  readonly refused?: { readonly said: string; readonly other: Heards };
-  readonly after: Heards;
+  readonly refused?: { readonly said: string; readonly other: Receptions };
+  readonly after: Receptions;
   /** The qdiscs and iptables rules that remain on n1 after everything is healed. */
   readonly left: { readonly queues: string; readonly rules: string };
 }
@@ -83,7 +87,10 @@ class Lab {
   }
 
   /** Sends a burst to every target, or only to n2, and waits until no more datagrams arrive. */
-  async hear(burst: Burst, meanwhile: () => Promise<unknown> = async () => {}): Promise<Heards> {
+  async hear(
+    burst: Burst,
+    meanwhile: () => Promise<unknown> = async () => {},
+  ): Promise<Receptions> {
     const targets = burst === BIG ? ['n2'] : ['n2', 'hub', 'n3'];
     const addresses = targets.map((target) =>
       target === 'hub' ? NETNS.proxy('n2') : NETNS.node(target),
@@ -95,8 +102,8 @@ class Lab {
       ask<Arrival[]>(this.#receivers.n2, { type: 'take' }),
       ask<Arrival[]>(this.#receivers.n3, { type: 'take' }),
     ]);
-    const heard = (arrivals: readonly Arrival[]): Heard => ({ sent: burst.count, arrivals });
-    return { n2: heard(n2), n3: heard(n3), hub: heard(this.#hub.take()) };
+    const received = (arrivals: readonly Arrival[]): Reception => ({ sent: burst.count, arrivals });
+    return { n2: received(n2), n3: received(n3), hub: received(this.#hub.take()) };
   }
 
   /** Waits until no receiver has received anything for a while. */
@@ -115,10 +122,10 @@ class Lab {
   }
 
   /** Applies a shaping to n1 → n2, sends a burst and removes the shaping. */
-  async measure(id: number, shaping: LinkShaping): Promise<Measured> {
+  async measure(id: number, shaping: LinkShaping): Promise<Measurement> {
     await this.packets.apply(id, [['n1', 'n2']], shaping);
-    const heard = await this.hear(shaping.type === 'rate' ? BIG : SMALL);
-    return { heard, counters: await this.packets.undo(id) };
+    const received = await this.hear(shaping.type === 'rate' ? BIG : SMALL);
+    return { heard: received, counters: await this.packets.undo(id) };
   }
 }
 
@@ -136,7 +143,7 @@ async function lab(names: readonly string[]): Promise<LabReport> {
   // The first datagrams are delayed by ARP resolution.
   await it.hear({ count: 3, gapMs: 20, bytes: 100 });
   const before = await it.hear(SMALL);
-  const measured: Record<string, Measured> = {};
+  const measured: Record<string, Measurement> = {};
   for (const [at, name] of names.entries())
     measured[name] = await it.measure(at + 1, SHAPINGS[name] as LinkShaping);
   const netem = names.includes('delay')
@@ -155,14 +162,14 @@ async function lab(names: readonly string[]): Promise<LabReport> {
     ...netem,
     after,
     left: {
-      queues: await tool([...insideNode('n1'), 'tc', 'qdisc', 'show', 'dev', 'eth0']),
-      rules: await tool([...insideNode('n1'), 'iptables-save']),
+      queues: await runTool([...insideNode('n1'), 'tc', 'qdisc', 'show', 'dev', 'eth0']),
+      rules: await runTool([...insideNode('n1'), 'iptables-save']),
     },
   };
 }
 
-async function together(it: Lab): Promise<NonNullable<LabReport['together']>> {
-  const { packets } = it;
+async function together(lab: Lab): Promise<NonNullable<LabReport['together']>> {
+  const { packets } = lab;
   const delay = (delayMs: number): LinkShaping => ({
     type: 'delay',
     delayMs,
@@ -171,26 +178,26 @@ async function together(it: Lab): Promise<NonNullable<LabReport['together']>> {
   });
   await packets.apply(101, [['n1', 'n2']], delay(150));
   await packets.apply(102, [['n1', 'n2']], delay(60));
-  const both = await it.hear(SMALL);
-  const during = await it.hear(LONG, () => packets.undo(101));
-  const second = await it.hear(SMALL);
+  const both = await lab.hear(SMALL);
+  const during = await lab.hear(LONG, () => packets.undo(101));
+  const second = await lab.hear(SMALL);
   await packets.undo(102);
   return { both, during, second };
 }
 
 /** Since 2025, kernels reject a duplicating netem next to another netem on the same node. */
-async function refused(it: Lab): Promise<NonNullable<LabReport['refused']>> {
-  const { packets } = it;
+async function refused(lab: Lab): Promise<NonNullable<LabReport['refused']>> {
+  const { packets } = lab;
   await packets.apply(103, [['n1', 'n2']], SHAPINGS['delay'] as LinkShaping);
   const duplicate = SHAPINGS['duplicate'] as LinkShaping;
-  const said = await packets.apply(104, [['n1', 'n3']], duplicate).then(
+  const output = await packets.apply(104, [['n1', 'n3']], duplicate).then(
     () => '',
     (error: Error) => error.message,
   );
-  if (said === '') await packets.undo(104);
-  const other = await it.hear(SMALL);
+  if (output === '') await packets.undo(104);
+  const other = await lab.hear(SMALL);
   await packets.undo(103);
-  return { said, other };
+  return { said: output, other };
 }
 
 function startAgent(network: NetnsNetwork, node: string): Promise<ChildProcess> {
@@ -204,14 +211,14 @@ function startAgent(network: NetnsNetwork, node: string): Promise<ChildProcess> 
   return new Promise((resolve) => child.once('message', () => resolve(child)));
 }
 
-let asked = 0;
+let requests = 0;
 function ask<T>(agent: ChildProcess, order: object): Promise<T> {
-  const number = ++asked;
+  const number = ++requests;
   return new Promise((resolve) => {
-    const hear = (said: { number: number; answer: T }): void => {
-      if (said.number !== number) return;
+    const hear = (output: { number: number; answer: T }): void => {
+      if (output.number !== number) return;
       agent.off('message', hear);
-      resolve(said.answer);
+      resolve(output.answer);
     };
     agent.on('message', hear);
     agent.send({ number, ...order });

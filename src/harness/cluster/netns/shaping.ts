@@ -41,13 +41,13 @@ export function removeClassLine(minor: number): string {
 
 /** Returns the command that adds a fault's qdisc under a class or under another fault's qdisc. */
 export function queueLine(parent: string, major: number, shaping: LinkShaping): string {
-  const what = disciplineOf(shaping);
-  return `qdisc add dev ${DEVICE} parent ${parent} handle ${handle(major)} ${what}`;
+  const qdisc = qdiscArgs(shaping);
+  return `qdisc add dev ${DEVICE} parent ${parent} handle ${handle(major)} ${qdisc}`;
 }
 
 /** Returns the command that lifts a rate limit, so that its queue drains immediately. */
-export function openLine(parent: string, its: string): string {
-  return `qdisc change dev ${DEVICE} parent ${parent} handle ${its} ${tokenBucket(UNLIMITED_KBIT)}`;
+export function liftRateLine(parent: string, qdiscHandle: string): string {
+  return `qdisc change dev ${DEVICE} parent ${parent} handle ${qdiscHandle} ${tokenBucket(UNLIMITED_KBIT)}`;
 }
 
 /** Returns the command that classifies packets for this address. The lowest `priority` wins. */
@@ -61,7 +61,7 @@ export function removeFilterLine(priority: number): string {
 }
 
 /** Returns the tc arguments of the qdisc that implements a shaping. */
-export function disciplineOf(shaping: LinkShaping): string {
+export function qdiscArgs(shaping: LinkShaping): string {
   if (shaping.type === 'rate') return tokenBucket(shaping.kbit);
   return `netem limit ${NETEM_LIMIT} ${netem(shaping)}`;
 }
@@ -112,9 +112,9 @@ export interface QueueCount {
 }
 
 /** Parses the output of `tc -s -j qdisc show`, ignoring qdiscs without a handle. */
-export function queueCounts(json: string): QueueCount[] {
-  const said = json.trim() === '' ? [] : (JSON.parse(json) as Partial<TcQdisc>[]);
-  return said
+export function parseQueueCounts(json: string): QueueCount[] {
+  const qdiscs = json.trim() === '' ? [] : (JSON.parse(json) as Partial<TcQdisc>[]);
+  return qdiscs
     .filter((each) => each.handle !== undefined && each.handle !== '0:')
     .map((each) => ({
       handle: each.handle as string,

@@ -5,7 +5,7 @@
 import type { NodeName } from '../../../base/operation.ts';
 import { NETNS } from './addresses.ts';
 import { insideNode } from './lay-network.ts';
-import { tool } from './tool.ts';
+import { runTool } from './tool.ts';
 
 export interface Site {
   /**
@@ -19,6 +19,6 @@ export interface Site {
 
 /** The site of a netns network, as seen from its hub. */
 export const NETNS_SITE: Site = {
-  run: (node, argv, input = '') => tool([...insideNode(node), ...argv], { input }),
+  run: (node, argv, input = '') => runTool([...insideNode(node), ...argv], { input }),
   addresses: (node) => NETNS.addresses(node),
 };

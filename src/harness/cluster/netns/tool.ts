@@ -12,13 +12,13 @@ const SBIN = ['/usr/local/sbin', '/usr/sbin', '/sbin'];
 /** Returns PATH with the `sbin` directories appended. */
 export function toolPath(): string {
   const path = (process.env['PATH'] ?? '/usr/local/bin:/usr/bin:/bin').split(delimiter);
-  return [...path, ...SBIN.filter((folder) => !path.includes(folder))].join(delimiter);
+  return [...path, ...SBIN.filter((directory) => !path.includes(directory))].join(delimiter);
 }
 
 /** Returns the full path of a program, if it exists. The directories in `first` are searched before PATH. */
 export function findTool(name: string, first: readonly string[] = []): string | undefined {
-  const folders = [...first, ...toolPath().split(delimiter)];
-  return folders.map((folder) => join(folder, name)).find(isTool);
+  const directories = [...first, ...toolPath().split(delimiter)];
+  return directories.map((directory) => join(directory, name)).find(isTool);
 }
 
 /** Returns whether the file is an executable or a readable shared library. */
@@ -32,11 +32,11 @@ export function isTool(file: string): boolean {
 }
 
 /** Thrown when a command fails. The message includes the command, its exit status and its stderr. */
-export class ToolFailed extends Error {
+export class ToolError extends Error {
   override name = 'ToolError';
-  constructor(command: readonly string[], how: string, stderr: string) {
-    const said = stderr.trim().split('\n').slice(-3).join('; ');
-    super(`${command.join(' ')}: ${how}${said === '' ? '' : `: ${said}`}`);
+  constructor(command: readonly string[], status: string, stderr: string) {
+    const tail = stderr.trim().split('\n').slice(-3).join('; ');
+    super(`${command.join(' ')}: ${status}${tail === '' ? '' : `: ${tail}`}`);
   }
 }
 
@@ -55,7 +55,7 @@ export interface ToolOptions {
 }
 
 /** Runs a command and returns its stdout. Throws `ToolError` unless it exits with 0. */
-export function tool(
+export function runTool(
   command: readonly string[],
   { input = '', timeoutMs = 10_000, descriptors = [] }: ToolOptions = {},
 ): Promise<string> {
@@ -68,7 +68,7 @@ export function tool(
       killSignal: 'SIGKILL',
     });
     let [stdout, stderr] = ['', ''];
-    const fail = (status: string): void => reject(new ToolFailed(command, status, stderr));
+    const fail = (status: string): void => reject(new ToolError(command, status, stderr));
     child.stdout?.setEncoding('utf8').on('data', (text: string) => (stdout += text));
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (stderr += text));
     child.on('error', (error) => fail(error.message));

@@ -4,13 +4,13 @@
  * kernel kills every process inside and destroys the network, so nothing can leak.
  */
 import { closeSync, existsSync, mkdirSync, openSync, realpathSync } from 'node:fs';
-import { tool } from './tool.ts';
+import { runTool } from './tool.ts';
 
 /** How namespaces are created: as root, or by an ordinary user inside a user namespace. */
 export type Privilege = 'root' | 'user-namespace';
 
 /** Returns the privilege that applies to this process. */
-export function ownPrivilege(): Privilege {
+export function currentPrivilege(): Privilege {
   return process.getuid?.() === 0 ? 'root' : 'user-namespace';
 }
 
@@ -27,18 +27,18 @@ export function unshareCommand(privilege: Privilege, command: readonly string[])
  * `ToolError`.
  */
 export async function prepareMounts(keep: readonly string[]): Promise<void> {
-  const there = keep.filter((path) => existsSync(path)).map((path) => realpathSync(path));
-  const kept = there.filter((path) => path.startsWith('/run/'));
+  const existing = keep.filter((path) => existsSync(path)).map((path) => realpathSync(path));
+  const kept = existing.filter((path) => path.startsWith('/run/'));
   const open = kept.map((path) => openSync(path, 'r'));
   try {
-    await tool(['mount', '-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', '/run']);
+    await runTool(['mount', '-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', '/run']);
     mkdirSync('/run/netns');
     mkdirSync('/run/lock');
     for (const [at, path] of kept.entries()) {
       mkdirSync(path, { recursive: true });
       // The original directory is now hidden, so it is reached through its open descriptor.
       const descriptors = [open[at] as number];
-      await tool(['mount', '-c', '--rbind', '/proc/self/fd/3', path], { descriptors });
+      await runTool(['mount', '-c', '--rbind', '/proc/self/fd/3', path], { descriptors });
     }
   } finally {
     for (const descriptor of open) closeSync(descriptor);

@@ -7,13 +7,13 @@
 import type { Socket } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import type { FrameFormat } from '../../wire/frames.ts';
-import { drawDelayMs } from '../../nemesis/distribution.ts';
+import { sampleDelayMs } from '../../nemesis/distribution.ts';
 import { type ActiveEffect, count } from '../../nemesis/link-effects.ts';
 import { FrameCutter } from './frame-cutter.ts';
 
 /** The high and low watermarks of buffered bytes, at which reading from the sender pauses and resumes. */
-const HELD_HIGH = 8 * 1024 * 1024;
-const HELD_LOW = HELD_HIGH / 2;
+const HIGH_WATERMARK = 8 * 1024 * 1024;
+const LOW_WATERMARK = HIGH_WATERMARK / 2;
 
 interface Queued {
   readonly bytes: Buffer;
@@ -38,8 +38,8 @@ export class Direction {
   #heldBytes = 0;
   #freeAtMs = 0;
   /** The timers of individually delayed frames. */
-  readonly #waiting = new Set<NodeJS.Timeout>();
-  #choked = false;
+  readonly #delayTimers = new Set<NodeJS.Timeout>();
+  #backpressured = false;
   /** The unframed bytes that arrived while the link was cut. TCP would deliver them after it heals. */
   #stalled: Buffer[] | undefined;
 
@@ -56,8 +56,8 @@ export class Direction {
     this.#cutter = format === undefined ? undefined : new FrameCutter(format);
     input.on('data', (chunk: Buffer) => this.#push(chunk));
     output.on('drain', () => {
-      this.#choked = false;
-      this.#flow();
+      this.#backpressured = false;
+      this.#updateFlow();
     });
     this.refresh();
   }
@@ -66,27 +66,27 @@ export class Direction {
   refresh(): void {
     const stalls = this.#format === undefined && this.#cut() !== undefined;
     if (stalls) this.#stalled ??= [];
-    else this.#goOn();
-    this.#flow();
+    else this.#releaseStalled();
+    this.#updateFlow();
   }
 
   #cut(): ActiveEffect | undefined {
     return this.#effects.find(({ effect }) => effect.kind === 'cut' || effect.kind === 'mute');
   }
 
-  #goOn(): void {
+  #releaseStalled(): void {
     const held = this.#stalled ?? [];
     this.#stalled = undefined;
     for (const bytes of held) {
       this.#hold(-bytes.length);
-      this.#slow(bytes, false);
+      this.#enqueue(bytes, false);
     }
   }
 
   /** Discards all buffered data after the connection has closed. */
   close(): void {
     clearTimeout(this.#queueTimer);
-    for (const timer of this.#waiting) clearTimeout(timer);
+    for (const timer of this.#delayTimers) clearTimeout(timer);
     this.#queue.length = 0;
   }
 
@@ -105,29 +105,29 @@ export class Direction {
       return;
     }
     this.#out.cork();
-    if (this.#cutter === undefined) this.#slow(chunk, false);
-    else this.#cutter.cut(chunk, this.#rest, this.#frame);
+    if (this.#cutter === undefined) this.#enqueue(chunk, false);
+    else this.#cutter.cut(chunk, this.#onPartial, this.#onFrame);
     this.#out.uncork();
   }
 
   /** Returns whether there are no effects and no buffered bytes that could later be sent in the middle of a frame. */
   #idle(): boolean {
-    return this.#effects.length === 0 && this.#queue.length === 0 && this.#waiting.size === 0;
+    return this.#effects.length === 0 && this.#queue.length === 0 && this.#delayTimers.size === 0;
   }
 
   /**
    * Handles bytes that are not a complete frame. They keep their position in the stream. A partition drops them only if
    * the stream has lost its framing (`garbage`).
    */
-  readonly #rest = (bytes: Buffer): void => {
-    if (this.#cutter?.garbage === true && this.#swallowed(undefined)) return;
-    this.#slow(bytes, false);
+  readonly #onPartial = (bytes: Buffer): void => {
+    if (this.#cutter?.garbage === true && this.#dropIfPartitioned(undefined)) return;
+    this.#enqueue(bytes, false);
   };
 
-  readonly #frame = (frame: Buffer): void => {
-    if (this.#swallowed(frame)) return;
+  readonly #onFrame = (frame: Buffer): void => {
+    if (this.#dropIfPartitioned(frame)) return;
     if (this.#format?.isProtocol(frame, 0) !== true) {
-      this.#slow(frame, true);
+      this.#enqueue(frame, true);
       return;
     }
     for (const active of this.#effects) {
@@ -139,24 +139,24 @@ export class Direction {
       }
       if (effect.kind === 'repeat') {
         count(active, 'messagesRepeated');
-        this.#later(frame, active.random.below(effect.delayMs + 1));
+        this.#delayFrame(frame, active.random.below(effect.delayMs + 1));
       } else {
         count(active, effect.counter);
-        this.#later(frame, drawDelayMs(active.random, effect));
+        this.#delayFrame(frame, sampleDelayMs(active.random, effect));
         return;
       }
     }
-    this.#slow(frame, true);
+    this.#enqueue(frame, true);
   };
 
   /** Returns whether a partition drops the frame, and counts it if so. */
-  #swallowed(frame: Buffer | undefined): boolean {
+  #dropIfPartitioned(frame: Buffer | undefined): boolean {
     for (const active of this.#effects) {
       const { kind } = active.effect;
-      const takes =
+      const drops =
         kind === 'cut' ||
         (kind === 'mute' && (frame === undefined || this.#format?.isProtocol(frame, 0) === true));
-      if (!takes) continue;
+      if (!drops) continue;
       count(active, 'framesLost');
       return true;
     }
@@ -164,13 +164,13 @@ export class Direction {
   }
 
   /** Sends bytes in order, subject to the link's delay and rate limit. */
-  #slow(bytes: Buffer, whole: boolean): void {
+  #enqueue(bytes: Buffer, whole: boolean): void {
     const now = performance.now();
     let due = now;
     for (const active of this.#effects) {
       const { effect } = active;
       if (effect.kind === 'delay') {
-        due += drawDelayMs(active.random, effect);
+        due += sampleDelayMs(active.random, effect);
         count(active, 'framesDelayed');
       } else if (effect.kind === 'rate') {
         this.#freeAtMs = Math.max(this.#freeAtMs, now) + bytes.length / effect.bytesPerMs;
@@ -198,7 +198,7 @@ export class Direction {
       if (dueMs > now + 0.5) break;
       sent++;
       this.#hold(-bytes.length);
-      if (!whole || !this.#swallowed(bytes)) this.#write(bytes);
+      if (!whole || !this.#dropIfPartitioned(bytes)) this.#write(bytes);
     }
     this.#queue.splice(0, sent);
     this.#out.uncork();
@@ -206,31 +206,31 @@ export class Direction {
     if (next !== undefined) this.#queueTimer = setTimeout(this.#deliver, next.dueMs - now);
   };
 
-  #later(frame: Buffer, delayMs: number): void {
+  #delayFrame(frame: Buffer, delayMs: number): void {
     this.#hold(frame.length);
     const timer = setTimeout(() => {
-      this.#waiting.delete(timer);
+      this.#delayTimers.delete(timer);
       this.#hold(-frame.length);
-      if (!this.#swallowed(frame)) this.#slow(frame, true);
+      if (!this.#dropIfPartitioned(frame)) this.#enqueue(frame, true);
     }, delayMs);
-    this.#waiting.add(timer);
+    this.#delayTimers.add(timer);
   }
 
   #write(bytes: Buffer): void {
     if (this.#out.destroyed || this.#out.write(bytes)) return;
-    this.#choked = true;
-    this.#flow();
+    this.#backpressured = true;
+    this.#updateFlow();
   }
 
   #hold(bytes: number): void {
     this.#heldBytes += bytes;
-    this.#flow();
+    this.#updateFlow();
   }
 
   /** Pauses reading while the receiver is slow or too much is buffered, and resumes it otherwise. */
-  #flow(): void {
-    const high = this.#in.isPaused() ? HELD_LOW : HELD_HIGH;
-    const stop = this.#choked || this.#heldBytes > high;
+  #updateFlow(): void {
+    const high = this.#in.isPaused() ? LOW_WATERMARK : HIGH_WATERMARK;
+    const stop = this.#backpressured || this.#heldBytes > high;
     if (stop && !this.#in.isPaused()) this.#in.pause();
     else if (!stop && this.#in.isPaused()) this.#in.resume();
   }

@@ -5,27 +5,27 @@ import { connect, type NetConnectOpts, type Socket } from 'node:net';
 type Destination = NetConnectOpts | (() => Socket);
 
 /** Closes `incoming` if no destination accepts the connection. */
-export function forward(near: Socket, destinations: readonly Destination[]): void {
-  near.on('error', () => near.destroy());
-  near.pause();
-  attempt(near, destinations, 0);
+export function forward(incoming: Socket, destinations: readonly Destination[]): void {
+  incoming.on('error', () => incoming.destroy());
+  incoming.pause();
+  attempt(incoming, destinations, 0);
 }
 
-function attempt(near: Socket, destinations: readonly Destination[], at: number): void {
+function attempt(incoming: Socket, destinations: readonly Destination[], at: number): void {
   const destination = destinations[at];
-  if (destination === undefined || near.destroyed) {
-    near.destroy();
+  if (destination === undefined || incoming.destroyed) {
+    incoming.destroy();
     return;
   }
-  const far = typeof destination === 'function' ? destination() : connect(destination);
-  const next = (): void => attempt(near, destinations, at + 1);
-  far.once('error', next);
-  far.once('connect', () => {
-    far.off('error', next);
-    far.on('error', () => near.destroy());
-    far.on('close', () => near.destroySoon());
-    near.on('close', () => far.destroySoon());
-    near.pipe(far);
-    far.pipe(near);
+  const outgoing = typeof destination === 'function' ? destination() : connect(destination);
+  const next = (): void => attempt(incoming, destinations, at + 1);
+  outgoing.once('error', next);
+  outgoing.once('connect', () => {
+    outgoing.off('error', next);
+    outgoing.on('error', () => incoming.destroy());
+    outgoing.on('close', () => incoming.destroySoon());
+    incoming.on('close', () => outgoing.destroySoon());
+    incoming.pipe(outgoing);
+    outgoing.pipe(incoming);
   });
 }

@@ -36,7 +36,7 @@ export class FrameCutter {
   release(): Buffer | undefined {
     if (this.#held === 0) return undefined;
     const bytes = Buffer.concat(this.#pieces, this.#held);
-    this.#forget();
+    this.#clearBuffer();
     this.track(bytes);
     return bytes;
   }
@@ -55,10 +55,10 @@ export class FrameCutter {
   #frames(chunk: Buffer, onRest: (b: Buffer) => void, onFrame: (b: Buffer) => void): void {
     let bytes = chunk;
     if (this.#held > 0) {
-      this.#keep(bytes);
+      this.#buffer(bytes);
       if (this.#held < this.#needed) return;
       bytes = Buffer.concat(this.#pieces, this.#held);
-      this.#forget();
+      this.#clearBuffer();
     }
     let at = 0;
     while (bytes.length - at >= this.#format.headerBytes) {
@@ -75,15 +75,15 @@ export class FrameCutter {
       onFrame(bytes.subarray(at, at + length));
       at += length;
     }
-    if (at < bytes.length) this.#keep(bytes.subarray(at));
+    if (at < bytes.length) this.#buffer(bytes.subarray(at));
   }
 
-  #keep(bytes: Buffer): void {
+  #buffer(bytes: Buffer): void {
     this.#pieces.push(bytes);
     this.#held += bytes.length;
   }
 
-  #forget(): void {
+  #clearBuffer(): void {
     this.#pieces = [];
     this.#held = 0;
     this.#needed = this.#format.headerBytes;

@@ -199,14 +199,14 @@ describe('link proxy', () => {
   test('preserves order under delays and rate limits, and delivers held frames after the fault', async () => {
     const socket = await dial();
     proxy.apply(fault('link', 'delay', [['n2', 'n1']], { delayMs: 50, jitterMs: 20 }));
-    const began = performance.now();
+    const startedAt = performance.now();
     for (let i = 0; i < 20; i++) socket.write(message(`d${i}`));
     await until(() => (proxy.counters(7)['framesDelayed'] ?? 0) > 0);
     proxy.undo(7);
     proxy.apply(fault('link', 'rate', [['n2', 'n1']], { kbit: 80 }));
     socket.write(message('x'.repeat(1000)));
     await until(() => atN1.texts.length === 21);
-    expect(performance.now() - began).toBeGreaterThan(95);
+    expect(performance.now() - startedAt).toBeGreaterThan(95);
     expect(atN1.texts.slice(0, 20)).toEqual(Array.from({ length: 20 }, (_, i) => `d${i}`));
   });
 

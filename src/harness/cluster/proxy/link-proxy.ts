@@ -7,7 +7,7 @@
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
-import { within } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/within.ts';
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import type { FrameFormat } from '../../wire/frames.ts';
 import { Direction } from './direction.ts';
@@ -52,7 +52,9 @@ export class LinkProxy {
 
   /** Opens the listener through which `from` reaches `to`, and returns its port. */
   async listen(from: NodeName, to: NodeName, host: string, route: Route): Promise<number> {
-    const server = createServer({ noDelay: true }, (near) => this.#accept(from, to, near, route));
+    const server = createServer({ noDelay: true }, (incoming) =>
+      this.#accept(from, to, incoming, route),
+    );
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
       server.listen({ host, port: 0 }, resolve);
@@ -64,14 +66,14 @@ export class LinkProxy {
   /** Applies a fault. Returns false if the proxy does not handle this kind. The id must not be active already. */
   apply(fault: Fault): boolean {
     const counters: Record<string, number> = {};
-    let any = false;
+    let applied = false;
     for (const [from, to] of fault.links) {
       const effect = onLink(fault, from, to)?.frames;
       if (effect === undefined) continue;
-      any = true;
-      this.#on(from, to).push(activate(fault, effect, [from, to], counters));
+      applied = true;
+      this.#effectsOn(from, to).push(activate(fault, effect, [from, to], counters));
     }
-    if (!any) return false;
+    if (!applied) return false;
     this.#faults.set(fault.id, { links: fault.links, counters });
     this.#refresh();
     return true;
@@ -86,7 +88,7 @@ export class LinkProxy {
   undo(id: number): Readonly<Record<string, number>> {
     const fault = this.#faults.get(id);
     for (const [from, to] of fault?.links ?? []) {
-      const list = this.#on(from, to);
+      const list = this.#effectsOn(from, to);
       for (let i = list.length - 1; i >= 0; i--) if (list[i]?.id === id) list.splice(i, 1);
     }
     this.#faults.delete(id);
@@ -99,11 +101,11 @@ export class LinkProxy {
 
   /** Resets the connections between the ends of these links and returns their number. */
   disconnect(links: readonly Link[]): number {
-    const struck = [...this.#connections].filter(({ from, to }) =>
+    const affected = [...this.#connections].filter(({ from, to }) =>
       links.some(([a, b]) => (a === from && b === to) || (a === to && b === from)),
     );
-    for (const connection of struck) this.#destroy(connection);
-    return struck.length;
+    for (const connection of affected) this.#destroy(connection);
+    return affected.length;
   }
 
   /** Closes the listeners and connections of a removed node. */
@@ -122,8 +124,8 @@ export class LinkProxy {
     for (const connection of this.#connections) this.#destroy(connection);
   }
 
-  #on(from: NodeName, to: NodeName): ActiveEffect[] {
-    return within(this.#effects, linkName(from, to), (): ActiveEffect[] => []);
+  #effectsOn(from: NodeName, to: NodeName): ActiveEffect[] {
+    return getOrCreate(this.#effects, linkName(from, to), (): ActiveEffect[] => []);
   }
 
   #refresh(): void {
@@ -132,31 +134,33 @@ export class LinkProxy {
   }
 
   #cutBetween(a: NodeName, b: NodeName): ActiveEffect | undefined {
-    return [...this.#on(a, b), ...this.#on(b, a)].find(({ effect }) => effect.kind === 'cut');
+    return [...this.#effectsOn(a, b), ...this.#effectsOn(b, a)].find(
+      ({ effect }) => effect.kind === 'cut',
+    );
   }
 
-  #accept(from: NodeName, to: NodeName, near: Socket, route: Route): void {
-    near.on('error', ignore);
+  #accept(from: NodeName, to: NodeName, incoming: Socket, route: Route): void {
+    incoming.on('error', ignore);
     const cut = this.#cutBetween(from, to);
     if (cut !== undefined) {
       count(cut, 'connectionsRefused');
-      reset(near);
+      reset(incoming);
       return;
     }
-    const far = route.dial?.() ?? dial(route);
-    far.on('error', ignore);
+    const outgoing = route.dial?.() ?? dial(route);
+    outgoing.on('error', ignore);
     const directions = [
-      new Direction(near, far, this.#on(from, to), this.#format),
-      new Direction(far, near, this.#on(to, from), this.#format),
+      new Direction(incoming, outgoing, this.#effectsOn(from, to), this.#format),
+      new Direction(outgoing, incoming, this.#effectsOn(to, from), this.#format),
     ];
-    const connection = { from, to, near, far, directions, halfGone: false };
+    const connection = { from, to, near: incoming, far: outgoing, directions, halfGone: false };
     this.#connections.add(connection);
-    near.on('close', (broken) => this.#gone(connection, far, broken));
-    far.on('close', (broken) => this.#gone(connection, near, broken));
+    incoming.on('close', (broken) => this.#onClose(connection, outgoing, broken));
+    outgoing.on('close', (broken) => this.#onClose(connection, incoming, broken));
   }
 
   /** Propagates a close to the other side. After a graceful close, the other side first receives all pending data. */
-  #gone(connection: Connection, other: Socket, broken: boolean): void {
+  #onClose(connection: Connection, other: Socket, broken: boolean): void {
     const cut = this.#cutBetween(connection.from, connection.to) !== undefined;
     if (other.destroyed || (broken && !cut)) this.#destroy(connection);
     else if (cut) connection.halfGone = true;

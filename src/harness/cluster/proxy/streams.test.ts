@@ -18,22 +18,22 @@ const BACK: Link = ['n1', 'n2'];
 class Sender {
   readonly kinds: number[] = [];
   readonly bytes: Buffer[] = [];
-  readonly #chance: Random;
+  readonly #rng: Random;
   #rest: Buffer[] = [];
 
-  constructor(chance: Random) {
-    this.#chance = chance;
+  constructor(random: Random) {
+    this.#rng = random;
   }
 
   /** Writes a few more frames. Sometimes the last one is completed by a later call. */
   write(socket: Socket): void {
-    const frames = Array.from({ length: this.#chance.between(1, 5) }, () => this.#frame());
+    const frames = Array.from({ length: this.#rng.between(1, 5) }, () => this.#frame());
     const all = Buffer.concat([...this.#rest, ...frames]);
     this.bytes.push(...frames);
-    const cut = this.#chance.chance(1, 2) ? all.length : this.#chance.below(all.length + 1);
+    const cut = this.#rng.chance(1, 2) ? all.length : this.#rng.below(all.length + 1);
     this.#rest = [all.subarray(cut)];
     for (let at = 0; at < cut;) {
-      const to = Math.min(cut, at + this.#chance.between(1, 400));
+      const to = Math.min(cut, at + this.#rng.between(1, 400));
       socket.write(all.subarray(at, to));
       at = to;
     }
@@ -45,9 +45,9 @@ class Sender {
   }
 
   #frame(): Buffer {
-    const kind = this.#chance.chance(1, 4) ? PING : PROTOCOL_KIND;
+    const kind = this.#rng.chance(1, 4) ? PING : PROTOCOL_KIND;
     const number = this.kinds.push(kind) - 1;
-    return frame(kind, number, this.#chance.below(300));
+    return frame(kind, number, this.#rng.below(300));
   }
 }
 
@@ -91,16 +91,16 @@ class Receiver {
 }
 
 /** Returns a random fault that the proxy supports, in one direction or both. */
-function anyFault(chance: Random, id: number, kinds: readonly string[]): Fault {
-  const [kind, shape] = chance.pick(kinds).split(':') as [Fault['kind'], string];
-  const links = chance.pick<readonly Link[]>([[THERE], [BACK], [THERE, BACK]]);
+function anyFault(random: Random, id: number, kinds: readonly string[]): Fault {
+  const [kind, shape] = random.pick(kinds).split(':') as [Fault['kind'], string];
+  const links = random.pick<readonly Link[]>([[THERE], [BACK], [THERE, BACK]]);
   const params = {
-    percent: chance.between(5, 100),
-    delayMs: chance.between(1, 15),
-    jitterMs: chance.below(10),
-    distribution: chance.below(3),
-    kbit: chance.between(400, 4000),
-    seed: chance.next(),
+    percent: random.between(5, 100),
+    delayMs: random.between(1, 15),
+    jitterMs: random.below(10),
+    distribution: random.below(3),
+    kbit: random.between(400, 4000),
+    seed: random.next(),
   };
   return { id, kind, shape, atNs: 0, forNs: 0, nodes: [], links, params };
 }
@@ -110,9 +110,9 @@ const MESSAGES = ['lose', 'repeat', 'delay', 'reorder'].map((shape) => `messages
 const ALL = [...LINK, ...MESSAGES, 'partition:links'];
 
 const wait = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-async function until(condition: () => boolean, why: () => string): Promise<void> {
+async function until(condition: () => boolean, reason: () => string): Promise<void> {
   for (let i = 0; i < 1_000 && !condition(); i++) await wait(5);
-  expect(condition(), why()).toBe(true);
+  expect(condition(), reason()).toBe(true);
 }
 
 describe('streams through the proxy', () => {
@@ -156,28 +156,28 @@ describe('streams through the proxy', () => {
 
   /** Injects and heals faults while both ends write. Returns the sum of their counters. */
   async function disturb(
-    chance: Random,
+    random: Random,
     kinds: readonly string[],
     steps: number,
     act: () => void,
   ): Promise<Record<string, number>> {
-    const on = new Set<number>();
+    const active = new Set<number>();
     const counted: Record<string, number> = {};
     const undo = (id: number): void => {
-      on.delete(id);
+      active.delete(id);
       for (const [name, count] of Object.entries(proxy.undo(id)))
         counted[name] = (counted[name] ?? 0) + count;
     };
     for (let id = 1; id <= steps; id++) {
-      if (on.size < 4 && chance.chance(3, 5)) {
-        expect(proxy.apply(anyFault(chance, id, kinds))).toBe(true);
-        on.add(id);
-      } else if (on.size > 0) undo(chance.pick([...on]));
+      if (active.size < 4 && random.chance(3, 5)) {
+        expect(proxy.apply(anyFault(random, id, kinds))).toBe(true);
+        active.add(id);
+      } else if (active.size > 0) undo(random.pick([...active]));
       act();
-      if (chance.chance(1, 2)) await wait(chance.below(8));
+      if (random.chance(1, 2)) await wait(random.below(8));
       else await new Promise((resolve) => setImmediate(resolve));
     }
-    for (const id of on) undo(id);
+    for (const id of active) undo(id);
     return counted;
   }
 
@@ -186,11 +186,21 @@ describe('streams through the proxy', () => {
     async (seed) => {
       const chance = random(`streams ${seed}`);
       const dial = await open(FRAME_FORMAT);
-      const near = await dial();
-      const far = accepted[0] as Socket;
+      const client = await dial();
+      const upstream = accepted[0] as Socket;
       const ends = [
-        { from: near, to: far, sender: new Sender(chance.split('near')), got: new Receiver() },
-        { from: far, to: near, sender: new Sender(chance.split('far')), got: new Receiver() },
+        {
+          from: client,
+          to: upstream,
+          sender: new Sender(chance.split('near')),
+          got: new Receiver(),
+        },
+        {
+          from: upstream,
+          to: client,
+          sender: new Sender(chance.split('far')),
+          got: new Receiver(),
+        },
       ];
       for (const { to, got } of ends) to.on('data', (chunk: Buffer) => got.push(chunk));
       const counted = await disturb(chance, ALL, 120, () => {
@@ -228,12 +238,12 @@ describe('streams through the proxy', () => {
   test.each([1, 2, 3])('delivers all frames in order if no fault drops any (%i)', async (seed) => {
     const chance = random(`slow streams ${seed}`);
     const dial = await open(FRAME_FORMAT);
-    const near = await dial();
+    const client = await dial();
     const sender = new Sender(chance.split('near'));
     const got = new Receiver();
     accepted[0]?.on('data', (chunk: Buffer) => got.push(chunk));
-    await disturb(chance, LINK, 80, () => sender.write(near));
-    sender.end(near);
+    await disturb(chance, LINK, 80, () => sender.write(client));
+    sender.end(client);
     const arrived = (): number => {
       got.read(sender);
       return got.arrived.length;
@@ -248,11 +258,11 @@ describe('streams through the proxy', () => {
   test.each([1, 2, 3])('delivers unframed bytes unchanged (%i)', async (seed) => {
     const chance = random(`bytes ${seed}`);
     const dial = await open(undefined);
-    const near = await dial();
-    const far = accepted[0] as Socket;
+    const client = await dial();
+    const upstream = accepted[0] as Socket;
     const sides = [
-      { from: near, to: far, sent: [] as Buffer[], got: [] as Buffer[] },
-      { from: far, to: near, sent: [] as Buffer[], got: [] as Buffer[] },
+      { from: client, to: upstream, sent: [] as Buffer[], got: [] as Buffer[] },
+      { from: upstream, to: client, sent: [] as Buffer[], got: [] as Buffer[] },
     ];
     for (const { to, got } of sides) to.on('data', (chunk: Buffer) => got.push(chunk));
     await disturb(chance, [...LINK, 'partition:links'], 80, () => {
@@ -280,21 +290,21 @@ describe('streams through the proxy', () => {
       const dial = await open(FRAME_FORMAT);
       for (let round = 0; round < 8; round++) {
         const known = accepted.length;
-        const near = await dial();
-        expect(near.destroyed).toBe(false);
-        const far = accepted[known] as Socket;
+        const client = await dial();
+        expect(client.destroyed).toBe(false);
+        const upstream = accepted[known] as Socket;
         const sender = new Sender(chance.split(`round ${round}`));
         const got = new Receiver();
-        far.on('data', (chunk: Buffer) => got.push(chunk));
+        upstream.on('data', (chunk: Buffer) => got.push(chunk));
         const last = chance.chance(1, 2) ? 10 : 1_000;
         let step = 0;
         await disturb(chance, ALL, 25, () => {
-          if (!near.destroyed) sender.write(near);
+          if (!client.destroyed) sender.write(client);
           if (++step === last) proxy.disconnect([THERE]);
         });
         got.read(sender);
-        if (!near.destroyed) {
-          sender.end(near);
+        if (!client.destroyed) {
+          sender.end(client);
           await until(
             () => {
               got.read(sender);
@@ -302,7 +312,7 @@ describe('streams through the proxy', () => {
             },
             () => 'a part of a frame is left',
           );
-          near.destroy();
+          client.destroy();
         }
         // Held frames are discarded with their connection, so nothing from this round may arrive in the next.
         await wait(chance.below(20));

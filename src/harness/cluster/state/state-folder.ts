@@ -9,36 +9,36 @@ import { createHash } from 'node:crypto';
 import { lstatSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { reasonOf } from '../../../base/file-error.ts';
+import { errorReason } from '../../../base/file-error.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { makeFolder } from '../../../history/make-folder.ts';
+import { makeDirectory } from '../../../history/make-folder.ts';
 
 /** The maximum length of a socket path in bytes. The kernel's own limit is 104 or 108. */
 const MAX_SOCKET_PATH = 99;
-const MAX_NAME = 24;
+const MAX_NAME_LENGTH = 24;
 /** The prefix of the fallback directory, to which the user's id is appended. */
-const SHORT = '/tmp/hermes-';
+const FALLBACK_PREFIX = '/tmp/hermes-';
 /** The longest socket name in a cluster's directory. */
 const LONGEST_SOCKET = '/control.sock';
 
 /** Returns the directory that holds all of this user's clusters, without creating it. */
 export function stateRoot(env: NodeJS.ProcessEnv = process.env): string {
-  const wanted = resolve(
+  const preferred = resolve(
     env['HERMES_STATE'] ??
       join(env['XDG_STATE_HOME'] ?? join(homedir(), '.local', 'state'), 'hermes'),
   );
-  const longest = Buffer.byteLength(wanted) + 1 + MAX_NAME + LONGEST_SOCKET.length;
-  if (longest <= MAX_SOCKET_PATH) return wanted;
-  const short = createHash('sha256').update(wanted).digest('hex').slice(0, 8);
-  return `${SHORT}${process.getuid?.() ?? -1}/${short}`;
+  const longest = Buffer.byteLength(preferred) + 1 + MAX_NAME_LENGTH + LONGEST_SOCKET.length;
+  if (longest <= MAX_SOCKET_PATH) return preferred;
+  const short = createHash('sha256').update(preferred).digest('hex').slice(0, 8);
+  return `${FALLBACK_PREFIX}${process.getuid?.() ?? -1}/${short}`;
 }
 
 /** Returns a cluster's directory. Throws a `UserError` if the name is invalid. */
 export function clusterDir(name: string, env: NodeJS.ProcessEnv = process.env): string {
-  if (!/^[a-z0-9][a-z0-9._-]*$/i.test(name) || name.length > MAX_NAME) {
+  if (!/^[a-z0-9][a-z0-9._-]*$/i.test(name) || name.length > MAX_NAME_LENGTH) {
     throw new UserError(
       `Invalid cluster name "${name}".`,
-      `Use at most ${MAX_NAME} letters, digits, dots, dashes and underscores, starting with a letter or digit.`,
+      `Use at most ${MAX_NAME_LENGTH} letters, digits, dots, dashes and underscores, starting with a letter or digit.`,
     );
   }
   return join(stateRoot(env), name);
@@ -50,25 +50,25 @@ export function clusterDir(name: string, env: NodeJS.ProcessEnv = process.env): 
  */
 export function makeStateRoot(): string[] {
   const root = stateRoot();
-  let made: string[];
+  let created: string[];
   try {
-    made = makeFolder(root, 0o700);
+    created = makeDirectory(root, 0o700);
   } catch (error) {
     throw new UserError(
-      `cannot create the state directory ${root}: ${reasonOf(error)}.`,
+      `cannot create the state directory ${root}: ${errorReason(error)}.`,
       'Set HERMES_STATE to a directory that you own.',
     );
   }
   const uid = process.getuid?.();
   // Under /tmp, another user may have created the parent directory first.
-  for (const folder of root.startsWith(SHORT) ? [root, dirname(root)] : [root]) {
-    if (uid === undefined || lstatSync(folder).uid === uid) continue;
+  for (const directory of root.startsWith(FALLBACK_PREFIX) ? [root, dirname(root)] : [root]) {
+    if (uid === undefined || lstatSync(directory).uid === uid) continue;
     throw new UserError(
-      `${folder} belongs to another user.`,
+      `${directory} belongs to another user.`,
       'Set HERMES_STATE to a directory that you own.',
     );
   }
-  return made;
+  return created;
 }
 
 /** Returns the names of all directories in STATE, including those of crashed clusters. */

@@ -1,17 +1,17 @@
 import { createServer } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { freePortsAgain, takePorts, type TakenPorts } from './client-ports.ts';
+import { releasePorts, reservePorts, type ReservedPorts } from './client-ports.ts';
 
-const taken: TakenPorts[] = [];
+const taken: ReservedPorts[] = [];
 afterEach(async () => {
   for (const ports of taken.splice(0)) {
     ports.guard?.close();
-    await freePortsAgain(ports);
+    await releasePorts(ports);
   }
 });
 
-async function take(...args: Parameters<typeof takePorts>): Promise<TakenPorts> {
-  const ports = await takePorts(...args);
+async function take(...args: Parameters<typeof reservePorts>): Promise<ReservedPorts> {
+  const ports = await reservePorts(...args);
   taken.push(ports);
   return ports;
 }
@@ -26,7 +26,7 @@ test('gives separate blocks to clusters that start concurrently', async () => {
 
 test('keeps a block reserved until the nodes have bound their ports', async () => {
   const first = await take(undefined, 3);
-  await freePortsAgain(first);
+  await releasePorts(first);
   const second = await take(undefined, 3);
   expect(second.base).not.toBe(first.base);
 });
@@ -41,7 +41,7 @@ test('takes the requested block, or fails and suggests the next one', async () =
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as { port: number };
-  await expect(takePorts(port - 3, 3)).rejects.toMatchObject({
+  await expect(reservePorts(port - 3, 3)).rejects.toMatchObject({
     name: 'UserError',
     message: expect.stringContaining(`port ${port} is in use`) as string,
     hint: expect.stringContaining(`--base-port ${port - 3 + 20}`) as string,
@@ -51,6 +51,6 @@ test('takes the requested block, or fails and suggests the next one', async () =
 
 test('takes a requested block even if its unused base port is in use', async () => {
   const first = await take(undefined, 2);
-  await freePortsAgain(first);
+  await releasePorts(first);
   expect(await take(first.base, 2)).toMatchObject({ base: first.base, guard: undefined });
 });

@@ -6,7 +6,7 @@
  */
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { UserError } from '../../../base/user-error.ts';
-import { whoHas } from '../testbed/ports.ts';
+import { findPortOwner } from '../testbed/ports.ts';
 
 const FIRST_BASE = 7_100;
 const LAST_BASE = 9_900;
@@ -14,7 +14,7 @@ const BLOCK = 20;
 const HOST = '127.0.0.1';
 
 /** The listeners on the ports from `base + 1` upward, in order. */
-export interface TakenPorts {
+export interface ReservedPorts {
   readonly base: number;
   /**
    * The listener on the base port. It is undefined if the user requested this block and another process has that port.
@@ -27,21 +27,21 @@ export interface TakenPorts {
  * Reserves the requested block of ports, or else the first free one after skipping `skip` blocks. If a requested port
  * is in use, throws a `UserError` that names it and, if possible, its owner.
  */
-export async function takePorts(
-  wanted: number | undefined,
+export async function reservePorts(
+  requested: number | undefined,
   count: number,
   skip = 0,
-): Promise<TakenPorts> {
-  if (wanted !== undefined) {
-    const servers = await takeAll(wanted, count);
-    if (typeof servers === 'number') throw await portTaken(servers, wanted, count);
-    return { base: wanted, guard: await take(wanted), servers };
+): Promise<ReservedPorts> {
+  if (requested !== undefined) {
+    const servers = await listenOnAll(requested, count);
+    if (typeof servers === 'number') throw await portInUseError(servers, requested, count);
+    return { base: requested, guard: await tryListen(requested), servers };
   }
   const step = Math.ceil((count + 1) / BLOCK) * BLOCK;
   for (let base = FIRST_BASE + skip * step; base <= LAST_BASE; base += step) {
-    const guard = await take(base);
+    const guard = await tryListen(base);
     if (guard === undefined) continue;
-    const servers = await takeAll(base, count);
+    const servers = await listenOnAll(base, count);
     if (typeof servers !== 'number') return { base, guard, servers };
     guard.close();
   }
@@ -52,29 +52,31 @@ export async function takePorts(
 }
 
 /** Listens on the requested port or, if it is in use, on any free one. */
-export async function takePort(wanted: number): Promise<{ port: number; server: Server }> {
-  const server = (await take(wanted)) ?? (await take(0));
+export async function reservePort(requested: number): Promise<{ port: number; server: Server }> {
+  const server = (await tryListen(requested)) ?? (await tryListen(0));
   if (server === undefined) throw new Error(`no free port on ${HOST}`);
   return { port: (server.address() as AddressInfo).port, server };
 }
 
 /** Closes the listeners on the nodes' ports, and resolves when the nodes can bind them. */
-export async function freePortsAgain({ servers }: Pick<TakenPorts, 'servers'>): Promise<void> {
+export async function releasePorts({ servers }: Pick<ReservedPorts, 'servers'>): Promise<void> {
   await Promise.all(
     servers.map((server) => new Promise<void>((resolve) => server.close(() => resolve()))),
   );
 }
 
 /** Listens on all of the ports. Returns the listeners, or the first port that is in use. */
-async function takeAll(base: number, count: number): Promise<Server[] | number> {
-  const tried = await Promise.all(Array.from({ length: count }, (_, i) => take(base + 1 + i)));
-  const servers = tried.filter((server) => server !== undefined);
+async function listenOnAll(base: number, count: number): Promise<Server[] | number> {
+  const results = await Promise.all(
+    Array.from({ length: count }, (_, i) => tryListen(base + 1 + i)),
+  );
+  const servers = results.filter((server) => server !== undefined);
   if (servers.length === count) return servers;
-  await freePortsAgain({ servers });
-  return base + 1 + tried.indexOf(undefined);
+  await releasePorts({ servers });
+  return base + 1 + results.indexOf(undefined);
 }
 
-function take(port: number): Promise<Server | undefined> {
+function tryListen(port: number): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer({ noDelay: true });
     server.once('error', () => resolve(undefined));
@@ -82,8 +84,8 @@ function take(port: number): Promise<Server | undefined> {
   });
 }
 
-async function portTaken(port: number, base: number, count: number): Promise<UserError> {
-  const owner = await whoHas(port);
+async function portInUseError(port: number, base: number, count: number): Promise<UserError> {
+  const owner = await findPortOwner(port);
   const next = base + Math.ceil((count + 1) / BLOCK) * BLOCK;
   return new UserError(
     `port ${port} is in use by another process${owner === undefined ? '' : ` (${owner})`}.`,

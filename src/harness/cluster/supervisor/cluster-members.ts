@@ -3,19 +3,19 @@
  */
 import { nodeId } from '../../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../../base/operation.ts';
-import { COME_WITHIN_MS, GO_WITHIN_MS } from '../../nemesis/kinds/member.ts';
+import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member.ts';
 import type { Members } from '../../nemesis/place.ts';
-import { promised, type Work } from '../../nemesis/work.ts';
+import { fromPromise, type Work } from '../../nemesis/work.ts';
 import type { MemberChanges, NodeInfo, Target } from '../../target.ts';
-import { infoOf } from '../info-of.ts';
+import { findNode } from '../info-of.ts';
 import type { ClusterNodes } from './cluster-nodes.ts';
-import { until } from './until.ts';
+import { retryUntil } from './until.ts';
 
-const AGAIN_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 type View = Pick<NodeStatus, 'epoch' | 'members'>;
 
-export interface MembersReach {
+export interface MembershipContext {
   target(): Promise<Target>;
   nodes(): ClusterNodes;
   /** Returns the nodes' statuses, or undefined if the target does not report any. */
@@ -25,71 +25,71 @@ export interface MembersReach {
 }
 
 export class ClusterMembers implements Members {
-  readonly #reach: MembersReach;
+  readonly #context: MembershipContext;
 
-  constructor(reach: MembersReach) {
-    this.#reach = reach;
+  constructor(context: MembershipContext) {
+    this.#context = context;
   }
 
   view(): Work<View> {
-    return promised(async () => {
+    return fromPromise(async () => {
       await this.#changes();
       return this.#view();
     });
   }
 
-  comes(node: NodeName): Work<boolean> {
-    return this.#until(COME_WITHIN_MS, async (signal) => {
+  join(node: NodeName): Work<boolean> {
+    return this.#retry(JOIN_TIMEOUT_MS, async (signal) => {
       await (await this.#changes()).join(this.#info(node), signal);
       return true;
     });
   }
 
-  goes(node: NodeName): Work<boolean> {
-    return this.#until(GO_WITHIN_MS, async (signal) => {
+  leave(node: NodeName): Work<boolean> {
+    return this.#retry(LEAVE_TIMEOUT_MS, async (signal) => {
       await (await this.#changes()).leave(this.#info(node), signal);
       return true;
     });
   }
 
   has(node: NodeName, wanted: boolean): Work<boolean> {
-    return this.#until(GO_WITHIN_MS, async () => {
+    return this.#retry(LEAVE_TIMEOUT_MS, async () => {
       const { members } = await this.#view();
       return members.some(({ id }) => id === nodeId(node)) === wanted;
     });
   }
 
   add(): Work<NodeName> {
-    return promised(async () => {
-      const { name } = await this.#reach.nodes().add(await this.#reach.target());
+    return fromPromise(async () => {
+      const { name } = await this.#context.nodes().add(await this.#context.target());
       return name;
     });
   }
 
   remove(node: NodeName): Work<void> {
-    return promised(() => this.#reach.nodes().remove(node));
+    return fromPromise(() => this.#context.nodes().remove(node));
   }
 
   async #changes(): Promise<MemberChanges> {
-    const { name, members } = await this.#reach.target();
+    const { name, members } = await this.#context.target();
     if (members === undefined) throw new Error(`${name} does not support membership changes`);
     return members;
   }
 
   async #view(): Promise<View> {
-    const said = (await this.#reach.statuses()) ?? [];
-    return said.reduce<View>((a, b) => (b.epoch > a.epoch ? b : a), { epoch: 0, members: [] });
+    const statuses = (await this.#context.statuses()) ?? [];
+    return statuses.reduce<View>((a, b) => (b.epoch > a.epoch ? b : a), { epoch: 0, members: [] });
   }
 
   #info(node: NodeName): NodeInfo {
-    return infoOf(this.#reach.nodes().infos, node);
+    return findNode(this.#context.nodes().infos, node);
   }
 
   /** Retries `attempt` until it succeeds. Yields false on timeout or when the cluster is stopping. */
-  #until(ms: number, attempt: (signal: AbortSignal) => Promise<boolean>): Work<boolean> {
-    return promised(() => {
-      const signal = AbortSignal.any([this.#reach.signal, AbortSignal.timeout(ms)]);
-      return until(signal, AGAIN_MS, () => attempt(signal));
+  #retry(ms: number, attempt: (signal: AbortSignal) => Promise<boolean>): Work<boolean> {
+    return fromPromise(() => {
+      const signal = AbortSignal.any([this.#context.signal, AbortSignal.timeout(ms)]);
+      return retryUntil(signal, RETRY_DELAY_MS, () => attempt(signal));
     });
   }
 }

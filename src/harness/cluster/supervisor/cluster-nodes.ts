@@ -8,55 +8,55 @@ import { MAX_NODES, nodeId, nodeName } from '../../../base/node-name.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { NodeInfo, Target } from '../../target.ts';
-import type { Testbed, Place } from '../testbed/testbed.ts';
+import type { Testbed, NodePlacement } from '../testbed/testbed.ts';
 import { namedPorts } from '../testbed/named-ports.ts';
-import { infoOf } from '../info-of.ts';
+import { findNode } from '../info-of.ts';
 import { forward } from '../proxy/forward.ts';
 import { removeTree } from '../state/data-directory.ts';
 import { FILES } from '../state/state-folder.ts';
-import { programsOf } from '../../target/programs-of.ts';
-import { freePortsAgain, takePort, type TakenPorts } from './client-ports.ts';
-import { clusterOf, secretOf } from '../../target/target-spec.ts';
-import { Turns } from '../turns.ts';
-import { hasDoors, type HolderConfig } from './holder-config.ts';
+import { buildNodeCommands } from '../../target/programs-of.ts';
+import { releasePorts, reservePort, type ReservedPorts } from './client-ports.ts';
+import { getClusterId, getSecret } from '../../target/target-spec.ts';
+import { KeyedMutex } from '../turns.ts';
+import { forwardsClientPorts, type SupervisorConfig } from './holder-config.ts';
 
 /** Clients reach every node through loopback, wherever it runs, so that no other machine can connect. */
 const LOOPBACK = '127.0.0.1';
 
 export class ClusterNodes {
-  readonly #config: HolderConfig;
+  readonly #config: SupervisorConfig;
   readonly #testbed: Testbed;
   readonly #base: number;
   /** The listeners that forward connections to nodes that are not directly reachable. */
-  readonly #doors = new Map<NodeName, readonly Server[]>();
-  #founders: readonly NodeName[];
-  #places: readonly Place[] = [];
+  readonly #forwarders = new Map<NodeName, readonly Server[]>();
+  #initialMembers: readonly NodeName[];
+  #placements: readonly NodePlacement[] = [];
   readonly #left = new Set<NodeName>();
   /** The protocol id of the next new node. Ids are never reused. */
   #nextId: number;
   /** The cluster identity that the nodes use (`NodeInfo.cluster`). */
   #cluster: string | undefined;
-  readonly #turns = new Turns();
+  readonly #mutex = new KeyedMutex();
 
-  constructor(config: HolderConfig, testbed: Testbed, ports: TakenPorts) {
+  constructor(config: SupervisorConfig, testbed: Testbed, ports: ReservedPorts) {
     this.#config = config;
     this.#testbed = testbed;
     this.#base = ports.base;
-    this.#founders = config.nodes;
-    this.#cluster = clusterOf(config.secret);
+    this.#initialMembers = config.nodes;
+    this.#cluster = getClusterId(config.secret);
     this.#nextId = Math.max(...config.nodes.map((node) => nodeId(node) ?? 0)) + 1;
   }
 
   get infos(): readonly NodeInfo[] {
     const { name: run, dir, ports, nodes } = this.#config;
     const cluster = this.#cluster;
-    const places = this.#places.map(({ node, host, port }) => ({
+    const placements = this.#placements.map(({ node, host, port }) => ({
       name: node,
       host,
       outside: LOOPBACK,
       ports: { client: port, ...namedPorts(ports, port, nodes.length) },
     }));
-    return this.#places.map(({ node, host, port, peerPort, peers, outside }) => ({
+    return this.#placements.map(({ node, host, port, peerPort, peers, outside }) => ({
       name: node,
       run,
       ...(cluster !== undefined && { cluster }),
@@ -66,13 +66,13 @@ export class ClusterNodes {
       ...(outside === undefined && { socket: FILES.socket(dir, node) }),
       dataDir: outside?.dataDir ?? FILES.data(dir, node),
       peers,
-      ...(ports !== undefined && { places }),
+      ...(ports !== undefined && { places: placements }),
     }));
   }
 
   /** The initial members, including any that were replaced since. */
   get founders(): readonly NodeName[] {
-    return this.#founders;
+    return this.#initialMembers;
   }
 
   /** The nodes that left the cluster and whose process was then stopped. */
@@ -81,27 +81,31 @@ export class ClusterNodes {
   }
 
   /** Records the addresses of the initial nodes and starts forwarding to them from the given listeners. */
-  prepared(places: readonly Place[], doors: readonly Server[]): void {
-    this.#places = places;
-    for (const [i, door] of doors.entries())
-      this.#openDoor(places[i % places.length]?.node ?? '', door, i >= places.length);
-    for (const node of this.infos) this.#makeFolder(node);
+  prepared(placements: readonly NodePlacement[], forwarders: readonly Server[]): void {
+    this.#placements = placements;
+    for (const [i, forwarder] of forwarders.entries())
+      this.#startForwarding(
+        placements[i % placements.length]?.node ?? '',
+        forwarder,
+        i >= placements.length,
+      );
+    for (const node of this.infos) this.#createDataDirectory(node);
   }
 
   /** Creates and starts a new node. On failure, the node is removed again. */
   add(target: Target): Promise<NodeInfo> {
-    return this.#inTurn(() => this.#add(target));
+    return this.#serialize(() => this.#add(target));
   }
 
   /** Stops a node permanently and removes its resources and data. An unknown node is ignored. */
   remove(node: NodeName): Promise<void> {
-    return this.#inTurn(() => this.#remove(node));
+    return this.#serialize(() => this.#remove(node));
   }
 
   /** Stops the process of a node that has left the cluster. */
   async retire(node: NodeName): Promise<void> {
     this.#left.add(node);
-    await this.#testbed.end(infoOf(this.infos, node).name);
+    await this.#testbed.end(findNode(this.infos, node).name);
   }
 
   /** Restarts a node with its existing data. Returns false if it is running or unknown. */
@@ -112,9 +116,9 @@ export class ClusterNodes {
 
   /** Restarts a node with an empty data directory, as if it had lost its disk. */
   wipe(node: NodeName): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       await this.#testbed.end(node);
-      await this.#empty(infoOf(this.infos, node));
+      await this.#empty(findNode(this.infos, node));
       this.#left.delete(node);
       await this.#testbed.restart(node);
     });
@@ -122,23 +126,23 @@ export class ClusterNodes {
 
   /** Stops all nodes, empties their data directories and starts them as a new cluster. */
   refound(target: Target): Promise<readonly NodeInfo[]> {
-    return this.#inTurn(async () => {
-      const names = this.#places.map(({ node }) => node);
+    return this.#serialize(async () => {
+      const names = this.#placements.map(({ node }) => node);
       await Promise.all(names.map((name) => this.#testbed.end(name)));
       await Promise.all(this.infos.map((info) => this.#empty(info)));
       this.#left.clear();
-      this.#founders = names;
-      this.#cluster = clusterOf(secretOf(target));
+      this.#initialMembers = names;
+      this.#cluster = getClusterId(getSecret(target));
       const { infos } = this;
       await Promise.all(
-        infos.map((info) => this.#testbed.start(info.name, programsOf(target, info, names))),
+        infos.map((info) => this.#testbed.start(info.name, buildNodeCommands(target, info, names))),
       );
       return infos;
     });
   }
 
   close(): void {
-    for (const door of [...this.#doors.values()].flat()) door.close();
+    for (const forwarder of [...this.#forwarders.values()].flat()) forwarder.close();
   }
 
   async #add(target: Target): Promise<NodeInfo> {
@@ -149,15 +153,15 @@ export class ClusterNodes {
       );
     }
     const name = nodeName(this.#nextId++);
-    const { port, server } = await takePort(this.#base + this.#nextId);
+    const { port, server } = await reservePort(this.#base + this.#nextId);
     // Plain processes bind these ports themselves.
-    if (hasDoors(this.#config)) this.#openDoor(name, server);
-    else await freePortsAgain({ servers: [server] });
+    if (forwardsClientPorts(this.#config)) this.#startForwarding(name, server);
+    else await releasePorts({ servers: [server] });
     try {
-      this.#places = await this.#testbed.add(name, port);
-      const info = infoOf(this.infos, name);
-      this.#makeFolder(info);
-      await this.#testbed.start(name, programsOf(target, info, this.#founders));
+      this.#placements = await this.#testbed.add(name, port);
+      const info = findNode(this.infos, name);
+      this.#createDataDirectory(info);
+      await this.#testbed.start(name, buildNodeCommands(target, info, this.#initialMembers));
       return info;
     } catch (error) {
       await this.#remove(name).catch(() => {});
@@ -167,12 +171,15 @@ export class ClusterNodes {
 
   async #remove(node: NodeName): Promise<void> {
     await this.#testbed.remove(node);
-    for (const door of this.#doors.get(node) ?? []) door.close();
-    this.#doors.delete(node);
+    for (const forwarder of this.#forwarders.get(node) ?? []) forwarder.close();
+    this.#forwarders.delete(node);
     this.#left.delete(node);
-    this.#places = this.#places
-      .filter((place) => place.node !== node)
-      .map((place) => ({ ...place, peers: place.peers.filter(({ name }) => name !== node) }));
+    this.#placements = this.#placements
+      .filter((placement) => placement.node !== node)
+      .map((placement) => ({
+        ...placement,
+        peers: placement.peers.filter(({ name }) => name !== node),
+      }));
     removeTree(FILES.data(this.#config.dir, node));
   }
 
@@ -180,7 +187,7 @@ export class ClusterNodes {
    * Forwards connections to the same port on the node, through the testbed if it supports that and otherwise through
    * Unix sockets. `named` marks one of the node's additional ports (`Target.ports`).
    */
-  #openDoor(node: NodeName, server: Server, named = false): void {
+  #startForwarding(node: NodeName, server: Server, named = false): void {
     const { dir } = this.#config;
     const testbed = this.#testbed;
     const { port } = server.address() as AddressInfo;
@@ -191,22 +198,22 @@ export class ClusterNodes {
       if (testbed.forward === undefined) forward(socket, paths);
       else testbed.forward(socket, node, port);
     });
-    this.#doors.set(node, [...(this.#doors.get(node) ?? []), server]);
+    this.#forwarders.set(node, [...(this.#forwarders.get(node) ?? []), server]);
   }
 
   async #empty(info: NodeInfo): Promise<void> {
     await this.#testbed.empty?.(info.name);
     removeTree(FILES.data(this.#config.dir, info.name));
-    this.#makeFolder(info);
+    this.#createDataDirectory(info);
   }
 
   /** Creates the node's data directory if it is on this machine. */
-  #makeFolder({ name, dataDir }: NodeInfo): void {
+  #createDataDirectory({ name, dataDir }: NodeInfo): void {
     if (dataDir === FILES.data(this.#config.dir, name))
       mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   }
 
-  #inTurn<T>(change: () => Promise<T>): Promise<T> {
-    return this.#turns.take('nodes', change);
+  #serialize<T>(change: () => Promise<T>): Promise<T> {
+    return this.#mutex.run('nodes', change);
   }
 }

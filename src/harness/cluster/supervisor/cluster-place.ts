@@ -5,42 +5,42 @@
 import { performance } from 'node:perf_hooks';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import type { Place } from '../../nemesis/place.ts';
-import { promised } from '../../nemesis/work.ts';
-import { infoOf } from '../info-of.ts';
+import type { FaultSite } from '../../nemesis/place.ts';
+import { fromPromise } from '../../nemesis/work.ts';
+import { findNode } from '../info-of.ts';
 import type { Testbed } from '../testbed/testbed.ts';
-import { ClusterMembers, type MembersReach } from './cluster-members.ts';
+import { ClusterMembers, type MembershipContext } from './cluster-members.ts';
 import type { ProgramFaults } from './program-faults.ts';
 
-export interface PlaceReach extends MembersReach {
+export interface FaultSiteContext extends MembershipContext {
   testbed(): Testbed;
   readonly programs: ProgramFaults;
 }
 
-const READY_WITHIN_MS = 1_000;
+const READY_TIMEOUT_MS = 1_000;
 
-export function clusterPlace(reach: PlaceReach): Place {
-  const { testbed, programs } = reach;
+export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
+  const { testbed, programs } = context;
   return {
-    holdsTheDead: true,
-    nodes: () => reach.nodes().infos.map(({ name }) => name),
-    members: new ClusterMembers(reach),
+    keepsDeadNodesDown: true,
+    nodes: () => context.nodes().infos.map(({ name }) => name),
+    members: new ClusterMembers(context),
     nowUs: () => performance.now() * 1000,
-    sleep: (ms) => promised(() => new Promise((resolve) => setTimeout(resolve, ms))),
-    statuses: () => promised(() => reach.statuses()),
-    serves: (node) => promised(() => serves(reach, node)),
-    pause: (node, fault) => promised(() => testbed().pause(node, fault)),
-    resume: (node, fault) => promised(() => testbed().resume(node, fault)),
-    kill: (node) => promised(() => testbed().kill(node)),
-    start: (node) => promised(() => testbed().restart(node)),
+    sleep: (ms) => fromPromise(() => new Promise((resolve) => setTimeout(resolve, ms))),
+    statuses: () => fromPromise(() => context.statuses()),
+    serves: (node) => fromPromise(() => isServing(context, node)),
+    pause: (node, fault) => fromPromise(() => testbed().pause(node, fault)),
+    resume: (node, fault) => fromPromise(() => testbed().resume(node, fault)),
+    kill: (node) => fromPromise(() => testbed().kill(node)),
+    start: (node) => fromPromise(() => testbed().restart(node)),
     links: {
-      disturb: (fault) => promised(() => testbed().injectLinkFault(fault as Fault)),
-      calm: (id) => promised(() => testbed().healLinkFault(id)),
-      reset: (links) => promised(() => testbed().reset(links)),
+      inject: (fault) => fromPromise(() => testbed().injectLinkFault(fault as Fault)),
+      calm: (id) => fromPromise(() => testbed().healLinkFault(id)),
+      reset: (links) => fromPromise(() => testbed().reset(links)),
     },
     programs: {
-      disturb: (fault, on) => promised(() => programs.disturb(fault as Fault, on)),
-      mend: (id) => promised(() => programs.mend(id)),
+      inject: (fault, nodes) => fromPromise(() => programs.inject(fault as Fault, nodes)),
+      mend: (id) => fromPromise(() => programs.mend(id)),
     },
   };
 }
@@ -49,10 +49,13 @@ export function clusterPlace(reach: PlaceReach): Place {
  * Returns whether a node is ready. If the target cannot be reloaded, for example because its file changed, the node is
  * assumed to be ready.
  */
-async function serves(reach: PlaceReach, node: NodeName): Promise<boolean> {
-  const target = await reach.target().catch(() => undefined);
+async function isServing(context: FaultSiteContext, node: NodeName): Promise<boolean> {
+  const target = await context.target().catch(() => undefined);
   try {
-    await target?.ready(infoOf(reach.nodes().infos, node), AbortSignal.timeout(READY_WITHIN_MS));
+    await target?.ready(
+      findNode(context.nodes().infos, node),
+      AbortSignal.timeout(READY_TIMEOUT_MS),
+    );
     return true;
   } catch {
     return false;

@@ -7,25 +7,25 @@ import { UserError } from '../../../base/user-error.ts';
 import type { Fault, FaultReport, Link } from '../../nemesis/fault.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { parseNemesis } from '../../nemesis/nemesis.ts';
-import type { HolderClient } from './holder-client.ts';
+import type { SupervisorClient } from './holder-client.ts';
 import { resolveLeader } from '../resolve-leader.ts';
-import { nameOfSpec, targetOfSpec } from '../../target/target-of-spec.ts';
+import { nameOfSpec, restoreTarget } from '../../target/target-of-spec.ts';
 
 /** Builds a fault that lasts until it is healed. The supervisor assigns its id. */
-export function lastingFault(given: Partial<Fault> & Pick<Fault, 'kind'>): Fault {
-  return { id: 0, shape: '', atNs: 0, forNs: 0, nodes: [], links: [], params: {}, ...given };
+export function manualFault(fields: Partial<Fault> & Pick<Fault, 'kind'>): Fault {
+  return { id: 0, shape: '', atNs: 0, forNs: 0, nodes: [], links: [], params: {}, ...fields };
 }
 
 /** Parses the node names that the user gave. Throws a `UserError` for an unknown name. */
-export function chosenNodes(words: readonly string[], nodes: readonly NodeName[]): NodeName[] {
-  const asked = words.flatMap((word) => word.split(',')).filter((word) => word !== '');
-  for (const word of asked)
+export function parseNodeNames(words: readonly string[], nodes: readonly NodeName[]): NodeName[] {
+  const requested = words.flatMap((word) => word.split(',')).filter((word) => word !== '');
+  for (const word of requested)
     if (!nodes.includes(word))
       throw new UserError(`unknown node ${word}.`, `Nodes: ${nodes.join(', ')}.`);
-  return [...new Set(asked)];
+  return [...new Set(requested)];
 }
 
-export interface FaultWish {
+export interface FaultRequest {
   /** The fault as `kind` or `kind:shape`. */
   readonly text: string;
   /** The nodes to affect, or whose links to affect. If it is empty, they are chosen at random. */
@@ -36,51 +36,58 @@ export interface FaultWish {
 }
 
 /** Generates a random fault as a schedule would, and then applies the user's nodes and parameters. */
-export function wishedFault(wish: FaultWish, all: readonly NodeName[]): Fault {
-  const choices = parseNemesis([wish.text]);
+export function buildFault(request: FaultRequest, all: readonly NodeName[]): Fault {
+  const choices = parseNemesis([request.text]);
   const [choice] = choices;
-  if (choice === undefined || choices.length > 1 || wish.text === 'all')
+  if (choice === undefined || choices.length > 1 || request.text === 'all')
     throw new UserError(
       'expected exactly one kind of fault.',
       'For example: hermes cluster fault messages:lose',
     );
-  const chance = random(wish.seed);
-  const shape =
-    choice.shapes.length === 1 ? (choice.shapes[0] as string) : chance.pick(choice.shapes);
-  const strike = KINDS[choice.kind].shapes[shape]?.draw(chance, all);
-  if (strike === undefined) {
+  const rng = random(request.seed);
+  const shape = choice.shapes.length === 1 ? (choice.shapes[0] as string) : rng.pick(choice.shapes);
+  const selection = KINDS[choice.kind].shapes[shape]?.draw(rng, all);
+  if (selection === undefined) {
     throw new UserError(
       `${choice.kind}:${shape} is not possible with ${all.length} nodes.`,
       'Choose another shape.',
     );
   }
   // A manual fault spares no node unless the user sets `survivors`.
-  const spare = strike.params['survivors'] === undefined ? {} : { survivors: 0 };
-  const params = { ...strike.params, ...spare, ...wish.params };
+  const spare = selection.params['survivors'] === undefined ? {} : { survivors: 0 };
+  const params = { ...selection.params, ...spare, ...request.params };
   const { kind } = choice;
-  if (wish.nodes.length === 0) return lastingFault({ kind, shape, ...strike, params });
+  if (request.nodes.length === 0) return manualFault({ kind, shape, ...selection, params });
   const links = all.flatMap((a) =>
     all.flatMap((b): Link[] =>
-      a !== b && (wish.nodes.includes(a) || wish.nodes.includes(b)) ? [[a, b]] : [],
+      a !== b && (request.nodes.includes(a) || request.nodes.includes(b)) ? [[a, b]] : [],
     ),
   );
-  return strike.links.length > 0
-    ? lastingFault({ kind, shape, links, params })
-    : lastingFault({ kind, shape, nodes: wish.nodes, params });
+  return selection.links.length > 0
+    ? manualFault({ kind, shape, links, params })
+    : manualFault({ kind, shape, nodes: request.nodes, params });
 }
 
 /** Injects a fault. Throws a `UserError` with the reason if that fails. */
-export async function inflict(holder: HolderClient, asked: Fault): Promise<FaultReport> {
-  const report = await holder.call('inject', { fault: await resolved(holder, asked) });
+export async function injectFault(
+  supervisor: SupervisorClient,
+  requested: Fault,
+): Promise<FaultReport> {
+  const report = await supervisor.call('inject', {
+    fault: await resolveFaultLeader(supervisor, requested),
+  });
   if (report.error !== undefined) throw new UserError(`${report.error}.`);
   return report;
 }
 
 /** Replaces `leader` in a fault with the current leader. Throws a `UserError` if the leader is unknown. */
-export async function resolved(holder: HolderClient, fault: Fault): Promise<Fault> {
+export async function resolveFaultLeader(
+  supervisor: SupervisorClient,
+  fault: Fault,
+): Promise<Fault> {
   if (fault.nodes !== 'leader') return fault;
-  const { target: spec, nodes } = await holder.call('describe', {});
-  const target = await targetOfSpec(spec);
+  const { target: spec, nodes } = await supervisor.call('describe', {});
+  const target = await restoreTarget(spec);
   try {
     if (target === undefined) throw new Error(`cannot query ${nameOfSpec(spec)} for its leader`);
     return await resolveLeader(fault, target, nodes);
@@ -90,30 +97,30 @@ export async function resolved(holder: HolderClient, fault: Fault): Promise<Faul
 }
 
 /** Heals all faults of one kind on a node and returns their reports. */
-export async function relieve(
-  holder: HolderClient,
+export async function healNodeFaults(
+  supervisor: SupervisorClient,
   kind: Fault['kind'],
   node: NodeName,
 ): Promise<readonly FaultReport[]> {
-  const { faults } = await holder.call('describe', {});
-  const its = faults.filter(
+  const { faults } = await supervisor.call('describe', {});
+  const matching = faults.filter(
     (fault) => fault.kind === kind && fault.nodes !== 'leader' && fault.nodes.includes(node),
   );
-  return Promise.all(its.map(({ id }) => holder.call('undo', { id })));
+  return Promise.all(matching.map(({ id }) => supervisor.call('undo', { id })));
 }
 
 /** Describes a fault's effect, such as `118 frames lost, 2 connections refused`. */
-export function effectText({ counters }: Pick<FaultReport, 'counters'>): string {
+export function formatEffect({ counters }: Pick<FaultReport, 'counters'>): string {
   const { epochBefore, epochAfter, ...rest } = counters;
   const words = Object.entries(rest)
     .filter(([, count]) => count > 0)
-    .map(([name, count]) => `${count.toLocaleString('en-US')} ${WORDS[name] ?? name}`);
+    .map(([name, count]) => `${count.toLocaleString('en-US')} ${COUNTER_LABELS[name] ?? name}`);
   if (epochBefore !== undefined && epochAfter !== undefined)
     words.push(`epoch ${epochBefore} → ${epochAfter}`);
   return words.length === 0 ? 'no effect' : words.join(', ');
 }
 
-const WORDS: Readonly<Record<string, string>> = {
+const COUNTER_LABELS: Readonly<Record<string, string>> = {
   framesLost: 'frames lost',
   packetsDelayed: 'packets delayed',
   packetsReordered: 'packets reordered',

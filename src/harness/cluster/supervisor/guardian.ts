@@ -23,7 +23,7 @@ for group in $groups; do
 done
 `;
 
-export class Guardian {
+export class Watchdog {
   readonly #shell: ChildProcess;
 
   constructor() {

@@ -15,19 +15,19 @@ import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { UserError } from '../../../base/user-error.ts';
-import { makeFolder } from '../../../history/make-folder.ts';
+import { makeDirectory } from '../../../history/make-folder.ts';
 import { Rpc } from '../control/rpc.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { clusterDir, clusterNames, FILES, makeStateRoot } from '../state/state-folder.ts';
-import type { ControlCalls, Description, HolderConfig } from './holder-config.ts';
+import type { ControlCalls, ClusterDescription, SupervisorConfig } from './holder-config.ts';
 
 /** A directory younger than this that has no listener belongs to a supervisor that is still starting. */
-const YOUNG_MS = 2_000;
-const START_WITHIN_MS = 30_000;
+const STARTUP_GRACE_MS = 2_000;
+const START_TIMEOUT_MS = 30_000;
 /** The number of log lines that are shown after a crash. */
-const LAST_WORDS = 20;
+const LOG_TAIL_LINES = 20;
 
-export class HolderClient extends Rpc<ControlCalls> {
+export class SupervisorClient extends Rpc<ControlCalls> {
   /** The cluster name. */
   readonly name: string;
 
@@ -38,26 +38,26 @@ export class HolderClient extends Rpc<ControlCalls> {
 }
 
 /** Connects to a cluster's supervisor, if it is running. The leftovers of a crashed supervisor are removed. */
-export async function findHolder(name: string): Promise<HolderClient | undefined> {
+export async function findSupervisor(name: string): Promise<SupervisorClient | undefined> {
   const dir = clusterDir(name);
   for (;;) {
     const socket = await dial(FILES.control(dir));
-    if (socket !== undefined) return new HolderClient(name, socket);
+    if (socket !== undefined) return new SupervisorClient(name, socket);
     const age = ageMs(dir);
     if (age === undefined) return undefined;
-    if (age > YOUNG_MS) break;
+    if (age > STARTUP_GRACE_MS) break;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
   // HERMES_STATE may contain unrelated directories, which must not be removed.
-  if (!isClusters(dir)) return undefined;
+  if (!isClusterDirectory(dir)) return undefined;
   removeClusterDirectory(dir);
   return undefined;
 }
 
 /** Connects to a cluster's supervisor. If it is not running, throws a `UserError` that lists the running clusters. */
-export async function holderOf(name: string): Promise<HolderClient> {
-  const holder = await findHolder(name);
-  if (holder !== undefined) return holder;
+export async function requireSupervisor(name: string): Promise<SupervisorClient> {
+  const supervisor = await findSupervisor(name);
+  if (supervisor !== undefined) return supervisor;
   const others = (await listClusters()).map((cluster) => cluster.name);
   throw new UserError(
     `no cluster named "${name}" is running.`,
@@ -68,12 +68,12 @@ export async function holderOf(name: string): Promise<HolderClient> {
 }
 
 /** Returns every running cluster, and cleans up after crashed supervisors. */
-export async function listClusters(): Promise<Description[]> {
+export async function listClusters(): Promise<ClusterDescription[]> {
   const found = await Promise.all(
     clusterNames().map(async (name) => {
-      const holder = await findHolder(name).catch(() => undefined);
-      const description = await holder?.call('describe', {}).catch(() => undefined);
-      holder?.close();
+      const supervisor = await findSupervisor(name).catch(() => undefined);
+      const description = await supervisor?.call('describe', {}).catch(() => undefined);
+      supervisor?.close();
       return description;
     }),
   );
@@ -81,8 +81,8 @@ export async function listClusters(): Promise<Description[]> {
 }
 
 /** A supervisor that this process started. */
-export interface OwnHolder {
-  readonly client: HolderClient;
+export interface OwnedSupervisor {
+  readonly client: SupervisorClient;
   /** Closes the supervisor's stdin, which makes it exit unless `keep` was called. */
   end(): void;
   /** Closes the supervisor's stdin and lets this process exit first. Call `keep` before this. */
@@ -90,19 +90,19 @@ export interface OwnHolder {
   /** Resolves when the supervisor exits, with a suffix such as ` (SIGKILL)`, or an empty string after a clean exit. */
   readonly gone: Promise<string>;
   /** Returns the last lines of the supervisor's log, if it still exists. */
-  lastWords(): readonly string[];
+  logTail(): readonly string[];
 }
 
 /**
  * Starts a supervisor that exits with this process. Throws a `UserError` if a cluster of this name is running, or an
  * `Error` with the supervisor's log if it fails to start.
  */
-export async function startHolder(config: HolderConfig): Promise<OwnHolder> {
+export async function startSupervisor(config: SupervisorConfig): Promise<OwnedSupervisor> {
   makeStateRoot();
-  const running = await findHolder(config.name);
+  const running = await findSupervisor(config.name);
   if (running !== undefined) {
     running.close();
-    throw nameTaken(config.name);
+    throw nameTakenError(config.name);
   }
   if (!removeEmpty(config.dir))
     throw new UserError(
@@ -110,7 +110,7 @@ export async function startHolder(config: HolderConfig): Promise<OwnHolder> {
       'Choose another cluster name, or set HERMES_STATE to another directory.',
     );
   const entry = fileURLToPath(new URL(`./main${extname(import.meta.url)}`, import.meta.url));
-  if (!config.logDir.startsWith(config.dir)) makeFolder(config.logDir);
+  if (!config.logDir.startsWith(config.dir)) makeDirectory(config.logDir);
   const logFile = `${config.dir}.log`;
   const log = openSync(logFile, 'w', 0o600);
   const child = spawn(process.execPath, [entry], {
@@ -127,16 +127,16 @@ export async function startHolder(config: HolderConfig): Promise<OwnHolder> {
     );
   });
   try {
-    await firstWord(child, config.name, logFile);
+    await waitUntilListening(child, config.name, logFile);
     const socket = await dial(FILES.control(config.dir));
     if (socket === undefined)
       throw new Error('the supervisor is not listening on its control socket');
     renameSync(logFile, FILES.holderLog(config.dir));
     return {
-      client: new HolderClient(config.name, socket),
+      client: new SupervisorClient(config.name, socket),
       end: () => void child.stdin?.end(),
-      release: () => letGo(child),
-      lastWords: () => lastWordsOf(config.name),
+      release: () => detach(child),
+      logTail: () => readLogTail(config.name),
       gone,
     };
   } catch (error) {
@@ -147,16 +147,16 @@ export async function startHolder(config: HolderConfig): Promise<OwnHolder> {
 }
 
 /** Returns the last lines of a supervisor's log, or none if the log is missing. */
-export function lastWordsOf(name: string): readonly string[] {
+export function readLogTail(name: string): readonly string[] {
   try {
     const lines = readFileSync(FILES.holderLog(clusterDir(name)), 'utf8').split('\n');
-    return lines.filter((line) => line !== '').slice(-LAST_WORDS);
+    return lines.filter((line) => line !== '').slice(-LOG_TAIL_LINES);
   } catch {
     return [];
   }
 }
 
-function letGo(child: ChildProcess): void {
+function detach(child: ChildProcess): void {
   child.stdin?.end();
   (child.stdin as Socket | null)?.unref();
   (child.stdout as Socket | null)?.unref();
@@ -164,12 +164,16 @@ function letGo(child: ChildProcess): void {
 }
 
 /** Waits for the line in which the supervisor reports that it is listening. */
-async function firstWord(child: ChildProcess, name: string, logFile: string): Promise<void> {
-  const said = await new Promise<{ listening?: boolean; error?: string }>((resolve) => {
+async function waitUntilListening(
+  child: ChildProcess,
+  name: string,
+  logFile: string,
+): Promise<void> {
+  const status = await new Promise<{ listening?: boolean; error?: string }>((resolve) => {
     const fail = (error: string): void => resolve({ error });
     const timer = setTimeout(
-      () => fail(`it was not ready within ${START_WITHIN_MS / 1000} s`),
-      START_WITHIN_MS,
+      () => fail(`it was not ready within ${START_TIMEOUT_MS / 1000} s`),
+      START_TIMEOUT_MS,
     );
     child.once('error', (error) => fail(error.message));
     child.once('exit', (code, signal) => fail(`it exited (${signal ?? `code ${code}`})`));
@@ -179,19 +183,19 @@ async function firstWord(child: ChildProcess, name: string, logFile: string): Pr
       resolve(JSON.parse(line) as { listening?: boolean; error?: string });
     });
   });
-  if (said.listening === true) return;
-  if (said.error === 'EEXIST') throw nameTaken(name);
+  if (status.listening === true) return;
+  if (status.error === 'EEXIST') throw nameTakenError(name);
   const log = readFileSync(logFile, 'utf8').trim();
   throw new Error(
-    `the cluster's supervisor did not start: ${said.error}${log === '' ? '' : `; its log says: ${log}`}`,
+    `the cluster's supervisor did not start: ${status.error}${log === '' ? '' : `; its log says: ${log}`}`,
   );
 }
 
-function nameTaken(name: string): UserError {
-  const named = name === 'default' ? '' : ` --name ${name}`;
+function nameTakenError(name: string): UserError {
+  const nameFlag = name === 'default' ? '' : ` --name ${name}`;
   return new UserError(
     `a cluster "${name}" is already running.`,
-    `To inspect it: hermes cluster status${named}. To stop it: hermes cluster down${named}. To start a second one, use --name OTHER.`,
+    `To inspect it: hermes cluster status${nameFlag}. To stop it: hermes cluster down${nameFlag}. To start a second one, use --name OTHER.`,
   );
 }
 
@@ -204,7 +208,7 @@ function dial(path: string): Promise<Socket | undefined> {
 }
 
 /** Returns whether a supervisor used this directory. One of these files is the first that it creates. */
-function isClusters(dir: string): boolean {
+function isClusterDirectory(dir: string): boolean {
   return existsSync(FILES.control(dir)) || existsSync(FILES.holderLog(dir));
 }
 

@@ -11,7 +11,7 @@ import type { TargetSecret, TargetSpec } from '../../target/target-spec.ts';
  * The first line on a supervisor's stdin. When stdin closes, the supervisor cleans up and exits, unless `keep` was
  * called.
  */
-export interface HolderConfig extends Omit<TestbedConfig, 'clientPorts'> {
+export interface SupervisorConfig extends Omit<TestbedConfig, 'clientPorts'> {
   readonly name: string;
   /** The base of the client port block, or null to let the supervisor find one. */
   readonly basePort: number | null;
@@ -29,10 +29,10 @@ export interface HolderConfig extends Omit<TestbedConfig, 'clientPorts'> {
 }
 
 /** A supervisor's description of its cluster, as returned by `describe`. */
-export interface Description {
+export interface ClusterDescription {
   readonly name: string;
-  readonly runtime: HolderConfig['runtime'];
-  readonly links: HolderConfig['links'];
+  readonly runtime: SupervisorConfig['runtime'];
+  readonly links: SupervisorConfig['links'];
   readonly target: TargetSpec;
   readonly capabilities: Capabilities;
   readonly dir: string;
@@ -53,7 +53,7 @@ export interface Description {
 
 /** The calls on the control socket, with their arguments and results. */
 export interface ControlCalls {
-  describe: { args: Record<never, never>; result: Description };
+  describe: { args: Record<never, never>; result: ClusterDescription };
   /** Creates the network. The process that started the supervisor calls this once. */
   prepare: { args: Record<never, never>; result: readonly NodeInfo[] };
   start: { args: { programs: Readonly<Record<NodeName, Programs>> }; result: void };
@@ -79,6 +79,9 @@ export interface ControlCalls {
 }
 
 /** Returns whether the supervisor listens on the client ports itself and forwards connections to the nodes. */
-export function hasDoors({ runtime, hosts }: Pick<HolderConfig, 'runtime' | 'hosts'>): boolean {
+export function forwardsClientPorts({
+  runtime,
+  hosts,
+}: Pick<SupervisorConfig, 'runtime' | 'hosts'>): boolean {
   return runtime !== 'process' || hosts !== undefined;
 }

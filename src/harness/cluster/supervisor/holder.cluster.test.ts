@@ -9,20 +9,25 @@ import { UserError } from '../../../base/user-error.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { Target } from '../../target.ts';
 import echo from '../echo-node.case.ts';
-import { inflict, lastingFault } from './faults.ts';
-import { downAll, downOne } from '../../../cli/cluster/down.ts';
-import { eventually, noNetns, ownStateFolder, processesOf } from '../lab.case.ts';
+import { injectFault, manualFault } from './faults.ts';
+import { stopAllClusters, stopCluster } from '../../../cli/cluster/down.ts';
+import {
+  eventually,
+  netnsSkipReason,
+  usePrivateStateDirectory,
+  findClusterProcesses,
+} from '../lab.case.ts';
 import { attachCluster } from '../open-cluster.ts';
 import { RUNTIMES, type RuntimeName } from '../runtimes.ts';
 import { clusterDir, clusterNames, FILES } from '../state/state-folder.ts';
-import { findHolder, holderOf, listClusters } from './holder-client.ts';
+import { findSupervisor, requireSupervisor, listClusters } from './holder-client.ts';
 
-const state = ownStateFolder();
+const state = usePrivateStateDirectory();
 const tools: ChildProcess[] = [];
 afterEach(async () => {
   for (const tool of tools.splice(0)) tool.kill('SIGKILL');
-  await downAll();
-  expect(await eventually(() => processesOf(state.root).length === 0, 2_000)).toBe(true);
+  await stopAllClusters();
+  expect(await eventually(() => findClusterProcesses(state.root).length === 0, 2_000)).toBe(true);
 });
 afterAll(() => state.remove());
 
@@ -59,28 +64,28 @@ async function open(
   );
 }
 
-const trouble = await noNetns();
-const kinds: RuntimeName[] = trouble === undefined ? ['process', 'netns'] : ['process'];
+const problem = await netnsSkipReason();
+const kinds: RuntimeName[] = problem === undefined ? ['process', 'netns'] : ['process'];
 
 describe.each(kinds)('%s: cleanup after a kill', (kind) => {
   test('leaves nothing after a SIGKILL of the CLI, even with a paused node', async () => {
     const child = await tool(kind, 'killed', 'own');
     expect(clusterNames()).toEqual(['killed']);
-    expect(processesOf(state.root).length).toBeGreaterThan(4);
+    expect(findClusterProcesses(state.root).length).toBeGreaterThan(4);
     child.kill('SIGKILL');
-    expect(await eventually(() => processesOf(state.root).length === 0, 2_000)).toBe(true);
+    expect(await eventually(() => findClusterProcesses(state.root).length === 0, 2_000)).toBe(true);
     expect(clusterNames()).toEqual([]);
-    expect(await downAll()).toEqual([]);
+    expect(await stopAllClusters()).toEqual([]);
   });
 
   test('leaves nothing after a SIGKILL of the supervisor, even with a paused node', async () => {
     const child = await tool(kind, 'orphan', 'keep');
-    const holder = await holderOf('orphan');
-    const { pid } = await holder.call('describe', {});
+    const supervisor = await requireSupervisor('orphan');
+    const { pid } = await supervisor.call('describe', {});
     child.kill('SIGKILL');
     process.kill(pid, 'SIGKILL');
-    expect(await eventually(() => processesOf(state.root).length === 0, 2_000)).toBe(true);
-    expect(await downAll()).toEqual([]);
+    expect(await eventually(() => findClusterProcesses(state.root).length === 0, 2_000)).toBe(true);
+    expect(await stopAllClusters()).toEqual([]);
     expect(await eventually(() => clusterNames().length === 0, 3_000)).toBe(true);
   });
 
@@ -93,8 +98,8 @@ describe.each(kinds)('%s: cleanup after a kill', (kind) => {
     // The fault belonged to the CLI's schedule, so it was healed when the CLI exited.
     expect(cluster?.nodes.map(({ state: now }) => now)).toEqual(['running', 'running', 'running']);
     expect(cluster?.faults).toEqual([]);
-    expect(await downOne('kept')).toEqual({ name: 'kept', left: [] });
-    expect(await eventually(() => processesOf(state.root).length === 0, 2_000)).toBe(true);
+    expect(await stopCluster('kept')).toEqual({ name: 'kept', left: [] });
+    expect(await eventually(() => findClusterProcesses(state.root).length === 0, 2_000)).toBe(true);
   });
 });
 
@@ -104,26 +109,26 @@ describe('supervisor', () => {
     const path = FILES.control(clusterDir('garbage'));
     const say = (text: string): Promise<string> =>
       new Promise((resolve) => {
-        let answer = '';
+        let response = '';
         const socket = connect(path, () => socket.write(text));
         socket.setEncoding('utf8');
-        socket.on('data', (chunk: string) => (answer += chunk));
+        socket.on('data', (chunk: string) => (response += chunk));
         socket.on('error', () => {});
-        socket.on('close', () => resolve(answer));
+        socket.on('close', () => resolve(response));
       });
     expect(await say('GET / HTTP/1.1\r\n\r\n')).toMatch(/invalid JSON line/);
     expect(await say('{"op":"down"}\n')).toMatch(/has no id/);
     expect(await say('[]\n')).toMatch(/has no id/);
     expect(await say('x'.repeat(5 * 1024 * 1024))).toBe('');
-    const holder = await holderOf('garbage');
-    const call = holder.call as (op: string, args: unknown) => Promise<unknown>;
-    const bound = call.bind(holder);
+    const supervisor = await requireSupervisor('garbage');
+    const call = supervisor.call as (op: string, args: unknown) => Promise<unknown>;
+    const bound = call.bind(supervisor);
     await expect(bound('fly', {})).rejects.toThrow(/does not support the call "fly"/);
     await expect(bound('prepare', {})).rejects.toThrow(/already/);
     for (const fault of [undefined, null, 7, {}, { id: 1, kind: 'meteor', nodes: [], links: [] }])
       await expect(bound('inject', { fault })).rejects.toThrow(/malformed fault/);
     await expect(bound('restart', { node: 'n9' })).resolves.toBe(false);
-    holder.close();
+    supervisor.close();
     const status = await new Promise((done) => system.status('n1', done));
     expect(status).toMatchObject({ state: 'serving' });
     await system.stop();
@@ -152,9 +157,9 @@ describe('supervisor', () => {
 
   test('keeps a manual fault active after its caller disconnects', async () => {
     const system = await open('by-hand');
-    const holder = await holderOf('by-hand');
-    const report = await inflict(holder, lastingFault({ kind: 'pause', nodes: ['n1'] }));
-    holder.close();
+    const supervisor = await requireSupervisor('by-hand');
+    const report = await injectFault(supervisor, manualFault({ kind: 'pause', nodes: ['n1'] }));
+    supervisor.close();
     await new Promise((resolve) => setTimeout(resolve, 100));
     const [cluster] = await listClusters();
     expect(cluster?.faults).toMatchObject([{ id: report.id, kind: 'pause', nodes: ['n1'] }]);
@@ -200,7 +205,7 @@ describe('supervisor', () => {
     writeFileSync(FILES.control(dir), '');
     utimesSync(dir, 1, 1);
     await new Promise((resolve) => setTimeout(resolve, 2_100));
-    expect(await findHolder('twice')).toBeUndefined();
+    expect(await findSupervisor('twice')).toBeUndefined();
     expect(existsSync(dir)).toBe(false);
   });
 
@@ -210,7 +215,7 @@ describe('supervisor', () => {
     await new Promise((resolve) => setTimeout(resolve, 2_100));
     expect(await listClusters()).toEqual([]);
     await expect(open('mine')).rejects.toThrow('already exists and does not belong to a cluster');
-    await downAll();
+    await stopAllClusters();
     expect(existsSync(work)).toBe(true);
     rmSync(work, { recursive: true });
     await (await open('mine')).stop();
@@ -253,10 +258,10 @@ describe('starting a cluster', () => {
     const silent: Target = { ...echo, ready: () => Promise.reject(new Error('still asleep')) };
     const abort = new AbortController();
     const failed = open('given-up', silent, undefined, abort.signal);
-    expect(await eventually(() => processesOf(state.root).length >= 5, 10_000)).toBe(true);
+    expect(await eventually(() => findClusterProcesses(state.root).length >= 5, 10_000)).toBe(true);
     abort.abort(new Error('enough'));
     await expect(failed).rejects.toThrow('enough');
     expect(clusterNames()).toEqual([]);
-    expect(processesOf(state.root)).toEqual([]);
+    expect(findClusterProcesses(state.root)).toEqual([]);
   });
 });

@@ -7,34 +7,34 @@ import type { NodeName, NodeStatus } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { FaultEngine } from '../../nemesis/engine.ts';
 import type { NodeInfo, Target } from '../../target.ts';
-import { type Answers, handlerOf, Rpc } from '../control/rpc.ts';
+import { type Methods, createHandler, Rpc } from '../control/rpc.ts';
 import type { Testbed, TestbedConfig, Programs } from '../testbed/testbed.ts';
-import { portsInAll } from '../testbed/named-ports.ts';
+import { countPorts } from '../testbed/named-ports.ts';
 import { makeDockerTestbed } from '../docker/docker-testbed.ts';
-import { makeTestbed } from '../testbed/make-testbed.ts';
+import { createTestbed } from '../testbed/make-testbed.ts';
 import type { Exit } from '../testbed/node-handle.ts';
 import { RemoteTestbed } from '../testbed/remote-testbed.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { FILES } from '../state/state-folder.ts';
-import { nameOfSpec, targetOfSpec } from '../../target/target-of-spec.ts';
-import { freePortsAgain, takePorts, type TakenPorts } from './client-ports.ts';
+import { nameOfSpec, restoreTarget } from '../../target/target-of-spec.ts';
+import { releasePorts, reservePorts, type ReservedPorts } from './client-ports.ts';
 import { ClusterNodes } from './cluster-nodes.ts';
-import { clusterPlace } from './cluster-place.ts';
-import { Guardian } from './guardian.ts';
+import { createClusterFaultSite } from './cluster-place.ts';
+import { Watchdog } from './guardian.ts';
 import {
   type ControlCalls,
-  type Description,
-  hasDoors,
-  type HolderConfig,
+  type ClusterDescription,
+  forwardsClientPorts,
+  type SupervisorConfig,
 } from './holder-config.ts';
 import { ProgramFaults } from './program-faults.ts';
-import { StandingFaults } from './standing-faults.ts';
+import { ActiveFaults } from './standing-faults.ts';
 
-const STATUS_WITHIN_MS = 200;
+const STATUS_TIMEOUT_MS = 200;
 
-export class Holder {
-  readonly #config: HolderConfig;
-  readonly #guardian = new Guardian();
+export class Supervisor {
+  readonly #config: SupervisorConfig;
+  readonly #watchdog = new Watchdog();
   readonly #startedAt = Date.now();
   readonly #servers: Server[] = [];
   readonly #listeners = new Set<Rpc>();
@@ -42,48 +42,48 @@ export class Holder {
   #testbed: Testbed | undefined;
   #nodes: ClusterNodes | undefined;
   readonly #programFaults: ProgramFaults;
-  readonly #faults: StandingFaults;
+  readonly #faults: ActiveFaults;
   #target: Promise<Target> | undefined;
-  #ports: TakenPorts | undefined;
-  #kept = false;
+  #ports: ReservedPorts | undefined;
+  #detached = false;
   #stopped: Promise<readonly string[]> | undefined;
 
-  constructor(config: HolderConfig) {
+  constructor(config: SupervisorConfig) {
     this.#config = config;
     this.#programFaults = new ProgramFaults({
-      target: () => this.#makeTarget(),
+      target: () => this.#loadTarget(),
       infos: () => this.#nodes?.infos ?? [],
       down: (node) => this.#isDown(node),
       keptDown: (node) => engine.keepsDown(node),
-      restart: (node) => this.#members().restart(node),
+      restart: (node) => this.#requireNodes().restart(node),
       signal: this.#stopping.signal,
     });
     const engine = new FaultEngine(
-      clusterPlace({
-        target: () => this.#makeTarget(),
-        testbed: () => this.#running(),
-        nodes: () => this.#members(),
+      createClusterFaultSite({
+        target: () => this.#loadTarget(),
+        testbed: () => this.#requireTestbed(),
+        nodes: () => this.#requireNodes(),
         statuses: () => this.#statuses(),
         programs: this.#programFaults,
         signal: this.#stopping.signal,
       }),
     );
-    this.#faults = new StandingFaults(engine, FILES.faults(config.dir), this.#stopping.signal);
+    this.#faults = new ActiveFaults(engine, FILES.faults(config.dir), this.#stopping.signal);
   }
 
   /** Whether the cluster outlives the process that started it. */
   get kept(): boolean {
-    return this.#kept;
+    return this.#detached;
   }
 
   /** Opens the control socket. */
   async listen(): Promise<void> {
     const server = createServer((socket) => {
-      const rpc: Rpc = new Rpc(socket, socket, (op, args) => answer(op, args));
-      const answer = handlerOf('the supervisor', this.#answers(rpc));
+      const rpc: Rpc = new Rpc(socket, socket, (op, args) => handle(op, args));
+      const handle = createHandler('the supervisor', this.#methods(rpc));
       void rpc.closed.then(() => {
         this.#listeners.delete(rpc);
-        this.#faults.runGone(rpc).catch(() => {});
+        this.#faults.healFaultsOfRun(rpc).catch(() => {});
       });
     });
     this.#servers.push(server);
@@ -105,7 +105,7 @@ export class Holder {
   async #stop(): Promise<readonly string[]> {
     this.#stopping.abort();
     const left = [...((await this.#testbed?.stop()) ?? [])];
-    this.#guardian.close();
+    this.#watchdog.close();
     for (const server of this.#servers) server.close();
     this.#nodes?.close();
     try {
@@ -116,43 +116,43 @@ export class Holder {
     return left;
   }
 
-  #answers(from: Rpc): Answers<ControlCalls> {
+  #methods(caller: Rpc): Methods<ControlCalls> {
     return {
       describe: () => this.#describe(),
       prepare: () => this.#prepare(),
       start: ({ programs }) => this.#start(programs),
-      keep: () => void (this.#kept = true),
+      keep: () => void (this.#detached = true),
       inject: ({ fault }) => {
-        this.#running();
-        return this.#faults.inject(fault, from);
+        this.#requireTestbed();
+        return this.#faults.inject(fault, caller);
       },
       undo: ({ id }) => this.#faults.undo(id),
-      restart: ({ node }) => this.#members().restart(node),
-      add: async () => this.#members().add(await this.#makeTarget()),
-      remove: ({ node }) => this.#members().remove(node),
-      retire: ({ node }) => this.#members().retire(node),
-      wipe: ({ node }) => this.#members().wipe(node),
+      restart: ({ node }) => this.#requireNodes().restart(node),
+      add: async () => this.#requireNodes().add(await this.#loadTarget()),
+      remove: ({ node }) => this.#requireNodes().remove(node),
+      retire: ({ node }) => this.#requireNodes().retire(node),
+      wipe: ({ node }) => this.#requireNodes().wipe(node),
       refound: () => this.#refound(),
-      events: () => void this.#listeners.add(from),
+      events: () => void this.#listeners.add(caller),
       down: () => this.#down(),
     };
   }
 
-  #running(): Testbed {
+  #requireTestbed(): Testbed {
     if (this.#testbed === undefined || this.#stopped !== undefined)
       throw new Error(`cluster ${this.#config.name} is not up`);
     return this.#testbed;
   }
 
-  #members(): ClusterNodes {
-    this.#running();
+  #requireNodes(): ClusterNodes {
+    this.#requireTestbed();
     return this.#nodes as ClusterNodes;
   }
 
   /** Loads the cluster's target, with the secret that is needed to start more nodes. */
-  #makeTarget(): Promise<Target> {
+  #loadTarget(): Promise<Target> {
     const { target: spec, secret } = this.#config;
-    this.#target ??= targetOfSpec(spec, secret).then((target) => {
+    this.#target ??= restoreTarget(spec, secret).then((target) => {
       if (target !== undefined) return target;
       throw new UserError(
         `the cluster's supervisor cannot reload the target ${nameOfSpec(spec)}.`,
@@ -163,15 +163,15 @@ export class Holder {
   }
 
   async #refound(): Promise<readonly NodeInfo[]> {
-    const nodes = this.#members();
+    const nodes = this.#requireNodes();
     // The target is loaded without the old secret, so that leftovers of the old cluster cannot join the new one.
-    const target = await targetOfSpec(this.#config.target);
-    if (target === undefined) await this.#makeTarget();
+    const target = await restoreTarget(this.#config.target);
+    if (target === undefined) await this.#loadTarget();
     this.#target = Promise.resolve(target as Target);
     return nodes.refound(target as Target);
   }
 
-  async #describe(): Promise<Description> {
+  async #describe(): Promise<ClusterDescription> {
     const { name, runtime, links, target, capabilities, dir, logDir } = this.#config;
     const states = new Map((await this.#testbed?.nodes())?.map((node) => [node.node, node]));
     return {
@@ -184,7 +184,7 @@ export class Holder {
       logDir,
       pid: process.pid,
       startedAt: this.#startedAt,
-      kept: this.#kept,
+      kept: this.#detached,
       basePort: this.#ports?.base ?? 0,
       nodes: (this.#nodes?.infos ?? []).map((node) => ({
         ...node,
@@ -199,43 +199,47 @@ export class Holder {
   async #prepare(): Promise<readonly NodeInfo[]> {
     if (this.#testbed !== undefined) throw new Error('the network has already been created');
     const { secret: _, ...config } = this.#config;
-    const count = portsInAll(config.nodes.length, config.ports);
-    this.#ports = await takePorts(config.basePort ?? undefined, count, config.skipBlocks);
+    const count = countPorts(config.nodes.length, config.ports);
+    this.#ports = await reservePorts(config.basePort ?? undefined, count, config.skipBlocks);
     const { base, guard } = this.#ports;
     if (guard !== undefined) this.#servers.push(guard);
     const clientPorts = config.nodes.map((_node, i) => base + 1 + i);
     const testbed = await this.#makeTestbed({ ...config, clientPorts });
     testbed.onExit = (exit) => {
       this.#programFaults.exited(exit.node);
-      this.#tell(exit);
+      this.#emitExit(exit);
     };
     testbed.onRestart = (node) => void this.#programFaults.restarted(node).catch(() => {});
     const members = new ClusterNodes(this.#config, testbed, this.#ports);
     this.#nodes = members;
-    members.prepared(await testbed.prepare(), hasDoors(this.#config) ? this.#ports.servers : []);
+    members.prepared(
+      await testbed.prepare(),
+      forwardsClientPorts(this.#config) ? this.#ports.servers : [],
+    );
     return members.infos;
   }
 
   async #makeTestbed(config: TestbedConfig): Promise<Testbed> {
-    const group = this.#guardian.group;
+    const group = this.#watchdog.group;
     const { docker, privilege } = this.#config;
     if (docker !== undefined) return (this.#testbed = makeDockerTestbed(config, docker, group));
     if (config.runtime === 'process' || config.hosts !== undefined)
-      return (this.#testbed = await makeTestbed(config, group));
+      return (this.#testbed = await createTestbed(config, group));
     const testbed = new RemoteTestbed(config, privilege, group);
-    testbed.onLost = (why) => {
-      process.stderr.write(`${why}\n`);
+    testbed.onLost = (reason) => {
+      process.stderr.write(`${reason}\n`);
       void this.stop().then(() => process.exit(1));
     };
     return (this.#testbed = testbed);
   }
 
   async #start(programs: Readonly<Record<NodeName, Programs>>): Promise<void> {
-    const testbed = this.#running();
+    const testbed = this.#requireTestbed();
     // Plain processes bind these ports themselves.
-    if (!hasDoors(this.#config) && this.#ports !== undefined) await freePortsAgain(this.#ports);
+    if (!forwardsClientPorts(this.#config) && this.#ports !== undefined)
+      await releasePorts(this.#ports);
     await Promise.all(
-      this.#members().infos.map(({ name }) => {
+      this.#requireNodes().infos.map(({ name }) => {
         const program = programs[name];
         if (program === undefined) throw new Error(`no program for ${name}`);
         return testbed.start(name, program);
@@ -244,18 +248,18 @@ export class Holder {
   }
 
   async #isDown(node: NodeName): Promise<boolean> {
-    const states = await this.#running().nodes();
+    const states = await this.#requireTestbed().nodes();
     return states.some((each) => each.node === node && each.state === 'down');
   }
 
   /** Returns the statuses of the nodes that respond, or undefined if the target does not report any. */
   async #statuses(): Promise<readonly NodeStatus[] | undefined> {
-    const target = await this.#makeTarget().catch(() => undefined);
+    const target = await this.#loadTarget().catch(() => undefined);
     if (target?.status === undefined) return undefined;
-    const asked = this.#members().infos.map(async (info) =>
-      target.status?.(info, AbortSignal.timeout(STATUS_WITHIN_MS)).catch(() => undefined),
+    const requests = this.#requireNodes().infos.map(async (info) =>
+      target.status?.(info, AbortSignal.timeout(STATUS_TIMEOUT_MS)).catch(() => undefined),
     );
-    return (await Promise.all(asked)).filter((status) => status !== undefined);
+    return (await Promise.all(requests)).filter((status) => status !== undefined);
   }
 
   async #down(): Promise<{ left: readonly string[] }> {
@@ -265,7 +269,7 @@ export class Holder {
     return { left };
   }
 
-  #tell(exit: Exit): void {
+  #emitExit(exit: Exit): void {
     for (const rpc of this.#listeners) rpc.emit({ type: 'exit', ...exit });
   }
 }

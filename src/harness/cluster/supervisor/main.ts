@@ -5,24 +5,24 @@
  */
 import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { Holder } from './holder.ts';
-import type { HolderConfig } from './holder-config.ts';
+import { Supervisor } from './holder.ts';
+import type { SupervisorConfig } from './holder-config.ts';
 
 const lines = createInterface({ input: process.stdin });
-lines.once('line', (line) => void begin(JSON.parse(line) as HolderConfig));
+lines.once('line', (line) => void main(JSON.parse(line) as SupervisorConfig));
 process.stdout.on('error', () => {});
 
-async function begin(config: HolderConfig): Promise<void> {
+async function main(config: SupervisorConfig): Promise<void> {
   try {
     // This fails if the directory exists, which ensures that two supervisors never share a name.
     mkdirSync(config.dir, { mode: 0o700 });
   } catch (error) {
-    say({ error: (error as NodeJS.ErrnoException).code ?? String(error) });
+    report({ error: (error as NodeJS.ErrnoException).code ?? String(error) });
     process.exit(1);
   }
-  const holder = new Holder(config);
-  const end = (code: number) => (): void =>
-    void holder.stop().then(
+  const supervisor = new Supervisor(config);
+  const exitWith = (code: number) => (): void =>
+    void supervisor.stop().then(
       () => process.exit(code),
       // Rethrowing would trigger the handler below and loop forever.
       (error: Error) => {
@@ -30,23 +30,23 @@ async function begin(config: HolderConfig): Promise<void> {
         process.exit(1);
       },
     );
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, end(0));
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, exitWith(0));
   process.on('uncaughtException', (error) => {
     process.stderr.write(`${error.stack ?? error.message}\n`);
-    end(1)();
+    exitWith(1)();
   });
   lines.once('close', () => {
-    if (!holder.kept) end(0)();
+    if (!supervisor.kept) exitWith(0)();
   });
   try {
-    await holder.listen();
-    say({ listening: true });
+    await supervisor.listen();
+    report({ listening: true });
   } catch (error) {
-    say({ error: String(error) });
-    end(1)();
+    report({ error: String(error) });
+    exitWith(1)();
   }
 }
 
-function say(message: object): void {
+function report(message: object): void {
   process.stdout.write(`${JSON.stringify(message)}\n`);
 }

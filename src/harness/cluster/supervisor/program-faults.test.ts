@@ -15,7 +15,7 @@ const info = (name: NodeName): NodeInfo => ({
 });
 
 /** Injects a fault and returns its counters. */
-function on(
+function injectFault(
   program: ProgramFaults,
   id: number,
   kind: Fault['kind'],
@@ -23,7 +23,7 @@ function on(
 ): Promise<Readonly<Record<string, number>>> {
   const shape = kind === 'clock' ? 'bump' : 'full';
   const fault = { id, kind, shape, atNs: 0, forNs: 0, nodes, links: [], params: {} };
-  return program.disturb(fault, nodes);
+  return program.inject(fault, nodes);
 }
 
 /**
@@ -31,19 +31,20 @@ function on(
  */
 function lab() {
   const down = new Set<NodeName>();
-  const deaf = new Set<NodeName>();
+  const unresponsive = new Set<NodeName>();
   const kept = new Set<NodeName>();
   const log: string[] = [];
-  const said =
-    (word: string, counters: Record<string, number>) => async (node: NodeInfo, on: Fault) => {
-      if (down.has(node.name) || deaf.has(node.name))
+  const output =
+    (word: string, counters: Record<string, number>) =>
+    async (node: NodeInfo, injectFault: Fault) => {
+      if (down.has(node.name) || unresponsive.has(node.name))
         throw Object.assign(new Error('connect'), { code: 'ECONNREFUSED' });
-      log.push(`${word} ${on.id} ${node.name}`);
+      log.push(`${word} ${injectFault.id} ${node.name}`);
       return counters;
     };
   const faults = {
-    apply: said('apply', { clockMovedUs: 400 }),
-    undo: said('undo', { clockMovedUs: 700 }),
+    apply: output('apply', { clockMovedUs: 400 }),
+    undo: output('undo', { clockMovedUs: 700 }),
   };
   let target = { name: 'mine', faults } as unknown as Target;
   const program = new ProgramFaults({
@@ -60,7 +61,7 @@ function lab() {
   const bare = (): void => {
     target = { name: 'mine' } as unknown as Target;
   };
-  return { program, down, deaf, kept, log, bare };
+  return { program, down, deaf: unresponsive, kept, log, bare };
 }
 
 const until = async (is: () => boolean): Promise<void> => {
@@ -72,18 +73,18 @@ const until = async (is: () => boolean): Promise<void> => {
 describe('an in-process fault', () => {
   test('is applied, measured and healed on each node, and reports the largest clock skew', async () => {
     const { program, log } = lab();
-    expect(await on(program, 1, 'clock', 'n1', 'n2')).toEqual({ clockMovedUs: 400 });
+    expect(await injectFault(program, 1, 'clock', 'n1', 'n2')).toEqual({ clockMovedUs: 400 });
     expect(await program.mend(1)).toEqual({ clockMovedUs: 700 });
     expect(log.sort()).toEqual(['apply 1 n1', 'apply 1 n2', 'undo 1 n1', 'undo 1 n2']);
   });
 
   test('is applied to a down or starting node as soon as it responds', async () => {
-    const { program, down, deaf, log } = lab();
+    const { program, down, deaf: unresponsive, log } = lab();
     down.add('n1');
-    deaf.add('n2');
-    await on(program, 1, 'clock', 'n1', 'n2');
+    unresponsive.add('n2');
+    await injectFault(program, 1, 'clock', 'n1', 'n2');
     expect(log).toEqual([]);
-    deaf.clear();
+    unresponsive.clear();
     await until(() => log.includes('apply 1 n2'));
     down.clear();
     await program.restarted('n1');
@@ -92,12 +93,12 @@ describe('an in-process fault', () => {
   });
 
   test('is applied after the restart if the node dies during injection', async () => {
-    const { program, deaf, log } = lab();
-    deaf.add('n1');
+    const { program, deaf: unresponsive, log } = lab();
+    unresponsive.add('n1');
     await Promise.all([
-      on(program, 1, 'disk', 'n1'),
+      injectFault(program, 1, 'disk', 'n1'),
       program.restarted('n1'),
-      Promise.resolve().then(() => deaf.clear()),
+      Promise.resolve().then(() => unresponsive.clear()),
     ]);
     await until(() => log.includes('apply 1 n1'));
     await program.mend(1);
@@ -105,8 +106,8 @@ describe('an in-process fault', () => {
 
   test('leaves another fault of its kind active when it is healed', async () => {
     const { program, log } = lab();
-    await on(program, 1, 'clock', 'n1');
-    await on(program, 2, 'clock', 'n1');
+    await injectFault(program, 1, 'clock', 'n1');
+    await injectFault(program, 2, 'clock', 'n1');
     await program.mend(1);
     expect(log).toEqual(['apply 1 n1', 'apply 2 n1', 'undo 1 n1', 'apply 2 n1']);
   });
@@ -114,15 +115,15 @@ describe('an in-process fault', () => {
   test('fails if the target has no injection points', async () => {
     const { program, bare } = lab();
     bare();
-    const said = 'mine has no fault injection points';
-    await expect(on(program, 1, 'disk', 'n1')).rejects.toThrow(said);
+    const output = 'mine has no fault injection points';
+    await expect(injectFault(program, 1, 'disk', 'n1')).rejects.toThrow(output);
   });
 });
 
 describe('a node that crashed because of a disk fault', () => {
   test('counts as affected and is restarted when the fault is healed', async () => {
     const { program, down, log } = lab();
-    await on(program, 1, 'disk', 'n1');
+    await injectFault(program, 1, 'disk', 'n1');
     down.add('n1');
     program.exited('n1');
     expect(await program.mend(1)).toEqual({ died: 1, restarted: 1, clockMovedUs: 400 });
@@ -130,20 +131,20 @@ describe('a node that crashed because of a disk fault', () => {
   });
 
   test('is recognized as crashed even if the engine reports the exit late', async () => {
-    const { program, down, deaf, log } = lab();
-    await on(program, 1, 'disk', 'n1');
-    deaf.add('n1');
-    const mended = program.mend(1);
+    const { program, down, deaf: unresponsive, log } = lab();
+    await injectFault(program, 1, 'disk', 'n1');
+    unresponsive.add('n1');
+    const healed = program.mend(1);
     await new Promise((resolve) => setTimeout(resolve, 1500));
     program.exited('n1');
     down.add('n1');
-    expect(await mended).toMatchObject({ died: 1, restarted: 1 });
+    expect(await healed).toMatchObject({ died: 1, restarted: 1 });
     expect(log.at(-1)).toBe('start n1');
   });
 
   test('stays down while another fault keeps it down', async () => {
     const { program, down, kept, log } = lab();
-    await on(program, 1, 'disk', 'n1');
+    await injectFault(program, 1, 'disk', 'n1');
     down.add('n1');
     kept.add('n1');
     program.exited('n1');
@@ -153,7 +154,7 @@ describe('a node that crashed because of a disk fault', () => {
 
   test('is not confused with a node that something else stopped', async () => {
     const { program, down, log } = lab();
-    await on(program, 1, 'disk', 'n1');
+    await injectFault(program, 1, 'disk', 'n1');
     down.add('n1');
     expect(await program.mend(1)).not.toHaveProperty('died');
     expect(log).not.toContain('start n1');
@@ -184,7 +185,7 @@ test('does not reapply a fault to the node that is restarted when the fault is h
     },
     signal: new AbortController().signal,
   });
-  await on(program, 1, 'disk', 'n1');
+  await injectFault(program, 1, 'disk', 'n1');
   down.add('n1');
   program.exited('n1');
   expect(await program.mend(1)).toEqual({ died: 1, restarted: 1 });

@@ -6,11 +6,11 @@
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeInfo, ProgramFaults as TargetFaults, Target } from '../../target.ts';
-import { infoOf } from '../info-of.ts';
-import { Refused } from '../../target/refused.ts';
-import { until } from './until.ts';
+import { findNode } from '../info-of.ts';
+import { ReplicaError } from '../../target/refused.ts';
+import { retryUntil } from './until.ts';
 
-export interface ProgramReach {
+export interface ProgramFaultContext {
   target(): Promise<Target>;
   infos(): readonly NodeInfo[];
   /** Returns whether the node's process is down. */
@@ -23,19 +23,19 @@ export interface ProgramReach {
 }
 
 /** The response timeout for a running node, and for one that may be starting or paused. */
-const ANSWER_WITHIN_MS = 1_000;
-const START_WITHIN_MS = 8_000;
+const RESPONSE_TIMEOUT_MS = 1_000;
+const START_TIMEOUT_MS = 8_000;
 /** How long to wait for an unresponsive node that may be exiting. */
-const END_WITHIN_MS = 1_000;
+const EXIT_TIMEOUT_MS = 1_000;
 /**
  * The same wait after a disk fault. It is longer because an exit is likely and a busy Docker engine reports it late.
  */
-const DIE_WITHIN_MS = 5_000;
-const AGAIN_MS = 50;
+const DISK_EXIT_TIMEOUT_MS = 5_000;
+const RETRY_DELAY_MS = 50;
 
 type Counts = Record<string, number>;
 
-interface Inside {
+interface ActiveProgramFault {
   readonly fault: Fault;
   readonly nodes: readonly NodeName[];
   readonly counters: Counts;
@@ -47,17 +47,17 @@ interface Inside {
 }
 
 export class ProgramFaults {
-  readonly #reach: ProgramReach;
-  readonly #applied = new Map<number, Inside>();
+  readonly #context: ProgramFaultContext;
+  readonly #applied = new Map<number, ActiveProgramFault>();
 
-  constructor(reach: ProgramReach) {
-    this.#reach = reach;
+  constructor(context: ProgramFaultContext) {
+    this.#context = context;
   }
 
   /** Injects a fault and returns its counters. Rejects if the target has no injection points or rejects this fault. */
-  async disturb(asked: Fault, nodes: readonly NodeName[]): Promise<Counts> {
-    const fault = { ...asked, nodes };
-    const applied: Inside = {
+  async inject(requested: Fault, nodes: readonly NodeName[]): Promise<Counts> {
+    const fault = { ...requested, nodes };
+    const applied: ActiveProgramFault = {
       ...{ fault, nodes, counters: {}, ended: new Set<NodeName>(), over: false },
       done: Promise.resolve(),
     };
@@ -98,105 +98,120 @@ export class ProgramFaults {
   /** Reapplies the active faults to a node that was restarted. */
   async restarted(node: NodeName): Promise<void> {
     const faults = await this.#faults();
-    const on = [...this.#applied.values()].filter(
+    const active = [...this.#applied.values()].filter(
       ({ nodes, over }) => !over && nodes.includes(node),
     );
     await Promise.all(
-      on.map(async (applied) => {
-        const again = this.#untilApplied(applied, node, faults);
+      active.map(async (applied) => {
+        const reapplied = this.#untilApplied(applied, node, faults);
         // Errors are reported to the caller that injected the fault. Here, only completion matters.
-        applied.done = Promise.allSettled([applied.done, again]).then(() => {});
-        await again;
+        applied.done = Promise.allSettled([applied.done, reapplied]).then(() => {});
+        await reapplied;
       }),
     ).catch(() => {});
   }
 
   async #faults(): Promise<TargetFaults> {
-    const target = await this.#reach.target();
+    const target = await this.#context.target();
     if (target.faults === undefined)
       throw new Error(`${target.name} has no fault injection points`);
     return target.faults;
   }
 
-  async #applyTo(applied: Inside, nodes: readonly NodeName[], faults: TargetFaults): Promise<void> {
+  async #applyTo(
+    applied: ActiveProgramFault,
+    nodes: readonly NodeName[],
+    faults: TargetFaults,
+  ): Promise<void> {
     await Promise.all(
       nodes.map(async (node) => {
         const info = this.#info(node);
         // A node that is down gets the fault when it restarts. An unresponsive one gets it as soon as it responds.
-        if (await this.#reach.down(node)) return;
-        const signal = this.#within(ANSWER_WITHIN_MS);
+        if (await this.#context.down(node)) return;
+        const signal = this.#deadline(RESPONSE_TIMEOUT_MS);
         try {
           add(applied.counters, await faults.apply(info, applied.fault, signal));
         } catch (error) {
-          if (error instanceof Refused) throw error;
+          if (error instanceof ReplicaError) throw error;
           void this.#untilApplied(applied, node, faults);
         }
       }),
     );
   }
 
-  async #untilApplied(applied: Inside, node: NodeName, faults: TargetFaults): Promise<void> {
+  async #untilApplied(
+    applied: ActiveProgramFault,
+    node: NodeName,
+    faults: TargetFaults,
+  ): Promise<void> {
     const { fault, counters } = applied;
-    await until(this.#within(START_WITHIN_MS), AGAIN_MS, async () => {
+    await retryUntil(this.#deadline(START_TIMEOUT_MS), RETRY_DELAY_MS, async () => {
       if (applied.over || this.#applied.get(fault.id) !== applied) return true;
-      add(counters, await faults.apply(this.#info(node), fault, this.#within(ANSWER_WITHIN_MS)));
+      add(
+        counters,
+        await faults.apply(this.#info(node), fault, this.#deadline(RESPONSE_TIMEOUT_MS)),
+      );
       return true;
     });
   }
 
-  async #undoOn(applied: Inside, node: NodeName, faults: TargetFaults): Promise<void> {
+  async #undoOn(applied: ActiveProgramFault, node: NodeName, faults: TargetFaults): Promise<void> {
     const { fault, counters } = applied;
-    if (!this.#reach.infos().some(({ name }) => name === node)) return;
-    if (!(await this.#reach.down(node))) {
-      const late = this.#within(ANSWER_WITHIN_MS);
-      const said = await faults.undo(this.#info(node), fault, late).catch(() => undefined);
-      if (said !== undefined) {
-        add(counters, said);
-        return this.#others(applied, node, faults);
+    if (!this.#context.infos().some(({ name }) => name === node)) return;
+    if (!(await this.#context.down(node))) {
+      const deadline = this.#deadline(RESPONSE_TIMEOUT_MS);
+      const result = await faults.undo(this.#info(node), fault, deadline).catch(() => undefined);
+      if (result !== undefined) {
+        add(counters, result);
+        return this.#reapplyOthers(applied, node, faults);
       }
       // If the node has not exited, it may be paused, so the fault is healed as soon as it responds.
-      const end = this.#within(fault.kind === 'disk' ? DIE_WITHIN_MS : END_WITHIN_MS);
-      if (!(await until(end, AGAIN_MS, () => this.#reach.down(node))))
+      const end = this.#deadline(fault.kind === 'disk' ? DISK_EXIT_TIMEOUT_MS : EXIT_TIMEOUT_MS);
+      if (!(await retryUntil(end, RETRY_DELAY_MS, () => this.#context.down(node))))
         // A node that is removed in the meantime needs no healing.
         return void this.#untilUndone(fault, node, faults).catch(() => {});
     }
     if (fault.kind !== 'disk' || !applied.ended.has(node)) return;
     add(counters, { died: 1 });
-    if (this.#reach.keptDown(node)) return;
-    if (await this.#reach.restart(node)) add(counters, { restarted: 1 });
+    if (this.#context.keptDown(node)) return;
+    if (await this.#context.restart(node)) add(counters, { restarted: 1 });
   }
 
   /** Reapplies the remaining faults of a kind, because a node heals all faults of that kind at once. */
-  async #others(over: Inside, node: NodeName, faults: TargetFaults): Promise<void> {
-    const on = [...this.#applied.values()].filter(
+  async #reapplyOthers(
+    over: ActiveProgramFault,
+    node: NodeName,
+    faults: TargetFaults,
+  ): Promise<void> {
+    const active = [...this.#applied.values()].filter(
       (other) =>
         other !== over && other.fault.kind === over.fault.kind && other.nodes.includes(node),
     );
-    await Promise.all(on.map((other) => this.#applyTo(other, [node], faults)));
+    await Promise.all(active.map((other) => this.#applyTo(other, [node], faults)));
   }
 
   async #untilUndone(fault: Fault, node: NodeName, faults: TargetFaults): Promise<void> {
-    await until(this.#within(START_WITHIN_MS), AGAIN_MS, () =>
-      faults.undo(this.#info(node), fault, this.#within(ANSWER_WITHIN_MS)).then(
+    await retryUntil(this.#deadline(START_TIMEOUT_MS), RETRY_DELAY_MS, () =>
+      faults.undo(this.#info(node), fault, this.#deadline(RESPONSE_TIMEOUT_MS)).then(
         () => true,
-        () => this.#reach.down(node),
+        () => this.#context.down(node),
       ),
     );
   }
 
   #info(node: NodeName): NodeInfo {
-    return infoOf(this.#reach.infos(), node);
+    return findNode(this.#context.infos(), node);
   }
 
-  #within(ms: number): AbortSignal {
-    return AbortSignal.any([this.#reach.signal, AbortSignal.timeout(ms)]);
+  #deadline(ms: number): AbortSignal {
+    return AbortSignal.any([this.#context.signal, AbortSignal.timeout(ms)]);
   }
 }
 
 /** Adds counters together. For clock skew, the maximum is kept. */
-function add(counters: Counts, more: Readonly<Counts>): void {
-  for (const [name, count] of Object.entries(more)) {
-    const sofar = counters[name] ?? 0;
-    counters[name] = name.includes('Moved') ? Math.max(sofar, count) : sofar + count;
+function add(counters: Counts, increments: Readonly<Counts>): void {
+  for (const [name, count] of Object.entries(increments)) {
+    const current = counters[name] ?? 0;
+    counters[name] = name.includes('Moved') ? Math.max(current, count) : current + count;
   }
 }

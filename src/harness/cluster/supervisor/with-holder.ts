@@ -2,31 +2,31 @@
 import type { NodeStatus } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { NodeInfo, Target } from '../../target.ts';
-import { holderOf, type HolderClient } from './holder-client.ts';
-import type { Description } from './holder-config.ts';
-import { nameOfSpec, targetOfSpec } from '../../target/target-of-spec.ts';
+import { requireSupervisor, type SupervisorClient } from './holder-client.ts';
+import type { ClusterDescription } from './holder-config.ts';
+import { nameOfSpec, restoreTarget } from '../../target/target-of-spec.ts';
 
 /**
  * Runs `act` with a connection to the cluster's supervisor and the cluster's description. Throws a `UserError` if the
  * cluster is not running.
  */
-export async function withHolder<T>(
+export async function withSupervisor<T>(
   cluster: string,
-  act: (holder: HolderClient, description: Description) => Promise<T>,
+  act: (supervisor: SupervisorClient, description: ClusterDescription) => Promise<T>,
 ): Promise<T> {
-  const holder = await holderOf(cluster);
+  const supervisor = await requireSupervisor(cluster);
   try {
-    return await act(holder, await holder.call('describe', {}));
+    return await act(supervisor, await supervisor.call('describe', {}));
   } finally {
-    holder.close();
+    supervisor.close();
   }
 }
 
 /** Returns the node with this name. Throws a `UserError` if it does not exist. */
-export function nodeOf(
-  { nodes }: Pick<Description, 'nodes'>,
+export function requireNode(
+  { nodes }: Pick<ClusterDescription, 'nodes'>,
   name: string,
-): Description['nodes'][number] {
+): ClusterDescription['nodes'][number] {
   const node = nodes.find((each) => each.name === name);
   if (node !== undefined) return node;
   throw new UserError(
@@ -39,8 +39,10 @@ export function nodeOf(
 export type ChangeableTarget = Target & Required<Pick<Target, 'members' | 'status'>>;
 
 /** Loads the target. Throws a `UserError` if it does not support membership changes. */
-export async function changeableTarget(spec: Description['target']): Promise<ChangeableTarget> {
-  const target = await targetOfSpec(spec);
+export async function loadChangeableTarget(
+  spec: ClusterDescription['target'],
+): Promise<ChangeableTarget> {
+  const target = await restoreTarget(spec);
   if (target?.members !== undefined && target.status !== undefined)
     return target as ChangeableTarget;
   throw new UserError(
@@ -50,11 +52,11 @@ export async function changeableTarget(spec: Description['target']): Promise<Cha
 }
 
 /** Returns the node's status, or undefined if it does not respond. */
-export async function statusOf(
+export async function fetchStatus(
   target: Pick<Target, 'status'>,
   node: NodeInfo,
 ): Promise<NodeStatus | undefined> {
-  return target.status?.(node, AbortSignal.timeout(STATUS_WITHIN_MS)).catch(() => undefined);
+  return target.status?.(node, AbortSignal.timeout(STATUS_TIMEOUT_MS)).catch(() => undefined);
 }
 
-const STATUS_WITHIN_MS = 400;
+const STATUS_TIMEOUT_MS = 400;

@@ -3,16 +3,16 @@ import { chmodSync, existsSync, readFileSync, readlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
-import { findHolder, listClusters } from '../supervisor/holder-client.ts';
-import { noNetns, ownStateFolder } from '../lab.case.ts';
+import { findSupervisor, listClusters } from '../supervisor/holder-client.ts';
+import { netnsSkipReason, usePrivateStateDirectory } from '../lab.case.ts';
 import { netnsRuntime, processRuntime } from '../runtimes.ts';
 import { expectRootDropped, openProgram, privateDirectory } from './drop-root.case.ts';
 
 // The state directory has mode 700, like root's home.
-const state = ownStateFolder();
+const state = usePrivateStateDirectory();
 afterAll(() => state.remove());
 const isRoot = process.platform === 'linux' && process.getuid?.() === 0;
-const hasNetns = (await noNetns()) === undefined;
+const hasNetns = (await netnsSkipReason()) === undefined;
 
 describe.runIf(isRoot)('when hermes runs as root', () => {
   test('process: runs a program with notAsRoot without root privileges', () =>
@@ -51,7 +51,7 @@ describe.runIf(isRoot)('when hermes runs as root', () => {
     const [cluster] = await listClusters();
     process.kill(cluster?.pid as number, 'SIGKILL');
     await expect
-      .poll(async () => (await findHolder('report'))?.close() ?? existsSync(data), {
+      .poll(async () => (await findSupervisor('report'))?.close() ?? existsSync(data), {
         timeout: 20_000,
       })
       .toBe(false);

@@ -39,12 +39,12 @@ export function prepareSpawn(argv: readonly string[], command: Command): Spawn {
   if (process.getuid?.() !== 0) return { argv, options: { cwd, env } };
 
   const prefix = argv.slice(0, -1 - command.args.length);
-  const through = (...wrapper: string[]): string[] => argv.toSpliced(prefix.length, 0, ...wrapper);
+  const wrap = (...wrapper: string[]): string[] => argv.toSpliced(prefix.length, 0, ...wrapper);
   // An ordinary user is root only in a user namespace. A nested one takes away that id and all capabilities.
-  if (isOrdinaryUser()) return { argv: through('unshare', '--user', '--'), options: { cwd, env } };
+  if (isOrdinaryUser()) return { argv: wrap('unshare', '--user', '--'), options: { cwd, env } };
 
   const account = nobody();
-  handOver(cwd, account);
+  transferOwnership(cwd, account);
   checkAccess(unprivileged, env['PATH'] ?? '', account);
   const inherited = Object.entries(process.env).filter(([name]) => INHERITED.test(name));
   const options = { cwd, env: { ...Object.fromEntries(inherited), HOME: cwd, ...command.env } };
@@ -55,7 +55,7 @@ export function prepareSpawn(argv: readonly string[], command: Command): Spawn {
   const ids = [`--reuid=${account.uid}`, `--regid=${account.gid}`, '--clear-groups'];
   const enter = ['/bin/sh', '-c', 'cd "$0" && exec "$@"', cwd];
   return {
-    argv: through('setpriv', ...ids, '--', ...enter),
+    argv: wrap('setpriv', ...ids, '--', ...enter),
     options: { ...options, cwd: '/' },
     account,
   };
@@ -68,7 +68,7 @@ function isOrdinaryUser(): boolean {
   return single && statSync('/').uid !== 0;
 }
 
-let found: Account | undefined;
+let cachedAccount: Account | undefined;
 
 /** Looks up `nobody`. An unused id would not do, because PostgreSQL requires an entry in the user database. */
 function nobody(): Account {
@@ -80,12 +80,12 @@ function nobody(): Account {
       return 65_534;
     }
   };
-  found ??= { uid: id('-u'), gid: id('-g') };
-  return found;
+  cachedAccount ??= { uid: id('-u'), gid: id('-g') };
+  return cachedAccount;
 }
 
 /** Changes the owner of the directory alone. Its contents are created by the program, and root must not trust them. */
-function handOver(dataDir: string, { uid, gid }: Account): void {
+function transferOwnership(dataDir: string, { uid, gid }: Account): void {
   try {
     if (statSync(dataDir).uid === 0) chmodSync(dataDir, 0o700);
     chownSync(dataDir, uid >>> 0, gid >>> 0);

@@ -16,18 +16,18 @@ function link(
 }
 
 /** Returns fake packet faults that support the given shapes, record their calls and report the given counters. */
-function packetsThat(can: readonly LinkShape[], counters: Record<string, number> = {}) {
-  const asked: LinkShaping[] = [];
+function fakePackets(can: readonly LinkShape[], counters: Record<string, number> = {}) {
+  const calls: LinkShaping[] = [];
   const packets = {
     can: async (shape: LinkShape) => (can.includes(shape) ? true : NO),
-    apply: async (_id: number, _links: unknown, shaping: LinkShaping) => void asked.push(shaping),
+    apply: async (_id: number, _links: unknown, shaping: LinkShaping) => void calls.push(shaping),
     undo: async () => counters,
   } as unknown as PacketFaults;
-  return { packets, asked };
+  return { packets, asked: calls };
 }
 
 /** Returns a fake proxy that supports delays and rate limits. */
-function proxyThat() {
+function fakeProxy() {
   const applied: string[] = [];
   const proxy = {
     apply: async (fault: Fault) => {
@@ -44,25 +44,25 @@ const hand = (packets: PacketFaults | string, proxy?: Links): LinkFaults =>
 
 describe('a link fault', () => {
   test('uses the kernel where possible', async () => {
-    const { packets, asked } = packetsThat(['delay'], { packetsDelayed: 2 });
-    const { proxy, applied } = proxyThat();
-    const it = hand(packets, proxy);
-    await it.disturb(link('delay', { delayMs: 7, jitterMs: 2, distribution: 1 }));
-    expect(asked).toEqual([{ type: 'delay', delayMs: 7, jitterMs: 2, distribution: 'normal' }]);
+    const { packets, asked: calls } = fakePackets(['delay'], { packetsDelayed: 2 });
+    const { proxy, applied } = fakeProxy();
+    const faults = hand(packets, proxy);
+    await faults.inject(link('delay', { delayMs: 7, jitterMs: 2, distribution: 1 }));
+    expect(calls).toEqual([{ type: 'delay', delayMs: 7, jitterMs: 2, distribution: 'normal' }]);
     expect(applied).toEqual([]);
-    expect(await it.calm(1)).toMatchObject({ counters: { packetsDelayed: 2 } });
+    expect(await faults.heal(1)).toMatchObject({ counters: { packetsDelayed: 2 } });
   });
 
   test('falls back to the proxy', async () => {
-    const { packets, asked } = packetsThat([]);
-    const { proxy, applied } = proxyThat();
+    const { packets, asked: calls } = fakePackets([]);
+    const { proxy, applied } = fakeProxy();
     for (const place of [packets, 'loopback has no packets of one node']) {
-      const it = hand(place, proxy);
-      await it.disturb(link('rate'));
-      expect(await it.calm(1)).toEqual({ counters: { framesDelayed: 3 } });
+      const faults = hand(place, proxy);
+      await faults.inject(link('rate'));
+      expect(await faults.heal(1)).toEqual({ counters: { framesDelayed: 3 } });
     }
     expect(applied).toEqual(['rate', 'rate']);
-    expect(asked).toEqual([]);
+    expect(calls).toEqual([]);
   });
 
   test.each<[string, Fault, boolean, RegExp]>([
@@ -71,20 +71,26 @@ describe('a link fault', () => {
     ['no such shape', link('bend'), true, /does not support "link:bend"/],
     ['no links', link('delay', {}, []), true, /no links/],
   ])('is rejected with a reason: %s', async (_, fault, proxied, reason) => {
-    const { packets } = packetsThat([]);
-    const it = hand(packets, proxied ? proxyThat().proxy : undefined);
-    await expect(it.disturb(fault)).rejects.toThrow(reason);
-    expect(await it.calm(1)).toEqual({ counters: {} });
+    const { packets } = fakePackets([]);
+    const faults = hand(packets, proxied ? fakeProxy().proxy : undefined);
+    await expect(faults.inject(fault)).rejects.toThrow(reason);
+    expect(await faults.heal(1)).toEqual({ counters: {} });
   });
 
   test('uses the default parameters if none are given', async () => {
-    const { packets, asked } = packetsThat(['delay', 'rate', 'reorder', 'duplicate', 'corrupt']);
-    const it = hand(packets);
+    const { packets, asked: calls } = fakePackets([
+      'delay',
+      'rate',
+      'reorder',
+      'duplicate',
+      'corrupt',
+    ]);
+    const faults = hand(packets);
     for (const shape of ['delay', 'rate', 'reorder', 'duplicate', 'corrupt']) {
-      await it.disturb(link(shape));
-      await it.calm(1);
+      await faults.inject(link(shape));
+      await faults.heal(1);
     }
-    expect(asked).toEqual([
+    expect(calls).toEqual([
       { type: 'delay', delayMs: 30, jitterMs: 10, distribution: 'uniform' },
       { type: 'rate', kbit: 256 },
       { type: 'reorder', percent: 20, delayMs: 30 },
@@ -101,9 +107,9 @@ describe('a link fault', () => {
   ])(
     'with an uncounted rate of %i percent has certainly taken effect after %i packets: %s',
     async (percent, packetsExposed, sure) => {
-      const it = hand(packetsThat(['corrupt'], { packetsExposed }).packets);
-      await it.disturb(link('corrupt', { percent }));
-      expect((await it.calm(1)).sure).toBe(sure);
+      const faults = hand(fakePackets(['corrupt'], { packetsExposed }).packets);
+      await faults.inject(link('corrupt', { percent }));
+      expect((await faults.heal(1)).sure).toBe(sure);
     },
   );
 });

@@ -9,13 +9,13 @@ import type { PacketFaults } from './network.ts';
 const NO_PROXY = 'the link proxy is disabled';
 
 /** Heals an active fault. */
-type Undo = () => Promise<Calmed>;
+type Undo = () => Promise<HealResult>;
 
 /**
  * The result of healing a link fault. `sure` is set if the affected packets are not counted, but there was enough
  * traffic that some were almost certainly affected.
  */
-export interface Calmed {
+export interface HealResult {
   readonly counters: Counters;
   readonly sure?: boolean;
 }
@@ -23,7 +23,7 @@ export interface Calmed {
 export class LinkFaults {
   readonly #proxy: Links | undefined;
   readonly #packets: PacketFaults | string;
-  readonly #on = new Map<number, Undo>();
+  readonly #active = new Map<number, Undo>();
 
   /** If `packets` is a string, it is the reason why packet faults are unavailable. */
   constructor(proxy: Links | undefined, packets: PacketFaults | string) {
@@ -32,34 +32,34 @@ export class LinkFaults {
   }
 
   /** Applies a fault to packets if the kernel supports it, and to frames otherwise. Rejects if neither is possible. */
-  async disturb(fault: Fault): Promise<void> {
+  async inject(fault: Fault): Promise<void> {
     const { id, kind, shape, links } = fault;
     const effects = links.flatMap(([from, to]) => onLink(fault, from, to) ?? []);
     const [effect] = effects;
     if (links.length === 0) throw new Error('the fault has no links');
     if (effect === undefined) throw new Error(`this runtime does not support "${kind}:${shape}"`);
     const { packets, frames } = effect;
-    const why = packets && (await this.#unable(packets, links));
+    const reason = packets && (await this.#unsupportedReason(packets, links));
     // Dropping packets in one direction also stalls the other, because TCP gets no acknowledgements. Only the proxy can
     // cut a single direction.
     const oneWay = effects.some((each) => each.frames?.kind === 'mute');
-    if (packets !== undefined && why === undefined && !(oneWay && this.#proxy !== undefined))
-      this.#on.set(id, await this.#strike(fault, packets));
-    else if (frames === undefined) throw new Error(why);
+    if (packets !== undefined && reason === undefined && !(oneWay && this.#proxy !== undefined))
+      this.#active.set(id, await this.#applyToPackets(fault, packets));
+    else if (frames === undefined) throw new Error(reason);
     else if (this.#proxy === undefined)
-      throw new Error(why === undefined ? NO_PROXY : `${why}, and ${NO_PROXY}`);
+      throw new Error(reason === undefined ? NO_PROXY : `${reason}, and ${NO_PROXY}`);
     else {
       const proxy = this.#proxy;
       await proxy.apply(fault);
-      this.#on.set(id, async () => ({ counters: await proxy.undo(id) }));
+      this.#active.set(id, async () => ({ counters: await proxy.undo(id) }));
     }
   }
 
   /** Heals a fault. If this rejects, the fault is still active. */
-  async calm(id: number): Promise<Calmed> {
-    const calmed = await this.#on.get(id)?.();
-    this.#on.delete(id);
-    return calmed ?? { counters: {} };
+  async heal(id: number): Promise<HealResult> {
+    const result = await this.#active.get(id)?.();
+    this.#active.delete(id);
+    return result ?? { counters: {} };
   }
 
   /** Resets the connections between the ends of the links and returns their number. */
@@ -70,19 +70,22 @@ export class LinkFaults {
   }
 
   /** Returns the reason why the effect cannot be applied to packets, if any. */
-  async #unable(effect: PacketEffect, [link]: readonly Link[]): Promise<string | undefined> {
+  async #unsupportedReason(
+    effect: PacketEffect,
+    [link]: readonly Link[],
+  ): Promise<string | undefined> {
     if (typeof this.#packets === 'string') return this.#packets;
     if (effect.type === 'cut' || effect.type === 'lose' || link === undefined) return undefined;
-    const able = await this.#packets.can(effect.type, link[0]);
-    return able === true ? undefined : able;
+    const support = await this.#packets.can(effect.type, link[0]);
+    return support === true ? undefined : support;
   }
 
-  async #strike({ id, links }: Fault, effect: PacketEffect): Promise<Undo> {
+  async #applyToPackets({ id, links }: Fault, effect: PacketEffect): Promise<Undo> {
     const packets = this.#packets as PacketFaults;
     await packets.apply(id, links, effect);
     return async () => {
       const counters = { ...(await packets.undo(id)) };
-      return { counters, sure: surelyStruck(effect, counters) };
+      return { counters, sure: almostCertainlyAffected(effect, counters) };
     };
   }
 }
@@ -91,7 +94,7 @@ export class LinkFaults {
  * For effects that have no counter, returns whether enough packets passed that at least one was affected with a
  * probability of 99.9 %.
  */
-function surelyStruck(effect: PacketEffect, { packetsExposed = 0 }: Counters): boolean {
+function almostCertainlyAffected(effect: PacketEffect, { packetsExposed = 0 }: Counters): boolean {
   const share = 'percent' in effect ? effect.percent / 100 : 0;
   return packetsExposed > 0 && (1 - share) ** packetsExposed < 0.001;
 }

@@ -8,8 +8,8 @@ import type { NodeName } from '../../../base/operation.ts';
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import { forward } from '../proxy/forward.ts';
 import { FILES } from '../state/state-folder.ts';
-import type { Testbed, TestbedConfig, TestbedNode, Place, Programs } from './testbed.ts';
-import { type Calmed, LinkFaults } from './link-faults.ts';
+import type { Testbed, TestbedConfig, TestbedNode, NodePlacement, Programs } from './testbed.ts';
+import { type HealResult, LinkFaults } from './link-faults.ts';
 import { LOOPBACK } from './loopback.ts';
 import type { Address, Network } from './network.ts';
 import type { Links } from './links.ts';
@@ -47,9 +47,9 @@ export class LocalTestbed implements Testbed {
   readonly #linkFaults: LinkFaults;
   readonly #nodes = new Map<NodeName, Node>();
   /** The listening address of each link's proxy, keyed by `from>to`. */
-  readonly #doors = new Map<string, Address>();
+  readonly #proxyAddresses = new Map<string, Address>();
   /** Every node name that was ever used. */
-  readonly #named = new Set<NodeName>();
+  readonly #usedNames = new Set<NodeName>();
   #stopped: Promise<readonly string[]> | undefined;
 
   constructor(
@@ -64,33 +64,35 @@ export class LocalTestbed implements Testbed {
     this.#onGroup = onGroup;
     this.#proxy = proxy;
     this.#makeNode = makeNode;
-    for (const node of config.nodes) this.#name(node);
+    for (const node of config.nodes) this.#register(node);
     this.#linkFaults = new LinkFaults(proxy, network.packets);
     if (network.forward !== undefined) this.forward = network.forward.bind(network);
   }
 
-  async prepare(): Promise<readonly Place[]> {
+  async prepare(): Promise<readonly NodePlacement[]> {
     const { nodes } = this.#config;
     await this.#network.create(nodes);
     await this.#takePeerPorts(nodes);
     const links = nodes.flatMap((from) => nodes.map((to) => [from, to] as const));
     await Promise.all(links.map(([from, to]) => this.#link(from, to)));
-    await Promise.all(nodes.map((node, i) => this.#open(node, this.#config.clientPorts[i] ?? 0)));
-    return this.#places();
+    await Promise.all(
+      nodes.map((node, i) => this.#exposePorts(node, this.#config.clientPorts[i] ?? 0)),
+    );
+    return this.#placements();
   }
 
-  async add(node: NodeName, clientPort: number): Promise<readonly Place[]> {
+  async add(node: NodeName, clientPort: number): Promise<readonly NodePlacement[]> {
     if (this.#stopped !== undefined) throw new Error('the cluster is being stopped');
-    if (this.#named.has(node)) throw new Error(`the node name ${node} has already been used`);
+    if (this.#usedNames.has(node)) throw new Error(`the node name ${node} has already been used`);
     const others = [...this.#nodes.keys()];
     await this.#network.add(node);
-    this.#name(node);
+    this.#register(node);
     try {
       await this.#takePeerPorts([node]);
       const links = others.flatMap((other) => [[other, node] as const, [node, other] as const]);
       await Promise.all(links.map(([from, to]) => this.#link(from, to)));
-      await this.#open(node, clientPort);
-      return this.#places();
+      await this.#exposePorts(node, clientPort);
+      return this.#placements();
     } catch (error) {
       await this.remove(node);
       throw error;
@@ -98,13 +100,13 @@ export class LocalTestbed implements Testbed {
   }
 
   async remove(node: NodeName): Promise<void> {
-    const its = this.#nodes.get(node);
-    await its?.process.stop(GRACE_MS);
+    const entry = this.#nodes.get(node);
+    await entry?.process.stop(GRACE_MS);
     this.#nodes.delete(node);
-    for (const link of this.#doors.keys())
-      if (link.split('>').includes(node)) this.#doors.delete(link);
+    for (const link of this.#proxyAddresses.keys())
+      if (link.split('>').includes(node)) this.#proxyAddresses.delete(link);
     this.#proxy?.forget(node);
-    for (const server of its?.forwards ?? []) server.close();
+    for (const server of entry?.forwards ?? []) server.close();
     await this.#network.remove(node);
   }
 
@@ -152,9 +154,9 @@ export class LocalTestbed implements Testbed {
   }
 
   async resume(node: NodeName, fault: number): Promise<void> {
-    const its = this.#nodes.get(node);
-    its?.pauses.delete(fault);
-    if (its?.pauses.size === 0) await its.process.hold(false);
+    const entry = this.#nodes.get(node);
+    entry?.pauses.delete(fault);
+    if (entry?.pauses.size === 0) await entry.process.hold(false);
   }
 
   async kill(node: NodeName): Promise<boolean> {
@@ -162,11 +164,11 @@ export class LocalTestbed implements Testbed {
   }
 
   injectLinkFault(fault: Fault): Promise<void> {
-    return this.#linkFaults.disturb(fault);
+    return this.#linkFaults.inject(fault);
   }
 
-  healLinkFault(id: number): Promise<Calmed> {
-    return this.#linkFaults.calm(id);
+  healLinkFault(id: number): Promise<HealResult> {
+    return this.#linkFaults.heal(id);
   }
 
   reset(links: readonly Link[]): Promise<number> {
@@ -186,16 +188,16 @@ export class LocalTestbed implements Testbed {
     return this.#network.destroy();
   }
 
-  #name(node: NodeName): void {
+  #register(node: NodeName): void {
     const log = join(this.#config.logDir, `${node}.log`);
-    this.#named.add(node);
+    this.#usedNames.add(node);
     const process = this.#makeNode(node, log, (exit) => this.onExit(exit));
     const fresh = { pauses: new Set<number>(), forwards: [], starts: 0, clientPort: 0 };
     this.#nodes.set(node, { process, peerPort: PEER_PORT, ...fresh });
   }
 
   /** Returns the addresses that each node binds to and uses for its peers. */
-  #places(): Place[] {
+  #placements(): NodePlacement[] {
     const names = [...this.#nodes.keys()];
     return [...this.#nodes].map(([node, { clientPort, peerPort }]) => ({
       node,
@@ -204,7 +206,10 @@ export class LocalTestbed implements Testbed {
       peerPort,
       peers: names
         .filter((peer) => peer !== node)
-        .map((name) => ({ name, ...(this.#doors.get(`${node}>${name}`) ?? this.#real(name)) })),
+        .map((name) => ({
+          name,
+          ...(this.#proxyAddresses.get(`${node}>${name}`) ?? this.#peerAddress(name)),
+        })),
       ...(this.#network.outside !== undefined && { outside: this.#network.outside(node) }),
     }));
   }
@@ -217,13 +222,13 @@ export class LocalTestbed implements Testbed {
 
   async #launch(node: NodeName, program: Programs['first']): Promise<void> {
     if (this.#stopped !== undefined) throw new Error('the cluster is being stopped');
-    const its = this.#node(node);
-    const { process } = its;
+    const entry = this.#node(node);
+    const { process } = entry;
     // A stale socket from a killed process would prevent the new one from listening.
     rmSync(FILES.socket(this.#config.dir, node), { force: true });
     const argv = this.#network.command(node, [program.command, ...program.args]);
     await process.start(argv, program);
-    its.starts += 1;
+    entry.starts += 1;
     const { group } = process;
     if (group === undefined) return;
     this.#onGroup(group, true);
@@ -236,7 +241,7 @@ export class LocalTestbed implements Testbed {
   }
 
   /** Returns the address on which a node listens for its peers, bypassing any proxy. */
-  #real(node: NodeName): Address {
+  #peerAddress(node: NodeName): Address {
     return { host: this.#network.host(node), port: this.#node(node).peerPort };
   }
 
@@ -245,22 +250,22 @@ export class LocalTestbed implements Testbed {
     if (this.#proxy === undefined || from === to) return;
     const host = this.#network.proxy(to) ?? LOOPBACK;
     const source = this.#network.proxy(from);
-    const real = this.#real(to);
+    const real = this.#peerAddress(to);
     const dial = this.#network.dial && {
       dial: () => this.#network.dial?.(to, real.port, from) as Socket,
     };
     const port = await this.#proxy.listen(from, to, host, { ...real, source, ...dial });
-    const door = await this.#network.door?.(from, to, port);
-    this.#doors.set(`${from}>${to}`, door ?? { host, port });
+    const proxyAddress = await this.#network.exposeProxy?.(from, to, port);
+    this.#proxyAddresses.set(`${from}>${to}`, proxyAddress ?? { host, port });
   }
 
   /** Records the node's client port. In the netns runtime, also creates the Unix sockets that expose its ports. */
-  async #open(node: NodeName, port: number): Promise<void> {
+  async #exposePorts(node: NodeName, port: number): Promise<void> {
     this.#node(node).clientPort = port;
     const { dir, ports, nodes } = this.#config;
     const named = Object.values(namedPorts(ports, port, nodes.length));
     if (this.#proxy === undefined)
-      await this.#network.publish?.(node, [port, this.#real(node).port, ...named]);
+      await this.#network.publish?.(node, [port, this.#peerAddress(node).port, ...named]);
     if (this.#network.kind !== 'netns') return;
     await this.#forward(node, port, FILES.forward(dir, node));
     await Promise.all(

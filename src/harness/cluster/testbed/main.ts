@@ -2,10 +2,10 @@
  * The entry point of a testbed that runs in its own process inside namespaces. It serves RPC calls on stdin and stdout.
  * When stdin closes, it exits, and so does everything in its namespaces.
  */
-import { answerBy, Rpc } from '../control/rpc.ts';
+import { createObjectHandler, Rpc } from '../control/rpc.ts';
 import type { TestbedConfig, TestbedEvent } from './testbed.ts';
 import type { LocalTestbed } from './local-testbed.ts';
-import { makeTestbed } from './make-testbed.ts';
+import { createTestbed } from './make-testbed.ts';
 
 let testbed: LocalTestbed | undefined;
 
@@ -14,17 +14,17 @@ const rpc = new Rpc(process.stdin, process.stdout, async (op, args) => {
   if (op === 'prepare') return prepare(args as TestbedConfig);
   if (op === 'stop' && testbed === undefined) return [];
   if (testbed === undefined) throw new Error('the testbed has not been prepared');
-  return answerBy(testbed)(op, args);
+  return createObjectHandler(testbed)(op, args);
 });
 
 async function prepare(config: TestbedConfig): ReturnType<LocalTestbed['prepare']> {
-  testbed = await makeTestbed(config);
-  testbed.onExit = (exit) => tell({ exit });
-  testbed.onRestart = (restarted) => tell({ restarted });
+  testbed = await createTestbed(config);
+  testbed.onExit = (exit) => emit({ exit });
+  testbed.onRestart = (restarted) => emit({ restarted });
   return testbed.prepare();
 }
 
-function tell(event: TestbedEvent): void {
+function emit(event: TestbedEvent): void {
   rpc.emit(event);
 }
 

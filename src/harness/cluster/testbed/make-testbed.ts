@@ -4,7 +4,7 @@ import type { Target } from '../../target.ts';
 import { importFile } from '../../../base/modules/import-file.ts';
 import { FRAME_FORMAT, type FrameFormat } from '../../wire/frames.ts';
 import { LinkProxy } from '../proxy/link-proxy.ts';
-import type { FarHost } from '../hosts/far-host.ts';
+import type { RemoteHost } from '../hosts/far-host.ts';
 import { HostNode } from '../hosts/host-node.ts';
 import { HostsNetwork } from '../hosts/hosts-network.ts';
 import { NetnsNetwork } from '../netns/netns-network.ts';
@@ -14,8 +14,12 @@ import { LocalTestbed } from './local-testbed.ts';
 import { LOOPBACK_NETWORK } from './loopback.ts';
 import type { OnGroup } from './spawn-group.ts';
 
-export async function makeTestbed(config: TestbedConfig, onGroup?: OnGroup): Promise<LocalTestbed> {
-  const proxy = config.links === 'proxy' ? new LinkProxy(await formatOf(config.frames)) : undefined;
+export async function createTestbed(
+  config: TestbedConfig,
+  onGroup?: OnGroup,
+): Promise<LocalTestbed> {
+  const proxy =
+    config.links === 'proxy' ? new LinkProxy(await loadFrameFormat(config.frames)) : undefined;
   if (config.hosts !== undefined) return makeHostsTestbed(config, config.hosts, proxy, onGroup);
   const network =
     config.runtime === 'process'
@@ -24,7 +28,7 @@ export async function makeTestbed(config: TestbedConfig, onGroup?: OnGroup): Pro
   return new LocalTestbed(config, network, proxy, onGroup);
 }
 
-async function formatOf(frames: Frames): Promise<FrameFormat | undefined> {
+async function loadFrameFormat(frames: Frames): Promise<FrameFormat | undefined> {
   if (frames === null) return undefined;
   if (frames === 'replica') return FRAME_FORMAT;
   const loaded = (await importFile(frames.module)) as { default?: Target };
@@ -36,15 +40,15 @@ async function formatOf(frames: Frames): Promise<FrameFormat | undefined> {
 /** Creates the testbed of a cluster on remote hosts, where an agent on each host runs the processes. */
 function makeHostsTestbed(
   config: TestbedConfig,
-  hosts: readonly FarHost[],
+  hosts: readonly RemoteHost[],
   proxy: Links | undefined,
   onGroup: OnGroup = () => {},
 ): LocalTestbed {
   const network = new HostsNetwork({ hosts, dir: config.dir, onGroup });
   return new LocalTestbed(config, network, proxy, onGroup, (node, log, onExit) => {
-    const place = { line: () => network.line(node), folder: () => network.folder(node) };
-    const made = new HostNode(place, node, log, onExit);
-    network.nodes.set(node, made);
-    return made;
+    const location = { line: () => network.line(node), folder: () => network.folder(node) };
+    const handle = new HostNode(location, node, log, onExit);
+    network.nodes.set(node, handle);
+    return handle;
   });
 }

@@ -4,7 +4,7 @@
  */
 
 /** Returns the number of consecutive ports that a cluster needs. */
-export function portsInAll(nodes: number, names: readonly string[] = []): number {
+export function countPorts(nodes: number, names: readonly string[] = []): number {
   return nodes * (1 + names.length);
 }
 

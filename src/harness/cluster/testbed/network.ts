@@ -48,7 +48,7 @@ export interface Network {
    * Returns the address at which `from` reaches the proxy on this hub port. It is omitted if that is the proxy's own
    * address.
    */
-  door?(from: NodeName, to: NodeName, port: number): Promise<Address>;
+  exposeProxy?(from: NodeName, to: NodeName, port: number): Promise<Address>;
   /** Connects to a node's port as if from another node. It is omitted if the node's address is directly reachable. */
   dial?(node: NodeName, port: number, from?: NodeName): Socket;
   /** Forwards a client's connection to a node's port. It is omitted if clients reach the nodes directly. */
@@ -63,7 +63,7 @@ export interface Network {
   /**
    * Returns the paths of a node that does not share this process's file system. It is omitted if all nodes share it.
    */
-  outside?(node: NodeName): Outside;
+  outside?(node: NodeName): RemotePaths;
   /** The packet faults, or the reason why they are unavailable. */
   readonly packets: PacketFaults | string;
   /** Removes the network and returns whatever could not be removed. It is safe to call this more than once. */
@@ -71,7 +71,7 @@ export interface Network {
 }
 
 /** The paths of a node whose files and Unix sockets are not on this machine. */
-export interface Outside {
+export interface RemotePaths {
   /** The node's data directory, as its process sees it. */
   readonly dataDir: string;
 }

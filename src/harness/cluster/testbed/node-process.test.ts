@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { descendantsOf, NodeProcess, processState } from './node-process.ts';
+import { findDescendants, NodeProcess, processState } from './node-process.ts';
 
 const CHILD = 'setInterval(() => {}, 1000)';
 const PARENT = `require('node:child_process').spawn(process.execPath, ['-e', '${CHILD}'], { detached: true }); ${CHILD}`;
@@ -13,9 +13,9 @@ test('pauses and kills descendants that are in other process groups', async () =
   const node = new NodeProcess('n1', join(dir, 'n1.log'), () => {});
   await node.start([process.execPath, '-e', PARENT], { command: '', args: [] });
   const child = await expect
-    .poll(() => descendantsOf(node.pid as number), { timeout: 20_000 })
+    .poll(() => findDescendants(node.pid as number), { timeout: 20_000 })
     .toHaveLength(1)
-    .then(() => descendantsOf(node.pid as number)[0] as number);
+    .then(() => findDescendants(node.pid as number)[0] as number);
   expect(await node.hold(true)).toBe(true);
   await expect.poll(() => processState(child)).toBe('T');
   expect(await node.hold(false)).toBe(true);

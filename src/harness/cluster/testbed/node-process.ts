@@ -19,8 +19,8 @@ import type { NodeName } from '../../../base/operation.ts';
 import { prepareSpawn } from './drop-root.ts';
 import type { Command, Exit, NodeHandle, ProcessState } from './node-handle.ts';
 
-const LOOK_MS = 2;
-const STOP_WITHIN_MS = 1_000;
+const POLL_INTERVAL_MS = 2;
+const STATE_TIMEOUT_MS = 1_000;
 const TAIL_LINES = 20;
 const TAIL_BYTES = 16_384;
 
@@ -69,7 +69,7 @@ export class NodeProcess implements NodeHandle {
     child.stdin?.on('error', () => {});
     if (program.stdin !== undefined) child.stdin?.write(program.stdin);
     this.gone = new Promise((resolve) => {
-      child.once('exit', (code, signal) => this.#ended(code, signal, resolve));
+      child.once('exit', (code, signal) => this.#onChildExit(code, signal, resolve));
       child.once('error', () => resolve());
     });
     await new Promise<void>((resolve, reject) => {
@@ -84,7 +84,7 @@ export class NodeProcess implements NodeHandle {
   async hold(paused: boolean): Promise<boolean> {
     if (this.#child === undefined || !this.#signal(paused ? 'SIGSTOP' : 'SIGCONT')) return false;
     this.#paused = paused;
-    return this.#until((state) => (state === 'T') === paused);
+    return this.#waitForState((state) => (state === 'T') === paused);
   }
 
   /** Sends SIGKILL. Returns false if the process was already down. */
@@ -113,13 +113,13 @@ export class NodeProcess implements NodeHandle {
   #signal(signal: NodeJS.Signals): boolean {
     const { pid } = this;
     if (pid === undefined) return false;
-    const others = descendantsOf(pid);
+    const descendants = findDescendants(pid);
     const sent = signalGroup(pid, signal);
-    for (const each of others) signalOne(each, signal);
+    for (const each of descendants) signalOne(each, signal);
     return sent;
   }
 
-  #ended(code: number | null, signal: string | null, resolve: () => void): void {
+  #onChildExit(code: number | null, signal: string | null, resolve: () => void): void {
     const pid = this.pid;
     this.#child = undefined;
     this.#paused = false;
@@ -130,12 +130,12 @@ export class NodeProcess implements NodeHandle {
       this.#onExit({ node: this.node, code, signal, log: lastLines(this.logFile) });
   }
 
-  async #until(wanted: (state: string) => boolean): Promise<boolean> {
-    for (let waited = 0; waited < STOP_WITHIN_MS; waited += LOOK_MS) {
+  async #waitForState(matches: (state: string) => boolean): Promise<boolean> {
+    for (let waited = 0; waited < STATE_TIMEOUT_MS; waited += POLL_INTERVAL_MS) {
       const { pid } = this;
       if (pid === undefined) return false;
-      if (wanted(await processState(pid))) return true;
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      if (matches(await processState(pid))) return true;
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
     return false;
   }
@@ -148,10 +148,10 @@ export async function processState(pid: number): Promise<string> {
     // The state follows the command name, which is in parentheses and may contain any character.
     return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3);
   }
-  const said = await promisify(execFile)('ps', ['-o', 'stat=', '-p', String(pid)]).catch(() => ({
+  const output = await promisify(execFile)('ps', ['-o', 'stat=', '-p', String(pid)]).catch(() => ({
     stdout: '',
   }));
-  return said.stdout.trim().slice(0, 1);
+  return output.stdout.trim().slice(0, 1);
 }
 
 /** Sends a signal to a process group. Returns false if the group does not exist. */
@@ -188,25 +188,25 @@ export function lastLines(file: string): string[] {
  * Returns all descendants of a process regardless of process group. PostgreSQL, for example, puts each of its processes
  * in its own group.
  */
-export function descendantsOf(pid: number): readonly number[] {
-  const childrenOf = process.platform === 'linux' ? childrenByKernel : childrenByTable();
+export function findDescendants(pid: number): readonly number[] {
+  const getChildren = process.platform === 'linux' ? childrenFromProc : childrenFromPs();
   const found = [pid];
   // The loop also visits pids that are added while it runs.
-  for (const each of found) found.push(...childrenOf(each));
+  for (const each of found) found.push(...getChildren(each));
   return found.slice(1);
 }
 
-function childrenByKernel(pid: number): readonly number[] {
+function childrenFromProc(pid: number): readonly number[] {
   try {
-    const said = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
-    return said.split(' ').filter(Boolean).map(Number);
+    const output = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8');
+    return output.split(' ').filter(Boolean).map(Number);
   } catch {
     return []; // The process has just exited.
   }
 }
 
-function childrenByTable(): (pid: number) => readonly number[] {
-  const said = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
-  const rows = said.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
+function childrenFromPs(): (pid: number) => readonly number[] {
+  const output = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' });
+  const rows = output.split('\n').map((line) => line.trim().split(/\s+/).map(Number));
   return (pid) => rows.filter(([, parent]) => parent === pid).map(([child]) => child as number);
 }

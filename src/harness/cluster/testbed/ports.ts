@@ -6,9 +6,9 @@ import { createServer } from 'node:net';
 import { promisify } from 'node:util';
 
 /** This range lies below the ephemeral ports that are used for outgoing connections. */
-const LOWEST = 20_000;
-const HIGHEST = 32_000;
-const TRIES = 200;
+const MIN_PORT = 20_000;
+const MAX_PORT = 32_000;
+const MAX_ATTEMPTS = 200;
 
 /** Returns whether `host:port` can be bound right now. */
 export function isFree(host: string, port: number): Promise<boolean> {
@@ -25,8 +25,8 @@ export function isFree(host: string, port: number): Promise<boolean> {
  */
 export async function freePorts(host: string, count: number): Promise<number[]> {
   const found = new Set<number>();
-  for (let i = 0; i < TRIES && found.size < count; i++) {
-    const port = randomInt(LOWEST, HIGHEST);
+  for (let i = 0; i < MAX_ATTEMPTS && found.size < count; i++) {
+    const port = randomInt(MIN_PORT, MAX_PORT);
     if (!found.has(port) && (await isFree(host, port))) found.add(port);
   }
   if (found.size < count) throw new Error(`could not find ${count} free ports on ${host}`);
@@ -34,8 +34,9 @@ export async function freePorts(host: string, count: number): Promise<number[]> 
 }
 
 /** Describes the process that listens on a TCP port, such as `pid 4711, redis-server`, if this user can see it. */
-export async function whoHas(port: number): Promise<string | undefined> {
-  const pid = process.platform === 'linux' ? await pidOfLinux(port) : await pidOfLsof(port);
+export async function findPortOwner(port: number): Promise<string | undefined> {
+  const pid =
+    process.platform === 'linux' ? await findPidInProc(port) : await findPidWithLsof(port);
   if (pid === undefined) return undefined;
   const name = await programName(pid);
   return name === undefined ? `pid ${pid}` : `pid ${pid}, ${name}`;
@@ -46,13 +47,13 @@ async function programName(pid: number): Promise<string | undefined> {
     const comm = await readFile(`/proc/${pid}/comm`, 'utf8').catch(() => undefined);
     return comm?.trim();
   }
-  const said = await run('ps', ['-o', 'comm=', '-p', String(pid)]);
-  return said?.trim() === '' ? undefined : said?.trim();
+  const output = await run('ps', ['-o', 'comm=', '-p', String(pid)]);
+  return output?.trim() === '' ? undefined : output?.trim();
 }
 
-async function pidOfLsof(port: number): Promise<number | undefined> {
-  const said = await run('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fp']);
-  const pid = /^p(\d+)/m.exec(said ?? '')?.[1];
+async function findPidWithLsof(port: number): Promise<number | undefined> {
+  const output = await run('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fp']);
+  const pid = /^p(\d+)/m.exec(output ?? '')?.[1];
   return pid === undefined ? undefined : Number(pid);
 }
 
@@ -64,7 +65,7 @@ async function run(command: string, args: readonly string[]): Promise<string | u
 }
 
 /** Finds the socket's inode in the kernel's table, and then the process that has it open. */
-async function pidOfLinux(port: number): Promise<number | undefined> {
+async function findPidInProc(port: number): Promise<number | undefined> {
   const inodes = new Set<string>();
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
     const text = await readFile(table, 'utf8').catch(() => '');
@@ -76,12 +77,12 @@ async function pidOfLinux(port: number): Promise<number | undefined> {
   }
   if (inodes.size === 0) return undefined;
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-  const owners = await Promise.all(pids.map((pid) => holds(pid, inodes)));
+  const owners = await Promise.all(pids.map((pid) => hasOpenSocket(pid, inodes)));
   const owner = pids[owners.indexOf(true)];
   return owner === undefined ? undefined : Number(owner);
 }
 
-async function holds(pid: string, inodes: ReadonlySet<string>): Promise<boolean> {
+async function hasOpenSocket(pid: string, inodes: ReadonlySet<string>): Promise<boolean> {
   const files = await readdir(`/proc/${pid}/fd`).catch(() => []);
   const links = await Promise.all(
     files.map((file) => readlink(`/proc/${pid}/fd/${file}`).catch(() => '')),

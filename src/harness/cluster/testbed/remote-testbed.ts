@@ -7,12 +7,12 @@ import { closeSync, openSync } from 'node:fs';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { NodeName } from '../../../base/operation.ts';
-import { remote, Rpc } from '../control/rpc.ts';
-import { ownPrivilege, type Privilege, unshareCommand } from '../netns/unshare.ts';
+import { createRemote, Rpc } from '../control/rpc.ts';
+import { currentPrivilege, type Privilege, unshareCommand } from '../netns/unshare.ts';
 import { FILES } from '../state/state-folder.ts';
 import type { Exit } from './node-handle.ts';
 import { type OnGroup, spawnGroup } from './spawn-group.ts';
-import type { Place, Testbed, TestbedConfig, TestbedEvent } from './testbed.ts';
+import type { NodePlacement, Testbed, TestbedConfig, TestbedEvent } from './testbed.ts';
 
 /** How long the child may take to exit gracefully. */
 const GRACE_MS = 1_000;
@@ -21,27 +21,27 @@ export class RemoteTestbed implements Testbed {
   onExit: (exit: Exit) => void = () => {};
   onRestart: (node: NodeName) => void = () => {};
   /** Called when the testbed exits unexpectedly. */
-  onLost: (why: string) => void = () => {};
-  readonly #order = remote<Testbed>(() => this.#rpc);
-  readonly add = this.#order('add');
-  readonly remove = this.#order('remove');
-  readonly start = this.#order('start');
-  readonly restart = this.#order('restart');
-  readonly end = this.#order('end');
-  readonly nodes = this.#order('nodes');
-  readonly pause = this.#order('pause');
-  readonly resume = this.#order('resume');
-  readonly kill = this.#order('kill');
-  readonly injectLinkFault = this.#order('injectLinkFault');
-  readonly healLinkFault = this.#order('healLinkFault');
-  readonly reset = this.#order('reset');
+  onLost: (reason: string) => void = () => {};
+  readonly #stub = createRemote<Testbed>(() => this.#rpc);
+  readonly add = this.#stub('add');
+  readonly remove = this.#stub('remove');
+  readonly start = this.#stub('start');
+  readonly restart = this.#stub('restart');
+  readonly end = this.#stub('end');
+  readonly nodes = this.#stub('nodes');
+  readonly pause = this.#stub('pause');
+  readonly resume = this.#stub('resume');
+  readonly kill = this.#stub('kill');
+  readonly injectLinkFault = this.#stub('injectLinkFault');
+  readonly healLinkFault = this.#stub('healLinkFault');
+  readonly reset = this.#stub('reset');
   readonly #config: TestbedConfig;
   readonly #child: ChildProcess;
   readonly #rpc: Rpc;
   readonly #gone: Promise<void>;
   #stopped: Promise<readonly string[]> | undefined;
 
-  constructor(config: TestbedConfig, privilege: Privilege = ownPrivilege(), onGroup: OnGroup) {
+  constructor(config: TestbedConfig, privilege: Privilege = currentPrivilege(), onGroup: OnGroup) {
     this.#config = config;
     const entry = fileURLToPath(new URL(`./main${extname(import.meta.url)}`, import.meta.url));
     const command = unshareCommand(privilege, [process.execPath, entry]);
@@ -51,7 +51,7 @@ export class RemoteTestbed implements Testbed {
     this.#child = child;
     const { stdin, stdout } = child;
     this.#rpc = new Rpc(stdout as NonNullable<typeof stdout>, stdin as NonNullable<typeof stdin>);
-    this.#rpc.onEvent = (event) => this.#hear(event as TestbedEvent);
+    this.#rpc.onEvent = (event) => this.#handleEvent(event as TestbedEvent);
     this.#gone = new Promise((resolve) => {
       child.once('error', () => resolve());
       child.once('exit', (code, signal) => {
@@ -62,8 +62,8 @@ export class RemoteTestbed implements Testbed {
     });
   }
 
-  async prepare(): Promise<readonly Place[]> {
-    return (await this.#rpc.call('prepare', this.#config)) as readonly Place[];
+  async prepare(): Promise<readonly NodePlacement[]> {
+    return (await this.#rpc.call('prepare', this.#config)) as readonly NodePlacement[];
   }
 
   stop(): Promise<readonly string[]> {
@@ -71,7 +71,7 @@ export class RemoteTestbed implements Testbed {
     return this.#stopped;
   }
 
-  #hear(event: TestbedEvent): void {
+  #handleEvent(event: TestbedEvent): void {
     if ('exit' in event) this.onExit(event.exit);
     else this.onRestart(event.restarted);
   }

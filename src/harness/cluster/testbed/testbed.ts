@@ -9,10 +9,10 @@ import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../../target.ts';
-import type { FarHost } from '../hosts/far-host.ts';
+import type { RemoteHost } from '../hosts/far-host.ts';
 import type { IptablesName } from '../netns/fault-rules.ts';
-import type { Calmed } from './link-faults.ts';
-import type { Outside } from './network.ts';
+import type { HealResult } from './link-faults.ts';
+import type { RemotePaths } from './network.ts';
 import type { Command, Exit, ProcessState } from './node-handle.ts';
 
 export interface TestbedConfig {
@@ -31,21 +31,21 @@ export interface TestbedConfig {
   /** The iptables variant that the netns runtime uses. */
   readonly iptables?: IptablesName | undefined;
   /** The remote hosts on which the nodes run. */
-  readonly hosts?: readonly FarHost[];
+  readonly hosts?: readonly RemoteHost[];
 }
 
 /** Selects the built-in store's frame format, that of a user's target module, or none. */
 export type Frames = 'replica' | { readonly module: string } | null;
 
 /** The addresses that a node binds to and uses for its peers. */
-export interface Place {
+export interface NodePlacement {
   readonly node: NodeName;
   readonly host: string;
   readonly port: number;
   readonly peerPort: number;
   readonly peers: NodeInfo['peers'];
   /** Set if the node's files are not on this machine. */
-  readonly outside?: Outside;
+  readonly outside?: RemotePaths;
 }
 
 /** The commands for a node's first start and for every restart. */
@@ -75,14 +75,14 @@ export interface Testbed {
   /** Forwards a client's connection to a node's port. It is present if only the testbed can reach the nodes. */
   readonly forward?: (client: Socket, node: NodeName, port: number) => void;
   /** Creates the network and the links. */
-  prepare(): Promise<readonly Place[]>;
+  prepare(): Promise<readonly NodePlacement[]>;
   /**
    * Prepares a new node while the others are running: its address, its namespace or container, and links in both
    * directions to every other node. It does not start the node, and does not notify the others, since the new node
    * connects to them. A name that was used before is rejected, and a failure is rolled back. Returns the current
    * placements of all nodes, with the new one last.
    */
-  add(node: NodeName, clientPort: number): Promise<readonly Place[]>;
+  add(node: NodeName, clientPort: number): Promise<readonly NodePlacement[]>;
   /**
    * Stops a node and removes its links, address and namespace. The supervisor removes its data directory. Faults that
    * also affect other nodes stay active for them and can still be healed. An unknown node is ignored.
@@ -105,7 +105,7 @@ export interface Testbed {
   kill(node: NodeName): Promise<boolean>;
   /** Applies a fault to its links until it is healed. */
   injectLinkFault(fault: Fault): Promise<void>;
-  healLinkFault(id: number): Promise<Calmed>;
+  healLinkFault(id: number): Promise<HealResult>;
   /** Resets the connections between the ends of the links and returns their number. */
   reset(links: readonly Link[]): Promise<number>;
   /** Stops everything and returns whatever could not be removed. It is safe to call this more than once. */

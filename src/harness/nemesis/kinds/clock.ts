@@ -4,28 +4,28 @@
  */
 import type { Random } from '../../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
-import { onSome } from '../draw.ts';
-import type { KindOfFault } from '../kind.ts';
+import { onRandomNodes } from '../draw.ts';
+import type { FaultKindSpec } from '../kind.ts';
 
 /** The maximum clock drift under which leases are safe. */
 const MAX_DRIFT_PPM = 2000;
 /** The largest jump under which leases are safe. It equals the maximum drift over a lease of 400 ms. */
 const MAX_JUMP_MS = 0.8;
 /** The smallest clock offset that can be distinguished from the time needed to read the clock. */
-const LEAST_MOVE_US = 50;
+const MIN_MEASURABLE_US = 50;
 
 const HOUR_MS = 3_600_000;
 
-const eitherWay = (random: Random, x: number): number => (random.chance(1, 2) ? x : -x);
+const randomSign = (random: Random, x: number): number => (random.chance(1, 2) ? x : -x);
 const jumpMs = (random: Random): number => random.between(100, MAX_JUMP_MS * 1000) / 1000;
 const skewMs = (random: Random): number =>
   random.chance(1, 2) ? random.between(100, 5000) : random.between(5000, HOUR_MS);
 
-export const clock: KindOfFault = {
+export const clock: FaultKindSpec = {
   needs: 'faultPoints',
   costs: () => 'nothing',
-  proof: { clockMovedUs: LEAST_MOVE_US, wallMovedMs: 1 },
-  breaks: ({ shape, params: { offsetMs = 0, ratePpm = 0 } }) => {
+  proof: { clockMovedUs: MIN_MEASURABLE_US, wallMovedMs: 1 },
+  violates: ({ shape, params: { offsetMs = 0, ratePpm = 0 } }) => {
     if (Math.abs(ratePpm) > MAX_DRIFT_PPM)
       return `drifts a clock by ${ratePpm} ppm, but leases tolerate only ${MAX_DRIFT_PPM}`;
     if (shape !== 'skew' && Math.abs(offsetMs) > MAX_JUMP_MS)
@@ -35,21 +35,24 @@ export const clock: KindOfFault = {
   begin: insidePrograms,
   shapes: {
     skew: {
-      draw: onSome((random) => ({ offsetMs: eitherWay(random, skewMs(random)) })),
+      draw: onRandomNodes((random) => ({ offsetMs: randomSign(random, skewMs(random)) })),
       inside: ({ offsetMs = 1000 }) => ({ clock: 'skew', offsetMs }),
     },
     bump: {
-      draw: onSome((random) => ({ offsetMs: eitherWay(random, jumpMs(random)) })),
+      draw: onRandomNodes((random) => ({ offsetMs: randomSign(random, jumpMs(random)) })),
       inside: ({ offsetMs = 0.5 }) => ({ clock: 'jump', offsetMs }),
     },
     drift: {
-      draw: onSome((random) => ({
-        ratePpm: eitherWay(random, random.between(MAX_DRIFT_PPM / 4, MAX_DRIFT_PPM - 100)),
+      draw: onRandomNodes((random) => ({
+        ratePpm: randomSign(random, random.between(MAX_DRIFT_PPM / 4, MAX_DRIFT_PPM - 100)),
       })),
       inside: ({ ratePpm = 1000 }) => ({ clock: 'drift', ratePpm }),
     },
     strobe: {
-      draw: onSome((random) => ({ offsetMs: jumpMs(random), periodMs: random.between(20, 250) })),
+      draw: onRandomNodes((random) => ({
+        offsetMs: jumpMs(random),
+        periodMs: random.between(20, 250),
+      })),
       inside: ({ offsetMs = 0.5, periodMs = 100 }) => ({ clock: 'strobe', offsetMs, periodMs }),
     },
   },

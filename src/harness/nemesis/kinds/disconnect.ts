@@ -1,14 +1,14 @@
 /** Resets connections once, at the start of the fault: those of one node, of some pairs or of all nodes. */
-import { allLinks, cut, ofLinks, somePairs } from '../draw.ts';
-import type { KindOfFault } from '../kind.ts';
+import { allLinks, cut, linkSelection, randomPairs } from '../draw.ts';
+import type { FaultKindSpec } from '../kind.ts';
 
-export const disconnect: KindOfFault = {
+export const disconnect: FaultKindSpec = {
   needs: 'reset',
   costs: () => 'nothing',
   proof: { connectionsReset: 1 },
   // There is nothing to heal, because the nodes reconnect on their own.
-  *begin(on, { links }) {
-    on.counters['connectionsReset'] = yield* links.reset(on.fault.links);
+  *begin(active, { links }) {
+    active.counters['connectionsReset'] = yield* links.reset(active.fault.links);
   },
   shapes: {
     one: {
@@ -16,10 +16,10 @@ export const disconnect: KindOfFault = {
         if (nodes.length < 2) return undefined;
         const node = random.pick(nodes);
         const others = nodes.filter((other) => other !== node);
-        return ofLinks(cut([node], others), [node]);
+        return linkSelection(cut([node], others), [node]);
       },
     },
-    links: { draw: somePairs },
-    all: { draw: (_, nodes) => (nodes.length < 2 ? undefined : ofLinks(allLinks(nodes))) },
+    links: { draw: randomPairs },
+    all: { draw: (_, nodes) => (nodes.length < 2 ? undefined : linkSelection(allLinks(nodes))) },
   },
 };

@@ -4,11 +4,11 @@
  */
 import type { Random } from '../../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
-import { ofNodes, onSome } from '../draw.ts';
-import type { KindOfFault, ShapeOfFault } from '../kind.ts';
-import type { Draw, Params } from '../strike.ts';
+import { nodeSelection, onRandomNodes } from '../draw.ts';
+import type { FaultKindSpec, FaultShapeSpec } from '../kind.ts';
+import type { Selector, Params } from '../strike.ts';
 
-export const disk: KindOfFault = {
+export const disk: FaultKindSpec = {
   needs: 'faultPoints',
   silences: true,
   costs: (shape) => (shape === 'slow' ? 'nothing' : 'memory'),
@@ -16,13 +16,13 @@ export const disk: KindOfFault = {
   begin: insidePrograms,
   shapes: {
     full: {
-      ends: true,
-      draw: onOne((random) => ({ atOnce: random.below(2), survivors: 1 })),
+      mayCrash: true,
+      draw: onOneNode((random) => ({ atOnce: random.below(2), survivors: 1 })),
       inside: ({ atOnce }) => ({ disk: 'full', atOnce: atOnce === 1 }),
     },
     eio: {
-      ends: true,
-      draw: onOne((random) => ({
+      mayCrash: true,
+      draw: onOneNode((random) => ({
         onSync: random.below(2),
         atOnce: random.below(2),
         survivors: 1,
@@ -34,8 +34,8 @@ export const disk: KindOfFault = {
       }),
     },
     slow: {
-      unsure: true,
-      draw: onSome((random) => ({
+      mayBeIneffective: true,
+      draw: onRandomNodes((random) => ({
         delayMs: random.chance(1, 2) ? random.between(5, 50) : random.between(50, 600),
       })),
       inside: ({ delayMs = 100 }) => ({ disk: 'slow', delayMs }),
@@ -46,20 +46,20 @@ export const disk: KindOfFault = {
 };
 
 /** The node dies at its next log write, which happens on a view change, so the fault lasts long enough for one. */
-function atNextView(disk: 'lose-unsynced' | 'torn'): ShapeOfFault {
+function atNextView(disk: 'lose-unsynced' | 'torn'): FaultShapeSpec {
   return {
-    ends: true,
-    unsure: true,
+    mayCrash: true,
+    mayBeIneffective: true,
     draw: (random, nodes) => {
-      const struck = onOne(() => ({ survivors: 1 }))(random, nodes);
-      return struck && { ...struck, forNs: random.between(1500, 3500) * 1e6 };
+      const selection = onOneNode(() => ({ survivors: 1 }))(random, nodes);
+      return selection && { ...selection, forNs: random.between(1500, 3500) * 1e6 };
     },
     inside: () => ({ disk }),
   };
 }
 
 /** Selects one node, unless it is the only one, since it may die. */
-function onOne(params: (random: Random) => Params): Draw {
+function onOneNode(params: (random: Random) => Params): Selector {
   return (random, nodes) =>
-    nodes.length < 2 ? undefined : ofNodes([random.pick(nodes)], params(random));
+    nodes.length < 2 ? undefined : nodeSelection([random.pick(nodes)], params(random));
 }

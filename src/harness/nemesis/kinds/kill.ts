@@ -3,36 +3,37 @@
  * `survivors` other nodes have the data.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { each } from '../begin.ts';
-import { GROUPS, ofNodes } from '../draw.ts';
-import type { KindOfFault } from '../kind.ts';
-import type { Applied, Keeper, Place } from '../place.ts';
-import { holdersOf } from '../standing.ts';
-import type { Draw } from '../strike.ts';
-import { carryOut, told, type Work } from '../work.ts';
+import { forEachNode } from '../begin.ts';
+import { GROUPS, nodeSelection } from '../draw.ts';
+import type { FaultKindSpec } from '../kind.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from '../place.ts';
+import { nodesWithData } from '../standing.ts';
+import type { Selector } from '../strike.ts';
+import { runWork, fromCallback, type Work } from '../work.ts';
 
 /** How long a node stays down in a rolling kill, and how often to check whether it has recovered. */
 const DOWN_MS = 300;
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** This is long enough for two or three nodes to die and recover in turn. */
 const ROLL_NS = 8e9;
 
-export const kill: KindOfFault = {
+export const kill: FaultKindSpec = {
   needs: 'program',
-  alone: true,
+  exclusive: true,
   silences: true,
   costs: () => 'memory',
   proof: { killed: 1 },
-  *begin(on, at, keeper) {
-    if (on.fault.shape === 'rolling') return yield* new Roll(on, at, keeper).begin();
-    const asked = on.nodes;
-    on.down = asked;
-    on.nodes = yield* each(on, (node) => at.kill(node));
-    if (!at.holdsTheDead) on.down = on.nodes;
-    on.counters['killed'] = on.nodes.length;
-    on.undo = function* () {
+  *begin(active, site, coordinator) {
+    if (active.fault.shape === 'rolling')
+      return yield* new RollingKill(active, site, coordinator).begin();
+    const targets = active.nodes;
+    active.down = targets;
+    active.nodes = yield* forEachNode(active, (node) => site.kill(node));
+    if (!site.keepsDeadNodesDown) active.down = active.nodes;
+    active.counters['killed'] = active.nodes.length;
+    active.undo = function* () {
       // This also restarts nodes that an earlier fault killed and left down because this one was active.
-      on.counters['restarted'] = yield* keeper.startAll(asked);
+      active.counters['restarted'] = yield* coordinator.startAll(targets);
     };
   },
   shapes: {
@@ -40,115 +41,116 @@ export const kill: KindOfFault = {
     minority: { draw: butNotAll(GROUPS.minority) },
     majority: { draw: butNotAll(GROUPS.majority) },
     rolling: {
-      inTurn: true,
+      rolling: true,
       draw: (random, nodes) =>
         nodes.length < 2
           ? undefined
-          : { ...ofNodes(random.shuffle(nodes), { survivors: 1 }), forNs: ROLL_NS },
+          : { ...nodeSelection(random.shuffle(nodes), { survivors: 1 }), forNs: ROLL_NS },
     },
     all: { draw: GROUPS.all, onlyByName: true },
   },
 };
 
 /** Never selects all nodes, because a kill destroys a node's memory and another node must still have the data. */
-function butNotAll(group: Draw): Draw {
+function butNotAll(group: Selector): Selector {
   return (random, nodes) => {
-    const struck = group(random, nodes);
-    if (struck === undefined || struck.nodes.length >= nodes.length) return undefined;
-    return { ...struck, params: { survivors: 1 } };
+    const victim = group(random, nodes);
+    if (victim === undefined || victim.nodes.length >= nodes.length) return undefined;
+    return { ...victim, params: { survivors: 1 } };
   };
 }
 
 /** A rolling kill, which cycles through the nodes. Each is killed once the previous one has recovered its data. */
-class Roll {
-  readonly #on: Applied;
-  readonly #at: Place;
-  readonly #keeper: Keeper;
+class RollingKill {
+  readonly #active: ActiveFault;
+  readonly #site: FaultSite;
+  readonly #coordinator: FaultCoordinator;
   readonly #order: readonly NodeName[];
   readonly #killed = new Set<NodeName>();
   #turn = 0;
   #stopped = false;
   /** Whether a node is being killed, is down or is being restarted. */
   #busy = false;
-  #whenFree: () => void = () => {};
+  #onIdle: () => void = () => {};
 
-  constructor(on: Applied, at: Place, keeper: Keeper) {
-    this.#on = on;
-    this.#at = at;
-    this.#keeper = keeper;
-    this.#order = on.nodes;
+  constructor(active: ActiveFault, site: FaultSite, coordinator: FaultCoordinator) {
+    this.#active = active;
+    this.#site = site;
+    this.#coordinator = coordinator;
+    this.#order = active.nodes;
   }
 
   /**
    * Returns once the first node is dead, or immediately if it cannot be killed yet. The rest follow in the background.
    */
   *begin(): Work<void> {
-    const on = this.#on;
-    Object.assign(on.counters, { killed: 0, restarted: 0 });
-    on.undo = () => this.#stop();
-    const first = yield* this.#strike();
-    carryOut(
-      this.#goOn(first),
+    const active = this.#active;
+    Object.assign(active.counters, { killed: 0, restarted: 0 });
+    active.undo = () => this.#stop();
+    const first = yield* this.#killNext();
+    runWork(
+      this.#run(first),
       () => {},
       (error) => {
-        on.error = (error as Error).message;
-        this.#free();
+        active.error = (error as Error).message;
+        this.#markIdle();
       },
     );
   }
 
-  *#goOn(first: NodeName | undefined): Work<void> {
-    let struck = first;
+  *#run(first: NodeName | undefined): Work<void> {
+    let victim = first;
     // The fault may be healed while a node is being killed. That node must be restarted too.
-    while (!this.#stopped || struck !== undefined) {
-      if (struck === undefined) yield* this.#at.sleep(LOOK_MS);
-      else yield* this.#bringBack(struck);
-      struck = this.#stopped ? undefined : yield* this.#strike();
+    while (!this.#stopped || victim !== undefined) {
+      if (victim === undefined) yield* this.#site.sleep(POLL_INTERVAL_MS);
+      else yield* this.#restart(victim);
+      victim = this.#stopped ? undefined : yield* this.#killNext();
     }
   }
 
   /** Kills the next node. Yields undefined if it must be spared for now or is already down. */
-  *#strike(): Work<NodeName | undefined> {
-    const on = this.#on;
+  *#killNext(): Work<NodeName | undefined> {
+    const active = this.#active;
     this.#busy = true;
     const next = this.#order[this.#turn % this.#order.length];
-    const [node] = next === undefined ? [] : yield* this.#keeper.claim(on, [next]);
-    on.down = on.nodes;
-    if (node === undefined || !(yield* this.#at.kill(node))) {
-      on.nodes = on.down = [];
-      this.#free();
+    const [node] = next === undefined ? [] : yield* this.#coordinator.claim(active, [next]);
+    active.down = active.nodes;
+    if (node === undefined || !(yield* this.#site.kill(node))) {
+      active.nodes = active.down = [];
+      this.#markIdle();
       return undefined;
     }
     this.#turn++;
     this.#killed.add(node);
-    on.counters['killed']! += 1;
+    active.counters['killed']! += 1;
     return node;
   }
 
-  *#bringBack(node: NodeName): Work<void> {
-    const on = this.#on;
-    yield* this.#at.sleep(DOWN_MS);
-    on.nodes = on.down = [];
-    on.counters['restarted']! += yield* this.#keeper.startAll([node]);
-    this.#free();
-    while (!this.#stopped && !(yield* this.#holds(node))) yield* this.#at.sleep(LOOK_MS);
+  *#restart(node: NodeName): Work<void> {
+    const active = this.#active;
+    yield* this.#site.sleep(DOWN_MS);
+    active.nodes = active.down = [];
+    active.counters['restarted']! += yield* this.#coordinator.startAll([node]);
+    this.#markIdle();
+    while (!this.#stopped && !(yield* this.#hasData(node)))
+      yield* this.#site.sleep(POLL_INTERVAL_MS);
   }
 
-  *#holds(node: NodeName): Work<boolean> {
-    const statuses = yield* this.#at.statuses();
-    if (statuses === undefined) return yield* this.#at.serves(node);
-    return holdersOf(statuses).includes(node);
+  *#hasData(node: NodeName): Work<boolean> {
+    const statuses = yield* this.#site.statuses();
+    if (statuses === undefined) return yield* this.#site.serves(node);
+    return nodesWithData(statuses).includes(node);
   }
 
-  #free(): void {
+  #markIdle(): void {
     this.#busy = false;
-    this.#whenFree();
+    this.#onIdle();
   }
 
   /** Returns once the last killed node has been restarted. */
   *#stop(): Work<void> {
     this.#stopped = true;
-    if (this.#busy) yield* told<void>((done) => (this.#whenFree = () => done()));
-    this.#on.nodes = [...this.#killed];
+    if (this.#busy) yield* fromCallback<void>((done) => (this.#onIdle = () => done()));
+    this.#active.nodes = [...this.#killed];
   }
 }

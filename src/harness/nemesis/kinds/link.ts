@@ -4,36 +4,36 @@
  * others pass.
  */
 import { throughLinks } from '../begin.ts';
-import { DISTRIBUTIONS, distributionOf } from '../distribution.ts';
-import { onLinks, someDelay } from '../draw.ts';
-import type { KindOfFault, LinkEffects, ShapeOfFault } from '../kind.ts';
+import { DISTRIBUTIONS, parseDistribution } from '../distribution.ts';
+import { onRandomLinks, randomDelay } from '../draw.ts';
+import type { FaultKindSpec, LinkEffects, FaultShapeSpec } from '../kind.ts';
 import type { Params } from '../strike.ts';
 
-type ShapeOfLink = ShapeOfFault & { readonly effects: (params: Params) => LinkEffects };
+type LinkShapeSpec = FaultShapeSpec & { readonly effects: (params: Params) => LinkEffects };
 
 const BITS_PER_BYTE = 8;
 
-const shapes: Readonly<Record<string, ShapeOfLink>> = {
+const shapes: Readonly<Record<string, LinkShapeSpec>> = {
   delay: {
-    draw: onLinks((random, links, nodes) => ({
-      ...someDelay(random, links, nodes),
+    draw: onRandomLinks((random, links, nodes) => ({
+      ...randomDelay(random, links, nodes),
       distribution: random.below(DISTRIBUTIONS.length),
     })),
     effects: ({ delayMs = 30, jitterMs = 10, distribution }) => {
-      const spread = { delayMs, jitterMs, distribution: distributionOf(distribution) };
+      const spread = { delayMs, jitterMs, distribution: parseDistribution(distribution) };
       return { frames: { kind: 'delay', ...spread }, packets: { type: 'delay', ...spread } };
     },
   },
   rate: {
-    unsure: true,
-    draw: onLinks((random) => ({ kbit: random.between(64, 1024) })),
+    mayBeIneffective: true,
+    draw: onRandomLinks((random) => ({ kbit: random.between(64, 1024) })),
     effects: ({ kbit = 256 }) => ({
       frames: { kind: 'rate', bytesPerMs: kbit / BITS_PER_BYTE },
       packets: { type: 'rate', kbit },
     }),
   },
   reorder: {
-    draw: onLinks((random) => ({
+    draw: onRandomLinks((random) => ({
       percent: random.between(5, 50),
       delayMs: random.between(2, 20),
     })),
@@ -42,18 +42,18 @@ const shapes: Readonly<Record<string, ShapeOfLink>> = {
     }),
   },
   duplicate: {
-    draw: onLinks((random) => ({ percent: random.between(5, 50) })),
+    draw: onRandomLinks((random) => ({ percent: random.between(5, 50) })),
     effects: ({ percent = 20 }) => ({ packets: { type: 'duplicate', percent } }),
   },
   corrupt: {
-    draw: onLinks((random) => ({ percent: random.between(1, 10) })),
+    draw: onRandomLinks((random) => ({ percent: random.between(1, 10) })),
     effects: ({ percent = 20 }) => ({ packets: { type: 'corrupt', percent } }),
   },
 };
 
-export const link: KindOfFault = {
+export const link: FaultKindSpec = {
   needs: 'link',
-  draws: true,
+  usesRandomness: true,
   costs: () => 'nothing',
   proof: {
     framesDelayed: 1,

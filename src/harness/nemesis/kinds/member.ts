@@ -10,127 +10,128 @@
  */
 import { nodeId } from '../../../base/node-name.ts';
 import type { NodeName } from '../../../base/operation.ts';
-import { ofNodes } from '../draw.ts';
-import type { KindOfFault } from '../kind.ts';
-import type { Applied, Place } from '../place.ts';
+import { nodeSelection } from '../draw.ts';
+import type { FaultKindSpec } from '../kind.ts';
+import type { ActiveFault, FaultSite } from '../place.ts';
 import { all, type Work } from '../work.ts';
 
 /** How long a node may take to join and start serving, and to leave. */
-export const COME_WITHIN_MS = 15_000;
-export const GO_WITHIN_MS = 10_000;
+export const JOIN_TIMEOUT_MS = 15_000;
+export const LEAVE_TIMEOUT_MS = 10_000;
 
-const SHAPES: Readonly<Record<string, (on: Applied, at: Place) => Work<void>>> = {
+const SHAPES: Readonly<Record<string, (active: ActiveFault, site: FaultSite) => Work<void>>> = {
   join,
   leave,
   replace,
 };
 
 /** A member may leave only if the rest still form a majority. */
-const mayLose = (nodes: readonly NodeName[]): boolean => nodes.length >= 3;
+const canLoseOne = (nodes: readonly NodeName[]): boolean => nodes.length >= 3;
 
-export const member: KindOfFault = {
+export const member: FaultKindSpec = {
   needs: 'members',
   silences: true,
   costs: (shape) => (shape === 'replace' ? 'memory' : shape === 'leave' ? 'place' : 'nothing'),
   proof: { joined: 1, left: 1, replaced: 1 },
-  *begin(on, at) {
-    const change = SHAPES[on.fault.shape];
+  *begin(active, site) {
+    const change = SHAPES[active.fault.shape];
     if (change === undefined)
-      throw new Error(`this runtime does not support "member:${on.fault.shape}"`);
-    on.counters['epochBefore'] = (yield* at.members.view()).epoch;
-    yield* change(on, at);
-    yield* seeEpoch(on, at);
+      throw new Error(`this runtime does not support "member:${active.fault.shape}"`);
+    active.counters['epochBefore'] = (yield* site.members.view()).epoch;
+    yield* change(active, site);
+    yield* recordEpoch(active, site);
   },
   shapes: {
-    join: { draw: () => ofNodes([]) },
+    join: { draw: () => nodeSelection([]) },
     leave: {
-      draw: (random, nodes) => (mayLose(nodes) ? ofNodes([random.pick(nodes)]) : undefined),
+      draw: (random, nodes) =>
+        canLoseOne(nodes) ? nodeSelection([random.pick(nodes)]) : undefined,
     },
     replace: {
       draw: (random, nodes) =>
-        mayLose(nodes) ? ofNodes([random.pick(nodes)], { survivors: 1 }) : undefined,
+        canLoseOne(nodes) ? nodeSelection([random.pick(nodes)], { survivors: 1 }) : undefined,
     },
   },
 };
 
-function* join(on: Applied, at: Place): Work<void> {
-  const name = yield* at.members.add();
-  on.nodes = [name];
-  on.undo = function* () {
-    yield* dismiss(on, at, name);
-    yield* seeEpoch(on, at);
+function* join(active: ActiveFault, site: FaultSite): Work<void> {
+  const name = yield* site.members.add();
+  active.nodes = [name];
+  active.undo = function* () {
+    yield* removeTemporaryNode(active, site, name);
+    yield* recordEpoch(active, site);
   };
-  const came = yield* at.members.comes(name);
-  on.counters['joined'] = came && (yield* at.members.has(name, true)) ? 1 : 0;
+  const joined = yield* site.members.join(name);
+  active.counters['joined'] = joined && (yield* site.members.has(name, true)) ? 1 : 0;
 }
 
-function* leave(on: Applied, at: Place): Work<void> {
-  const names = on.nodes;
+function* leave(active: ActiveFault, site: FaultSite): Work<void> {
+  const names = active.nodes;
   if (names.length === 0) throw new Error('expected the node that should leave');
-  on.undo = function* () {
-    const came = yield* all(names.map((name) => at.members.comes(name)));
-    const missing = names.filter((_, i) => came[i] !== true);
-    on.counters['returned'] = names.length - missing.length;
-    yield* seeEpoch(on, at);
-    if (missing.length > 0) on.error = notBack(missing);
+  active.undo = function* () {
+    const joined = yield* all(names.map((name) => site.members.join(name)));
+    const missing = names.filter((_, i) => joined[i] !== true);
+    active.counters['returned'] = names.length - missing.length;
+    yield* recordEpoch(active, site);
+    if (missing.length > 0) active.error = rejoinFailure(missing);
   };
-  const gone = yield* all(names.map((name) => at.members.goes(name)));
-  on.nodes = names.filter((_, i) => gone[i] === true);
-  on.counters['left'] = on.nodes.length;
+  const gone = yield* all(names.map((name) => site.members.leave(name)));
+  active.nodes = names.filter((_, i) => gone[i] === true);
+  active.counters['left'] = active.nodes.length;
 }
 
-function* replace(on: Applied, at: Place): Work<void> {
-  const [old, ...others] = on.nodes;
+function* replace(active: ActiveFault, site: FaultSite): Work<void> {
+  const [old, ...others] = active.nodes;
   if (old === undefined || others.length > 0)
     throw new Error('expected exactly one node to replace');
-  const comeBack = function* (): Work<boolean> {
-    yield* at.start(old);
-    return yield* at.members.comes(old);
+  const rejoin = function* (): Work<boolean> {
+    yield* site.start(old);
+    return yield* site.members.join(old);
   };
-  on.down = [old];
-  on.counters['killed'] = (yield* at.kill(old)) ? 1 : 0;
+  active.down = [old];
+  active.counters['killed'] = (yield* site.kill(old)) ? 1 : 0;
   let name: NodeName;
   try {
-    name = yield* at.members.add();
+    name = yield* site.members.add();
   } catch (error) {
-    yield* comeBack();
+    yield* rejoin();
     throw error;
   }
-  on.nodes = [old, name];
-  on.undo = function* () {
-    const came = yield* comeBack();
-    on.counters['returned'] = came ? 1 : 0;
-    yield* dismiss(on, at, name);
-    yield* seeEpoch(on, at);
-    if (!came) on.error = notBack([old]);
+  active.nodes = [old, name];
+  active.undo = function* () {
+    const joined = yield* rejoin();
+    active.counters['returned'] = joined ? 1 : 0;
+    yield* removeTemporaryNode(active, site, name);
+    yield* recordEpoch(active, site);
+    if (!joined) active.error = rejoinFailure([old]);
   };
-  const came = yield* at.members.comes(name);
-  let replaced = came && (yield* at.members.has(old, false));
+  const joined = yield* site.members.join(name);
+  let replaced = joined && (yield* site.members.has(old, false));
   // A log-based protocol evicts an unresponsive member only when another node asks to join.
-  if (came && !replaced && (yield* at.members.goes(name)) && (yield* at.members.comes(name)))
-    replaced = yield* at.members.has(old, false);
-  on.counters['replaced'] = replaced ? 1 : 0;
+  if (joined && !replaced && (yield* site.members.leave(name)) && (yield* site.members.join(name)))
+    replaced = yield* site.members.has(old, false);
+  active.counters['replaced'] = replaced ? 1 : 0;
 }
 
 /**
  * Removes a node that was added for the duration of the fault. If it does not leave gracefully, it is removed by force,
  * unless no other node is serving.
  */
-function* dismiss(on: Applied, at: Place, node: NodeName): Work<void> {
-  const left = yield* at.members.goes(node);
-  const statuses = (yield* at.statuses()) ?? [];
+function* removeTemporaryNode(active: ActiveFault, site: FaultSite, node: NodeName): Work<void> {
+  const left = yield* site.members.leave(node);
+  const statuses = (yield* site.statuses()) ?? [];
   if (!left && !statuses.some(({ id, state }) => id !== nodeId(node) && state === 'serving')) {
-    on.error = `${node} was not removed: no other node is serving, so it may have the only copy of the data`;
+    active.error = `${node} was not removed: no other node is serving, so it may have the only copy of the data`;
     return;
   }
-  on.counters['dismissed'] = left ? 1 : 0;
-  yield* at.members.remove(node);
+  active.counters['dismissed'] = left ? 1 : 0;
+  yield* site.members.remove(node);
 }
 
-function* seeEpoch(on: Applied, at: Place): Work<void> {
-  on.counters['epochAfter'] = (yield* at.members.view()).epoch;
+function* recordEpoch(active: ActiveFault, site: FaultSite): Work<void> {
+  active.counters['epochAfter'] = (yield* site.members.view()).epoch;
 }
 
-function notBack(nodes: readonly NodeName[]): string {
-  return `${nodes.join(' ')} did not rejoin within ${COME_WITHIN_MS / 1000} s`;
+function rejoinFailure(nodes: readonly NodeName[]): string {
+  return `${nodes.join(' ')} did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`;
 }

@@ -3,30 +3,30 @@
  * share of affected messages, and `delayMs` and `jitterMs` set their delay.
  */
 import { throughLinks } from '../begin.ts';
-import { onLinks, someDelay, someDelayMs } from '../draw.ts';
-import type { KindOfFault, ShapeOfFault } from '../kind.ts';
+import { onRandomLinks, randomDelay, randomDelayMs } from '../draw.ts';
+import type { FaultKindSpec, FaultShapeSpec } from '../kind.ts';
 import type { Effect } from '../link-effects.ts';
 import type { Params } from '../strike.ts';
 
-type ShapeOfMessages = ShapeOfFault & { readonly effect: (params: Params) => Effect };
+type MessageShapeSpec = FaultShapeSpec & { readonly effect: (params: Params) => Effect };
 
 /** Concurrent shapes apply in this order. A message that one of them holds back does not reach the next. */
-const shapes: Readonly<Record<string, ShapeOfMessages>> = {
+const shapes: Readonly<Record<string, MessageShapeSpec>> = {
   lose: {
-    draw: onLinks((random) => ({ percent: random.between(10, 50) })),
+    draw: onRandomLinks((random) => ({ percent: random.between(10, 50) })),
     effect: ({ percent = 20 }) => ({ kind: 'lose', percent }),
   },
   repeat: {
-    draw: onLinks((random) => ({
+    draw: onRandomLinks((random) => ({
       percent: random.between(20, 80),
-      delayMs: someDelayMs(random),
+      delayMs: randomDelayMs(random),
     })),
     effect: ({ percent = 20, delayMs = 30 }) => ({ kind: 'repeat', percent, delayMs }),
   },
   reorder: {
-    draw: onLinks((random) => ({
+    draw: onRandomLinks((random) => ({
       percent: random.between(20, 60),
-      delayMs: random.chance(1, 2) ? random.between(2, 10) : someDelayMs(random),
+      delayMs: random.chance(1, 2) ? random.between(2, 10) : randomDelayMs(random),
     })),
     effect: ({ percent = 20, delayMs = 30 }) => ({
       kind: 'hold',
@@ -38,7 +38,7 @@ const shapes: Readonly<Record<string, ShapeOfMessages>> = {
     }),
   },
   delay: {
-    draw: onLinks(someDelay),
+    draw: onRandomLinks(randomDelay),
     effect: ({ percent = 100, delayMs = 30, jitterMs = 10 }) => ({
       kind: 'hold',
       counter: 'messagesDelayed',
@@ -50,10 +50,10 @@ const shapes: Readonly<Record<string, ShapeOfMessages>> = {
   },
 };
 
-export const messages: KindOfFault = {
+export const messages: FaultKindSpec = {
   needs: 'messages',
-  draws: true,
-  together: 3,
+  usesRandomness: true,
+  maxConcurrent: 3,
   costs: () => 'nothing',
   proof: { messagesLost: 1, messagesRepeated: 1, messagesDelayed: 1, messagesReordered: 1 },
   ...throughLinks(({ shape, params }) => {

@@ -5,58 +5,62 @@
  */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
-import { each, meanwhile } from '../begin.ts';
-import { cut, ofLinks } from '../draw.ts';
-import type { Applied, Keeper, Place } from '../place.ts';
-import type { Strike } from '../strike.ts';
-import { told, type Work } from '../work.ts';
+import { forEachNode, runInBackground } from '../begin.ts';
+import { cut, linkSelection } from '../draw.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from '../place.ts';
+import type { Selection } from '../strike.ts';
+import { fromCallback, type Work } from '../work.ts';
 
-export function restart(random: Random, nodes: readonly NodeName[]): Strike | undefined {
+export function restart(random: Random, nodes: readonly NodeName[]): Selection | undefined {
   if (nodes.length < 3) return undefined;
-  const one = random.pick(nodes);
-  const others = nodes.filter((node) => node !== one);
-  return ofLinks(cut([one], others), nodes);
+  const isolated = random.pick(nodes);
+  const others = nodes.filter((node) => node !== isolated);
+  return linkSelection(cut([isolated], others), nodes);
 }
 
 /**
  * Kills the nodes that are still connected, and restarts them before the links heal. A manual fault has no known end,
  * so they are killed immediately. Otherwise they are killed later, unless the fault is healed first.
  */
-export function* killOthers(on: Applied, at: Place, keeper: Keeper): Work<void> {
-  const { links, forNs } = on.fault;
-  const mend = on.undo;
-  let [over, busy] = [false, false];
-  let whenDead = (): void => {};
+export function* killOthers(
+  active: ActiveFault,
+  site: FaultSite,
+  coordinator: FaultCoordinator,
+): Work<void> {
+  const { links, forNs } = active.fault;
+  const healLinks = active.undo;
+  let [healed, busy] = [false, false];
+  let onKilled = (): void => {};
   const isCut = (a: NodeName, b: NodeName): boolean => links.some(([x, y]) => x === a && y === b);
-  const nodes = at.nodes();
+  const nodes = site.nodes();
   const others = nodes.filter((a) => nodes.some((b) => a !== b && !isCut(a, b)));
-  on.nodes = others;
-  on.undo = function* () {
-    over = true;
-    if (busy) yield* told<void>((done) => (whenDead = () => done()));
-    if (on.down.length > 0) on.counters['restarted'] = yield* keeper.startAll(others);
-    on.down = [];
-    yield* mend();
+  active.nodes = others;
+  active.undo = function* () {
+    healed = true;
+    if (busy) yield* fromCallback<void>((done) => (onKilled = () => done()));
+    if (active.down.length > 0) active.counters['restarted'] = yield* coordinator.startAll(others);
+    active.down = [];
+    yield* healLinks();
   };
-  const strike = function* (): Work<void> {
+  const killNow = function* (): Work<void> {
     busy = true;
-    on.down = others;
+    active.down = others;
     try {
-      on.counters['killed'] = (yield* each(on, (node) => at.kill(node))).length;
+      active.counters['killed'] = (yield* forEachNode(active, (node) => site.kill(node))).length;
     } finally {
       busy = false;
-      whenDead();
+      onKilled();
     }
   };
-  const later = function* (): Work<void> {
-    yield* at.sleep((forNs * 3) / 4 / 1e6);
-    if (!over) yield* strike();
+  const killLater = function* (): Work<void> {
+    yield* site.sleep((forNs * 3) / 4 / 1e6);
+    if (!healed) yield* killNow();
   };
-  if (forNs > 0) return meanwhile(on, later());
+  if (forNs > 0) return runInBackground(active, killLater());
   try {
-    yield* strike();
+    yield* killNow();
   } catch (error) {
-    yield* on.undo();
+    yield* active.undo();
     throw error;
   }
 }

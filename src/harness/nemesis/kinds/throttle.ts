@@ -2,47 +2,47 @@
  * Starves nodes of CPU, as an exhausted quota would: their processes are paused for `percent` of every `periodMs`. No
  * node dies, but every timeout comes close to expiring.
  */
-import { meanwhile } from '../begin.ts';
+import { runInBackground } from '../begin.ts';
 import { perGroup } from '../draw.ts';
-import type { KindOfFault } from '../kind.ts';
+import type { FaultKindSpec } from '../kind.ts';
 import { all, type Work } from '../work.ts';
 
-export const throttle: KindOfFault = {
+export const throttle: FaultKindSpec = {
   needs: 'program',
   onlyByName: true,
   costs: () => 'contact',
   proof: { stops: 1 },
-  *begin(on, at) {
-    const { id, params } = on.fault;
+  *begin(active, site) {
+    const { id, params } = active.fault;
     const { percent = 80, periodMs = 100 } = params;
-    const { nodes, counters } = on;
-    const standMs = (periodMs * percent) / 100;
-    let isOver = false;
+    const { nodes, counters } = active;
+    const pauseMs = (periodMs * percent) / 100;
+    let healed = false;
     const stop = function* (): Work<void> {
-      const stopped = yield* all(nodes.map((node) => at.pause(node, id)));
+      const stopped = yield* all(nodes.map((node) => site.pause(node, id)));
       counters['stops'] = (counters['stops'] ?? 0) + stopped.filter(Boolean).length;
     };
-    const goOn = function* (): Work<void> {
-      yield* all(nodes.map((node) => at.resume(node, id)));
+    const resume = function* (): Work<void> {
+      yield* all(nodes.map((node) => site.resume(node, id)));
     };
     const repeat = function* (): Work<void> {
-      while (!isOver) {
-        yield* at.sleep(standMs);
-        if (!isOver) yield* goOn();
-        yield* at.sleep(periodMs - standMs);
-        if (!isOver) yield* stop();
+      while (!healed) {
+        yield* site.sleep(pauseMs);
+        if (!healed) yield* resume();
+        yield* site.sleep(periodMs - pauseMs);
+        if (!healed) yield* stop();
       }
     };
-    on.undo = function* () {
-      isOver = true;
-      yield* goOn();
+    active.undo = function* () {
+      healed = true;
+      yield* resume();
     };
     yield* stop();
-    meanwhile(on, repeat());
+    runInBackground(active, repeat());
   },
   // The periods resemble those of CPU quotas and are shorter than any timeout.
-  shapes: perGroup((random, struck) => ({
-    ...struck,
+  shapes: perGroup((random, selection) => ({
+    ...selection,
     params: { percent: random.between(50, 95), periodMs: random.between(50, 250) },
   })),
 };

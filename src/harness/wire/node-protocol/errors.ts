@@ -7,11 +7,11 @@ import type { Body } from './message.ts';
 export interface ErrorKind {
   readonly name: string;
   readonly definite: boolean;
-  readonly means: string;
+  readonly description: string;
 }
 
-function kind(name: string, definite: boolean, means: string): ErrorKind {
-  return { name, definite, means };
+function kind(name: string, definite: boolean, description: string): ErrorKind {
+  return { name, definite, description };
 }
 
 /** The error kinds, by code. */
@@ -55,11 +55,11 @@ export class RpcError extends Error {
 }
 
 /** Thrown when no response arrives in time. */
-export class NoAnswer extends Error {
+export class ResponseTimeout extends Error {
   override name = 'NoAnswer';
 }
 
 /** Thrown for a response that violates the protocol's schema. */
-export class MalformedAnswer extends Error {
+export class MalformedResponse extends Error {
   override name = 'MalformedAnswer';
 }

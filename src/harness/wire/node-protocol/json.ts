@@ -19,11 +19,11 @@ const Exact = JSON as unknown as {
 };
 
 /** Matches numbers that might not round-trip: long integers, fractions, exponents and negative zero. */
-const UNSURE = /\d{16}|\d\.\d|\d[eE]|-0/;
+const MAY_NOT_ROUND_TRIP = /\d{16}|\d\.\d|\d[eE]|-0/;
 
 /** Parses JSON losslessly. Throws a `SyntaxError` on invalid input. */
 export function parseJson(text: string): unknown {
-  if (!UNSURE.test(text)) return JSON.parse(text) as unknown;
+  if (!MAY_NOT_ROUND_TRIP.test(text)) return JSON.parse(text) as unknown;
   return Exact.parse(text, (_, x, { source }) =>
     typeof x === 'number' && source !== undefined && String(x) !== source
       ? Exact.rawJSON(source)
@@ -32,7 +32,7 @@ export function parseJson(text: string): unknown {
 }
 
 /** Returns the text of an integer of any size, or undefined for any other value. */
-export function wholeNumber(x: unknown): string | undefined {
+export function integerText(x: unknown): string | undefined {
   const text = typeof x === 'number' ? String(x) : Exact.isRawJSON(x) ? x.rawJSON : '';
   return /^-?\d+$/.test(text) ? text : undefined;
 }

@@ -1,15 +1,15 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { anything, listOf, mapOf, tuple, whole, wrongWith } from './form.ts';
-import { jsonKey, parseJson, wholeNumber } from './json.ts';
+import { anything, listOf, mapOf, tuple, integer, findResponseProblem } from './form.ts';
+import { jsonKey, parseJson, integerText } from './json.ts';
 import { readMessage } from './message.ts';
 
 test('round-trips numbers of any length and distinguishes 1.0 from 1', () => {
   for (const text of ['9007199254740993', '1.0', '-0', '1e3', '0.1', '[18446744073709551615,1]'])
     expect(JSON.stringify(parseJson(text))).toBe(text);
   expect(jsonKey(parseJson('1.0'))).not.toBe(jsonKey(1));
-  expect(wholeNumber(parseJson('9007199254740993'))).toBe('9007199254740993');
-  expect(wholeNumber(parseJson('1.5'))).toBeUndefined();
+  expect(integerText(parseJson('9007199254740993'))).toBe('9007199254740993');
+  expect(integerText(parseJson('1.5'))).toBeUndefined();
 });
 
 test('compares JSON deeply, regardless of key order', () => {
@@ -48,18 +48,18 @@ test('parses a line or describes its problem, and never throws', () => {
 });
 
 test('requires exactly the expected fields in a response and accepts null as an empty list', () => {
-  const form = { type: 'read_ok', fields: { messages: listOf(whole) } };
+  const form = { type: 'read_ok', fields: { messages: listOf(integer) } };
   expect(
-    wrongWith({ type: 'read_ok', messages: [1, 2], msg_id: 3, in_reply_to: 1 }, form),
+    findResponseProblem({ type: 'read_ok', messages: [1, 2], msg_id: 3, in_reply_to: 1 }, form),
   ).toBeUndefined();
-  expect(wrongWith({ type: 'read_ok', messages: null }, form)).toBeUndefined();
-  expect(wrongWith({ type: 'read_ok' }, form)).toContain('"messages" is missing');
-  expect(wrongWith({ type: 'read_ok', messages: ['1'] }, form)).toContain('item 0');
-  expect(wrongWith({ type: 'read', messages: [] }, form)).toContain('"type" is "read"');
-  expect(wrongWith({ type: 'read_ok', messages: [], key: 1 }, form)).toContain(
+  expect(findResponseProblem({ type: 'read_ok', messages: null }, form)).toBeUndefined();
+  expect(findResponseProblem({ type: 'read_ok' }, form)).toContain('"messages" is missing');
+  expect(findResponseProblem({ type: 'read_ok', messages: ['1'] }, form)).toContain('item 0');
+  expect(findResponseProblem({ type: 'read', messages: [] }, form)).toContain('"type" is "read"');
+  expect(findResponseProblem({ type: 'read_ok', messages: [], key: 1 }, form)).toContain(
     'unexpected field "key"',
   );
-  const polls = { type: 'poll_ok', fields: { msgs: mapOf(listOf(tuple(whole, anything))) } };
-  expect(wrongWith({ type: 'poll_ok', msgs: { k: [[0, 'a']] } }, polls)).toBeUndefined();
-  expect(wrongWith({ type: 'poll_ok', msgs: { k: [[0]] } }, polls)).toContain('"k"');
+  const polls = { type: 'poll_ok', fields: { msgs: mapOf(listOf(tuple(integer, anything))) } };
+  expect(findResponseProblem({ type: 'poll_ok', msgs: { k: [[0, 'a']] } }, polls)).toBeUndefined();
+  expect(findResponseProblem({ type: 'poll_ok', msgs: { k: [[0]] } }, polls)).toContain('"k"');
 });

@@ -1,5 +1,5 @@
 /** Parses the messages that Maelstrom nodes exchange: one JSON object per line, from `src` to `dest`. */
-import { cut } from '../../../base/cut.ts';
+import { truncate } from '../../../base/cut.ts';
 import { isObject, parseJson } from './json.ts';
 
 export interface Body {
@@ -25,9 +25,11 @@ export function readMessage(line: string): Message | string {
   }
   if (!isObject(found)) return 'a message must be a JSON object with "src", "dest" and "body"';
   const { src, dest, body } = found;
-  if (typeof src !== 'string') return `"src" is ${shown(src)}; expected the name of this node`;
-  if (typeof dest !== 'string') return `"dest" is ${shown(dest)}; expected the name of a node`;
-  if (!isObject(body)) return `"body" is ${shown(body)}; expected an object`;
+  if (typeof src !== 'string')
+    return `"src" is ${formatValue(src)}; expected the name of this node`;
+  if (typeof dest !== 'string')
+    return `"dest" is ${formatValue(dest)}; expected the name of a node`;
+  if (!isObject(body)) return `"body" is ${formatValue(body)}; expected an object`;
   return { src, dest, body };
 }
 
@@ -36,12 +38,12 @@ export function isClient(name: string): boolean {
   return name.startsWith('c');
 }
 
-export function isOfClient({ src, dest }: Pick<Message, 'src' | 'dest'>): boolean {
+export function involvesClient({ src, dest }: Pick<Message, 'src' | 'dest'>): boolean {
   return isClient(src) || isClient(dest);
 }
 
 /** Formats a value for an error message, truncated to one short line. */
-export function shown(x: unknown, most = 80): string {
+export function formatValue(x: unknown, maxLength = 80): string {
   if (x === undefined) return 'missing';
-  return cut(JSON.stringify(x), most);
+  return truncate(JSON.stringify(x), maxLength);
 }

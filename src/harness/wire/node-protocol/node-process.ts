@@ -7,9 +7,9 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 
 /** The number of recent stdout and stderr lines to keep. */
-const KEPT = 32;
+const TAIL_LINES = 32;
 /** A longer line is discarded. */
-const LINE_MAX = 64 << 20;
+const MAX_LINE_LENGTH = 64 << 20;
 
 /** The process groups of running nodes, which are killed when this process exits. */
 const running = new Set<number>();
@@ -34,7 +34,7 @@ export interface NodeOptions {
   readonly onLine: (line: string) => void;
   readonly onError: (line: string) => void;
   /** Called if the node exits unexpectedly. */
-  readonly onExit: (how: string) => void;
+  readonly onExit: (status: string) => void;
 }
 
 export class NodeProcess {
@@ -44,8 +44,8 @@ export class NodeProcess {
   readonly ended: Promise<void>;
   #stopping = false;
   /** The most recent lines of stdout and of stderr. */
-  readonly said: string[] = [];
-  readonly logged: string[] = [];
+  readonly stdoutTail: string[] = [];
+  readonly stderrTail: string[] = [];
   /** The output after the last newline, which reveals a program that does not finish its lines. */
   unfinished = '';
   /** A phrase such as `with exit status 1`, once the node has exited unexpectedly. */
@@ -59,13 +59,13 @@ export class NodeProcess {
     if (pid !== undefined) running.add(pid);
     // Pipe errors surface when the process exits.
     stdin?.on('error', () => {});
-    const lines = splitter((line) => {
-      keep(this.said, line);
+    const lines = createLineSplitter((line) => {
+      pushBounded(this.stdoutTail, line);
       onLine(line);
     });
     stdout?.setEncoding('utf8').on('data', (text: string) => (this.unfinished = lines(text)));
-    const logLines = splitter((line) => {
-      keep(this.logged, line);
+    const logLines = createLineSplitter((line) => {
+      pushBounded(this.stderrTail, line);
       onError(line);
     });
     stderr?.setEncoding('utf8').on('data', (text: string) => {
@@ -106,13 +106,13 @@ export class NodeProcess {
   }
 }
 
-function keep(lines: string[], line: string): void {
+function pushBounded(lines: string[], line: string): void {
   lines.push(line);
-  if (lines.length > KEPT) lines.shift();
+  if (lines.length > TAIL_LINES) lines.shift();
 }
 
 /** Returns a function that consumes text, calls `onLine` for each complete line and returns the remainder. */
-function splitter(take: (line: string) => void): (text: string) => string {
+function createLineSplitter(onLine: (line: string) => void): (text: string) => string {
   let rest = '';
   return (text) => {
     const known = rest.length;
@@ -121,10 +121,10 @@ function splitter(take: (line: string) => void): (text: string) => string {
     for (let end = rest.indexOf('\n', known); end >= 0; end = rest.indexOf('\n', from)) {
       const line = rest.slice(from, end);
       from = end + 1;
-      if (line.trim() !== '') take(line);
+      if (line.trim() !== '') onLine(line);
     }
     rest = rest.slice(from);
-    if (rest.length > LINE_MAX) rest = rest.slice(-KEPT);
+    if (rest.length > MAX_LINE_LENGTH) rest = rest.slice(-TAIL_LINES);
     return rest;
   };
 }

@@ -1,14 +1,14 @@
 /** The requests of Maelstrom's `lin-kv` and transaction workloads, which `--client` programs also serve. */
-import { MalformedAnswer } from './errors.ts';
-import { type AnswerForm, anything, type Form, listOf } from './form.ts';
+import { MalformedResponse } from './errors.ts';
+import { type ResponseSchema, anything, type Schema, listOf } from './form.ts';
 import { jsonKey } from './json.ts';
-import { type Body, shown } from './message.ts';
+import { type Body, formatValue } from './message.ts';
 
 /** Sends a request and returns the validated response. Rejects on an error, a timeout or a malformed response. */
 export type Ask = (
   type: string,
   fields: Readonly<Record<string, unknown>>,
-  response: AnswerForm,
+  response: ResponseSchema,
   timeoutMs?: number,
 ) => Promise<Body>;
 
@@ -42,17 +42,18 @@ export async function requestTransaction(
   const { txn } = await ask('txn', { txn: request }, form);
   const response = (txn ?? []) as readonly MicroOperation[];
   if (matchesRequest(request, response)) return txn;
-  throw new MalformedAnswer(
-    `the response has different micro-operations: ${shown(request)} was requested, but ${shown(response)} was returned`,
+  throw new MalformedResponse(
+    `the response has different micro-operations: ${formatValue(request)} was requested, but ${formatValue(response)} was returned`,
   );
 }
 
-function microOperationForm(write: string): Form {
+function microOperationForm(write: string): Schema {
   return (x) => {
-    if (!Array.isArray(x) || x.length !== 3) return `is ${shown(x)}; expected [f, key, value]`;
+    if (!Array.isArray(x) || x.length !== 3)
+      return `is ${formatValue(x)}; expected [f, key, value]`;
     const [f, , value] = x as unknown[];
     if (f === write) return undefined;
-    if (f !== 'r') return `is ${shown(x)}; expected "r" or "${write}" first`;
+    if (f !== 'r') return `is ${formatValue(x)}; expected "r" or "${write}" first`;
     return write === 'append' ? listOf(anything)(value) : undefined;
   };
 }

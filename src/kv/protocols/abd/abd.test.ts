@@ -1,7 +1,7 @@
 /** Runs the ABD scripts and the protocol conformance suite, which also checks that each injectable bug is detected. */
-import { conforms } from '../protocol.case.ts';
-import { transcripts } from '../script/transcripts.case.ts';
+import { testConformance } from '../protocol.case.ts';
+import { testTranscripts } from '../script/transcripts.case.ts';
 import { abd } from './abd.ts';
 
-transcripts(abd, new URL('scripts/', import.meta.url));
-conforms(abd);
+testTranscripts(abd, new URL('scripts/', import.meta.url));
+testConformance(abd);

@@ -1,7 +1,7 @@
 /** ABD: a quorum-replicated register that needs no leader, lease or clock. */
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Protocol } from '../protocol.ts';
-import { showValue } from '../script/operation-words.ts';
+import { formatValue } from '../script/operation-words.ts';
 import { ABD_ABSTRACTION } from './abstraction.ts';
 import { ABD_BUGS } from './bugs.ts';
 import type { AbdGhost } from './invariants.ts';
@@ -11,9 +11,9 @@ import {
   type AbdRecord,
   abdMessages,
   abdRecords,
-  showAbdMessage,
+  formatAbdMessage,
 } from './messages.ts';
-import { type AbdState, versionOf } from './state.ts';
+import { type AbdState, getVersion } from './state.ts';
 import { printTs } from './timestamp.ts';
 
 export const abd: Protocol<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
@@ -36,20 +36,20 @@ export const abd: Protocol<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
   converges: false,
   hasLeader: false,
   bugs: ABD_BUGS,
-  show: showAbdMessage,
-  means: (invariant) =>
+  show: formatAbdMessage,
+  explainViolation: (invariant) =>
     invariant === 'one-value'
       ? 'the same write has two different values'
       : 'a value returned to a client is stored on less than a majority, so later reads may miss it',
   peek(s, key) {
-    const { ts, value } = versionOf(s, key);
+    const { ts, value } = getVersion(s, key);
     return { value, ts: printTs(ts), state: 'V' };
   },
   abstraction: ABD_ABSTRACTION,
   script: {
     lines: ({ store }) =>
       new Map(
-        [...store].map(([key, { ts, value }]) => [key, `${printTs(ts)} =${showValue(value)}`]),
+        [...store].map(([key, { ts, value }]) => [key, `${printTs(ts)} =${formatValue(value)}`]),
       ),
     unseen: '0',
     quietTimers: ['tick'],

@@ -6,7 +6,7 @@ import type { AbdState, Round, Version } from './state.ts';
 
 export const ABD_ABSTRACTION: Abstraction<AbdState, AbdMessage> = {
   /** Identifies responses to rounds that have ended. */
-  dead(m, { incarnation, rounds, lost }) {
+  isObsolete(m, { incarnation, rounds, lost }) {
     if (lost) return true;
     if (m.kind === 'GET' || m.kind === 'SET') return false;
     if (m.life < incarnation) return true;
@@ -17,11 +17,14 @@ export const ABD_ABSTRACTION: Abstraction<AbdState, AbdMessage> = {
 
   /** Log positions are made relative to the durable position. Counters and the order of responses are ignored. */
   nodeIdentity({ store, rounds, durable, made, lost }) {
-    const place = ({ lsn }: Version): number => Math.max(0, lsn - durable);
-    const held = [...store].map(([key, version]) => [key, { ...version, lsn: place(version) }]);
-    const open = [...rounds].map(([id, round]) => [id, identityOf(round, place)]);
+    const relativeLsn = ({ lsn }: Version): number => Math.max(0, lsn - durable);
+    const versions = [...store].map(([key, version]) => [
+      key,
+      { ...version, lsn: relativeLsn(version) },
+    ]);
+    const open = [...rounds].map(([id, round]) => [id, roundIdentity(round, relativeLsn)]);
     const parts = [
-      new Map(held as [string, unknown][]),
+      new Map(versions as [string, unknown][]),
       new Map(open as [number, unknown][]),
       made,
       lost,
@@ -30,8 +33,8 @@ export const ABD_ABSTRACTION: Abstraction<AbdState, AbdMessage> = {
   },
 };
 
-function identityOf(round: Round, place: (version: Version) => number): unknown {
+function roundIdentity(round: Round, relativeLsn: (version: Version) => number): unknown {
   const { step, heard, newest, agreed, own } = round;
-  const waits = own && { ...own, lsn: place(own) };
-  return [step, heard.toSorted((a, b) => a - b), newest, agreed, waits];
+  const pendingOwn = own && { ...own, lsn: relativeLsn(own) };
+  return [step, heard.toSorted((a, b) => a - b), newest, agreed, pendingOwn];
 }

@@ -1,12 +1,12 @@
 /** The invariants of ABD and the ghost state that they need. */
 import type { Key } from '../../../base/operation.ts';
-import { newestBy } from '../ghosts.ts';
+import { newestVersionGhost } from '../ghosts.ts';
 import type { Invariant, GlobalState } from '../machine.ts';
 import { sameBytes } from '../../../base/memory.ts';
-import { showValue } from '../script/operation-words.ts';
+import { formatValue } from '../script/operation-words.ts';
 import type { AbdMessage } from './messages.ts';
 import type { AbdState } from './state.ts';
-import { versionOf } from './state.ts';
+import { getVersion } from './state.ts';
 import { type Ts, compareTs, printTs } from './timestamp.ts';
 
 /** The newest timestamp returned to a client, for each key. */
@@ -14,39 +14,39 @@ export type AbdGhost = Map<Key, Ts>;
 
 type AbdWorld = GlobalState<AbdState, AbdMessage, AbdGhost>;
 
-export const ABD_GHOST = newestBy('done', compareTs);
+export const ABD_GHOST = newestVersionGhost('done', compareTs);
 
 export const ABD_INVARIANTS: Readonly<Record<string, Invariant<AbdState, AbdMessage, AbdGhost>>> = {
-  'one-value': oneValue,
-  'majority-holds': majorityHolds,
+  'one-value': checkOneValue,
+  'majority-holds': checkMajorityHolds,
 };
 
 /** Checks that a timestamp identifies a single value. */
-function oneValue(world: AbdWorld): string | undefined {
-  for (const key of keysOf(world)) {
-    const versions = world.nodes.map((s) => versionOf(s, key));
+function checkOneValue(world: AbdWorld): string | undefined {
+  for (const key of keysToCheck(world)) {
+    const versions = world.nodes.map((s) => getVersion(s, key));
     for (const [i, a] of versions.entries())
       for (const b of versions.slice(i + 1))
         if (compareTs(a.ts, b.ts) === 0 && !sameBytes(a.value, b.value))
-          return `${key} ${printTs(a.ts)} is ${showValue(a.value)} on one node and ${showValue(b.value)} on another`;
+          return `${key} ${printTs(a.ts)} is ${formatValue(a.value)} on one node and ${formatValue(b.value)} on another`;
   }
   return undefined;
 }
 
 /** Checks that every version returned to a client, or a newer one, is stored on a majority. */
-function majorityHolds(world: AbdWorld): string | undefined {
-  for (const key of keysOf(world)) {
-    const told = world.ghost.get(key);
-    if (told === undefined) continue;
-    const older = world.nodes.filter((s) => compareTs(versionOf(s, key).ts, told) < 0);
+function checkMajorityHolds(world: AbdWorld): string | undefined {
+  for (const key of keysToCheck(world)) {
+    const completed = world.ghost.get(key);
+    if (completed === undefined) continue;
+    const older = world.nodes.filter((s) => compareTs(getVersion(s, key).ts, completed) < 0);
     const { members } = (world.nodes[0] as AbdState).config;
-    const most = members.length - Math.floor(members.length / 2) - 1;
-    if (older.length > most)
-      return `an operation on ${key} completed at ${printTs(told)}, but ${older.length} of ${members.length} nodes store an older version`;
+    const maxStale = members.length - Math.floor(members.length / 2) - 1;
+    if (older.length > maxStale)
+      return `an operation on ${key} completed at ${printTs(completed)}, but ${older.length} of ${members.length} nodes store an older version`;
   }
   return undefined;
 }
 
-function keysOf({ lately, nodes }: AbdWorld): Iterable<Key> {
+function keysToCheck({ changes: lately, nodes }: AbdWorld): Iterable<Key> {
   return lately?.keys ?? new Set(nodes.flatMap((s) => [...s.store.keys()]));
 }

@@ -7,21 +7,21 @@ import type { NodeRef } from '../../../base/operation.ts';
 import { type Machine, NO_EFFECTS } from '../machine.ts';
 import { type AbdGhost, ABD_GHOST, ABD_INVARIANTS } from './invariants.ts';
 import type { AbdMessage, AbdRecord } from './messages.ts';
-import { answered, request, tick, written } from './rounds.ts';
+import { onResponse, onRequest, onTick, onDurable } from './rounds.ts';
 import { loadPlain, savePlain } from '../saved-state.ts';
-import { type AbdState, versionOf } from './state.ts';
-import { hold, placeOf } from './store.ts';
+import { type AbdState, getVersion } from './state.ts';
+import { storeIfNewer, requiredLsn } from './store.ts';
 
 export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
   init(config, { incarnation, records }, nowUs, out) {
-    const held = records.filter((record) => record.kind === 'held');
+    const stored = records.filter((record) => record.kind === 'held');
     if (incarnation === 1) out.append({ kind: 'born' });
     return {
       config,
       incarnation,
       // AB-11: a restarted replica with an empty log has lost its disk.
       lost: incarnation !== 1 && records.length === 0,
-      store: new Map(held.map(({ key, ts, value }) => [key, { ts, value, lsn: 0 }])),
+      store: new Map(stored.map(({ key, ts, value }) => [key, { ts, value, lsn: 0 }])),
       rounds: new Map(),
       made: 0,
       durable: 0,
@@ -36,10 +36,10 @@ export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhos
   step(s, input, nowUs, out) {
     s.nowUs = nowUs;
     s.out = out;
-    if (input.kind === 'request') request(s, input);
+    if (input.kind === 'request') onRequest(s, input);
     else if (input.kind === 'gone') s.rounds.delete(input.id);
-    else if (input.kind === 'timer') tick(s);
-    else if (input.kind === 'durable') written(s, input.lsn);
+    else if (input.kind === 'timer') onTick(s);
+    else if (input.kind === 'durable') onDurable(s, input.lsn);
     else if (input.kind === 'message' && !s.lost) receive(s, input.from, input.message);
     // Drop the effects so that the explorer's saved states do not retain sent messages.
     s.out = NO_EFFECTS;
@@ -66,12 +66,12 @@ export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhos
 function receive(s: AbdState, from: NodeRef, m: AbdMessage): void {
   const { life, id } = m;
   if (m.kind === 'GET') {
-    const version = versionOf(s, m.key);
+    const version = getVersion(s, m.key);
     const { ts, value } = version;
     const has = { kind: 'HAS', life, id, ts, value: m.brief ? null : value } as const;
-    s.out.send(from.id, has, placeOf(s, version));
+    s.out.send(from.id, has, requiredLsn(s, version));
   } else if (m.kind === 'SET') {
-    const version = hold(s, m.key, m);
-    s.out.send(from.id, { kind: 'OK', life, id }, placeOf(s, version));
-  } else answered(s, from.id, m);
+    const version = storeIfNewer(s, m.key, m);
+    s.out.send(from.id, { kind: 'OK', life, id }, requiredLsn(s, version));
+  } else onResponse(s, from.id, m);
 }

@@ -1,49 +1,49 @@
 /** The messages and log records of ABD, with their text and binary formats. */
-import { type Form, LATIN1 } from '../../codec/forms.ts';
+import { type Codec, LATIN1 } from '../../codec/forms.ts';
 import type { Bytes, Key } from '../../../base/operation.ts';
-import { VALUE, messagesOf, recordsOf } from '../message-codec.ts';
-import { showValue } from '../script/operation-words.ts';
+import { VALUE, messageCodec, recordCodec } from '../message-codec.ts';
+import { formatValue } from '../script/operation-words.ts';
 import { type Ts, TS, printTs } from './timestamp.ts';
 
 /** A value and the timestamp of the write that produced it. */
-export interface Held {
+export interface TimestampedValue {
   readonly ts: Ts;
   readonly value: Bytes | null;
 }
 
 /** Identifies a round by the request `id` and the incarnation (`life`) of the coordinator. */
-interface Asked {
+interface RoundId {
   readonly life: number;
   readonly id: number;
 }
 
 /** Queries a replica's version of a key. If `brief` is set, only the timestamp is needed. */
-export type Get = Asked & { readonly kind: 'GET'; readonly key: Key; readonly brief: boolean };
-export type Has = Asked & Held & { readonly kind: 'HAS' };
+export type Get = RoundId & { readonly kind: 'GET'; readonly key: Key; readonly brief: boolean };
+export type Has = RoundId & TimestampedValue & { readonly kind: 'HAS' };
 /** Tells a replica to store this version unless it has a newer one. */
-export type Set = Asked & Held & { readonly kind: 'SET'; readonly key: Key };
-export type Ok = Asked & { readonly kind: 'OK' };
+export type Set = RoundId & TimestampedValue & { readonly kind: 'SET'; readonly key: Key };
+export type Ok = RoundId & { readonly kind: 'OK' };
 export type AbdMessage = Get | Has | Set | Ok;
 
 /** Every log starts with a `born` record, so that a node can detect that it has lost its disk. */
 export type AbdRecord =
   | { readonly kind: 'born' }
-  | (Held & { readonly kind: 'held'; readonly key: Key });
+  | (TimestampedValue & { readonly kind: 'held'; readonly key: Key });
 
-export function showAbdMessage(m: AbdMessage): string {
+export function formatAbdMessage(m: AbdMessage): string {
   switch (m.kind) {
     case 'GET':
       return `GET ${m.key}`;
     case 'HAS':
       return `HAS ${printTs(m.ts)}`;
     case 'SET':
-      return `SET ${m.key} ${printTs(m.ts)} =${showValue(m.value)}`;
+      return `SET ${m.key} ${printTs(m.ts)} =${formatValue(m.value)}`;
     case 'OK':
       return 'OK';
   }
 }
 
-const GET: Form<Get> = {
+const GET: Codec<Get> = {
   write(w, { life, id, key, brief }) {
     w.uint(life);
     w.uint(id);
@@ -53,7 +53,7 @@ const GET: Form<Get> = {
   read: (r) => ({ kind: 'GET', life: r.uint(), id: r.uint(), key: r.latin1(), brief: r.bool() }),
 };
 
-const HAS: Form<Has> = {
+const HAS: Codec<Has> = {
   write(w, { life, id, ts, value }) {
     w.uint(life);
     w.uint(id);
@@ -62,11 +62,11 @@ const HAS: Form<Has> = {
   },
   read(r) {
     const [life, id, ts] = [r.uint(), r.uint(), TS.read(r)];
-    return { kind: 'HAS', life, id, ts, value: r.maybeKept() };
+    return { kind: 'HAS', life, id, ts, value: r.maybeCopiedBytes() };
   },
 };
 
-const SET: Form<Set> = {
+const SET: Codec<Set> = {
   write(w, { life, id, key, ts, value }) {
     w.uint(life);
     w.uint(id);
@@ -76,11 +76,11 @@ const SET: Form<Set> = {
   },
   read(r) {
     const [life, id, key, ts] = [r.uint(), r.uint(), r.latin1(), TS.read(r)];
-    return { kind: 'SET', life, id, key, ts, value: r.maybeKept() };
+    return { kind: 'SET', life, id, key, ts, value: r.maybeCopiedBytes() };
   },
 };
 
-const OK: Form<Ok> = {
+const OK: Codec<Ok> = {
   write(w, { life, id }) {
     w.uint(life);
     w.uint(id);
@@ -88,9 +88,9 @@ const OK: Form<Ok> = {
   read: (r) => ({ kind: 'OK', life: r.uint(), id: r.uint() }),
 };
 
-export const abdMessages = messagesOf<AbdMessage>({ GET, HAS, SET, OK });
+export const abdMessages = messageCodec<AbdMessage>({ GET, HAS, SET, OK });
 
-export const abdRecords = recordsOf<AbdRecord>({
+export const abdRecords = recordCodec<AbdRecord>({
   born: {},
   held: { key: LATIN1, ts: TS, value: VALUE },
 });

@@ -2,19 +2,20 @@
 import type { Command, NodeId, Result } from '../../../base/operation.ts';
 import type { Input } from '../machine.ts';
 import { DONE, failure } from '../results.ts';
-import type { Get, Has, Held, Ok, Set } from './messages.ts';
-import { type AbdState, type Round, type Version, majorityOf, versionOf } from './state.ts';
-import { hold, placeOf } from './store.ts';
-import { type Ts, NEVER, compareTs, printTs } from './timestamp.ts';
+import type { Get, Has, TimestampedValue, Ok, Set } from './messages.ts';
+import { type AbdState, type Round, type Version, quorumSize, getVersion } from './state.ts';
+import { storeIfNewer, requiredLsn } from './store.ts';
+import { type Ts, INITIAL_TS, compareTs, printTs } from './timestamp.ts';
 
 /** The only timer. It drives retransmission (AB-9) and enforces deadlines (AB-10). */
 const TICK = 'tick';
 
 type Request = Extract<Input<never, never>, { kind: 'request' }>;
 
-export function request(s: AbdState, { id, command, deadlineUs }: Request): void {
+export function onRequest(s: AbdState, { id, command, deadlineUs }: Request): void {
   if (s.lost) return s.out.reply(id, failure('LOST', 'this replica lost its disk'), 0);
-  if (command.f !== 'get' && command.f !== 'set') return s.out.reply(id, refusal(command), 0);
+  if (command.f !== 'get' && command.f !== 'set')
+    return s.out.reply(id, rejectUnsupported(command), 0);
   const round: Round = {
     id,
     key: command.key,
@@ -22,20 +23,20 @@ export function request(s: AbdState, { id, command, deadlineUs }: Request): void
     deadlineUs,
     step: 'get',
     heard: [],
-    newest: { ts: NEVER, value: null },
+    newest: { ts: INITIAL_TS, value: null },
     agreed: true,
     sentUs: s.nowUs,
   };
   s.rounds.set(id, round);
   if (s.rounds.size === 1) armTick(s);
-  const own = versionOf(s, round.key);
+  const local = getVersion(s, round.key);
   if (round.write !== undefined && s.config.bugs.has('blind-timestamp'))
-    return write(s, round, own.ts);
+    return write(s, round, local.ts);
   send(s, round);
-  answerMyself(s, round, own);
+  respondLocally(s, round, local);
 }
 
-function refusal({ f }: Command): Result {
+function rejectUnsupported({ f }: Command): Result {
   return failure(
     'ERR',
     `abd reads and writes; "${f}" needs an order of all updates, which it has not`,
@@ -54,73 +55,73 @@ function send({ config, incarnation: life, out }: AbdState, round: Round): void 
 }
 
 /** Counts the local replica's response, which like any other must wait until the version is durable. */
-function answerMyself(s: AbdState, round: Round, own: Version): void {
-  if (placeOf(s, own) > s.durable) round.own = own;
-  else if (round.step === 'get') hearHas(s, round, s.config.self, own);
-  else hearOk(s, round, s.config.self);
+function respondLocally(s: AbdState, round: Round, local: Version): void {
+  if (requiredLsn(s, local) > s.durable) round.own = local;
+  else if (round.step === 'get') onHas(s, round, s.config.self, local);
+  else onOk(s, round, s.config.self);
 }
 
 /** Handles the notification that the log is durable up to `lsn`. */
-export function written(s: AbdState, lsn: number): void {
+export function onDurable(s: AbdState, lsn: number): void {
   s.durable = lsn;
   for (const round of s.rounds.values()) {
-    const { own } = round;
-    if (own === undefined || own.lsn > lsn) continue;
+    const { own: local } = round;
+    if (local === undefined || local.lsn > lsn) continue;
     delete round.own;
-    answerMyself(s, round, own);
+    respondLocally(s, round, local);
   }
 }
 
-export function answered(s: AbdState, from: NodeId, m: Has | Ok): void {
+export function onResponse(s: AbdState, from: NodeId, m: Has | Ok): void {
   const round = m.life === s.incarnation ? s.rounds.get(m.id) : undefined;
-  if (m.kind === 'HAS' && round?.step === 'get') hearHas(s, round, from, m);
-  else if (m.kind === 'OK' && round?.step === 'set') hearOk(s, round, from);
+  if (m.kind === 'HAS' && round?.step === 'get') onHas(s, round, from, m);
+  else if (m.kind === 'OK' && round?.step === 'set') onOk(s, round, from);
 }
 
-function hearHas(s: AbdState, round: Round, from: NodeId, { ts, value }: Held): void {
+function onHas(s: AbdState, round: Round, from: NodeId, { ts, value }: TimestampedValue): void {
   if (round.heard.includes(from)) return;
   const order = compareTs(ts, round.newest.ts);
   round.agreed &&= round.heard.length === 0 || order === 0;
   if (order > 0) round.newest = { ts, value };
   round.heard.push(from);
-  if (round.heard.length < majorityOf(s)) return;
+  if (round.heard.length < quorumSize(s)) return;
   if (round.write !== undefined) return write(s, round, round.newest.ts);
   // AB-7: the write-back is unnecessary if a majority already stores this version.
-  if (round.agreed || s.config.bugs.has('no-write-back')) return done(s, round);
+  if (round.agreed || s.config.bugs.has('no-write-back')) return complete(s, round);
   s.writeBacks++;
-  spread(s, round);
+  propagate(s, round);
 }
 
 /** AB-3: a write chooses a timestamp higher than any that the majority reported. */
 function write(s: AbdState, round: Round, highest: Ts): void {
   const { config, incarnation } = s;
   const { bugs } = config;
-  const plain = bugs.has('no-writer');
+  const omitsWriter = bugs.has('no-writer');
   const ts = {
     v: highest.v + 1,
-    node: plain ? 0 : config.self,
-    life: plain || bugs.has('no-number') ? 0 : incarnation,
-    nth: plain || bugs.has('no-number') ? 0 : ++s.made,
+    node: omitsWriter ? 0 : config.self,
+    life: omitsWriter || bugs.has('no-number') ? 0 : incarnation,
+    nth: omitsWriter || bugs.has('no-number') ? 0 : ++s.made,
   };
   round.newest = { ts, value: round.write?.value ?? null };
-  spread(s, round);
+  propagate(s, round);
 }
 
 /** Starts the propagation phase, after which a majority stores this version or a newer one (AB-4, AB-8). */
-function spread(s: AbdState, round: Round): void {
+function propagate(s: AbdState, round: Round): void {
   Object.assign(round, { step: 'set', heard: [], sentUs: s.nowUs });
   delete round.own;
   send(s, round);
-  answerMyself(s, round, hold(s, round.key, round.newest));
+  respondLocally(s, round, storeIfNewer(s, round.key, round.newest));
 }
 
-function hearOk(s: AbdState, round: Round, from: NodeId): void {
+function onOk(s: AbdState, round: Round, from: NodeId): void {
   if (round.heard.includes(from)) return;
   round.heard.push(from);
-  if (round.heard.length >= majorityOf(s)) done(s, round);
+  if (round.heard.length >= quorumSize(s)) complete(s, round);
 }
 
-function done({ rounds, out }: AbdState, { id, key, write: blind, newest }: Round): void {
+function complete({ rounds, out }: AbdState, { id, key, write: blind, newest }: Round): void {
   rounds.delete(id);
   if (out.quiet !== true)
     out.event({ type: 'done', key, ts: printTs(newest.ts), op: id, detail: newest.ts });
@@ -129,10 +130,10 @@ function done({ rounds, out }: AbdState, { id, key, write: blind, newest }: Roun
 }
 
 /** Retransmits to replicas that have not responded, and fails operations whose deadline has passed. */
-export function tick(s: AbdState): void {
+export function onTick(s: AbdState): void {
   const { config, nowUs } = s;
   for (const round of s.rounds.values()) {
-    if (nowUs >= round.deadlineUs) giveUp(s, round);
+    if (nowUs >= round.deadlineUs) expire(s, round);
     else if (nowUs - round.sentUs >= (config.timing['retransmitUs'] as number)) {
       s.resends++;
       round.sentUs = nowUs;
@@ -143,10 +144,10 @@ export function tick(s: AbdState): void {
 }
 
 /** AB-10: a write in the propagation phase is indeterminate, because a later read may still write it back. */
-function giveUp({ rounds, out }: AbdState, { id, write: blind, step }: Round): void {
+function expire({ rounds, out }: AbdState, { id, write: blind, step }: Round): void {
   rounds.delete(id);
-  const ordered = blind !== undefined && step === 'set';
-  const code = ordered ? 'UNKNOWN' : 'EXPIRED';
+  const isPropagating = blind !== undefined && step === 'set';
+  const code = isPropagating ? 'UNKNOWN' : 'EXPIRED';
   out.reply(id, failure(code, 'no majority answered in time'), 0);
 }
 

@@ -1,11 +1,11 @@
 /** The state of an ABD replica: its stored versions and its operations in progress. */
 import type { Bytes, Key, NodeId } from '../../../base/operation.ts';
 import type { Config, Effects } from '../machine.ts';
-import type { AbdMessage, AbdRecord, Held } from './messages.ts';
-import { NEVER } from './timestamp.ts';
+import type { AbdMessage, AbdRecord, TimestampedValue } from './messages.ts';
+import { INITIAL_TS } from './timestamp.ts';
 
 /** A replica's version of a key. It is immutable and is replaced by newer versions. */
-export interface Version extends Held {
+export interface Version extends TimestampedValue {
   /** The position of its log record, or 0 if it was recovered at boot. */
   readonly lsn: number;
 }
@@ -21,7 +21,7 @@ export interface Round {
   /** The replicas that have responded in this phase. */
   heard: NodeId[];
   /** The newest version seen in the query phase, or the version being propagated. */
-  newest: Held;
+  newest: TimestampedValue;
   /** Whether all responses so far reported the same version. */
   agreed: boolean;
   /** The local replica's response while it waits for the disk. */
@@ -52,13 +52,13 @@ export interface AbdState {
   out: Effects<AbdMessage, AbdRecord>;
 }
 
-const NOTHING: Version = { ts: NEVER, value: null, lsn: 0 };
+const UNWRITTEN: Version = { ts: INITIAL_TS, value: null, lsn: 0 };
 
-export function versionOf(s: AbdState, key: Key): Version {
-  return s.store.get(key) ?? NOTHING;
+export function getVersion(s: AbdState, key: Key): Version {
+  return s.store.get(key) ?? UNWRITTEN;
 }
 
-export function majorityOf({ config }: AbdState): number {
+export function quorumSize({ config }: AbdState): number {
   const majority = Math.floor(config.members.length / 2) + 1;
   return config.bugs.has('one-too-few') ? majority - 1 : majority;
 }

@@ -1,34 +1,34 @@
 /** The persistent key-value state of an ABD replica. */
-import type { Held } from './messages.ts';
-import { type AbdState, type Version, versionOf } from './state.ts';
+import type { TimestampedValue } from './messages.ts';
+import { type AbdState, type Version, getVersion } from './state.ts';
 import { compareTs, printTs } from './timestamp.ts';
 
 /** The log is compacted when it has this many records more than two per key. */
 const SPARE_RECORDS = 10_000;
 
 /** Stores the version if it is newer than the current one (AB-4), and returns the resulting version. */
-export function hold(s: AbdState, key: string, { ts, value }: Held): Version {
+export function storeIfNewer(s: AbdState, key: string, { ts, value }: TimestampedValue): Version {
   const { out } = s;
-  const before = versionOf(s, key);
+  const before = getVersion(s, key);
   const order = compareTs(ts, before.ts);
   if (order === 0 || (order < 0 && !s.config.bugs.has('take-any'))) return before;
-  const now = { ts, value, lsn: out.append({ kind: 'held', key, ts, value }) };
-  s.store.set(key, now);
-  if (++s.appended > 2 * s.store.size + SPARE_RECORDS) shorten(s);
+  const version = { ts, value, lsn: out.append({ kind: 'held', key, ts, value }) };
+  s.store.set(key, version);
+  if (++s.appended > 2 * s.store.size + SPARE_RECORDS) compact(s);
   if (out.quiet !== true) out.event({ type: 'held', key, ts: printTs(ts), detail: ts });
-  return now;
+  return version;
 }
 
 /** Compacts the log to one record per key. */
-function shorten(s: AbdState): void {
-  const held = [...s.store].map(
+function compact(s: AbdState): void {
+  const records = [...s.store].map(
     ([key, { ts, value }]) => ({ kind: 'held', key, ts, value }) as const,
   );
-  s.out.checkpoint([{ kind: 'born' }, ...held]);
-  s.appended = held.length + 1;
+  s.out.checkpoint([{ kind: 'born' }, ...records]);
+  s.appended = records.length + 1;
 }
 
 /** Returns the log position that must be durable before this version is reported (AB-2). */
-export function placeOf({ config }: AbdState, { lsn }: Version): number {
+export function requiredLsn({ config }: AbdState, { lsn }: Version): number {
   return config.bugs.has('ok-before-disk') ? 0 : lsn;
 }

@@ -2,7 +2,7 @@
  * An ABD timestamp: a version number and the identity of the write. Timestamps are unique because each node numbers its
  * writes within each incarnation.
  */
-import type { Form } from '../../codec/forms.ts';
+import type { Codec } from '../../codec/forms.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import { VERSION } from '../message-codec.ts';
@@ -18,7 +18,7 @@ export interface Ts {
 }
 
 /** The timestamp of a key that has never been written. */
-export const NEVER: Ts = { v: 0, node: 0, life: 0, nth: 0 };
+export const INITIAL_TS: Ts = { v: 0, node: 0, life: 0, nth: 0 };
 
 /** Returns a positive number if `a` is newer than `b`. */
 export function compareTs(a: Ts, b: Ts): number {
@@ -31,7 +31,7 @@ export function printTs({ v, node, life, nth }: Ts): string {
   return `${v}.${nodeName(node)}${life > 1 || nth > 1 ? `/${life}/${nth}` : ''}`;
 }
 
-export const TS: Form<Ts> = {
+export const TS: Codec<Ts> = {
   write(w, { v, node, life, nth }) {
     w.uint(v);
     w.uint(node);

@@ -1,5 +1,5 @@
 /** The injectable bugs of CRAQ. Each disables one rule, at the line that enforces it. */
-import { BUSY, type BugInfo, WAITS_FOR_EVER } from '../bug-info.ts';
+import { READ_HEAVY, type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
 
 export const CRAQ_BUGS: readonly BugInfo[] = [
   {
@@ -9,7 +9,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
     anomaly: 'one client reads the new value, and a later client reads the old one',
     smallest: '2 nodes, 1 write, 2 reads',
     explore: '2-w1-g11',
-    run: BUSY,
+    run: READ_HEAVY,
   },
   {
     name: 'read-clean-while-dirty',
@@ -18,7 +18,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
     anomaly: 'a stale read after the newer version was committed',
     smallest: '3 nodes, 1 write, 1 read',
     explore: '3-w1-g11',
-    run: { ...BUSY, nemesis: 'messages:delay', ops: 5000 },
+    run: { ...READ_HEAVY, nemesis: 'messages:delay', ops: 5000 },
   },
   {
     name: 'query-without-lease',
@@ -50,7 +50,7 @@ export const CRAQ_BUGS: readonly BugInfo[] = [
     breaks: 'in-flight versions are never retransmitted, even after a view change',
     anomaly: 'no incorrect value, but the key is blocked and its requests time out',
     smallest: '3 nodes, 1 write, 1 removal',
-    explore: WAITS_FOR_EVER,
+    explore: LIVENESS_ONLY,
   },
   {
     name: 'forward-again',

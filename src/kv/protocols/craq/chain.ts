@@ -24,9 +24,9 @@ export interface Chain {
  * CQ-1: nodes are ordered by the epoch in which they joined, so a new head has seen every update that its successors
  * have. Only the first shadow is in the chain, where it copies from the tail; the other shadows wait.
  */
-export function chainOf(view: View, self: NodeRef): Chain {
-  const entered = ({ id }: NodeRef): number => view.gen[id] ?? view.epoch;
-  const byEntry = (a: NodeRef, b: NodeRef): number => entered(a) - entered(b) || a.id - b.id;
+export function buildChain(view: View, self: NodeRef): Chain {
+  const joinEpoch = ({ id }: NodeRef): number => view.gen[id] ?? view.epoch;
+  const byEntry = (a: NodeRef, b: NodeRef): number => joinEpoch(a) - joinEpoch(b) || a.id - b.id;
   const full = view.full.toSorted(byEntry).map(({ id }) => id);
   const order = [
     ...full,
@@ -35,7 +35,7 @@ export function chainOf(view: View, self: NodeRef): Chain {
       .slice(0, 1)
       .map(({ id }) => id),
   ];
-  const place = order.indexOf(self.id);
+  const position = order.indexOf(self.id);
   const members: (NodeRef | undefined)[] = [];
   for (const ref of [...view.full, ...view.shadow]) members[ref.id] = ref;
   return {
@@ -44,14 +44,14 @@ export function chainOf(view: View, self: NodeRef): Chain {
     order,
     head: full[0] as NodeId,
     tail: full.at(-1) as NodeId,
-    before: order[place - 1],
-    after: place < 0 ? undefined : order[place + 1],
+    before: order[position - 1],
+    after: position < 0 ? undefined : order[position + 1],
     members,
   };
 }
 
 /** Returns the display name of a node's role in the chain. */
-export function placeOf({ order, head, tail, full }: Chain, id: NodeId): string {
+export function describeRole({ order, head, tail, full }: Chain, id: NodeId): string {
   if (!full) return order.includes(id) ? 'copying' : 'waiting';
   if (id === head) return head === tail ? 'head and tail' : 'head';
   return id === tail ? 'tail' : 'middle';

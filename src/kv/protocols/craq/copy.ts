@@ -1,29 +1,29 @@
 /** CQ-13: a joining node copies all keys from the tail while it receives new versions through the chain. */
 import type { NodeRef } from '../../../base/operation.ts';
-import { goOn, partAfter } from '../copying.ts';
+import { advanceTransfer, nextChunk } from '../copying.ts';
 import type { Chain } from './chain.ts';
 import type { Copy, CopyRequest } from './messages.ts';
-import { type Core, newestOf } from './state.ts';
+import { type Core, newestVersion } from './state.ts';
 import { compareVersions, printVersion } from './version.ts';
 
 export const COPY_TIMER = 'copy';
 
 /** The maximum number of keys in a chunk. */
-const PART_KEYS = 512;
+const CHUNK_KEYS = 512;
 
 /** Starts or cancels the state transfer after a view change. Only a shadow at the end of the chain copies. */
-export function arrangeCopy(s: Core, chain: Chain): void {
+export function updateTransfer(s: Core, chain: Chain): void {
   if (chain.full || chain.order.at(-1) !== s.self.id) {
     s.copying = undefined;
     s.out.cancelTimer(COPY_TIMER);
     return;
   }
   s.copying ??= { cursor: null, done: false, keys: 0, of: 0 };
-  ask(s);
+  requestChunk(s);
 }
 
 /** Requests the next chunk, and repeats the request on a timeout. */
-export function ask(s: Core): void {
+export function requestChunk(s: Core): void {
   const { chain, copying } = s;
   if (chain === undefined || copying === undefined || copying.done) return;
   const { epoch } = chain.view;
@@ -34,24 +34,24 @@ export function ask(s: Core): void {
 export function onCopyRequest(s: Core, from: NodeRef, { epoch, cursor }: CopyRequest): void {
   if (s.chain?.tail !== s.self.id) return;
   // Send the newest versions even if they are dirty, because the previous tail may have committed them.
-  const part = partAfter(s, s.store, { epoch, cursor, most: PART_KEYS }, (key) => {
-    const { version, value } = newestOf(s, key);
+  const chunk = nextChunk(s, s.store, { epoch, cursor, most: CHUNK_KEYS }, (key) => {
+    const { version, value } = newestVersion(s, key);
     return { key, version, value };
   });
-  s.out.send(from.id, { kind: 'COPY', epoch, ...part }, 0);
+  s.out.send(from.id, { kind: 'COPY', epoch, ...chunk }, 0);
 }
 
 export function onCopy(s: Core, _from: NodeRef, m: Copy): void {
   const { copying } = s;
   if (copying === undefined || copying.done || m.cursor !== copying.cursor) return;
   for (const { key, version, value } of m.items) {
-    if (compareVersions(version, newestOf(s, key).version) <= 0) continue;
+    if (compareVersions(version, newestVersion(s, key).version) <= 0) continue;
     s.store.set(key, { version, value });
     if (s.out.quiet !== true)
       s.out.event({ type: 'take', key, ts: printVersion(version), detail: { version, value } });
   }
-  goOn(copying, m);
-  if (!m.done) return ask(s);
+  advanceTransfer(copying, m);
+  if (!m.done) return requestChunk(s);
   s.out.cancelTimer(COPY_TIMER);
   s.hints.caughtUp();
 }

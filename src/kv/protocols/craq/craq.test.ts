@@ -1,8 +1,8 @@
 /** Runs the CRAQ scripts and the protocol conformance suite, which also checks that each injectable bug is detected. */
-import { conforms } from '../protocol.case.ts';
-import { transcripts } from '../script/transcripts.case.ts';
+import { testConformance } from '../protocol.case.ts';
+import { testTranscripts } from '../script/transcripts.case.ts';
 import { craq } from './craq.ts';
 
-transcripts(craq, new URL('scripts/', import.meta.url));
+testTranscripts(craq, new URL('scripts/', import.meta.url));
 // Heartbeats make CRAQ's runs slow, so fewer seeds are used.
-conforms(craq, { seeds: 60 });
+testConformance(craq, { seeds: 60 });

@@ -4,18 +4,18 @@ import type { AcceptorRecord } from '../membership/codec.ts';
 import type { MembershipMessage } from '../membership/messages.ts';
 import { reliableMembership } from '../membership/reliable-membership.ts';
 import type { MembershipCommand, MembershipState } from '../membership/state.ts';
-import { tell } from '../membership/tell.ts';
+import { annotateEvent } from '../membership/tell.ts';
 import { withMembership } from '../membership/with-membership.ts';
 import type { Protocol } from '../protocol.ts';
-import { replicaOf } from '../replica.ts';
+import { composeReplica } from '../replica.ts';
 import { scriptedMembership, type ScriptedCommand } from '../scripted-membership.ts';
 import { CRAQ_BUGS } from './bugs.ts';
-import { type CraqGhost, CRAQ_MEANINGS } from './invariants.ts';
-import { type CraqMessage, craqMessages, showCraqMessage } from './messages.ts';
+import { type CraqGhost, CRAQ_EXPLANATIONS } from './invariants.ts';
+import { type CraqMessage, craqMessages, formatCraqMessage } from './messages.ts';
 import { craqModel } from './model.ts';
 import { CRAQ_DATA } from './replica.ts';
 import { CHAIN_SCRIPT, CRAQ_SCRIPT } from './script-words.ts';
-import { cleanOf, type CraqState } from './state.ts';
+import { cleanVersion, type CraqState } from './state.ts';
 import { CRAQ_TIMING } from './timing.ts';
 import { printVersion } from './version.ts';
 
@@ -35,10 +35,10 @@ const COMMON = {
   converges: true,
   hasLeader: true,
   bugs: CRAQ_BUGS,
-  tell,
-  means: (invariant: string) => CRAQ_MEANINGS[invariant],
+  annotate: annotateEvent,
+  explainViolation: (invariant: string) => CRAQ_EXPLANATIONS[invariant],
   peek({ core }: CraqState, key: string) {
-    const { version, value } = cleanOf(core, key);
+    const { version, value } = cleanVersion(core, key);
     return { value, ts: printVersion(version), state: core.dirty.has(key) ? 'dirty' : 'V' };
   },
 } satisfies Partial<Protocol>;
@@ -49,10 +49,10 @@ const chain: Protocol<CraqState<undefined>, CraqMessage, never, ScriptedCommand,
   name: 'craq-chain',
   revision: 1,
   about: 'the data path of craq, without membership',
-  machine: replicaOf(CRAQ_DATA, scriptedMembership),
+  machine: composeReplica(CRAQ_DATA, scriptedMembership),
   messages: craqMessages,
   records: { encode() {}, decode: () => undefined },
-  show: showCraqMessage,
+  show: formatCraqMessage,
   script: CHAIN_SCRIPT,
 };
 
@@ -64,12 +64,12 @@ export const craq: Protocol<
   CraqGhost
 > = {
   ...COMMON,
-  ...withMembership(craqMessages, showCraqMessage),
+  ...withMembership(craqMessages, formatCraqMessage),
   name: 'craq',
   revision: 1,
   about:
     'chain replication in which any node serves reads; data is kept in memory (USENIX ATC 2009)',
-  machine: replicaOf(CRAQ_DATA, reliableMembership),
+  machine: composeReplica(CRAQ_DATA, reliableMembership),
   script: CRAQ_SCRIPT,
   models: { of: (bounds) => craqModel(chain, bounds) },
   dataPath: chain,

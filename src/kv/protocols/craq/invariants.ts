@@ -2,55 +2,55 @@
 import { nodeName } from '../../../base/node-name.ts';
 import type { Key } from '../../../base/operation.ts';
 import { sameBytes } from '../../../base/memory.ts';
-import { newestBy } from '../ghosts.ts';
+import { newestVersionGhost } from '../ghosts.ts';
 import type { GlobalState } from '../machine.ts';
-import { type Core, cleanOf, newestOf } from './state.ts';
-import { type Version, compareVersions, printVersion, type Held } from './version.ts';
+import { type Core, cleanVersion, newestVersion } from './state.ts';
+import { type Version, compareVersions, printVersion, type VersionedValue } from './version.ts';
 
 /** The newest version that has been clean on any node, for each key. */
 export type CraqGhost = Map<Key, Version>;
 
 type CraqWorld = GlobalState<{ readonly core: Core }, unknown, CraqGhost>;
-type Law = (world: CraqWorld) => string | undefined;
+type CraqInvariant = (world: CraqWorld) => string | undefined;
 
-export const CRAQ_GHOST = newestBy('clean', compareVersions);
+export const CRAQ_GHOST = newestVersionGhost('clean', compareVersions);
 
-export const CRAQ_INVARIANTS: Readonly<Record<string, Law>> = {
-  'one-value': forEachKey(oneValue),
-  'chain-order': forEachKey(chainOrder),
-  'nobody-behind': forEachKey(nobodyBehind),
+export const CRAQ_INVARIANTS: Readonly<Record<string, CraqInvariant>> = {
+  'one-value': forEachKey(checkOneValue),
+  'chain-order': forEachKey(checkChainOrder),
+  'nobody-behind': forEachKey(checkNoStaleNode),
 };
 
 function forEachKey(
-  law: (world: CraqWorld, cores: readonly Core[], key: Key) => string | undefined,
-): Law {
+  check: (world: CraqWorld, cores: readonly Core[], key: Key) => string | undefined,
+): CraqInvariant {
   return (world) => {
     const cores = world.nodes.map(({ core }) => core);
     const all = (): Set<Key> => new Set(cores.flatMap(({ store }) => [...store.keys()]));
-    for (const key of world.lately?.keys ?? all()) {
-      const wrong = law(world, cores, key);
-      if (wrong !== undefined) return wrong;
+    for (const key of world.changes?.keys ?? all()) {
+      const violation = check(world, cores, key);
+      if (violation !== undefined) return violation;
     }
     return undefined;
   };
 }
 
 /** Checks that a version identifies a single value. */
-function oneValue(_world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
-  const known = new Map<string, Held>();
+function checkOneValue(_world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
+  const known = new Map<string, VersionedValue>();
   for (const s of cores)
-    for (const held of [cleanOf(s, key), ...(s.dirty.get(key)?.updates ?? [])]) {
-      const name = printVersion(held.version);
+    for (const stored of [cleanVersion(s, key), ...(s.dirty.get(key)?.updates ?? [])]) {
+      const name = printVersion(stored.version);
       const other = known.get(name);
-      if (other !== undefined && !sameBytes(other.value, held.value))
+      if (other !== undefined && !sameBytes(other.value, stored.value))
         return `${key} ${name} has two values`;
-      known.set(name, held);
+      known.set(name, stored);
     }
   return undefined;
 }
 
 /** Checks that a node's predecessor has every version that the node has, or a newer one. */
-function chainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
+function checkChainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
   for (const s of cores) {
     const before = cores.find(
       ({ self, chain }) =>
@@ -59,7 +59,7 @@ function chainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): string
         chain?.view.epoch === s.chain.view.epoch,
     );
     if (before === undefined) continue;
-    const [here, there] = [newestOf(s, key).version, newestOf(before, key).version];
+    const [here, there] = [newestVersion(s, key).version, newestVersion(before, key).version];
     if (compareVersions(here, there) > 0)
       return `${nodeName(s.self.id)} has ${key} ${printVersion(here)}, but its predecessor ${nodeName(before.self.id)} has only ${printVersion(there)}`;
   }
@@ -67,24 +67,24 @@ function chainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): string
 }
 
 /** Checks that no serving node treats a version as clean and current after a newer one has been clean anywhere. */
-function nobodyBehind(world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
+function checkNoStaleNode(world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
   const newest = world.ghost.get(key);
   if (newest === undefined) return undefined;
-  const late = cores.find(
+  const stale = cores.find(
     (s) =>
       s.chain?.full === true &&
       world.trueUs(s.self.id, s.leaseUntilUs) > world.atUs &&
       !s.dirty.has(key) &&
-      compareVersions(cleanOf(s, key).version, newest) < 0,
+      compareVersions(cleanVersion(s, key).version, newest) < 0,
   );
   return (
-    late &&
-    `${nodeName(late.self.id)} serves ${key} ${printVersion(cleanOf(late, key).version)} although ${printVersion(newest)} was clean`
+    stale &&
+    `${nodeName(stale.self.id)} serves ${key} ${printVersion(cleanVersion(stale, key).version)} although ${printVersion(newest)} was clean`
   );
 }
 
 /** A plain-language explanation of each invariant violation. */
-export const CRAQ_MEANINGS: Readonly<Record<string, string>> = {
+export const CRAQ_EXPLANATIONS: Readonly<Record<string, string>> = {
   'one-value': 'the same write has two different values',
   'chain-order': 'a node has a write that its predecessor lacks, so the write may be lost',
   'nobody-behind': 'a node would return a value older than a committed one',

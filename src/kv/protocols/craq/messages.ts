@@ -1,79 +1,93 @@
 /** The messages of CRAQ, with their text and binary formats. Each message is valid in one epoch only. */
 import { readCommand, readResult, writeCommand, writeResult } from '../../codec/command-codec.ts';
-import { BOOL, type Form, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
+import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
 import type { Key, Result } from '../../../base/operation.ts';
-import type { Part } from '../copying.ts';
-import type { Writing } from '../evaluate.ts';
-import { RESULT, VALUE, messagesOf } from '../message-codec.ts';
-import { showResult, showValue } from '../script/operation-words.ts';
+import type { TransferChunk } from '../copying.ts';
+import type { UpdateCommand } from '../evaluate.ts';
+import { RESULT, VALUE, messageCodec } from '../message-codec.ts';
+import { formatResult, formatValue } from '../script/operation-words.ts';
 import { ID } from '../view-codec.ts';
-import { type Held, type Update, VERSIONED, type Version, printVersion } from './version.ts';
+import {
+  type VersionedValue,
+  type Update,
+  KEY_VERSION,
+  type Version,
+  printVersion,
+} from './version.ts';
 
-interface OfEpoch {
+interface EpochTagged {
   readonly epoch: number;
 }
 
 /** Asks the head to execute the sender's `nth` update. The sender no longer waits for updates below `floor`. */
-export interface Forward extends OfEpoch {
+export interface Forward extends EpochTagged {
   readonly kind: 'FORWARD';
   readonly nth: number;
   readonly floor: number;
-  readonly command: Writing;
+  readonly command: UpdateCommand;
 }
 /** The head's response to an update that wrote nothing. */
-export interface Told extends OfEpoch {
+export interface ForwardResult extends EpochTagged {
   readonly kind: 'TOLD';
   readonly nth: number;
   readonly result: Result;
 }
 /** Propagates a new version down the chain. */
-export interface Put extends OfEpoch, Update {
+export interface Put extends EpochTagged, Update {
   readonly kind: 'PUT';
   readonly key: Key;
 }
 /** Acknowledges up the chain that all of the sender's successors have this version. */
-export interface Clean extends OfEpoch {
+export interface Clean extends EpochTagged {
   readonly kind: 'CLEAN';
   readonly key: Key;
   readonly version: Version;
 }
 /** A version query, which asks the tail for the committed version of a key. */
-export interface Ask extends OfEpoch {
+export interface VersionQuery extends EpochTagged {
   readonly kind: 'ASK';
   readonly key: Key;
   readonly id: number;
 }
-export interface Is extends OfEpoch {
+export interface VersionResponse extends EpochTagged {
   readonly kind: 'IS';
   readonly key: Key;
   readonly id: number;
   readonly version: Version;
 }
 /** Asks the tail for the keys that follow `cursor`. */
-export interface CopyRequest extends OfEpoch {
+export interface CopyRequest extends EpochTagged {
   readonly kind: 'COPY_REQ';
   readonly cursor: Key | null;
 }
-export interface Copied extends Held {
+export interface CopiedKey extends VersionedValue {
   readonly key: Key;
 }
-export type Copy = OfEpoch & Part<Copied> & { readonly kind: 'COPY' };
+export type Copy = EpochTagged & TransferChunk<CopiedKey> & { readonly kind: 'COPY' };
 
-export type CraqMessage = Forward | Told | Put | Clean | Ask | Is | CopyRequest | Copy;
+export type CraqMessage =
+  | Forward
+  | ForwardResult
+  | Put
+  | Clean
+  | VersionQuery
+  | VersionResponse
+  | CopyRequest
+  | Copy;
 
-export function showCraqMessage(m: CraqMessage): string {
+export function formatCraqMessage(m: CraqMessage): string {
   const epoch = m.epoch > 1 ? ` epoch ${m.epoch}` : '';
-  return `${m.kind}${words(m)}${epoch}`;
+  return `${m.kind}${formatFields(m)}${epoch}`;
 }
 
-function words(m: CraqMessage): string {
+function formatFields(m: CraqMessage): string {
   switch (m.kind) {
     case 'FORWARD':
       return ` #${m.nth} ${m.command.f} ${m.command.key}`;
     case 'TOLD':
-      return ` #${m.nth} ${showResult(m.result)}`;
+      return ` #${m.nth} ${formatResult(m.result)}`;
     case 'PUT':
-      return ` ${m.key} ${printVersion(m.version)} =${showValue(m.value)}`;
+      return ` ${m.key} ${printVersion(m.version)} =${formatValue(m.value)}`;
     case 'CLEAN':
     case 'IS':
       return ` ${m.key} ${printVersion(m.version)}`;
@@ -87,13 +101,13 @@ function words(m: CraqMessage): string {
 }
 
 const CURSOR = nullable(LATIN1);
-const HELD = { key: LATIN1, version: VERSIONED, value: VALUE };
+const STORED_FIELDS = { key: LATIN1, version: KEY_VERSION, value: VALUE };
 
-const PUT: Form<Put> = {
+const PUT: Codec<Put> = {
   write(w, { epoch, key, version, value, by, result }) {
     w.uint(epoch);
     w.latin1(key);
-    VERSIONED.write(w, version);
+    KEY_VERSION.write(w, version);
     w.maybeBytes(value);
     w.uint(by.id);
     w.uint(by.inc);
@@ -105,23 +119,23 @@ const PUT: Form<Put> = {
     kind: 'PUT',
     epoch: r.uint(),
     key: r.latin1(),
-    version: VERSIONED.read(r),
-    value: r.maybeKept(),
+    version: KEY_VERSION.read(r),
+    value: r.maybeCopiedBytes(),
     by: { id: ID.read(r), inc: r.uint(), nth: r.uint(), floor: r.uint() },
     result: readResult(r),
   }),
 };
 
-const CLEAN: Form<Clean> = {
+const CLEAN: Codec<Clean> = {
   write(w, { epoch, key, version }) {
     w.uint(epoch);
     w.latin1(key);
-    VERSIONED.write(w, version);
+    KEY_VERSION.write(w, version);
   },
-  read: (r) => ({ kind: 'CLEAN', epoch: r.uint(), key: r.latin1(), version: VERSIONED.read(r) }),
+  read: (r) => ({ kind: 'CLEAN', epoch: r.uint(), key: r.latin1(), version: KEY_VERSION.read(r) }),
 };
 
-const FORWARD: Form<Forward> = {
+const FORWARD: Codec<Forward> = {
   write(w, { epoch, nth, floor, command }) {
     w.uint(epoch);
     w.uint(nth);
@@ -131,22 +145,22 @@ const FORWARD: Form<Forward> = {
   read(r) {
     const [epoch, nth, floor, command] = [r.uint(), r.uint(), r.uint(), readCommand(r)];
     if (command.f === 'get') r.failed = true;
-    return { kind: 'FORWARD', epoch, nth, floor, command: command as Writing };
+    return { kind: 'FORWARD', epoch, nth, floor, command: command as UpdateCommand };
   },
 };
 
-export const craqMessages = messagesOf<CraqMessage>({
+export const craqMessages = messageCodec<CraqMessage>({
   FORWARD,
   TOLD: { epoch: UINT, nth: UINT, result: RESULT },
   PUT,
   CLEAN,
   ASK: { epoch: UINT, key: LATIN1, id: UINT },
-  IS: { epoch: UINT, key: LATIN1, id: UINT, version: VERSIONED },
+  IS: { epoch: UINT, key: LATIN1, id: UINT, version: KEY_VERSION },
   COPY_REQ: { epoch: UINT, cursor: CURSOR },
   COPY: {
     epoch: UINT,
     cursor: CURSOR,
-    items: list(struct<Copied>(HELD)),
+    items: list(struct<CopiedKey>(STORED_FIELDS)),
     next: CURSOR,
     done: BOOL,
     of: UINT,

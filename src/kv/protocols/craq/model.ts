@@ -13,20 +13,20 @@ export function craqModel(protocol: Protocol, bounds: Bounds): Model {
   return {
     ...boundedModel(protocol, bounds, requests),
     environment: viewsEnvironment<CraqState>(bounds, requests, {
-      look: ({ core }) => ({
+      inspect: ({ core }) => ({
         self: core.self,
         epoch: core.chain?.view.epoch ?? 0,
         copied: core.copying?.done === true,
       }),
       atOnce: false,
-      early: false,
+      promoteEarly: false,
     }),
     abstraction: {
-      forget({ core }: CraqState) {
+      normalize({ core }: CraqState) {
         core.copying &&= { ...core.copying, keys: 0, of: 0 };
       },
       // A message is valid in one epoch only, and epochs never decrease.
-      dead: (m: CraqMessage, { core }: CraqState) => m.epoch < (core.chain?.view.epoch ?? 0),
+      isObsolete: (m: CraqMessage, { core }: CraqState) => m.epoch < (core.chain?.view.epoch ?? 0),
     },
   };
 }

@@ -2,38 +2,38 @@
 import { fromCanonical, toCanonical } from '../../codec/canonical.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
-import { drop } from '../in-view.ts';
+import { dropMessage } from '../in-view.ts';
 import type { DataRules } from '../replica.ts';
-import { type Chain, chainOf, placeOf } from './chain.ts';
-import { COPY_TIMER, ask, onCopy, onCopyRequest } from './copy.ts';
+import { type Chain, buildChain, describeRole } from './chain.ts';
+import { COPY_TIMER, requestChunk, onCopy, onCopyRequest } from './copy.ts';
 import { install, stop } from './install.ts';
 import { CRAQ_GHOST, CRAQ_INVARIANTS, type CraqGhost } from './invariants.ts';
 import { type CraqMessage, craqMessages } from './messages.ts';
-import { onAsk, onIs } from './reads.ts';
-import { arm, onGone, onRequest, onTick } from './requests.ts';
-import { type Core, newCore, operational } from './state.ts';
-import { onClean, onForward, onPut, onTold } from './updates.ts';
+import { onVersionQuery, onVersionResponse } from './reads.ts';
+import { armTimer, onGone, onRequest, onTick } from './requests.ts';
+import { type Core, newCore, isOperational } from './state.ts';
+import { onClean, onForward, onPut, onForwardResult } from './updates.ts';
 import { serveWaiting } from './waiting.ts';
 
 const KINDS: ReadonlySet<string> = new Set(craqMessages.kinds);
 
 export const CRAQ_DATA: DataRules<Core, CraqMessage, CraqGhost> = {
   create: newCore,
-  isOwn: (message): message is CraqMessage => KINDS.has(message.kind),
+  handles: (message): message is CraqMessage => KINDS.has(message.kind),
   request: onRequest,
   message: onMessage,
-  timer: (core, timer) => (timer === COPY_TIMER ? ask(core) : onTick(core)),
+  timer: (core, timer) => (timer === COPY_TIMER ? requestChunk(core) : onTick(core)),
   gone: onGone,
   settle(core, input) {
     serveWaiting(core);
-    arm(core, input?.kind === 'request' ? input.deadlineUs : Infinity);
+    armTimer(core, input?.kind === 'request' ? input.deadlineUs : Infinity);
   },
   placeOf: ({ chain }) => chain,
   install,
   stop,
-  serves: operational,
+  serves: isOperational,
   status({ self, chain, copying, store, dirty, counters }) {
-    const place = chain === undefined ? 'none' : placeOf(chain, self.id);
+    const place = chain === undefined ? 'none' : describeRole(chain, self.id);
     return {
       role: place,
       // The head is reported as the leader because writes stop when it fails.
@@ -51,7 +51,7 @@ export const CRAQ_DATA: DataRules<Core, CraqMessage, CraqGhost> = {
   load(r, config) {
     const { view, ...rest } = fromCanonical(r.bytes()) as { view: Chain['view'] | null } & Core;
     const core = { ...newCore(config as Core['config'], rest.self.inc), ...rest };
-    if (view !== null) core.chain = chainOf(view, core.self);
+    if (view !== null) core.chain = buildChain(view, core.self);
     return core;
   },
   ghost: CRAQ_GHOST,
@@ -69,11 +69,11 @@ type Handlers = {
 /** The mapped type makes a missing handler a compile error. */
 const HANDLERS: Handlers = {
   FORWARD: onForward,
-  TOLD: onTold,
+  TOLD: onForwardResult,
   PUT: onPut,
   CLEAN: onClean,
-  ASK: onAsk,
-  IS: onIs,
+  ASK: onVersionQuery,
+  IS: onVersionResponse,
   COPY_REQ: onCopyRequest,
   COPY: onCopy,
 };
@@ -83,5 +83,5 @@ function onMessage(s: Core, from: NodeRef, m: CraqMessage): void {
   const { chain } = s;
   if (chain?.view.epoch === m.epoch && chain.members[from.id]?.inc === from.inc)
     return (HANDLERS[m.kind] as (s: Core, from: NodeRef, m: CraqMessage) => void)(s, from, m);
-  drop(s, chain, from, m);
+  dropMessage(s, chain, from, m);
 }

@@ -1,15 +1,17 @@
 /** Describes CRAQ in script transcripts: each key shows its clean version, followed by its dirty versions. */
 import { MEMBERSHIP_TIMER } from '../membership.ts';
-import { MEMBERSHIP_WORDS, QUIET } from '../membership/script-words.ts';
-import { showValue } from '../script/operation-words.ts';
-import type { ScriptWords } from '../script/script-words.ts';
-import { SCRIPTED_WORDS } from '../scripted-words.ts';
-import { type Core, cleanOf, type CraqState } from './state.ts';
-import { printVersion, type Held } from './version.ts';
+import { MEMBERSHIP_COMMANDS, QUIET } from '../membership/script-words.ts';
+import { formatValue } from '../script/operation-words.ts';
+import type { ScriptDialect } from '../script/script-words.ts';
+import { SCRIPTED_COMMANDS } from '../scripted-words.ts';
+import { type Core, cleanVersion, type CraqState } from './state.ts';
+import { printVersion, type VersionedValue } from './version.ts';
 
-const SHOWN: ScriptWords<CraqState> = {
+const TRANSCRIPT: ScriptDialect<CraqState> = {
   lines({ core }) {
-    return new Map([...core.store.keys()].toSorted().map((key) => [key, versions(core, key)]));
+    return new Map(
+      [...core.store.keys()].toSorted().map((key) => [key, formatVersions(core, key)]),
+    );
   },
   unseen: '0',
   quietTimers: [...QUIET.quietTimers, 'tick', 'copy'],
@@ -18,17 +20,25 @@ const SHOWN: ScriptWords<CraqState> = {
 };
 
 /** The script dialect for CRAQ with the reliable membership service. */
-export const CRAQ_SCRIPT: ScriptWords<CraqState> = { ...SHOWN, words: MEMBERSHIP_WORDS };
+export const CRAQ_SCRIPT: ScriptDialect<CraqState> = {
+  ...TRANSCRIPT,
+  commands: MEMBERSHIP_COMMANDS,
+};
 
 /** The script dialect for the chain alone, where the script installs the views. */
-export const CHAIN_SCRIPT: ScriptWords<CraqState> = { ...SHOWN, words: SCRIPTED_WORDS };
+export const CHAIN_SCRIPT: ScriptDialect<CraqState> = {
+  ...TRANSCRIPT,
+  commands: SCRIPTED_COMMANDS,
+};
 
-function versions(core: Core, key: string): string {
+function formatVersions(core: Core, key: string): string {
   const dirty = core.dirty.get(key)?.updates ?? [];
-  const clean = cleanOf(core, key);
-  return [print(clean), ...dirty.map((update) => `dirty ${print(update)}`)].join(', ');
+  const clean = cleanVersion(core, key);
+  return [formatVersion(clean), ...dirty.map((update) => `dirty ${formatVersion(update)}`)].join(
+    ', ',
+  );
 }
 
-function print({ version, value }: Held): string {
-  return version.n === 0 ? '0' : `${printVersion(version)} =${showValue(value)}`;
+function formatVersion({ version, value }: VersionedValue): string {
+  return version.n === 0 ? '0' : `${printVersion(version)} =${formatValue(value)}`;
 }

@@ -4,16 +4,22 @@
  * `out` and `nowUs` belong to the current step and are not saved.
  */
 import type { Key, NodeId, Result } from '../../../base/operation.ts';
-import type { Copying } from '../copying.ts';
-import type { Writing } from '../evaluate.ts';
-import { type DataPath, UNHEARD, refusalAt } from '../in-view.ts';
+import type { TransferProgress } from '../copying.ts';
+import type { UpdateCommand } from '../evaluate.ts';
+import { type DataPath, NO_HINTS, unavailableErrorFor } from '../in-view.ts';
 import { type Config, type Effects, NO_EFFECTS } from '../machine.ts';
 import type { Listing } from '../listing.ts';
 import type { Replica } from '../replica.ts';
 import type { Chain } from './chain.ts';
 import type { CraqMessage } from './messages.ts';
 import type { CraqTiming } from './timing.ts';
-import { type By, type Held, NEVER, type Update, type Version } from './version.ts';
+import {
+  type UpdateOrigin,
+  type VersionedValue,
+  INITIAL_VERSION,
+  type Update,
+  type Version,
+} from './version.ts';
 
 export interface Dirty {
   /** The dirty updates, oldest first, with consecutive version numbers. */
@@ -23,9 +29,9 @@ export interface Dirty {
 }
 
 /** A pending update from one of this node's clients. */
-export interface OwnUpdate {
+export interface PendingUpdate {
   readonly id: number;
-  readonly command: Writing;
+  readonly command: UpdateCommand;
   readonly deadlineUs: number;
   /** The time at which it was last sent to the head, in µs. */
   sentUs: number;
@@ -34,7 +40,7 @@ export interface OwnUpdate {
 }
 
 /** A pending read of a dirty key. */
-export interface OwnRead {
+export interface PendingRead {
   readonly key: Key;
   readonly deadlineUs: number;
   sentUs: number;
@@ -46,11 +52,11 @@ export interface Waiter {
   readonly task:
     | { readonly kind: 'read'; readonly id: number }
     | { readonly kind: 'ask'; readonly from: NodeId; readonly id: number }
-    | { readonly kind: 'tell'; readonly by: By; readonly result: Result };
+    | { readonly kind: 'tell'; readonly by: UpdateOrigin; readonly result: Result };
 }
 
 /** The deduplication record of another node's updates, which lets any head execute each update at most once. */
-export interface Taken {
+export interface DedupRecord {
   readonly inc: number;
   floor: number;
   /**
@@ -64,17 +70,17 @@ export interface Core extends DataPath {
   /** The current chain, or undefined if this node is not in a view. */
   chain: Chain | undefined;
   /** The clean version of each key, including keys that also have dirty versions. */
-  readonly store: Map<Key, Held>;
+  readonly store: Map<Key, VersionedValue>;
   readonly dirty: Map<Key, Dirty>;
   readonly waiting: Map<Key, readonly Waiter[]>;
   /** The keys whose waiters may have become ready in this step. */
   woken: Key[];
-  readonly updates: Map<number, OwnUpdate>;
-  readonly reads: Map<number, OwnRead>;
+  readonly updates: Map<number, PendingUpdate>;
+  readonly reads: Map<number, PendingRead>;
   /** The number of updates that clients have submitted to this node. */
   asked: number;
-  readonly taken: Map<NodeId, Taken>;
-  copying: Copying | undefined;
+  readonly taken: Map<NodeId, DedupRecord>;
+  copying: TransferProgress | undefined;
   /** The local time at which the timer fires, or 0 if it is not armed. */
   tickUs: number;
   /** The key listing that this node serves as the source of a state transfer. It is not saved. */
@@ -89,7 +95,7 @@ const COUNTERS = ['reads', 'asked', 'updates', 'resends', 'dropped'] as const;
 type Counter = (typeof COUNTERS)[number];
 
 /** The version of a key that has no clean version yet. */
-export const NOTHING: Held = { version: NEVER, value: null };
+export const UNWRITTEN: VersionedValue = { version: INITIAL_VERSION, value: null };
 
 /** Creates a node that has no keys and is not in a view. */
 export function newCore(config: Config<CraqTiming>, inc: number): Core {
@@ -113,17 +119,17 @@ export function newCore(config: Config<CraqTiming>, inc: number): Core {
     counters: Object.fromEntries(COUNTERS.map((name) => [name, 0])) as Record<Counter, number>,
     nowUs: 0,
     out: NO_EFFECTS,
-    hints: UNHEARD,
+    hints: NO_HINTS,
   };
 }
 
-export function cleanOf(s: Core, key: Key): Held {
-  return s.store.get(key) ?? NOTHING;
+export function cleanVersion(s: Core, key: Key): VersionedValue {
+  return s.store.get(key) ?? UNWRITTEN;
 }
 
 /** Returns the newest version of a key on this node, whether clean or dirty. */
-export function newestOf(s: Core, key: Key): Held {
-  return s.dirty.get(key)?.updates.at(-1) ?? cleanOf(s, key);
+export function newestVersion(s: Core, key: Key): VersionedValue {
+  return s.dirty.get(key)?.updates.at(-1) ?? cleanVersion(s, key);
 }
 
 /** Schedules a task for when the key is clean up to a version, and no earlier than the end of this step. */
@@ -133,15 +139,15 @@ export function awaitClean(s: Core, key: Key, waiter: Waiter): void {
 }
 
 /** Reports whether this node may serve requests: it must be a full member with a valid lease. */
-export function operational(s: Core, nowUs: number = s.nowUs): boolean {
+export function isOperational(s: Core, nowUs: number = s.nowUs): boolean {
   return s.chain?.full === true && nowUs < s.leaseUntilUs;
 }
 
-export function answer(s: Core, id: number, result: Result): void {
+export function respond(s: Core, id: number, result: Result): void {
   s.out.reply(id, result, 0);
 }
 
 /** Returns the error for a request that this node cannot serve. */
-export function refusal({ lost, chain }: Core): Result {
-  return refusalAt(chain, lost);
+export function unavailableError({ lost, chain }: Core): Result {
+  return unavailableErrorFor(chain, lost);
 }

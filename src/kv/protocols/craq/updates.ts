@@ -1,160 +1,169 @@
 /** Updates: the head orders them, each node receives them from its predecessor, and the last node marks them clean. */
 import type { Key, NodeRef, Result } from '../../../base/operation.ts';
-import { type Writing, evaluate } from '../evaluate.ts';
-import type { Clean, Forward, Put, Told } from './messages.ts';
+import { type UpdateCommand, evaluate } from '../evaluate.ts';
+import type { Clean, Forward, Put, ForwardResult } from './messages.ts';
 import {
-  NOTHING,
+  UNWRITTEN,
   type Core,
-  type OwnUpdate,
-  type Taken,
-  answer,
+  type PendingUpdate,
+  type DedupRecord,
+  respond,
   awaitClean,
-  cleanOf,
-  newestOf,
-  operational,
+  cleanVersion,
+  newestVersion,
+  isOperational,
 } from './state.ts';
-import { type Version, compareVersions, printVersion, type By, type Update } from './version.ts';
+import {
+  type Version,
+  compareVersions,
+  printVersion,
+  type UpdateOrigin,
+  type Update,
+} from './version.ts';
 
 /** The maximum length of a value that `append` may produce. */
 const MAX_VALUE_BYTES = 8 * 1024 * 1024;
 
 /** Submits a local client's update to the head, which may be this node. */
-export function bring(s: Core, nth: number, own: OwnUpdate): void {
+export function submitToHead(s: Core, nth: number, pending: PendingUpdate): void {
   const { chain } = s;
   if (chain === undefined) return;
-  own.sentUs = s.nowUs;
+  pending.sentUs = s.nowUs;
   const floor = s.updates.keys().next().value ?? nth;
-  const command = own.command;
-  if (chain.head === s.self.id) order(s, { ...s.self, nth, floor }, command);
+  const command = pending.command;
+  if (chain.head === s.self.id) orderUpdate(s, { ...s.self, nth, floor }, command);
   else s.out.send(chain.head, { kind: 'FORWARD', epoch: chain.view.epoch, nth, floor, command }, 0);
 }
 
 export function onForward(s: Core, { id, inc }: NodeRef, m: Forward): void {
-  if (s.chain?.head === s.self.id) order(s, { id, inc, nth: m.nth, floor: m.floor }, m.command);
+  if (s.chain?.head === s.self.id)
+    orderUpdate(s, { id, inc, nth: m.nth, floor: m.floor }, m.command);
 }
 
 /** CQ-2: the head evaluates an update against the newest version, whether clean or dirty. */
-function order(s: Core, by: By, command: Writing): void {
+function orderUpdate(s: Core, by: UpdateOrigin, command: UpdateCommand): void {
   const { chain } = s;
-  if (chain === undefined || !operational(s) || !isNew(s, by)) return;
+  if (chain === undefined || !isOperational(s) || !isNew(s, by)) return;
   const { key } = command;
-  const latest = newestOf(s, key);
+  const latest = newestVersion(s, key);
   const { next, result } = evaluate(command, latest.value, MAX_VALUE_BYTES);
   if (next === undefined) {
     // CQ-3: the response must wait until the version that the update read is committed.
-    const upTo = s.config.bugs.has('compare-at-once') ? cleanOf(s, key).version : latest.version;
+    const upTo = s.config.bugs.has('compare-at-once')
+      ? cleanVersion(s, key).version
+      : latest.version;
     awaitClean(s, key, { upTo, task: { kind: 'tell', by, result } });
     return;
   }
   s.counters.updates++;
   const version = { n: latest.version.n + 1, epoch: chain.view.epoch };
-  take(s, key, { version, value: next, by, result });
+  storeDirty(s, key, { version, value: next, by, result });
 }
 
 /** CQ-14: each update executes at most once, even if it is retransmitted or the head changes. */
-function isNew(s: Core, by: By): boolean {
+function isNew(s: Core, by: UpdateOrigin): boolean {
   if (s.config.bugs.has('forward-again')) return true;
-  const taken = takenOf(s, by);
-  const before = taken.results.get(by.nth);
-  if (before === undefined && by.nth >= taken.floor) {
-    taken.results.set(by.nth, null);
+  const record = getDedupRecord(s, by);
+  const before = record.results.get(by.nth);
+  if (before === undefined && by.nth >= record.floor) {
+    record.results.set(by.nth, null);
     return true;
   }
-  if (before !== undefined && before !== null) tell(s, by, before);
+  if (before !== undefined && before !== null) sendResult(s, by, before);
   return false;
 }
 
 /** Returns the deduplication record for a node, after discarding updates that it no longer waits for. */
-function takenOf(s: Core, { id, inc, floor }: By): Taken {
-  let taken = s.taken.get(id);
-  if (taken === undefined || taken.inc < inc) {
-    taken = { inc, floor: 0, results: new Map() };
-    s.taken.set(id, taken);
+function getDedupRecord(s: Core, { id, inc, floor }: UpdateOrigin): DedupRecord {
+  let record = s.taken.get(id);
+  if (record === undefined || record.inc < inc) {
+    record = { inc, floor: 0, results: new Map() };
+    s.taken.set(id, record);
   }
   // The update is from an earlier incarnation, which no longer waits for any response.
-  if (taken.inc > inc) return { inc, floor: Infinity, results: new Map() };
-  if (floor > taken.floor) {
-    taken.floor = floor;
-    for (const nth of taken.results.keys()) if (nth < floor) taken.results.delete(nth);
+  if (record.inc > inc) return { inc, floor: Infinity, results: new Map() };
+  if (floor > record.floor) {
+    record.floor = floor;
+    for (const nth of record.results.keys()) if (nth < floor) record.results.delete(nth);
   }
-  return taken;
+  return record;
 }
 
 /** Sends the result of an update that created no version to the node where it originated. */
-export function tell(s: Core, by: By, result: Result): void {
+export function sendResult(s: Core, by: UpdateOrigin, result: Result): void {
   const { chain } = s;
   if (chain === undefined) return;
-  takenOf(s, by).results.set(by.nth, result);
-  if (isOwn(s, by)) settle(s, by.nth, result);
+  getDedupRecord(s, by).results.set(by.nth, result);
+  if (isLocal(s, by)) completeUpdate(s, by.nth, result);
   else if (chain.members[by.id]?.inc === by.inc)
     s.out.send(by.id, { kind: 'TOLD', epoch: chain.view.epoch, nth: by.nth, result }, 0);
 }
 
-export function onTold(s: Core, _from: NodeRef, { nth, result }: Told): void {
-  settle(s, nth, result);
+export function onForwardResult(s: Core, _from: NodeRef, { nth, result }: ForwardResult): void {
+  completeUpdate(s, nth, result);
 }
 
-function isOwn({ self }: Core, { id, inc }: By): boolean {
+function isLocal({ self }: Core, { id, inc }: UpdateOrigin): boolean {
   return id === self.id && inc === self.inc;
 }
 
 /** Responds to the local client that submitted the update. */
-function settle(s: Core, nth: number, result: Result): void {
-  const own = s.updates.get(nth);
-  if (own === undefined) return;
+function completeUpdate(s: Core, nth: number, result: Result): void {
+  const pending = s.updates.get(nth);
+  if (pending === undefined) return;
   s.updates.delete(nth);
-  answer(s, own.id, result);
+  respond(s, pending.id, result);
 }
 
 /** CQ-4, CQ-5: handles a version that arrives from the predecessor. */
 export function onPut(s: Core, from: NodeRef, m: Put): void {
   const { chain } = s;
   if (chain === undefined || chain.before !== from.id) return;
-  const { version } = cleanOf(s, m.key);
+  const { version } = cleanVersion(s, m.key);
   if (compareVersions(m.version, version) <= 0) {
     s.out.send(from.id, cleanMessage(s, m.key, version), 0);
     return;
   }
-  const newest = newestOf(s, m.key).version;
+  const newest = newestVersion(s, m.key).version;
   if (compareVersions(m.version, newest) <= 0) return;
   // An earlier version is missing and will be retransmitted. A shadow may skip it because the state transfer covers it.
   if (chain.full && m.version.n > newest.n + 1) return;
-  takenOf(s, m.by).results.set(m.by.nth, null);
-  take(s, m.key, m);
+  getDedupRecord(s, m.by).results.set(m.by.nth, null);
+  storeDirty(s, m.key, m);
 }
 
-function take(s: Core, key: Key, { version, value, by, result }: Update): void {
+function storeDirty(s: Core, key: Key, { version, value, by, result }: Update): void {
   const { chain } = s;
   if (chain === undefined) return;
-  const own = isOwn(s, by) ? s.updates.get(by.nth) : undefined;
-  if (own !== undefined) own.placed = true;
-  if (!s.store.has(key)) s.store.set(key, NOTHING);
+  const pending = isLocal(s, by) ? s.updates.get(by.nth) : undefined;
+  if (pending !== undefined) pending.placed = true;
+  if (!s.store.has(key)) s.store.set(key, UNWRITTEN);
   const dirty = s.dirty.get(key) ?? { updates: [], sentUs: s.nowUs };
   dirty.updates = [...dirty.updates, { version, value, by, result }];
   s.dirty.set(key, dirty);
   if (s.out.quiet !== true)
     s.out.event({ type: 'take', key, ts: printVersion(version), detail: { version, value } });
-  passOn(s, key, dirty.updates.slice(-1));
+  propagate(s, key, dirty.updates.slice(-1));
 }
 
 /** Forwards versions to the successor. CQ-6: the last node, which may be a shadow, marks them clean immediately. */
-function passOn(s: Core, key: Key, updates: readonly Update[]): void {
+function propagate(s: Core, key: Key, updates: readonly Update[]): void {
   const { chain } = s;
   if (chain === undefined) return;
   const { epoch } = chain.view;
   if (chain.after !== undefined)
     for (const update of updates)
       s.out.send(chain.after, { kind: 'PUT', epoch, key, ...update }, 0);
-  const alone = chain.tail === s.self.id && s.config.bugs.has('shadow-not-counted');
-  if (chain.after === undefined || alone) makeClean(s, key, newestOf(s, key).version);
+  const ignoresShadow = chain.tail === s.self.id && s.config.bugs.has('shadow-not-counted');
+  if (chain.after === undefined || ignoresShadow) makeClean(s, key, newestVersion(s, key).version);
 }
 
 /** Retransmits all dirty versions of a key to the successor. */
-export function passAgain(s: Core, key: Key): void {
+export function retransmitDirty(s: Core, key: Key): void {
   const dirty = s.dirty.get(key);
   if (dirty === undefined || s.config.bugs.has('not-sent-again')) return;
   dirty.sentUs = s.nowUs;
-  passOn(s, key, dirty.updates);
+  propagate(s, key, dirty.updates);
 }
 
 /** CQ-7: marks versions clean when the successor acknowledges them. */
@@ -175,7 +184,7 @@ function makeClean(s: Core, key: Key, upTo: Version): void {
   if (s.out.quiet !== true)
     s.out.event({ type: 'clean', key, ts: printVersion(last.version), detail: last.version });
   if (chain.before !== undefined) s.out.send(chain.before, cleanMessage(s, key, last.version), 0);
-  for (const { by, result } of clean) if (isOwn(s, by)) settle(s, by.nth, result);
+  for (const { by, result } of clean) if (isLocal(s, by)) completeUpdate(s, by.nth, result);
   s.woken.push(key);
 }
 

@@ -1,5 +1,5 @@
 /** A version of a key: a number and the epoch of the head that assigned it. Every update has a unique version. */
-import type { Form } from '../../codec/forms.ts';
+import type { Codec } from '../../codec/forms.ts';
 import type { Bytes, NodeId, Result } from '../../../base/operation.ts';
 import { VERSION } from '../message-codec.ts';
 
@@ -10,7 +10,7 @@ export interface Version {
 }
 
 /** The version of a key that has never been written. */
-export const NEVER: Version = { n: 0, epoch: 0 };
+export const INITIAL_VERSION: Version = { n: 0, epoch: 0 };
 
 /** Returns a positive number if `a` is newer than `b`. */
 export function compareVersions(a: Version, b: Version): number {
@@ -22,7 +22,7 @@ export function printVersion({ n, epoch }: Version): string {
   return epoch > 1 ? `${n}/${epoch}` : String(n);
 }
 
-export const VERSIONED: Form<Version> = {
+export const KEY_VERSION: Codec<Version> = {
   write(w, { n, epoch }) {
     w.uint(n);
     w.uint(epoch);
@@ -31,7 +31,7 @@ export const VERSIONED: Form<Version> = {
 };
 
 /** A value and its version. */
-export interface Held {
+export interface VersionedValue {
   readonly version: Version;
   readonly value: Bytes | null;
 }
@@ -39,7 +39,7 @@ export interface Held {
 /**
  * The origin of an update: the `nth` update of a node's incarnation, which no longer waits for updates below `floor`.
  */
-export interface By {
+export interface UpdateOrigin {
   readonly id: NodeId;
   readonly inc: number;
   readonly nth: number;
@@ -47,8 +47,8 @@ export interface By {
 }
 
 /** A dirty version that is propagating down the chain. */
-export interface Update extends Held {
-  readonly by: By;
+export interface Update extends VersionedValue {
+  readonly by: UpdateOrigin;
   /** The result that the client receives once the version is clean. */
   readonly result: Result;
 }

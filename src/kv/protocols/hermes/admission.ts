@@ -2,25 +2,25 @@
 import type { Command, Result } from '../../../base/operation.ts';
 import { EXPIRED } from '../in-view.ts';
 import { DONE } from '../results.ts';
-import { answer, answerRead, noteRead, refusal, reply } from './answers.ts';
+import { respond, respondToRead, emitRead, unavailableError, reply } from './answers.ts';
 import { issue } from './coordinator.ts';
 import { track } from './deadlines.ts';
-import { type Writing, evaluate } from '../evaluate.ts';
+import { type UpdateCommand, evaluate } from '../evaluate.ts';
 import { enqueue } from './queue.ts';
 import {
   type Core,
-  type Installed,
-  type KeyRec,
+  type InstalledView,
+  type KeyRecord,
   type Request,
-  operational,
-  recordOf,
+  isOperational,
+  getOrCreateRecord,
   touch,
 } from './state.ts';
 
 export function onRequest(s: Core, id: number, command: Command, deadlineUs: number): void {
   if (s.out.quiet !== true)
     s.out.event({ type: 'invoke', key: command.key, op: id, detail: command.f });
-  if (!mayAdmit(s, command)) reply(s, id, refusal(s));
+  if (!mayAdmit(s, command)) reply(s, id, unavailableError(s));
   else if (deadlineUs <= s.nowUs) reply(s, id, EXPIRED);
   else if (command.f === 'get') onRead(s, id, command, deadlineUs);
   else onUpdate(s, id, command, deadlineUs);
@@ -30,19 +30,19 @@ export function onRequest(s: Core, id: number, command: Command, deadlineUs: num
 function mayAdmit(s: Core, command: Command): boolean {
   const fullMember = s.installed?.full === true;
   if (s.bugs['complete-on-higher-val'] && command.f !== 'get') return fullMember;
-  return operational(s);
+  return isOperational(s);
 }
 
 function onRead(s: Core, id: number, command: Command, deadlineUs: number): void {
   s.counters.reads++;
   const rec = s.keys.get(command.key);
-  if (rec === undefined) answerAbsent(s, id, command);
-  else if (rec.state === 'V' || s.bugs['read-while-invalid']) answerRead(s, rec, id);
-  else wait(s, newRequest(id, command, deadlineUs, rec));
+  if (rec === undefined) respondAbsent(s, id, command);
+  else if (rec.state === 'V' || s.bugs['read-while-invalid']) respondToRead(s, rec, id);
+  else queueRequest(s, newRequest(id, command, deadlineUs, rec));
 }
 
 /** A key that has never been written is Valid and absent. Reading it does not create a record. */
-function answerAbsent(s: Core, id: number, command: Command): void {
+function respondAbsent(s: Core, id: number, command: Command): void {
   if (s.out.quiet !== true) {
     const detail = { leaseLeftUs: s.leaseUntilUs - s.nowUs };
     s.out.event({ type: 'read', key: command.key, ts: '0', state: 'V', op: id, detail });
@@ -53,18 +53,18 @@ function answerAbsent(s: Core, id: number, command: Command): void {
 const ABSENT: Result = { type: 'value', value: null };
 
 function onUpdate(s: Core, id: number, command: Command, deadlineUs: number): void {
-  const rec = recordOf(s, command.key);
+  const rec = getOrCreateRecord(s, command.key);
   const request = newRequest(id, command, deadlineUs, rec);
   const first = rec.waiting === undefined || rec.waiting.updates.length === 0;
-  if (!first || !admit(s, s.installed as Installed, rec, [request])) wait(s, request);
+  if (!first || !admit(s, s.installed as InstalledView, rec, [request])) queueRequest(s, request);
   else if (request.phase !== 'done') track(s, request);
 }
 
-function newRequest(id: number, command: Command, deadlineUs: number, rec: KeyRec): Request {
+function newRequest(id: number, command: Command, deadlineUs: number, rec: KeyRecord): Request {
   return { id, command, deadlineUs, rec, phase: 'waiting', attempts: 0, retryAtUs: 0 };
 }
 
-function wait(s: Core, request: Request): void {
+function queueRequest(s: Core, request: Request): void {
   if (!enqueue(s, request)) return;
   track(s, request);
   touch(s, request.rec);
@@ -74,7 +74,12 @@ function wait(s: Core, request: Request): void {
  * Issues or completes an update if the key's state allows it. `clients` are the requests that the update represents; if
  * several writes are coalesced, the last one supplies the value.
  */
-export function admit(s: Core, installed: Installed, rec: KeyRec, clients: Request[]): boolean {
+export function admit(
+  s: Core,
+  installed: InstalledView,
+  rec: KeyRecord,
+  clients: Request[],
+): boolean {
   const { command } = clients.at(-1) as Request;
   if (command.f === 'get' || rec.pend !== undefined) return false;
   if (command.f === 'set') {
@@ -90,9 +95,9 @@ export function admit(s: Core, installed: Installed, rec: KeyRec, clients: Reque
 /** Evaluates the command on the local value within this step. An update that writes nothing is a read (R-3.1). */
 function readModifyWrite(
   s: Core,
-  installed: Installed,
-  rec: KeyRec,
-  command: Writing,
+  installed: InstalledView,
+  rec: KeyRecord,
+  command: UpdateCommand,
   clients: Request[],
 ): void {
   const { next, result } = evaluate(command, rec.value, s.options.maxValueBytes);
@@ -102,9 +107,9 @@ function readModifyWrite(
   }
   // A node without a lease gets here only with the injected bug `complete-on-higher-val`, which lets it write but not
   // read.
-  const serving = operational(s);
+  const serving = isOperational(s);
   for (const client of clients) {
-    if (serving) noteRead(s, rec, client.id);
-    answer(s, client, serving ? result : refusal(s));
+    if (serving) emitRead(s, rec, client.id);
+    respond(s, client, serving ? result : unavailableError(s));
   }
 }

@@ -1,31 +1,31 @@
 /** Responses to clients, at most one per request, and the events that describe them. */
 import { DEFINITE } from '../../../base/outcomes.ts';
 import type { Result } from '../../../base/operation.ts';
-import { refusalAt } from '../in-view.ts';
+import { unavailableErrorFor } from '../in-view.ts';
 import type { ProtocolEvent } from '../machine.ts';
-import { type Core, type KeyRec, type Request, stateName } from './state.ts';
+import { type Core, type KeyRecord, type Request, stateName } from './state.ts';
 import { type Ts, printTs } from './timestamp.ts';
 
 /** Emits an event about a key. It does nothing if events are disabled. */
-export function note(
+export function emitEvent(
   s: Core,
   type: string,
-  rec: KeyRec,
+  rec: KeyRecord,
   ts: Ts = rec.ts,
   op?: number,
   detail?: unknown,
 ): void {
   if (s.out.quiet === true) return;
-  const event: Noted = { type, key: rec.key, ts: printTs(ts), state: stateName(rec) };
+  const event: MutableEvent = { type, key: rec.key, ts: printTs(ts), state: stateName(rec) };
   if (op !== undefined) event.op = op;
   if (detail !== undefined) event.detail = detail;
   s.out.event(event);
 }
 
-type Noted = { -readonly [K in keyof ProtocolEvent]: ProtocolEvent[K] };
+type MutableEvent = { -readonly [K in keyof ProtocolEvent]: ProtocolEvent[K] };
 
 /** Responds to a request unless it has already completed. */
-export function answer(s: Core, request: Request, result: Result): void {
+export function respond(s: Core, request: Request, result: Result): void {
   if (request.phase === 'done') return;
   retire(s, request);
   reply(s, request.id, result);
@@ -39,31 +39,31 @@ export function retire(s: Core, request: Request): void {
 
 /** Responds to a request that was never tracked. */
 export function reply(s: Core, id: number, result: Result): void {
-  if (s.out.quiet !== true) s.out.event({ type: 'reply', op: id, detail: outcomeOf(result) });
+  if (s.out.quiet !== true) s.out.event({ type: 'reply', op: id, detail: toReplyDetail(result) });
   s.out.reply(id, result, 0);
 }
 
 /** Returns the error for a request that this node cannot serve. */
-export function refusal(s: Core): Result {
-  return refusalAt(s.installed, s.lost);
+export function unavailableError(s: Core): Result {
+  return unavailableErrorFor(s.installed, s.lost);
 }
 
 /** Completes a read with the current value. */
-export function answerRead(s: Core, rec: KeyRec, id: number): void {
-  noteRead(s, rec, id);
+export function respondToRead(s: Core, rec: KeyRecord, id: number): void {
+  emitRead(s, rec, id);
   reply(s, id, { type: 'value', value: rec.value });
 }
 
 /** Records that a request read the current value, which applies to reads and to updates that wrote nothing. */
-export function noteRead(s: Core, rec: KeyRec, id: number): void {
+export function emitRead(s: Core, rec: KeyRecord, id: number): void {
   if (s.out.quiet === true) return;
-  note(s, 'read', rec, rec.ts, id, { leaseLeftUs: s.leaseUntilUs - s.nowUs });
+  emitEvent(s, 'read', rec, rec.ts, id, { leaseLeftUs: s.leaseUntilUs - s.nowUs });
 }
 
 /** The outcome of a request, as recorded for the ghost state. */
-export type Told = { readonly outcome: 'ok' | 'fail' | 'info' };
+export type ReplyDetail = { readonly outcome: 'ok' | 'fail' | 'info' };
 
-function outcomeOf(result: Result): Told {
+function toReplyDetail(result: Result): ReplyDetail {
   if (result.type === 'mismatch') return { outcome: 'fail' };
   if (result.type !== 'error') return { outcome: 'ok' };
   return { outcome: DEFINITE.has(result.code) ? 'fail' : 'info' };

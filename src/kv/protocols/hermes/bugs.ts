@@ -1,8 +1,8 @@
 /**
  * The injectable bugs of Hermes. Each disables one rule, at the line that enforces it, and the checkers must detect
- * every one of them. `zoo` is the number in the bug table of docs/internals/protocol.md.
+ * every one of them. `zoo` is the number in the table of docs/reference/bugs.md.
  */
-import { type BugInfo, WAITS_FOR_EVER } from '../bug-info.ts';
+import { type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
 import type { Config } from '../machine.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 
@@ -270,7 +270,7 @@ export const HERMES_BUGS = [
     breaks: 'a superseded write ignores the VAL of its own timestamp',
     anomaly: 'no incorrect value, but the key is blocked and its requests time out',
     smallest: '3 nodes, 2 writes, 1 removal: no further progress',
-    explore: WAITS_FOR_EVER,
+    explore: LIVENESS_ONLY,
     run: { cannot: 'requires a view change; without one, the key recovers' },
   },
   {
@@ -280,7 +280,7 @@ export const HERMES_BUGS = [
       'an Invalid node does not send its newer update in response to a stale, retransmitted INV',
     anomaly: 'no incorrect value, but a read blocks forever',
     smallest: '3 nodes, 2 writes, 1 removal: no further progress',
-    explore: WAITS_FOR_EVER,
+    explore: LIVENESS_ONLY,
     run: { cannot: 'requires a view change that removes the coordinator of the newer update' },
   },
   {
@@ -289,7 +289,7 @@ export const HERMES_BUGS = [
     breaks: 'a read-modify-write with an undecided outcome does not trigger a replay of its key',
     anomaly: 'no incorrect value, but the request blocks until its deadline',
     smallest: '2 nodes, 2 read-modify-writes, 1 lost VAL: no further progress',
-    explore: WAITS_FOR_EVER,
+    explore: LIVENESS_ONLY,
     run: { cannot: 'the result is an indeterminate operation, which any history allows' },
   },
 ] as const satisfies readonly BugInfo[];
@@ -300,7 +300,7 @@ export type HermesBug = (typeof HERMES_BUGS | typeof MEMBERSHIP_BUGS)[number]['n
 export type HermesBugs = Readonly<Record<HermesBug, boolean>>;
 
 /** Returns the bugs that a configuration enables, ignoring those of other protocols. */
-export function bugsOf(config: Config): HermesBugs {
+export function enabledBugs(config: Config): HermesBugs {
   const all = [...HERMES_BUGS, ...MEMBERSHIP_BUGS];
   const entries = all.map(({ name }) => [name, config.bugs.has(name)]);
   return Object.fromEntries(entries) as HermesBugs;

@@ -3,7 +3,7 @@
  * start at 16. Decoding never throws; it returns `undefined` for invalid input.
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
-import { BOOL, type Form, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
+import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
 import { VERSION } from '../message-codec.ts';
 import type { MessageCodec } from '../protocol.ts';
 import { REF } from '../view-codec.ts';
@@ -19,7 +19,7 @@ const CHUNK = 20;
 const CURSOR = nullable(LATIN1);
 
 const RMW = 1;
-const AGAIN = 2;
+const RESENT = 2;
 const VALID = 2;
 
 export const hermesCodec: MessageCodec<HermesMessage> = {
@@ -29,7 +29,7 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
     switch (m.kind) {
       case 'INV':
         writeHead(w, m);
-        w.u8((m.rmw ? RMW : 0) | (m.re ? AGAIN : 0));
+        w.u8((m.rmw ? RMW : 0) | (m.re ? RESENT : 0));
         w.maybeBytes(m.value);
         return INV;
       case 'ACK':
@@ -44,7 +44,7 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
         CURSOR.write(w, m.cursor);
         return CHUNK_REQ;
       case 'CHUNK':
-        PART.write(w, m);
+        CHUNK_BODY.write(w, m);
         return CHUNK;
     }
   },
@@ -62,7 +62,7 @@ function writeHead(w: Writer, m: KeyMessage): void {
 }
 
 /** This codec runs for every message, so it is written by hand, which is faster than `struct`. */
-export const TS: Form<Ts> = {
+export const TS: Codec<Ts> = {
   write(w, { v, c, g }) {
     w.uint(v);
     w.uint(c);
@@ -82,7 +82,7 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
     case CHUNK_REQ:
       return { kind: 'CHUNK_REQ', epoch: r.uint(), cursor: CURSOR.read(r) };
     case CHUNK:
-      return { kind: 'CHUNK', ...PART.read(r) };
+      return { kind: 'CHUNK', ...CHUNK_BODY.read(r) };
     default:
       return undefined;
   }
@@ -93,14 +93,14 @@ function readInv(r: Reader): Inv {
   const epoch = r.uint();
   const ts = TS.read(r);
   const flags = r.u8();
-  if (flags > (RMW | AGAIN)) r.failed = true;
-  const value = r.maybeKept();
+  if (flags > (RMW | RESENT)) r.failed = true;
+  const value = r.maybeCopiedBytes();
   const rmw = (flags & RMW) !== 0;
-  const re = (flags & AGAIN) !== 0;
+  const re = (flags & RESENT) !== 0;
   return { kind: 'INV', key, epoch, ts, rmw, value, re };
 }
 
-const ITEM: Form<ChunkItem> = {
+const ITEM: Codec<ChunkItem> = {
   write(w, { key, ts, value, rmw, valid, lastWriter }) {
     w.latin1(key);
     TS.write(w, ts);
@@ -109,14 +109,14 @@ const ITEM: Form<ChunkItem> = {
     REF.write(w, lastWriter);
   },
   read(r) {
-    const [key, ts, value, flags] = [r.latin1(), TS.read(r), r.maybeKept(), r.u8()];
+    const [key, ts, value, flags] = [r.latin1(), TS.read(r), r.maybeCopiedBytes(), r.u8()];
     if (flags > (RMW | VALID)) r.failed = true;
     const [rmw, valid] = [(flags & RMW) !== 0, (flags & VALID) !== 0];
     return { key, ts, value, rmw, valid, lastWriter: REF.read(r) };
   },
 };
 
-const PART = struct<Omit<Chunk, 'kind'>>({
+const CHUNK_BODY = struct<Omit<Chunk, 'kind'>>({
   epoch: UINT,
   cursor: CURSOR,
   next: CURSOR,

@@ -2,10 +2,10 @@
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Key } from '../../../base/operation.ts';
 import type { Protocol } from '../protocol.ts';
-import { means } from './means.ts';
+import { explainViolation } from './means.ts';
 import { HERMES_OPTIONS } from './options.ts';
 import type { CoreHolder } from './invariants.ts';
-import { tell } from '../membership/tell.ts';
+import { annotateEvent } from '../membership/tell.ts';
 import { type Core, stateName } from './state.ts';
 import { HERMES_TIMING } from './timing.ts';
 import { printTs } from './timestamp.ts';
@@ -18,8 +18,8 @@ export const COMMON = {
   survives: { data: 'memory', clocks: 'leases' },
   converges: true,
   hasLeader: true,
-  tell,
-  means,
+  annotate: annotateEvent,
+  explainViolation,
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
 

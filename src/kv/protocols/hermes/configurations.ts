@@ -1,6 +1,6 @@
 /** The small Hermes configurations that have been explored exhaustively, with their state counts. */
 
-export interface Row {
+export interface ExploredConfiguration {
   readonly name: string;
   /** The number of distinct states in the abstract model that was used to design the protocol's rules. */
   readonly rules: number;
@@ -12,7 +12,7 @@ export interface Row {
  * The explored configurations; docs/internals/protocol.md lists the rules that they cover. The abstract model had one
  * key, different ghost state, no retransmitted INVs and no reduction, so its counts are comparable only in magnitude.
  */
-export const ROWS: readonly Row[] = [
+export const EXPLORED_CONFIGURATIONS: readonly ExploredConfiguration[] = [
   { name: '2-w11', rules: 557, states: 164 },
   { name: '2-r11', rules: 137, states: 57 },
   { name: '2-w11-r10', rules: 9408, states: 1479 },

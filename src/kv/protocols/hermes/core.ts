@@ -7,34 +7,34 @@ import { random } from '../../../base/random.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import { type Config, NO_EFFECTS } from '../machine.ts';
 import { KeyTable } from '../key-table.ts';
-import { UNHEARD, drop } from '../in-view.ts';
-import { bugsOf } from './bugs.ts';
+import { NO_HINTS, dropMessage } from '../in-view.ts';
+import { enabledBugs } from './bugs.ts';
 import { onAck, retransmit } from './coordinator.ts';
 import { onDeadline } from './deadlines.ts';
-import { isEarly, witness } from './early-validation.ts';
+import { usesEarlyValidation, recordWitness } from './early-validation.ts';
 import { onInv, onVal } from './follower.ts';
 import type { HermesMessage } from './messages.ts';
-import { optionsOf } from './options.ts';
+import { resolveOptions } from './options.ts';
 import { onReplay, onRetry } from './settle.ts';
 import {
   COUNTERS,
   type Core,
   type Counter,
-  type Installed,
-  type KeyRec,
+  type InstalledView,
+  type KeyRecord,
   STATE_NAMES,
-  recordOf,
+  getOrCreateRecord,
 } from './state.ts';
 import { ZERO, compareTs, compareVersions } from './timestamp.ts';
 import { TRANSFER_TIMER, onChunk, onChunkRequest, onTransferTimer } from './transfer.ts';
 
 /** Creates a node that has no keys and is not in a view. */
 export function newCore(config: Config<HermesTiming>, incarnation: number): Core {
-  const bugs = bugsOf(config);
+  const bugs = enabledBugs(config);
   return {
     config,
     self: { id: config.self, inc: incarnation },
-    options: optionsOf(config),
+    options: resolveOptions(config),
     bugs,
     compare: bugs['no-tie-break'] ? compareVersions : compareTs,
     random: config.seed === undefined ? undefined : random(`${config.seed}/${config.self}`),
@@ -58,20 +58,20 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
     lastInv: ZERO,
     nowUs: 0,
     out: NO_EFFECTS,
-    hints: UNHEARD,
+    hints: NO_HINTS,
   };
 }
 
 /** Dispatches a message. `from` must be a member of the installed view. */
-function handle(s: Core, installed: Installed, from: NodeRef, m: HermesMessage): void {
+function handle(s: Core, installed: InstalledView, from: NodeRef, m: HermesMessage): void {
   switch (m.kind) {
     case 'INV':
       s.lastInv = m.ts;
-      return onInv(s, installed, from, m, recordOf(s, m.key));
+      return onInv(s, installed, from, m, getOrCreateRecord(s, m.key));
     case 'ACK': {
       const known = s.keys.get(m.key);
       if (known !== undefined) onAck(s, installed, from, m, known);
-      if (s.options.o3 && !m.sup) early(s, installed, from, m, known);
+      if (s.options.o3 && !m.sup) onBroadcastAck(s, installed, from, m, known);
       return;
     }
     case 'VAL': {
@@ -87,27 +87,28 @@ function handle(s: Core, installed: Installed, from: NodeRef, m: HermesMessage):
 }
 
 /** O3: an acknowledgement may arrive before the corresponding INV (R-8.1). */
-function early(
+function onBroadcastAck(
   s: Core,
-  installed: Installed,
+  installed: InstalledView,
   from: NodeRef,
   m: Extract<HermesMessage, { kind: 'ACK' }>,
-  known: KeyRec | undefined,
+  known: KeyRecord | undefined,
 ): void {
-  if (isEarly(s, false)) witness(s, installed, known ?? recordOf(s, m.key), m.ts, from.id);
+  if (usesEarlyValidation(s, false))
+    recordWitness(s, installed, known ?? getOrCreateRecord(s, m.key), m.ts, from.id);
 }
 
 /** Handles a peer's message, or drops it unless both its epoch and its sender belong to the installed view (R-2.1). */
 export function onMessage(s: Core, from: NodeRef, m: HermesMessage): void {
   const { installed } = s;
-  const sender = installed === undefined ? undefined : senderOf(s, installed, from, m);
-  if (installed === undefined || sender === undefined) drop(s, installed, from, m);
+  const sender = installed === undefined ? undefined : resolveSender(s, installed, from, m);
+  if (installed === undefined || sender === undefined) dropMessage(s, installed, from, m);
   else handle(s, installed, sender, m);
 }
 
-function senderOf(
+function resolveSender(
   s: Core,
-  installed: Installed,
+  installed: InstalledView,
   from: NodeRef,
   m: HermesMessage,
 ): NodeRef | undefined {
@@ -135,7 +136,9 @@ export function onTimer(s: Core, timer: string): void {
   KEY_TIMERS[timer.slice(0, space)]?.(s, installed, rec);
 }
 
-const KEY_TIMERS: Readonly<Record<string, (s: Core, installed: Installed, rec: KeyRec) => void>> = {
+const KEY_TIMERS: Readonly<
+  Record<string, (s: Core, installed: InstalledView, rec: KeyRecord) => void>
+> = {
   retransmit,
   replay: onReplay,
   retry: (s, _installed, rec) => onRetry(s, rec),

@@ -3,14 +3,14 @@
  * another view.
  */
 import type { Protocol } from '../protocol.ts';
-import { replicaOf } from '../replica.ts';
+import { composeReplica } from '../replica.ts';
 import { scriptedMembership, type ScriptedCommand } from '../scripted-membership.ts';
 import { HERMES_BUGS } from './bugs.ts';
 import { hermesCodec } from './codec.ts';
 import { COMMON } from './common.ts';
 import { PUBLISHED } from './findings.ts';
 import type { HermesGhost } from './ghost.ts';
-import { type HermesMessage, showMessage } from './messages.ts';
+import { type HermesMessage, formatMessage } from './messages.ts';
 import { type ReplicaState, HERMES_DATA } from './replica.ts';
 import { DATA_PATH_SCRIPT } from './script-words.ts';
 
@@ -25,11 +25,11 @@ export const hermesDataPath: Protocol<
   name: 'hermes-fixed',
   revision: 1,
   about: 'the data path of hermes, without membership',
-  machine: replicaOf(HERMES_DATA, scriptedMembership),
+  machine: composeReplica(HERMES_DATA, scriptedMembership),
   messages: hermesCodec,
   records: { encode() {}, decode: () => undefined },
   bugs: HERMES_BUGS,
   published: PUBLISHED,
-  show: showMessage,
+  show: formatMessage,
   script: DATA_PATH_SCRIPT,
 };

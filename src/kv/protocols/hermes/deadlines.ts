@@ -6,7 +6,7 @@
  */
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
-import { answer, retire } from './answers.ts';
+import { respond, retire } from './answers.ts';
 import { remove, withdraw } from './queue.ts';
 import { type Core, type Request, touch } from './state.ts';
 
@@ -52,7 +52,7 @@ export function onDeadline(s: Core): void {
 function expire(s: Core, request: Request): void {
   const definite = detach(s, request);
   s.counters[definite ? 'expired' : 'unknown']++;
-  answer(
+  respond(
     s,
     request,
     definite

@@ -4,13 +4,20 @@
  * must not expose one before its coordinator knows the outcome (R-8.3).
  */
 import type { NodeId } from '../../../base/operation.ts';
-import { note } from './answers.ts';
-import { ones } from './coordinator.ts';
-import { type Core, type Installed, type KeyRec, type Tally, become, touch } from './state.ts';
+import { emitEvent } from './answers.ts';
+import { popcount } from './coordinator.ts';
+import {
+  type Core,
+  type InstalledView,
+  type KeyRecord,
+  type WitnessSet,
+  setState,
+  touch,
+} from './state.ts';
 import type { Ts } from './timestamp.ts';
 
 /** Reports whether O3 applies to the update. */
-export function isEarly(s: Core, rmw: boolean): boolean {
+export function usesEarlyValidation(s: Core, rmw: boolean): boolean {
   return s.options.o3 && (!rmw || s.bugs['o3-validates-rmw']);
 }
 
@@ -18,7 +25,13 @@ export function isEarly(s: Core, rmw: boolean): boolean {
  * Records that member `id` held `ts` in this epoch, because it acknowledged it without `sup` or sent an INV for it.
  * This may happen before the update itself arrives. Only the highest timestamp of each key is tracked.
  */
-export function witness(s: Core, installed: Installed, rec: KeyRec, ts: Ts, id: NodeId): void {
+export function recordWitness(
+  s: Core,
+  installed: InstalledView,
+  rec: KeyRecord,
+  ts: Ts,
+  id: NodeId,
+): void {
   const order = s.compare(ts, rec.ts);
   if (order < 0 || (order === 0 && rec.state === 'V')) return;
   let tally = rec.tally;
@@ -32,12 +45,14 @@ export function witness(s: Core, installed: Installed, rec: KeyRec, ts: Ts, id: 
   validateEarly(s, installed, rec, tally);
 }
 
-function validateEarly(s: Core, installed: Installed, rec: KeyRec, tally: Tally): void {
-  if (rec.state !== 'I' || s.compare(tally.ts, rec.ts) !== 0 || !isEarly(s, rec.rmw)) return;
-  const absent = ones(installed.othersLow & ~tally.low) + ones(installed.othersHigh & ~tally.high);
-  if (absent > (s.bugs['o3-one-ack-too-few'] ? 1 : 0)) return;
+function validateEarly(s: Core, installed: InstalledView, rec: KeyRecord, tally: WitnessSet): void {
+  if (rec.state !== 'I' || s.compare(tally.ts, rec.ts) !== 0 || !usesEarlyValidation(s, rec.rmw))
+    return;
+  const missing =
+    popcount(installed.othersLow & ~tally.low) + popcount(installed.othersHigh & ~tally.high);
+  if (missing > (s.bugs['o3-one-ack-too-few'] ? 1 : 0)) return;
   rec.tally = undefined;
-  become(s, rec, 'V', rec.pend);
-  note(s, 'validate', rec);
+  setState(s, rec, 'V', rec.pend);
+  emitEvent(s, 'validate', rec);
   touch(s, rec);
 }

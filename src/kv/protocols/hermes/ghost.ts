@@ -5,14 +5,14 @@
  * Violations that are evident from a single event are stored in `broken` and reported by `invariants.ts`.
  */
 import type { Bytes, Key, NodeId, NodeRef } from '../../../base/operation.ts';
-import { within } from '../../../base/within.ts';
-import { ghostOf } from '../ghosts.ts';
+import { getOrCreate } from '../../../base/within.ts';
+import { plainGhost } from '../ghosts.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import type { View } from '../membership.ts';
-import type { Told } from './answers.ts';
+import type { ReplyDetail } from './answers.ts';
 import {
   type MembershipGhost,
-  breaks,
+  recordViolation,
   onChosen,
   onGrant,
   onLease,
@@ -48,7 +48,7 @@ export interface GhostUpdate {
 }
 
 /** The range of epochs in which an incarnation held a timestamp. `to` is −1 if it still does. */
-interface Held {
+interface HeldRange {
   readonly ts: string;
   readonly from: number;
   to: number;
@@ -57,7 +57,7 @@ interface Held {
 export interface GhostKey {
   readonly updates: Map<string, GhostUpdate>;
   /** The timestamps that each incarnation has held, in order. */
-  readonly held: Map<string, Held[]>;
+  readonly held: Map<string, HeldRange[]>;
   /** The highest timestamp that was completed or read. */
   seen: Ts;
   /** The highest timestamp that was completed. */
@@ -87,7 +87,7 @@ export interface HermesGhost extends MembershipGhost {
   readonly ops: Map<string, GhostOp>;
 }
 
-export const hermesGhost = ghostOf<HermesGhost>(
+export const hermesGhost = plainGhost<HermesGhost>(
   () => ({
     nodes: new Map(),
     views: new Map(),
@@ -104,13 +104,13 @@ export const hermesGhost = ghostOf<HermesGhost>(
 
 /** Returns the latest view that any node has installed. */
 export function latestView(g: HermesGhost): View | undefined {
-  return latestOf(g.views);
+  return highestView(g.views);
 }
 
 /**
  * Returns the view with the highest epoch. Views are only ever added, so the result is cached by the size of the map.
  */
-export function latestOf(views: ReadonlyMap<number, View>): View | undefined {
+export function highestView(views: ReadonlyMap<number, View>): View | undefined {
   const known = latest.get(views);
   if (known?.of === views.size) return known.view;
   const view = views.get(Math.max(0, ...views.keys()));
@@ -128,9 +128,11 @@ const latest = new WeakMap<ReadonlyMap<number, View>, { of: number; view: View |
 export function isClean(g: HermesGhost, key: GhostKey, update: GhostUpdate): boolean {
   if (update.clean) return true;
   const coordinator = update.rmw ? undefined : ownerOf(update.ts.c);
-  const isSo = (epoch: number): boolean => isCleanIn(g, key, update.ts, epoch, coordinator);
+  const isCleanInEpoch = (epoch: number): boolean =>
+    isCleanIn(g, key, update.ts, epoch, coordinator);
   // The latest view is checked first because it almost always matches.
-  update.clean = isSo(latestView(g)?.epoch ?? 0) || [...g.views.keys()].some(isSo);
+  update.clean =
+    isCleanInEpoch(latestView(g)?.epoch ?? 0) || [...g.views.keys()].some(isCleanInEpoch);
   return update.clean;
 }
 
@@ -145,15 +147,15 @@ function isCleanIn(
   const view = g.views.get(epoch);
   if (view === undefined) return false;
   const text = printTs(ts);
-  const passed = (ref: NodeRef): boolean => {
+  const heldInEpoch = (ref: NodeRef): boolean => {
     const name = refName(ref);
     if (!(g.installs.get(name)?.includes(epoch) ?? false)) return false;
-    const still = (h: Held): boolean => h.to < 0 || h.to >= epoch || ref.id === anyEpoch;
-    const fits = (h: Held): boolean => h.ts === text && h.from <= epoch && still(h);
+    const still = (h: HeldRange): boolean => h.to < 0 || h.to >= epoch || ref.id === anyEpoch;
+    const fits = (h: HeldRange): boolean => h.ts === text && h.from <= epoch && still(h);
     // Search backwards, because the timestamp is almost always the latest.
     return key.held.get(name)?.findLast(fits) !== undefined;
   };
-  return view.full.every(passed) && view.shadow.every(passed);
+  return view.full.every(heldInEpoch) && view.shadow.every(heldInEpoch);
 }
 
 type Handler = (g: HermesGhost, node: NodeId, event: ProtocolEvent) => void;
@@ -189,19 +191,19 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   issue: onIssue,
   replay: onReplay,
   adopt(g, node, event) {
-    hold(g, node, keyOf(g, event), event);
+    recordHeld(g, node, getGhostKey(g, event), event);
   },
   commit: onCommit,
   validate(g, _node, event) {
-    const update = updateOf(g, event);
+    const update = findUpdate(g, event);
     if (update?.failed === true)
-      breaks(g, 'I7', `${event.key} ${event.ts} was validated although it failed`);
+      recordViolation(g, 'I7', `${event.key} ${event.ts} was validated although it failed`);
   },
   complete: onComplete,
   read: onRead,
   abort(g, _node, event) {
-    const update = updateOf(g, event);
-    if (update !== undefined) fails(g, event.key as Key, update);
+    const update = findUpdate(g, event);
+    if (update !== undefined) markFailed(g, event.key as Key, update);
   },
   reply: onReply,
 };
@@ -215,38 +217,38 @@ interface Issue {
 }
 
 function onIssue(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
-  const key = keyOf(g, event);
+  const key = getGhostKey(g, event);
   const { base, ts, rmw, value, ops } = event.detail as Issue;
   let before = ZERO;
   for (const id of ops) {
     const op = g.ops.get(`${node}:${id}`);
     op?.attempts.push(event.ts as string);
-    if (op !== undefined) before = later(before, op.before);
+    if (op !== undefined) before = maxTs(before, op.before);
   }
   add(g, event, key, { ts, base, rmw, value, of: event.ts as string, before });
-  hold(g, node, key, event);
+  recordHeld(g, node, key, event);
 }
 
 function onReplay(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
-  const key = keyOf(g, event);
+  const key = getGhostKey(g, event);
   const { of, ts } = event.detail as { of: Ts; ts: Ts };
   const original = key.updates.get(printTs(of));
   if (compareTs(of, ts) === 0 || original === undefined) return;
   add(g, event, key, { ...original, ts, of: original.of });
-  hold(g, node, key, event);
+  recordHeld(g, node, key, event);
 }
 
 type NewUpdate = Pick<GhostUpdate, 'ts' | 'base' | 'rmw' | 'value' | 'of' | 'before'>;
 
 function add(g: HermesGhost, event: ProtocolEvent, key: GhostKey, update: NewUpdate): void {
   const text = event.ts as string;
-  if (key.updates.has(text)) breaks(g, 'I2', `${event.key} ${text} was issued twice`);
+  if (key.updates.has(text)) recordViolation(g, 'I2', `${event.key} ${text} was issued twice`);
   const open = { completed: false, committed: false, read: false, failed: false };
   key.updates.set(text, { ...update, ...open, clean: false, raised: false });
 }
 
 /** Records that the node now holds the event's timestamp for the key. */
-function hold(g: HermesGhost, node: NodeId, key: GhostKey, event: ProtocolEvent): void {
+function recordHeld(g: HermesGhost, node: NodeId, key: GhostKey, event: ProtocolEvent): void {
   const at = g.nodes.get(node);
   if (at === undefined) return;
   const name = refName(at.ref);
@@ -255,129 +257,139 @@ function hold(g: HermesGhost, node: NodeId, key: GhostKey, event: ProtocolEvent)
   const text = event.ts as string;
   if (last !== undefined) {
     last.to = at.epoch;
-    if (compareTs(tsOf(key, text), tsOf(key, last.ts)) <= 0)
-      breaks(g, 'I3', `${event.key} went from ${last.ts} back to ${text} at ${name}`);
+    if (compareTs(resolveTs(key, text), resolveTs(key, last.ts)) <= 0)
+      recordViolation(g, 'I3', `${event.key} went from ${last.ts} back to ${text} at ${name}`);
   } else key.held.set(name, held);
   held.push({ ts: text, from: at.epoch, to: -1 });
 }
 
-function tsOf(key: GhostKey, text: string): Ts {
+function resolveTs(key: GhostKey, text: string): Ts {
   return key.updates.get(text)?.ts ?? parseTs(text);
 }
 
 function onCommit(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
-  const key = keyOf(g, event);
-  const update = updateOf(g, event);
+  const key = getGhostKey(g, event);
+  const update = findUpdate(g, event);
   if (update === undefined) return;
   const epoch = g.nodes.get(node)?.epoch ?? 0;
   if (!isCleanIn(g, key, update.ts, epoch))
-    breaks(g, 'I13', `${event.key} ${event.ts} was committed, but a member never held it`);
-  if (update.failed) breaks(g, 'I7', `${event.key} ${event.ts} was committed although it failed`);
+    recordViolation(g, 'I13', `${event.key} ${event.ts} was committed, but a member never held it`);
+  if (update.failed)
+    recordViolation(g, 'I7', `${event.key} ${event.ts} was committed although it failed`);
   const base = key.updates.get(printTs(update.base));
   if (update.rmw && base?.failed === true)
-    breaks(g, 'I7', `${event.key} ${event.ts} is based on ${printTs(update.base)}, which failed`);
-  const news = !isSolid(update) || (update.rmw && !update.committed);
+    recordViolation(
+      g,
+      'I7',
+      `${event.key} ${event.ts} is based on ${printTs(update.base)}, which failed`,
+    );
+  const isNew = !tookEffect(update) || (update.rmw && !update.committed);
   update.committed = true;
-  if (news) checkBetween(g, event.key as Key, key, update);
+  if (isNew) checkBetween(g, event.key as Key, key, update);
 }
 
 function onComplete(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
-  const key = keyOf(g, event);
-  const update = updateOf(g, event);
+  const key = getGhostKey(g, event);
+  const update = findUpdate(g, event);
   if (update === undefined) return;
   const { ops } = event.detail as { ops: readonly number[] };
   for (const id of ops) {
     const op = g.ops.get(`${node}:${id}`);
     if (op !== undefined && compareTs(op.before, update.ts) >= 0)
-      breaks(g, 'I9', `${event.key} ${event.ts} completed below ${printTs(op.before)}`);
+      recordViolation(g, 'I9', `${event.key} ${event.ts} completed below ${printTs(op.before)}`);
   }
-  const news = !isSolid(update);
+  const isNew = !tookEffect(update);
   update.completed = true;
-  key.done = later(key.done, update.ts);
-  becomeSolid(key, update);
-  if (news) checkBetween(g, event.key as Key, key, update);
+  key.done = maxTs(key.done, update.ts);
+  markEffective(key, update);
+  if (isNew) checkBetween(g, event.key as Key, key, update);
 }
 
 function onRead(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   const at = g.nodes.get(node);
   const { leaseLeftUs } = event.detail as { leaseLeftUs: number };
   if (at?.role !== 'full' || leaseLeftUs <= 0)
-    breaks(g, 'I11', `${event.key} was read at a node that is not allowed to serve requests`);
-  const key = keyOf(g, event);
-  const update = updateOf(g, event);
+    recordViolation(
+      g,
+      'I11',
+      `${event.key} was read at a node that is not allowed to serve requests`,
+    );
+  const key = getGhostKey(g, event);
+  const update = findUpdate(g, event);
   if (update === undefined) return;
   const original = key.updates.get(update.of) ?? update;
   if (original.raised && compareTs(key.floor, original.ts) >= 0)
-    breaks(g, 'I10', `${event.key}: ${update.of} was read again after a later update`);
-  const news = !isSolid(update);
+    recordViolation(g, 'I10', `${event.key}: ${update.of} was read again after a later update`);
+  const isNew = !tookEffect(update);
   update.read = true;
-  becomeSolid(key, update);
-  if (news) checkBetween(g, event.key as Key, key, update);
+  markEffective(key, update);
+  if (isNew) checkBetween(g, event.key as Key, key, update);
 }
 
 /** Reports whether the update is known to have taken effect. */
-function isSolid({ committed, completed, read }: GhostUpdate): boolean {
+function tookEffect({ committed, completed, read }: GhostUpdate): boolean {
   return committed || completed || read;
 }
 
 /** Records that an update was completed or read, so that later operations must not observe an older one. */
-function becomeSolid(key: GhostKey, update: GhostUpdate): void {
+function markEffective(key: GhostKey, update: GhostUpdate): void {
   if (compareTs(update.ts, key.seen) > 0) {
     key.seen = update.ts;
     update.raised = true;
   }
-  key.floor = later(key.floor, update.before);
+  key.floor = maxTs(key.floor, update.before);
 }
 
 /** I6: no update that took effect lies strictly between a committed read-modify-write and its base version. */
 function checkBetween(g: HermesGhost, name: Key, key: GhostKey, update: GhostUpdate): void {
   for (const other of key.updates.values()) {
     if (other.committed && other.rmw) checkPair(g, name, other, update);
-    if (update.committed && update.rmw && isSolid(other)) checkPair(g, name, update, other);
+    if (update.committed && update.rmw && tookEffect(other)) checkPair(g, name, update, other);
   }
 }
 
 function checkPair(g: HermesGhost, name: Key, rmw: GhostUpdate, x: GhostUpdate): void {
   if (compareTs(rmw.base, x.ts) >= 0 || compareTs(x.ts, rmw.ts) >= 0) return;
   const between = `between ${printTs(rmw.base)} and the read-modify-write ${printTs(rmw.ts)} that is based on it`;
-  breaks(g, 'I6', `${name} ${printTs(x.ts)} took effect ${between}`);
+  recordViolation(g, 'I6', `${name} ${printTs(x.ts)} took effect ${between}`);
 }
 
 function onReply(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   const id = `${node}:${event.op}`;
   const op = g.ops.get(id);
   if (op === undefined) {
-    breaks(g, 'I12', `request ${event.op} received two responses at ${node}`);
+    recordViolation(g, 'I12', `request ${event.op} received two responses at ${node}`);
     return;
   }
   g.ops.delete(id);
-  if ((event.detail as Told).outcome !== 'fail') return;
+  if ((event.detail as ReplyDetail).outcome !== 'fail') return;
   for (const ts of op.attempts) {
     const update = g.keys.get(op.key)?.updates.get(ts);
-    if (update !== undefined) fails(g, op.key, update);
+    if (update !== undefined) markFailed(g, op.key, update);
   }
 }
 
 /** Records that the update was reported to its client as failed. */
-function fails(g: HermesGhost, name: Key, update: GhostUpdate): void {
+function markFailed(g: HermesGhost, name: Key, update: GhostUpdate): void {
   update.failed = true;
   const text = printTs(update.ts);
-  if (isSolid(update)) breaks(g, 'I7', `${name} ${text} took effect although it failed`);
+  if (tookEffect(update))
+    recordViolation(g, 'I7', `${name} ${text} took effect although it failed`);
   for (const other of g.keys.get(name)?.updates.values() ?? [])
     if (other.committed && other.rmw && compareTs(other.base, update.ts) === 0)
-      breaks(g, 'I7', `${name} ${printTs(other.ts)} is based on ${text}, which failed`);
+      recordViolation(g, 'I7', `${name} ${printTs(other.ts)} is based on ${text}, which failed`);
 }
 
-function keyOf(g: HermesGhost, event: ProtocolEvent): GhostKey {
-  return within(g.keys, event.key as Key, () => {
+function getGhostKey(g: HermesGhost, event: ProtocolEvent): GhostKey {
+  return getOrCreate(g.keys, event.key as Key, () => {
     return { updates: new Map(), held: new Map(), seen: ZERO, done: ZERO, floor: ZERO };
   });
 }
 
-function updateOf(g: HermesGhost, event: ProtocolEvent): GhostUpdate | undefined {
+function findUpdate(g: HermesGhost, event: ProtocolEvent): GhostUpdate | undefined {
   return g.keys.get(event.key as Key)?.updates.get(event.ts as string);
 }
 
-function later(a: Ts, b: Ts): Ts {
+function maxTs(a: Ts, b: Ts): Ts {
   return compareTs(a, b) >= 0 ? a : b;
 }

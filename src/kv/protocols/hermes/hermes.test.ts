@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { HERMES_BUGS } from './bugs.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
-import { conforms } from '../protocol.case.ts';
+import { testConformance } from '../protocol.case.ts';
 import { hermes } from './hermes.ts';
 
 const { messages, records } = hermes;
@@ -52,4 +52,4 @@ test('lists each data path bug and membership bug once', () => {
 });
 
 // Views, leases and state transfer have their own simulation tests, which also cover the injectable bugs.
-conforms(hermes, { seeds: 100, bugs: false });
+testConformance(hermes, { seeds: 100, bugs: false });

@@ -3,7 +3,7 @@
  * leases and rejoining.
  */
 import type { Protocol } from '../protocol.ts';
-import { replicaOf } from '../replica.ts';
+import { composeReplica } from '../replica.ts';
 import type { AcceptorRecord } from '../membership/codec.ts';
 import type { MembershipMessage } from '../membership/messages.ts';
 import { reliableMembership } from '../membership/reliable-membership.ts';
@@ -15,7 +15,7 @@ import { hermesDataPath } from './data-path.ts';
 import { hermesCodec } from './codec.ts';
 import { PUBLISHED } from './findings.ts';
 import type { HermesGhost } from './ghost.ts';
-import { type HermesMessage, showMessage } from './messages.ts';
+import { type HermesMessage, formatMessage } from './messages.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import { HERMES_MODELS } from './models.ts';
 import { HERMES_SCRIPT } from './script-words.ts';
@@ -29,11 +29,11 @@ export const hermes: Protocol<
   HermesGhost
 > = {
   ...COMMON,
-  ...withMembership(hermesCodec, showMessage),
+  ...withMembership(hermesCodec, formatMessage),
   name: 'hermes',
   revision: 1,
   about: 'any replica serves reads and writes; data is kept in memory (ASPLOS 2020)',
-  machine: replicaOf(HERMES_DATA, reliableMembership),
+  machine: composeReplica(HERMES_DATA, reliableMembership),
   bugs: [...HERMES_BUGS, ...MEMBERSHIP_BUGS],
   published: PUBLISHED,
   script: HERMES_SCRIPT,

@@ -2,26 +2,26 @@
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 import { failure } from '../results.ts';
-import { answer } from './answers.ts';
-import { restart } from './coordinator.ts';
-import { type Core, type Installed, type KeyRec, become, touch } from './state.ts';
+import { respond } from './answers.ts';
+import { restartUpdate } from './coordinator.ts';
+import { type Core, type InstalledView, type KeyRecord, setState, touch } from './state.ts';
 import { ZERO } from './timestamp.ts';
-import { arrangeTransfer } from './transfer.ts';
+import { updateTransfer } from './transfer.ts';
 
 /** Installs a newer view that includes this node. */
 export function install(s: Core, view: View): void {
   const wasFull = s.installed?.full === true;
-  const installed = derive(s, view);
+  const installed = deriveInstalled(s, view);
   s.installed = installed;
   s.eager = [];
-  const filled = installed.full && !wasFull;
-  for (const rec of concerned(s)) reset(s, installed, rec, filled);
-  arrangeTransfer(s, installed);
+  const promoted = installed.full && !wasFull;
+  for (const rec of affectedKeys(s)) resetKey(s, installed, rec, promoted);
+  updateTransfer(s, installed);
 }
 
 /** Returns the keys that a view change affects, in an order that depends only on the state. */
-function concerned(s: Core): KeyRec[] {
-  const found: KeyRec[] = [];
+function affectedKeys(s: Core): KeyRecord[] {
+  const found: KeyRecord[] = [];
   for (const rec of s.keys.values()) {
     rec.tally = undefined;
     if (rec.state !== 'V' || rec.pend !== undefined) found.push(rec);
@@ -30,7 +30,7 @@ function concerned(s: Core): KeyRec[] {
 }
 
 /** Precomputes the properties of a view that the message handlers need. */
-export function derive(s: Core, view: View): Installed {
+export function deriveInstalled(s: Core, view: View): InstalledView {
   const members: (NodeRef | undefined)[] = [];
   const isFull: boolean[] = [];
   for (const ref of [...view.full, ...view.shadow]) members[ref.id] = ref;
@@ -52,23 +52,23 @@ export function derive(s: Core, view: View): Installed {
     members,
     isFull,
     others,
-    othersLow: bits(counted, 0),
-    othersHigh: bits(counted, 32),
+    othersLow: toBitmask(counted, 0),
+    othersHigh: toBitmask(counted, 32),
     rank: others.filter((id) => isFull[id] === true && id < s.self.id).length,
   };
 }
 
-function bits(ids: readonly NodeId[], from: number): number {
+function toBitmask(ids: readonly NodeId[], from: number): number {
   let word = 0;
   for (const id of ids) if (id >= from && id < from + 32) word |= 1 << (id - from);
   return word;
 }
 
 /** Restarts a key's pending update in the new view and re-examines its waiters. */
-function reset(s: Core, installed: Installed, rec: KeyRec, filled: boolean): void {
+function resetKey(s: Core, installed: InstalledView, rec: KeyRecord, promoted: boolean): void {
   // After promotion to full member, a key that no source had is absent and Valid.
-  if (filled && s.compare(rec.ts, ZERO) === 0) become(s, rec, 'V', undefined);
-  if (rec.pend !== undefined) restart(s, installed, rec, rec.pend);
+  if (promoted && s.compare(rec.ts, ZERO) === 0) setState(s, rec, 'V', undefined);
+  if (rec.pend !== undefined) restartUpdate(s, installed, rec, rec.pend);
   touch(s, rec);
 }
 
@@ -77,7 +77,7 @@ export function stop(s: Core): void {
   s.leaseUntilUs = 0;
   for (const request of s.open) {
     const definite = request.phase === 'waiting' || request.phase === 'backoff';
-    answer(
+    respond(
       s,
       request,
       definite

@@ -7,25 +7,25 @@ import { type HermesGhost, hermesGhost } from './ghost.ts';
 import { hermesDataPath } from './data-path.ts';
 import type { ReplicaState } from './replica.ts';
 import { Script } from '../script/script.ts';
-import { type KeyRec, waitingOf } from './state.ts';
+import { type KeyRecord, getWaiters } from './state.ts';
 
 /** Runs a script, corrupts one node's record of `k`, and returns the resulting violation. */
-function spoiled(
+function checkCorrupted(
   commands: string[],
   node: string,
-  spoil: (rec: KeyRec) => void,
+  spoil: (rec: KeyRecord) => void,
 ): readonly string[] {
   const script = new Script(hermes);
   for (const command of commands) {
     const lines = script.run(command);
     expect(lines.filter((line) => line.startsWith('!!'))).toEqual([]);
   }
-  spoil((script.state(node) as ReplicaState<unknown>).core.keys.get('k') as KeyRec);
+  spoil((script.state(node) as ReplicaState<unknown>).core.keys.get('k') as KeyRecord);
   return script.run('state').filter((line) => line.startsWith('!!'));
 }
 
 /** Returns the ghost state after these events at two nodes in view 1. */
-function told(...events: [number, ProtocolEvent][]): HermesGhost {
+function ghostAfter(...events: [number, ProtocolEvent][]): HermesGhost {
   const g = hermesGhost.init();
   const view = firstView([0, 1]);
   for (const id of [0, 1]) {
@@ -42,7 +42,7 @@ const WRITING = ['nodes 2', 'n1 set k a'];
 const TRANS = ['nodes 2', 'n1 set k a', 'n2 set k b', 'deliver INV n2 n1'];
 
 describe('invalid states', () => {
-  test.each<[string, string[], string, (rec: KeyRec) => void, string]>([
+  test.each<[string, string[], string, (rec: KeyRecord) => void, string]>([
     [
       'a different value',
       VALID,
@@ -156,7 +156,7 @@ describe('invalid states', () => {
       'I3: k at n1: a read-modify-write is doomed without a higher timestamp',
     ],
   ])('%s: %#', (_name, commands, node, spoil, line) => {
-    expect(spoiled(commands, node, spoil)).toContain(`!! ${line}`);
+    expect(checkCorrupted(commands, node, spoil)).toContain(`!! ${line}`);
   });
 
   test('reports a pending update at a node that is not a full member', () => {
@@ -167,9 +167,9 @@ describe('invalid states', () => {
   });
 });
 
-function doom(rec: KeyRec, v = 1): void {
+function doom(rec: KeyRecord, v = 1): void {
   const request = rec.pend?.clients[0] ?? ({} as never);
-  waitingOf(rec).doomed = { ts: { v, c: 0, g: 1 }, request };
+  getWaiters(rec).doomed = { ts: { v, c: 0, g: 1 }, request };
 }
 
 describe('invalid events', () => {
@@ -200,37 +200,37 @@ describe('invalid events', () => {
   });
 
   test('reports a duplicate response (I12)', () => {
-    const g = told([0, invoke], [0, answered('ok')], [0, answered('ok')]);
+    const g = ghostAfter([0, invoke], [0, answered('ok')], [0, answered('ok')]);
     expect(g.broken.get('I12')).toBe('request 1 received two responses at 0');
   });
 
   test('reports a read without a lease or outside any view (I11)', () => {
-    expect(told([0, read(1)]).broken.size).toBe(0);
-    expect(told([0, read(0)]).broken.has('I11')).toBe(true);
-    expect(told([2, read(1)]).broken.has('I11')).toBe(true);
+    expect(ghostAfter([0, read(1)]).broken.size).toBe(0);
+    expect(ghostAfter([0, read(0)]).broken.has('I11')).toBe(true);
+    expect(ghostAfter([2, read(1)]).broken.has('I11')).toBe(true);
   });
 
   test('reports a reused timestamp (I2) and a decreasing one (I3)', () => {
-    expect(told([0, issue('2.0', 2)], [1, issue('2.0', 2)]).broken.has('I2')).toBe(true);
-    const back = told([0, issue('4.0', 4)], [0, issue('2.0', 2)]);
+    expect(ghostAfter([0, issue('2.0', 2)], [1, issue('2.0', 2)]).broken.has('I2')).toBe(true);
+    const back = ghostAfter([0, issue('4.0', 4)], [0, issue('2.0', 2)]);
     expect(back.broken.get('I3')).toBe('k went from 4.0 back to 2.0 at 0/1');
   });
 
   test('reports a commit without acknowledgements (I13) and a commit of a failed update (I7)', () => {
     const commit: ProtocolEvent = { type: 'commit', key: 'k', ts: '2.0' };
-    const g = told([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [0, commit]);
+    const g = ghostAfter([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [0, commit]);
     expect([...g.broken.keys()].toSorted()).toEqual(['I13', 'I7']);
   });
 
   test('reports a failed update that becomes Valid (I7)', () => {
     const validate: ProtocolEvent = { type: 'validate', key: 'k', ts: '2.0' };
-    const g = told([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [1, validate]);
+    const g = ghostAfter([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [1, validate]);
     expect(g.broken.get('I7')).toBe('k 2.0 was validated although it failed');
   });
 
   test('ignores events for unknown updates and requests', () => {
     const at = { key: 'k', ts: '2.0' };
-    const g = told(
+    const g = ghostAfter(
       [0, { type: 'commit', ...at }],
       [0, { type: 'validate', ...at }],
       [0, { type: 'complete', ...at, detail: { ops: [] } }],
@@ -286,11 +286,11 @@ describe('views and leases', () => {
       /generation/,
     ],
   ])('%s', (_, events, id, text) => {
-    expect(told(...events).broken.get(id)).toMatch(text);
+    expect(ghostAfter(...events).broken.get(id)).toMatch(text);
   });
 
   test('accepts a valid sequence of views', () => {
-    const g = told(
+    const g = ghostAfter(
       chosen(one),
       chosen(one),
       install(one),
@@ -305,7 +305,7 @@ describe('views and leases', () => {
     script.run('nodes 2');
     const self = { id: 1, inc: 1 };
     const node = script.state('n2') as ReplicaState<undefined>;
-    const g = told(
+    const g = ghostAfter(
       chosen(one),
       [0, { type: 'grant', detail: { to: self, untilUs: 100 } }],
       [1, { type: 'lease', detail: { self, from: 0, untilUs: 100 } }],

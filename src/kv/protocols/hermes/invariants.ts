@@ -4,14 +4,14 @@
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Bytes, Key } from '../../../base/operation.ts';
-import type { Concerns, Invariant, GlobalState } from '../machine.ts';
+import type { InvariantTriggers, Invariant, GlobalState } from '../machine.ts';
 import { sameBytes } from '../../../base/memory.ts';
-import { type View, has } from '../membership.ts';
-import { type GhostKey, type HermesGhost, isClean, latestOf, latestView } from './ghost.ts';
+import { type View, includesRef } from '../membership.ts';
+import { type GhostKey, type HermesGhost, isClean, highestView, latestView } from './ghost.ts';
 import { grantName, refName } from './membership-ghost.ts';
 import type { HermesMessage, Inv } from './messages.ts';
-import { showValue } from '../script/operation-words.ts';
-import { type Core, type KeyRec, operational, stateName } from './state.ts';
+import { formatValue } from '../script/operation-words.ts';
+import { type Core, type KeyRecord, isOperational, stateName } from './state.ts';
 import { type Ts, ZERO, compareTs, printTs } from './timestamp.ts';
 
 /** Any state that contains a data path, such as that of a replica. */
@@ -20,22 +20,22 @@ export interface CoreHolder {
 }
 
 type Check = Invariant<CoreHolder, { readonly kind: string }, HermesGhost>;
-type Seen = GlobalState<CoreHolder, { readonly kind: string }, HermesGhost>;
+type HermesGlobalState = GlobalState<CoreHolder, { readonly kind: string }, HermesGhost>;
 
 /** Reports a violation that the ghost recorded from an event (I6, I7, I9, I10, I12 and I13). */
-function remembered(id: string): Check {
+function recordedViolation(id: string): Check {
   return (world) => world.ghost.broken.get(id);
 }
 
 /** I1: all full members at which a key is Valid hold the same timestamp and value. */
 const sameValue: Check = (world) => {
   const members = fullMembers(world);
-  for (const key of world.lately?.keys ?? world.ghost.keys.keys()) {
+  for (const key of world.changes?.keys ?? world.ghost.keys.keys()) {
     let first: Core | undefined;
     for (const { core } of members) {
       if (!isValid(core, key)) continue;
       first ??= core;
-      if (!same(first, core, key))
+      if (!holdSameVersion(first, core, key))
         return `${key} is Valid with ${show(first, key)} and ${show(core, key)}`;
     }
   }
@@ -44,23 +44,27 @@ const sameValue: Check = (world) => {
 
 /** I2: a timestamp has the same value and RMW flag at all nodes and in all messages. */
 const oneValue: Check = (world) => {
-  const wrong = findRecord(world, strange);
-  if (wrong !== undefined) return wrong;
+  const violation = findRecord(world, checkRecordValue);
+  if (violation !== undefined) return violation;
   for (const message of world.messages) {
     if (message.kind !== 'INV') continue;
     const { key, ts, value, rmw } = message as HermesMessage as Inv;
-    const unlikely = unlike(world.ghost, key, ts, value, rmw);
-    if (unlikely !== undefined) return `${unlikely} in a message`;
+    const mismatch = checkAgainstIssued(world.ghost, key, ts, value, rmw);
+    if (mismatch !== undefined) return `${mismatch} in a message`;
   }
   return world.ghost.broken.get('I2');
 };
 
-function strange({ key, ts, value, rmw }: KeyRec, core: Core, g: HermesGhost): string | undefined {
-  const wrong = unlike(g, key, ts, value, rmw);
-  return wrong && `${wrong} at ${nodeName(core.self.id)}`;
+function checkRecordValue(
+  { key, ts, value, rmw }: KeyRecord,
+  core: Core,
+  g: HermesGhost,
+): string | undefined {
+  const violation = checkAgainstIssued(g, key, ts, value, rmw);
+  return violation && `${violation} at ${nodeName(core.self.id)}`;
 }
 
-function unlike(
+function checkAgainstIssued(
   g: HermesGhost,
   key: Key,
   ts: Ts,
@@ -77,14 +81,15 @@ function unlike(
 }
 
 /** I3: key records are well formed. The ghost checks that timestamps never decrease. */
-const wellFormed: Check = (world) => findRecord(world, illFormed) ?? world.ghost.broken.get('I3');
+const wellFormed: Check = (world) =>
+  findRecord(world, checkRecordShape) ?? world.ghost.broken.get('I3');
 
-function illFormed(rec: KeyRec, core: Core): string | undefined {
-  const wrong = malformed(rec);
-  return wrong && `${rec.key} at ${nodeName(core.self.id)}: ${wrong}`;
+function checkRecordShape(rec: KeyRecord, core: Core): string | undefined {
+  const violation = describeMalformed(rec);
+  return violation && `${rec.key} at ${nodeName(core.self.id)}: ${violation}`;
 }
 
-function malformed(rec: KeyRec): string | undefined {
+function describeMalformed(rec: KeyRecord): string | undefined {
   const { pend, state } = rec;
   const doomed = rec.waiting?.doomed;
   const order = pend === undefined ? -1 : compareTs(pend.ts, rec.ts);
@@ -104,9 +109,12 @@ function malformed(rec: KeyRec): string | undefined {
 }
 
 /** I4: every full member holds every completed update, or a later one. */
-const nothingLost: Check = (world) => lostBy(world, fullMembers(world));
+const nothingLost: Check = (world) => findLostUpdate(world, fullMembers(world));
 
-function lostBy(world: Seen, members: readonly CoreHolder[]): string | undefined {
+function findLostUpdate(
+  world: HermesGlobalState,
+  members: readonly CoreHolder[],
+): string | undefined {
   return findKey(world, members, (key, { done }, core) => {
     const ts = core.keys.get(key)?.ts ?? ZERO;
     if (compareTs(ts, done) >= 0) return undefined;
@@ -115,9 +123,9 @@ function lostBy(world: Seen, members: readonly CoreHolder[]): string | undefined
 }
 
 /** I5: every Valid timestamp has been held by all members of some view. */
-const validIsCommitted: Check = (world) => findRecord(world, uncommitted);
+const validIsCommitted: Check = (world) => findRecord(world, checkCommitted);
 
-function uncommitted(rec: KeyRec, core: Core, g: HermesGhost): string | undefined {
+function checkCommitted(rec: KeyRecord, core: Core, g: HermesGhost): string | undefined {
   if (rec.state !== 'V' || compareTs(rec.ts, ZERO) === 0) return undefined;
   const key = g.keys.get(rec.key) as GhostKey;
   const update = key?.updates.get(printTs(rec.ts));
@@ -131,18 +139,19 @@ const freshReads: Check = (world) =>
     const rec = core.keys.get(key);
     const ts = rec?.ts ?? ZERO;
     if (compareTs(ts, seen) >= 0 || (rec !== undefined && rec.state !== 'V')) return undefined;
-    if (!isLeased(world, core) || !operational(core, 0)) return undefined;
+    if (!isLeased(world, core) || !isOperational(core, 0)) return undefined;
     return `${key} ${printTs(seen)} was observed, but ${nodeName(core.self.id)} would return ${printTs(ts)}`;
   });
 
-function isLeased(world: Seen, { self, leaseUntilUs }: Core): boolean {
+function isLeased(world: HermesGlobalState, { self, leaseUntilUs }: Core): boolean {
   return leaseUntilUs === Infinity || world.trueUs(self.id, leaseUntilUs) > world.atUs;
 }
 
 /** I11: only full members coordinate or replay updates. The ghost detects reads at other nodes. */
-const onlyMembersAct: Check = (world) => findRecord(world, acting) ?? world.ghost.broken.get('I11');
+const onlyMembersAct: Check = (world) =>
+  findRecord(world, checkFullMember) ?? world.ghost.broken.get('I11');
 
-function acting(rec: KeyRec, core: Core): string | undefined {
+function checkFullMember(rec: KeyRecord, core: Core): string | undefined {
   if (rec.pend === undefined || core.installed?.full === true) return undefined;
   return `${nodeName(core.self.id)} is not a full member, but has ${rec.key} in state ${stateName(rec)}`;
 }
@@ -151,8 +160,8 @@ function acting(rec: KeyRec, core: Core): string | undefined {
 const noLeaseOutside: Check = (world) => {
   const view = latestChosen(world.ghost);
   if (view === undefined) return undefined;
-  for (const { core } of changed(world)) {
-    if (core.leaseUntilUs === 0 || has(view.full, core.self)) continue;
+  for (const { core } of changedNodes(world)) {
+    if (core.leaseUntilUs === 0 || includesRef(view.full, core.self)) continue;
     if (world.trueUs(core.self.id, core.leaseUntilUs) > world.atUs)
       return `${nodeName(core.self.id)} has a lease but is not a full member in epoch ${view.epoch}`;
   }
@@ -161,7 +170,7 @@ const noLeaseOutside: Check = (world) => {
 
 /** Invariant M4: in true time, no leaseholder uses a grant for longer than the acceptor honours it. */
 const leaseWithinGrant: Check = (world) => {
-  for (const { core } of changed(world))
+  for (const { core } of changedNodes(world))
     for (const [acceptor, untilUs] of world.ghost.uses.get(refName(core.self)) ?? []) {
       const grantedUs = world.ghost.grants.get(grantName(acceptor, core.self)) ?? 0;
       const overUs = world.trueUs(core.self.id, untilUs) - world.trueUs(acceptor, grantedUs);
@@ -173,10 +182,10 @@ const leaseWithinGrant: Check = (world) => {
 
 /** Invariant M6: when a view is chosen, its full members hold every completed update or a later one. */
 const copiedBeforePromotion: Check = (world) =>
-  lostBy(world, chosen(world.nodes, latestChosen(world.ghost)));
+  findLostUpdate(world, chosenMembers(world.nodes, latestChosen(world.ghost)));
 
 function latestChosen(g: HermesGhost): View | undefined {
-  return latestOf(g.chosen);
+  return highestView(g.chosen);
 }
 
 /** The invariants I1 to I13, M1 to M4 and M6, keyed by id. */
@@ -186,57 +195,57 @@ export const hermesInvariants: Readonly<Record<string, Check>> = {
   I3: wellFormed,
   I4: nothingLost,
   I5: validIsCommitted,
-  I6: remembered('I6'),
-  I7: remembered('I7'),
+  I6: recordedViolation('I6'),
+  I7: recordedViolation('I7'),
   I8: freshReads,
-  I9: remembered('I9'),
-  I10: remembered('I10'),
+  I9: recordedViolation('I9'),
+  I10: recordedViolation('I10'),
   I11: onlyMembersAct,
-  I12: remembered('I12'),
-  I13: remembered('I13'),
-  M1: remembered('M1'),
+  I12: recordedViolation('I12'),
+  I13: recordedViolation('I13'),
+  M1: recordedViolation('M1'),
   M2: noLeaseOutside,
-  M3: remembered('M3'),
+  M3: recordedViolation('M3'),
   M4: leaseWithinGrant,
   M6: copiedBeforePromotion,
 };
 
 /** Returns the states of the nodes that may have changed since the last check. */
-function changed(world: Seen): readonly CoreHolder[] {
-  return world.lately?.nodes ?? world.nodes;
+function changedNodes(world: HermesGlobalState): readonly CoreHolder[] {
+  return world.changes?.nodes ?? world.nodes;
 }
 
 /** Returns the first violation among the records that may have changed. */
 function findRecord(
-  world: Seen,
-  wrongOf: (rec: KeyRec, core: Core, g: HermesGhost) => string | undefined,
+  world: HermesGlobalState,
+  check: (rec: KeyRecord, core: Core, g: HermesGhost) => string | undefined,
 ): string | undefined {
-  for (const { core } of changed(world))
-    for (const key of world.lately?.keys ?? core.keys.keys()) {
+  for (const { core } of changedNodes(world))
+    for (const key of world.changes?.keys ?? core.keys.keys()) {
       const rec = core.keys.get(key);
-      const wrong = rec && wrongOf(rec, core, world.ghost);
-      if (wrong !== undefined) return wrong;
+      const violation = rec && check(rec, core, world.ghost);
+      if (violation !== undefined) return violation;
     }
   return undefined;
 }
 
 /** Returns the first violation among the keys that may have changed at a node or in the ghost state. */
 function findKey(
-  { lately, ghost }: Seen,
+  { changes: lately, ghost }: HermesGlobalState,
   holders: readonly CoreHolder[],
-  wrongOf: (key: Key, known: GhostKey, core: Core) => string | undefined,
+  check: (key: Key, known: GhostKey, core: Core) => string | undefined,
 ): string | undefined {
   for (const { core } of holders)
     for (const key of lately?.keys ?? ghost.keys.keys()) {
       const known = ghost.keys.get(key);
-      const wrong = known && wrongOf(key, known, core);
-      if (wrong !== undefined) return wrong;
+      const violation = known && check(key, known, core);
+      if (violation !== undefined) return violation;
     }
   return undefined;
 }
 
 /** Maps events to the invariants that they can affect, beyond those of the keys that they name. */
-export const CONCERNS: Concerns = {
+export const INVARIANT_TRIGGERS: InvariantTriggers = {
   events: {
     // Extending a grant cannot violate an invariant.
     grant: [],
@@ -249,39 +258,39 @@ export const CONCERNS: Concerns = {
 };
 
 /** Returns the full members of the latest view that any node has installed. */
-function fullMembers({ nodes, ghost }: Seen): readonly CoreHolder[] {
-  return installed(nodes, latestView(ghost));
+function fullMembers({ nodes, ghost }: HermesGlobalState): readonly CoreHolder[] {
+  return installedMembers(nodes, latestView(ghost));
 }
 
-type MembersOf = (nodes: readonly CoreHolder[], view: View | undefined) => readonly CoreHolder[];
+type MemberLookup = (nodes: readonly CoreHolder[], view: View | undefined) => readonly CoreHolder[];
 
 /** Creates a function that finds the full members of a view and memoizes its last result. */
-function fullMembersOf(): MembersOf {
-  let last: readonly [...Parameters<MembersOf>, readonly CoreHolder[]] | undefined;
+function memoizeFullMembers(): MemberLookup {
+  let last: readonly [...Parameters<MemberLookup>, readonly CoreHolder[]] | undefined;
   return (nodes, view) => {
     if (last?.[0] !== nodes || last[1] !== view)
-      last = [nodes, view, nodes.filter(({ core }) => has(view?.full ?? [], core.self))];
+      last = [nodes, view, nodes.filter(({ core }) => includesRef(view?.full ?? [], core.self))];
     return last[2];
   };
 }
 
-const installed = fullMembersOf();
-const chosen = fullMembersOf();
+const installedMembers = memoizeFullMembers();
+const chosenMembers = memoizeFullMembers();
 
 function isValid(core: Core, key: Key): boolean {
   const rec = core.keys.get(key);
   return rec === undefined || rec.state === 'V';
 }
 
-function same(a: Core, b: Core, key: Key): boolean {
-  const one = a.keys.get(key);
+function holdSameVersion(a: Core, b: Core, key: Key): boolean {
+  const first = a.keys.get(key);
   const other = b.keys.get(key);
-  if (one === other) return true;
-  const order = compareTs(one?.ts ?? ZERO, other?.ts ?? ZERO);
-  return order === 0 && sameBytes(one?.value ?? null, other?.value ?? null);
+  if (first === other) return true;
+  const order = compareTs(first?.ts ?? ZERO, other?.ts ?? ZERO);
+  return order === 0 && sameBytes(first?.value ?? null, other?.value ?? null);
 }
 
 function show(core: Core, key: Key): string {
   const rec = core.keys.get(key);
-  return `${printTs(rec?.ts ?? ZERO)}=${showValue(rec?.value ?? null)} at ${nodeName(core.self.id)}`;
+  return `${printTs(rec?.ts ?? ZERO)}=${formatValue(rec?.value ?? null)} at ${nodeName(core.self.id)}`;
 }

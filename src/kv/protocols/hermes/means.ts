@@ -1,7 +1,7 @@
 /** Explains invariant violations to readers who do not know the protocol. */
 
 /** The explanation of each invariant, given the node that the violation message names. */
-const SENTENCES: Readonly<Record<string, (node: string) => string>> = {
+const EXPLANATIONS: Readonly<Record<string, (node: string) => string>> = {
   I1: () => 'two replicas would return different values for the same key',
   I2: () => 'the same write has two different values',
   I3: (node) => `${node} has reverted a key to an older version, or its state is inconsistent`,
@@ -26,6 +26,6 @@ const SENTENCES: Readonly<Record<string, (node: string) => string>> = {
  * Returns an explanation without a final full stop, or undefined for an unknown invariant. `message` is the violation
  * message.
  */
-export function means(invariant: string, found: string): string | undefined {
-  return SENTENCES[invariant]?.(/.*\b(n\d+)\b/s.exec(found)?.[1] ?? 'a replica');
+export function explainViolation(invariant: string, message: string): string | undefined {
+  return EXPLANATIONS[invariant]?.(/.*\b(n\d+)\b/s.exec(message)?.[1] ?? 'a replica');
 }

@@ -1,13 +1,13 @@
 /**
  * The injectable bugs of views, leases and rejoining. Each disables one rule, and they require `reliableMembership`.
- * `zoo` is the number in the bug table of docs/internals/protocol.md. `cached-clock` is implemented in the host, which
+ * `zoo` is the number in the table of docs/reference/bugs.md. `cached-clock` is implemented in the host, which
  * reads the clock for each step (`kv/server/replica-host.ts`).
  */
-import { BUSY, type BugInfo, WAITS_FOR_EVER } from '../bug-info.ts';
+import { READ_HEAVY, type BugInfo, LIVENESS_ONLY } from '../bug-info.ts';
 
-const BUSIER = { ...BUSY, ops: 20_000 } as const;
+const LONG_READ_HEAVY = { ...READ_HEAVY, ops: 20_000 } as const;
 
-const OF_THE_MEMBERSHIP = {
+const MEMBERSHIP_NOT_EXPLORED = {
   cannot: 'the bug is in the membership service, which the explorer replaces with a model',
 } as const;
 
@@ -19,7 +19,7 @@ export const MEMBERSHIP_BUGS = [
     anomaly: 'a stale read at a member that is unaware of its removal',
     smallest: '3 nodes, 1 write, 1 removal: 7 steps',
     explore: '3-w1-rem1',
-    run: { ...BUSIER, nemesis: 'partition:one' },
+    run: { ...LONG_READ_HEAVY, nemesis: 'partition:one' },
   },
   {
     name: 'no-lease-wait',
@@ -27,7 +27,7 @@ export const MEMBERSHIP_BUGS = [
     breaks: 'a view that removes a member is accepted before its lease has expired',
     anomaly: 'a stale read at the member that was removed',
     smallest: '3 nodes, 1 write, a partially partitioned member: 7 steps',
-    explore: OF_THE_MEMBERSHIP,
+    explore: MEMBERSHIP_NOT_EXPLORED,
     run: {
       cannot: 'suspicion takes longer than a lease, so the member must be partially partitioned',
     },
@@ -38,7 +38,7 @@ export const MEMBERSHIP_BUGS = [
     breaks: 'after a view change, updates still wait for acknowledgements from removed members',
     anomaly: 'no incorrect value, but the key is blocked and its requests time out',
     smallest: '2 nodes, 1 write, 1 crash: no further progress',
-    explore: WAITS_FOR_EVER,
+    explore: LIVENESS_ONLY,
     run: { cannot: 'the result is indeterminate operations, which any history allows' },
   },
   {
@@ -49,7 +49,7 @@ export const MEMBERSHIP_BUGS = [
     smallest: '2 nodes, 1 write, 1 restart: 5 steps',
     explore: '2-w1-rst1',
     // The node must restart before it is suspected.
-    run: { ...BUSIER, nemesis: 'kill:one', timeScale: 4 },
+    run: { ...LONG_READ_HEAVY, nemesis: 'kill:one', timeScale: 4 },
   },
   {
     name: 'promote-early',
@@ -90,7 +90,7 @@ export const MEMBERSHIP_BUGS = [
     explore: '3-w1-rst1',
     // Copying many keys one at a time makes the transfer overlap with writes whose INV is lost.
     options: { chunkKeys: 1 },
-    run: { ...BUSIER, nemesis: 'kill:one,messages:lose', keys: 300, opsPerKey: 0 },
+    run: { ...LONG_READ_HEAVY, nemesis: 'kill:one,messages:lose', keys: 300, opsPerKey: 0 },
   },
   {
     name: 'no-generation',
@@ -122,7 +122,7 @@ export const MEMBERSHIP_BUGS = [
     breaks: 'a lease starts when the grant is received instead of when it was requested',
     anomaly: 'a stale read after a delayed grant',
     smallest: '3 acceptors, 1 leaseholder, a grant delayed by the lease duration',
-    explore: OF_THE_MEMBERSHIP,
+    explore: MEMBERSHIP_NOT_EXPLORED,
     // A node that is paused between the request and the grant receives the grant when it resumes.
     run: {
       nemesis: 'pause:[one,minority]',
@@ -139,7 +139,7 @@ export const MEMBERSHIP_BUGS = [
       'a restarted acceptor accepts a view although grants that it has forgotten may still be in use',
     anomaly: 'a stale read at the member that was removed',
     smallest: '3 acceptors, 1 restart',
-    explore: OF_THE_MEMBERSHIP,
+    explore: MEMBERSHIP_NOT_EXPLORED,
     run: { cannot: 'requires two acceptors to fail within one lease duration' },
   },
   {
@@ -148,7 +148,7 @@ export const MEMBERSHIP_BUGS = [
     breaks: 'a restarted acceptor forgets what it promised and accepted',
     anomaly: 'two different views for one epoch',
     smallest: '3 acceptors, 1 restart',
-    explore: OF_THE_MEMBERSHIP,
+    explore: MEMBERSHIP_NOT_EXPLORED,
     run: { cannot: 'requires two proposers and a restart between their messages' },
   },
   {
@@ -157,7 +157,7 @@ export const MEMBERSHIP_BUGS = [
     breaks: 'an acceptor renews the lease of a member whose removal it has accepted',
     anomaly: 'a stale read at the member that was removed',
     smallest: '3 acceptors, 1 removal',
-    explore: OF_THE_MEMBERSHIP,
+    explore: MEMBERSHIP_NOT_EXPLORED,
     run: { cannot: 'requires a member to request a lease immediately after its removal' },
   },
   {
@@ -166,7 +166,7 @@ export const MEMBERSHIP_BUGS = [
     breaks: 'a member keeps serving after it has relinquished its leases',
     anomaly: 'a stale read at the member that left',
     smallest: '3 acceptors, a grant in flight while a member leaves',
-    explore: OF_THE_MEMBERSHIP,
+    explore: MEMBERSHIP_NOT_EXPLORED,
     run: { cannot: 'requires a member that leaves and misses the view change' },
   },
   {
@@ -189,7 +189,7 @@ export const MEMBERSHIP_BUGS = [
     breaks: 'a restarted proposer reuses its ballots for different views',
     anomaly: 'two different views for one epoch',
     smallest: '3 acceptors, 1 restart of a proposer',
-    explore: OF_THE_MEMBERSHIP,
+    explore: MEMBERSHIP_NOT_EXPLORED,
     run: { cannot: 'requires a proposer that restarts between its messages' },
   },
   {
@@ -199,7 +199,7 @@ export const MEMBERSHIP_BUGS = [
       'a member that is still copying does not send its newer update in response to a stale INV',
     anomaly: 'no incorrect value, but a read blocks forever',
     smallest: '3 nodes, 2 writes, 1 restart, 1 removal: no further progress',
-    explore: WAITS_FOR_EVER,
+    explore: LIVENESS_ONLY,
     run: { cannot: 'the result is an indeterminate operation, which any history allows' },
   },
 ] as const satisfies readonly BugInfo[];

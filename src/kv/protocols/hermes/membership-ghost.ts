@@ -28,11 +28,11 @@ export function grantName(acceptor: NodeId, ref: NodeRef): string {
 }
 
 /** Records a violation unless the invariant already has one. */
-export function breaks(g: MembershipGhost, invariant: string, what: string): void {
-  if (!g.broken.has(invariant)) g.broken.set(invariant, what);
+export function recordViolation(g: MembershipGhost, invariant: string, message: string): void {
+  if (!g.broken.has(invariant)) g.broken.set(invariant, message);
 }
 
-interface Use {
+interface GrantUse {
   readonly self: NodeRef;
   readonly from: NodeId;
   readonly untilUs: number;
@@ -46,7 +46,7 @@ export function onGrant(g: MembershipGhost, node: NodeId, event: ProtocolEvent):
 
 /** Records until when a leaseholder uses a grant. */
 export function onLease(g: MembershipGhost, _node: NodeId, event: ProtocolEvent): void {
-  const { self, from, untilUs } = event.detail as Use;
+  const { self, from, untilUs } = event.detail as GrantUse;
   const uses = g.uses.get(refName(self)) ?? new Map<NodeId, number>();
   g.uses.set(refName(self), uses.set(from, untilUs));
 }
@@ -60,9 +60,9 @@ export function onRetire(g: MembershipGhost, _node: NodeId, event: ProtocolEvent
 export function onView(g: MembershipGhost, view: View): void {
   const other = g.chosen.get(view.epoch) ?? g.views.get(view.epoch);
   if (other !== undefined && !sameView(other, view))
-    breaks(g, 'M1', `two views of epoch ${view.epoch}`);
+    recordViolation(g, 'M1', `two views of epoch ${view.epoch}`);
   if (g.chosen.size > 0 && !g.chosen.has(view.epoch))
-    breaks(g, 'M1', `epoch ${view.epoch} was installed, but never chosen`);
+    recordViolation(g, 'M1', `epoch ${view.epoch} was installed, but never chosen`);
   g.views.set(view.epoch, view);
 }
 
@@ -71,22 +71,22 @@ export function onChosen(g: MembershipGhost, _node: NodeId, event: ProtocolEvent
   const view = event.detail as View;
   const other = g.chosen.get(view.epoch);
   if (other !== undefined) {
-    if (!sameView(other, view)) breaks(g, 'M1', `two views of epoch ${view.epoch}`);
+    if (!sameView(other, view)) recordViolation(g, 'M1', `two views of epoch ${view.epoch}`);
     return;
   }
   g.chosen.set(view.epoch, view);
   const before = g.chosen.get(view.epoch - 1);
-  const wrong = before && chainFault(before, view);
-  if (wrong !== undefined) breaks(g, 'M3', `epoch ${view.epoch}: ${wrong}`);
+  const violation = before && checkSuccessor(before, view);
+  if (violation !== undefined) recordViolation(g, 'M3', `epoch ${view.epoch}: ${violation}`);
 }
 
 /** Returns the reason why `view` is not a valid successor of `before` (invariant M3), if there is one. */
-function chainFault(before: View, view: View): string | undefined {
-  const was = new Set([...before.full, ...before.shadow].map(refName));
+function checkSuccessor(before: View, view: View): string | undefined {
+  const previousMembers = new Set([...before.full, ...before.shadow].map(refName));
   if (!before.full.some((ref) => view.full.some((kept) => refName(kept) === refName(ref))))
     return 'no full member of the previous view remains';
   for (const ref of [...view.full, ...view.shadow]) {
-    if (was.has(refName(ref))) continue;
+    if (previousMembers.has(refName(ref))) continue;
     if (ref.inc <= (before.maxInc[ref.id] ?? 0))
       return `the removed incarnation ${refName(ref)} rejoined`;
   }

@@ -3,18 +3,18 @@
  * sender is identified by the link rather than by a field.
  */
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
-import type { Part } from '../copying.ts';
-import { showValue } from '../script/operation-words.ts';
+import type { TransferChunk } from '../copying.ts';
+import { formatValue } from '../script/operation-words.ts';
 import { type Ts, printTs } from './timestamp.ts';
 
-interface OfKey {
+interface KeyMessageHeader {
   readonly key: Key;
   readonly epoch: number;
   readonly ts: Ts;
 }
 
 /** An invalidation, which carries the new value and stops the receiver from serving older ones. */
-export interface Inv extends OfKey {
+export interface Inv extends KeyMessageHeader {
   readonly kind: 'INV';
   /** Whether the update is a read-modify-write, which may lose to a concurrent update (R-3.7). */
   readonly rmw: boolean;
@@ -26,14 +26,14 @@ export interface Inv extends OfKey {
 }
 
 /** An acknowledgement that the sender has invalidated the key up to this timestamp. */
-export interface Ack extends OfKey {
+export interface Ack extends KeyMessageHeader {
   readonly kind: 'ACK';
   /** Whether the sender's timestamp was already higher, so that it never held this one (R-2.6). */
   readonly sup: boolean;
 }
 
 /** A validation: every member has this version, so it may be served. */
-export interface Val extends OfKey {
+export interface Val extends KeyMessageHeader {
   readonly kind: 'VAL';
 }
 
@@ -55,7 +55,7 @@ export interface ChunkItem {
   readonly lastWriter: NodeRef;
 }
 
-export type Chunk = Part<ChunkItem> & { readonly kind: 'CHUNK'; readonly epoch: number };
+export type Chunk = TransferChunk<ChunkItem> & { readonly kind: 'CHUNK'; readonly epoch: number };
 
 /** The messages that concern a single key. */
 export type KeyMessage = Inv | Ack | Val;
@@ -63,13 +63,13 @@ export type KeyMessage = Inv | Ack | Val;
 export type HermesMessage = KeyMessage | ChunkRequest | Chunk;
 
 /** Formats a message as its kind, key and timestamp, followed by any flags that are set. */
-export function showMessage(m: HermesMessage): string {
+export function formatMessage(m: HermesMessage): string {
   const epoch = m.epoch === 1 ? '' : ` epoch ${m.epoch}`;
   const head =
     'ts' in m ? `${m.kind} ${m.key} ${printTs(m.ts)}` : `${m.kind} after ${m.cursor ?? 'nothing'}`;
   switch (m.kind) {
     case 'INV':
-      return `${head} =${showValue(m.value)}${m.rmw ? ' rmw' : ''}${m.re ? ' again' : ''}${epoch}`;
+      return `${head} =${formatValue(m.value)}${m.rmw ? ' rmw' : ''}${m.re ? ' again' : ''}${epoch}`;
     case 'ACK':
       return `${head}${m.sup ? ' sup' : ''}${epoch}`;
     case 'VAL':

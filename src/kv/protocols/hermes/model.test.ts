@@ -2,31 +2,32 @@
 import { describe, expect, test } from 'vitest';
 import { cases } from '../../../base/cases.case.ts';
 import { hermes } from './hermes.ts';
-import { ROWS } from './configurations.ts';
+import { EXPLORED_CONFIGURATIONS } from './configurations.ts';
 import { parseConfiguration } from '../../explore/configurations.ts';
 import { explore } from '../../explore/explore.ts';
 import type { Bounds } from '../model/bounds.ts';
 import type { Model } from '../model/model.ts';
 import { hermesModel } from './model.ts';
 
-function boundsOf(name: string): Bounds {
+function parseBounds(name: string): Bounds {
   return parseConfiguration(name, hermes) as Bounds;
 }
 
 /** `node bench/explore.ts table` explores the larger configurations. */
-const SMALL = ROWS.filter(({ states = Infinity }) => states <= cases(8_000));
+const SMALL = EXPLORED_CONFIGURATIONS.filter(({ states = Infinity }) => states <= cases(8_000));
 
 test.each(SMALL)(
   '$name has $states states and no violation',
   { timeout: 90_000 },
   async ({ name, states }) => {
-    const { valid, search } = await explore(hermesModel(boundsOf(name)));
+    const { valid, search } = await explore(hermesModel(parseBounds(name)));
     expect([valid, search.distinct]).toEqual([true, states]);
   },
 );
 
 test('parses the configuration names in the table and rejects invalid ones', () => {
-  for (const { name } of ROWS) expect(parseConfiguration(name, hermes), name).toBeDefined();
+  for (const { name } of EXPLORED_CONFIGURATIONS)
+    expect(parseConfiguration(name, hermes), name).toBeDefined();
   for (const name of ['', '3', '0-w1', '3-w1111', '3-w', '3-q1', '3-rem', 'tla-2x1', '3-w1-'])
     expect(parseConfiguration(name, hermes)?.writes.length ?? 0, name).toBe(0);
   expect(parseConfiguration('3-w110-r001-rem1-rst2-k2-x1', hermes)).toMatchObject({
@@ -47,31 +48,31 @@ describe('the reduction does not change any verdict', () => {
     ['2-w11-r10', 2479],
     ['3-r11', 12_920],
   ])('%s has %i states and no violation', async (name, states) => {
-    const { valid, search } = await explore(hermesModel({ ...boundsOf(name), reduce: false }));
+    const { valid, search } = await explore(hermesModel({ ...parseBounds(name), reduce: false }));
     expect([valid, search.distinct]).toEqual([true, states]);
   });
 });
 
 describe('dropping obsolete messages does not change any verdict', () => {
   /** Builds the model in which every message stays in its inbox forever. */
-  const whole = (bounds: Bounds): Model => {
+  const unreducedModel = (bounds: Bounds): Model => {
     const model = hermesModel({ ...bounds, reduce: false });
-    const { forget } = model.abstraction;
-    return { ...model, abstraction: { ...(forget && { forget }) } } as Model;
+    const { normalize: forget } = model.abstraction;
+    return { ...model, abstraction: { ...(forget && { normalize: forget }) } } as Model;
   };
 
   test.each([
     ['2-w11', 1263],
     ['2-r11', 211],
   ])('%s has %i states and no violation', async (name, states) => {
-    const { valid, search } = await explore(whole(boundsOf(name)));
+    const { valid, search } = await explore(unreducedModel(parseBounds(name)));
     expect([valid, search.distinct]).toEqual([true, states]);
   });
 
   test.each(['published-rmw', 'ack-stale-rmw', 'write-plus-one'])('detects %s', async (bug) => {
-    const bounds = { ...boundsOf('2-w11-r11'), bugs: [bug] };
+    const bounds = { ...parseBounds('2-w11-r11'), bugs: [bug] };
     const steps = await Promise.all(
-      [whole(bounds), hermesModel(bounds)].map(async (model) => {
+      [unreducedModel(bounds), hermesModel(bounds)].map(async (model) => {
         const { counterexample } = await explore(model);
         return counterexample?.steps.length;
       }),
@@ -111,7 +112,7 @@ const BUGS = [
 describe('injected bugs', () => {
   test.each(BUGS)('detects %s in %s after %i steps', async (zoo, name, steps) => {
     const bug = hermes.bugs.find((known) => known.zoo === zoo)!;
-    const bounds = boundsOf(name);
+    const bounds = parseBounds(name);
     const options = { ...bounds.options, ...bug.options };
     const found = await explore(hermesModel({ ...bounds, bugs: [bug.name], options }));
     expect(found.valid).toBe(false);
@@ -123,7 +124,7 @@ describe('injected bugs', () => {
 
 test.each(['dfs', 'random'] as const)('detects the bugs with search order %s', async (order) => {
   for (const reduce of [true, false]) {
-    const bounds = { ...boundsOf('3-w11'), bugs: ['validate-current'], reduce };
+    const bounds = { ...parseBounds('3-w11'), bugs: ['validate-current'], reduce };
     const found = await explore(hermesModel(bounds), { order, limits: { walks: 2000 } });
     expect(found.valid).toBe(false);
     expect(found.counterexample?.lines.length).toBeGreaterThan(5);
@@ -131,7 +132,7 @@ test.each(['dfs', 'random'] as const)('detects the bugs with search order %s', a
 });
 
 test('detects the bugs of the published rules from client responses alone', async () => {
-  const bounds = { ...boundsOf('2-w11-r10'), bugs: ['published-rmw'] };
+  const bounds = { ...parseBounds('2-w11-r10'), bugs: ['published-rmw'] };
   const found = await explore(hermesModel({ ...bounds, invariants: ['linearizable'] }));
   expect(found.counterexample?.violation.name).toBe('linearizable');
   expect(found.counterexample?.lines).toEqual([
@@ -148,7 +149,7 @@ test('detects the bugs of the published rules from client responses alone', asyn
 });
 
 test('delivers every message in a bag network that allows no losses', async () => {
-  const bag = { ...boundsOf('2-w1'), network: 'bag' } as const;
+  const bag = { ...parseBounds('2-w1'), network: 'bag' } as const;
   const safe = await explore(hermesModel(bag));
   const lossy = await explore(hermesModel({ ...bag, loss: 1, dup: 1, resends: 1 }));
   expect([safe.valid, lossy.valid]).toEqual([true, true]);

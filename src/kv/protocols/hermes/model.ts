@@ -3,9 +3,9 @@ import type { NodeId } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { boundedModel } from '../model/bounded-model.ts';
 import type { Bounds } from '../model/bounds.ts';
-import { clientRequests, keysOf } from '../model/clients.ts';
+import { clientRequests, modelKeys } from '../model/clients.ts';
 import type { Abstraction, Model } from '../model/model.ts';
-import { type ViewsSoFar, viewsEnvironment } from '../model/views.ts';
+import { type ViewsState, viewsEnvironment } from '../model/views.ts';
 import type { ScriptedCommand } from '../scripted-membership.ts';
 import type { HermesGhost } from './ghost.ts';
 import type { HermesMessage } from './messages.ts';
@@ -18,7 +18,7 @@ type State = ReplicaState<undefined>;
 /** Throws a `UserError` if the bounds include reads, because the model already probes every key after every step. */
 export function hermesModel(
   bounds: Bounds,
-): Model<State, HermesMessage, ScriptedCommand, HermesGhost, ViewsSoFar> {
+): Model<State, HermesMessage, ScriptedCommand, HermesGhost, ViewsState> {
   if (bounds.reads.some((count) => count > 0))
     throw new UserError(
       'Hermes reads are local, so the explorer already reads every key at every node after each step.',
@@ -31,25 +31,25 @@ export function hermesModel(
   return {
     ...boundedModel(hermesDataPath, { ...bounds, options }, updates),
     environment: viewsEnvironment<State>(bounds, updates, {
-      look: ({ core }) => ({
+      inspect: ({ core }) => ({
         self: core.self,
         epoch: core.installed?.view.epoch ?? 0,
         copied: core.transfer?.done === true,
       }),
       atOnce: true,
-      early: bounds.bugs.includes('promote-early'),
+      promoteEarly: bounds.bugs.includes('promote-early'),
     }),
     timer: (name) =>
       /^(replay|retry) /.test(name) ? 'free' : bounds.resends > 0 ? 'charged' : 'never',
-    probes: keysOf(bounds).map((key) => ({ f: 'get', key })),
+    probes: modelKeys(bounds).map((key) => ({ f: 'get', key })),
     probesWait: bounds.replays === 'any',
-    abstraction: abstractionOf(bounds),
-    alike: bounds.symmetry ? idle(bounds) : [],
+    abstraction: buildAbstraction(bounds),
+    symmetricGroups: bounds.symmetry ? symmetricNodes(bounds) : [],
   };
 }
 
 /** The bugs that let a message with an old epoch or timestamp have an effect. */
-const UNDEAD = [
+const STALE_MESSAGE_BUGS = [
   'epoch-not-checked',
   'chunk-from-old-epoch',
   'no-incarnation',
@@ -62,7 +62,7 @@ const UNDEAD = [
  * Identifies obsolete messages. A node's epoch and timestamps only grow, and a validated timestamp is never
  * invalidated.
  */
-function isDead(m: HermesMessage, { core }: State): boolean {
+function isObsolete(m: HermesMessage, { core }: State): boolean {
   if (m.epoch < (core.installed?.view.epoch ?? 0)) return true;
   if (m.kind !== 'ACK' && m.kind !== 'VAL') return false;
   const rec = core.keys.get(m.key);
@@ -72,10 +72,10 @@ function isDead(m: HermesMessage, { core }: State): boolean {
   return order < 0 || (order === 0 && rec.state === 'V');
 }
 
-function abstractionOf(bounds: Bounds): Abstraction<State, HermesMessage> {
-  const strict = !bounds.bugs.some((bug) => UNDEAD.includes(bug));
+function buildAbstraction(bounds: Bounds): Abstraction<State, HermesMessage> {
+  const strict = !bounds.bugs.some((bug) => STALE_MESSAGE_BUGS.includes(bug));
   return {
-    forget({ core }) {
+    normalize({ core }) {
       core.transfer &&= { ...core.transfer, keys: 0, of: 0 };
       for (const rec of core.keys.values()) {
         // Only eager replays use the last writer, and the retransmission count affects only timeouts.
@@ -83,17 +83,17 @@ function abstractionOf(bounds: Bounds): Abstraction<State, HermesMessage> {
         if (rec.pend !== undefined) rec.pend.resent = 0;
       }
     },
-    ...(strict && { dead: isDead }),
+    ...(strict && { isObsolete }),
     // A retransmitted INV subsumes the original: it has the same effect and may also trigger help.
-    stronger: (m) => (m.kind === 'INV' && !m.re ? { ...m, re: true } : undefined),
+    subsumedBy: (m) => (m.kind === 'INV' && !m.re ? { ...m, re: true } : undefined),
   };
 }
 
 /** Returns the nodes that issue no updates. They differ only by id and are therefore symmetric. */
-function idle(bounds: Bounds): readonly (readonly NodeId[])[] {
+function symmetricNodes(bounds: Bounds): readonly (readonly NodeId[])[] {
   // A shadow chooses its source by position, and with this bug every node generates timestamps.
   if (bounds.restarts > 0 || bounds.bugs.includes('replay-new-timestamp')) return [];
   const members = Array.from({ length: bounds.nodes }, (_, id) => id);
-  const alike = members.filter((id) => !bounds.writes[id] && !bounds.rmws[id]);
-  return alike.length > 1 ? [alike] : [];
+  const passive = members.filter((id) => !bounds.writes[id] && !bounds.rmws[id]);
+  return passive.length > 1 ? [passive] : [];
 }

@@ -43,7 +43,7 @@ export type HermesOptions = {
 };
 
 /** Returns the options of a configuration, with defaults filled in. */
-export function optionsOf(config: Config): HermesOptions {
+export function resolveOptions(config: Config): HermesOptions {
   const entries = Object.entries(HERMES_OPTIONS).map(([name, option]) => [
     name,
     config.options[name] ?? option.default,

@@ -1,14 +1,14 @@
 /** The per-key request queues, with their ordering, limits and write coalescing. */
 import { failure } from '../results.ts';
-import { answer } from './answers.ts';
-import { type Core, type KeyRec, type Request, type Waiting, waitingOf } from './state.ts';
+import { respond } from './answers.ts';
+import { type Core, type KeyRecord, type Request, type KeyWaiters, getWaiters } from './state.ts';
 
 /**
  * Appends a request to its queue. A write that follows a queued write is coalesced with it into one entry. Returns
  * false if the queue is full, in which case the request has been rejected.
  */
 export function enqueue(s: Core, request: Request): boolean {
-  const waiting = waitingOf(request.rec);
+  const waiting = getWaiters(request.rec);
   const { f } = request.command;
   const last = f === 'set' && s.options.coalesce ? waiting.updates.at(-1) : undefined;
   if (last?.[0]?.command.f === 'set') {
@@ -16,9 +16,9 @@ export function enqueue(s: Core, request: Request): boolean {
     s.counters.coalesced++;
     return true;
   }
-  if (places(waiting) >= s.options.keyQueue || s.queued >= s.options.nodeQueue) {
+  if (queueLength(waiting) >= s.options.keyQueue || s.queued >= s.options.nodeQueue) {
     s.counters.overloads++;
-    answer(s, request, failure('OVERLOAD', 'too many requests wait'));
+    respond(s, request, failure('OVERLOAD', 'too many requests wait'));
     return false;
   }
   s.queued++;
@@ -27,19 +27,19 @@ export function enqueue(s: Core, request: Request): boolean {
   return true;
 }
 
-function places(waiting: Waiting): number {
+function queueLength(waiting: KeyWaiters): number {
   return waiting.reads.length + waiting.updates.length + waiting.backoffs.length;
 }
 
 /** Removes and returns all queued reads. */
-export function takeReads(s: Core, waiting: Waiting): Request[] {
+export function takeReads(s: Core, waiting: KeyWaiters): Request[] {
   const reads = waiting.reads.splice(0);
   s.queued -= reads.length;
   return reads;
 }
 
 /** Removes the first queued update, which is one request or a group of coalesced writes. */
-export function takeUpdate(s: Core, waiting: Waiting): void {
+export function takeUpdate(s: Core, waiting: KeyWaiters): void {
   waiting.updates.shift();
   s.queued--;
 }
@@ -48,7 +48,7 @@ export function takeUpdate(s: Core, waiting: Waiting): void {
 export function enqueueFirst(s: Core, request: Request): void {
   request.phase = 'waiting';
   s.queued++;
-  waitingOf(request.rec).updates.unshift([request]);
+  getWaiters(request.rec).updates.unshift([request]);
 }
 
 /** Removes a request that has not been issued. */
@@ -60,12 +60,12 @@ export function withdraw(s: Core, request: Request): void {
     s.queued--;
     return;
   }
-  const place = waiting.updates.findIndex((group) => group.includes(request));
-  const group = waiting.updates[place];
+  const index = waiting.updates.findIndex((group) => group.includes(request));
+  const group = waiting.updates[index];
   if (group === undefined) return;
   remove(group, request);
   if (group.length > 0) return;
-  waiting.updates.splice(place, 1);
+  waiting.updates.splice(index, 1);
   s.queued--;
 }
 
@@ -77,7 +77,7 @@ export function remove<T>(items: T[], item: T): boolean {
 }
 
 /** Reports whether any request is blocked on this Invalid key. */
-export function isAwaited(s: Core, rec: KeyRec): boolean {
+export function hasWaiters(s: Core, rec: KeyRecord): boolean {
   const waiting = rec.waiting;
   if (waiting === undefined) return false;
   const doomed = waiting.doomed !== undefined && !s.bugs['doomed-not-waiting'];
@@ -85,8 +85,8 @@ export function isAwaited(s: Core, rec: KeyRec): boolean {
 }
 
 /** Frees the key's queues if they are empty. */
-export function dropIfEmpty(rec: KeyRec): void {
+export function dropIfEmpty(rec: KeyRecord): void {
   const waiting = rec.waiting;
-  if (waiting !== undefined && places(waiting) === 0 && waiting.doomed === undefined)
+  if (waiting !== undefined && queueLength(waiting) === 0 && waiting.doomed === undefined)
     rec.waiting = undefined;
 }

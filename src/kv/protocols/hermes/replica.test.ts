@@ -1,4 +1,4 @@
-import { timingOf } from '../protocol.ts';
+import { scaledTiming } from '../protocol.ts';
 import { HERMES_TIMING } from './timing.ts';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -10,7 +10,7 @@ import { HERMES_BUGS } from './bugs.ts';
 import type { HermesMessage, Inv } from './messages.ts';
 import { HERMES_OPTIONS } from './options.ts';
 import { hermesDataPath as hermes } from './data-path.ts';
-import { replicaOf } from '../replica.ts';
+import { composeReplica } from '../replica.ts';
 import { HERMES_DATA } from './replica.ts';
 import { ownerOf } from './timestamp.ts';
 
@@ -34,7 +34,7 @@ class Cluster {
       hermes.machine.init(
         {
           members,
-          timing: timingOf({ timing: HERMES_TIMING }),
+          timing: scaledTiming({ timing: HERMES_TIMING }),
           options: {},
           bugs: new Set(),
           seed: 1,
@@ -303,7 +303,7 @@ test('emits only view events when events are disabled', () => {
 /** Generates any message about one key that the codec can represent. */
 const ts = fc.record({ v: fc.nat(4), c: fc.nat(3), g: fc.nat(2) });
 const head = { key: fc.constant('k'), epoch: fc.integer({ min: 0, max: 2 }), ts };
-const anything: fc.Arbitrary<HermesMessage> = fc.oneof(
+const anyMessage: fc.Arbitrary<HermesMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('INV' as const),
     ...head,
@@ -315,7 +315,7 @@ const anything: fc.Arbitrary<HermesMessage> = fc.oneof(
   fc.record({ kind: fc.constant('VAL' as const), ...head }),
 );
 const input = fc.oneof(
-  fc.record({ f: fc.constant('message' as const), from: fc.nat(3), inc: fc.nat(2), m: anything }),
+  fc.record({ f: fc.constant('message' as const), from: fc.nat(3), inc: fc.nat(2), m: anyMessage }),
   fc.record({ f: fc.constant('request' as const), which: fc.nat(3) }),
   fc.record({
     f: fc.constant('timer' as const),
@@ -358,7 +358,7 @@ describe('the membership interface', () => {
   interface Probe {
     readonly kind: 'PROBE';
   }
-  const told: string[] = [];
+  const received: string[] = [];
   const probing: Membership<{ steps: number }, Probe, string, string> = {
     init(config, _boot, _nowUs, out, port) {
       port.view(firstView(config.members));
@@ -368,17 +368,17 @@ describe('the membership interface', () => {
     },
     step(s, got, _nowUs, out) {
       s.steps++;
-      told.push(got.kind);
+      received.push(got.kind);
       if (got.kind === 'message') out.append('seen');
     },
-    suspect: (_s, ref) => told.push(`suspect ${ref.id}/${ref.inc}`),
-    behind: (_s, epoch, from) => told.push(`behind ${epoch} from ${from.id}`),
-    caughtUp: () => told.push('caught up'),
+    suspect: (_s, ref) => received.push(`suspect ${ref.id}/${ref.inc}`),
+    behind: (_s, epoch, from) => received.push(`behind ${epoch} from ${from.id}`),
+    caughtUp: () => received.push('caught up'),
     standing: () => ({ left: false }),
     save: (s, w) => w.uint(s.steps),
     load: (r) => ({ steps: r.uint() }),
   };
-  const machine = replicaOf(HERMES_DATA, probing);
+  const machine = composeReplica(HERMES_DATA, probing);
   const log: string[] = [];
   const out: Effects<HermesMessage | Probe, string> = {
     send() {},
@@ -393,7 +393,7 @@ describe('the membership interface', () => {
   const config: Config = {
     self: 0,
     members: [0, 1],
-    timing: timingOf({ timing: HERMES_TIMING }),
+    timing: scaledTiming({ timing: HERMES_TIMING }),
     options: { suspectAfter: 1 },
     bugs: new Set(),
     seed: undefined,
@@ -408,7 +408,7 @@ describe('the membership interface', () => {
     machine.step(s, { kind: 'timer', timer: 'membership tick' }, 0, out);
     machine.step(s, { kind: 'durable', lsn: 1 }, 0, out);
     machine.step(s, { kind: 'admin', id: 7, command: 'x' }, 0, out);
-    expect(told.splice(0)).toEqual(['message', 'timer', 'durable', 'admin']);
+    expect(received.splice(0)).toEqual(['message', 'timer', 'durable', 'admin']);
     s = machine.load(machine.save(s), config);
     expect(s.membership.steps).toBe(4);
     const val = { kind: 'VAL', key: 'k', epoch: 4, ts: { v: 1, c: 1, g: 1 } } as const;
@@ -416,7 +416,7 @@ describe('the membership interface', () => {
     machine.step(s, { kind: 'request', id: 1, command: set('a'), deadlineUs: Infinity }, 0, out);
     machine.step(s, { kind: 'timer', timer: 'retransmit k' }, 100, out);
     machine.step(s, { kind: 'timer', timer: 'retransmit k' }, 200, out);
-    expect(told.splice(0)).toEqual(['behind 4 from 1', 'suspect 1/1']);
+    expect(received.splice(0)).toEqual(['behind 4 from 1', 'suspect 1/1']);
   });
 
   test('ends the lease at the time that the membership sets', () => {

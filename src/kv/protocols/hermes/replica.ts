@@ -1,16 +1,16 @@
 /** Adapts the Hermes data path to the generic replica. */
 import type { DataRules, Replica } from '../replica.ts';
 import { onRequest } from './admission.ts';
-import { note } from './answers.ts';
+import { emitEvent } from './answers.ts';
 import { newCore, onMessage, onTimer } from './core.ts';
 import { onGone } from './deadlines.ts';
 import { type HermesGhost, hermesGhost } from './ghost.ts';
 import { install, stop } from './install.ts';
-import { CONCERNS, hermesInvariants } from './invariants.ts';
+import { INVARIANT_TRIGGERS, hermesInvariants } from './invariants.ts';
 import type { HermesMessage } from './messages.ts';
 import { loadCore, saveCore } from './save.ts';
 import { settle } from './settle.ts';
-import { type Core, STATE_NAMES, hold, operational, recordOf } from './state.ts';
+import { type Core, STATE_NAMES, setValue, isOperational, getOrCreateRecord } from './state.ts';
 
 export type ReplicaState<S> = Replica<Core, S>;
 
@@ -20,7 +20,7 @@ export const HERMES_DATA: DataRules<Core, HermesMessage, HermesGhost> = {
     if (core.out.quiet !== true) core.out.event({ type: 'boot', detail: core.self });
     if (former !== undefined && core.bugs['keep-entries']) keepKeys(former, core);
   },
-  isOwn,
+  handles: isDataPathMessage,
   request: onRequest,
   message: onMessage,
   timer: onTimer,
@@ -29,7 +29,7 @@ export const HERMES_DATA: DataRules<Core, HermesMessage, HermesGhost> = {
   placeOf: ({ installed }) => installed,
   install,
   stop,
-  serves: operational,
+  serves: isOperational,
   status({ installed, transfer, census, keys, present, counters }) {
     const states = STATE_NAMES.map((name, i) => [name, census[i] as number]);
     return {
@@ -43,21 +43,21 @@ export const HERMES_DATA: DataRules<Core, HermesMessage, HermesGhost> = {
   load: loadCore,
   ghost: hermesGhost,
   invariants: hermesInvariants,
-  concerns: CONCERNS,
+  concerns: INVARIANT_TRIGGERS,
 };
 
 /** Implements bug M28: the new incarnation keeps the keys of the previous one, in state Invalid. */
 function keepKeys(former: Core, core: Core): void {
   for (const { key, ts, value, rmw, lastWriter } of former.keys.values()) {
-    const rec = recordOf(core, key);
-    hold(core, rec, value);
+    const rec = getOrCreateRecord(core, key);
+    setValue(core, rec, value);
     Object.assign(rec, { ts, rmw, lastWriter });
-    note(core, 'adopt', rec);
+    emitEvent(core, 'adopt', rec);
   }
 }
 
 /** This runs for every message, and a switch is faster than a set lookup. */
-function isOwn(message: { readonly kind: string }): message is HermesMessage {
+function isDataPathMessage(message: { readonly kind: string }): message is HermesMessage {
   switch (message.kind as HermesMessage['kind']) {
     case 'INV':
     case 'ACK':

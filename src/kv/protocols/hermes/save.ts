@@ -7,7 +7,7 @@ import type { Reader, Writer } from '../../../base/bytes.ts';
 import { readList, readMaybe, writeList, writeMaybe } from '../../codec/compound.ts';
 import {
   BOOL,
-  type Form,
+  type Codec,
   INT32,
   LATIN1,
   RANDOM,
@@ -21,18 +21,18 @@ import { COMMAND, RESULT, VALUE } from '../message-codec.ts';
 import { REF, VIEW } from '../view-codec.ts';
 import { TS } from './codec.ts';
 import { newCore } from './core.ts';
-import { derive } from './install.ts';
+import { deriveInstalled } from './install.ts';
 import {
   type Core,
-  type KeyRec,
-  type Pend,
+  type KeyRecord,
+  type PendingUpdate,
   type Request,
-  type Tally,
+  type WitnessSet,
   type Transfer,
-  type Waiting,
-  become,
-  hold,
-  recordOf,
+  type KeyWaiters,
+  setState,
+  setValue,
+  getOrCreateRecord,
 } from './state.ts';
 
 /** Writes the state between two steps. */
@@ -47,9 +47,9 @@ export function saveCore(s: Core, w: Writer): void {
   w.uint(s.deadlineArmedUs);
   const open = s.open.filter((request) => request.phase !== 'done');
   writeList(w, open, REQUEST.write);
-  const place = new Map(open.map((request, i) => [request, i]));
+  const indexes = new Map(open.map((request, i) => [request, i]));
   writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
-    writeKey(w, s.keys.get(key) as KeyRec, place),
+    writeKey(w, s.keys.get(key) as KeyRecord, indexes),
   );
   writeList(w, s.eager, (_, rec) => w.latin1(rec.key));
   writeMaybe(w, s.transfer, TRANSFER.write);
@@ -61,7 +61,7 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   const s = newCore(config, r.uint());
   s.nowUs = r.uint();
   const view = readMaybe(r, VIEW.read);
-  if (view !== undefined) s.installed = derive(s, view);
+  if (view !== undefined) s.installed = deriveInstalled(s, view);
   s.leaseUntilUs = TIME.read(r);
   s.lost = r.bool();
   s.random = readMaybe(r, RANDOM.read);
@@ -69,7 +69,7 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   s.deadlineArmedUs = r.uint();
   s.open = readList(r, () => readRequest(r, s));
   for (const _ of Array(r.uint()).keys()) readKey(r, s);
-  s.eager = readList(r, () => s.keys.get(r.latin1()) as KeyRec);
+  s.eager = readList(r, () => s.keys.get(r.latin1()) as KeyRecord);
   s.transfer = readMaybe(r, TRANSFER.read);
   if (s.bugs['node-wide-version']) s.lastInv = TS.read(r);
   return s;
@@ -84,7 +84,7 @@ const TRANSFER = struct<Transfer>({
 });
 
 /** Encodes a time in µs, with a separate flag for `Infinity`. */
-const TIME: Form<number> = {
+const TIME: Codec<number> = {
   write(w, us) {
     w.bool(us === Infinity);
     if (us !== Infinity) w.uint(us);
@@ -102,7 +102,9 @@ const REQUEST = struct<Omit<Request, 'rec'>>({
 });
 
 /** The fields that every key has. Optional fields follow them. */
-const KEY = struct<Pick<KeyRec, 'value' | 'ts' | 'rmw' | 'state' | 'lastWriter' | 'replayArmed'>>({
+const KEY = struct<
+  Pick<KeyRecord, 'value' | 'ts' | 'rmw' | 'state' | 'lastWriter' | 'replayArmed'>
+>({
   value: VALUE,
   ts: TS,
   rmw: BOOL,
@@ -111,7 +113,7 @@ const KEY = struct<Pick<KeyRec, 'value' | 'ts' | 'rmw' | 'state' | 'lastWriter' 
   replayArmed: BOOL,
 });
 
-const PEND = struct<Omit<Pend, 'clients'>>({
+const PEND = struct<Omit<PendingUpdate, 'clients'>>({
   kind: oneOf('write', 'rmw', 'replay'),
   ts: TS,
   value: VALUE,
@@ -125,49 +127,49 @@ const PEND = struct<Omit<Pend, 'clients'>>({
   result: RESULT,
 });
 
-const TALLY = struct<Tally>({ ts: TS, low: INT32, high: INT32 });
+const TALLY = struct<WitnessSet>({ ts: TS, low: INT32, high: INT32 });
 
-type Places = ReadonlyMap<Request, number>;
+type RequestIndexes = ReadonlyMap<Request, number>;
 
 function readRequest(r: Reader, s: Core): Request {
   const request = REQUEST.read(r);
-  return { ...request, rec: recordOf(s, request.command.key) };
+  return { ...request, rec: getOrCreateRecord(s, request.command.key) };
 }
 
-function writeKey(w: Writer, rec: KeyRec, place: Places): void {
+function writeKey(w: Writer, rec: KeyRecord, indexes: RequestIndexes): void {
   w.latin1(rec.key);
   KEY.write(w, rec);
   writeMaybe(w, rec.pend, (_, pend) => {
     PEND.write(w, pend);
-    writeRequests(w, pend.clients, place);
+    writeRequests(w, pend.clients, indexes);
   });
-  writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, place));
+  writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, indexes));
   writeMaybe(w, rec.tally, TALLY.write);
 }
 
 function readKey(r: Reader, s: Core): void {
-  const rec = recordOf(s, r.latin1());
+  const rec = getOrCreateRecord(s, r.latin1());
   const { value, state, ...head } = KEY.read(r);
   Object.assign(rec, head);
-  hold(s, rec, value);
+  setValue(s, rec, value);
   const pend = readMaybe(r, () => ({ ...PEND.read(r), clients: readRequests(r, s) }));
-  become(s, rec, state, pend);
+  setState(s, rec, state, pend);
   rec.waiting = readMaybe(r, () => readWaiting(r, s));
   rec.tally = readMaybe(r, TALLY.read);
   s.queued += (rec.waiting?.reads.length ?? 0) + (rec.waiting?.updates.length ?? 0);
 }
 
-function writeWaiting(w: Writer, waiting: Waiting, place: Places): void {
-  writeRequests(w, waiting.reads, place);
-  writeList(w, waiting.updates, (_, group) => writeRequests(w, group, place));
-  writeRequests(w, waiting.backoffs, place);
+function writeWaiting(w: Writer, waiting: KeyWaiters, indexes: RequestIndexes): void {
+  writeRequests(w, waiting.reads, indexes);
+  writeList(w, waiting.updates, (_, group) => writeRequests(w, group, indexes));
+  writeRequests(w, waiting.backoffs, indexes);
   writeMaybe(w, waiting.doomed, (_, doomed) => {
     TS.write(w, doomed.ts);
-    w.uint(place.get(doomed.request) as number);
+    w.uint(indexes.get(doomed.request) as number);
   });
 }
 
-function readWaiting(r: Reader, s: Core): Waiting {
+function readWaiting(r: Reader, s: Core): KeyWaiters {
   return {
     reads: readRequests(r, s),
     updates: readList(r, () => readRequests(r, s)),
@@ -176,8 +178,8 @@ function readWaiting(r: Reader, s: Core): Waiting {
   };
 }
 
-function writeRequests(w: Writer, requests: readonly Request[], place: Places): void {
-  writeList(w, requests, (_, request) => w.uint(place.get(request) as number));
+function writeRequests(w: Writer, requests: readonly Request[], indexes: RequestIndexes): void {
+  writeList(w, requests, (_, request) => w.uint(indexes.get(request) as number));
 }
 
 function readRequests(r: Reader, s: Core): Request[] {

@@ -3,25 +3,25 @@ import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import { type View, MEMBERSHIP_TIMER, printView } from '../membership.ts';
-import { MEMBERSHIP_WORDS, QUIET } from '../membership/script-words.ts';
-import { showValue } from '../script/operation-words.ts';
-import type { ScriptWords } from '../script/script-words.ts';
-import { SCRIPTED_WORDS } from '../scripted-words.ts';
-import { type HermesMessage, showMessage } from './messages.ts';
+import { MEMBERSHIP_COMMANDS, QUIET } from '../membership/script-words.ts';
+import { formatValue } from '../script/operation-words.ts';
+import type { ScriptDialect } from '../script/script-words.ts';
+import { SCRIPTED_COMMANDS } from '../scripted-words.ts';
+import { type HermesMessage, formatMessage } from './messages.ts';
 import type { ReplicaState } from './replica.ts';
-import { type KeyRec, stateName } from './state.ts';
+import { type KeyRecord, stateName } from './state.ts';
 import { printTs } from './timestamp.ts';
 
 type State = ReplicaState<unknown>;
 
-const SHOWN: ScriptWords<State> = {
+const TRANSCRIPT: ScriptDialect<State> = {
   lines: ({ core }) =>
-    new Map(sorted(core.keys.values()).map((rec) => [rec.key, brief(rec)] as const)),
+    new Map(sorted(core.keys.values()).map((rec) => [rec.key, formatBrief(rec)] as const)),
   unseen: 'V 0',
   state({ core }, key) {
     const view = core.installed === undefined ? 'no view' : `epoch ${core.installed.view.epoch}`;
     const keys = [...core.keys.values()].filter((rec) => key === undefined || rec.key === key);
-    const parts = keys.map((rec) => `${rec.key} ${full(rec)}`);
+    const parts = keys.map((rec) => `${rec.key} ${formatFull(rec)}`);
     return `${view}: ${parts.length === 0 ? 'no keys' : parts.join('; ')}`;
   },
   event: (event) => EVENTS[event.type]?.(event),
@@ -32,43 +32,46 @@ const SHOWN: ScriptWords<State> = {
 };
 
 /** The script dialect for Hermes with the reliable membership service. */
-export const HERMES_SCRIPT: ScriptWords<State> = { ...SHOWN, words: MEMBERSHIP_WORDS };
+export const HERMES_SCRIPT: ScriptDialect<State> = { ...TRANSCRIPT, commands: MEMBERSHIP_COMMANDS };
 
 /** The script dialect for the data path alone, where the script installs the views. */
-export const DATA_PATH_SCRIPT: ScriptWords<State> = { ...SHOWN, words: SCRIPTED_WORDS };
+export const DATA_PATH_SCRIPT: ScriptDialect<State> = {
+  ...TRANSCRIPT,
+  commands: SCRIPTED_COMMANDS,
+};
 
-function sorted(recs: Iterable<KeyRec>): KeyRec[] {
+function sorted(recs: Iterable<KeyRecord>): KeyRecord[] {
   return [...recs].toSorted((a, b) => (a.key < b.key ? -1 : 1));
 }
 
-function brief(rec: KeyRec): string {
-  const own = rec.pend === undefined ? '' : printTs(rec.pend.ts);
+function formatBrief(rec: KeyRecord): string {
+  const pendingTs = rec.pend === undefined ? '' : printTs(rec.pend.ts);
   const state = `${stateName(rec)} ${printTs(rec.ts)}`;
-  return own === '' || own === printTs(rec.ts) ? state : `${state} (own ${own})`;
+  return pendingTs === '' || pendingTs === printTs(rec.ts) ? state : `${state} (own ${pendingTs})`;
 }
 
-function full(rec: KeyRec): string {
+function formatFull(rec: KeyRecord): string {
   const waiting = rec.waiting;
   const queue = (waiting?.reads.length ?? 0) + (waiting?.updates.length ?? 0);
   const doomed = waiting?.doomed === undefined ? '' : `, doomed ${printTs(waiting.doomed.ts)}`;
   const last = `last writer ${nodeName(rec.lastWriter.id)}`;
-  return `${brief(rec)} =${showValue(rec.value)}, ${last}${queue > 0 ? `, ${queue} waiting` : ''}${doomed}`;
+  return `${formatBrief(rec)} =${formatValue(rec.value)}, ${last}${queue > 0 ? `, ${queue} waiting` : ''}${doomed}`;
 }
 
 /** The events that appear in transcripts. The others can be inferred from messages and states. */
 const EVENTS: Readonly<Record<string, (event: ProtocolEvent) => string>> = {
   suspect: ({ detail }) => `suspects ${nodeName((detail as NodeRef).id)}`,
-  drop: ({ detail }) => `drops ${showMessage(detail as HermesMessage)}`,
+  drop: ({ detail }) => `drops ${formatMessage(detail as HermesMessage)}`,
   leave: () => 'is removed',
   chosen: ({ detail }) => `learns ${printView(detail as View)}`,
   retire: () => 'stops serving',
-  retry: (event) => `retries${op(event)}`,
-  abort: (event) => `aborts ${event.ts}${op(event)}`,
-  doom: (event) => `dooms ${event.ts}${op(event)}`,
+  retry: (event) => `retries${formatRequest(event)}`,
+  abort: (event) => `aborts ${event.ts}${formatRequest(event)}`,
+  doom: (event) => `dooms ${event.ts}${formatRequest(event)}`,
   replay: ({ ts }) => `replays ${ts}`,
   help: ({ ts }) => `helps with ${ts}`,
 };
 
-function op(event: ProtocolEvent): string {
+function formatRequest(event: ProtocolEvent): string {
   return event.op === undefined ? '' : ` request ${event.op}`;
 }

@@ -1,4 +1,4 @@
-import { transcripts } from '../script/transcripts.case.ts';
+import { testTranscripts } from '../script/transcripts.case.ts';
 import { hermes } from './hermes.ts';
 
-transcripts(hermes, new URL('scripts/', import.meta.url));
+testTranscripts(hermes, new URL('scripts/', import.meta.url));

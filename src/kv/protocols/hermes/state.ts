@@ -6,7 +6,7 @@
  */
 import type { Random } from '../../../base/random.ts';
 import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
-import type { Copying } from '../copying.ts';
+import type { TransferProgress } from '../copying.ts';
 import type { DataPath } from '../in-view.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { View } from '../membership.ts';
@@ -33,7 +33,7 @@ export interface Request {
   readonly command: Command;
   /** The deadline in local time, or `Infinity`. */
   readonly deadlineUs: number;
-  readonly rec: KeyRec;
+  readonly rec: KeyRecord;
   /**
    * In `waiting` and `backoff`, no INV is outstanding and the request can still fail definitely. In `issued` and
    * `doomed`, it may take effect. In `done`, it has completed or its client has disconnected.
@@ -46,7 +46,7 @@ export interface Request {
 }
 
 /** A pending local update or replay. Each key has at most one. */
-export interface Pend {
+export interface PendingUpdate {
   readonly kind: 'write' | 'rmw' | 'replay';
   readonly ts: Ts;
   readonly value: Bytes | null;
@@ -76,7 +76,7 @@ export interface Doomed {
 }
 
 /** The requests that wait for a key. It is allocated only while there are any. */
-export interface Waiting {
+export interface KeyWaiters {
   readonly reads: Request[];
   /** The queued updates in order. Coalesced writes share one entry. */
   readonly updates: Request[][];
@@ -86,22 +86,22 @@ export interface Waiting {
 }
 
 /** O3: bitmasks of the members that are known to have held `ts` in this epoch (R-8.1, R-8.2). */
-export interface Tally {
+export interface WitnessSet {
   readonly ts: Ts;
   low: number;
   high: number;
 }
 
 /** The record of a key. The timestamp is stored inline, which saves one object per key. */
-export class KeyRec {
+export class KeyRecord {
   readonly key: Key;
   #v = ZERO.v;
   #c = ZERO.c;
   #g = ZERO.g;
   state: KeyState;
-  pend: Pend | undefined = undefined;
+  pend: PendingUpdate | undefined = undefined;
   value: Bytes | null = null;
-  waiting: Waiting | undefined = undefined;
+  waiting: KeyWaiters | undefined = undefined;
   /** Whether the key is in the current step's `unsettled` list. */
   touched = false;
   /** Whether the update at `ts` is a read-modify-write. */
@@ -109,7 +109,7 @@ export class KeyRec {
   /** The sender of the latest INV for `ts`, which is its coordinator or a node that replayed it. */
   lastWriter: NodeRef;
   replayArmed = false;
-  tally: Tally | undefined = undefined;
+  tally: WitnessSet | undefined = undefined;
   /** The name of the retransmission timer, cached when this node first writes the key. */
   retransmitTimer: string | undefined = undefined;
 
@@ -131,7 +131,7 @@ export class KeyRec {
 }
 
 /** The installed view and the properties derived from it that every message handler needs. */
-export interface Installed {
+export interface InstalledView {
   readonly view: View;
   /** Whether this node is a full member. */
   readonly full: boolean;
@@ -149,7 +149,7 @@ export interface Installed {
 }
 
 /** The progress of a shadow's state transfer. */
-export interface Transfer extends Copying {
+export interface Transfer extends TransferProgress {
   /** The number of timed-out requests. Each one moves the transfer to the next source. */
   attempts: number;
 }
@@ -162,8 +162,8 @@ export interface Core extends DataPath {
   /** The source of randomness, or undefined if the node must not use any. */
   random: Random | undefined;
   /** The installed view, or undefined if this node is not in a view. */
-  installed: Installed | undefined;
-  readonly keys: KeyTable<KeyRec>;
+  installed: InstalledView | undefined;
+  readonly keys: KeyTable<KeyRecord>;
   /** The pending requests, ordered by deadline. Completed ones remain until the list is compacted. */
   open: Request[];
   openDone: number;
@@ -172,14 +172,14 @@ export interface Core extends DataPath {
   /** The total number of entries in all queues. */
   queued: number;
   /** The keys that are queued for eager replay after a view change. */
-  eager: KeyRec[];
+  eager: KeyRecord[];
   eagerRunning: number;
   /** The state transfer in progress, if this node is a shadow. */
   transfer: Transfer | undefined;
   /** The key listing that this node serves as the source of a state transfer. It is not saved. */
   listing: Listing | undefined;
   /** The keys that this step changed in a way that may unblock requests. */
-  unsettled: KeyRec[];
+  unsettled: KeyRecord[];
   /** The estimated round-trip time of local updates in µs, which is the base of the backoff. */
   roundTripUs: number;
   /** The number of keys in each state, in the order of `STATE_NAMES`. */
@@ -216,11 +216,11 @@ export const COUNTERS = [
 export type Counter = (typeof COUNTERS)[number];
 
 /** Returns the display name of a key's state. */
-export function stateName(rec: KeyRec): StateName {
+export function stateName(rec: KeyRecord): StateName {
   return STATE_NAMES[census(rec.state, rec.pend)] as StateName;
 }
 
-function census(state: KeyState, pend: Pend | undefined): number {
+function census(state: KeyState, pend: PendingUpdate | undefined): number {
   switch (state) {
     case 'V':
       return pend === undefined ? 0 : 1;
@@ -234,7 +234,12 @@ function census(state: KeyState, pend: Pend | undefined): number {
 }
 
 /** Sets a key's state and pending update. All such changes go through here to keep the counts accurate. */
-export function become(s: Core, rec: KeyRec, state: KeyState, pend: Pend | undefined): void {
+export function setState(
+  s: Core,
+  rec: KeyRecord,
+  state: KeyState,
+  pend: PendingUpdate | undefined,
+): void {
   const before = census(rec.state, rec.pend);
   const after = census(state, pend);
   s.census[before] = (s.census[before] as number) - 1;
@@ -246,7 +251,7 @@ export function become(s: Core, rec: KeyRec, state: KeyState, pend: Pend | undef
 }
 
 /** Sets a key's value. All such changes go through here to keep `present` accurate. */
-export function hold(s: Core, rec: KeyRec, value: Bytes | null): void {
+export function setValue(s: Core, rec: KeyRecord, value: Bytes | null): void {
   if ((rec.value === null) !== (value === null)) s.present += value === null ? -1 : 1;
   rec.value = value;
 }
@@ -255,12 +260,12 @@ export function hold(s: Core, rec: KeyRec, value: Bytes | null): void {
  * Returns the record of a key, creating it if necessary. A new record is Valid at a full member and Invalid at a
  * shadow.
  */
-export function recordOf(s: Core, key: Key): KeyRec {
+export function getOrCreateRecord(s: Core, key: Key): KeyRecord {
   return s.keys.get(key) ?? newRecord(s, key);
 }
 
-export function newRecord(s: Core, key: Key): KeyRec {
-  const rec = new KeyRec(key, s.installed?.full === true ? 'V' : 'I', s.self);
+export function newRecord(s: Core, key: Key): KeyRecord {
+  const rec = new KeyRecord(key, s.installed?.full === true ? 'V' : 'I', s.self);
   const at = census(rec.state, undefined);
   s.census[at] = (s.census[at] as number) + 1;
   s.keys.add(rec);
@@ -268,38 +273,38 @@ export function newRecord(s: Core, key: Key): KeyRec {
 }
 
 /** Returns the queues of a key, allocating them on first use. */
-export function waitingOf(rec: KeyRec): Waiting {
+export function getWaiters(rec: KeyRecord): KeyWaiters {
   rec.waiting ??= { reads: [], updates: [], backoffs: [], doomed: undefined };
   return rec.waiting;
 }
 
 /** Returns the name of the timer that triggers a replay of the key. */
-export function replayTimer(rec: KeyRec): string {
+export function replayTimer(rec: KeyRecord): string {
   return `replay ${rec.key}`;
 }
 
 /** Restarts the replay timeout because another node is working on the key. */
-export function restartReplayTimer(s: Core, rec: KeyRec): void {
+export function restartReplayTimer(s: Core, rec: KeyRecord): void {
   if (rec.replayArmed) s.out.cancelTimer(replayTimer(rec));
   rec.replayArmed = false;
   touch(s, rec);
 }
 
 /** Marks the key to be settled at the end of the step, because a waiter may now be served. */
-export function touch(s: Core, rec: KeyRec): void {
+export function touch(s: Core, rec: KeyRecord): void {
   if (rec.touched) return;
   rec.touched = true;
   s.unsettled.push(rec);
 }
 
 /** Reports whether this node may serve requests: it must be a full member with a valid lease. */
-export function operational(s: Core, nowUs: number = s.nowUs): boolean {
+export function isOperational(s: Core, nowUs: number = s.nowUs): boolean {
   if (s.installed === undefined || !s.installed.full) return false;
   return nowUs < s.leaseUntilUs || s.bugs['no-lease-check'];
 }
 
 /** Sends the same message object to all other members, so that the host encodes it only once. */
-export function sendOthers(s: Core, installed: Installed, message: HermesMessage): void {
+export function broadcast(s: Core, installed: InstalledView, message: HermesMessage): void {
   const others = installed.others;
   for (let i = 0; i < others.length; i++) s.out.send(others[i] as NodeId, message, 0);
 }

@@ -6,7 +6,7 @@ import { craq } from '../craq/craq.ts';
 import { Script } from '../script/script.ts';
 import { hermes } from './hermes.ts';
 
-function* scriptOf(draw: Random): Iterable<string> {
+function* buildScript(draw: Random): Iterable<string> {
   const names = Array.from({ length: draw.pick([3, 5, 5, 7]) }, (_, i) => `n${i + 1}`);
   const [survivor, ...dead] = draw.shuffle(names);
   yield* [`nodes ${names.length} membership`, 'form', 'n1 set k kept', 'settle'];
@@ -28,8 +28,8 @@ test.each([hermes, craq])(
   (protocol) => {
     for (let seed = 1; seed <= cases(40); seed++) {
       const script = new Script(protocol);
-      const said = [...scriptOf(random(seed))].map((line) => script.run(line));
-      expect(said.at(-1)?.join(), `seed ${seed}`).toMatch(/responds to 2: "kept"/);
+      const output = [...buildScript(random(seed))].map((line) => script.run(line));
+      expect(output.at(-1)?.join(), `seed ${seed}`).toMatch(/responds to 2: "kept"/);
     }
   },
 );
@@ -41,7 +41,7 @@ test('recovers when the members of the next view crash after only a minority has
     deliver all PREPARE n1; deliver all PROMISE; deliver ACCEPT n1 n4; drop all
     crash n1; crash n2; crash n3; heal; run 1s
     restart n1; run 1s; restart n2; restart n3; run 3s; n5 get k`.split(/;|\n/);
-  const said = lines.flatMap((line) => script.run(line.trim())).join('\n');
-  expect(said).toMatch(/n4 -> n\d {2}PROMISE .* accepted .* view 2 \{n1 n2 n3\}/);
-  expect(said).toMatch(/n5 responds to 2: "kept"$/);
+  const output = lines.flatMap((line) => script.run(line.trim())).join('\n');
+  expect(output).toMatch(/n4 -> n\d {2}PROMISE .* accepted .* view 2 \{n1 n2 n3\}/);
+  expect(output).toMatch(/n5 responds to 2: "kept"$/);
 });

@@ -19,9 +19,9 @@ test('orders timestamps totally and lexicographically', () => {
   fc.assert(
     fc.property(ts, ts, ts, (a, b, c) => {
       const different = list(a).findIndex((x, i) => x !== list(b)[i]);
-      const twin = different < 0 ? 0 : list(a)[different]! < list(b)[different]! ? -1 : 1;
-      expect(Math.sign(compareTs(a, b))).toBe(twin);
-      expect(Math.sign(compareTs(b, a))).toBe(twin === 0 ? 0 : -twin);
+      const reference = different < 0 ? 0 : list(a)[different]! < list(b)[different]! ? -1 : 1;
+      expect(Math.sign(compareTs(a, b))).toBe(reference);
+      expect(Math.sign(compareTs(b, a))).toBe(reference === 0 ? 0 : -reference);
       if (compareTs(a, b) <= 0 && compareTs(b, c) <= 0)
         expect(compareTs(a, c)).toBeLessThanOrEqual(0);
       expect(compareTs(ZERO, a)).toBeLessThanOrEqual(0);

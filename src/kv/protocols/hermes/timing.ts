@@ -1,6 +1,6 @@
 /** The timing parameters of Hermes, including those of the membership service. */
 import { MEMBERSHIP_TIMING } from '../membership/timing.ts';
-import type { Duration } from '../protocol.ts';
+import type { TimingParameter } from '../protocol.ts';
 
 export const HERMES_TIMING = {
   retransmitUs: {
@@ -16,6 +16,6 @@ export const HERMES_TIMING = {
     us: 1_000,
     about: 'initial estimate of the round-trip time, which is the base of the backoff',
   },
-} as const satisfies Readonly<Record<string, Duration>>;
+} as const satisfies Readonly<Record<string, TimingParameter>>;
 
 export type HermesTiming = Readonly<Record<keyof typeof HERMES_TIMING, number>>;

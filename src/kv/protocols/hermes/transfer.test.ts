@@ -1,4 +1,4 @@
-import { timingOf } from '../protocol.ts';
+import { scaledTiming } from '../protocol.ts';
 import { HERMES_TIMING } from './timing.ts';
 import { describe, expect, test } from 'vitest';
 import type { NodeRef } from '../../../base/operation.ts';
@@ -10,7 +10,7 @@ import { install } from './install.ts';
 import { RUN_KEYS } from '../listing.ts';
 import type { Chunk, ChunkRequest, HermesMessage } from './messages.ts';
 import { peekCore } from './common.ts';
-import { type Core, type KeyRec, recordOf } from './state.ts';
+import { type Core, type KeyRecord, getOrCreateRecord } from './state.ts';
 import { TRANSFER_TIMER } from './transfer.ts';
 
 const one = firstView([0, 1, 2]);
@@ -18,7 +18,7 @@ const one = firstView([0, 1, 2]);
 const two = nextView(one, one.full.slice(0, 2), [{ id: 2, inc: 2 }]);
 
 /** A data path that records the messages it sends. */
-class Lone {
+class RecordingNode {
   readonly core: Core;
   sent: { to: number; message: HermesMessage }[] = [];
   caughtUp = 0;
@@ -30,7 +30,7 @@ class Lone {
     const config: Config = {
       self: ref.id,
       members: [0, 1, 2],
-      timing: timingOf({ timing: HERMES_TIMING }),
+      timing: scaledTiming({ timing: HERMES_TIMING }),
       options: {},
       bugs: new Set(),
       seed: undefined,
@@ -48,26 +48,26 @@ class Lone {
     for (const view of views) install(this.core, view);
   }
 
-  hold(key: string, v: number, change: Partial<KeyRec> = {}): void {
+  hold(key: string, v: number, change: Partial<KeyRecord> = {}): void {
     const value = Buffer.from(`${key}@${v}`);
     const ts = { v, c: 0, g: 1 };
-    Object.assign(recordOf(this.core, key), { ts, value, state: 'V', ...change });
+    Object.assign(getOrCreateRecord(this.core, key), { ts, value, state: 'V', ...change });
   }
 
-  get(from: Lone, message: HermesMessage): { to: number; message: HermesMessage }[] {
+  get(from: RecordingNode, message: HermesMessage): { to: number; message: HermesMessage }[] {
     this.sent = [];
     onMessage(this.core, from.ref, message);
     return this.sent;
   }
 }
 
-const source = (...views: View[]): Lone => new Lone({ id: 0, inc: 1 }, ...views);
-const other = (...views: View[]): Lone => new Lone({ id: 1, inc: 1 }, ...views);
-const joiner = (): Lone => new Lone({ id: 2, inc: 2 }, two);
-const request = (n: Lone): ChunkRequest => n.sent.at(-1)?.message as ChunkRequest;
+const source = (...views: View[]): RecordingNode => new RecordingNode({ id: 0, inc: 1 }, ...views);
+const other = (...views: View[]): RecordingNode => new RecordingNode({ id: 1, inc: 1 }, ...views);
+const joiner = (): RecordingNode => new RecordingNode({ id: 2, inc: 2 }, two);
+const request = (n: RecordingNode): ChunkRequest => n.sent.at(-1)?.message as ChunkRequest;
 
 /** Exchanges requests and chunks until the transfer is complete, and returns the chunks. */
-function copy(from: Lone, to: Lone): Chunk[] {
+function copy(from: RecordingNode, to: RecordingNode): Chunk[] {
   const chunks: Chunk[] = [];
   while (to.caughtUp === 0 && chunks.length < 100) {
     const [answer] = from.get(to, request(to));
@@ -126,7 +126,7 @@ describe('state transfer', () => {
     const s = source(one, two);
     s.hold('deleted', 4, { value: null });
     s.hold('rmw', 3, { rmw: true, state: 'I' });
-    recordOf(s.core, 'asked');
+    getOrCreateRecord(s.core, 'asked');
     const x = joiner();
     expect(copy(s, x).flatMap(({ items }) => items.map(({ key }) => key))).toEqual([
       'deleted',
@@ -192,7 +192,7 @@ describe('state transfer', () => {
     const x = joiner();
     expect(source(one).get(x, request(x))).toEqual([]);
     const three = nextView(two, two.full, [...two.shadow, { id: 3, inc: 1 }]);
-    const shadow = new Lone({ id: 3, inc: 1 }, three);
+    const shadow = new RecordingNode({ id: 3, inc: 1 }, three);
     install(x.core, three);
     expect(shadow.get(x, request(x))).toEqual([]);
   });

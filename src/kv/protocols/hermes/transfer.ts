@@ -8,17 +8,17 @@
  * acknowledgement.
  */
 import type { NodeRef } from '../../../base/operation.ts';
-import { goOn, partAfter } from '../copying.ts';
-import { note } from './answers.ts';
+import { advanceTransfer, nextChunk } from '../copying.ts';
+import { emitEvent } from './answers.ts';
 import type { Chunk, ChunkItem, ChunkRequest } from './messages.ts';
 import {
   type Core,
-  type Installed,
-  type KeyRec,
+  type InstalledView,
+  type KeyRecord,
   type Transfer,
-  become,
-  hold,
-  recordOf,
+  setState,
+  setValue,
+  getOrCreateRecord,
   touch,
 } from './state.ts';
 import { ZERO } from './timestamp.ts';
@@ -26,14 +26,14 @@ import { ZERO } from './timestamp.ts';
 export const TRANSFER_TIMER = 'transfer';
 
 /** Continues the transfer at a shadow after a view change, or ends it at a full member. */
-export function arrangeTransfer(s: Core, installed: Installed): void {
+export function updateTransfer(s: Core, installed: InstalledView): void {
   if (installed.full) {
     s.transfer = undefined;
     s.out.cancelTimer(TRANSFER_TIMER);
     return;
   }
   s.transfer ??= { cursor: null, done: false, keys: 0, of: 0, attempts: 0 };
-  if (!s.transfer.done) ask(s, installed, s.transfer);
+  if (!s.transfer.done) requestChunk(s, installed, s.transfer);
 }
 
 /** Retries with the next source after a timeout. */
@@ -41,10 +41,10 @@ export function onTransferTimer(s: Core): void {
   const { installed, transfer } = s;
   if (installed === undefined || transfer === undefined || transfer.done) return;
   transfer.attempts++;
-  ask(s, installed, transfer);
+  requestChunk(s, installed, transfer);
 }
 
-function ask(s: Core, installed: Installed, transfer: Transfer): void {
+function requestChunk(s: Core, installed: InstalledView, transfer: Transfer): void {
   const sources = installed.view.full;
   const source = sources[transfer.attempts % sources.length] as NodeRef;
   const epoch = installed.view.epoch;
@@ -55,54 +55,54 @@ function ask(s: Core, installed: Installed, transfer: Transfer): void {
 /** Serves a shadow's request for the keys after `cursor`. */
 export function onChunkRequest(
   s: Core,
-  installed: Installed,
+  installed: InstalledView,
   from: NodeRef,
   { cursor }: ChunkRequest,
 ): void {
   if (!installed.full) return;
   const { epoch } = installed.view;
   s.counters.chunks++;
-  const part = partAfter(s, s.keys, { epoch, cursor, most: s.options.chunkKeys }, (key) => {
+  const chunk = nextChunk(s, s.keys, { epoch, cursor, most: s.options.chunkKeys }, (key) => {
     const rec = s.keys.get(key);
-    return rec === undefined || s.compare(rec.ts, ZERO) === 0 ? undefined : itemOf(rec);
+    return rec === undefined || s.compare(rec.ts, ZERO) === 0 ? undefined : toChunkItem(rec);
   });
-  s.out.send(from.id, { kind: 'CHUNK', epoch, ...part }, 0);
+  s.out.send(from.id, { kind: 'CHUNK', epoch, ...chunk }, 0);
 }
 
-function itemOf(rec: KeyRec): ChunkItem {
+function toChunkItem(rec: KeyRecord): ChunkItem {
   const { key, ts, value, rmw, lastWriter } = rec;
   return { key, ts, value, rmw, valid: rec.state === 'V', lastWriter };
 }
 
 /** Merges a chunk by keeping the higher timestamp of each key, so chunks and INVs may arrive in any order. */
-export function onChunk(s: Core, installed: Installed, _from: NodeRef, m: Chunk): void {
+export function onChunk(s: Core, installed: InstalledView, _from: NodeRef, m: Chunk): void {
   const { transfer } = s;
   if (installed.full || transfer === undefined || transfer.done || m.cursor !== transfer.cursor)
     return;
   for (const item of m.items) merge(s, item);
-  goOn(transfer, m);
-  if (!m.done) return ask(s, installed, transfer);
+  advanceTransfer(transfer, m);
+  if (!m.done) return requestChunk(s, installed, transfer);
   s.out.cancelTimer(TRANSFER_TIMER);
   s.hints.caughtUp();
 }
 
 function merge(s: Core, item: ChunkItem): void {
-  const rec = recordOf(s, item.key);
+  const rec = getOrCreateRecord(s, item.key);
   const order = s.compare(item.ts, rec.ts);
   if (order > 0) adopt(s, rec, item);
   else if (order === 0 && item.valid && rec.state !== 'V') {
-    become(s, rec, 'V', undefined);
-    note(s, 'validate', rec);
+    setState(s, rec, 'V', undefined);
+    emitEvent(s, 'validate', rec);
     touch(s, rec);
   }
 }
 
-function adopt(s: Core, rec: KeyRec, item: ChunkItem): void {
+function adopt(s: Core, rec: KeyRecord, item: ChunkItem): void {
   rec.ts = item.ts;
-  hold(s, rec, item.value);
+  setValue(s, rec, item.value);
   rec.rmw = item.rmw;
   rec.lastWriter = item.lastWriter;
-  become(s, rec, item.valid ? 'V' : 'I', undefined);
-  note(s, 'adopt', rec);
+  setState(s, rec, item.valid ? 'V' : 'I', undefined);
+  emitEvent(s, 'adopt', rec);
   touch(s, rec);
 }

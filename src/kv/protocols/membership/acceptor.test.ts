@@ -1,11 +1,11 @@
-import { TIMES, LoneNode, receivers, ref } from './lone-node.case.ts';
+import { TIMING, IsolatedNode, receivers, ref } from './lone-node.case.ts';
 import { describe, expect, test } from 'vitest';
 import { nextView } from '../next-view.ts';
 import { HOLD_TIMER } from './agreement.ts';
 import { holdUs } from './lease.ts';
 import { acceptWithout, ballot, member, one, record, without } from './member.case.ts';
 
-const { leaseUs } = TIMES;
+const { leaseUs } = TIMING;
 
 describe('acceptor', () => {
   test('sends a promise once it is durable, and repeats it for a duplicate request', () => {
@@ -45,7 +45,7 @@ describe('acceptor', () => {
   });
 
   test('sends ACCEPTED once it is durable, and reports the value to later ballots', () => {
-    const n = member({ timing: { ...TIMES, leaseUs: 0 } });
+    const n = member({ timing: { ...TIMING, leaseUs: 0 } });
     n.nowUs += 10_000;
     const [accepted] = n.get(ref(1), {
       kind: 'ACCEPT',
@@ -92,12 +92,12 @@ describe('acceptor', () => {
   });
 
   test('drops no member after a restart until forgotten grants have expired (N5)', () => {
-    const n = new LoneNode({}, 2, [record()]);
+    const n = new IsolatedNode({}, 2, [record()]);
     const [, hold] = [n.sync(), n.get(ref(1), acceptWithout(2))];
     expect(hold[0]?.message).toMatchObject({ kind: 'HOLD', leftUs: holdUs(leaseUs) });
     n.fire(HOLD_TIMER, holdUs(leaseUs));
     expect(n.last('ACCEPTED')).toBeDefined();
-    const joins = new LoneNode({}, 2, [record()]);
+    const joins = new IsolatedNode({}, 2, [record()]);
     const shadow = nextView(one, one.full, [ref(5)]);
     joins.get(ref(1), { kind: 'ACCEPT', slot: 2, ballot: ballot(1), view: shadow });
     expect(joins.last('ACCEPTED')).toBeDefined();
@@ -105,7 +105,7 @@ describe('acceptor', () => {
 
   test('keeps its promise and accepted value across a restart (N6)', () => {
     const accepted = { ballot: ballot(3), value: without(2) };
-    const n = new LoneNode({}, 2, [record(), record({ promised: ballot(4), accepted })]);
+    const n = new IsolatedNode({}, 2, [record(), record({ promised: ballot(4), accepted })]);
     n.get(ref(1), { kind: 'PREPARE', slot: 2, ballot: ballot(3) });
     expect(n.last('NACK')).toMatchObject({ promised: ballot(4) });
     const [promise] = n.get(ref(2), { kind: 'PREPARE', slot: 2, ballot: ballot(5, 2) });
@@ -113,18 +113,18 @@ describe('acceptor', () => {
   });
 
   test('never votes after losing its disk, even after further restarts', () => {
-    const n = new LoneNode({}, 5);
+    const n = new IsolatedNode({}, 5);
     expect(n.records).toMatchObject([{ votes: false }]);
-    for (const life of [n, new LoneNode({}, 6, [...n.records])]) {
-      expect(life.get(ref(1), { kind: 'PREPARE', slot: 1, ballot: ballot(1) })).toEqual([]);
-      expect(life.get(ref(1), { ...acceptWithout(2), slot: 1 })).toEqual([]);
-      expect(receivers(life.hear(ref(1)), 'HB_ACK')).toEqual([]);
-      expect(receivers(life.beat(), 'HB')).toEqual([1, 2]);
+    for (const incarnation of [n, new IsolatedNode({}, 6, [...n.records])]) {
+      expect(incarnation.get(ref(1), { kind: 'PREPARE', slot: 1, ballot: ballot(1) })).toEqual([]);
+      expect(incarnation.get(ref(1), { ...acceptWithout(2), slot: 1 })).toEqual([]);
+      expect(receivers(incarnation.hear(ref(1)), 'HB_ACK')).toEqual([]);
+      expect(receivers(incarnation.beat(), 'HB')).toEqual([1, 2]);
     }
   });
 
   test('a node that is not an initial member does not vote', () => {
-    const n = new LoneNode({ self: 3, members: [0, 1, 2, 3], acceptors: [0, 1, 2] });
+    const n = new IsolatedNode({ self: 3, members: [0, 1, 2, 3], acceptors: [0, 1, 2] });
     expect(n.get(ref(1), { kind: 'PREPARE', slot: 1, ballot: ballot(1) })).toEqual([]);
     expect(n.beat().map(({ to }) => to)).toEqual([0, 1, 2]);
     expect(n.last('HB')).toMatchObject({ join: true });
@@ -170,11 +170,11 @@ describe('grants and leases', () => {
   });
 
   test('a node that was added and removed without learning of it also starts a new incarnation', () => {
-    const n = new LoneNode({}, 3, [record()]);
+    const n = new IsolatedNode({}, 3, [record()]);
     const shadow = nextView(one, [ref(1), ref(2)], [ref(0, 3)]);
     n.get(ref(1), { kind: 'DECIDE', view: nextView(shadow, [ref(1), ref(2)]) });
     expect(n.reborn).toBe(1);
-    const waits = new LoneNode({}, 4, [record()]);
+    const waits = new IsolatedNode({}, 4, [record()]);
     waits.get(ref(1), { kind: 'DECIDE', view: without(0) });
     expect(waits.reborn).toBe(0);
   });

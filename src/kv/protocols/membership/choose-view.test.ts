@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type View, firstView, printView } from '../membership.ts';
 import { nextView } from '../next-view.ts';
-import { type ChooseInput, chooseView, watchOutsiders } from './choose-view.ts';
-import { heard, newDetector } from './detector.ts';
+import { type ChooseInput, chooseView, trackNonMembers } from './choose-view.ts';
+import { recordHeartbeat, newDetector } from './detector.ts';
 import { ref } from './lone-node.case.ts';
 import type { Heartbeat } from './messages.ts';
-import { viewFault } from './sanity.ts';
+import { validateView } from './sanity.ts';
 
-interface Facts {
+interface Situation {
   readonly chosen: View;
   /** The incarnations that send heartbeats. */
   readonly alive: readonly NodeRef[];
@@ -29,8 +29,8 @@ interface Facts {
 const NOW_US = 1_000_000;
 
 /** Builds the input that n1 would have in this situation. */
-function inputOf(facts: Facts): ChooseInput {
-  const { chosen, alive, cut = [], says = {} } = facts;
+function buildInput(situation: Situation): ChooseInput {
+  const { chosen, alive, cut = [], says = {} } = situation;
   const ids = alive.map(({ id }) => id);
   const hears = (b: NodeId): NodeId[] =>
     ids.filter((a) => !cut.some(([x, y]) => x === a && y === b));
@@ -47,12 +47,13 @@ function inputOf(facts: Facts): ChooseInput {
       leaving: false,
       ...says[one.id],
     };
-    if (facts.newborn !== true && facts.reborn?.includes(one.id) !== true)
-      heard(detector, one, message, 0, 500);
-    heard(detector, one, message, NOW_US, 500);
+    if (situation.newborn !== true && situation.reborn?.includes(one.id) !== true)
+      recordHeartbeat(detector, one, message, 0, 500);
+    recordHeartbeat(detector, one, message, NOW_US, 500);
   }
-  for (const id of facts.steady ?? []) detector.steadySince.set(id, 0);
-  const acceptors = facts.acceptors ?? [0, 1, 2, 3, 4].slice(0, Math.max(3, chosen.full.length));
+  for (const id of situation.steady ?? []) detector.steadySince.set(id, 0);
+  const acceptors =
+    situation.acceptors ?? [0, 1, 2, 3, 4].slice(0, Math.max(3, chosen.full.length));
   return {
     self: 0,
     chosen,
@@ -61,15 +62,15 @@ function inputOf(facts: Facts): ChooseInput {
     detector,
     nowUs: NOW_US,
     suspectUs: 500,
-    newbornUs: facts.newborn === true ? 1 : 0,
+    bootGraceUs: situation.newborn === true ? 1 : 0,
     freshUs: 100,
     stableUs: 1000,
-    promoteEarly: facts.promoteEarly ?? false,
+    promoteEarly: situation.promoteEarly ?? false,
   };
 }
 
-function chosen(facts: Facts): string | undefined {
-  const view = chooseView(inputOf(facts));
+function chosen(situation: Situation): string | undefined {
+  const view = chooseView(buildInput(situation));
   return view && printView(view);
 }
 
@@ -88,7 +89,7 @@ describe('the first view', () => {
     expect(chosen({ chosen: none, alive: refs(0, 1, 2) })).toBe('view 1 {n1 n2 n3}');
     expect(chosen({ chosen: none, alive: refs(0, 1) })).toBeUndefined();
     expect(chosen({ chosen: none, alive: refs(0, 1, 2), cut: [[1, 2]] })).toBeUndefined();
-    const input = inputOf({ chosen: none, alive: refs(0, 1, 2) });
+    const input = buildInput({ chosen: none, alive: refs(0, 1, 2) });
     expect(chooseView({ ...input, nowUs: NOW_US + 500 })).toBeUndefined();
   });
 
@@ -99,8 +100,8 @@ describe('the first view', () => {
   });
 
   test('excludes nodes that are not initial members', () => {
-    const facts = { chosen: none, alive: refs(0, 1, 2, 3), acceptors: [0, 1, 2] };
-    expect(chosen(facts)).toBe('view 1 {n1 n2 n3}');
+    const situation = { chosen: none, alive: refs(0, 1, 2, 3), acceptors: [0, 1, 2] };
+    expect(chosen(situation)).toBe('view 1 {n1 n2 n3}');
   });
 });
 
@@ -119,14 +120,14 @@ describe('retaining members', () => {
   });
 
   test('removes no member because a just restarted acceptor has not reported its peers yet', () => {
-    const facts = {
+    const situation = {
       acceptors: [0, 1, 2, 3, 4],
       chosen: nextView(five, refs(0, 1, 4)),
       alive: [ref(0), ref(1), ref(3, 2)],
       says: { 3: { hears: [0, 3] } },
     };
-    expect(chosen({ ...facts, reborn: [3] })).toBe('view 3 {n1 n2}');
-    expect(chosen(facts)).toBe('view 3 {n1}');
+    expect(chosen({ ...situation, reborn: [3] })).toBe('view 3 {n1 n2}');
+    expect(chosen(situation)).toBe('view 3 {n1}');
   });
 
   test('proposes nothing when all full members are down, because that would lose the data', () => {
@@ -173,8 +174,8 @@ describe('indirect reachability', () => {
     const view = nextView(three, refs(1, 2));
     const alive = [ref(0, 5), ref(1), ref(2)];
     const says = { 0: { join: true } };
-    const facts = { chosen: view, alive, cut: [[1, 0]] as const, says, steady: [0] };
-    expect(chosen(facts)).toBeUndefined();
+    const situation = { chosen: view, alive, cut: [[1, 0]] as const, says, steady: [0] };
+    expect(chosen(situation)).toBeUndefined();
   });
 });
 
@@ -186,7 +187,7 @@ describe('members that are trusted to hold the data (N18)', () => {
   });
 
   test('excludes members that have been silent for a while but are not yet suspected', () => {
-    const input = inputOf({ chosen: three, alive: refs(0, 1) });
+    const input = buildInput({ chosen: three, alive: refs(0, 1) });
     expect(chooseView({ ...input, nowUs: NOW_US + 99 })).toBeDefined();
     expect(chooseView({ ...input, nowUs: NOW_US + 100 })).toBeUndefined();
   });
@@ -213,35 +214,35 @@ describe('admitting members', () => {
 
   test('readmits a removed node only after it has been stably connected', () => {
     const view = nextView(three, refs(0, 1));
-    const facts = { chosen: view, alive: [ref(0), ref(1), ref(2, 7)], says: { 2: join } };
-    expect(chosen(facts)).toBeUndefined();
-    expect(chosen({ ...facts, steady: [2] })).toBe('view 3 {n1 n2 | shadow n3.7}');
-    const input = inputOf({ ...facts, steady: [2] });
+    const situation = { chosen: view, alive: [ref(0), ref(1), ref(2, 7)], says: { 2: join } };
+    expect(chosen(situation)).toBeUndefined();
+    expect(chosen({ ...situation, steady: [2] })).toBe('view 3 {n1 n2 | shadow n3.7}');
+    const input = buildInput({ ...situation, steady: [2] });
     expect(chooseView({ ...input, stableUs: NOW_US + 1 })).toBeUndefined();
   });
 
   test('admits a node with a new id immediately', () => {
-    const facts = { chosen: three, acceptors: [0, 1, 2], alive: refs(0, 1, 2, 3) };
-    expect(chosen({ ...facts, says: { 3: join } })).toBe('view 2 {n1 n2 n3 | shadow n4}');
-    expect(chosen(facts)).toBeUndefined();
+    const situation = { chosen: three, acceptors: [0, 1, 2], alive: refs(0, 1, 2, 3) };
+    expect(chosen({ ...situation, says: { 3: join } })).toBe('view 2 {n1 n2 n3 | shadow n4}');
+    expect(chosen(situation)).toBeUndefined();
   });
 
   test('admits only nodes that are connected in both directions to all remaining members', () => {
-    const facts = {
+    const situation = {
       chosen: three,
       acceptors: [0, 1, 2],
       alive: refs(0, 1, 2, 3),
       says: { 3: join },
     };
-    expect(chosen({ ...facts, cut: [[3, 1]] })).toBeUndefined();
-    expect(chosen({ ...facts, cut: [[1, 3]] })).toBeUndefined();
-    expect(chosen({ ...facts, cut: [[3, 1]], newborn: true })).toBeUndefined();
+    expect(chosen({ ...situation, cut: [[3, 1]] })).toBeUndefined();
+    expect(chosen({ ...situation, cut: [[1, 3]] })).toBeUndefined();
+    expect(chosen({ ...situation, cut: [[3, 1]], newborn: true })).toBeUndefined();
   });
 
   test('never readmits an incarnation that has been in a view', () => {
     const view = nextView(three, refs(0, 1));
-    const facts = { chosen: view, alive: refs(0, 1, 2), says: { 2: join }, steady: [2] };
-    expect(chosen(facts)).toBeUndefined();
+    const situation = { chosen: view, alive: refs(0, 1, 2), says: { 2: join }, steady: [2] };
+    expect(chosen(situation)).toBeUndefined();
   });
 });
 
@@ -264,8 +265,13 @@ describe('promotion', () => {
 
   test('combines a promotion, a removal and a join in one view', () => {
     const says = { ...caughtUp, 3: { join: true } };
-    const facts = { chosen: view, alive: [ref(0), ref(2, 2), ref(3)], acceptors: [0, 1, 2], says };
-    expect(chosen(facts)).toBe('view 3 {n1 n3.2 | shadow n4}');
+    const situation = {
+      chosen: view,
+      alive: [ref(0), ref(2, 2), ref(3)],
+      acceptors: [0, 1, 2],
+      says,
+    };
+    expect(chosen(situation)).toBe('view 3 {n1 n3.2 | shadow n4}');
   });
 });
 
@@ -302,44 +308,55 @@ describe('leaving members', () => {
 
 test('considers a non-member stable from the moment it is connected to all live members', () => {
   const view = nextView(three, refs(0, 1));
-  const facts = { chosen: view, alive: [ref(0), ref(1), ref(2, 7)] };
-  const good = inputOf(facts);
-  watchOutsiders(good);
-  watchOutsiders({ ...good, nowUs: NOW_US + 100 });
+  const situation = { chosen: view, alive: [ref(0), ref(1), ref(2, 7)] };
+  const good = buildInput(situation);
+  trackNonMembers(good);
+  trackNonMembers({ ...good, nowUs: NOW_US + 100 });
   expect([...good.detector.steadySince]).toEqual([[2, NOW_US]]);
-  const broken = inputOf({ ...facts, cut: [[1, 2]], steady: [2] });
-  watchOutsiders(broken);
+  const broken = buildInput({ ...situation, cut: [[1, 2]], steady: [2] });
+  trackNonMembers(broken);
   expect(broken.detector.steadySince.size).toBe(0);
-  const dead = inputOf({ ...facts, alive: [ref(0), ref(2, 7)] });
-  watchOutsiders(dead);
+  const dead = buildInput({ ...situation, alive: [ref(0), ref(2, 7)] });
+  trackNonMembers(dead);
   expect([...dead.detector.steadySince.keys()]).toEqual([2]);
 });
 
 test('proposes only valid views for any connectivity, and is stable once they are installed', () => {
   const bit = fc.boolean();
-  const heardOf = fc.record({ inc: fc.constantFrom(1, 2), join: bit, caughtUp: bit, leaving: bit });
-  const facts = fc.record({
-    nodes: fc.array(fc.option(heardOf), { minLength: 5, maxLength: 5 }),
+  const knownNodes = fc.record({
+    inc: fc.constantFrom(1, 2),
+    join: bit,
+    caughtUp: bit,
+    leaving: bit,
+  });
+  const situation = fc.record({
+    nodes: fc.array(fc.option(knownNodes), { minLength: 5, maxLength: 5 }),
     cut: fc.array(fc.tuple(fc.nat(4), fc.nat(4)), { maxLength: 6 }),
     fulls: fc.uniqueArray(fc.nat(4), { minLength: 1 }),
     steady: fc.uniqueArray(fc.nat(4)),
   });
   fc.assert(
-    fc.property(facts, ({ nodes, cut, fulls, steady }) => {
+    fc.property(situation, ({ nodes, cut, fulls, steady }) => {
       const shadows = [0, 1, 2, 3, 4].filter((id) => !fulls.includes(id)).map((id) => ref(id, 2));
       const view = nextView(five, refs(...fulls.toSorted((a, b) => a - b)), shadows.slice(0, 1));
       const alive = nodes.flatMap((node, id) => (node ? [ref(id, node.inc)] : []));
       const says = Object.fromEntries(nodes.flatMap((node, id) => (node ? [[id, node]] : [])));
-      const input = inputOf({ chosen: view, alive, cut, says, steady });
+      const input = buildInput({ chosen: view, alive, cut, says, steady });
       const next = chooseView(input);
       if (next === undefined) return;
-      expect(viewFault(view, next)).toBeUndefined();
-      const cured = Object.fromEntries(
+      expect(validateView(view, next)).toBeUndefined();
+      const healed = Object.fromEntries(
         alive.map(({ id }) => [id, { join: false, caughtUp: false, leaving: false }]),
       );
       const members = [...next.full, ...next.shadow];
-      const calm = inputOf({ chosen: next, alive: members, cut, says: cured, acceptors: [0] });
-      if (members.some(({ id }) => id === 0)) expect(chooseView(calm)).toBeUndefined();
+      const stable = buildInput({
+        chosen: next,
+        alive: members,
+        cut,
+        says: healed,
+        acceptors: [0],
+      });
+      if (members.some(({ id }) => id === 0)) expect(chooseView(stable)).toBeUndefined();
     }),
     { numRuns: 2000 },
   );
@@ -348,7 +365,7 @@ test('proposes only valid views for any connectivity, and is stable once they ar
 test('terminates with a clique when there are many members and broken links', () => {
   const ids = Array.from({ length: 64 }, (_, id) => id);
   const cut = ids.flatMap((a) => ids.filter((b) => (a + b) % 3 === 1).map((b) => [a, b] as const));
-  const input = inputOf({ chosen: firstView(ids), alive: refs(...ids), cut, acceptors: [0] });
+  const input = buildInput({ chosen: firstView(ids), alive: refs(...ids), cut, acceptors: [0] });
   const view = chooseView(input);
   expect(view?.full.length).toBeGreaterThan(1);
   expect(view?.full.length).toBeLessThan(64);

@@ -17,7 +17,7 @@ export interface ChooseInput {
   readonly nowUs: number;
   readonly suspectUs: number;
   /** A node first seen less than this long ago cannot have reported its peers yet. */
-  readonly newbornUs: number;
+  readonly bootGraceUs: number;
   /** A node whose last heartbeat is more recent than this is assumed to be running. */
   readonly freshUs: number;
   /** How long a removed node must be stably connected before it is readmitted. */
@@ -29,18 +29,20 @@ export interface ChooseInput {
 /** Returns the view to propose, or undefined if the current one is adequate or cannot be improved. */
 export function chooseView(input: ChooseInput): View | undefined {
   if (input.chosen.epoch === 0) return chooseFirst(input);
-  const keep = largestClique(input, staying(input));
+  const keep = largestClique(input, retainableMembers(input));
   const kept = input.chosen.full.filter((ref) => keep.has(ref.id));
   if (kept.length === 0) return undefined;
   const shadow = input.chosen.shadow.filter(
-    (ref) => keep.has(ref.id) && !says(input, ref, 'leaving'),
+    (ref) => keep.has(ref.id) && !reportsFlag(input, ref, 'leaving'),
   );
-  const promoted = shadow.filter((ref) => input.promoteEarly || says(input, ref, 'caughtUp'));
-  const full = byId([...withoutLeavers(input, kept), ...promoted]);
+  const promoted = shadow.filter(
+    (ref) => input.promoteEarly || reportsFlag(input, ref, 'caughtUp'),
+  );
+  const full = sortById([...withoutLeavers(input, kept), ...promoted]);
   if (!full.some((ref) => isFresh(input, ref))) return undefined;
   const copying = shadow.filter((ref) => !promoted.includes(ref));
   const joining = joiners(input, new Set([...full, ...copying].map((ref) => ref.id)));
-  return changed(input.chosen, full, byId([...copying, ...joining]));
+  return viewIfChanged(input.chosen, full, sortById([...copying, ...joining]));
 }
 
 /** The first view requires all initial members to be fully connected and to know of no view. */
@@ -53,29 +55,30 @@ function chooseFirst(input: ChooseInput): View | undefined {
     if (!acceptors.every((other) => connected(input, id, other))) return undefined;
     refs.push(peer.ref);
   }
-  return nextView(input.chosen, byId(refs));
+  return nextView(input.chosen, sortById(refs));
 }
 
 /** Returns the members that are alive in the same incarnation and reach a majority of acceptors. */
-function staying(input: ChooseInput): NodeRef[] {
+function retainableMembers(input: ChooseInput): NodeRef[] {
   return [...input.chosen.full, ...input.chosen.shadow].filter(
-    (ref) => alive(input, ref.id) && !isFormer(input, ref) && reachesQuorum(input, ref.id),
+    (ref) =>
+      isReachable(input, ref.id) && !isSuperseded(input, ref) && reachesQuorum(input, ref.id),
   );
 }
 
 /** Removes the members that want to leave. If all do, one is kept so that a joining node can still copy from it. */
 function withoutLeavers(input: ChooseInput, kept: readonly NodeRef[]): readonly NodeRef[] {
-  const loyal = kept.filter((ref) => !says(input, ref, 'leaving'));
-  return loyal.length > 0 ? loyal : kept.slice(0, 1);
+  const remaining = kept.filter((ref) => !reportsFlag(input, ref, 'leaving'));
+  return remaining.length > 0 ? remaining : kept.slice(0, 1);
 }
 
-function says(input: ChooseInput, ref: NodeRef, what: 'caughtUp' | 'leaving'): boolean {
+function reportsFlag(input: ChooseInput, ref: NodeRef, flag: 'caughtUp' | 'leaving'): boolean {
   const peer = input.detector.peers.get(ref.id);
-  return peer !== undefined && peer.ref.inc === ref.inc && peer.last[what];
+  return peer !== undefined && peer.ref.inc === ref.inc && peer.last[flag];
 }
 
 /** Reports whether a later incarnation of this node has been seen. */
-function isFormer(input: ChooseInput, ref: NodeRef): boolean {
+function isSuperseded(input: ChooseInput, ref: NodeRef): boolean {
   const peer = input.detector.peers.get(ref.id);
   return peer !== undefined && peer.ref.inc > ref.inc;
 }
@@ -97,7 +100,7 @@ function isHeard(input: ChooseInput, id: NodeId): boolean {
  * Reports whether this node or one of its live peers receives heartbeats from `id`. All nodes then choose the same
  * view, and a single broken link is not mistaken for a failure (N15).
  */
-function alive(input: ChooseInput, id: NodeId): boolean {
+function isReachable(input: ChooseInput, id: NodeId): boolean {
   if (isHeard(input, id)) return true;
   for (const [other, { last }] of input.detector.peers)
     if (last.hears.includes(id) && isHeard(input, other)) return true;
@@ -121,13 +124,13 @@ function hears(input: ChooseInput, a: NodeId, b: NodeId): boolean {
  */
 function reachesQuorum(input: ChooseInput, id: NodeId): boolean {
   const reaches = (a: NodeId): boolean =>
-    connected(input, id, a) || (isNewborn(input, a, input.suspectUs) && hears(input, id, a));
-  const reached = input.acceptors.filter((a) => alive(input, a) && reaches(a));
+    connected(input, id, a) || (isRecentlyBooted(input, a, input.suspectUs) && hears(input, id, a));
+  const reached = input.acceptors.filter((a) => isReachable(input, a) && reaches(a));
   return reached.length >= input.quorum;
 }
 
 /** Reports whether the node's current incarnation was first seen less than `forUs` ago. */
-function isNewborn(input: ChooseInput, id: NodeId, forUs: number): boolean {
+function isRecentlyBooted(input: ChooseInput, id: NodeId, forUs: number): boolean {
   const peer = input.detector.peers.get(id);
   return peer !== undefined && input.nowUs - peer.sinceUs < forUs;
 }
@@ -146,14 +149,14 @@ function largestClique(input: ChooseInput, refs: readonly NodeRef[]): Set<NodeId
     .map((ref) => ref.id)
     .toSorted((a, b) => Number(fullIds.has(b)) - Number(fullIds.has(a)) || a - b);
   let best: NodeId[] = [];
-  let left = SEARCHED_SETS;
+  let budget = SEARCHED_SETS;
   const better = (set: readonly NodeId[]): boolean =>
     fulls(set) > 0 &&
     (set.length > best.length || (set.length === best.length && fulls(set) > fulls(best)));
   const extend = (set: NodeId[], from: number): void => {
     if (better(set)) best = set;
     for (let i = from; i < ids.length && set.length + ids.length - i >= best.length; i++) {
-      if (--left < 0) return;
+      if (--budget < 0) return;
       const id = ids[i] as NodeId;
       if (set.every((other) => connected(input, id, other))) extend([...set, id], i + 1);
     }
@@ -181,7 +184,7 @@ function joiners(input: ChooseInput, kept: ReadonlySet<NodeId>): NodeRef[] {
 
 /** Like `connected`, but checks only one direction for a node that has just booted. */
 function mayConnect(input: ChooseInput, joiner: Peer, other: NodeId): boolean {
-  return isNewborn(input, joiner.ref.id, input.newbornUs)
+  return isRecentlyBooted(input, joiner.ref.id, input.bootGraceUs)
     ? hears(input, other, joiner.ref.id)
     : connected(input, joiner.ref.id, other);
 }
@@ -204,25 +207,25 @@ function isSteady(input: ChooseInput, id: NodeId): boolean {
  * Tracks since when each non-member has been connected to all live members. A removed node is readmitted only after a
  * stable period, which prevents flapping. It must be called on every heartbeat.
  */
-export function watchOutsiders(input: ChooseInput): void {
+export function trackNonMembers(input: ChooseInput): void {
   const { steadySince, peers } = input.detector;
   const members = [...input.chosen.full, ...input.chosen.shadow].map((ref) => ref.id);
-  const living = members.filter((id) => alive(input, id));
+  const live = members.filter((id) => isReachable(input, id));
   for (const id of peers.keys()) {
     const steady =
       !members.includes(id) &&
       isHeard(input, id) &&
-      living.every((other) => connected(input, id, other));
+      live.every((other) => connected(input, id, other));
     if (!steady) steadySince.delete(id);
     else if (!steadySince.has(id)) steadySince.set(id, input.nowUs);
   }
 }
 
-function byId(refs: readonly NodeRef[]): NodeRef[] {
+function sortById(refs: readonly NodeRef[]): NodeRef[] {
   return refs.toSorted((a, b) => a.id - b.id);
 }
 
-function changed(
+function viewIfChanged(
   chosen: View,
   full: readonly NodeRef[],
   shadow: readonly NodeRef[],

@@ -4,12 +4,12 @@ import { Reader, Writer } from '../../../base/bytes.ts';
 import type { View } from '../membership.ts';
 import {
   type AcceptorRecord,
-  FIRST_OF_MEMBERSHIP,
+  FIRST_MEMBERSHIP_KIND,
   MESSAGE,
   acceptorRecords,
   membershipMessages,
 } from './codec.ts';
-import { type MembershipMessage, showMembershipMessage } from './messages.ts';
+import { type MembershipMessage, formatMembershipMessage } from './messages.ts';
 
 const n = fc.nat(2 ** 31);
 const id = fc.nat(63);
@@ -67,7 +67,7 @@ describe('messages', () => {
       fc.property(message, (m) => {
         const w = new Writer();
         const number = encode(m, w);
-        expect(kinds[number - FIRST_OF_MEMBERSHIP]).toBe(m.kind);
+        expect(kinds[number - FIRST_MEMBERSHIP_KIND]).toBe(m.kind);
         expect(decode(number, new Reader(w.view()))).toEqual(plain(m));
         const inside = new Writer();
         MESSAGE.write(inside, m);
@@ -116,21 +116,21 @@ describe('messages', () => {
   ])('rejects a heartbeat with %s', (_, write) => {
     const w = new Writer();
     write(w);
-    expect(decode(FIRST_OF_MEMBERSHIP, new Reader(w.view()))).toBeUndefined();
+    expect(decode(FIRST_MEMBERSHIP_KIND, new Reader(w.view()))).toBeUndefined();
   });
 
   test('rejects an unknown NACK reason', () => {
     const w = new Writer();
     [1, 1, 1, 1, 7, 1, 1, 1].forEach((x) => w.uint(x));
-    const nack = FIRST_OF_MEMBERSHIP + kinds.indexOf('NACK');
+    const nack = FIRST_MEMBERSHIP_KIND + kinds.indexOf('NACK');
     expect(decode(nack, new Reader(w.view()))).toBeUndefined();
   });
 
   test('formats every kind of message', () => {
     fc.assert(
       fc.property(message, (m) => {
-        expect(showMembershipMessage(m)).toMatch(new RegExp(`^${m.kind}`));
-        expect(showMembershipMessage(m)).not.toMatch(/undefined|\n/);
+        expect(formatMembershipMessage(m)).toMatch(new RegExp(`^${m.kind}`));
+        expect(formatMembershipMessage(m)).not.toMatch(/undefined|\n/);
       }),
     );
   });

@@ -1,12 +1,12 @@
 /** The binary format of the membership messages and of its log record. */
 import { readWhole } from '../../codec/compound.ts';
-import { BOOL, type Form, UINT, list, nullable, oneOf, struct } from '../../codec/forms.ts';
+import { BOOL, type Codec, UINT, list, nullable, oneOf, struct } from '../../codec/forms.ts';
 import { MAX_NODES } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 import type { Accepted } from '../paxos/acceptor.ts';
 import { BALLOT, type Ballot } from '../paxos/ballot.ts';
-import { type Forms, byKind, messagesOf } from '../message-codec.ts';
+import { type CodecsByKind, byKind, messageCodec } from '../message-codec.ts';
 import type { RecordCodec } from '../protocol.ts';
 import { ID, REF, VIEW } from '../view-codec.ts';
 import type { Heartbeat, MembershipMessage } from './messages.ts';
@@ -48,7 +48,7 @@ const BEAT = struct<Pick<Heartbeat, 'seq' | 'epoch' | 'hears'>>({
   hears: IDS,
 });
 
-const HEARTBEAT: Form<Heartbeat> = {
+const HEARTBEAT: Codec<Heartbeat> = {
   write(w, m) {
     BEAT.write(w, m);
     w.u8((m.join ? 1 : 0) | (m.caughtUp ? 2 : 0) | (m.leaving ? 4 : 0));
@@ -67,37 +67,37 @@ const HEARTBEAT: Form<Heartbeat> = {
   },
 };
 
-const PROPOSED = { slot: UINT, ballot: BALLOT };
+const BALLOT_FIELDS = { slot: UINT, ballot: BALLOT };
 
-const FORMS: Forms<MembershipMessage> = {
+const CODECS: CodecsByKind<MembershipMessage> = {
   HB: HEARTBEAT,
   HB_ACK: { to: REF, seq: UINT, grant: BOOL, leaseUs: UINT },
-  PREPARE: PROPOSED,
-  PROMISE: { ...PROPOSED, accepted: ACCEPTED },
-  ACCEPT: { ...PROPOSED, view: VIEW },
-  ACCEPTED: PROPOSED,
-  HOLD: { ...PROPOSED, leftUs: UINT },
-  NACK: { ...PROPOSED, why: oneOf('ballot', 'behind', 'invalid'), promised: BALLOT },
+  PREPARE: BALLOT_FIELDS,
+  PROMISE: { ...BALLOT_FIELDS, accepted: ACCEPTED },
+  ACCEPT: { ...BALLOT_FIELDS, view: VIEW },
+  ACCEPTED: BALLOT_FIELDS,
+  HOLD: { ...BALLOT_FIELDS, leftUs: UINT },
+  NACK: { ...BALLOT_FIELDS, why: oneOf('ballot', 'behind', 'invalid'), promised: BALLOT },
   DECIDE: { view: VIEW },
   VIEW_REQ: { epoch: UINT },
   RELINQUISH: {},
 };
 
 /** The first frame kind for membership messages. Lower kinds are reserved for the data path. */
-export const FIRST_OF_MEMBERSHIP = 32;
+export const FIRST_MEMBERSHIP_KIND = 32;
 
-export const membershipMessages = messagesOf(FORMS, FIRST_OF_MEMBERSHIP);
+export const membershipMessages = messageCodec(CODECS, FIRST_MEMBERSHIP_KIND);
 
-const KINDED = byKind(FORMS);
+const BY_KIND = byKind(CODECS);
 
 /** Encodes an embedded message as its kind followed by its payload. */
-export const MESSAGE: Form<MembershipMessage> = {
+export const MESSAGE: Codec<MembershipMessage> = {
   write(w, m) {
-    w.u8(KINDED.kinds.indexOf(m.kind));
-    KINDED.write(w, m);
+    w.u8(BY_KIND.kinds.indexOf(m.kind));
+    BY_KIND.write(w, m);
   },
   read(r) {
-    const message = KINDED.read(r, r.u8());
+    const message = BY_KIND.read(r, r.u8());
     if (message === undefined) r.failed = true;
     return message ?? { kind: 'RELINQUISH' };
   },

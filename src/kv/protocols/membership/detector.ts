@@ -26,7 +26,7 @@ export function newDetector(): Detector {
 }
 
 /** Records a heartbeat. Returns false if it is from an incarnation that has been superseded. */
-export function heard(
+export function recordHeartbeat(
   d: Detector,
   from: NodeRef,
   message: Heartbeat,
@@ -55,13 +55,13 @@ export function isAliveAs(d: Detector, ref: NodeRef, nowUs: number, withinUs: nu
 }
 
 /** Returns the ids of all live peers in ascending order. */
-export function heardIds(d: Detector, nowUs: number, suspectUs: number): NodeId[] {
+export function liveIds(d: Detector, nowUs: number, suspectUs: number): NodeId[] {
   return [...d.peers.keys()]
     .filter((id) => isAlive(d, id, nowUs, suspectUs))
     .toSorted((a, b) => a - b);
 }
 
 /** Discounts a local pause of `us`, during which this node could not have received heartbeats. */
-export function forgive(d: Detector, us: number, nowUs: number): void {
+export function discountPause(d: Detector, us: number, nowUs: number): void {
   for (const peer of d.peers.values()) peer.heardUs = Math.min(nowUs, peer.heardUs + us);
 }

@@ -1,57 +1,57 @@
 /** Heartbeats signal liveness, request a lease from every acceptor, and trigger the decision to propose a view. */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, has, isMember } from '../membership.ts';
+import { type View, includesRef, isMember } from '../membership.ts';
 import type { Acceptor } from '../paxos/acceptor.ts';
-import { giveWay, knownIds, post, propose, sendProposal } from './agreement.ts';
-import { watchOutsiders } from './choose-view.ts';
-import { forgive, heard, heardIds, isAlive } from './detector.ts';
-import { isHopeless } from './hopeless.ts';
-import { holdUs, newRequest, onGrant, refKey } from './lease.ts';
+import { backOff, knownIds, sendTo, propose, sendProposal } from './agreement.ts';
+import { trackNonMembers } from './choose-view.ts';
+import { discountPause, recordHeartbeat, liveIds, isAlive } from './detector.ts';
+import { shouldAbandon } from './hopeless.ts';
+import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
-import { type MembershipStep, bug } from './state.ts';
-import { outlook, wantedView } from './wanted-view.ts';
+import { type MembershipStep, hasBug } from './state.ts';
+import { buildChooseInput, desiredView } from './wanted-view.ts';
 
 export const HEARTBEAT_TIMER = 'membership heartbeat';
 
 /** Runs once per `heartbeatUs` to request leases and to propose a view if one is needed. */
-export function beat(step: MembershipStep): void {
+export function sendHeartbeats(step: MembershipStep): void {
   const { s, out, nowUs } = step;
   const { heartbeatUs, suspectUs } = s.config.timing;
   out.setTimer(HEARTBEAT_TIMER, heartbeatUs);
   const lateUs = nowUs - s.beatUs - heartbeatUs;
-  if (lateUs > 0) forgive(s.detector, lateUs, nowUs);
+  if (lateUs > 0) discountPause(s.detector, lateUs, nowUs);
   s.beatUs = nowUs;
   const stays = s.intent === 'member' && !s.lease.stopped;
   const message: Heartbeat = {
     kind: 'HB',
-    seq: newRequest(s.lease, nowUs),
+    seq: newLeaseRequest(s.lease, nowUs),
     epoch: s.chosen.epoch,
-    hears: [...new Set([...heardIds(s.detector, nowUs, suspectUs), s.self.id])],
+    hears: [...new Set([...liveIds(s.detector, nowUs, suspectUs), s.self.id])],
     join: stays && !isMember(s.chosen, s.self),
     caughtUp: s.caughtUp,
     leaving: !stays,
   };
   for (const id of knownIds(step)) if (id !== s.self.id) out.send(id, message, 0);
   onHeartbeat(step, s.self, message);
-  noteLapse(step);
-  noteLoss(step);
+  checkLeaseExpiry(step);
+  checkDataLoss(step);
   if (s.acceptor !== null) considerProposal(step, s.acceptor);
 }
 
 export function onHeartbeat(step: MembershipStep, from: NodeRef, m: Heartbeat): void {
   const { s, nowUs } = step;
-  if (!heard(s.detector, from, m, nowUs, s.config.timing.suspectUs)) return;
-  if (m.epoch < s.chosen.epoch) post(step, from.id, { kind: 'DECIDE', view: s.chosen });
-  if (m.epoch > s.chosen.epoch) post(step, from.id, { kind: 'VIEW_REQ', epoch: s.chosen.epoch });
+  if (!recordHeartbeat(s.detector, from, m, nowUs, s.config.timing.suspectUs)) return;
+  if (m.epoch < s.chosen.epoch) sendTo(step, from.id, { kind: 'DECIDE', view: s.chosen });
+  if (m.epoch > s.chosen.epoch) sendTo(step, from.id, { kind: 'VIEW_REQ', epoch: s.chosen.epoch });
   if (s.acceptor === null) return;
   const grant = mayGrant(step, from);
   const { leaseUs } = s.config.timing;
-  if (grant) hold(step, from, nowUs + holdUs(leaseUs));
-  post(step, from.id, { kind: 'HB_ACK', to: from, seq: m.seq, grant, leaseUs });
+  if (grant) recordGrant(step, from, nowUs + holdUs(leaseUs));
+  sendTo(step, from.id, { kind: 'HB_ACK', to: from, seq: m.seq, grant, leaseUs });
 }
 
 /** Records until when a grant may be in use. This must happen before the grant is sent. */
-function hold({ s, out }: MembershipStep, to: NodeRef, untilUs: number): void {
+function recordGrant({ s, out }: MembershipStep, to: NodeRef, untilUs: number): void {
   const key = refKey(to);
   s.grants.holds.set(key, Math.max(s.grants.holds.get(key) ?? 0, untilUs));
   if (out.quiet !== true) out.event({ type: 'grant', detail: { to, untilUs } });
@@ -59,24 +59,25 @@ function hold({ s, out }: MembershipStep, to: NodeRef, untilUs: number): void {
 
 /** L-2: a lease is granted only to a full member that no proposal at this acceptor would remove. */
 function mayGrant({ s }: MembershipStep, to: NodeRef): boolean {
-  if (!has(s.chosen.full, to) || s.grants.relinquished.has(refKey(to))) return false;
-  if (bug(s, 'grant-after-exclusion')) return true;
+  if (!includesRef(s.chosen.full, to) || s.grants.relinquished.has(refKey(to))) return false;
+  if (hasBug(s, 'grant-after-exclusion')) return true;
   const accepted = s.acceptor?.accepted;
-  if (accepted !== null && accepted !== undefined && !has(accepted.value.full, to)) return false;
-  return s.waiting === null || has(s.waiting.view.full, to);
+  if (accepted !== null && accepted !== undefined && !includesRef(accepted.value.full, to))
+    return false;
+  return s.waiting === null || includesRef(s.waiting.view.full, to);
 }
 
 export function onHeartbeatAck(step: MembershipStep, from: NodeId, m: HeartbeatAck): void {
   const { s, nowUs, out, port } = step;
   if (!m.grant || m.to.id !== s.self.id || m.to.inc !== s.self.inc) return;
-  const countFrom = bug(s, 'lease-from-receipt') ? nowUs : undefined;
-  const longer = onGrant(s.lease, from, m.seq, m.leaseUs, s.quorum, countFrom);
+  const countFrom = hasBug(s, 'lease-from-receipt') ? nowUs : undefined;
+  const extended = onGrant(s.lease, from, m.seq, m.leaseUs, s.quorum, countFrom);
   if (out.quiet !== true)
     out.event({
       type: 'lease',
       detail: { self: s.self, from, untilUs: s.lease.ends.get(from) ?? 0 },
     });
-  if (!longer || !has(s.chosen.full, s.self)) return;
+  if (!extended || !includesRef(s.chosen.full, s.self)) return;
   port.lease(s.lease.untilUs);
   if (s.serves || s.lease.untilUs <= nowUs) return;
   s.serves = true;
@@ -84,7 +85,7 @@ export function onHeartbeatAck(step: MembershipStep, from: NodeId, m: HeartbeatA
 }
 
 /** Reports that the lease has expired. The data path has already been rejecting requests since then. */
-function noteLapse({ s, nowUs, out }: MembershipStep): void {
+function checkLeaseExpiry({ s, nowUs, out }: MembershipStep): void {
   if (!s.serves || nowUs < s.lease.untilUs) return;
   s.serves = false;
   const agoUs = nowUs - s.lease.untilUs;
@@ -95,7 +96,7 @@ function noteLapse({ s, nowUs, out }: MembershipStep): void {
  * The data is lost if every full member of the latest view has restarted. This is not reported while a later view may
  * exist, that is, if a peer knows one or this acceptor has accepted or is holding one.
  */
-function noteLoss({ s, out, port }: MembershipStep): void {
+function checkDataLoss({ s, out, port }: MembershipStep): void {
   const { chosen, detector } = s;
   const lost =
     chosen.epoch > 0 &&
@@ -112,22 +113,22 @@ function noteLoss({ s, out, port }: MembershipStep): void {
 /** Proposes a better view when it is this node's turn. */
 function considerProposal(step: MembershipStep, acceptor: Acceptor<View>): void {
   const { s, nowUs } = step;
-  watchOutsiders(outlook(step));
-  if (s.proposal !== null && isHopeless(step, s.proposal)) {
+  trackNonMembers(buildChooseInput(step));
+  if (s.proposal !== null && shouldAbandon(step, s.proposal)) {
     s.proposal = null;
     s.defeats++;
-    giveWay(step);
+    backOff(step);
   }
   if (s.proposal !== null) return sendProposal(step);
   // An accepted view may have been chosen without any node learning it, so a proposal must find out.
-  const wanted = acceptor.accepted !== null || wantedView(step) !== undefined;
+  const wanted = acceptor.accepted !== null || desiredView(step) !== undefined;
   if (!wanted) s.wantSinceUs = null;
   else s.wantSinceUs ??= nowUs;
-  if (s.wantSinceUs !== null && isItsTurn(step, s.wantSinceUs)) propose(step);
+  if (s.wantSinceUs !== null && isTurnToPropose(step, s.wantSinceUs)) propose(step);
 }
 
 /** Acceptors take turns in id order, `stepUs` apart, and none proposes while another's proposal is being held. */
-function isItsTurn({ s, nowUs }: MembershipStep, wantSinceUs: number): boolean {
+function isTurnToPropose({ s, nowUs }: MembershipStep, wantSinceUs: number): boolean {
   const { suspectUs, stepUs } = s.config.timing;
   const alive = (id: NodeId): boolean => isAlive(s.detector, id, nowUs, suspectUs);
   const ahead = s.acceptors.filter((id) => id < s.self.id && alive(id)).length;

@@ -12,20 +12,22 @@ import type { MembershipStep } from './state.ts';
  * Reports whether a promise that carries this accepted view should be ignored for now. Acceptors that are down may
  * recover and form a quorum that has not accepted it.
  */
-export function isPutOff(step: MembershipStep, view: View | undefined): boolean {
+export function shouldDeferPromise(step: MembershipStep, view: View | undefined): boolean {
   const { s, nowUs } = step;
   const { suspectUs } = s.config.timing;
-  const hasHadItsSay = (id: number): boolean =>
+  const hasHadTimeToRespond = (id: number): boolean =>
     isAlive(s.detector, id, nowUs, suspectUs) &&
     nowUs - (s.detector.peers.get(id)?.sinceUs ?? nowUs) >= suspectUs;
-  return view !== undefined && !hasLiveMember(step, view) && !s.acceptors.every(hasHadItsSay);
+  return (
+    view !== undefined && !hasLiveMember(step, view) && !s.acceptors.every(hasHadTimeToRespond)
+  );
 }
 
 /**
  * Reports whether the proposal should be abandoned. A view adopted from a promise is completed once it is unavoidable.
  */
-export function isHopeless(step: MembershipStep, { value, found }: Proposal<View>): boolean {
-  return value !== null && (found ? isPutOff(step, value) : !hasLiveMember(step, value));
+export function shouldAbandon(step: MembershipStep, { value, found }: Proposal<View>): boolean {
+  return value !== null && (found ? shouldDeferPromise(step, value) : !hasLiveMember(step, value));
 }
 
 function hasLiveMember({ s, nowUs }: MembershipStep, { full }: View): boolean {

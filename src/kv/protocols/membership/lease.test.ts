@@ -7,7 +7,7 @@ import {
   forgetGrants,
   holdUs,
   newLease,
-  newRequest,
+  newLeaseRequest,
   onGrant,
   stopLease,
 } from './lease.ts';
@@ -41,12 +41,12 @@ describe('the grantor waits longer than the leaseholder uses the lease (L-4)', (
 describe('the leaseholder (L-3)', () => {
   test('counts the lease from its request and uses the duration that a majority granted', () => {
     const lease = newLease();
-    const seq = newRequest(lease, 1000);
+    const seq = newLeaseRequest(lease, 1000);
     expect(onGrant(lease, 0, seq, 400, 2)).toBe(false);
     expect(lease.untilUs).toBe(0);
     expect(onGrant(lease, 1, seq, 400, 2)).toBe(true);
     expect(lease.untilUs).toBe(1400);
-    const next = newRequest(lease, 2000);
+    const next = newLeaseRequest(lease, 2000);
     expect(onGrant(lease, 2, next, 400, 2)).toBe(false);
     expect(lease.untilUs).toBe(1400);
     expect(onGrant(lease, 0, next, 400, 2)).toBe(true);
@@ -55,8 +55,8 @@ describe('the leaseholder (L-3)', () => {
 
   test('ignores an unknown sequence number, and never shortens the lease on a late grant', () => {
     const lease = newLease();
-    const first = newRequest(lease, 1000);
-    const second = newRequest(lease, 2000);
+    const first = newLeaseRequest(lease, 1000);
+    const second = newLeaseRequest(lease, 2000);
     expect(onGrant(lease, 0, 77, 400, 1)).toBe(false);
     expect(onGrant(lease, 0, second, 400, 1)).toBe(true);
     expect(onGrant(lease, 0, first, 400, 1)).toBe(false);
@@ -66,18 +66,18 @@ describe('the leaseholder (L-3)', () => {
 
   test('forgets requests that are older than any lease', () => {
     const lease = newLease();
-    for (let at = 0; at < 1000; at++) newRequest(lease, at);
+    for (let at = 0; at < 1000; at++) newLeaseRequest(lease, at);
     expect(lease.sentAt.size).toBe(64);
     expect(onGrant(lease, 0, 1, 400, 1)).toBe(false);
   });
 
   test('ignores all grants after it has stopped (L-7)', () => {
     const lease = newLease();
-    const seq = newRequest(lease, 1000);
+    const seq = newLeaseRequest(lease, 1000);
     onGrant(lease, 0, seq, 400, 1);
     stopLease(lease);
     expect(lease.untilUs).toBe(0);
-    const later = newRequest(lease, 5000);
+    const later = newLeaseRequest(lease, 5000);
     expect(onGrant(lease, 0, seq, 400, 1)).toBe(false);
     expect(onGrant(lease, 0, later, 400, 1)).toBe(false);
   });

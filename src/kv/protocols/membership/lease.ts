@@ -61,7 +61,7 @@ export function newLease(): Lease {
 const REQUESTS_KEPT = 64;
 
 /** Starts a round of lease requests. It must be called *before* the first request is sent (L-1). */
-export function newRequest(lease: Lease, nowUs: number): number {
+export function newLeaseRequest(lease: Lease, nowUs: number): number {
   lease.seq++;
   lease.sentAt.set(lease.seq, nowUs);
   lease.sentAt.delete(lease.seq - REQUESTS_KEPT);

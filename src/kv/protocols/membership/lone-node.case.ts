@@ -1,5 +1,5 @@
 /** A single membership node whose effects and notifications are recorded, for testing individual rules. */
-import { timingOf } from '../protocol.ts';
+import { scaledTiming } from '../protocol.ts';
 import { MEMBERSHIP_TIMING } from './timing.ts';
 import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { type Config, type Effects, type ProtocolEvent } from '../machine.ts';
@@ -11,7 +11,7 @@ import { reliableMembership } from './reliable-membership.ts';
 import type { MembershipCommand, MembershipState } from './state.ts';
 
 /** The default timing parameters of the membership service. */
-export const TIMES = timingOf({ timing: MEMBERSHIP_TIMING });
+export const TIMING = scaledTiming({ timing: MEMBERSHIP_TIMING });
 
 export interface Sent {
   readonly to: NodeId;
@@ -21,7 +21,7 @@ export interface Sent {
 
 type Kind = MembershipMessage['kind'];
 
-export class LoneNode {
+export class IsolatedNode {
   state: MembershipState;
   nowUs = 1_000_000;
   sent: Sent[] = [];
@@ -47,7 +47,7 @@ export class LoneNode {
     const all: Config = {
       self: 0,
       members: [0, 1, 2],
-      timing: TIMES,
+      timing: TIMING,
       options: {},
       bugs: new Set(),
       seed: undefined,
@@ -87,7 +87,7 @@ export class LoneNode {
   }
 
   /** Delivers a heartbeat. Omitted fields default to those of a healthy member. */
-  hear(from: NodeRef, what: Partial<Heartbeat> = {}): readonly Sent[] {
+  hear(from: NodeRef, overrides: Partial<Heartbeat> = {}): readonly Sent[] {
     return this.get(from, {
       kind: 'HB',
       seq: 1,
@@ -96,7 +96,7 @@ export class LoneNode {
       join: false,
       caughtUp: false,
       leaving: false,
-      ...what,
+      ...overrides,
     });
   }
 
@@ -107,7 +107,7 @@ export class LoneNode {
     return this.#step({ kind: 'timer', timer });
   }
 
-  beat(afterUs: number = TIMES.heartbeatUs): readonly Sent[] {
+  beat(afterUs: number = TIMING.heartbeatUs): readonly Sent[] {
     return this.fire(HEARTBEAT_TIMER, afterUs);
   }
 

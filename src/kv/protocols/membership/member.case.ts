@@ -3,7 +3,7 @@ import { firstView, type View } from '../membership.ts';
 import { nextView } from '../next-view.ts';
 import type { Ballot } from '../paxos/ballot.ts';
 import type { AcceptorRecord } from './codec.ts';
-import { LoneNode, ref } from './lone-node.case.ts';
+import { IsolatedNode, ref } from './lone-node.case.ts';
 import type { Accept } from './messages.ts';
 
 export const one = firstView([0, 1, 2]);
@@ -19,8 +19,8 @@ export const ballot = (round: number, id = 1, inc = 1): Ballot => ({ round, id, 
 export const zero = ballot(0, 0, 0);
 
 /** Returns n1 in view 1, with a durable log and a lease granted by itself and n2. */
-export function member(config: ConstructorParameters<typeof LoneNode>[0] = {}): LoneNode {
-  const n = new LoneNode(config);
+export function member(config: ConstructorParameters<typeof IsolatedNode>[0] = {}): IsolatedNode {
+  const n = new IsolatedNode(config);
   n.sync();
   n.get(ref(1), { kind: 'DECIDE', view: one });
   n.sync();

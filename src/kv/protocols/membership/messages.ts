@@ -36,36 +36,36 @@ export interface HeartbeatAck {
 }
 
 /** The header of a Paxos message about the view whose epoch is `slot`. */
-interface OfBallot {
+interface BallotHeader {
   readonly slot: number;
   readonly ballot: Ballot;
 }
 
-export interface Prepare extends OfBallot {
+export interface Prepare extends BallotHeader {
   readonly kind: 'PREPARE';
 }
 
-export interface PromiseMessage extends OfBallot {
+export interface PromiseMessage extends BallotHeader {
   readonly kind: 'PROMISE';
   readonly accepted: Accepted<View> | null;
 }
 
-export interface Accept extends OfBallot {
+export interface Accept extends BallotHeader {
   readonly kind: 'ACCEPT';
   readonly view: View;
 }
 
-export interface AcceptedMessage extends OfBallot {
+export interface AcceptedMessage extends BallotHeader {
   readonly kind: 'ACCEPTED';
 }
 
 /** Tells the proposer that the acceptor will respond once the leases that the view revokes have expired. */
-export interface Hold extends OfBallot {
+export interface Hold extends BallotHeader {
   readonly kind: 'HOLD';
   readonly leftUs: number;
 }
 
-export interface Nack extends OfBallot {
+export interface Nack extends BallotHeader {
   readonly kind: 'NACK';
   readonly why: 'ballot' | 'behind' | 'invalid';
   readonly promised: Ballot;
@@ -102,7 +102,7 @@ export type MembershipMessage =
   | Relinquish;
 
 /** Formats a message as one line for transcripts, traces and logs. */
-export function showMembershipMessage(m: MembershipMessage): string {
+export function formatMembershipMessage(m: MembershipMessage): string {
   switch (m.kind) {
     case 'HB': {
       const flags = [m.join && 'join', m.caughtUp && 'caught-up', m.leaving && 'leaving'].filter(

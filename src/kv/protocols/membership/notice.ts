@@ -4,7 +4,7 @@ import type { ProtocolEvent } from '../machine.ts';
 import { type View, printView } from '../membership.ts';
 
 /** Returns the log line for an event, or undefined if the event appears only in traces. */
-export function notice(event: ProtocolEvent): string | undefined {
+export function formatNotice(event: ProtocolEvent): string | undefined {
   return NOTICES[event.type]?.(event.detail as Detail);
 }
 

@@ -1,24 +1,24 @@
-import { TIMES, LoneNode, receivers, ref } from './lone-node.case.ts';
+import { TIMING, IsolatedNode, receivers, ref } from './lone-node.case.ts';
 import { describe, expect, test } from 'vitest';
 import type { Result } from '../../../base/operation.ts';
 import { nextView } from '../next-view.ts';
 import { acceptWithout, ballot, member, one, record, without } from './member.case.ts';
 import { reliableMembership } from './reliable-membership.ts';
 
-const { heartbeatUs, leaseUs, suspectUs } = TIMES;
+const { heartbeatUs, leaseUs, suspectUs } = TIMING;
 
 describe('an acceptor that lost its disk', () => {
   /** Returns the node's second incarnation, with an empty disk. */
-  const amnesiac = (): LoneNode => {
-    const n = new LoneNode({}, 7);
+  const wipedNode = (): IsolatedNode => {
+    const n = new IsolatedNode({}, 7);
     n.sync();
     return n;
   };
   const back = nextView(one, [ref(1), ref(2)], [ref(0, 7)]);
-  const vote = (n: LoneNode): unknown => reliableMembership.standing(n.state, n.nowUs).vote;
+  const vote = (n: IsolatedNode): unknown => reliableMembership.standing(n.state, n.nowUs).vote;
 
   test('does not vote, and cannot be repaired while it may have voted on the current view', () => {
-    const n = amnesiac();
+    const n = wipedNode();
     expect(n.get(ref(1), acceptWithout(2))).toEqual([]);
     n.get(ref(1), { kind: 'DECIDE', view: without(0) });
     n.order('mend');
@@ -28,7 +28,7 @@ describe('an acceptor that lost its disk', () => {
   });
 
   test('votes again once a view includes its new incarnation, and persists that', () => {
-    const n = amnesiac();
+    const n = wipedNode();
     n.get(ref(1), { kind: 'DECIDE', view: back });
     expect(vote(n)).toBe('lost');
     n.order('mend');
@@ -39,12 +39,12 @@ describe('an acceptor that lost its disk', () => {
     expect(receivers(n.get(ref(1), acceptWithout(2)), 'DECIDE')).toEqual([1]);
     n.get(ref(1), { kind: 'PREPARE', slot: 3, ballot: ballot(1) });
     expect(n.last('PROMISE')).toMatchObject({ slot: 3, accepted: null });
-    const again = new LoneNode({}, 8, [n.records.at(-1) as ReturnType<typeof record>]);
+    const again = new IsolatedNode({}, 8, [n.records.at(-1) as ReturnType<typeof record>]);
     expect(vote(again)).toBe('yes');
   });
 
   test('waits for the leases that its previous incarnation may have granted', () => {
-    const n = amnesiac();
+    const n = wipedNode();
     n.get(ref(1), { kind: 'DECIDE', view: back });
     n.order('mend');
     n.sync();
@@ -61,7 +61,7 @@ describe('an acceptor that lost its disk', () => {
     const n = member();
     n.order('mend');
     expect(n.replies.at(-1)).toMatchObject({ result: { type: 'done' } });
-    const later = new LoneNode({ self: 3, acceptors: [0, 1, 2] }, 7);
+    const later = new IsolatedNode({ self: 3, acceptors: [0, 1, 2] }, 7);
     later.order('mend');
     expect(later.replies.at(-1)).toMatchObject({ result: { message: /for n1 n2 n3/ } });
   });
@@ -86,7 +86,7 @@ describe('leave and join', () => {
   });
 
   test('a non-member completes LEAVE as soon as it is persisted', () => {
-    const outside = new LoneNode({}, 2, [record({ chosen: without(0) })]);
+    const outside = new IsolatedNode({}, 2, [record({ chosen: without(0) })]);
     outside.order('leave');
     expect(outside.replies).toEqual([{ result: { type: 'done' }, after: outside.records.length }]);
     expect(outside.records.at(-1)).toMatchObject({ left: true });
@@ -104,7 +104,7 @@ describe('leave and join', () => {
   });
 
   test('a command that times out reports what it is waiting for', () => {
-    const late = (n: LoneNode, hears: readonly number[] = []): string => {
+    const late = (n: IsolatedNode, hears: readonly number[] = []): string => {
       for (let us = 0; us < 60 * suspectUs; us += heartbeatUs) {
         expect(n.replies).toEqual([]);
         for (const id of hears) n.hear(ref(id));
@@ -119,8 +119,8 @@ describe('leave and join', () => {
     expect(late(alone)).toBe(
       'ERR a majority of n1 n2 n3 has to agree, and of them n1 can be reached; it serves until then and goes on asking; HERMES JOIN takes that back',
     );
-    const outside = (): LoneNode => {
-      const n = new LoneNode({}, 2, [record({ chosen: without(0) })]);
+    const outside = (): IsolatedNode => {
+      const n = new IsolatedNode({}, 2, [record({ chosen: without(0) })]);
       n.order('join');
       return n;
     };
@@ -142,7 +142,7 @@ describe('leave and join', () => {
   });
 
   test('rejects JOIN when the data is lost', () => {
-    const n = new LoneNode({}, 2, [record()]);
+    const n = new IsolatedNode({}, 2, [record()]);
     n.order('join');
     for (const id of [1, 2]) n.hear(ref(id, 2), { join: true });
     n.beat();
@@ -179,12 +179,12 @@ describe('leave and join', () => {
 
   test('a node that left stays out across a restart until it is told to join', () => {
     const left = record({ left: true, chosen: without(0) });
-    const n = new LoneNode({}, 2, [left]);
+    const n = new IsolatedNode({}, 2, [left]);
     n.beat();
     expect(n.last('HB')).toMatchObject({ leaving: true, join: false });
     n.order('join');
     expect(n.last('HB')).toMatchObject({ leaving: false, join: true });
-    const stopped = new LoneNode({}, 2, [left]);
+    const stopped = new IsolatedNode({}, 2, [left]);
     stopped.state.lease.stopped = true;
     stopped.order('join');
     expect(stopped.reborn).toBe(1);
@@ -195,7 +195,7 @@ describe('leave and join', () => {
     n.get(ref(1), { kind: 'DECIDE', view: nextView(one, [ref(0)]) });
     n.order('leave');
     expect(n.replies.at(-1)?.result).toMatchObject({ type: 'error', code: 'ERR' });
-    const early = new LoneNode();
+    const early = new IsolatedNode();
     early.order('leave');
     expect(early.replies.at(-1)?.result).toMatchObject({ type: 'error' });
     expect(early.state.intent).toBe('member');
@@ -204,7 +204,7 @@ describe('leave and join', () => {
 
 describe('LOST', () => {
   test('is reported when every full member has restarted, and cleared when a later view appears', () => {
-    const n = new LoneNode({}, 2, [record()]);
+    const n = new IsolatedNode({}, 2, [record()]);
     n.hear(ref(1, 2), { join: true });
     n.beat();
     expect(n.lost).toBe(false);
@@ -218,14 +218,14 @@ describe('LOST', () => {
 
   test('is not reported while this acceptor may have accepted a later view', () => {
     const accepted = { ballot: ballot(3), value: without(0) };
-    const n = new LoneNode({}, 2, [record({ promised: ballot(3), accepted })]);
+    const n = new IsolatedNode({}, 2, [record({ promised: ballot(3), accepted })]);
     for (const id of [1, 2]) n.hear(ref(id, 2), { join: true });
     n.beat();
     expect(n.lost).toBe(false);
   });
 
   test('is not reported while this acceptor is holding a proposal until leases expire', () => {
-    const n = new LoneNode({}, 2, [record()]);
+    const n = new IsolatedNode({}, 2, [record()]);
     n.get(ref(1, 2), acceptWithout(0));
     for (const id of [1, 2]) n.hear(ref(id, 2), { join: true });
     n.beat();

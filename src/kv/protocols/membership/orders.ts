@@ -4,81 +4,81 @@
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
-import { LOST_TEXT, has, isMember } from '../membership.ts';
+import { LOST_TEXT, includesRef, isMember } from '../membership.ts';
 import { newAcceptor } from '../paxos/acceptor.ts';
 import { DONE, failure } from '../results.ts';
 import { persist } from './agreement.ts';
 import { isAlive } from './detector.ts';
-import { beat } from './heartbeat.ts';
+import { sendHeartbeats } from './heartbeat.ts';
 import { holdUs } from './lease.ts';
-import type { MembershipCommand, Order, MembershipStep } from './state.ts';
+import type { MembershipCommand, PendingCommand, MembershipStep } from './state.ts';
 
 /** The timeout of an admin command, as a multiple of the suspicion timeout. */
-const PATIENCE = 60;
+const TIMEOUT_FACTOR = 60;
 
-export function takeOrder(step: MembershipStep, id: number, { f }: MembershipCommand): void {
+export function onAdminCommand(step: MembershipStep, id: number, { f }: MembershipCommand): void {
   const { s, nowUs, out } = step;
-  if (f === 'mend') return mend(step, id);
-  const fault = f === 'leave' ? leaveFault(step) : undefined;
-  if (fault !== undefined) return out.reply(id, failure('ERR', fault), 0);
-  for (const older of s.orders.filter((order) => order.f !== f))
-    answer(step, older, `HERMES ${f.toUpperCase()} came after it`);
+  if (f === 'mend') return restoreVote(step, id);
+  const error = f === 'leave' ? checkCanLeave(step) : undefined;
+  if (error !== undefined) return out.reply(id, failure('ERR', error), 0);
+  for (const older of s.orders.filter((command) => command.f !== f))
+    failCommand(step, older, `HERMES ${f.toUpperCase()} came after it`);
   if (f === 'leave') leave(step);
   else rejoin(step);
-  const untilUs = nowUs + PATIENCE * s.config.timing.suspectUs;
+  const untilUs = nowUs + TIMEOUT_FACTOR * s.config.timing.suspectUs;
   s.orders = [...s.orders, { id, f, untilUs }];
 }
 
 /** Runs after every step to complete the commands that have taken effect or timed out. */
-export function settleOrders(step: MembershipStep): void {
+export function settleAdminCommands(step: MembershipStep): void {
   const { s, out, nowUs } = step;
-  for (const order of s.orders) {
-    if (isDone(step, order)) {
-      drop(step, order);
-      out.reply(order.id, DONE, s.recordLsn);
-    } else if (order.f === 'join' && s.lost) answer(step, order, LOST_TEXT);
-    else if (nowUs >= order.untilUs) answer(step, order, whatIsMissing(step, order));
+  for (const command of s.orders) {
+    if (isDone(step, command)) {
+      removeCommand(step, command);
+      out.reply(command.id, DONE, s.recordLsn);
+    } else if (command.f === 'join' && s.lost) failCommand(step, command, LOST_TEXT);
+    else if (nowUs >= command.untilUs) failCommand(step, command, describeTimeout(step, command));
   }
 }
 
-function isDone({ s, nowUs }: MembershipStep, { f }: Order): boolean {
+function isDone({ s, nowUs }: MembershipStep, { f }: PendingCommand): boolean {
   if (f === 'leave') return !isMember(s.chosen, s.self);
-  return has(s.chosen.full, s.self) && nowUs < s.lease.untilUs;
+  return includesRef(s.chosen.full, s.self) && nowUs < s.lease.untilUs;
 }
 
-function answer(step: MembershipStep, order: Order, message: string): void {
-  drop(step, order);
-  step.out.reply(order.id, failure(message === LOST_TEXT ? 'LOST' : 'ERR', message), 0);
+function failCommand(step: MembershipStep, command: PendingCommand, message: string): void {
+  removeCommand(step, command);
+  step.out.reply(command.id, failure(message === LOST_TEXT ? 'LOST' : 'ERR', message), 0);
 }
 
-function drop({ s }: MembershipStep, order: Order): void {
-  s.orders = s.orders.filter((other) => other !== order);
+function removeCommand({ s }: MembershipStep, command: PendingCommand): void {
+  s.orders = s.orders.filter((other) => other !== command);
 }
 
-function whatIsMissing(step: MembershipStep, { f }: Order): string {
-  const after =
+function describeTimeout(step: MembershipStep, { f }: PendingCommand): string {
+  const outcome =
     f === 'join'
       ? 'it goes on trying'
       : 'it serves until then and goes on asking; HERMES JOIN takes that back';
-  return `${missing(step, f)}; ${after}`;
+  return `${describeBlocker(step, f)}; ${outcome}`;
 }
 
-function missing({ s, nowUs }: MembershipStep, f: Order['f']): string {
+function describeBlocker({ s, nowUs }: MembershipStep, f: PendingCommand['f']): string {
   const { suspectUs } = s.config.timing;
   const alive = (id: NodeId): boolean =>
     id === s.self.id ? s.acceptor !== null : isAlive(s.detector, id, nowUs, suspectUs);
   const reached = s.acceptors.filter(alive);
   if (reached.length < s.quorum)
-    return `a majority of ${names(s.acceptors)} has to agree, and of them ${names(reached)} can be reached`;
+    return `a majority of ${formatNodes(s.acceptors)} has to agree, and of them ${formatNodes(reached)} can be reached`;
   if (f === 'leave') return 'no view without it has been agreed on yet';
-  if (has(s.chosen.shadow, s.self))
+  if (includesRef(s.chosen.shadow, s.self))
     return 'it is still copying the data (HERMES STATUS says how far it is)';
   return isMember(s.chosen, s.self)
     ? 'it has no lease yet'
     : 'the members have not let it in yet: each of them has to hear it, and it them';
 }
 
-function names(ids: readonly NodeId[]): string {
+function formatNodes(ids: readonly NodeId[]): string {
   return ids.length === 0 ? 'nobody' : ids.map(nodeName).join(' ');
 }
 
@@ -91,10 +91,10 @@ function names(ids: readonly NodeId[]): string {
  * in any slot that is still open. It may have granted leases, so this incarnation waits for them to expire before it
  * accepts a view that revokes one.
  */
-function mend(step: MembershipStep, id: number): void {
+function restoreVote(step: MembershipStep, id: number): void {
   const { s, nowUs, out } = step;
-  const fault = mendFault(step);
-  if (fault !== undefined) return out.reply(id, failure('ERR', fault), 0);
+  const error = checkCanRestoreVote(step);
+  if (error !== undefined) return out.reply(id, failure('ERR', error), 0);
   if (s.acceptor === null) {
     s.acceptor = newAcceptor(s.chosen.epoch + 1);
     s.grants.coldUntilUs = Math.max(s.grants.coldUntilUs, nowUs + holdUs(s.config.timing.leaseUs));
@@ -103,17 +103,17 @@ function mend(step: MembershipStep, id: number): void {
   out.reply(id, DONE, s.recordLsn);
 }
 
-function mendFault({ s }: MembershipStep): string | undefined {
+function checkCanRestoreVote({ s }: MembershipStep): string | undefined {
   if (!s.acceptors.includes(s.self.id))
-    return `it never decided on views: that is for ${names(s.acceptors)}`;
+    return `it never decided on views: that is for ${formatNodes(s.acceptors)}`;
   if (s.acceptor !== null || isMember(s.chosen, s.self)) return undefined;
   return 'the others have to take it in first: a view without it does not show that what it promised before is over';
 }
 
 /** Returns the reason why this node may not leave, if there is one. */
-function leaveFault({ s }: MembershipStep): string | undefined {
+function checkCanLeave({ s }: MembershipStep): string | undefined {
   if (s.chosen.epoch === 0) return 'there is no view yet that it could leave';
-  const last = s.chosen.full.length === 1 && has(s.chosen.full, s.self);
+  const last = s.chosen.full.length === 1 && includesRef(s.chosen.full, s.self);
   return last
     ? 'the last full member cannot leave: nobody else holds the data. Let another node join first'
     : undefined;
@@ -128,7 +128,7 @@ function leave(step: MembershipStep): void {
   if (s.intent === 'left') return;
   s.intent = 'left';
   persist(step);
-  beat(step);
+  sendHeartbeats(step);
 }
 
 /**
@@ -141,5 +141,5 @@ function rejoin(step: MembershipStep): void {
   s.intent = 'member';
   persist(step);
   if (s.lease.stopped && !isMember(s.chosen, s.self)) step.out.reborn();
-  else beat(step);
+  else sendHeartbeats(step);
 }

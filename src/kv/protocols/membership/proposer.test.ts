@@ -1,15 +1,15 @@
-import { TIMES, LoneNode, receivers, ref } from './lone-node.case.ts';
+import { TIMING, IsolatedNode, receivers, ref } from './lone-node.case.ts';
 import { describe, expect, test } from 'vitest';
 import { nextView } from '../next-view.ts';
 import { HOLD_TIMER } from './agreement.ts';
 import { holdUs } from './lease.ts';
 import { ballot, member, one, record, without, zero } from './member.case.ts';
 
-const { leaseUs, suspectUs, heartbeatUs, stepUs } = TIMES;
+const { leaseUs, suspectUs, heartbeatUs, stepUs } = TIMING;
 
 describe('proposer', () => {
   /** Runs heartbeats on all other nodes until `id` is suspected. */
-  function silence(n: LoneNode, id: number): void {
+  function silence(n: IsolatedNode, id: number): void {
     for (let us = 0; us <= suspectUs; us += heartbeatUs) {
       for (const other of [1, 2]) if (other !== id) n.hear(ref(other), { hears: [0, 3 - id] });
       n.beat();
@@ -102,7 +102,7 @@ describe('proposer', () => {
   });
 
   test('lets lower ids propose first, and waits while another proposal is held', () => {
-    const n = new LoneNode({ self: 1 });
+    const n = new IsolatedNode({ self: 1 });
     n.get(ref(0), { kind: 'DECIDE', view: one });
     n.sync();
     n.hear(ref(2));
@@ -114,20 +114,20 @@ describe('proposer', () => {
         turns.push(n.nowUs - from);
     }
     expect(turns[0]).toBeGreaterThanOrEqual(stepUs);
-    const polite = new LoneNode({ self: 1 });
-    polite.get(ref(0), { kind: 'DECIDE', view: one });
-    polite.sync();
-    polite.hear(ref(2));
-    polite.get(ref(0), { kind: 'ACCEPT', slot: 2, ballot: ballot(1, 0), view: without(2) });
+    const deferring = new IsolatedNode({ self: 1 });
+    deferring.get(ref(0), { kind: 'DECIDE', view: one });
+    deferring.sync();
+    deferring.hear(ref(2));
+    deferring.get(ref(0), { kind: 'ACCEPT', slot: 2, ballot: ballot(1, 0), view: without(2) });
     for (let i = 0; i < 40; i++) {
-      polite.hear(ref(0), { hears: [0, 1] });
-      expect(receivers(polite.beat(), 'PREPARE')).toEqual([]);
+      deferring.hear(ref(0), { hears: [0, 1] });
+      expect(receivers(deferring.beat(), 'PREPARE')).toEqual([]);
     }
   });
 
   test('completes an accepted but undecided view even if it wants no change', () => {
     const accepted = { ballot: ballot(3), value: nextView(one, one.full, [ref(5)]) };
-    const n = new LoneNode({}, 2, [record({ promised: ballot(3), accepted })]);
+    const n = new IsolatedNode({}, 2, [record({ promised: ballot(3), accepted })]);
     expect(n.last('PREPARE')).toBeUndefined();
     for (const id of [1, 2]) n.hear(ref(id));
     n.beat(stepUs);

@@ -1,11 +1,11 @@
-import { TIMES, LoneNode, receivers, ref } from './lone-node.case.ts';
+import { TIMING, IsolatedNode, receivers, ref } from './lone-node.case.ts';
 import { describe, expect, test } from 'vitest';
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { nextView } from '../next-view.ts';
 import { acceptWithout, ballot, member, one, record } from './member.case.ts';
 import { reliableMembership } from './reliable-membership.ts';
 
-const { suspectUs, heartbeatUs, stepUs, stableUs } = TIMES;
+const { suspectUs, heartbeatUs, stepUs, stableUs } = TIMING;
 
 describe('heartbeats', () => {
   test('sends DECIDE to a peer with an older epoch and VIEW_REQ to one with a newer epoch', () => {
@@ -29,7 +29,7 @@ describe('heartbeats', () => {
     n.hint((m, out) => m.caughtUp(n.state, n.nowUs, out));
     n.beat();
     expect(n.last('HB')?.caughtUp).toBe(false);
-    const shadow = new LoneNode({}, 3, [record()]);
+    const shadow = new IsolatedNode({}, 3, [record()]);
     shadow.get(ref(1), {
       kind: 'DECIDE',
       view: nextView(one, [ref(1), ref(2)], [ref(0, 3)]),
@@ -42,9 +42,9 @@ describe('heartbeats', () => {
 
 test('compacts a long log to its last record at boot', () => {
   const many = Array.from({ length: 65 }, (_, i) => record({ promised: ballot(i) }));
-  const n = new LoneNode({}, 2, many);
+  const n = new IsolatedNode({}, 2, many);
   expect(n.records).toEqual([many.at(-1)]);
-  expect(new LoneNode({}, 2, many.slice(1)).records).toEqual([]);
+  expect(new IsolatedNode({}, 2, many.slice(1)).records).toEqual([]);
 });
 
 test('ignores client requests and disconnections', () => {

@@ -9,12 +9,12 @@ import type { MembershipTiming } from './timing.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
 import type { Config, Input } from '../machine.ts';
-import { type Boot, type Membership, type View, has, isMember } from '../membership.ts';
+import { type Boot, type Membership, type View, includesRef, isMember } from '../membership.ts';
 import { type Acceptor, newAcceptor } from '../paxos/acceptor.ts';
 import { majority } from '../paxos/proposer.ts';
 import {
   HOLD_TIMER,
-  learn,
+  learnView,
   onAccept,
   onAcceptedBy,
   onHold,
@@ -23,16 +23,16 @@ import {
   onPromised,
   onRelinquish,
   persist,
-  post,
-  recordOf,
+  sendTo,
+  buildRecord,
   tryAccept,
 } from './agreement.ts';
 import type { AcceptorRecord } from './codec.ts';
 import { isAlive, newDetector } from './detector.ts';
-import { HEARTBEAT_TIMER, beat, onHeartbeat, onHeartbeatAck } from './heartbeat.ts';
+import { HEARTBEAT_TIMER, sendHeartbeats, onHeartbeat, onHeartbeatAck } from './heartbeat.ts';
 import { holdUs, newLease } from './lease.ts';
 import type { MembershipMessage } from './messages.ts';
-import { settleOrders, takeOrder } from './orders.ts';
+import { settleAdminCommands, onAdminCommand } from './orders.ts';
 import { loadMembership, saveMembership } from './save.ts';
 import type { MembershipCommand, MembershipState, MembershipStep } from './state.ts';
 
@@ -45,22 +45,22 @@ export const reliableMembership: Membership<
   MembershipCommand
 > = {
   init(config: Config<MembershipTiming>, boot, nowUs, out, port) {
-    const s = boots(config, boot, nowUs);
+    const s = recoverState(config, boot, nowUs);
     const step: MembershipStep = { s, nowUs, out, port };
     // The first boot writes a record, so an empty log at a later boot means that the disk was lost.
     if (boot.records.length === 0) persist(step);
-    else if (boot.records.length > RECORDS_KEPT) s.recordLsn = out.checkpoint([recordOf(s)]);
+    else if (boot.records.length > MAX_RECORDS) s.recordLsn = out.checkpoint([buildRecord(s)]);
     if (s.chosen.epoch > 0) port.view(s.chosen);
-    beat(step);
-    readMail(step);
+    sendHeartbeats(step);
+    deliverLocalMessages(step);
     return s;
   },
 
   step(s, input, nowUs, out, port) {
     const step: MembershipStep = { s, nowUs, out, port };
     handle(step, input);
-    readMail(step);
-    if (s.orders.length > 0) settleOrders(step);
+    deliverLocalMessages(step);
+    if (s.orders.length > 0) settleAdminCommands(step);
   },
 
   suspect() {},
@@ -74,12 +74,12 @@ export const reliableMembership: Membership<
   },
 
   caughtUp(s) {
-    s.caughtUp = has(s.chosen.shadow, s.self);
+    s.caughtUp = includesRef(s.chosen.shadow, s.self);
   },
 
   standing: (s, nowUs) => ({
     left: s.intent === 'left' && !isMember(s.chosen, s.self),
-    leader: leaderOf(s, nowUs),
+    leader: findLeader(s, nowUs),
     acceptors: s.acceptors,
     vote: s.acceptors.includes(s.self.id) ? (s.acceptor === null ? 'lost' : 'yes') : 'none',
   }),
@@ -88,7 +88,7 @@ export const reliableMembership: Membership<
   load: loadMembership,
 };
 
-function boots(
+function recoverState(
   config: Config<MembershipTiming>,
   boot: Boot<AcceptorRecord>,
   nowUs: number,
@@ -134,7 +134,7 @@ function boots(
 }
 
 /** A longer log is compacted at the next boot. Only its last record matters. */
-const RECORDS_KEPT = 64;
+const MAX_RECORDS = 64;
 
 /**
  * Restores the acceptor, or creates it at the first boot. Returns null for a non-acceptor or one that has lost its
@@ -145,12 +145,12 @@ function bootAcceptor(
   self: NodeRef,
   record: AcceptorRecord | undefined,
   chosen: View,
-  forgetful: boolean,
+  forgetsPromises: boolean,
 ): Acceptor<View> | null {
   if (!acceptors.includes(self.id)) return null;
   if (record === undefined) return self.inc === 1 ? newAcceptor(1) : null;
   if (!record.votes) return null;
-  if (forgetful) return newAcceptor(chosen.epoch + 1);
+  if (forgetsPromises) return newAcceptor(chosen.epoch + 1);
   return { slot: chosen.epoch + 1, promised: record.promised, accepted: record.accepted };
 }
 
@@ -159,14 +159,14 @@ function handle(step: MembershipStep, input: Input<MembershipMessage, Membership
     case 'message':
       return receive(step, input.from, input.message);
     case 'timer':
-      if (input.timer === HEARTBEAT_TIMER) beat(step);
+      if (input.timer === HEARTBEAT_TIMER) sendHeartbeats(step);
       else if (input.timer === HOLD_TIMER) tryAccept(step);
       return;
     case 'durable':
       step.s.durableLsn = input.lsn;
       return;
     case 'admin':
-      return takeOrder(step, input.id, input.command);
+      return onAdminCommand(step, input.id, input.command);
     case 'request':
     case 'gone':
       return;
@@ -191,9 +191,10 @@ const HANDLERS: Handlers = {
   ACCEPTED: (step, from, m) => onAcceptedBy(step, from.id, m),
   HOLD: (step, from, m) => onHold(step, from.id, m),
   NACK: (step, from, m) => onNack(step, from.id, m),
-  DECIDE: (step, _from, m) => learn(step, m.view),
+  DECIDE: (step, _from, m) => learnView(step, m.view),
   VIEW_REQ(step, from, m) {
-    if (m.epoch < step.s.chosen.epoch) post(step, from.id, { kind: 'DECIDE', view: step.s.chosen });
+    if (m.epoch < step.s.chosen.epoch)
+      sendTo(step, from.id, { kind: 'DECIDE', view: step.s.chosen });
   },
   RELINQUISH: onRelinquish,
 };
@@ -207,7 +208,7 @@ function receive(step: MembershipStep, from: NodeRef, m: MembershipMessage): voi
 }
 
 /** Returns the node that proposes first: the live acceptor with the lowest id, as far as this node knows. */
-function leaderOf(s: MembershipState, nowUs: number): NodeId | null {
+function findLeader(s: MembershipState, nowUs: number): NodeId | null {
   const { suspectUs } = s.config.timing;
   const found = s.acceptors.find((id) =>
     id === s.self.id ? s.acceptor !== null : isAlive(s.detector, id, nowUs, suspectUs),
@@ -216,12 +217,12 @@ function leaderOf(s: MembershipState, nowUs: number): NodeId | null {
 }
 
 /** Delivers the messages that this node sent to itself, once their log positions are durable. */
-function readMail(step: MembershipStep): void {
+function deliverLocalMessages(step: MembershipStep): void {
   const { s } = step;
   for (;;) {
     const at = s.mail.findIndex(({ lsn }) => lsn <= s.durableLsn);
     if (at < 0) return;
-    const [letter] = s.mail.splice(at, 1);
-    if (letter !== undefined) receive(step, s.self, letter.message);
+    const [pending] = s.mail.splice(at, 1);
+    if (pending !== undefined) receive(step, s.self, pending.message);
   }
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type View, firstView } from '../membership.ts';
 import { nextView } from '../next-view.ts';
 import { ref } from './lone-node.case.ts';
-import { viewFault } from './sanity.ts';
+import { validateView } from './sanity.ts';
 
 const none: View = { epoch: 0, full: [], shadow: [], gen: {}, maxInc: {} };
 const one = firstView([0, 1, 2]);
@@ -22,7 +22,7 @@ describe('valid views', () => {
       nextView(two, [ref(1), ref(2, 2)], [ref(0, 5), ref(3)]),
     ],
   ])('%s', (_, before, view) => {
-    expect(viewFault(before, view)).toBeUndefined();
+    expect(validateView(before, view)).toBeUndefined();
   });
 });
 
@@ -71,6 +71,6 @@ describe('invalid views', () => {
       /incarnation of n2 is wrong/,
     ],
   ])('%s', (_, before, view, fault) => {
-    expect(viewFault(before, view)).toMatch(fault);
+    expect(validateView(before, view)).toMatch(fault);
   });
 });

@@ -4,41 +4,48 @@
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
-import { type View, has, isMember } from '../membership.ts';
+import { type View, includesRef, isMember } from '../membership.ts';
 
 /** Returns the reason why `next` is not a valid successor of `chosen`, if there is one. */
-export function viewFault(chosen: View, next: View): string | undefined {
+export function validateView(chosen: View, next: View): string | undefined {
   const first = chosen.epoch === 0;
   const members = [...next.full, ...next.shadow];
   if (next.epoch !== chosen.epoch + 1) return 'not the next epoch';
   if (next.full.length === 0) return 'no full member';
   if (new Set(members.map((ref) => ref.id)).size !== members.length)
     return 'two members have the same id';
-  if (!first && !next.full.some((ref) => has(chosen.full, ref)))
+  if (!first && !next.full.some((ref) => includesRef(chosen.full, ref)))
     return 'no full member of the previous view remains, so all data would be lost';
   for (const ref of next.full)
     if (!first && !isMember(chosen, ref))
       return `${nodeName(ref.id)} became a full member without having been a shadow`;
   for (const ref of next.shadow)
-    if (has(chosen.full, ref)) return `${nodeName(ref.id)} was demoted from full member to shadow`;
+    if (includesRef(chosen.full, ref))
+      return `${nodeName(ref.id)} was demoted from full member to shadow`;
   return (
-    members.map((ref) => refFault(chosen, next, ref)).find((fault) => fault !== undefined) ??
-    historyFault(chosen, next, members)
+    members.map((ref) => validateMember(chosen, next, ref)).find((error) => error !== undefined) ??
+    validateMaxIncarnations(chosen, next, members)
   );
 }
 
 /** Checks that `maxInc` is the previous table, raised to the incarnations of the members. */
-function historyFault(chosen: View, next: View, members: readonly NodeRef[]): string | undefined {
+function validateMaxIncarnations(
+  chosen: View,
+  next: View,
+  members: readonly NodeRef[],
+): string | undefined {
   const ids = Object.keys({ ...chosen.maxInc, ...next.maxInc }).map(Number);
-  const wrong = ids.find((id) => {
+  const invalidId = ids.find((id) => {
     const inc = members.find((ref) => ref.id === id)?.inc ?? 0;
     return next.maxInc[id] !== Math.max(chosen.maxInc[id] ?? 0, inc);
   });
-  return wrong === undefined ? undefined : `the highest incarnation of ${nodeName(wrong)} is wrong`;
+  return invalidId === undefined
+    ? undefined
+    : `the highest incarnation of ${nodeName(invalidId)} is wrong`;
 }
 
 /** Checks the generation and incarnation of one member. */
-function refFault(chosen: View, next: View, ref: NodeRef): string | undefined {
+function validateMember(chosen: View, next: View, ref: NodeRef): string | undefined {
   const name = nodeName(ref.id);
   if (isMember(chosen, ref))
     return next.gen[ref.id] === chosen.gen[ref.id]

@@ -2,7 +2,7 @@
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import {
   BOOL,
-  type Form,
+  type Codec,
   INT32,
   LATIN1,
   RANDOM,
@@ -26,16 +26,16 @@ import { ACCEPTED, IDS, MESSAGE } from './codec.ts';
 import type { Detector, Peer } from './detector.ts';
 import type { Grants, Lease } from './lease.ts';
 import type { Heartbeat } from './messages.ts';
-import type { MembershipState, Order, Waiting } from './state.ts';
+import type { MembershipState, PendingCommand, HeldProposal } from './state.ts';
 import type { MembershipTiming } from './timing.ts';
 
 const TIMES = map(UINT, UINT);
 
 const PEER_LIST = list(
-  struct<Peer>({ ref: REF, sinceUs: UINT, heardUs: UINT, last: MESSAGE as Form<Heartbeat> }),
+  struct<Peer>({ ref: REF, sinceUs: UINT, heardUs: UINT, last: MESSAGE as Codec<Heartbeat> }),
 );
 
-const PEERS: Form<Map<NodeId, Peer>> = {
+const PEERS: Codec<Map<NodeId, Peer>> = {
   write(w, peers) {
     const sorted = [...peers.values()].toSorted((a, b) => a.ref.id - b.ref.id);
     PEER_LIST.write(w, sorted);
@@ -55,7 +55,7 @@ const STATE = struct<Omit<MembershipState, 'config' | 'quorum'>>({
     coldUntilUs: UINT,
   }),
   held: TIMES,
-  waiting: nullable(struct<Waiting>({ from: UINT, ballot: BALLOT, view: VIEW })),
+  waiting: nullable(struct<HeldProposal>({ from: UINT, ballot: BALLOT, view: VIEW })),
   proposal: nullable(
     struct<Proposal<View>>({
       slot: UINT,
@@ -82,7 +82,7 @@ const STATE = struct<Omit<MembershipState, 'config' | 'quorum'>>({
   caughtUp: BOOL,
   lost: BOOL,
   // The server gives admin commands negative ids.
-  orders: list(struct<Order>({ id: INT32, f: oneOf('join', 'leave'), untilUs: UINT })),
+  orders: list(struct<PendingCommand>({ id: INT32, f: oneOf('join', 'leave'), untilUs: UINT })),
   mail: list(struct<MembershipState['mail'][number]>({ lsn: UINT, message: MESSAGE })),
 });
 

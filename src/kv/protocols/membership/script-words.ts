@@ -1,8 +1,8 @@
 /** Script commands for protocols that use the reliable membership service. */
-import type { ScriptWord } from '../script/script-words.ts';
+import type { ScriptCommand } from '../script/script-words.ts';
 import { HEARTBEAT_TIMER } from './heartbeat.ts';
 
-export const MEMBERSHIP_WORDS = {
+export const MEMBERSHIP_COMMANDS = {
   /** `beat [n1 …]` fires the heartbeat timer of the given nodes in order, or of all nodes. */
   beat: (world, names) => {
     const nodes = names.length > 0 ? names.map((name) => world.node(name)) : world.nodes;
@@ -18,7 +18,7 @@ export const MEMBERSHIP_WORDS = {
         world.settle(before);
       }
   },
-} satisfies Readonly<Record<string, ScriptWord>>;
+} satisfies Readonly<Record<string, ScriptCommand>>;
 
 /** The timers and messages that transcripts omit. */
 export const QUIET = { quietTimers: [HEARTBEAT_TIMER], quietMessages: ['HB', 'HB_ACK'] } as const;

@@ -13,7 +13,7 @@ import type { Grants, Lease } from './lease.ts';
 import type { MembershipMessage } from './messages.ts';
 
 /** A proposal that is held because it revokes an unexpired lease. */
-export interface Waiting {
+export interface HeldProposal {
   readonly from: NodeId;
   readonly ballot: Ballot;
   readonly view: View;
@@ -28,7 +28,7 @@ export interface MembershipCommand {
 }
 
 /** An admin command that has not taken effect yet. */
-export interface Order {
+export interface PendingCommand {
   readonly id: number;
   readonly f: 'leave' | 'join';
   /** The time at which the command times out. */
@@ -47,7 +47,7 @@ export interface MembershipState {
   /** The acceptor state, or null if this node is not an acceptor or has lost its disk. */
   acceptor: Acceptor<View> | null;
   readonly grants: Grants;
-  waiting: Waiting | null;
+  waiting: HeldProposal | null;
   proposal: Proposal<View> | null;
   /** For each acceptor that responded with HOLD, the time before which retransmitting is pointless. */
   readonly held: Map<NodeId, number>;
@@ -70,7 +70,7 @@ export interface MembershipState {
   intent: Intent;
   /** Whether the node had a lease when it last checked. It is used only for logging. */
   serves: boolean;
-  orders: readonly Order[];
+  orders: readonly PendingCommand[];
   /** Whether this shadow has copied all data. */
   caughtUp: boolean;
   /** The highest epoch that was requested because a data message revealed it. */
@@ -91,6 +91,6 @@ export interface MembershipStep {
 }
 
 /** Reports whether the named bug is injected. */
-export function bug(s: MembershipState, name: string): boolean {
+export function hasBug(s: MembershipState, name: string): boolean {
   return s.config.bugs.has(name);
 }

@@ -3,10 +3,10 @@ import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import { type View, printView } from '../membership.ts';
-import type { Told } from '../told.ts';
-import { notice } from './notice.ts';
+import type { Annotation } from '../told.ts';
+import { formatNotice } from './notice.ts';
 
-export function tell(event: ProtocolEvent): Told | undefined {
+export function annotateEvent(event: ProtocolEvent): Annotation | undefined {
   switch (event.type) {
     case 'install':
     case 'leave': {
@@ -24,12 +24,12 @@ export function tell(event: ProtocolEvent): Told | undefined {
       return note(`suspects ${nodeName((event.detail as NodeRef).id)}`);
     case 'lost':
     case 'found':
-      return note(notice(event) ?? event.type);
+      return note(formatNotice(event) ?? event.type);
     default:
       return undefined;
   }
 }
 
-function note(text: string, key?: string): Told {
+function note(text: string, key?: string): Annotation {
   return { type: 'note', text, ...(key !== undefined && { key }) };
 }

@@ -1,5 +1,5 @@
 /** The timing parameters of the reliable membership service. */
-import type { Duration } from '../protocol.ts';
+import type { TimingParameter } from '../protocol.ts';
 
 export const MEMBERSHIP_TIMING = {
   heartbeatUs: { us: 50_000, about: 'interval between heartbeats' },
@@ -10,6 +10,6 @@ export const MEMBERSHIP_TIMING = {
     us: 1_000_000,
     about: 'time a removed node must stay connected before it is readmitted',
   },
-} as const satisfies Readonly<Record<string, Duration>>;
+} as const satisfies Readonly<Record<string, TimingParameter>>;
 
 export type MembershipTiming = Readonly<Record<keyof typeof MEMBERSHIP_TIMING, number>>;

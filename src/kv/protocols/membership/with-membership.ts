@@ -6,12 +6,12 @@ import { FIRST_FRAME } from '../message-codec.ts';
 import type { MessageCodec, Protocol } from '../protocol.ts';
 import {
   type AcceptorRecord,
-  FIRST_OF_MEMBERSHIP,
+  FIRST_MEMBERSHIP_KIND,
   acceptorRecords,
   membershipMessages,
 } from './codec.ts';
-import { type MembershipMessage, showMembershipMessage } from './messages.ts';
-import { notice } from './notice.ts';
+import { type MembershipMessage, formatMembershipMessage } from './messages.ts';
+import { formatNotice } from './notice.ts';
 import type { MembershipCommand } from './state.ts';
 
 type Shared<M> = Pick<
@@ -27,21 +27,21 @@ export function withMembership<M extends { readonly kind: string }>(
   data: MessageCodec<M>,
   show: (message: M) => string,
 ): Shared<M> {
-  const own = new Set(data.kinds);
-  const isData = (m: M | MembershipMessage): m is M => own.has(m.kind);
+  const dataKinds = new Set(data.kinds);
+  const isData = (m: M | MembershipMessage): m is M => dataKinds.has(m.kind);
   return {
     messages: {
       kinds: [
-        ...padded(data.kinds, FIRST_OF_MEMBERSHIP - FIRST_FRAME),
+        ...padded(data.kinds, FIRST_MEMBERSHIP_KIND - FIRST_FRAME),
         ...membershipMessages.kinds,
       ],
       encode: (m, w) => (isData(m) ? data.encode(m, w) : membershipMessages.encode(m, w)),
       decode: (frame, r) =>
-        (frame < FIRST_OF_MEMBERSHIP ? data : membershipMessages).decode(frame, r),
+        (frame < FIRST_MEMBERSHIP_KIND ? data : membershipMessages).decode(frame, r),
     },
     records: acceptorRecords,
-    notice,
-    show: (m) => (isData(m) ? show(m) : showMembershipMessage(m)),
+    notice: formatNotice,
+    show: (m) => (isData(m) ? show(m) : formatMembershipMessage(m)),
     admin(words) {
       const f = words[0]?.toLowerCase();
       if (words.length !== 1) return undefined;

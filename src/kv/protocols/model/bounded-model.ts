@@ -1,6 +1,6 @@
 /** Builds the parts of a model that depend only on the bounds, which is everything except the environment. */
-import { type Protocol, timingOf } from '../protocol.ts';
-import { type Bounds, JUDGED } from './bounds.ts';
+import { type Protocol, scaledTiming } from '../protocol.ts';
+import { type Bounds, LINEARIZABILITY } from './bounds.ts';
 import type { ClientRequest } from './clients.ts';
 import type { Model } from './model.ts';
 
@@ -17,7 +17,7 @@ export function boundedModel(
     configs: members.map((self) => ({
       self,
       members,
-      timing: timingOf(protocol),
+      timing: scaledTiming(protocol),
       options: bounds.options,
       bugs: new Set(bounds.bugs),
       seed: undefined,
@@ -28,9 +28,9 @@ export function boundedModel(
     probes: [],
     probesWait: false,
     invariants: Object.fromEntries(invariants.filter(([name]) => isWanted(name))),
-    linearizable: isWanted(JUDGED),
+    linearizable: isWanted(LINEARIZABILITY),
     abstraction: protocol.abstraction ?? {},
     reduce: bounds.reduce,
-    alike: [],
+    symmetricGroups: [],
   };
 }

@@ -45,7 +45,7 @@ export interface Bounds {
 }
 
 /** The default bounds: no requests, no bugs, and a network that may lose, duplicate and reorder every message. */
-export const PLAIN: Bounds = {
+export const DEFAULT_BOUNDS: Bounds = {
   nodes: 3,
   keys: 1,
   writes: [],
@@ -66,4 +66,4 @@ export const PLAIN: Bounds = {
 };
 
 /** The name under which the linearizability check appears among the invariants. */
-export const JUDGED = 'linearizable';
+export const LINEARIZABILITY = 'linearizable';

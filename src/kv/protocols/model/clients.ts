@@ -17,13 +17,13 @@ export interface ClientRequest {
 }
 
 /** The client-related part of an environment's state. */
-export interface ClientsSoFar {
+export interface ClientState {
   /** For each node, the number of blind writes, read-modify-writes and reads issued so far. */
   readonly asked: readonly (readonly number[])[];
   readonly charged: Readonly<Record<Charge, number>>;
 }
 
-export function keysOf(bounds: Bounds): readonly string[] {
+export function modelKeys(bounds: Bounds): readonly string[] {
   return Array.from({ length: bounds.keys }, (_, i) => `k${i}`);
 }
 
@@ -32,7 +32,7 @@ export function clientRequests(bounds: Bounds): readonly ClientRequest[] {
   const found: ClientRequest[] = [];
   let value = 0;
   const add = (node: NodeId, kind: number, nth: number, make: (key: string) => Command): void => {
-    for (const key of keysOf(bounds))
+    for (const key of modelKeys(bounds))
       found.push({ node, kind, nth, id: found.length + 1, command: make(key) });
   };
   for (let node = 0; node < bounds.nodes; node++) {
@@ -49,7 +49,7 @@ export function clientRequests(bounds: Bounds): readonly ClientRequest[] {
   return found;
 }
 
-export function nothingAsked(nodes: number): ClientsSoFar {
+export function initialClientState(nodes: number): ClientState {
   return {
     asked: Array.from({ length: nodes }, () => [0, 0, 0]),
     charged: { loss: 0, dup: 0, timer: 0 },
@@ -60,7 +60,7 @@ export function nothingAsked(nodes: number): ClientsSoFar {
  * Returns the next request of each client. With `atOnce`, a request is enabled only if its node starts it in the same
  * step, which suits protocols where a queued request adds no new behaviour.
  */
-export function nextRequests<E extends ClientsSoFar>(
+export function nextRequests<E extends ClientState>(
   e: E,
   requests: readonly ClientRequest[],
   atOnce: boolean,
@@ -68,24 +68,24 @@ export function nextRequests<E extends ClientsSoFar>(
   return requests
     .filter(({ node, kind, nth }) => e.asked[node]?.[kind] === nth)
     .map(({ node, kind, id, command }) => {
-      const asked = e.asked.map((counts, at) =>
+      const issued = e.asked.map((counts, at) =>
         at === node ? counts.map((n, k) => (k === kind ? n + 1 : n)) : counts,
       );
       const text = 'value' in command ? ` ${latin1Text(command.value)}` : '';
       const name = `${command.f} ${command.key}${text}`;
       const input = { kind: 'request', id, command, deadlineUs: Infinity } as const;
       const step: NodeStep = { node, name, input, ...(atOnce && { atOnce }) };
-      return { name: `${nodeName(node)} ${name}`, next: { ...e, asked }, steps: [step] };
+      return { name: `${nodeName(node)} ${name}`, next: { ...e, asked: issued }, steps: [step] };
     });
 }
 
 /** Returns the state after one more loss, duplication or timeout, or undefined if the budget is exhausted. */
-export function chargedWith<E extends ClientsSoFar>(
+export function applyCharge<E extends ClientState>(
   e: E,
-  what: Charge,
+  charge: Charge,
   { loss, dup, resends }: Bounds,
 ): E | undefined {
-  const most = { loss, dup, timer: resends }[what];
-  if (e.charged[what] >= most) return undefined;
-  return { ...e, charged: { ...e.charged, [what]: e.charged[what] + 1 } };
+  const limit = { loss, dup, timer: resends }[charge];
+  if (e.charged[charge] >= limit) return undefined;
+  return { ...e, charged: { ...e.charged, [charge]: e.charged[charge] + 1 } };
 }

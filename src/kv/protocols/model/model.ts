@@ -24,7 +24,7 @@ export interface NodeInput {
   readonly name: string;
   readonly input: Input<unknown, unknown> | BootInput;
   /** The id of the delivered message, if the input is a delivery. */
-  readonly letter?: number;
+  readonly messageId?: number;
   readonly when?: (state: unknown) => boolean;
   readonly atOnce?: boolean;
 }
@@ -68,17 +68,17 @@ export interface Environment<E = Any, S = Any, A = Any> {
   permuted?(e: E, to: readonly NodeId[]): E;
   renamed?(input: NodeInput, node: NodeId, to: readonly NodeId[]): NodeInput;
   /** Returns the state after one more such event, or undefined if the budget is exhausted. */
-  charge(e: E, what: Charge): E | undefined;
+  charge(e: E, charge: Charge): E | undefined;
 }
 
 /** Describes the details that the explorer may ignore because they cannot affect later behaviour. */
 export interface Abstraction<S = Any, M = Any> {
   /** Normalizes irrelevant fields in place after every step. */
-  forget?(state: S): void;
+  normalize?(state: S): void;
   /** Reports whether the message has no effect on this node in this or any later state. */
-  dead?(message: M, state: S): boolean;
+  isObsolete?(message: M, state: S): boolean;
   /** In a `set` network, returns a message that has all the effects of this one and may send more, if there is one. */
-  stronger?(message: M): M | undefined;
+  subsumedBy?(message: M): M | undefined;
   /** Returns the key that distinguishes a node's states, instead of their saved bytes. */
   nodeIdentity?(state: S): string;
   /** Returns the key that distinguishes messages, or undefined to discard the message. */
@@ -90,7 +90,7 @@ export interface Abstraction<S = Any, M = Any> {
 }
 
 /** A `free` timer may fire at any time, whereas a `charged` timer counts against the environment's budget. */
-export type TimerLaw = 'free' | 'charged' | 'never';
+export type TimerPolicy = 'free' | 'charged' | 'never';
 
 export interface Model<S = Any, M = Any, A = Any, G = Any, E = Any> {
   readonly protocol: Protocol<S, M, unknown, A, G>;
@@ -98,7 +98,7 @@ export interface Model<S = Any, M = Any, A = Any, G = Any, E = Any> {
   readonly configs: readonly Config[];
   readonly network: Network;
   readonly environment: Environment<E, S, A>;
-  readonly timer: (name: string) => TimerLaw;
+  readonly timer: (name: string) => TimerPolicy;
   /** The commands that clients may issue, by request id. */
   readonly requests: Requests;
   /** The reads that are issued at each node after each of its steps. */
@@ -121,7 +121,7 @@ export interface Model<S = Any, M = Any, A = Any, G = Any, E = Any> {
    */
   readonly reduce?: boolean;
   /** The groups of nodes that differ only by id. Symmetry reduction is disabled if there are none. */
-  readonly alike: readonly (readonly NodeId[])[];
+  readonly symmetricGroups: readonly (readonly NodeId[])[];
 }
 
 /** An invariant violation in a state. */

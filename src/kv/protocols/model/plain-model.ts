@@ -9,15 +9,15 @@ import type { Protocol } from '../protocol.ts';
 import { boundedModel } from './bounded-model.ts';
 import type { Bounds } from './bounds.ts';
 import {
-  type ClientsSoFar,
-  chargedWith,
+  type ClientState,
+  applyCharge,
   clientRequests,
   nextRequests,
-  nothingAsked,
+  initialClientState,
 } from './clients.ts';
 import type { Choice, Model } from './model.ts';
 
-interface SoFar extends ClientsSoFar {
+interface EnvironmentState extends ClientState {
   readonly restarts: number;
 }
 
@@ -33,18 +33,18 @@ export function plainModel(protocol: Protocol, bounds: Bounds): Model {
   return {
     ...boundedModel(protocol, bounds, requests),
     environment: {
-      initial: { ...nothingAsked(bounds.nodes), restarts: 0 },
-      choices: (e: SoFar) => [
+      initial: { ...initialClientState(bounds.nodes), restarts: 0 },
+      choices: (e: EnvironmentState) => [
         ...nextRequests(e, requests, false),
         ...(e.restarts < bounds.restarts ? nodes.map((node) => restart(e, node)) : []),
       ],
-      charge: (e: SoFar, what) => chargedWith(e, what, bounds),
+      charge: (e: EnvironmentState, charge) => applyCharge(e, charge, bounds),
     },
     fastDisks: bounds.restarts === 0,
   };
 }
 
-function restart(e: SoFar, node: NodeId): Choice<SoFar> {
+function restart(e: EnvironmentState, node: NodeId): Choice<EnvironmentState> {
   const step = { node, name: 'restarts', input: { kind: 'boot' } } as const;
   const next = { ...e, restarts: e.restarts + 1 };
   return { name: `${nodeName(node)} restarts`, next, steps: [step] };

@@ -13,15 +13,15 @@ import type { ScriptedCommand } from '../scripted-membership.ts';
 import type { Bounds } from './bounds.ts';
 import {
   type ClientRequest,
-  type ClientsSoFar,
-  chargedWith,
+  type ClientState,
+  applyCharge,
   nextRequests,
-  nothingAsked,
+  initialClientState,
 } from './clients.ts';
 import type { Choice, Environment, NodeInput, NodeStep } from './model.ts';
 
 /** The state of the environment. */
-export interface ViewsSoFar extends ClientsSoFar {
+export interface ViewsState extends ClientState {
   /** The views chosen after the first one. */
   readonly views: readonly View[];
   /** The current incarnation of each node. */
@@ -32,7 +32,7 @@ export interface ViewsSoFar extends ClientsSoFar {
 }
 
 /** The membership state of a node, as the environment observes it. */
-export interface Membered {
+export interface NodeMembership {
   readonly self: NodeRef;
   /** The epoch of its installed view, or 0 if it has none. */
   readonly epoch: number;
@@ -41,25 +41,25 @@ export interface Membered {
 }
 
 /** The protocol-specific options of the environment. @typeParam S The state of a node. */
-export interface Viewed<S> {
-  readonly look: (state: S) => Membered;
+export interface ViewsOptions<S> {
+  readonly inspect: (state: S) => NodeMembership;
   /** Whether a request is enabled only if its node starts it in the same step. */
   readonly atOnce: boolean;
   /** Whether to inject the bug that promotes shadows before they have copied the data. */
-  readonly early: boolean;
+  readonly promoteEarly: boolean;
 }
 
-type Chosen = Choice<ViewsSoFar>;
+type ViewsChoice = Choice<ViewsState>;
 
 export function viewsEnvironment<S>(
   bounds: Bounds,
   requests: readonly ClientRequest[],
-  viewed: Viewed<S>,
-): Environment<ViewsSoFar> {
+  options: ViewsOptions<S>,
+): Environment<ViewsState> {
   const members = Array.from({ length: bounds.nodes }, (_, id) => id);
   return {
     initial: {
-      ...nothingAsked(bounds.nodes),
+      ...initialClientState(bounds.nodes),
       views: [],
       lives: members.map(() => 1),
       removals: 0,
@@ -67,58 +67,66 @@ export function viewsEnvironment<S>(
       joins: 0,
     },
     choices: (e) => [
-      ...nextRequests(e, requests, viewed.atOnce),
-      ...installs(e, members, viewed),
+      ...nextRequests(e, requests, options.atOnce),
+      ...installs(e, members, options),
       ...removals(e, bounds, members),
       ...restarts(e, bounds, members),
       ...joins(e, bounds, members),
-      ...promotions(e, viewed),
+      ...promotions(e, options),
     ],
     permuted: (e, to) => ({
       ...e,
-      asked: moved(e.asked, to),
-      lives: moved(e.lives, to),
+      asked: permute(e.asked, to),
+      lives: permute(e.lives, to),
       views: e.views.map((view) => renamedView(view, to)),
     }),
-    renamed: (given, node, to) => {
-      const { input } = given;
+    renamed: (original, node, to) => {
+      const { input } = original;
       const command = input.kind === 'admin' ? (input.command as ScriptedCommand) : undefined;
-      if (command?.f !== 'view') return given;
-      return install(to[node] as number, renamedView(command.view, to), viewed) as NodeInput;
+      if (command?.f !== 'view') return original;
+      return install(to[node] as number, renamedView(command.view, to), options) as NodeInput;
     },
-    charge: (e, what) => chargedWith(e, what, bounds),
+    charge: (e, charge) => applyCharge(e, charge, bounds),
   };
 }
 
 /** Any node may install any view that includes it. A node that learns of its removal starts a new incarnation. */
-function installs<S>(e: ViewsSoFar, members: readonly NodeId[], viewed: Viewed<S>): Chosen[] {
+function installs<S>(
+  e: ViewsState,
+  members: readonly NodeId[],
+  options: ViewsOptions<S>,
+): ViewsChoice[] {
   return e.views.flatMap((view) =>
-    members.map((node): Chosen => {
-      const leaves = refOf(view, node) === undefined;
-      const lives = e.lives.map((n, at) => (at === node && leaves ? n + 1 : n));
-      const step = install(node, view, viewed);
-      return { name: `${nodeName(node)} ${step.name}`, next: { ...e, lives }, steps: [step] };
+    members.map((node): ViewsChoice => {
+      const leaves = findRef(view, node) === undefined;
+      const incarnations = e.lives.map((n, at) => (at === node && leaves ? n + 1 : n));
+      const step = install(node, view, options);
+      return {
+        name: `${nodeName(node)} ${step.name}`,
+        next: { ...e, lives: incarnations },
+        steps: [step],
+      };
     }),
   );
 }
 
-function install<S>(node: NodeId, view: View, { look }: Viewed<S>): NodeStep {
-  const own = refOf(view, node);
+function install<S>(node: NodeId, view: View, { inspect: look }: ViewsOptions<S>): NodeStep {
+  const localRef = findRef(view, node);
   return {
     node,
-    name: `${own === undefined ? 'is removed by' : 'installs'} ${printView(view, true)}`,
+    name: `${localRef === undefined ? 'is removed by' : 'installs'} ${printView(view, true)}`,
     input: { kind: 'admin', id: 0, command: { f: 'view', view } },
     when(state) {
       const { self, epoch } = look(state as S);
-      return own === undefined
+      return localRef === undefined
         ? epoch > 0 && epoch < view.epoch
-        : self.inc === own.inc && epoch < view.epoch;
+        : self.inc === localRef.inc && epoch < view.epoch;
     },
   };
 }
 
 /** Permutes an array that is indexed by node id. */
-function moved<T>(items: readonly T[], to: readonly NodeId[]): readonly T[] {
+function permute<T>(items: readonly T[], to: readonly NodeId[]): readonly T[] {
   const found = [...items];
   for (const [id, item] of items.entries()) found[to[id] as number] = item;
   return found;
@@ -134,7 +142,7 @@ function renamedView(view: View, to: readonly NodeId[]): View {
 }
 
 /** A member's lease expires before the view that removes it is chosen. */
-function removals(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chosen[] {
+function removals(e: ViewsState, bounds: Bounds, members: readonly NodeId[]): ViewsChoice[] {
   if (e.removals === bounds.removals) return [];
   return members.flatMap((node) => {
     const view = without(latest(e), node);
@@ -143,18 +151,18 @@ function removals(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Ch
   });
 }
 
-function restarts(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chosen[] {
+function restarts(e: ViewsState, bounds: Bounds, members: readonly NodeId[]): ViewsChoice[] {
   if (e.restarts === bounds.restarts) return [];
   return members.map((node) => {
-    const lives = e.lives.map((n, at) => (at === node ? n + 1 : n));
+    const incarnations = e.lives.map((n, at) => (at === node ? n + 1 : n));
     const step: NodeStep = { node, name: 'restarts', input: { kind: 'boot' } };
-    const next = { ...e, lives, restarts: e.restarts + 1 };
+    const next = { ...e, lives: incarnations, restarts: e.restarts + 1 };
     return { name: `${nodeName(node)} restarts`, next, steps: [step] };
   });
 }
 
 /** A new incarnation joins as a shadow, in a view that drops the previous incarnation. */
-function joins(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chosen[] {
+function joins(e: ViewsState, bounds: Bounds, members: readonly NodeId[]): ViewsChoice[] {
   if (e.joins === bounds.restarts) return [];
   const last = latest(e);
   return members.flatMap((node) => {
@@ -169,21 +177,26 @@ function joins(e: ViewsSoFar, bounds: Bounds, members: readonly NodeId[]): Chose
 }
 
 /** A shadow that has copied all data becomes a full member and gets a lease. */
-function promotions<S>(e: ViewsSoFar, { look, early }: Viewed<S>): Chosen[] {
+function promotions<S>(
+  e: ViewsState,
+  { inspect: look, promoteEarly: early }: ViewsOptions<S>,
+): ViewsChoice[] {
   const last = latest(e);
   return last.shadow
     .filter((ref) => e.lives[ref.id] === ref.inc)
     .map((ref) => {
       const shadow = last.shadow.filter((other) => other !== ref);
       const view = nextView(last, sorted([...last.full, ref]), shadow);
-      const given = lease(ref.id, true);
+      const original = lease(ref.id, true);
       const copied = (state: unknown): boolean => look(state as S).copied;
-      const step = early ? given : { ...given, name: `copied, ${given.name}`, when: copied };
+      const step = early
+        ? original
+        : { ...original, name: `copied, ${original.name}`, when: copied };
       return choose(e, view, step);
     });
 }
 
-function choose(e: ViewsSoFar, view: View, step: NodeStep): Chosen {
+function choose(e: ViewsState, view: View, step: NodeStep): ViewsChoice {
   const next = { ...e, views: [...e.views, view] };
   return { name: `chosen: ${printView(view, true)}`, next, steps: [step] };
 }
@@ -194,18 +207,18 @@ function lease(node: NodeId, unlimited: boolean): NodeStep {
   return { node, name, input: { kind: 'admin', id: 0, command } };
 }
 
-function latest(e: ViewsSoFar): View {
+function latest(e: ViewsState): View {
   return e.views.at(-1) ?? firstView(e.lives.map((_, id) => id));
 }
 
 function without(view: View, node: NodeId): View | undefined {
-  if (refOf(view, node) === undefined) return undefined;
+  if (findRef(view, node) === undefined) return undefined;
   const full = view.full.filter((ref) => ref.id !== node);
   const shadow = view.shadow.filter((ref) => ref.id !== node);
   return full.length === 0 ? undefined : nextView(view, full, shadow);
 }
 
-function refOf(view: View, node: NodeId): NodeRef | undefined {
+function findRef(view: View, node: NodeId): NodeRef | undefined {
   return [...view.full, ...view.shadow].find((ref) => ref.id === node);
 }
 

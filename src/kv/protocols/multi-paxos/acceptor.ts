@@ -1,19 +1,19 @@
 /** The acceptor role: promising ballots and accepting values (PX-2, PX-3, PX-5, PX-7, PX-11). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { positionOf } from '../rsm/log.ts';
-import { addPeer, newPeer, onPiece, patience } from '../rsm/replication.ts';
-import type { Piece } from '../rsm/snapshots.ts';
-import { accept, commitTo, install, snapshotOf } from './log.ts';
+import { durableLsnFor } from '../rsm/log.ts';
+import { addPeer, newPeer, receiveChunk, electionTimeout } from '../rsm/replication.ts';
+import type { SnapshotChunk } from '../rsm/snapshots.ts';
+import { accept, commitTo, installSnapshot, buildSnapshot } from './log.ts';
 import { hasVote } from './members.ts';
 import type { Accept, Prepare, Promise } from './messages.ts';
-import { type PaxosState, NO_LEADERSHIP } from './state.ts';
+import { type PaxosState, emptyLeaderState } from './state.ts';
 
 export const ELECTION = 'election';
 export const HEARTBEAT = 'heartbeat';
 
 /** PX-1: restarts the election timeout. */
-export function awaitLeader(s: PaxosState): void {
-  s.out.setTimer(ELECTION, patience(s, s.promised === 0));
+export function resetElectionTimer(s: PaxosState): void {
+  s.out.setTimer(ELECTION, electionTimeout(s, s.promised === 0));
 }
 
 /** Promises to ignore lower ballots, and steps down if this node was leading. */
@@ -29,8 +29,8 @@ export function stepDown(s: PaxosState): void {
     if (s.out.quiet !== true) s.out.event({ type: 'steps down', detail: s.promised });
   }
   Object.assign(s, { role: 'acceptor', leader: null, agreed: 0, arriving: null });
-  Object.assign(s, NO_LEADERSHIP());
-  awaitLeader(s);
+  Object.assign(s, emptyLeaderState());
+  resetElectionTimer(s);
 }
 
 export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
@@ -39,23 +39,23 @@ export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
     if (s.role === 'leader' && !s.peers.has(id)) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
     return;
   }
-  if (m.ballot < s.promised) return refuse(s, id);
+  if (m.ballot < s.promised) return rejectBallot(s, id);
   if (m.ballot > s.promised) promise(s, m.ballot);
   // The promise is sent only once it and the entries that it reports are durable.
-  s.out.send(id, promiseOf(s, m.behind));
+  s.out.send(id, buildPromise(s, m.behind));
 }
 
 /** PX-3: rejects a low ballot by reporting the promised one. */
-function refuse({ promised, out }: PaxosState, to: NodeId): void {
+function rejectBallot({ promised, out }: PaxosState, to: NodeId): void {
   out.send(to, { kind: 'HIGHER', ballot: promised }, 0);
 }
 
 /** PX-2: builds a promise with the entries accepted after a slot, and a snapshot if some of them were compacted. */
-export function promiseOf(s: PaxosState, behind: number): Promise {
+export function buildPromise(s: PaxosState, afterSlot: number): Promise {
   const { promised: ballot, base, entries, config } = s;
-  const isGone = behind < base.index;
-  const state = isGone && !config.bugs.has('trimmed-is-empty') ? snapshotOf(s) : null;
-  const from = Math.max(behind, state?.place.index ?? base.index);
+  const isCompacted = afterSlot < base.index;
+  const state = isCompacted && !config.bugs.has('trimmed-is-empty') ? buildSnapshot(s) : null;
+  const from = Math.max(afterSlot, state?.place.index ?? base.index);
   return {
     kind: 'PROMISE',
     ballot,
@@ -68,30 +68,30 @@ export function promiseOf(s: PaxosState, behind: number): Promise {
 export function onAccept(s: PaxosState, from: NodeRef, m: Accept): void {
   const { ballot, before, entries, commit, round } = m;
   const { bugs } = s.config;
-  if (ballot < s.promised && !bugs.has('accept-below-promise')) return refuse(s, from.id);
+  if (ballot < s.promised && !bugs.has('accept-below-promise')) return rejectBallot(s, from.id);
   if (ballot > s.promised) promise(s, ballot);
-  hearLeader(s, from.id);
+  followLeader(s, from.id);
   const kind = m.kind === 'ACCEPT' ? 'ACCEPTED' : 'HEARD';
-  const say = (ok: boolean, index: number, after: number): void =>
+  const respond = (ok: boolean, index: number, after: number): void =>
     s.out.send(from.id, { kind, ballot, ok, index, round }, after);
   // Slots are accepted in order. An entry from an earlier ballot does not prove what was chosen.
   const known = Math.max(s.commit, s.agreed);
-  if (before.index > known) return say(false, known + 1, s.promiseLsn);
+  if (before.index > known) return respond(false, known + 1, s.promiseLsn);
   for (const [i, entry] of entries.entries()) accept(s, before.index + 1 + i, entry);
   s.agreed = Math.max(known, before.index + entries.length);
   commitTo(s, Math.min(commit, s.agreed));
   s.current ||= s.commit >= commit;
-  say(true, s.agreed, Math.max(s.promiseLsn, positionOf(s, s.agreed)));
+  respond(true, s.agreed, Math.max(s.promiseLsn, durableLsnFor(s, s.agreed)));
 }
 
-function hearLeader(s: PaxosState, id: NodeId): void {
+function followLeader(s: PaxosState, id: NodeId): void {
   if (s.role !== 'acceptor') stepDown(s);
-  else awaitLeader(s);
+  else resetElectionTimer(s);
   s.leader = id;
 }
 
-export function onPieceOf(s: PaxosState, from: NodeRef, m: Piece): void {
+export function onSnapshotChunk(s: PaxosState, from: NodeRef, m: SnapshotChunk): void {
   if (m.term !== s.promised) return;
-  hearLeader(s, from.id);
-  onPiece(s, from.id, m, install);
+  followLeader(s, from.id);
+  receiveChunk(s, from.id, m, installSnapshot);
 }

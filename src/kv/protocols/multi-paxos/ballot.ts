@@ -4,7 +4,7 @@ import type { NodeId } from '../../../base/operation.ts';
 /** Ballots are unique to a node because rounds are spaced by 64, the maximum number of nodes. */
 const STEP = 64;
 
-export function ballotAfter(ballot: number, self: NodeId): number {
+export function nextBallot(ballot: number, self: NodeId): number {
   return (Math.floor(ballot / STEP) + 1) * STEP + self;
 }
 

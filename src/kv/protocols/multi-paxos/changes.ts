@@ -1,5 +1,5 @@
 /** Reconfiguration in Multi-Paxos (PX-10). */
-import { ChangesOf } from '../rsm/changes.ts';
+import { Reconfiguration } from '../rsm/changes.ts';
 import { isVoter } from '../rsm/members.ts';
 import { addPeer, newPeer } from '../rsm/replication.ts';
 import { stepDown } from './acceptor.ts';
@@ -7,11 +7,11 @@ import { propose } from './leader.ts';
 import { settledAt } from './members.ts';
 import type { PaxosState } from './state.ts';
 
-export const CHANGES = new ChangesOf<PaxosState>({
+export const RECONFIGURATION = new Reconfiguration<PaxosState>({
   isSettled: (s) =>
     s.commit >= Math.max(s.begin, s.changing, settledAt(s)) &&
     !s.waiting.some(({ members }) => members !== undefined),
-  teach(s, ids) {
+  addLearners(s, ids) {
     for (const id of ids) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
   },
   // Each slot has its own configuration, so several members may change at once.

@@ -10,46 +10,46 @@ import {
   type Peer,
   addPeer,
   beforeNext,
-  isHeard,
+  isResponsive,
   newPeer,
-  onAnswer,
-  onPieced,
-  sendLacking,
+  onAppendResult,
+  onChunkAck,
+  sendMissing,
 } from '../rsm/replication.ts';
-import type { Pieced } from '../rsm/snapshots.ts';
-import { ELECTION, HEARTBEAT, promise, promiseOf, stepDown } from './acceptor.ts';
-import { accept, commitTo, install, snapshotOf } from './log.ts';
+import type { SnapshotChunkAck } from '../rsm/snapshots.ts';
+import { ELECTION, HEARTBEAT, promise, buildPromise, stepDown } from './acceptor.ts';
+import { accept, commitTo, installSnapshot, buildSnapshot } from './log.ts';
 import {
   acceptedTo,
-  isMajorityNow,
+  hasActiveQuorum,
   hasVote,
-  othersOf,
+  otherMembers,
   settledAt,
-  turnOf,
-  windowOf,
+  lastOldConfigSlot,
+  getWindow,
 } from './members.ts';
-import type { Accept, Accepted, Higher, Promise } from './messages.ts';
+import type { Accept, Accepted, Preempted, Promise } from './messages.ts';
 import type { PaxosState } from './state.ts';
-import { ballotAfter } from './ballot.ts';
+import { nextBallot } from './ballot.ts';
 
 /** PX-1: starts phase 1 with a new ballot. It is persisted before it is sent, so it is never reused. */
-export function stand(s: PaxosState): void {
+export function startElection(s: PaxosState): void {
   if (s.role === 'leader') return;
   s.leader = null;
   if (!hasVote(s, s.config.self)) return;
-  promise(s, ballotAfter(Math.max(s.promised, s.seen), s.config.self));
+  promise(s, nextBallot(Math.max(s.promised, s.seen), s.config.self));
   Object.assign(s, { role: 'candidate', begin: s.commit });
-  askForPromises(s);
+  sendPrepares(s);
 }
 
-function askForPromises(s: PaxosState): void {
+function sendPrepares(s: PaxosState): void {
   const { promised: ballot, commit: behind, promisedBy, promiseLsn } = s;
-  for (const id of othersOf(s))
+  for (const id of otherMembers(s))
     if (!promisedBy.includes(id)) s.out.send(id, { kind: 'PREPARE', ballot, behind }, promiseLsn);
 }
 
 /** PX-8: steps down after preemption. Only a timeout starts a new ballot, which prevents duelling proposers. */
-export function onHigher(s: PaxosState, m: Higher): void {
+export function onHigher(s: PaxosState, m: Preempted): void {
   s.seen = Math.max(s.seen, m.ballot);
   if (m.ballot > s.promised && s.role !== 'acceptor') stepDown(s);
 }
@@ -61,18 +61,18 @@ function hasPromised({ config, promisedBy }: PaxosState): (id: NodeId) => boolea
 export function onPromise(s: PaxosState, { id }: NodeRef, m: Promise): void {
   if (s.role === 'acceptor' || m.ballot !== s.promised || s.promisedBy.includes(id)) return;
   // PX-10: a leader needs further promises only from newly added members.
-  if (s.role === 'leader' && isMajorityNow(s, hasPromised(s))) return;
+  if (s.role === 'leader' && hasActiveQuorum(s, hasPromised(s))) return;
   s.promisedBy.push(id);
-  learn(s, m);
-  if (s.role === 'candidate') return takeOver(s);
+  mergePromise(s, m);
+  if (s.role === 'candidate') return becomeLeader(s);
   fillSlots(s);
   replicateToAll(s);
 }
 
 /** PX-4: keeps, for each slot, the value accepted in the highest ballot, because it may have been chosen. */
-function learn(s: PaxosState, { behind, entries, state }: Promise): void {
+function mergePromise(s: PaxosState, { behind, entries, state }: Promise): void {
   const { bugs } = s.config;
-  if (state !== null && state.place.index > s.commit) install(s, state.place, state.bytes);
+  if (state !== null && state.place.index > s.commit) installSnapshot(s, state.place, state.bytes);
   for (const [i, entry] of entries.entries()) {
     const slot = behind + 1 + i;
     const known = s.found.get(slot);
@@ -84,18 +84,19 @@ function learn(s: PaxosState, { behind, entries, state }: Promise): void {
 }
 
 /** PX-4: becomes leader once a majority has promised and its own promise is durable. */
-export function takeOver(s: PaxosState): void {
+export function becomeLeader(s: PaxosState): void {
   const { role, config, out, promiseLsn, durableLsn } = s;
-  if (role !== 'candidate' || promiseLsn > durableLsn || !isMajorityNow(s, hasPromised(s))) return;
-  learn(s, promiseOf(s, s.commit));
+  if (role !== 'candidate' || promiseLsn > durableLsn || !hasActiveQuorum(s, hasPromised(s)))
+    return;
+  mergePromise(s, buildPromise(s, s.commit));
   const fillTo = Math.max(s.begin, settledAt(s));
   Object.assign(s, { role: 'leader', leader: config.self, proposed: s.commit, fillTo });
-  s.peers = new Map(othersOf(s).map((id) => [id, newPeer(s.commit + 1, s.nowUs)]));
+  s.peers = new Map(otherMembers(s).map((id) => [id, newPeer(s.commit + 1, s.nowUs)]));
   out.cancelTimer(ELECTION);
   out.setTimer(HEARTBEAT, config.timing.heartbeatUs);
   out.event({ type: 'leads', detail: s.promised });
   fillSlots(s);
-  beat(s);
+  broadcastHeartbeat(s);
   replicateToAll(s);
 }
 
@@ -110,7 +111,7 @@ export function propose(s: PaxosState, entries: readonly LogEntry[]): void {
 function fillSlots(s: PaxosState): void {
   const { promised: term, found, waiting } = s;
   const isPromised = isMajority(s.members, hasPromised(s));
-  const end = Math.min(s.commit + windowOf(s), isPromised ? Infinity : turnOf(s));
+  const end = Math.min(s.commit + getWindow(s), isPromised ? Infinity : lastOldConfigSlot(s));
   while (s.proposed < end && (s.proposed < s.fillTo || waiting.length > 0)) {
     const slot = s.proposed + 1;
     const entry = found.get(slot) ?? waiting.shift();
@@ -129,58 +130,58 @@ function replicateToAll(s: PaxosState): void {
 function replicate(s: PaxosState, id: NodeId, peer: Peer, before?: Accept): Accept | undefined {
   const { promised: ballot, commit, round } = s;
   const make = (batch: Batch): Accept => ({ kind: 'ACCEPT', ballot, ...batch, commit, round });
-  const all = { term: ballot, end: s.proposed, make, snapshot: () => snapshotOf(s) };
-  return sendLacking(s, id, peer, all, before);
+  const all = { term: ballot, end: s.proposed, make, snapshot: () => buildSnapshot(s) };
+  return sendMissing(s, id, peer, all, before);
 }
 
-function beatTo(s: PaxosState, id: NodeId, peer: Peer): void {
+function sendHeartbeat(s: PaxosState, id: NodeId, peer: Peer): void {
   const { promised: ballot, commit, round } = s;
   const before = beforeNext(s, peer);
   s.out.send(id, { kind: 'BEAT', ballot, before, entries: [], commit, round }, 0);
 }
 
 /** Starts a new heartbeat round and returns its number. */
-export function beat(s: PaxosState): number {
+export function broadcastHeartbeat(s: PaxosState): number {
   s.round++;
   s.rounds.push([s.round, s.nowUs]);
-  for (const [id, peer] of s.peers) beatTo(s, id, peer);
+  for (const [id, peer] of s.peers) sendHeartbeat(s, id, peer);
   return s.round;
 }
 
 export function onHeartbeat(s: PaxosState): void {
   if (s.role !== 'leader') return;
-  if (!isMajorityNow(s, (id) => isHeard(s, id))) return stepDown(s);
-  if (!isMajority(s.members, hasPromised(s))) askForPromises(s);
-  beat(s);
+  if (!hasActiveQuorum(s, (id) => isResponsive(s, id))) return stepDown(s);
+  if (!isMajority(s.members, hasPromised(s))) sendPrepares(s);
+  broadcastHeartbeat(s);
   for (const [id, peer] of s.peers) if (peer.next <= s.base.index) replicate(s, id, peer);
   s.out.setTimer(HEARTBEAT, s.config.timing.heartbeatUs);
 }
 
 /** Records a response from a peer. Returns undefined if it is not addressed to this leader's ballot. */
-function heard(s: PaxosState, id: NodeId, ballot: number): Peer | undefined {
+function recordResponse(s: PaxosState, id: NodeId, ballot: number): Peer | undefined {
   const peer = s.role === 'leader' && ballot === s.promised ? s.peers.get(id) : undefined;
   if (peer !== undefined) peer.heardUs = s.nowUs;
   return peer;
 }
 
 export function onAccepted(s: PaxosState, { id }: NodeRef, m: Accepted): void {
-  const peer = heard(s, id, m.ballot);
+  const peer = recordResponse(s, id, m.ballot);
   if (peer === undefined) return;
   // A restarted acceptor does not know which of its values belong to this ballot, so replication starts over.
   if (!m.ok) peer.match = Math.min(peer.match, m.index - 1);
-  onAnswer(peer, m, m.kind === 'ACCEPTED');
+  onAppendResult(peer, m, m.kind === 'ACCEPTED');
   peer.next = Math.min(peer.next, s.proposed + 1);
-  advance(s);
+  advanceCommit(s);
   replicate(s, id, peer);
 }
 
-export function onPiecedBy(s: PaxosState, { id }: NodeRef, m: Pieced): void {
-  const peer = heard(s, id, m.term);
-  if (peer !== undefined && onPieced(peer, m) !== 'old') replicate(s, id, peer);
+export function onSnapshotChunkAck(s: PaxosState, { id }: NodeRef, m: SnapshotChunkAck): void {
+  const peer = recordResponse(s, id, m.term);
+  if (peer !== undefined && onChunkAck(peer, m) !== 'old') replicate(s, id, peer);
 }
 
 /** PX-6: a value is chosen once a majority has durably accepted it in this ballot. */
-export function advance(s: PaxosState): void {
+export function advanceCommit(s: PaxosState): void {
   if (s.role !== 'leader') return;
   const { self } = s.config;
   const accepted = acceptedTo(s, (id) => (id === self ? s.written : (s.peers.get(id)?.match ?? 0)));
@@ -195,20 +196,20 @@ export function advance(s: PaxosState): void {
   if (s.proposed > proposed) replicateToAll(s);
   // Notify peers whose clients wait for these slots. The others learn of them from the next message.
   for (const [id, peer] of s.peers)
-    if (peer.next > s.proposed && isAwaited(s, after, id)) beatTo(s, id, peer);
+    if (peer.next > s.proposed && isAwaited(s, after, id)) sendHeartbeat(s, id, peer);
 }
 
 /** PX-10: requests promises from the new members, and fills slots until the reconfiguration is complete. */
 function beginChange(s: PaxosState): void {
   // The leader may have inherited the change from its predecessor and not track the new members yet.
-  for (const id of othersOf(s))
+  for (const id of otherMembers(s))
     if (!s.peers.has(id)) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
   s.fillTo = Math.max(s.fillTo, settledAt(s));
-  if (!isMajority(s.members, hasPromised(s))) askForPromises(s);
+  if (!isMajority(s.members, hasPromised(s))) sendPrepares(s);
 }
 
 /** PQ-3: fills the slots up to one that a quorum read is waiting for. */
-export function fill(s: PaxosState, slot: number): void {
+export function fillUpTo(s: PaxosState, slot: number): void {
   if (s.role !== 'leader' || slot <= s.fillTo) return;
   s.fillTo = slot;
   fillSlots(s);

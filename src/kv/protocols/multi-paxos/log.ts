@@ -2,24 +2,29 @@
 import { UINT, struct } from '../../codec/forms.ts';
 import {
   type LogEntry,
-  type NameOf,
-  type Place,
-  carryOutTo,
-  compactTo,
-  forgetTo,
+  type EntryIdentifier,
+  type LogPosition,
+  applyUpTo,
+  compactionIndex,
+  discardUpTo,
   lastIndex,
-  put,
-  takeState,
+  pushEntry,
+  adoptSnapshot,
   termAt,
 } from '../rsm/log.ts';
 import { MEMBERS } from '../rsm/members.ts';
-import { type Snapshot, snapshotWith, stateOf, writeDown } from '../rsm/snapshots.ts';
-import { turnOf } from './members.ts';
+import {
+  type Snapshot,
+  encodeSnapshot,
+  decodeSnapshot,
+  persistSnapshot,
+} from '../rsm/snapshots.ts';
+import { lastOldConfigSlot } from './members.ts';
 import type { PaxosRecord } from './messages.ts';
 import type { PaxosState } from './state.ts';
 
 /** Identifies an entry by its update rather than its ballot, because an update may be proposed in several ballots. */
-export const byUpdate: NameOf = ({ write, members }) => {
+export const identifyByUpdate: EntryIdentifier = ({ write, members }) => {
   if (write !== undefined) return `${write.origin.id}.${write.origin.inc}/${write.id}`;
   return members === undefined ? 'nothing' : `members ${members.epoch}`;
 };
@@ -29,7 +34,7 @@ export function accept(s: PaxosState, slot: number, entry: LogEntry): void {
   if (slot <= s.base.index || termAt(s, slot) === entry.term) return;
   const lsn = s.out.append({ kind: 'entry', index: slot, entry });
   if (entry.members !== undefined) s.changing = Math.max(s.changing, slot);
-  if (slot > lastIndex(s)) return put(s, entry, lsn);
+  if (slot > lastIndex(s)) return pushEntry(s, entry, lsn);
   s.entries[slot - s.base.index - 1] = entry;
   s.written = Math.min(s.written, slot - 1);
   const before = s.writing.map(([at, index]) => [at, Math.min(index, slot - 1)] as const);
@@ -39,17 +44,17 @@ export function accept(s: PaxosState, slot: number, entry: LogEntry): void {
 export function commitTo(s: PaxosState, slot: number): void {
   if (slot <= s.commit) return;
   const after = s.commit;
-  carryOutTo(s, slot, s.promised, byUpdate);
-  if (s.changing > after) takeChanges(s, after);
-  const gone = compactTo(s);
-  if (gone !== undefined) forgetTo(s, gone);
+  applyUpTo(s, slot, s.promised, identifyByUpdate);
+  if (s.changing > after) applyConfigChanges(s, after);
+  const compactedTo = compactionIndex(s);
+  if (compactedTo !== undefined) discardUpTo(s, compactedTo);
   // PX-10: after a restart, the node must not consult the old configuration about slots that it does not govern.
-  const turn = turnOf(s);
-  if (gone !== undefined || (after < turn && slot >= turn)) writeAll(s);
+  const lastOldSlot = lastOldConfigSlot(s);
+  if (compactedTo !== undefined || (after < lastOldSlot && slot >= lastOldSlot)) writeCheckpoint(s);
 }
 
 /** PX-10: applies the configuration changes among the slots that were committed after `after`. */
-function takeChanges(s: PaxosState, after: number): void {
+function applyConfigChanges(s: PaxosState, after: number): void {
   for (let slot = after + 1; slot <= s.commit; slot++) {
     const { members } = s.entries[slot - s.base.index - 1] as LogEntry;
     if (members === undefined) continue;
@@ -60,9 +65,9 @@ function takeChanges(s: PaxosState, after: number): void {
   }
 }
 
-function writeAll(s: PaxosState): void {
+function writeCheckpoint(s: PaxosState): void {
   const promised = { kind: 'promised', ballot: s.promised } as const;
-  s.promiseLsn = writeDown<PaxosRecord>(s, snapshotOf(s), promised);
+  s.promiseLsn = persistSnapshot<PaxosRecord>(s, buildSnapshot(s), promised);
 }
 
 /** Encodes the latest configuration change. */
@@ -73,18 +78,18 @@ export const CHANGE = struct<Pick<PaxosState, 'before' | 'members' | 'changed'>>
 });
 
 /** Builds a snapshot of the current state, including the latest configuration change if there is one. */
-export function snapshotOf(s: PaxosState): Snapshot {
-  return snapshotWith(s, (w) => {
+export function buildSnapshot(s: PaxosState): Snapshot {
+  return encodeSnapshot(s, (w) => {
     if (s.changed > 0) CHANGE.write(w, s);
   });
 }
 
 /** Replaces the local state with a snapshot. Returns false if the bytes are not a valid snapshot. */
-export function install(s: PaxosState, place: Place, bytes: Uint8Array): boolean {
-  const state = stateOf(bytes, CHANGE.read);
+export function installSnapshot(s: PaxosState, position: LogPosition, bytes: Uint8Array): boolean {
+  const state = decodeSnapshot(bytes, CHANGE.read);
   if (state === undefined) return false;
   // Entries accepted after the snapshot are kept because they may have been chosen.
-  takeState(s, place, state, true);
-  writeAll(s);
+  adoptSnapshot(s, position, state, true);
+  writeCheckpoint(s);
   return true;
 }

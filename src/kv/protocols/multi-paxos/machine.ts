@@ -2,49 +2,56 @@
  * Multi-Paxos (Lamport 1998; van Renesse and Altinbuken 2015). A leader proposes values for slots, and a value is
  * chosen when a majority accepts it in one ballot. The rule numbers (PX-1 …) refer to docs/internals/paxos.md.
  */
-import { recallState } from '../rsm/log.ts';
+import { restoreSnapshot } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';
 import { isMajority } from '../rsm/members.ts';
-import { stateOf } from '../rsm/snapshots.ts';
-import { ELECTION, HEARTBEAT, awaitLeader, onAccept, onPieceOf, onPrepare } from './acceptor.ts';
-import { printBallot } from './ballot.ts';
-import { CHANGES, settleChange } from './changes.ts';
-import { CLIENTS, onAsk, onConfirmed, onTop } from './clients.ts';
+import { decodeSnapshot } from '../rsm/snapshots.ts';
 import {
-  advance,
-  fill,
+  ELECTION,
+  HEARTBEAT,
+  resetElectionTimer,
+  onAccept,
+  onSnapshotChunk,
+  onPrepare,
+} from './acceptor.ts';
+import { printBallot } from './ballot.ts';
+import { RECONFIGURATION, settleChange } from './changes.ts';
+import { CLIENTS, onHighestSlotRequest, onConfirmed, onHighestSlotResponse } from './clients.ts';
+import {
+  advanceCommit,
+  fillUpTo,
   onAccepted,
   onHeartbeat,
   onHigher,
-  onPiecedBy,
+  onSnapshotChunkAck,
   onPromise,
-  stand,
-  takeOver,
+  startElection,
+  becomeLeader,
 } from './leader.ts';
-import { CHANGE, byUpdate } from './log.ts';
-import { membersOf } from './members.ts';
+import { CHANGE, identifyByUpdate } from './log.ts';
+import { configurationAt } from './members.ts';
 import type { PaxosMessage, PaxosRecord } from './messages.ts';
 import { type PaxosState, newState } from './state.ts';
 
 export const paxosMachine = logMachine<PaxosState, PaxosMessage, PaxosRecord>({
   newState,
   first: { kind: 'promised', ballot: 0 },
-  recall(s, record) {
+  replayRecord(s, record) {
     if (record.kind === 'promised') s.promised = record.ballot;
     else if (record.kind === 'base')
-      recallState(s, record.place, stateOf(record.bytes, CHANGE.read));
+      restoreSnapshot(s, record.place, decodeSnapshot(record.bytes, CHANGE.read));
     else {
       const { index, entry } = record;
       s.entries[index - s.base.index - 1] = entry;
       if (entry.members !== undefined) s.changing = Math.max(s.changing, index);
     }
   },
-  begin: awaitLeader,
+  begin: resetElectionTimer,
 
   clients: CLIENTS,
-  changes: CHANGES,
-  members: (s) => membersOf(s, s.commit + 1),
-  termOf: ({ promised }) => promised,
+  changes: RECONFIGURATION,
+  members: (s) => configurationAt(s, s.commit + 1),
+  currentTerm: ({ promised }) => promised,
   receive(s, from, m) {
     switch (m.kind) {
       case 'ACCEPT':
@@ -61,22 +68,22 @@ export const paxosMachine = logMachine<PaxosState, PaxosMessage, PaxosRecord>({
       case 'HIGHER':
         return onHigher(s, m);
       case 'ASK':
-        return onAsk(s, from, m);
+        return onHighestSlotRequest(s, from, m);
       case 'TOP':
-        return onTop(s, from, m);
+        return onHighestSlotResponse(s, from, m);
       case 'FILL':
-        return fill(s, m.slot);
+        return fillUpTo(s, m.slot);
       case 'PIECE':
-        return onPieceOf(s, from, m);
+        return onSnapshotChunk(s, from, m);
       case 'PIECED':
-        return onPiecedBy(s, from, m);
+        return onSnapshotChunkAck(s, from, m);
     }
   },
   stored(s) {
-    takeOver(s);
-    advance(s);
+    becomeLeader(s);
+    advanceCommit(s);
   },
-  timers: { [ELECTION]: stand, [HEARTBEAT]: onHeartbeat },
+  timers: { [ELECTION]: startElection, [HEARTBEAT]: onHeartbeat },
   settle: settleChange,
 
   status: ({ role, promised, commit }) => ({
@@ -86,8 +93,8 @@ export const paxosMachine = logMachine<PaxosState, PaxosMessage, PaxosRecord>({
   // Until then, it is still re-proposing values that may have been chosen, which may include a configuration change.
   leads: ({ role, promised, proposed, begin, changing, commit }) =>
     role === 'leader' && proposed >= begin && changing <= commit ? promised : undefined,
-  isMajority: (s, has, slot) => isMajority(membersOf(s, slot), has),
-  nameOf: byUpdate,
+  isMajority: (s, has, slot) => isMajority(configurationAt(s, slot), has),
+  nameOf: identifyByUpdate,
   // A re-proposed value is already durable from an earlier ballot, even if the new ballot is still waiting for the
   // disk.
   isOnDisk: () => true,

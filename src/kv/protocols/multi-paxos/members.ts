@@ -3,19 +3,26 @@
  * proposes into a slot only after applying the slot `window` before it, so it always knows the slot's configuration.
  */
 import type { NodeId } from '../../../base/operation.ts';
-import { type Members, ascending, allOf, isMajority, isVoter, reached } from '../rsm/members.ts';
+import {
+  type Members,
+  sortedUnique,
+  allMembers,
+  isMajority,
+  isVoter,
+  quorumValue,
+} from '../rsm/members.ts';
 import type { PaxosState } from './state.ts';
 
 /** The maximum number of slots in flight. */
 export const WINDOW = 256;
 
-export function windowOf({ config }: PaxosState): number {
+export function getWindow({ config }: PaxosState): number {
   return (config.options['window'] as number | undefined) ?? WINDOW;
 }
 
 /** Returns the last slot that the previous configuration governs. */
-export function turnOf(s: PaxosState): number {
-  return s.changed === 0 ? 0 : s.changed + windowOf(s) - 1;
+export function lastOldConfigSlot(s: PaxosState): number {
+  return s.changed === 0 ? 0 : s.changed + getWindow(s) - 1;
 }
 
 /**
@@ -23,48 +30,50 @@ export function turnOf(s: PaxosState): number {
  * configuration, so the removed members are no longer needed.
  */
 export function settledAt(s: PaxosState): number {
-  return s.changed === 0 ? 0 : turnOf(s) + windowOf(s);
+  return s.changed === 0 ? 0 : lastOldConfigSlot(s) + getWindow(s);
 }
 
-export function membersOf(s: PaxosState, slot: number): Members {
-  return slot <= turnOf(s) ? s.before : s.members;
+export function configurationAt(s: PaxosState, slot: number): Members {
+  return slot <= lastOldConfigSlot(s) ? s.before : s.members;
 }
 
-function isTurning(s: PaxosState): boolean {
-  return s.commit < turnOf(s);
+function isReconfiguring(s: PaxosState): boolean {
+  return s.commit < lastOldConfigSlot(s);
 }
 
 /**
  * Checks for a majority in every configuration with open slots, which during a change means both the old and the new
  * one.
  */
-export function isMajorityNow(s: PaxosState, has: (id: NodeId) => boolean): boolean {
-  return isMajority(s.members, has) && (!isTurning(s) || isMajority(s.before, has));
+export function hasActiveQuorum(s: PaxosState, has: (id: NodeId) => boolean): boolean {
+  return isMajority(s.members, has) && (!isReconfiguring(s) || isMajority(s.before, has));
 }
 
 /** Returns the highest value that such a majority has reached, given the value of each node. */
-export function reachedNow(s: PaxosState, of: (id: NodeId) => number): number {
-  const behind = reached(s.members, of);
-  return isTurning(s) ? Math.min(behind, reached(s.before, of)) : behind;
+export function activeQuorumValue(s: PaxosState, progress: (id: NodeId) => number): number {
+  const inNew = quorumValue(s.members, progress);
+  return isReconfiguring(s) ? Math.min(inNew, quorumValue(s.before, progress)) : inNew;
 }
 
 /**
  * Returns the highest slot up to which every slot was accepted by a majority of its configuration, given each node's
  * progress.
  */
-export function acceptedTo(s: PaxosState, of: (id: NodeId) => number): number {
-  const behind = reached(s.members, of);
-  if (!isTurning(s)) return behind;
-  const [before, turn] = [reached(s.before, of), turnOf(s)];
-  return before < turn ? before : Math.max(turn, behind);
+export function acceptedTo(s: PaxosState, progress: (id: NodeId) => number): number {
+  const inNew = quorumValue(s.members, progress);
+  if (!isReconfiguring(s)) return inNew;
+  const [before, lastOldSlot] = [quorumValue(s.before, progress), lastOldConfigSlot(s)];
+  return before < lastOldSlot ? before : Math.max(lastOldSlot, inNew);
 }
 
 export function hasVote(s: PaxosState, id: NodeId): boolean {
-  return isVoter(s.members, id) || (isTurning(s) && isVoter(s.before, id));
+  return isVoter(s.members, id) || (isReconfiguring(s) && isVoter(s.before, id));
 }
 
-export function othersOf(s: PaxosState): readonly NodeId[] {
+export function otherMembers(s: PaxosState): readonly NodeId[] {
   const { before, members, config } = s;
-  const all = isTurning(s) ? ascending([...allOf(before), ...allOf(members)]) : allOf(members);
+  const all = isReconfiguring(s)
+    ? sortedUnique([...allMembers(before), ...allMembers(members)])
+    : allMembers(members);
   return all.filter((id) => id !== config.self);
 }

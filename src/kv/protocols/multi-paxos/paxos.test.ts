@@ -1,7 +1,7 @@
 /** Runs the Multi-Paxos scripts and the protocol conformance suite. */
-import { conforms } from '../protocol.case.ts';
-import { transcripts } from '../script/transcripts.case.ts';
+import { testConformance } from '../protocol.case.ts';
+import { testTranscripts } from '../script/transcripts.case.ts';
 import { paxos } from './paxos.ts';
 
-transcripts(paxos, new URL('scripts/', import.meta.url));
-conforms(paxos);
+testTranscripts(paxos, new URL('scripts/', import.meta.url));
+testConformance(paxos);

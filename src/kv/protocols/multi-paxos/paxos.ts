@@ -2,11 +2,18 @@
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
 import type { MemberCommand } from '../rsm/changes.ts';
-import { showEntry } from '../rsm/entry-codec.ts';
+import { formatEntry } from '../rsm/entry-codec.ts';
 import type { LogGhost } from '../rsm/invariants.ts';
-import { ledFromStart } from '../rsm/led-model.ts';
-import { type LogEntry, tellOfLog } from '../rsm/log.ts';
-import { COMPACT, CONFIRMED, LOCAL, LOG_PROTOCOL, LOG_QUIET, linesOf } from '../rsm/protocol.ts';
+import { modelWithLeader } from '../rsm/led-model.ts';
+import { type LogEntry, annotateCommit } from '../rsm/log.ts';
+import {
+  COMPACT,
+  CONFIRMED_READS,
+  LOCAL_READS,
+  LOG_PROTOCOL,
+  LOG_QUIET,
+  transcriptLines,
+} from '../rsm/protocol.ts';
 import { ELECTION } from './acceptor.ts';
 import { PAXOS_BUGS } from './bugs.ts';
 import { paxosMachine } from './machine.ts';
@@ -16,7 +23,7 @@ import {
   type PaxosRecord,
   paxosMessages,
   paxosRecords,
-  showPaxosMessage,
+  formatPaxosMessage,
 } from './messages.ts';
 import type { PaxosState } from './state.ts';
 import { printBallot } from './ballot.ts';
@@ -44,41 +51,42 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
     },
   },
   modes: [
-    CONFIRMED,
+    CONFIRMED_READS,
     {
       name: 'quorum',
       promises: ['linearizable'],
       about: 'quorum reads that bypass the leader',
     },
-    LOCAL,
+    LOCAL_READS,
   ],
   survives: { data: 'disk', clocks: 'free' },
   bugs: PAXOS_BUGS,
-  show: showPaxosMessage,
+  show: formatPaxosMessage,
   notice: ({ type, detail }) =>
     type === 'leads'
       ? `became leader with ballot ${printBallot(detail as number)}`
       : type === 'steps down'
         ? 'stepped down'
         : undefined,
-  tell(event) {
+  annotate(event) {
     const { type, detail } = event;
     if (type === 'leads')
       return { type: 'role', text: `leader with ballot ${printBallot(detail as number)}` };
-    return type === 'steps down' ? { type: 'role', text: 'acceptor' } : tellOfLog(event);
+    return type === 'steps down' ? { type: 'role', text: 'acceptor' } : annotateCommit(event);
   },
   script: {
-    lines: (s) => new Map([['role', roleOf(s)], ...linesOf(s, 'slot', 'chosen to', showSlot)]),
+    lines: (s) =>
+      new Map([['role', describeRole(s)], ...transcriptLines(s, 'slot', 'chosen to', formatSlot)]),
     ...LOG_QUIET,
   },
-  models: { of: (bounds) => ledFromStart(paxos, bounds, ELECTION, {}) },
+  models: { of: (bounds) => modelWithLeader(paxos, bounds, ELECTION, {}) },
 };
 
-function showSlot(entry: LogEntry): string {
-  return `${showEntry(entry)}, ballot ${printBallot(entry.term)}`;
+function formatSlot(entry: LogEntry): string {
+  return `${formatEntry(entry)}, ballot ${printBallot(entry.term)}`;
 }
 
-function roleOf({ role, promised, leader }: PaxosState): string {
+function describeRole({ role, promised, leader }: PaxosState): string {
   const ballot = printBallot(promised);
   if (role === 'leader') return `leader with ballot ${ballot}`;
   if (role === 'candidate') return `candidate with ballot ${ballot}`;

@@ -5,7 +5,7 @@ import type { Config, Effects } from '../machine.ts';
 import type { LogEntry } from '../rsm/log.ts';
 import type { Members } from '../rsm/members.ts';
 import type { Peer } from '../rsm/replication.ts';
-import { type Life, type LogState, newLogState } from '../rsm/state.ts';
+import { type BootContext, type LogState, newLogState } from '../rsm/state.ts';
 import type { PaxosMessage, PaxosRecord } from './messages.ts';
 import type { PaxosTiming } from './timing.ts';
 
@@ -49,9 +49,9 @@ export interface PaxosState extends LogState {
   tops: Map<NodeId, number>;
 }
 
-export function newState(life: Life<PaxosState>): PaxosState {
-  const { seed, self } = life.config;
-  const state = newLogState<PaxosState>(life);
+export function newState(incarnation: BootContext<PaxosState>): PaxosState {
+  const { seed, self } = incarnation.config;
+  const state = newLogState<PaxosState>(incarnation);
   return {
     ...state,
     chance: seed === undefined ? null : random(`${seed}/${self}`),
@@ -61,14 +61,14 @@ export function newState(life: Life<PaxosState>): PaxosState {
     role: 'acceptor',
     before: state.members,
     changing: 0,
-    ...NO_LEADERSHIP(),
+    ...emptyLeaderState(),
     begin: 0,
     tops: new Map(),
   };
 }
 
 /** Returns the initial values of the fields that only candidates and leaders use. */
-export function NO_LEADERSHIP() {
+export function emptyLeaderState() {
   return {
     promisedBy: [],
     found: new Map(),

@@ -1,5 +1,5 @@
 /** The timing parameters of Multi-Paxos. */
-import type { Duration } from '../protocol.ts';
+import type { TimingParameter } from '../protocol.ts';
 
 export const PAXOS_TIMING = {
   heartbeatUs: { us: 50_000, about: 'interval between heartbeats from the leader' },
@@ -8,6 +8,6 @@ export const PAXOS_TIMING = {
     about: 'election timeout; randomized up to twice this value',
   },
   retransmitUs: { us: 100_000, about: 'time before an unacknowledged request is retransmitted' },
-} as const satisfies Readonly<Record<string, Duration>>;
+} as const satisfies Readonly<Record<string, TimingParameter>>;
 
 export type PaxosTiming = Readonly<Record<keyof typeof PAXOS_TIMING, number>>;

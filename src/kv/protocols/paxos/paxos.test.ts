@@ -3,7 +3,14 @@ import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../../../base/random.ts';
 import { type Acceptor, accept, newAcceptor, openSlot, promise } from './acceptor.ts';
 import { NO_BALLOT, compareBallots, printBallot } from './ballot.ts';
-import { type Proposal, majority, newProposal, onAccepted, onPromise, silent } from './proposer.ts';
+import {
+  type Proposal,
+  majority,
+  newProposal,
+  onAccepted,
+  onPromise,
+  pendingAcceptors,
+} from './proposer.ts';
 
 const ballot = (round: number, id = 0, inc = 1) => ({ round, id, inc });
 
@@ -43,7 +50,7 @@ describe('proposal', () => {
     const p = newProposal<string>(1, ballot(9));
     const own = (): string => 'own';
     expect(onPromise(p, 0, { ballot: ballot(2), value: 'b' }, 2, own)).toBe('waiting');
-    expect(silent(p, [0, 1, 2])).toEqual([1, 2]);
+    expect(pendingAcceptors(p, [0, 1, 2])).toEqual([1, 2]);
     expect(onPromise(p, 1, { ballot: ballot(3), value: 'c' }, 2, own)).toBe('begun');
     expect(p.value).toBe('c');
     expect(onPromise(p, 2, null, 2, own)).toBe('waiting');
@@ -63,7 +70,7 @@ test('stays idle without a value, and picks its own value only after phase 1', (
 });
 
 /** Runs proposers and acceptors over a network that loses, duplicates and reorders messages. */
-function play(r: Random, acceptors: number, quorum: number): Set<string> {
+function runPaxos(r: Random, acceptors: number, quorum: number): Set<string> {
   const nodes: Acceptor<string>[] = Array.from({ length: acceptors }, () => newAcceptor(1));
   const proposals: Proposal<string>[] = [];
   const chosen = new Set<string>();
@@ -92,7 +99,7 @@ test('chooses at most one value, and often chooses one', () => {
   let decided = 0;
   for (let seed = 0; seed < 3000; seed++) {
     const n = 3 + 2 * (seed % 2);
-    const chosen = play(random(seed), n, majority(n));
+    const chosen = runPaxos(random(seed), n, majority(n));
     expect(chosen.size).toBeLessThanOrEqual(1);
     decided += chosen.size;
   }
@@ -101,6 +108,6 @@ test('chooses at most one value, and often chooses one', () => {
 
 test('chooses two values when the quorum is too small, which shows that the test can fail', () => {
   let broken = 0;
-  for (let seed = 0; seed < 300; seed++) if (play(random(seed), 4, 2).size > 1) broken++;
+  for (let seed = 0; seed < 300; seed++) if (runPaxos(random(seed), 4, 2).size > 1) broken++;
   expect(broken).toBeGreaterThan(0);
 });

@@ -34,13 +34,13 @@ export function onPromise<V>(
   from: NodeId,
   accepted: Accepted<V> | null,
   quorum: number,
-  own: () => V | undefined,
+  chooseValue: () => V | undefined,
 ): 'waiting' | 'begun' | 'idle' {
   if (p.phase !== 'prepare') return 'waiting';
   p.promises.set(from, accepted);
   if (p.promises.size < quorum) return 'waiting';
   const found = highestAccepted(p.promises.values())?.value;
-  const value = found ?? own();
+  const value = found ?? chooseValue();
   if (value === undefined) return 'idle';
   p.phase = 'accept';
   p.value = value;
@@ -56,7 +56,7 @@ export function onAccepted<V>(p: Proposal<V>, from: NodeId, quorum: number): boo
 }
 
 /** Returns the acceptors that have not responded in the current phase. */
-export function silent<V>(p: Proposal<V>, acceptors: readonly NodeId[]): NodeId[] {
+export function pendingAcceptors<V>(p: Proposal<V>, acceptors: readonly NodeId[]): NodeId[] {
   return acceptors.filter(
     (id) => !(p.phase === 'prepare' ? p.promises.has(id) : p.accepts.has(id)),
   );
@@ -64,9 +64,12 @@ export function silent<V>(p: Proposal<V>, acceptors: readonly NodeId[]): NodeId[
 
 function highestAccepted<V>(found: Iterable<Accepted<V> | null>): Accepted<V> | null {
   let highest: Accepted<V> | null = null;
-  for (const one of found)
-    if (one !== null && (highest === null || compareBallots(one.ballot, highest.ballot) > 0))
-      highest = one;
+  for (const candidate of found)
+    if (
+      candidate !== null &&
+      (highest === null || compareBallots(candidate.ballot, highest.ballot) > 0)
+    )
+      highest = candidate;
   return highest;
 }
 

@@ -5,7 +5,7 @@ import type { RaftState } from './state.ts';
 
 export const RAFT_ABSTRACTION: Abstraction<RaftState, RaftMessage> = {
   /** The explorer has no clock, and log positions are irrelevant once everything is durable. */
-  forget(s) {
+  normalize(s) {
     s.rounds = [];
     for (const peer of s.peers.values()) Object.assign(peer, { heardUs: 0, flying: 0 });
     if (s.voteLsn > s.durableLsn || s.writing.length > 0) return;
@@ -16,7 +16,7 @@ export const RAFT_ABSTRACTION: Abstraction<RaftState, RaftMessage> = {
    * Identifies messages from earlier terms. A stale leader or candidate could learn the new term from the rejection,
    * but it also learns it from the new term's vote requests and entries.
    */
-  dead(m, { term, role, incarnation, clients }) {
+  isObsolete(m, { term, role, incarnation, clients }) {
     if (m.kind === 'READAT') return m.life !== incarnation || clients.batch?.id !== m.id;
     if (!('term' in m)) return false;
     if (m.kind === 'VOTED') return m.term < term || (m.term === term && role === 'leader');

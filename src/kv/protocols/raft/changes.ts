@@ -1,41 +1,41 @@
 /** Membership changes and leadership transfer (RF-18 to RF-21). */
 import type { NodeId } from '../../../base/operation.ts';
-import { ChangesOf, granted } from '../rsm/changes.ts';
+import { Reconfiguration, onChangeCompleted } from '../rsm/changes.ts';
 import { lastIndex } from '../rsm/log.ts';
-import { type Members, allOf, ascending, isMember, isVoter } from '../rsm/members.ts';
+import { type Members, allMembers, sortedUnique, isMember, isVoter } from '../rsm/members.ts';
 import { addPeer, newPeer } from '../rsm/replication.ts';
-import { beatTo, propose } from './leading.ts';
-import { follow } from './role.ts';
+import { sendHeartbeat, propose } from './leading.ts';
+import { becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
 
-export const CHANGES = new ChangesOf<RaftState>({
+export const RECONFIGURATION = new Reconfiguration<RaftState>({
   // RF-20: the previous configuration and an entry of the current term must be committed first.
   isSettled: ({ commit, begin, changed, members, config }) =>
     changed <= commit &&
     members.next === null &&
     (commit >= begin || config.bugs.has('members-without-barrier')),
-  teach(s, ids) {
+  addLearners(s, ids) {
     const { members } = s;
-    const learners = ascending([...members.learners, ...ids]);
-    change(s, { ...members, learners, epoch: members.epoch + 1 });
+    const learners = sortedUnique([...members.learners, ...ids]);
+    proposeConfiguration(s, { ...members, learners, epoch: members.epoch + 1 });
   },
-  change,
-  handOver,
+  change: proposeConfiguration,
+  transferLeadership,
 });
 
-function change(s: RaftState, members: Members): void {
+function proposeConfiguration(s: RaftState, members: Members): void {
   const next = lastIndex(s) + 1;
-  for (const id of allOf(members))
+  for (const id of allMembers(members))
     if (id !== s.config.self && !s.peers.has(id)) addPeer(s, id, newPeer(next, s.nowUs));
   propose(s, [{ term: s.term, members }]);
 }
 
 /** Completes a LEAD command once this node is the leader and has committed an entry of its term. */
-export function grantLead(s: RaftState): void {
-  const { wish: own, role, commit, begin, incarnation: life } = s;
-  if (own === null) return;
-  if (own.command.f === 'lead' && role === 'leader' && commit >= begin)
-    granted(s, { life, number: own.number, index: 0 });
+export function completeLeadCommand(s: RaftState): void {
+  const { wish: pending, role, commit, begin, incarnation: incarnationNumber } = s;
+  if (pending === null) return;
+  if (pending.command.f === 'lead' && role === 'leader' && commit >= begin)
+    onChangeCompleted(s, { life: incarnationNumber, number: pending.number, index: 0 });
 }
 
 /** Continues a membership change once the leader knows that its entry is committed. */
@@ -44,34 +44,35 @@ export function settleChange(s: RaftState): void {
   const { members, config, peers, out, term } = s;
   const { next: voters, epoch } = members;
   s.settled = s.changed;
-  if (voters !== null) return change(s, { ...members, voters, next: null, epoch: epoch + 1 });
+  if (voters !== null)
+    return proposeConfiguration(s, { ...members, voters, next: null, epoch: epoch + 1 });
   for (const [id, peer] of peers) {
     if (isMember(members, id)) continue;
     // A final heartbeat tells the node that its removal is committed.
-    beatTo(s, id, peer);
+    sendHeartbeat(s, id, peer);
     peers.delete(id);
   }
   if (isVoter(members, config.self)) return;
   // RF-21: the leader has removed itself, so it transfers leadership and steps down.
   const [best] = [...peers].toSorted(([, a], [, b]) => b.match - a.match);
   if (best !== undefined) out.send(best[0], { kind: 'NOW', term }, 0);
-  follow(s, null);
+  becomeFollower(s, null);
 }
 
 /**
  * RF-18: starts a leadership transfer. The leader gives up its lease and accepts no updates while the target catches
  * up.
  */
-function handOver(s: RaftState, to: NodeId): void {
+function transferLeadership(s: RaftState, to: NodeId): void {
   if (s.handing !== null || to === s.config.self || !isVoter(s.members, to)) return;
   s.handing = { to, untilUs: s.nowUs + s.config.timing.electionUs, told: false };
   s.leaseUntilUs = 0;
-  tellHeir(s);
+  sendTimeoutNow(s);
 }
 
-export function tellHeir(s: RaftState): void {
-  const { handing, peers, term } = s;
-  if (handing === null || handing.told || peers.get(handing.to)?.match !== lastIndex(s)) return;
-  handing.told = true;
-  s.out.send(handing.to, { kind: 'NOW', term }, 0);
+export function sendTimeoutNow(s: RaftState): void {
+  const { handing: transfer, peers, term } = s;
+  if (transfer === null || transfer.told || peers.get(transfer.to)?.match !== lastIndex(s)) return;
+  transfer.told = true;
+  s.out.send(transfer.to, { kind: 'NOW', term }, 0);
 }

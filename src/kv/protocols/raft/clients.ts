@@ -1,24 +1,25 @@
 /** The leader's handling of local and forwarded client requests (RF-9, RF-14). */
-import { ClientsOf, tell } from '../rsm/clients.ts';
-import { takeWrites } from '../rsm/member-log.ts';
-import { reached } from '../rsm/members.ts';
-import { answerConfirmed } from '../rsm/replication.ts';
-import { beat, propose } from './leading.ts';
+import { ClientHandler, sendReadIndex } from '../rsm/clients.ts';
+import { proposeWrites } from '../rsm/member-log.ts';
+import { quorumValue } from '../rsm/members.ts';
+import { releaseConfirmedReads } from '../rsm/replication.ts';
+import { broadcastHeartbeat, propose } from './leading.ts';
 import type { RaftState } from './state.ts';
 
-export const CLIENTS = new ClientsOf<RaftState>({
-  take: (s, writes, again) => s.handing === null && takeWrites(s, writes, again, s.term, propose),
+export const CLIENTS = new ClientHandler<RaftState>({
+  append: (s, writes, isRetry) =>
+    s.handing === null && proposeWrites(s, writes, isRetry, s.term, propose),
 
   /**
    * RF-14 (ReadIndex): a read must see everything committed before it arrived, and this node must still be the leader.
    */
-  confirm(s, to, question) {
+  confirmRead(s, to, readRequest) {
     const { bugs, mode } = s.config;
     // Entries committed by earlier leaders precede this term's first entry, which may not be known to be committed yet.
     const index = bugs.has('read-before-first-commit') ? s.commit : Math.max(s.commit, s.begin);
-    const isSure = mode === 'lease' && s.nowUs < s.leaseUntilUs;
-    if (isSure || bugs.has('read-from-leader')) return tell(s, to, question, index);
-    s.confirmations.push({ to, question, index, round: beat(s) });
+    const hasLease = mode === 'lease' && s.nowUs < s.leaseUntilUs;
+    if (hasLease || bugs.has('read-from-leader')) return sendReadIndex(s, to, readRequest, index);
+    s.confirmations.push({ to, question: readRequest, index, round: broadcastHeartbeat(s) });
     onConfirmed(s);
   },
 });
@@ -28,6 +29,6 @@ export const CLIENTS = new ClientsOf<RaftState>({
  * time.
  */
 export function onConfirmed(s: RaftState): void {
-  const sentUs = answerConfirmed(s, (of) => reached(s.members, of));
+  const sentUs = releaseConfirmedReads(s, (valueOf) => quorumValue(s.members, valueOf));
   if (sentUs !== undefined && s.handing === null) s.leaseUntilUs = sentUs + s.config.timing.leaseUs;
 }

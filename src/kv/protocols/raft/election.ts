@@ -1,72 +1,76 @@
 /** Leader election, including pre-vote (RF-3 to RF-8, RF-18). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { beginTerm } from './leading.ts';
-import { type Place, lastIndex, placeAt } from '../rsm/log.ts';
+import { becomeLeader } from './leading.ts';
+import { type LogPosition, lastIndex, positionAt } from '../rsm/log.ts';
 import { membersAt } from '../rsm/member-log.ts';
-import { isMajority, isMember, isVoter, othersOf } from '../rsm/members.ts';
-import { tellRemoved } from '../rsm/changes.ts';
-import type { Now, Vote, Voted } from './messages.ts';
-import { awaitLeader, enterTerm, writeVote } from './role.ts';
+import { isMajority, isMember, isVoter, otherMembers } from '../rsm/members.ts';
+import { notifyRemoved } from '../rsm/changes.ts';
+import type { TimeoutNow, RequestVote, RequestVoteResponse } from './messages.ts';
+import { resetElectionTimer, enterTerm, persistVote } from './role.ts';
 import type { RaftState } from './state.ts';
 
 /** RF-3: handles the election timeout. The node starts with a pre-vote, which changes no term. */
-export function onElection(s: RaftState): void {
+export function onElectionTimeout(s: RaftState): void {
   const { config, silentUntilUs } = s;
   if (s.role === 'leader') return;
   Object.assign(s, { role: 'follower', leader: null, votes: [] });
-  if (!mayStand(s)) return;
-  if (s.nowUs < silentUntilUs) return awaitLeader(s);
-  if (config.options['prevote'] === false) return stand(s, false);
+  if (!mayCampaign(s)) return;
+  if (s.nowUs < silentUntilUs) return resetElectionTimer(s);
+  if (config.options['prevote'] === false) return campaign(s, false);
   Object.assign(s, { role: 'candidate', asking: true, votes: [config.self] });
-  awaitLeader(s);
-  ask(s, { term: s.term + 1, pre: true, handed: false }, 0);
-  count(s);
+  resetElectionTimer(s);
+  requestVotes(s, { term: s.term + 1, pre: true, handed: false }, 0);
+  tallyVotes(s);
 }
 
 /** RF-21: a node removed by an uncommitted entry may be the only one that has the entry, so it may still campaign. */
-function mayStand(s: RaftState): boolean {
+function mayCampaign(s: RaftState): boolean {
   const { self } = s.config;
   if (s.outSince > s.changed) return false;
   return isVoter(s.members, self) || isVoter(membersAt(s, s.commit), self);
 }
 
 /** RF-6: increments the term, votes for itself and requests votes. */
-function stand(s: RaftState, handed: boolean): void {
+function campaign(s: RaftState, handed: boolean): void {
   const { self } = s.config;
-  writeVote(s, s.term + 1, self);
+  persistVote(s, s.term + 1, self);
   Object.assign(s, { role: 'candidate', asking: false, leader: null, votes: [self] });
-  awaitLeader(s);
-  ask(s, { term: s.term, pre: false, handed });
-  count(s);
+  resetElectionTimer(s);
+  requestVotes(s, { term: s.term, pre: false, handed });
+  tallyVotes(s);
 }
 
-function ask(s: RaftState, how: Omit<Vote, 'kind' | 'last'>, after?: number): void {
-  const message: Vote = { kind: 'VOTE', ...how, last: placeAt(s, lastIndex(s)) };
-  for (const id of othersOf(s.members, s.config.self))
+function requestVotes(
+  s: RaftState,
+  fields: Omit<RequestVote, 'kind' | 'last'>,
+  after?: number,
+): void {
+  const message: RequestVote = { kind: 'VOTE', ...fields, last: positionAt(s, lastIndex(s)) };
+  for (const id of otherMembers(s.members, s.config.self))
     if (isVoter(s.members, id)) s.out.send(id, message, after);
 }
 
 /** RF-8: wins the election once a majority has voted and this node's own vote is durable. */
-export function count(s: RaftState): void {
+export function tallyVotes(s: RaftState): void {
   const { role, asking, votes, voteLsn, durableLsn } = s;
   if (role !== 'candidate' || !isMajority(s.members, (id) => votes.includes(id))) return;
-  if (asking) stand(s, false);
-  else if (voteLsn <= durableLsn) beginTerm(s);
+  if (asking) campaign(s, false);
+  else if (voteLsn <= durableLsn) becomeLeader(s);
 }
 
-export function onVote(s: RaftState, from: NodeRef, m: Vote): void {
+export function onRequestVote(s: RaftState, from: NodeRef, m: RequestVote): void {
   const { term, pre, last } = m;
-  if (isRemoved(s, from.id)) return tellRemoved(s, from);
-  if (keepsLeader(s, m)) return;
+  if (isRemoved(s, from.id)) return notifyRemoved(s, from);
+  if (shouldIgnoreVoteRequest(s, m)) return;
   if (pre) {
-    const yes = term > s.term && isAsGood(s, last);
+    const yes = term > s.term && isUpToDate(s, last);
     return s.out.send(from.id, { kind: 'VOTED', term: yes ? term : s.term, yes, pre }, 0);
   }
   if (term > s.term) enterTerm(s, term);
-  const yes = term === s.term && (s.vote ?? from.id) === from.id && isAsGood(s, last);
+  const yes = term === s.term && (s.vote ?? from.id) === from.id && isUpToDate(s, last);
   if (yes && s.vote === null) {
-    writeVote(s, term, from.id);
-    awaitLeader(s);
+    persistVote(s, term, from.id);
+    resetElectionTimer(s);
   }
   const after = s.config.bugs.has('vote-in-memory') ? 0 : s.voteLsn;
   s.out.send(from.id, { kind: 'VOTED', term: s.term, yes, pre }, after);
@@ -81,7 +85,7 @@ function isRemoved({ changed, commit, members }: RaftState, id: NodeId): boolean
  * RF-4: ignores vote requests of any term while the current leader is alive. A leader also ignores them, because it
  * steps down by itself when it loses its majority.
  */
-function keepsLeader(s: RaftState, { handed }: Vote): boolean {
+function shouldIgnoreVoteRequest(s: RaftState, { handed }: RequestVote): boolean {
   const { config, nowUs, silentUntilUs, role, leader, heardUs } = s;
   if (nowUs < silentUntilUs) return true;
   if (handed || config.options['prevote'] === false) return false;
@@ -89,22 +93,24 @@ function keepsLeader(s: RaftState, { handed }: Vote): boolean {
 }
 
 /** RF-7, the election restriction: the candidate's log must be at least as up to date as ours. */
-function isAsGood(s: RaftState, last: Place): boolean {
-  const own = placeAt(s, lastIndex(s));
-  if (s.config.bugs.has('short-log-wins')) return last.index >= own.index;
-  return last.term > own.term || (last.term === own.term && last.index >= own.index);
+function isUpToDate(s: RaftState, last: LogPosition): boolean {
+  const localLast = positionAt(s, lastIndex(s));
+  if (s.config.bugs.has('short-log-wins')) return last.index >= localLast.index;
+  return (
+    last.term > localLast.term || (last.term === localLast.term && last.index >= localLast.index)
+  );
 }
 
-export function onVoted(s: RaftState, from: NodeRef, m: Voted): void {
+export function onVoteResponse(s: RaftState, from: NodeRef, m: RequestVoteResponse): void {
   const { term, yes, pre } = m;
   if (term > s.term && !(pre && yes)) return enterTerm(s, term);
   if (!yes || s.role !== 'candidate' || pre !== s.asking || s.votes.includes(from.id)) return;
   if (term !== (pre ? s.term + 1 : s.term)) return;
   s.votes.push(from.id);
-  count(s);
+  tallyVotes(s);
 }
 
 /** RF-18: handles TimeoutNow, with which the leader transfers leadership to this node. */
-export function onNow(s: RaftState, { term }: Now): void {
-  if (term === s.term && s.role !== 'leader' && mayStand(s)) stand(s, true);
+export function onTimeoutNow(s: RaftState, { term }: TimeoutNow): void {
+  if (term === s.term && s.role !== 'leader' && mayCampaign(s)) campaign(s, true);
 }

@@ -5,22 +5,22 @@ import {
   type Batch,
   type Peer,
   beforeNext,
-  isHeard,
+  isResponsive,
   newPeer,
-  onAnswer,
-  onPieced,
-  sendLacking,
+  onAppendResult,
+  onChunkAck,
+  sendMissing,
 } from '../rsm/replication.ts';
-import type { Pieced } from '../rsm/snapshots.ts';
-import { keep } from '../rsm/member-log.ts';
-import { commitTo, snapshotOf } from './log.ts';
-import { isMajority, othersOf, reached } from '../rsm/members.ts';
-import type { Append, Appended } from './messages.ts';
-import { ELECTION, HEARTBEAT, enterTerm, follow } from './role.ts';
+import type { SnapshotChunkAck } from '../rsm/snapshots.ts';
+import { storeEntry } from '../rsm/member-log.ts';
+import { commitTo, buildSnapshot } from './log.ts';
+import { isMajority, otherMembers, quorumValue } from '../rsm/members.ts';
+import type { AppendEntries, AppendEntriesResponse } from './messages.ts';
+import { ELECTION, HEARTBEAT, enterTerm, becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
 
 /** RF-8: a new leader appends a no-op. Committing it also commits the entries of earlier terms. */
-export function beginTerm(s: RaftState): void {
+export function becomeLeader(s: RaftState): void {
   const { config, out, term, nowUs } = s;
   const begin = lastIndex(s) + 1;
   Object.assign(s, {
@@ -31,7 +31,7 @@ export function beginTerm(s: RaftState): void {
     round: 0,
     settled: -1,
   });
-  s.peers = new Map(othersOf(s.members, config.self).map((id) => [id, newPeer(begin, nowUs)]));
+  s.peers = new Map(otherMembers(s.members, config.self).map((id) => [id, newPeer(begin, nowUs)]));
   out.cancelTimer(ELECTION);
   out.setTimer(HEARTBEAT, config.timing.heartbeatUs);
   out.event({ type: 'leads', detail: term });
@@ -40,23 +40,33 @@ export function beginTerm(s: RaftState): void {
 
 /** RF-9: appends entries to the local log and sends them to all followers in parallel. */
 export function propose(s: RaftState, entries: readonly LogEntry[]): void {
-  for (const entry of entries) keep(s, lastIndex(s) + 1, entry);
-  let before: Append | undefined;
+  for (const entry of entries) storeEntry(s, lastIndex(s) + 1, entry);
+  let before: AppendEntries | undefined;
   for (const [id, peer] of s.peers) before = replicate(s, id, peer, before);
 }
 
 /**
  * Sends a follower the entries that it lacks. Returns the last message so that it can be reused for the next follower.
  */
-function replicate(s: RaftState, id: NodeId, peer: Peer, before?: Append): Append | undefined {
+function replicate(
+  s: RaftState,
+  id: NodeId,
+  peer: Peer,
+  before?: AppendEntries,
+): AppendEntries | undefined {
   const { term, commit, round } = s;
-  const make = (batch: Batch): Append => ({ kind: 'APPEND', term, ...batch, commit, round });
-  const all = { term, end: lastIndex(s), make, snapshot: () => snapshotOf(s) };
-  return sendLacking(s, id, peer, all, before);
+  const make = (batch: Batch): AppendEntries => ({ kind: 'APPEND', term, ...batch, commit, round });
+  const all = { term, end: lastIndex(s), make, snapshot: () => buildSnapshot(s) };
+  return sendMissing(s, id, peer, all, before);
 }
 
 /** Sends a heartbeat, which carries the commit index and whose response confirms leadership. */
-export function beatTo(s: RaftState, id: NodeId, peer: Peer, last?: Append): Append {
+export function sendHeartbeat(
+  s: RaftState,
+  id: NodeId,
+  peer: Peer,
+  last?: AppendEntries,
+): AppendEntries {
   const { term, commit, round } = s;
   const before = beforeNext(s, peer);
   const isSame = last?.before.index === before.index;
@@ -68,26 +78,26 @@ export function beatTo(s: RaftState, id: NodeId, peer: Peer, last?: Append): App
 }
 
 /** Starts a new heartbeat round and returns its number. */
-export function beat(s: RaftState): number {
+export function broadcastHeartbeat(s: RaftState): number {
   s.round++;
   s.rounds.push([s.round, s.nowUs]);
-  let last: Append | undefined;
-  for (const [id, peer] of s.peers) last = beatTo(s, id, peer, last);
+  let last: AppendEntries | undefined;
+  for (const [id, peer] of s.peers) last = sendHeartbeat(s, id, peer, last);
   return s.round;
 }
 
 export function onHeartbeat(s: RaftState): void {
   if (s.role !== 'leader') return;
   // RF-16: without contact with a majority, the leader steps down, because it would never learn of a successor.
-  if (!isMajority(s.members, (id) => isHeard(s, id))) return follow(s, null);
+  if (!isMajority(s.members, (id) => isResponsive(s, id))) return becomeFollower(s, null);
   if (s.handing !== null && s.nowUs >= s.handing.untilUs) s.handing = null;
-  beat(s);
+  broadcastHeartbeat(s);
   for (const [id, peer] of s.peers) if (peer.next <= s.base.index) replicate(s, id, peer);
   s.out.setTimer(HEARTBEAT, s.config.timing.heartbeatUs);
 }
 
 /** Records a response from a follower. Returns undefined if it is not addressed to this leader's term. */
-function heard(s: RaftState, id: NodeId, term: number): Peer | undefined {
+function recordResponse(s: RaftState, id: NodeId, term: number): Peer | undefined {
   if (term > s.term) enterTerm(s, term);
   const peer = term === s.term && s.role === 'leader' ? s.peers.get(id) : undefined;
   if (peer !== undefined) peer.heardUs = s.nowUs;
@@ -95,26 +105,30 @@ function heard(s: RaftState, id: NodeId, term: number): Peer | undefined {
 }
 
 /** Handles an AppendEntries response, which reports either the match index or a conflict. */
-export function onAppended(s: RaftState, { id }: NodeRef, m: Appended): void {
-  const peer = heard(s, id, m.term);
+export function onAppendEntriesResponse(
+  s: RaftState,
+  { id }: NodeRef,
+  m: AppendEntriesResponse,
+): void {
+  const peer = recordResponse(s, id, m.term);
   if (peer === undefined) return;
-  onAnswer(peer, m, m.kind === 'APPENDED');
-  advance(s);
+  onAppendResult(peer, m, m.kind === 'APPENDED');
+  advanceCommit(s);
   if (s.peers.get(id) === peer) replicate(s, id, peer);
 }
 
 /** Handles a follower's acknowledgement of a snapshot chunk. */
-export function onPiecedBy(s: RaftState, { id }: NodeRef, m: Pieced): void {
-  const peer = heard(s, id, m.term);
+export function onSnapshotChunkAck(s: RaftState, { id }: NodeRef, m: SnapshotChunkAck): void {
+  const peer = recordResponse(s, id, m.term);
   // If the snapshot is incomplete, this sends the next chunk.
-  if (peer !== undefined && onPieced(peer, m) !== 'old') replicate(s, id, peer);
+  if (peer !== undefined && onChunkAck(peer, m) !== 'old') replicate(s, id, peer);
 }
 
 /** RF-12: commits the highest index that is durable on a majority, provided that its entry is from the current term. */
-export function advance(s: RaftState): void {
+export function advanceCommit(s: RaftState): void {
   if (s.role !== 'leader') return;
   const { self, bugs } = s.config;
-  const index = reached(s.members, (id) =>
+  const index = quorumValue(s.members, (id) =>
     id === self ? s.written : (s.peers.get(id)?.match ?? 0),
   );
   if (index <= s.commit || (termAt(s, index) !== s.term && !bugs.has('commit-old-term'))) return;
@@ -122,5 +136,5 @@ export function advance(s: RaftState): void {
   commitTo(s, index);
   // Notify followers whose clients wait for these entries. The others learn of them from the next message.
   for (const [id, peer] of s.peers)
-    if (peer.next > lastIndex(s) && isAwaited(s, after, id)) beatTo(s, id, peer);
+    if (peer.next > lastIndex(s) && isAwaited(s, after, id)) sendHeartbeat(s, id, peer);
 }

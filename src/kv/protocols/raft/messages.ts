@@ -1,57 +1,66 @@
 /** The messages and log records of Raft, with their text and binary formats. */
 import { readMaybe, writeMaybe } from '../../codec/compound.ts';
-import { BOOL, type Form, UINT, list } from '../../codec/forms.ts';
+import { BOOL, type Codec, UINT, list } from '../../codec/forms.ts';
 import type { NodeId } from '../../../base/operation.ts';
-import { messagesOf, recordsOf } from '../message-codec.ts';
+import { messageCodec, recordCodec } from '../message-codec.ts';
 import {
   type ClientMessage,
-  REQUEST_FORMS,
-  WISH_FORMS,
+  REQUEST_CODECS,
+  CHANGE_CODECS,
   isClientMessage,
-  showClientMessage,
+  formatClientMessage,
 } from '../rsm/client-messages.ts';
-import { type LogRecord, RECORD_FORMS, showEntries } from '../rsm/entry-codec.ts';
-import type { LogEntry, Place } from '../rsm/log.ts';
+import { type LogRecord, RECORD_CODECS, formatEntries } from '../rsm/entry-codec.ts';
+import type { LogEntry, LogPosition } from '../rsm/log.ts';
 import { MEMBERS } from '../rsm/members.ts';
-import { type Answer, type Batch, writeAnswer } from '../rsm/replication.ts';
+import { type AppendResult, type Batch, writeAppendResult } from '../rsm/replication.ts';
 import {
-  type Piece,
-  type Pieced,
-  PIECE_FORMS,
-  PLACE,
-  showPieces,
-  showPlace,
+  type SnapshotChunk,
+  type SnapshotChunkAck,
+  CHUNK_CODECS,
+  POSITION,
+  formatChunkMessage,
+  formatPosition,
 } from '../rsm/snapshots.ts';
 import { WRITE } from '../rsm/store.ts';
 
-interface OfTerm {
+interface TermHeader {
   readonly term: number;
 }
 
 /** RequestVote. `pre` marks a pre-vote, and `handed` marks an election caused by a leadership transfer. */
-export type Vote = OfTerm & {
+export type RequestVote = TermHeader & {
   readonly kind: 'VOTE';
-  readonly last: Place;
+  readonly last: LogPosition;
   readonly pre: boolean;
   readonly handed: boolean;
 };
-export type Voted = OfTerm & {
+export type RequestVoteResponse = TermHeader & {
   readonly kind: 'VOTED';
   readonly yes: boolean;
   readonly pre: boolean;
 };
 /** AppendEntries. A `BEAT` is a heartbeat and carries no entries. */
-export type Append = OfTerm &
+export type AppendEntries = TermHeader &
   Batch & {
     readonly kind: 'APPEND' | 'BEAT';
     readonly commit: number;
     readonly round: number;
   };
-export type Appended = OfTerm & Answer & { readonly kind: 'APPENDED' | 'HEARD' };
+export type AppendEntriesResponse = TermHeader &
+  AppendResult & { readonly kind: 'APPENDED' | 'HEARD' };
 /** TimeoutNow, which tells the receiver to start an election immediately. */
-export type Now = OfTerm & { readonly kind: 'NOW' };
+export type TimeoutNow = TermHeader & { readonly kind: 'NOW' };
 
-export type RaftMessage = Vote | Voted | Append | Appended | Piece | Pieced | ClientMessage | Now;
+export type RaftMessage =
+  | RequestVote
+  | RequestVoteResponse
+  | AppendEntries
+  | AppendEntriesResponse
+  | SnapshotChunk
+  | SnapshotChunkAck
+  | ClientMessage
+  | TimeoutNow;
 
 export type RaftRecord =
   | { readonly kind: 'vote'; readonly term: number; readonly vote: NodeId | null }
@@ -59,34 +68,34 @@ export type RaftRecord =
   | LogRecord;
 
 /** The display name of the no-op entry that begins a term. */
-export const EMPTY = 'begin';
+export const NOOP_LABEL = 'begin';
 
-export function showRaftMessage(m: RaftMessage): string {
-  if (isClientMessage(m)) return showClientMessage(m);
+export function formatRaftMessage(m: RaftMessage): string {
+  if (isClientMessage(m)) return formatClientMessage(m);
   switch (m.kind) {
     case 'VOTE':
-      return `VOTE ${m.pre ? 'pre ' : ''}term ${m.term} last ${showPlace(m.last)}`;
+      return `VOTE ${m.pre ? 'pre ' : ''}term ${m.term} last ${formatPosition(m.last)}`;
     case 'VOTED':
       return `VOTED ${m.pre ? 'pre ' : ''}term ${m.term} ${m.yes ? 'yes' : 'no'}`;
     case 'APPEND':
-      return `APPEND term ${m.term} ${showEntries(m.before, m.entries, EMPTY)} commit ${m.commit}`;
+      return `APPEND term ${m.term} ${formatEntries(m.before, m.entries, NOOP_LABEL)} commit ${m.commit}`;
     case 'BEAT':
-      return `BEAT term ${m.term} after ${showPlace(m.before)} commit ${m.commit}`;
+      return `BEAT term ${m.term} after ${formatPosition(m.before)} commit ${m.commit}`;
     case 'APPENDED':
     case 'HEARD':
       return `${m.kind} term ${m.term} ${m.ok ? `up to ${m.index}` : `no, from ${m.index}`}`;
     case 'PIECE':
     case 'PIECED':
-      return showPieces(m);
+      return formatChunkMessage(m);
     case 'NOW':
       return `NOW term ${m.term}`;
   }
 }
 
 /** The maximum number of entries in one message. */
-const MOST = 100_000;
+const MAX_ENTRIES = 100_000;
 
-const ENTRY: Form<LogEntry> = {
+const ENTRY: Codec<LogEntry> = {
   write(w, { term, write, members }) {
     w.uint(term);
     writeMaybe(w, write, WRITE.write);
@@ -100,49 +109,49 @@ const ENTRY: Form<LogEntry> = {
   },
 };
 
-const ENTRIES: Form<readonly LogEntry[]> = list(ENTRY, MOST);
+const ENTRIES: Codec<readonly LogEntry[]> = list(ENTRY, MAX_ENTRIES);
 
-function appendAs(kind: Append['kind']): Form<Append> {
+function appendEntriesCodec(kind: AppendEntries['kind']): Codec<AppendEntries> {
   return {
     write(w, m) {
       w.uint(m.term);
-      PLACE.write(w, m.before);
+      POSITION.write(w, m.before);
       w.uint(m.commit);
       w.uint(m.round);
       ENTRIES.write(w, m.entries);
     },
     read(r) {
-      const [term, before, commit, round] = [r.uint(), PLACE.read(r), r.uint(), r.uint()];
+      const [term, before, commit, round] = [r.uint(), POSITION.read(r), r.uint(), r.uint()];
       return { kind, term, before, commit, round, entries: ENTRIES.read(r) };
     },
   };
 }
 
-function appendedAs(kind: Appended['kind']): Form<Appended> {
+function appendResponseCodec(kind: AppendEntriesResponse['kind']): Codec<AppendEntriesResponse> {
   return {
     write(w, m) {
       w.uint(m.term);
-      writeAnswer(w, m);
+      writeAppendResult(w, m);
     },
     read: (r) => ({ kind, term: r.uint(), ok: r.bool(), index: r.uint(), round: r.uint() }),
   };
 }
 
-export const raftMessages = messagesOf<RaftMessage>({
-  VOTE: { term: UINT, last: PLACE, pre: BOOL, handed: BOOL },
+export const raftMessages = messageCodec<RaftMessage>({
+  VOTE: { term: UINT, last: POSITION, pre: BOOL, handed: BOOL },
   VOTED: { term: UINT, yes: BOOL, pre: BOOL },
-  APPEND: appendAs('APPEND'),
-  BEAT: appendAs('BEAT'),
-  APPENDED: appendedAs('APPENDED'),
-  HEARD: appendedAs('HEARD'),
-  ...PIECE_FORMS,
-  ...REQUEST_FORMS,
+  APPEND: appendEntriesCodec('APPEND'),
+  BEAT: appendEntriesCodec('BEAT'),
+  APPENDED: appendResponseCodec('APPENDED'),
+  HEARD: appendResponseCodec('HEARD'),
+  ...CHUNK_CODECS,
+  ...REQUEST_CODECS,
   NOW: { term: UINT },
-  ...WISH_FORMS,
+  ...CHANGE_CODECS,
 });
 
 /** Encodes a vote as the node id + 1, or as 0 for no vote. */
-const CHOICE: Form<NodeId | null> = {
+const VOTED_FOR: Codec<NodeId | null> = {
   write: (w, id) => w.uint(id === null ? 0 : id + 1),
   read(r) {
     const id = r.uint();
@@ -150,8 +159,8 @@ const CHOICE: Form<NodeId | null> = {
   },
 };
 
-export const raftRecords = recordsOf<RaftRecord>({
-  vote: { term: UINT, vote: CHOICE },
+export const raftRecords = recordCodec<RaftRecord>({
+  vote: { term: UINT, vote: VOTED_FOR },
   entry: { index: UINT, entry: ENTRY },
-  base: RECORD_FORMS.base,
+  base: RECORD_CODECS.base,
 });

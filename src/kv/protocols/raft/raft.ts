@@ -1,18 +1,18 @@
 /** Raft: a leader orders all updates, and any node accepts requests. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
-import { type MemberCommand, MEMBER_HELP, memberCommand } from '../rsm/changes.ts';
-import { showEntry } from '../rsm/entry-codec.ts';
+import { type MemberCommand, MEMBER_HELP, parseMemberCommand } from '../rsm/changes.ts';
+import { formatEntry } from '../rsm/entry-codec.ts';
 import type { LogGhost } from '../rsm/invariants.ts';
-import { ledFromStart } from '../rsm/led-model.ts';
+import { modelWithLeader } from '../rsm/led-model.ts';
 import {
   COMPACT,
-  CONFIRMED,
-  LOCAL,
+  CONFIRMED_READS,
+  LOCAL_READS,
   LOG_PROTOCOL,
   LOG_QUIET,
-  linesOf,
-  newsOfLeaders,
+  transcriptLines,
+  leaderAnnotations,
 } from '../rsm/protocol.ts';
 import { RAFT_ABSTRACTION } from './abstraction.ts';
 import { RAFT_BUGS } from './bugs.ts';
@@ -20,10 +20,10 @@ import { raftMachine } from './machine.ts';
 import {
   type RaftMessage,
   type RaftRecord,
-  EMPTY,
+  NOOP_LABEL,
   raftMessages,
   raftRecords,
-  showRaftMessage,
+  formatRaftMessage,
 } from './messages.ts';
 import { ELECTION } from './role.ts';
 import type { RaftState } from './state.ts';
@@ -47,42 +47,49 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
     compact: COMPACT,
   },
   modes: [
-    CONFIRMED,
+    CONFIRMED_READS,
     {
       name: 'lease',
       promises: ['linearizable'],
       about:
         'the leader serves reads without a quorum while its lease lasts; requires bounded clock drift',
     },
-    LOCAL,
+    LOCAL_READS,
   ],
   survives: { data: 'disk', clocks: 'leases' },
   admin: (words) =>
-    words.length === 1 && words[0]?.toLowerCase() === 'lead' ? { f: 'lead' } : memberCommand(words),
+    words.length === 1 && words[0]?.toLowerCase() === 'lead'
+      ? { f: 'lead' }
+      : parseMemberCommand(words),
   adminHelp: [...MEMBER_HELP, 'HERMES LEAD         transfer leadership to this replica'],
   bugs: RAFT_BUGS,
-  show: showRaftMessage,
-  ...newsOfLeaders('term', 'follower'),
+  show: formatRaftMessage,
+  ...leaderAnnotations('term', 'follower'),
   script: {
     lines: (s) =>
       new Map([
-        ['role', roleOf(s)],
-        ...(s.base.index === 0 ? [] : [forgotten(s)]),
-        ...linesOf(s, 'log', 'committed', (entry) => `${entry.term} ${showEntry(entry, EMPTY)}`),
+        ['role', describeRole(s)],
+        ...(s.base.index === 0 ? [] : [describeCompacted(s)]),
+        ...transcriptLines(
+          s,
+          'log',
+          'committed',
+          (entry) => `${entry.term} ${formatEntry(entry, NOOP_LABEL)}`,
+        ),
       ]),
     ...LOG_QUIET,
   },
   abstraction: RAFT_ABSTRACTION,
   // Pre-vote is disabled because it removes interesting behaviours and adds states.
-  models: { of: (bounds) => ledFromStart(raft, bounds, ELECTION, { prevote: false }) },
+  models: { of: (bounds) => modelWithLeader(raft, bounds, ELECTION, { prevote: false }) },
 };
 
-function roleOf({ role, term, leader }: RaftState): string {
+function describeRole({ role, term, leader }: RaftState): string {
   if (role === 'leader') return `leader in term ${term}`;
   if (role === 'candidate') return `candidate in term ${term}`;
   return `follows ${leader === null ? 'no leader' : nodeName(leader)} in term ${term}`;
 }
 
-function forgotten({ base }: RaftState): [string, string] {
+function describeCompacted({ base }: RaftState): [string, string] {
   return [`log to ${base.index}`, 'compacted into a snapshot'];
 }

@@ -1,30 +1,30 @@
 /** Term changes and the transition to the follower role (RF-1, RF-2). */
 import type { NodeId } from '../../../base/operation.ts';
-import { patience } from '../rsm/replication.ts';
+import { electionTimeout } from '../rsm/replication.ts';
 import type { RaftState } from './state.ts';
 
 export const ELECTION = 'election';
 export const HEARTBEAT = 'heartbeat';
 
 /** RF-3: restarts the election timeout. */
-export function awaitLeader(s: RaftState): void {
-  s.out.setTimer(ELECTION, patience(s, s.term === 0));
+export function resetElectionTimer(s: RaftState): void {
+  s.out.setTimer(ELECTION, electionTimeout(s, s.term === 0));
 }
 
 /** RF-1: adopts a higher term and becomes a follower. */
 export function enterTerm(s: RaftState, term: number): void {
-  writeVote(s, term, null);
-  follow(s, null);
+  persistVote(s, term, null);
+  becomeFollower(s, null);
 }
 
 /** Persists the term and the vote in one record, because a crash between two records could lose the vote. */
-export function writeVote(s: RaftState, term: number, vote: NodeId | null): void {
+export function persistVote(s: RaftState, term: number, vote: NodeId | null): void {
   Object.assign(s, { term, vote });
   if (!s.config.bugs.has('vote-in-memory')) s.voteLsn = s.out.append({ kind: 'vote', term, vote });
 }
 
 /** Becomes a follower, discarding any leader state. */
-export function follow(s: RaftState, leader: NodeId | null): void {
+export function becomeFollower(s: RaftState, leader: NodeId | null): void {
   if (s.role === 'leader') {
     s.out.cancelTimer(HEARTBEAT);
     Object.assign(s, { peers: new Map(), rounds: [], confirmations: [], handing: null });
@@ -33,5 +33,5 @@ export function follow(s: RaftState, leader: NodeId | null): void {
   }
   Object.assign(s, { role: 'follower', leader, asking: false, votes: [] });
   Object.assign(s, { agreed: 0, arriving: null });
-  awaitLeader(s);
+  resetElectionTimer(s);
 }

@@ -4,7 +4,7 @@ import { type Random, random } from '../../../base/random.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { MemberLog } from '../rsm/member-log.ts';
 import type { Peer } from '../rsm/replication.ts';
-import { type Life, type LogState, newLogState } from '../rsm/state.ts';
+import { type BootContext, type LogState, newLogState } from '../rsm/state.ts';
 import type { RaftMessage, RaftRecord } from './messages.ts';
 import type { RaftTiming } from './timing.ts';
 
@@ -39,17 +39,17 @@ export interface RaftState extends MemberLog, LogState {
   settled: number;
 }
 
-export function newState(life: Life<RaftState>): RaftState {
-  const { config, incarnation, nowUs } = life;
+export function newState(boot: BootContext<RaftState>): RaftState {
+  const { config, incarnation, nowUs } = boot;
   const { seed, self, mode, bugs, timing } = config;
-  const state = newLogState<RaftState>(life);
+  const state = newLogState<RaftState>(boot);
   // A lease depends on the followers that acknowledged the leader, and a restarted node no longer knows whether it did.
-  const forgot = mode === 'lease' && incarnation !== 1 && !bugs.has('lease-after-restart');
+  const mayBackLease = mode === 'lease' && incarnation !== 1 && !bugs.has('lease-after-restart');
   return {
     ...state,
     chance: seed === undefined ? null : random(`${seed}/${self}`),
     baseMembers: state.members,
-    silentUntilUs: forgot ? nowUs + timing.electionUs : 0,
+    silentUntilUs: mayBackLease ? nowUs + timing.electionUs : 0,
     term: 0,
     vote: null,
     voteLsn: 0,

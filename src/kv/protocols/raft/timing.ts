@@ -1,5 +1,5 @@
 /** The timing parameters of Raft. */
-import type { Duration } from '../protocol.ts';
+import type { TimingParameter } from '../protocol.ts';
 
 export const RAFT_TIMING = {
   heartbeatUs: { us: 50_000, about: 'interval between heartbeats from the leader' },
@@ -13,6 +13,6 @@ export const RAFT_TIMING = {
       'time after a majority acknowledgement during which the leader serves reads locally (lease mode)',
   },
   retransmitUs: { us: 100_000, about: 'time before a request to the leader is retransmitted' },
-} as const satisfies Readonly<Record<string, Duration>>;
+} as const satisfies Readonly<Record<string, TimingParameter>>;
 
 export type RaftTiming = Readonly<Record<keyof typeof RAFT_TIMING, number>>;

@@ -7,18 +7,18 @@ import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import type { Config } from '../machine.ts';
 import { DONE, failure } from '../results.ts';
 import type { MachineStatus } from '../status.ts';
-import type { Granted, Wish } from './client-messages.ts';
-import type { Logged } from './log.ts';
+import type { ChangeCompleted, ChangeRequest } from './client-messages.ts';
+import type { ReplicatedLog } from './log.ts';
 import {
   type Members,
-  type WishNumber,
-  ascending,
-  changeTo,
+  type ChangeRequestId,
+  sortedUnique,
+  nextConfiguration,
   isMajority,
   isMember,
   isVoter,
 } from './members.ts';
-import { type Peer, isHeard } from './replication.ts';
+import { type Peer, isResponsive } from './replication.ts';
 
 /** A request for this node to join, leave or lead, or to replace the set of voters. */
 export type MemberCommand =
@@ -26,13 +26,13 @@ export type MemberCommand =
   | { readonly f: 'members'; readonly ids: readonly NodeId[] };
 
 /** This node's pending membership command, with its request id and sequence number. */
-export interface OwnWish {
+export interface PendingMemberCommand {
   readonly id: number;
   readonly number: number;
   readonly command: MemberCommand;
 }
 
-export interface Changing extends Logged {
+export interface ReconfigurableState extends ReplicatedLog {
   readonly config: Config<{ readonly retransmitUs: number; readonly electionUs: number }>;
   /** Whether the node has lost its disk, and with it its votes and acknowledged entries. */
   readonly lost: boolean;
@@ -44,7 +44,7 @@ export interface Changing extends Logged {
   readonly sinceUs?: number;
   /** Whether this incarnation has caught up with a leader. Until then, it may have been removed without knowing it. */
   current: boolean;
-  wish: OwnWish | null;
+  wish: PendingMemberCommand | null;
   /** The index of the change that removed this node, as reported by the leader. */
   outSince: number;
 }
@@ -54,19 +54,19 @@ export interface ChangeRules<S> {
   /** Reports whether the previous change is committed and complete, so that another may start. */
   isSettled(s: S): boolean;
   /** Starts replicating to these nodes as non-voting learners. */
-  teach(s: S, ids: readonly NodeId[]): void;
+  addLearners(s: S, ids: readonly NodeId[]): void;
   change(s: S, members: Members): void;
   /** Transfers leadership. It is absent if the protocol does not support that. */
-  handOver?(s: S, to: NodeId): void;
+  transferLeadership?(s: S, to: NodeId): void;
 }
 
 /** An unresponsive voter is replaced by a joining node after this many election timeouts. */
-const GIVEN_UP = 10;
+const REPLACE_AFTER_TIMEOUTS = 10;
 
 /** The maximum number of entries by which a learner may lag when it becomes a voter. */
-const NEAR = 100;
+const MAX_LEARNER_LAG = 100;
 
-const OVERTAKEN = failure('UNKNOWN', 'another command took its place');
+const SUPERSEDED = failure('UNKNOWN', 'another command took its place');
 
 export const MEMBER_HELP = [
   'HERMES JOIN         join the cluster; returns when this replica is a member',
@@ -75,15 +75,15 @@ export const MEMBER_HELP = [
 ] as const;
 
 /** Parses the arguments of a `HERMES` membership command. Returns undefined for any other command. */
-export function memberCommand([word, ...names]: readonly string[]): MemberCommand | undefined {
+export function parseMemberCommand([word, ...names]: readonly string[]): MemberCommand | undefined {
   const f = word?.toLowerCase();
   const ids = names.map(nodeId);
   if (f === 'members' && ids.length > 0 && ids.every((id) => id !== undefined))
-    return { f, ids: ascending(ids) };
+    return { f, ids: sortedUnique(ids) };
   return names.length === 0 && (f === 'join' || f === 'leave') ? { f } : undefined;
 }
 
-export class ChangesOf<S extends Changing> {
+export class Reconfiguration<S extends ReconfigurableState> {
   readonly #rules: ChangeRules<S>;
 
   constructor(rules: ChangeRules<S>) {
@@ -92,7 +92,7 @@ export class ChangesOf<S extends Changing> {
 
   wish(s: S, id: number, command: MemberCommand): void {
     // The earlier command may have asked for the opposite, from a client that has since given up.
-    if (s.wish !== null) s.out.reply(s.wish.id, OVERTAKEN, 0);
+    if (s.wish !== null) s.out.reply(s.wish.id, SUPERSEDED, 0);
     s.wish = { id, number: ++s.clients.made, command };
     this.ask(s);
   }
@@ -103,67 +103,69 @@ export class ChangesOf<S extends Changing> {
     const { number, command } = s.wish;
     const { self, members } = s.config;
     const ids = 'ids' in command ? command.ids : [];
-    const asked = { who: self, life: s.incarnation, number };
-    const message: Wish = { kind: 'WISH', f: command.f, ids, ...asked };
-    if (s.leader === self) return this.#hear(s, message);
+    const requestId = { who: self, life: s.incarnation, number };
+    const message: ChangeRequest = { kind: 'WISH', f: command.f, ids, ...requestId };
+    if (s.leader === self) return this.#handleRequest(s, message);
     const known = [...s.members.voters, ...(s.members.next ?? [])];
     for (const to of new Set([...members, ...known])) if (to !== self) s.out.send(to, message, 0);
   }
 
-  receive(s: S, from: NodeId, m: Wish | Granted): void {
+  receive(s: S, from: NodeId, m: ChangeRequest | ChangeCompleted): void {
     const { leader, config, out } = s;
-    if (m.kind === 'GRANTED') granted(s, m);
-    else if (leader === config.self) this.#hear(s, m);
+    if (m.kind === 'GRANTED') onChangeCompleted(s, m);
+    else if (leader === config.self) this.#handleRequest(s, m);
     else if (from === m.who && leader !== null && leader !== from) out.send(leader, m, 0);
   }
 
   /** Handles a request on the leader. A request that cannot be served yet is ignored, and its sender repeats it. */
-  #hear(s: S, m: Wish): void {
+  #handleRequest(s: S, m: ChangeRequest): void {
     const { who, life, number } = m;
-    if (m.f === 'lead') return this.#rules.handOver?.(s, who);
-    if (!this.#rules.isSettled(s) || isOld(s.members, m)) return;
-    if (isTrue(s.members, m)) return tell(s, m);
-    const wanted = wantedVoters(s, m);
-    const come = wanted.filter((one) => !s.members.voters.includes(one));
-    const strange = come.filter((one) => !s.peers.has(one));
-    if (strange.length > 0) return this.#rules.teach(s, strange);
-    const lacks = (one: NodeId): boolean => (s.peers.get(one)?.match ?? 0) + NEAR < s.commit;
-    if (wanted.length === 0 || come.some(lacks)) return;
-    const members = changeTo(s.members, wanted, m.f === 'leave' ? [who] : []);
+    if (m.f === 'lead') return this.#rules.transferLeadership?.(s, who);
+    if (!this.#rules.isSettled(s) || isStaleRequest(s.members, m)) return;
+    if (isSatisfied(s.members, m)) return notifyCompleted(s, m);
+    const wanted = requestedVoters(s, m);
+    const added = wanted.filter((item) => !s.members.voters.includes(item));
+    const untracked = added.filter((item) => !s.peers.has(item));
+    if (untracked.length > 0) return this.#rules.addLearners(s, untracked);
+    const isLagging = (item: NodeId): boolean =>
+      (s.peers.get(item)?.match ?? 0) + MAX_LEARNER_LAG < s.commit;
+    if (wanted.length === 0 || added.some(isLagging)) return;
+    const members = nextConfiguration(s.members, wanted, m.f === 'leave' ? [who] : []);
     // Without a live majority of the new configuration, the change could neither commit nor be undone.
-    if (!isMajority(members, (one) => isHeard(s, one))) return;
-    const wishes = [...members.wishes.filter((one) => one.who !== who), { who, life, number }];
+    if (!isMajority(members, (item) => isResponsive(s, item))) return;
+    const wishes = [...members.wishes.filter((item) => item.who !== who), { who, life, number }];
     this.#rules.change(s, { ...members, wishes, epoch: members.epoch + 1 });
   }
 }
 
 /** The number of an unsolicited notification. Requests are numbered from 1. */
-const UNASKED = 0;
+const UNSOLICITED = 0;
 
 /** Notifies a node that it was removed without having asked to leave. */
-export function tellRemoved(s: Changing, { id, inc: life }: NodeRef): void {
-  s.out.send(id, { kind: 'GRANTED', life, number: UNASKED, index: s.changed }, 0);
+export function notifyRemoved(s: ReconfigurableState, { id, inc: life }: NodeRef): void {
+  s.out.send(id, { kind: 'GRANTED', life, number: UNSOLICITED, index: s.changed }, 0);
 }
 
 /** Handles the leader's notification that a membership request has taken effect. */
-export function granted(s: Changing, m: Omit<Granted, 'kind'>): void {
-  const { wish: own, incarnation } = s;
-  if (m.number === UNASKED && m.life === incarnation) s.outSince = Math.max(s.outSince, m.index);
-  if (own === null || m.life !== incarnation || m.number !== own.number) return;
-  if (own.command.f === 'leave') s.outSince = m.index;
-  s.out.reply(own.id, DONE, 0);
+export function onChangeCompleted(s: ReconfigurableState, m: Omit<ChangeCompleted, 'kind'>): void {
+  const { wish: pending, incarnation } = s;
+  if (m.number === UNSOLICITED && m.life === incarnation)
+    s.outSince = Math.max(s.outSince, m.index);
+  if (pending === null || m.life !== incarnation || m.number !== pending.number) return;
+  if (pending.command.f === 'leave') s.outSince = m.index;
+  s.out.reply(pending.id, DONE, 0);
   s.wish = null;
 }
 
 /** Reports whether the node knows that it is not a member. `members` is its current configuration. */
-function isOut(s: Changing, members: Members): boolean {
+function isRemoved(s: ReconfigurableState, members: Members): boolean {
   return s.outSince > s.changed || !isMember(members, s.config.self);
 }
 
 /** Returns the node's serving state for status reports. */
-export function standingOf(s: Changing, members: Members): MachineStatus['state'] {
+export function servingState(s: ReconfigurableState, members: Members): MachineStatus['state'] {
   if (s.lost) return 'lost';
-  if (isOut(s, members)) return s.changed === 0 && s.outSince === 0 ? 'not-member' : 'left';
+  if (isRemoved(s, members)) return s.changed === 0 && s.outSince === 0 ? 'not-member' : 'left';
   if (s.leader === null) return 'no-lease';
   const { self } = s.config;
   const isCurrent = s.current || s.leader === self;
@@ -171,35 +173,38 @@ export function standingOf(s: Changing, members: Members): MachineStatus['state'
 }
 
 /** Returns the error with which the node rejects requests, or undefined if it accepts them. */
-export function refusalOf(s: Changing, members: Members): Result | undefined {
+export function unavailableError(s: ReconfigurableState, members: Members): Result | undefined {
   if (s.lost) return failure('LOST', 'this replica lost its disk');
-  return isOut(s, members) ? failure('NOTMEMBER', 'this replica is no member') : undefined;
+  return isRemoved(s, members) ? failure('NOTMEMBER', 'this replica is no member') : undefined;
 }
 
-function tell(s: Changing, { who, life, number }: WishNumber): void {
-  const message: Granted = { kind: 'GRANTED', life, number, index: s.changed };
-  if (who === s.config.self) granted(s, message);
+function notifyCompleted(s: ReconfigurableState, { who, life, number }: ChangeRequestId): void {
+  const message: ChangeCompleted = { kind: 'GRANTED', life, number, index: s.changed };
+  if (who === s.config.self) onChangeCompleted(s, message);
   else s.out.send(who, message, 0);
 }
 
-function isOld({ wishes }: Members, { who, life, number }: WishNumber): boolean {
-  const last = wishes.find((one) => one.who === who);
+function isStaleRequest({ wishes }: Members, { who, life, number }: ChangeRequestId): boolean {
+  const last = wishes.find((item) => item.who === who);
   return last !== undefined && (life < last.life || (life === last.life && number < last.number));
 }
 
-function isTrue(members: Members, { f, who, ids }: Wish): boolean {
+function isSatisfied(members: Members, { f, who, ids }: ChangeRequest): boolean {
   if (f === 'members') return members.voters.join() === ids.join();
   return f === 'join' ? members.voters.includes(who) : !isMember(members, who);
 }
 
 /** Returns the requested set of voters. A joining node replaces voters that have long been unresponsive. */
-function wantedVoters(s: Changing, { f, who, ids }: Wish): readonly NodeId[] {
+function requestedVoters(
+  s: ReconfigurableState,
+  { f, who, ids }: ChangeRequest,
+): readonly NodeId[] {
   if (f === 'members') return ids;
-  const others = s.members.voters.filter((one) => one !== who);
+  const others = s.members.voters.filter((item) => item !== who);
   if (f === 'leave') return others;
-  const patienceUs = GIVEN_UP * s.config.timing.electionUs;
-  const isGivenUp = (one: NodeId): boolean =>
-    one !== s.config.self &&
-    s.nowUs - (s.peers.get(one)?.heardUs ?? s.sinceUs ?? s.nowUs) >= patienceUs;
-  return ascending([...others.filter((one) => !isGivenUp(one)), who]);
+  const timeoutUs = REPLACE_AFTER_TIMEOUTS * s.config.timing.electionUs;
+  const isUnresponsive = (item: NodeId): boolean =>
+    item !== s.config.self &&
+    s.nowUs - (s.peers.get(item)?.heardUs ?? s.sinceUs ?? s.nowUs) >= timeoutUs;
+  return sortedUnique([...others.filter((item) => !isUnresponsive(item)), who]);
 }

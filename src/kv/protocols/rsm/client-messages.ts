@@ -1,9 +1,9 @@
 /** The messages with which nodes forward client requests to the leader, with their text and binary formats. */
-import { BOOL, type Form, UINT, list, oneOf } from '../../codec/forms.ts';
+import { BOOL, type Codec, UINT, list, oneOf } from '../../codec/forms.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { Command, NodeId } from '../../../base/operation.ts';
-import { showValue } from '../script/operation-words.ts';
-import { type WishNumber, IDS } from './members.ts';
+import { formatValue } from '../script/operation-words.ts';
+import { type ChangeRequestId, IDS } from './members.ts';
 import { type Write, WRITE } from './store.ts';
 
 /** Forwards clients' updates. `again` marks a retransmission, which the leader may already have. */
@@ -13,19 +13,19 @@ export interface Forward {
   readonly writes: readonly Write[];
 }
 /** Requests the read index for a batch of reads. `life` is the sender's incarnation. */
-export interface Read {
+export interface ReadIndexRequest {
   readonly kind: 'READ';
   readonly life: number;
   readonly id: number;
 }
-export interface ReadAt {
+export interface ReadIndexResponse {
   readonly kind: 'READAT';
   readonly life: number;
   readonly id: number;
   readonly index: number;
 }
 /** Asks the leader for a membership change or a leadership transfer. `ids` is the new set of voters for `members`. */
-export type Wish = WishNumber & {
+export type ChangeRequest = ChangeRequestId & {
   readonly kind: 'WISH';
   readonly f: 'join' | 'leave' | 'lead' | 'members';
   readonly ids: readonly NodeId[];
@@ -33,18 +33,23 @@ export type Wish = WishNumber & {
 /**
  * Reports that a request took effect with the configuration entry at `index`. Number 0 reports an unsolicited removal.
  */
-export interface Granted {
+export interface ChangeCompleted {
   readonly kind: 'GRANTED';
   readonly life: number;
   readonly number: number;
   readonly index: number;
 }
-export type ClientMessage = Forward | Read | ReadAt | Wish | Granted;
+export type ClientMessage =
+  | Forward
+  | ReadIndexRequest
+  | ReadIndexResponse
+  | ChangeRequest
+  | ChangeCompleted;
 
 /** The maximum number of updates in one message. */
-const MOST = 100_000;
+const MAX_WRITES = 100_000;
 
-const READ: Form<Read> = {
+const READ: Codec<ReadIndexRequest> = {
   write(w, { life, id }) {
     w.uint(life);
     w.uint(id);
@@ -52,7 +57,7 @@ const READ: Form<Read> = {
   read: (r) => ({ kind: 'READ', life: r.uint(), id: r.uint() }),
 };
 
-const READAT: Form<ReadAt> = {
+const READAT: Codec<ReadIndexResponse> = {
   write(w, { life, id, index }) {
     w.uint(life);
     w.uint(id);
@@ -62,12 +67,12 @@ const READAT: Form<ReadAt> = {
 };
 
 /** The codecs are split into two groups because one protocol numbers another message kind between them. */
-export const REQUEST_FORMS = {
-  FORWARD: { again: BOOL, writes: list(WRITE, MOST) },
+export const REQUEST_CODECS = {
+  FORWARD: { again: BOOL, writes: list(WRITE, MAX_WRITES) },
   READ,
   READAT,
 };
-export const WISH_FORMS = {
+export const CHANGE_CODECS = {
   WISH: {
     f: oneOf('join', 'leave', 'lead', 'members'),
     ids: IDS,
@@ -79,22 +84,22 @@ export const WISH_FORMS = {
 };
 
 export function isClientMessage(m: { readonly kind: string }): m is ClientMessage {
-  return m.kind in REQUEST_FORMS || m.kind in WISH_FORMS;
+  return m.kind in REQUEST_CODECS || m.kind in CHANGE_CODECS;
 }
 
-export function showClientMessage(m: ClientMessage): string {
+export function formatClientMessage(m: ClientMessage): string {
   if (m.kind === 'FORWARD')
-    return `FORWARD ${m.writes.map(({ command }) => showCommand(command)).join(', ')}`;
+    return `FORWARD ${m.writes.map(({ command }) => formatCommand(command)).join(', ')}`;
   if (m.kind === 'WISH')
     return `WISH ${nodeName(m.who)} ${[m.f, ...m.ids.map(nodeName)].join(' ')}`;
   return m.kind === 'READAT' ? `READAT ${m.index}` : m.kind;
 }
 
 /** Formats a command in script syntax, for example `set k "a"`. */
-export function showCommand(command: Command): string {
+export function formatCommand(command: Command): string {
   const values = [
-    ...('expected' in command ? [showValue(command.expected)] : []),
-    ...('value' in command ? [showValue(command.value)] : []),
+    ...('expected' in command ? [formatValue(command.expected)] : []),
+    ...('value' in command ? [formatValue(command.value)] : []),
     ...('delta' in command ? [String(command.delta)] : []),
   ];
   return [command.f, command.key, ...values].join(' ');

@@ -1,33 +1,37 @@
 /** The log entries and records that log-based protocols share, with their text and binary formats. */
-import { type Form, UINT } from '../../codec/forms.ts';
+import { type Codec, UINT } from '../../codec/forms.ts';
 import { BYTES } from '../message-codec.ts';
-import { showCommand } from './client-messages.ts';
-import type { EntryRecord, LogEntry, Place } from './log.ts';
-import { MEMBERS, showMembers } from './members.ts';
-import { PLACE, type StateRecord, showPlace } from './snapshots.ts';
+import { formatCommand } from './client-messages.ts';
+import type { EntryRecord, LogEntry, LogPosition } from './log.ts';
+import { MEMBERS, formatMembers } from './members.ts';
+import { POSITION, type SnapshotRecord, formatPosition } from './snapshots.ts';
 import { WRITE } from './store.ts';
 
-export type LogRecord = EntryRecord | StateRecord;
+export type LogRecord = EntryRecord | SnapshotRecord;
 
 /** @param empty The label for a no-op entry. */
-export function showEntry({ write, members }: LogEntry, empty = 'nothing'): string {
-  if (write !== undefined) return showCommand(write.command);
-  return members === undefined ? empty : showMembers(members);
+export function formatEntry({ write, members }: LogEntry, empty = 'nothing'): string {
+  if (write !== undefined) return formatCommand(write.command);
+  return members === undefined ? empty : formatMembers(members);
 }
 
 /** Formats entries, for example `after 4.2: 5.3 set k "a", 6.3 nothing`. */
-export function showEntries(before: Place, entries: readonly LogEntry[], empty?: string): string {
-  const placed = entries.map((entry, i) => {
-    const place = { index: before.index + 1 + i, term: entry.term };
-    return `${showPlace(place)} ${showEntry(entry, empty)}`;
+export function formatEntries(
+  before: LogPosition,
+  entries: readonly LogEntry[],
+  empty?: string,
+): string {
+  const parts = entries.map((entry, i) => {
+    const position = { index: before.index + 1 + i, term: entry.term };
+    return `${formatPosition(position)} ${formatEntry(entry, empty)}`;
   });
-  return `after ${showPlace(before)}: ${placed.join(', ')}`;
+  return `after ${formatPosition(before)}: ${parts.join(', ')}`;
 }
 
 const CONTENTS = ['nothing', 'write', 'members'] as const;
 
 /** Encodes a log entry. Reading may throw on invalid bytes. */
-export const ENTRY: Form<LogEntry> = {
+export const ENTRY: Codec<LogEntry> = {
   write(w, { term, write, members }) {
     w.uint(term);
     w.u8(CONTENTS.indexOf(write ? 'write' : members ? 'members' : 'nothing'));
@@ -43,7 +47,7 @@ export const ENTRY: Form<LogEntry> = {
   },
 };
 
-export const RECORD_FORMS = {
+export const RECORD_CODECS = {
   entry: { index: UINT, entry: ENTRY },
-  base: { place: PLACE, bytes: BYTES },
+  base: { place: POSITION, bytes: BYTES },
 };

@@ -1,9 +1,9 @@
 /** The invariants of leader-based logs, and the ghost state that they need. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
-import { ghostOf } from '../ghosts.ts';
+import { plainGhost } from '../ghosts.ts';
 import type { Invariant, GlobalState } from '../machine.ts';
-import { type Commits, type Logged, type NameOf, byTerm } from './log.ts';
+import { type Commits, type ReplicatedLog, type EntryIdentifier, byTerm } from './log.ts';
 
 export interface LogGhost {
   /** The leader of each term. */
@@ -17,7 +17,7 @@ export interface LogGhost {
 }
 
 /** The ghost state is built from `leads` events, whose detail is a term, and from `commits` events. */
-export const LOG_GHOST = ghostOf<LogGhost>(
+export const LOG_GHOST = plainGhost<LogGhost>(
   () => ({ leaders: new Map(), names: [], knownIn: 0, twoLeaders: null, twoEntries: null }),
   (g, node, { type, detail }) => {
     if (type === 'leads') onLeads(g, node, detail as number);
@@ -44,32 +44,32 @@ function onCommits(g: LogGhost, node: NodeId, { after, names, in: knownIn }: Com
 }
 
 /** The protocol-specific queries that the invariants need. */
-export interface LogRules<S extends Logged> {
+export interface LogRules<S extends ReplicatedLog> {
   /** Returns the term in which the node is an active leader, or undefined if it is not one. */
   leads(s: S): number | undefined;
   /** Reports whether these nodes form a majority for the entry at `index`, according to `s`. */
   isMajority(s: S, has: (id: NodeId) => boolean, index: number): boolean;
   /** Identifies an entry as the `commits` event does. The default is its term. */
-  readonly nameOf?: NameOf;
+  readonly nameOf?: EntryIdentifier;
   /** Reports whether an entry is durable. The default compares the index with `written`. */
   isOnDisk?(s: S, index: number): boolean;
 }
 
 type LogWorld<S> = GlobalState<S, unknown, LogGhost>;
 
-export function logInvariants<S extends Logged>(
+export function logInvariants<S extends ReplicatedLog>(
   rules: LogRules<S>,
 ): Readonly<Record<string, Invariant<S, unknown, LogGhost>>> {
   return {
     'one-leader': ({ ghost }) => ghost.twoLeaders ?? undefined,
     'same-entries': ({ ghost }) => ghost.twoEntries ?? undefined,
-    'leader-has-all': (world) => leaderHasAll(world, rules),
-    'majority-holds': (world) => majorityHolds(world, rules),
+    'leader-has-all': (world) => checkLeaderCompleteness(world, rules),
+    'majority-holds': (world) => checkMajorityHolds(world, rules),
   };
 }
 
 /** A plain-language explanation of each invariant violation. */
-export const LOG_MEANINGS: Readonly<Record<string, string>> = {
+export const LOG_EXPLANATIONS: Readonly<Record<string, string>> = {
   'one-leader': 'two nodes are leaders of the same term and may give clients conflicting results',
   'same-entries': 'two nodes applied different updates at the same log index',
   'leader-has-all': 'a leader is missing a committed update',
@@ -77,27 +77,27 @@ export const LOG_MEANINGS: Readonly<Record<string, string>> = {
 };
 
 /** Checks leader completeness: the leader of a later term has every committed entry. */
-function leaderHasAll<S extends Logged>(
+function checkLeaderCompleteness<S extends ReplicatedLog>(
   { nodes, ghost }: LogWorld<S>,
   { leads, nameOf }: LogRules<S>,
 ): string | undefined {
   const index = ghost.names.length;
   for (const s of nodes) {
     const term = leads(s);
-    if (term !== undefined && term >= ghost.knownIn && !holds(s, index, ghost, nameOf))
+    if (term !== undefined && term >= ghost.knownIn && !hasEntry(s, index, ghost, nameOf))
       return `${nodeName(s.config.self)} is the leader of term ${term} but lacks the committed entry ${index}`;
   }
   return undefined;
 }
 
 /** Checks that the last committed entry is durable on a majority. */
-function majorityHolds<S extends Logged>(
+function checkMajorityHolds<S extends ReplicatedLog>(
   { nodes, ghost }: LogWorld<S>,
   { isMajority, nameOf, isOnDisk = isWritten }: LogRules<S>,
 ): string | undefined {
   const index = ghost.names.length;
   if (index === 0) return undefined;
-  const lacking = nodes.filter((s) => !isOnDisk(s, index) || !holds(s, index, ghost, nameOf));
+  const lacking = nodes.filter((s) => !isOnDisk(s, index) || !hasEntry(s, index, ghost, nameOf));
   const ids = new Set(lacking.map((s) => s.config.self));
   // Nodes that are down are not inspected, so they are assumed to have the entry.
   const isHeld = ids.size === 0 || nodes.some((s) => isMajority(s, (id) => !ids.has(id), index));
@@ -106,11 +106,16 @@ function majorityHolds<S extends Logged>(
     : `entry ${index} is committed but missing at ${[...ids].map(nodeName).join(', ')}`;
 }
 
-function isWritten({ written }: Logged, index: number): boolean {
+function isWritten({ written }: ReplicatedLog, index: number): boolean {
   return written >= index;
 }
 
-function holds(s: Logged, index: number, { names }: LogGhost, nameOf: NameOf = byTerm): boolean {
+function hasEntry(
+  s: ReplicatedLog,
+  index: number,
+  { names }: LogGhost,
+  nameOf: EntryIdentifier = byTerm,
+): boolean {
   const entry = s.entries[index - s.base.index - 1];
   return index <= s.base.index || (entry !== undefined && nameOf(entry) === names[index - 1]);
 }

@@ -12,46 +12,50 @@ import type { Protocol } from '../protocol.ts';
 import { ScriptWorld } from '../script/script-world.ts';
 
 /** A timer to fire, and the node at which to fire it. */
-type Turn = readonly [node: NodeId, timer: string];
+type TimerFiring = readonly [node: NodeId, timer: string];
 
 /**
  * @param election The name of the election timer.
  * @param options Default options, which the bounds may override.
  * @param firings The timers to fire in order to establish the first leader.
  */
-export function ledFromStart(
+export function modelWithLeader(
   protocol: Protocol,
   bounds: Bounds,
   election: string,
   options: Bounds['options'],
-  turns: readonly Turn[] = [
+  firings: readonly TimerFiring[] = [
     [0, election],
     [0, 'heartbeat'],
   ],
 ): Model {
-  const led = { ...protocol, machine: machineLed(protocol, bounds.nodes, turns) };
+  const withLeader = { ...protocol, machine: machineWithLeader(protocol, bounds.nodes, firings) };
   return {
     // A message that is never delivered counts as lost. Duplicates are excluded because they would make the log grow
     // forever.
-    ...plainModel(led, { ...bounds, options: { ...options, ...bounds.options }, network: 'bag' }),
+    ...plainModel(withLeader, {
+      ...bounds,
+      options: { ...options, ...bounds.options },
+      network: 'bag',
+    }),
     timer: (name) => (name === election ? 'charged' : 'never'),
   };
 }
 
 /** Wraps a state machine so that its first incarnation boots into a cluster that already has a leader. */
-function machineLed(
+function machineWithLeader(
   protocol: Protocol,
   nodes: number,
-  turns: readonly Turn[],
+  firings: readonly TimerFiring[],
 ): Machine<unknown, unknown, unknown, unknown, unknown> {
   const { machine } = protocol;
   const events: (readonly [NodeId, ProtocolEvent])[] = [];
   const world = new ScriptWorld(
     { protocol, nodes, bugs: new Set(), options: {}, bearsAnew: true },
     false,
-    { ...SILENT, happened: (node, event) => events.push([Number(node.name.slice(1)) - 1, event]) },
+    { ...SILENT, emitted: (node, event) => events.push([Number(node.name.slice(1)) - 1, event]) },
   );
-  for (const [node, timer] of turns) {
+  for (const [node, timer] of firings) {
     world.fire(world.node(nodeName(node)), timer);
     world.settle();
   }

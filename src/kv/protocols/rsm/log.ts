@@ -5,13 +5,13 @@
 import type { NodeId } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import { DONE, failure } from '../results.ts';
-import type { Told } from '../told.ts';
-import { type Serving, answer } from './clients.ts';
+import type { Annotation } from '../told.ts';
+import { type ClientFacingState, completeWrite } from './clients.ts';
 import type { Members } from './members.ts';
-import { type Store, type Write, apply, isCarriedOut, isSame } from './store.ts';
+import { type Store, type Write, applyWrite, isApplied, isSameWrite } from './store.ts';
 
 /** A position in the log. */
-export interface Place {
+export interface LogPosition {
   readonly index: number;
   readonly term: number;
 }
@@ -31,9 +31,9 @@ export interface EntryRecord {
 }
 
 /** The log-related state of a node. */
-export interface Logged extends Serving {
+export interface ReplicatedLog extends ClientFacingState {
   /** The position just before the first retained entry. */
-  base: Place;
+  base: LogPosition;
   entries: LogEntry[];
   commit: number;
   /** The index of the last entry that the persisted snapshot includes. */
@@ -48,28 +48,28 @@ export interface Logged extends Serving {
 /** A snapshot is taken after this many entries, provided that the store has no more keys than that. */
 export const COMPACT_AFTER = 5_000;
 /** The number of entries retained after a snapshot, for lagging followers. */
-const KEPT = 1_000;
+const RETAINED_ENTRIES = 1_000;
 
-export function lastIndex({ base, entries }: Logged): number {
+export function lastIndex({ base, entries }: ReplicatedLog): number {
   return base.index + entries.length;
 }
 
 /** Returns the term of an entry, or undefined if it does not exist or has been compacted. */
-export function termAt({ base, entries }: Logged, index: number): number | undefined {
+export function termAt({ base, entries }: ReplicatedLog, index: number): number | undefined {
   return index === base.index ? base.term : entries[index - base.index - 1]?.term;
 }
 
-export function placeAt(s: Logged, index: number): Place {
+export function positionAt(s: ReplicatedLog, index: number): LogPosition {
   return { index, term: termAt(s, index) as number };
 }
 
 /** Returns the entries with an index greater than `after`, up to and including `last`. */
-export function between(s: Logged, after: number, last: number): LogEntry[] {
+export function entriesBetween(s: ReplicatedLog, after: number, last: number): LogEntry[] {
   return s.entries.slice(after - s.base.index, last - s.base.index);
 }
 
 /** Reports whether any entry committed since `after` originated at node `id`, which is then waiting for the commit. */
-export function isAwaited(s: Logged, after: number, id: NodeId): boolean {
+export function isAwaited(s: ReplicatedLog, after: number, id: NodeId): boolean {
   for (let index = after + 1; index <= s.commit; index++)
     if (s.entries[index - s.base.index - 1]?.write?.origin.id === id) return true;
   return false;
@@ -79,33 +79,33 @@ export function isAwaited(s: Logged, after: number, id: NodeId): boolean {
  * Wraps updates in entries of a term. If `open` is given, updates that are already in it or already applied are
  * skipped.
  */
-export function entriesOf(
-  { store }: Logged,
+export function toEntries(
+  { store }: ReplicatedLog,
   writes: readonly Write[],
   term: number,
   open?: readonly LogEntry[],
 ): LogEntry[] {
   const isKnown = (write: Write): boolean =>
-    isCarriedOut(store, write) || open?.some((entry) => isSame(entry.write, write)) === true;
+    isApplied(store, write) || open?.some((entry) => isSameWrite(entry.write, write)) === true;
   const fresh = open === undefined ? writes : writes.filter((write) => !isKnown(write));
   return fresh.map((write) => ({ term, write }));
 }
 
 /** Appends an entry that becomes durable at disk position `lsn`. */
-export function put(s: Logged, entry: LogEntry, lsn: number): void {
+export function pushEntry(s: ReplicatedLog, entry: LogEntry, lsn: number): void {
   s.entries.push(entry);
   s.writing.push([lsn, lastIndex(s)]);
 }
 
 /** Removes the entry at `index` and all later ones. */
-export function cutAt(s: Logged, index: number): void {
+export function truncateFrom(s: ReplicatedLog, index: number): void {
   s.entries.length = index - s.base.index - 1;
   s.written = Math.min(s.written, index - 1);
   s.writing = s.writing.map(([lsn, at]) => [lsn, Math.min(at, index - 1)]);
 }
 
 /** Handles the notification that the disk is durable up to `lsn`. */
-export function onDurable(s: Logged, lsn: number): void {
+export function onDurable(s: ReplicatedLog, lsn: number): void {
   s.durableLsn = lsn;
   const { writing } = s;
   let done = 0;
@@ -117,7 +117,7 @@ export function onDurable(s: Logged, lsn: number): void {
 }
 
 /** Returns the disk position at which all entries up to `index` are durable, or 0 if they already are. */
-export function positionOf({ written, writing }: Logged, index: number): number {
+export function durableLsnFor({ written, writing }: ReplicatedLog, index: number): number {
   if (index <= written) return 0;
   let at = writing.length - 1;
   while (at > 0 && (writing[at - 1] as readonly number[])[1]! >= index) at--;
@@ -125,16 +125,16 @@ export function positionOf({ written, writing }: Logged, index: number): number 
 }
 
 /** Returns the index up to which the log should be compacted, or undefined if no snapshot is due. */
-export function compactTo(s: Logged): number | undefined {
+export function compactionIndex(s: ReplicatedLog): number | undefined {
   const since = s.commit - s.stored;
   const after = (s.config.options['compact'] as number | undefined) ?? COMPACT_AFTER;
   if (since < after || since < s.store.values.size) return undefined;
-  return Math.max(s.base.index, s.commit - Math.min(KEPT, after));
+  return Math.max(s.base.index, s.commit - Math.min(RETAINED_ENTRIES, after));
 }
 
 /** Discards the entries up to and including `index`. */
-export function forgetTo(s: Logged, index: number): void {
-  const base = placeAt(s, index);
+export function discardUpTo(s: ReplicatedLog, index: number): void {
+  const base = positionAt(s, index);
   s.entries.splice(0, index - s.base.index);
   s.base = base;
 }
@@ -142,9 +142,9 @@ export function forgetTo(s: Logged, index: number): void {
 /**
  * Distinguishes entries at the same index: by term, or by update if the protocol may re-propose one in a later term.
  */
-export type NameOf = (entry: LogEntry) => number | string;
+export type EntryIdentifier = (entry: LogEntry) => number | string;
 
-export const byTerm: NameOf = ({ term }) => term;
+export const byTerm: EntryIdentifier = ({ term }) => term;
 
 /** The detail of a `commits` event: the identities of the entries that follow index `after`. */
 export interface Commits {
@@ -155,31 +155,36 @@ export interface Commits {
 }
 
 /** Converts a `commits` event into a trace annotation with the new commit index. */
-export function tellOfLog({ type, detail }: ProtocolEvent): Told | undefined {
+export function annotateCommit({ type, detail }: ProtocolEvent): Annotation | undefined {
   if (type !== 'commits') return undefined;
   const { after, names } = detail as Commits;
   return { type: 'log', text: `committed to ${after + names.length}` };
 }
 
 /** Applies committed entries in order. The node at which an update originated responds to its client. */
-export function carryOutTo(s: Logged, index: number, term: number, nameOf: NameOf = byTerm): void {
+export function applyUpTo(
+  s: ReplicatedLog,
+  index: number,
+  term: number,
+  identify: EntryIdentifier = byTerm,
+): void {
   const after = s.commit;
   const { config, incarnation } = s;
   while (s.commit < index) {
     const write = s.entries[s.commit++ - s.base.index]?.write;
     if (write === undefined) continue;
-    const result = apply(s.store, write, config);
+    const result = applyWrite(s.store, write, config);
     const { origin, id } = write;
     if (result !== undefined && origin.id === config.self && origin.inc === incarnation)
-      answer(s, id, result);
+      completeWrite(s, id, result);
   }
   if (s.out.quiet === true) return;
-  const names = between(s, after, index).map(nameOf);
+  const names = entriesBetween(s, after, index).map(identify);
   s.out.event({ type: 'commits', detail: { after, names, in: term } satisfies Commits });
 }
 
 /** The contents of a snapshot: the store, and the node's configuration fields. */
-export interface State {
+export interface SnapshotState {
   readonly store: Store;
   readonly more: object;
 }
@@ -188,34 +193,54 @@ export interface State {
  * Replaces the applied state with a received snapshot, without persisting it. Later entries are retained if the log
  * matches the snapshot, or if `keepSuffix` says that other nodes rely on them.
  */
-export function takeState(s: Logged, place: Place, state: State, kept = false): void {
-  const { index } = place;
-  const stay = kept || termAt(s, index) === place.term;
-  const entries = stay ? s.entries.slice(index - s.base.index) : [];
-  Object.assign(s, { base: place, entries, commit: index, writing: [], written: 0, ...state.more });
-  takeStore(s, state.store);
-  answerWhatIsIn(s);
+export function adoptSnapshot(
+  s: ReplicatedLog,
+  position: LogPosition,
+  state: SnapshotState,
+  keepSuffix = false,
+): void {
+  const { index } = position;
+  const retainsSuffix = keepSuffix || termAt(s, index) === position.term;
+  const entries = retainsSuffix ? s.entries.slice(index - s.base.index) : [];
+  Object.assign(s, {
+    base: position,
+    entries,
+    commit: index,
+    writing: [],
+    written: 0,
+    ...state.more,
+  });
+  adoptStore(s, state.store);
+  completeAppliedWrites(s);
 }
 
 /** Restores the persisted snapshot at boot. */
-export function recallState(s: Logged, place: Place, state: State | undefined): void {
+export function restoreSnapshot(
+  s: ReplicatedLog,
+  position: LogPosition,
+  state: SnapshotState | undefined,
+): void {
   if (state === undefined) throw new RangeError('The snapshot on disk is invalid');
-  const { index } = place;
-  Object.assign(s, { base: place, entries: [], commit: index, stored: index, ...state.more });
-  takeStore(s, state.store);
+  const { index } = position;
+  Object.assign(s, { base: position, entries: [], commit: index, stored: index, ...state.more });
+  adoptStore(s, state.store);
 }
 
-function takeStore(s: Serving, store: Store): void {
+function adoptStore(s: ClientFacingState, store: Store): void {
   const { machine } = s.config;
   if (store.state !== null) machine?.restore(store.state);
   s.store = { ...store, state: null };
 }
 
 /** Completes the local updates that a snapshot includes. Their result is known only for blind writes. */
-function answerWhatIsIn(s: Logged): void {
+function completeAppliedWrites(s: ReplicatedLog): void {
   const origin = { id: s.config.self, inc: s.incarnation };
   for (const [id, { command }] of s.clients.writes)
-    if (isCarriedOut(s.store, { origin, id })) answer(s, id, command.f === 'set' ? DONE : UNSEEN);
+    if (isApplied(s.store, { origin, id }))
+      completeWrite(s, id, command.f === 'set' ? DONE : RESULT_UNAVAILABLE);
 }
 
-const UNSEEN = failure('UNKNOWN', 'it was carried out, but this node never saw the answer');
+const RESULT_UNAVAILABLE = failure(
+  'UNKNOWN',
+  'it was carried out, but this node never saw the answer',
+);

@@ -3,17 +3,29 @@ import type { NodeRef } from '../../../base/operation.ts';
 import { type Input, type Machine, NO_EFFECTS } from '../machine.ts';
 import { loadPlain, savePlain } from '../saved-state.ts';
 import type { MachineStatus } from '../status.ts';
-import { type ChangesOf, type MemberCommand, refusalOf, standingOf } from './changes.ts';
-import type { ClientMessage, Forward, Granted, Read, ReadAt, Wish } from './client-messages.ts';
-import { type ClientsOf, type Turn, TICK, leave, watch } from './clients.ts';
+import {
+  type Reconfiguration,
+  type MemberCommand,
+  unavailableError,
+  servingState,
+} from './changes.ts';
+import type {
+  ClientMessage,
+  Forward,
+  ChangeCompleted,
+  ReadIndexRequest,
+  ReadIndexResponse,
+  ChangeRequest,
+} from './client-messages.ts';
+import { type ClientHandler, type StepContext, TICK, dropRequest, armTick } from './clients.ts';
 import { type LogGhost, type LogRules, LOG_GHOST, logInvariants } from './invariants.ts';
 import { lastIndex, onDurable } from './log.ts';
-import { type Members, allOf, hasForgotten } from './members.ts';
-import type { Life, LogState } from './state.ts';
+import { type Members, allMembers, hasLostDisk } from './members.ts';
+import type { BootContext, LogState } from './state.ts';
 
-type Kinded = { readonly kind: string };
-type Asked = Forward | Read | ReadAt;
-type Wished = Wish | Granted;
+type Tagged = { readonly kind: string };
+type RequestMessage = Forward | ReadIndexRequest | ReadIndexResponse;
+type ChangeMessage = ChangeRequest | ChangeCompleted;
 
 /**
  * The protocol-specific hooks.
@@ -22,19 +34,19 @@ type Wished = Wish | Granted;
  * @typeParam R A log record.
  */
 export interface LogProtocol<S extends LogState, M, R> extends LogRules<S> {
-  newState(life: Life<S>): S;
+  newState(boot: BootContext<S>): S;
   /** The first record of a new disk, so that an empty log at a later boot reveals a lost disk. */
   readonly first: R;
-  recall(s: S, record: R): void;
+  replayRecord(s: S, record: R): void;
   /** Starts looking for a leader once all records have been replayed. */
   begin(s: S): void;
 
-  readonly clients: ClientsOf<S>;
-  readonly changes: ChangesOf<S>;
+  readonly clients: ClientHandler<S>;
+  readonly changes: Reconfiguration<S>;
   /** Returns the committed configuration, which determines whether the node serves clients. */
   members(s: S): Members;
   /** Returns the current term, ballot or epoch. */
-  termOf(s: S): number;
+  currentTerm(s: S): number;
   receive(s: S, from: NodeRef, m: Exclude<M, ClientMessage>): void;
   /** Runs when more of the local log has become durable. */
   stored(s: S): void;
@@ -45,16 +57,16 @@ export interface LogProtocol<S extends LogState, M, R> extends LogRules<S> {
   status(s: S, members: Members): Pick<MachineStatus, 'role' | 'copying' | 'facts'>;
 }
 
-export function logMachine<S extends LogState, M extends Kinded, R>(
+export function logMachine<S extends LogState, M extends Tagged, R>(
   protocol: LogProtocol<S, M, R>,
 ): Machine<S, M, R, MemberCommand, LogGhost> {
-  const { clients, termOf } = protocol;
+  const { clients, currentTerm } = protocol;
   return {
     init(config, boot, nowUs, out) {
-      const lost = hasForgotten(config, boot);
+      const lost = hasLostDisk(config, boot);
       const { incarnation } = boot;
-      const s = protocol.newState({ config, incarnation, lost, nowUs, out } as Life<S>);
-      for (const record of boot.records) protocol.recall(s, record);
+      const s = protocol.newState({ config, incarnation, lost, nowUs, out } as BootContext<S>);
+      for (const record of boot.records) protocol.replayRecord(s, record);
       s.written = lastIndex(s);
       if (boot.records.length === 0 && !lost) out.append(protocol.first);
       if (!lost) protocol.begin(s);
@@ -63,28 +75,29 @@ export function logMachine<S extends LogState, M extends Kinded, R>(
 
     step(s, input, nowUs, out) {
       if (s.lost && input.kind !== 'request') return;
-      const turn: Turn = s;
-      turn.nowUs = nowUs;
-      turn.out = out;
+      const context: StepContext = s;
+      context.nowUs = nowUs;
+      context.out = out;
       const { leader } = s;
-      const term = termOf(s);
-      carryOut(protocol, s, input);
-      if (s.leader !== null && (s.leader !== leader || termOf(s) !== term)) clients.onLeader(s);
-      clients.answerReads(s);
+      const term = currentTerm(s);
+      dispatch(protocol, s, input);
+      if (s.leader !== null && (s.leader !== leader || currentTerm(s) !== term))
+        clients.onLeader(s);
+      clients.serveReads(s);
       protocol.settle(s);
       // Drop the effects so that the explorer's saved states do not retain sent messages.
-      turn.out = NO_EFFECTS;
+      context.out = NO_EFFECTS;
     },
 
     save: savePlain,
     load: loadPlain,
-    status: (s) => statusOf(protocol, s),
+    status: (s) => buildStatus(protocol, s),
     ghost: LOG_GHOST,
     invariants: logInvariants(protocol),
   };
 }
 
-function carryOut<S extends LogState, M extends Kinded, R>(
+function dispatch<S extends LogState, M extends Tagged, R>(
   protocol: LogProtocol<S, M, R>,
   s: S,
   input: Input<M, MemberCommand>,
@@ -95,14 +108,14 @@ function carryOut<S extends LogState, M extends Kinded, R>(
     onDurable(s, input.lsn);
     protocol.stored(s);
   } else if (input.kind === 'request') {
-    const refusal = refusalOf(s, protocol.members(s));
-    if (refusal === undefined) clients.request(s, input);
-    else s.out.reply(input.id, refusal, 0);
+    const error = unavailableError(s, protocol.members(s));
+    if (error === undefined) clients.request(s, input);
+    else s.out.reply(input.id, error, 0);
   } else if (input.kind === 'gone') {
-    leave(s.clients, input.id);
+    dropRequest(s.clients, input.id);
     if (s.wish?.id === input.id) s.wish = null;
   } else if (input.kind === 'admin') {
-    watch(s);
+    armTick(s);
     changes.wish(s, input.id, input.command);
   } else if (input.timer === TICK) {
     clients.tick(s, s.wish !== null);
@@ -110,7 +123,7 @@ function carryOut<S extends LogState, M extends Kinded, R>(
   } else timers[input.timer]?.(s);
 }
 
-function receive<S extends LogState, M extends Kinded, R>(
+function receive<S extends LogState, M extends Tagged, R>(
   protocol: LogProtocol<S, M, R>,
   s: S,
   from: NodeRef,
@@ -120,28 +133,31 @@ function receive<S extends LogState, M extends Kinded, R>(
     case 'FORWARD':
     case 'READ':
     case 'READAT':
-      return protocol.clients.receive(s, from.id, m as Kinded as Asked);
+      return protocol.clients.receive(s, from.id, m as Tagged as RequestMessage);
     case 'WISH':
     case 'GRANTED':
-      return protocol.changes.receive(s, from.id, m as Kinded as Wished);
+      return protocol.changes.receive(s, from.id, m as Tagged as ChangeMessage);
     default:
       return protocol.receive(s, from, m as Exclude<M, ClientMessage>);
   }
 }
 
-function statusOf<S extends LogState, M, R>(protocol: LogProtocol<S, M, R>, s: S): MachineStatus {
+function buildStatus<S extends LogState, M, R>(
+  protocol: LogProtocol<S, M, R>,
+  s: S,
+): MachineStatus {
   const { config, incarnation, leader, store } = s;
   const { self } = config;
   const members = protocol.members(s);
-  const { role, facts, ...more } = protocol.status(s, members);
+  const { role, facts, ...rest } = protocol.status(s, members);
   return {
     id: self,
     incarnation,
-    state: standingOf(s, members),
+    state: servingState(s, members),
     role,
     epoch: members.epoch,
-    members: allOf(members).map((id) => ({ id, inc: id === self ? incarnation : 0 })),
-    ...more,
+    members: allMembers(members).map((id) => ({ id, inc: id === self ? incarnation : 0 })),
+    ...rest,
     leader,
     keys: { V: store.values.size, all: store.values.size },
     facts: { ...facts, last: lastIndex(s) },

@@ -3,21 +3,21 @@ import type { NodeId } from '../../../base/operation.ts';
 import {
   type EntryRecord,
   type LogEntry,
-  type Logged,
-  between,
-  compactTo,
-  cutAt,
-  entriesOf,
-  forgetTo,
+  type ReplicatedLog,
+  entriesBetween,
+  compactionIndex,
+  truncateFrom,
+  toEntries,
+  discardUpTo,
   lastIndex,
-  put,
+  pushEntry,
   termAt,
 } from './log.ts';
 import { type Members, isMajority } from './members.ts';
 import type { Batch } from './replication.ts';
 import type { Write } from './store.ts';
 
-export interface MemberLog extends Logged {
+export interface MemberLog extends ReplicatedLog {
   /** The configuration at `base`. */
   baseMembers: Members;
   /** The latest configuration, whether or not it is committed, and the index of its entry. */
@@ -42,7 +42,7 @@ export function holdsMajority(s: MemberLog, has: (id: NodeId) => boolean, index:
 }
 
 /** Recomputes the latest configuration after the log has been truncated or replaced. */
-export function findMembers(s: MemberLog): void {
+export function recomputeMembers(s: MemberLog): void {
   const at = s.entries.findLastIndex(({ members }) => members !== undefined);
   s.members = s.entries[at]?.members ?? s.baseMembers;
   s.changed = s.base.index + at + 1;
@@ -50,57 +50,62 @@ export function findMembers(s: MemberLog): void {
 
 /** Discards old entries if a snapshot is due. Returns true if the caller must now persist the snapshot. */
 export function compact(s: MemberLog): boolean {
-  const index = compactTo(s);
+  const index = compactionIndex(s);
   if (index === undefined) return false;
   s.baseMembers = membersAt(s, index);
-  forgetTo(s, index);
+  discardUpTo(s, index);
   return true;
 }
 
 /** Replays an entry record at boot, replacing the entry at its index and all later ones. */
-export function recallEntry(s: MemberLog, { index, entry }: EntryRecord): void {
+export function replayEntry(s: MemberLog, { index, entry }: EntryRecord): void {
   s.entries.length = Math.min(s.entries.length, index - s.base.index - 1);
   s.entries.push(entry);
 }
 
 /** Stores and persists an entry at `index`, replacing the existing entry there and all later ones. */
-export function keep(s: MemberLog, index: number, entry: LogEntry): void {
-  if (index <= lastIndex(s)) cut(s, index);
-  put(s, entry, s.out.append({ kind: 'entry', index, entry } satisfies EntryRecord));
+export function storeEntry(s: MemberLog, index: number, entry: LogEntry): void {
+  if (index <= lastIndex(s)) truncateLog(s, index);
+  pushEntry(s, entry, s.out.append({ kind: 'entry', index, entry } satisfies EntryRecord));
   if (entry.members !== undefined) Object.assign(s, { members: entry.members, changed: index });
 }
 
 /** Truncates the log, which also reverts any configuration that the removed entries introduced. */
-export function cut(s: MemberLog, index: number): void {
-  cutAt(s, index);
-  findMembers(s);
+export function truncateLog(s: MemberLog, index: number): void {
+  truncateFrom(s, index);
+  recomputeMembers(s);
 }
 
 /** The maximum number of uncommitted entries. */
-const MOST_OPEN = 100_000;
+const MAX_UNCOMMITTED = 100_000;
 
 /**
  * Proposes clients' updates on the leader; with `isRetry`, some may be in the log already. Returns false if the log is
  * full.
  */
-export function takeWrites<S extends MemberLog>(
+export function proposeWrites<S extends MemberLog>(
   s: S,
   writes: readonly Write[],
-  again: boolean,
+  isRetry: boolean,
   term: number,
   propose: (s: S, entries: readonly LogEntry[]) => void,
 ): boolean {
   const last = lastIndex(s);
-  if (last - s.commit >= MOST_OPEN) return false;
-  const entries = entriesOf(s, writes, term, again ? between(s, s.commit, last) : undefined);
+  if (last - s.commit >= MAX_UNCOMMITTED) return false;
+  const entries = toEntries(
+    s,
+    writes,
+    term,
+    isRetry ? entriesBetween(s, s.commit, last) : undefined,
+  );
   if (entries.length > 0) propose(s, entries);
   return true;
 }
 
 /** Appends a batch on a follower, from the first entry that differs. Returns the index of the batch's last entry. */
-export function takeEntries(s: MemberLog, { before, entries }: Batch): number {
+export function appendBatch(s: MemberLog, { before, entries }: Batch): number {
   let { index } = before;
   for (const entry of entries)
-    if (++index > s.base.index && termAt(s, index) !== entry.term) keep(s, index, entry);
+    if (++index > s.base.index && termAt(s, index) !== entry.term) storeEntry(s, index, entry);
   return index;
 }

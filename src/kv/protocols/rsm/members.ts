@@ -2,7 +2,7 @@
  * The configuration of a replicated log, which is stored in the log itself. A quorum is a majority of the voters and,
  * under joint consensus, also a majority of the new voters.
  */
-import { type Form, UINT, list, nullable, struct } from '../../codec/forms.ts';
+import { type Codec, UINT, list, nullable, struct } from '../../codec/forms.ts';
 import { MAX_NODES, nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { Config } from '../machine.ts';
@@ -15,20 +15,20 @@ export interface Members {
   /** The learners, which receive all entries but do not vote. */
   readonly learners: readonly NodeId[];
   /** The last completed membership request of each node, so that older, delayed requests can be ignored. */
-  readonly wishes: readonly WishNumber[];
+  readonly wishes: readonly ChangeRequestId[];
   /** The number of configuration changes so far. */
   readonly epoch: number;
 }
 
 /** Identifies a membership request by its node, that node's incarnation and a sequence number. */
-export interface WishNumber {
+export interface ChangeRequestId {
   readonly who: NodeId;
   readonly life: number;
   readonly number: number;
 }
 
 /** Returns the initial configuration. */
-export function founders(ids: readonly NodeId[]): Members {
+export function initialMembers(ids: readonly NodeId[]): Members {
   return { voters: ids, next: null, learners: [], wishes: [], epoch: 0 };
 }
 
@@ -36,7 +36,7 @@ export function founders(ids: readonly NodeId[]): Members {
  * Detects an initial member that restarted with an empty disk and so lost its votes. A node that joins later has none
  * to lose.
  */
-export function hasForgotten(
+export function hasLostDisk(
   { self, members, acceptors = members }: Config,
   { incarnation, records }: { readonly incarnation: number; readonly records: readonly unknown[] },
 ): boolean {
@@ -44,26 +44,26 @@ export function hasForgotten(
 }
 
 export function isMajority({ voters, next }: Members, has: (id: NodeId) => boolean): boolean {
-  return isMost(voters, has) && (next === null || isMost(next, has));
+  return isMajorityOf(voters, has) && (next === null || isMajorityOf(next, has));
 }
 
-function isMost(ids: readonly NodeId[], has: (id: NodeId) => boolean): boolean {
+function isMajorityOf(ids: readonly NodeId[], has: (id: NodeId) => boolean): boolean {
   let count = 0;
   for (const id of ids) if (has(id)) count++;
   return count > ids.length / 2;
 }
 
 /** Returns the highest value that a quorum has reached, given the value of each node. */
-export function reached({ voters, next }: Members, of: (id: NodeId) => number): number {
-  const highest = reachedByMost(voters, of);
-  return next === null ? highest : Math.min(highest, reachedByMost(next, of));
+export function quorumValue({ voters, next }: Members, valueOf: (id: NodeId) => number): number {
+  const highest = majorityValue(voters, valueOf);
+  return next === null ? highest : Math.min(highest, majorityValue(next, valueOf));
 }
 
-function reachedByMost(ids: readonly NodeId[], of: (id: NodeId) => number): number {
-  if (ids.length === 1) return of(ids[0] as NodeId);
+function majorityValue(ids: readonly NodeId[], valueOf: (id: NodeId) => number): number {
+  if (ids.length === 1) return valueOf(ids[0] as NodeId);
   const numbers: number[] = [];
   for (const id of ids) {
-    const number = of(id);
+    const number = valueOf(id);
     let at = numbers.length;
     for (; at > 0 && (numbers[at - 1] as number) > number; at--)
       numbers[at] = numbers[at - 1] as number;
@@ -81,44 +81,44 @@ export function isMember(members: Members, id: NodeId): boolean {
 }
 
 /** Returns all voters and learners in ascending order. */
-export function allOf({ voters, next, learners }: Members): readonly NodeId[] {
-  return ascending([...voters, ...(next ?? []), ...learners]);
+export function allMembers({ voters, next, learners }: Members): readonly NodeId[] {
+  return sortedUnique([...voters, ...(next ?? []), ...learners]);
 }
 
-export function othersOf(members: Members, self: NodeId): readonly NodeId[] {
-  return allOf(members).filter((id) => id !== self);
+export function otherMembers(members: Members, self: NodeId): readonly NodeId[] {
+  return allMembers(members).filter((id) => id !== self);
 }
 
-export function ascending(ids: readonly NodeId[]): NodeId[] {
+export function sortedUnique(ids: readonly NodeId[]): NodeId[] {
   return [...new Set(ids)].toSorted((a, b) => a - b);
 }
 
 /** Adding or removing one voter takes a single step. A larger change goes through joint consensus (RF-20). */
-export function changeTo(
+export function nextConfiguration(
   members: Members,
   voters: readonly NodeId[],
-  gone: readonly NodeId[],
+  leaving: readonly NodeId[],
 ): Members {
-  const learners = members.learners.filter((id) => !voters.includes(id) && !gone.includes(id));
-  const came = voters.filter((id) => !members.voters.includes(id));
-  const went = members.voters.filter((id) => !voters.includes(id));
-  if (came.length + went.length <= 1) return { ...members, voters, learners };
+  const learners = members.learners.filter((id) => !voters.includes(id) && !leaving.includes(id));
+  const added = voters.filter((id) => !members.voters.includes(id));
+  const removed = members.voters.filter((id) => !voters.includes(id));
+  if (added.length + removed.length <= 1) return { ...members, voters, learners };
   return { ...members, next: voters, learners };
 }
 
 /** Formats a configuration, for example `n1 n2 n3`, `n1 n2 n3 to n1 n4` or `n1 n2; n3 learns`. */
-export function showMembers({ voters, next, learners }: Members): string {
-  const named = (ids: readonly NodeId[]): string => ids.map(nodeName).join(' ');
-  const coming = next === null ? '' : ` to ${named(next)}`;
-  return `${named(voters)}${coming}${learners.length === 0 ? '' : `; ${named(learners)} learns`}`;
+export function formatMembers({ voters, next, learners }: Members): string {
+  const formatIds = (ids: readonly NodeId[]): string => ids.map(nodeName).join(' ');
+  const joint = next === null ? '' : ` to ${formatIds(next)}`;
+  return `${formatIds(voters)}${joint}${learners.length === 0 ? '' : `; ${formatIds(learners)} learns`}`;
 }
 
-export const IDS: Form<readonly NodeId[]> = list(UINT, MAX_NODES);
+export const IDS: Codec<readonly NodeId[]> = list(UINT, MAX_NODES);
 
 export const MEMBERS = struct<Members>({
   voters: IDS,
   next: nullable(IDS),
   learners: IDS,
-  wishes: list(struct<WishNumber>({ who: UINT, life: UINT, number: UINT }), MAX_NODES),
+  wishes: list(struct<ChangeRequestId>({ who: UINT, life: UINT, number: UINT }), MAX_NODES),
   epoch: UINT,
 });

@@ -1,20 +1,20 @@
 /** The `Protocol` properties that all log-based protocols share. */
 import { type Mode, LINEARIZABLE } from '../../../base/mode.ts';
 import type { Protocol } from '../protocol.ts';
-import { MEMBER_HELP, memberCommand } from './changes.ts';
-import { LOG_MEANINGS } from './invariants.ts';
-import { type LogEntry, type Logged, COMPACT_AFTER, tellOfLog } from './log.ts';
-import { showValue } from '../script/operation-words.ts';
+import { MEMBER_HELP, parseMemberCommand } from './changes.ts';
+import { LOG_EXPLANATIONS } from './invariants.ts';
+import { type LogEntry, type ReplicatedLog, COMPACT_AFTER, annotateCommit } from './log.ts';
+import { formatValue } from '../script/operation-words.ts';
 
 export const LOG_PROTOCOL = {
   operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
   converges: true,
   hasLeader: true,
   members: { join: 'JOIN', leave: 'LEAVE' },
-  admin: memberCommand,
+  admin: parseMemberCommand,
   adminHelp: MEMBER_HELP,
-  means: (invariant: string) => LOG_MEANINGS[invariant],
-  peek: ({ store }: Logged, key: string) => ({
+  explainViolation: (invariant: string) => LOG_EXPLANATIONS[invariant],
+  peek: ({ store }: ReplicatedLog, key: string) => ({
     value: store.values.get(key) ?? null,
     ts: '0',
     state: 'V',
@@ -33,8 +33,8 @@ type Line = readonly [name: string, text: string];
  * Describes a node for transcripts: its retained entries, its commit index and its keys.
  * @param name The label that precedes each entry's index.
  */
-export function linesOf(
-  { base, entries, commit, store }: Logged,
+export function transcriptLines(
+  { base, entries, commit, store }: ReplicatedLog,
   name: string,
   committed: string,
   show: (entry: LogEntry) => string,
@@ -42,7 +42,7 @@ export function linesOf(
   return [
     ...entries.map((entry, i): Line => [`${name} ${base.index + 1 + i}`, show(entry)]),
     [committed, String(commit)],
-    ...[...store.values].map(([key, value]): Line => [key, showValue(value)]),
+    ...[...store.values].map(([key, value]): Line => [key, formatValue(value)]),
   ];
 }
 
@@ -52,12 +52,12 @@ export const COMPACT = {
   about: 'number of entries after which the log is compacted into a snapshot',
 };
 
-export const CONFIRMED: Mode = {
+export const CONFIRMED_READS: Mode = {
   ...LINEARIZABLE,
   about: 'any node serves reads after a majority has confirmed the leader',
 };
 
-export const LOCAL: Mode = {
+export const LOCAL_READS: Mode = {
   name: 'local',
   promises: ['session-guarantees'],
   about: "reads return the node's local state and may be stale",
@@ -68,16 +68,17 @@ export const LOCAL: Mode = {
  * @param termName The protocol's word for a term.
  * @param idleRole The role of a node after it steps down.
  */
-export function newsOfLeaders(time: string, idle: string) {
+export function leaderAnnotations(termName: string, idleRole: string) {
   return {
     notice({ type, detail }) {
-      if (type === 'leads') return `became leader in ${time} ${String(detail)}`;
-      return type === 'steps down' ? `stepped down in ${time} ${String(detail)}` : undefined;
+      if (type === 'leads') return `became leader in ${termName} ${String(detail)}`;
+      return type === 'steps down' ? `stepped down in ${termName} ${String(detail)}` : undefined;
     },
-    tell(event) {
+    annotate(event) {
       const { type, detail } = event;
-      if (type === 'leads') return { type: 'role', text: `leader of ${time} ${String(detail)}` };
-      return type === 'steps down' ? { type: 'role', text: idle } : tellOfLog(event);
+      if (type === 'leads')
+        return { type: 'role', text: `leader of ${termName} ${String(detail)}` };
+      return type === 'steps down' ? { type: 'role', text: idleRole } : annotateCommit(event);
     },
   } satisfies Partial<Protocol>;
 }

@@ -3,32 +3,32 @@ import type { Writer } from '../../../base/bytes.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
 import type { Config } from '../machine.ts';
-import { type Question, type Serving, tell } from './clients.ts';
+import { type ReadBatchId, type ClientFacingState, sendReadIndex } from './clients.ts';
 import {
   type LogEntry,
-  type Logged,
-  type Place,
-  between,
+  type ReplicatedLog,
+  type LogPosition,
+  entriesBetween,
   lastIndex,
-  placeAt,
-  positionOf,
+  positionAt,
+  durableLsnFor,
   termAt,
 } from './log.ts';
 import {
-  type Arriving,
-  type Leaving,
-  type Piece,
-  type Pieced,
+  type IncomingSnapshot,
+  type OutgoingSnapshot,
+  type SnapshotChunk,
+  type SnapshotChunkAck,
   type Snapshot,
-  afterPiece,
-  nextPiece,
-  withPiece,
+  applyChunkAck,
+  nextSnapshotChunk,
+  addChunk,
 } from './snapshots.ts';
 
 /** The maximum number of unacknowledged append messages per follower. Entries that arrive meanwhile are batched. */
-const FLYING = 8;
+const MAX_IN_FLIGHT = 8;
 /** The maximum number of entries in one message. */
-const MOST = 1_000;
+const MAX_BATCH_ENTRIES = 1_000;
 
 export interface Peer {
   /** The index of the next entry to send. */
@@ -42,7 +42,7 @@ export interface Peer {
   /** The number of unacknowledged append messages. */
   flying: number;
   /** The snapshot being sent because the entries that it needs were compacted. */
-  snapshot: Leaving | null;
+  snapshot: OutgoingSnapshot | null;
 }
 
 export function newPeer(next: number, nowUs: number): Peer {
@@ -58,25 +58,29 @@ export function addPeer<P extends Peer>(s: { peers: Map<NodeId, P> }, id: NodeId
  * Returns the election timeout, randomized up to twice its value to make split votes rare. A new cluster has no leader
  * to disrupt, so its nodes start elections early, one after another.
  */
-export function patience({ config, chance, incarnation }: Waiting, neverLed: boolean): number {
+export function electionTimeout(
+  { config, chance, incarnation }: ElectionState,
+  isNewCluster: boolean,
+): number {
   const { electionUs, heartbeatUs } = config.timing;
-  if (neverLed && incarnation === 1) return (1 + config.members.indexOf(config.self)) * heartbeatUs;
+  if (isNewCluster && incarnation === 1)
+    return (1 + config.members.indexOf(config.self)) * heartbeatUs;
   return electionUs + (chance?.below(electionUs) ?? 0);
 }
 
-interface Waiting {
+interface ElectionState {
   readonly config: Config<{ readonly electionUs: number; readonly heartbeatUs: number }>;
   readonly chance: Random | null;
   readonly incarnation: number;
 }
 
 /** Reports whether the leader has heard from the node within the election timeout. It always counts itself. */
-export function isHeard({ config, peers, nowUs }: Leading, id: NodeId): boolean {
+export function isResponsive({ config, peers, nowUs }: LeaderState, id: NodeId): boolean {
   const silentUs = nowUs - (peers.get(id)?.heardUs ?? -Infinity);
   return id === config.self || silentUs < (config.timing['electionUs'] as number);
 }
 
-interface Leading {
+interface LeaderState {
   readonly config: Config;
   readonly peers: ReadonlyMap<NodeId, Peer>;
   readonly nowUs: number;
@@ -84,12 +88,12 @@ interface Leading {
 
 /** The entries that follow a log position. */
 export interface Batch {
-  readonly before: Place;
+  readonly before: LogPosition;
   readonly entries: readonly LogEntry[];
 }
 
 /** Describes what the leader can send. */
-interface Sending<M> {
+interface ReplicationSource<M> {
   readonly term: number;
   /** The index of the last entry that may be sent. */
   readonly end: number;
@@ -103,22 +107,22 @@ interface Sending<M> {
  * message. If `last`, the message sent to the previous follower, also fits this one, it is reused so that it is encoded
  * only once.
  */
-export function sendLacking<M extends Batch>(
-  s: Logged,
+export function sendMissing<M extends Batch>(
+  s: ReplicatedLog,
   to: NodeId,
   peer: Peer,
-  { term, end, make, snapshot }: Sending<M>,
+  { term, end, make, snapshot }: ReplicationSource<M>,
   last?: M,
 ): M | undefined {
   if (peer.next <= s.base.index) {
     // An unacknowledged chunk is simply sent again.
     peer.snapshot ??= { ...snapshot(), at: 0 };
-    s.out.send(to, nextPiece(peer.snapshot, term), 0);
+    s.out.send(to, nextSnapshotChunk(peer.snapshot, term), 0);
     return last;
   }
   let sent = last;
-  while (peer.next <= end && peer.flying < FLYING) {
-    if (sent?.before.index !== peer.next - 1) sent = make(batchBehind(s, peer.next - 1, end));
+  while (peer.next <= end && peer.flying < MAX_IN_FLIGHT) {
+    if (sent?.before.index !== peer.next - 1) sent = make(batchAfter(s, peer.next - 1, end));
     peer.next += sent.entries.length;
     peer.flying++;
     s.out.send(to, sent, 0);
@@ -126,33 +130,37 @@ export function sendLacking<M extends Batch>(
   return sent;
 }
 
-function batchBehind(s: Logged, index: number, end: number): Batch {
-  const entries = between(s, index, Math.min(index + MOST, end));
-  return { before: placeAt(s, index), entries };
+function batchAfter(s: ReplicatedLog, index: number, end: number): Batch {
+  const entries = entriesBetween(s, index, Math.min(index + MAX_BATCH_ENTRIES, end));
+  return { before: positionAt(s, index), entries };
 }
 
 /** Returns the position that a heartbeat expects the follower's log to contain. */
-export function beforeNext(s: Logged, { next }: Peer): Place {
-  return placeAt(s, Math.max(next - 1, s.base.index));
+export function beforeNext(s: ReplicatedLog, { next }: Peer): LogPosition {
+  return positionAt(s, Math.max(next - 1, s.base.index));
 }
 
 /** A follower's response. If `ok`, its log matches up to `index`; otherwise the leader should retry from `index`. */
-export interface Answer {
+export interface AppendResult {
   readonly ok: boolean;
   readonly index: number;
   readonly round: number;
 }
 
 /** Writes the fields that follow each protocol's own response header. */
-export function writeAnswer(w: Writer, { ok, index, round }: Answer): void {
+export function writeAppendResult(w: Writer, { ok, index, round }: AppendResult): void {
   w.bool(ok);
   w.uint(index);
   w.uint(round);
 }
 
-export function onAnswer(peer: Peer, { ok, index, round }: Answer, toEntries: boolean): void {
+export function onAppendResult(
+  peer: Peer,
+  { ok, index, round }: AppendResult,
+  hadEntries: boolean,
+): void {
   peer.round = Math.max(peer.round, round);
-  if (toEntries) peer.flying = Math.max(0, peer.flying - 1);
+  if (hadEntries) peer.flying = Math.max(0, peer.flying - 1);
   if (ok) {
     peer.match = Math.max(peer.match, index);
     peer.next = Math.max(peer.next, index + 1);
@@ -165,7 +173,7 @@ export function onAnswer(peer: Peer, { ok, index, round }: Answer, toEntries: bo
  * Checks the follower's log against `before`. Returns undefined if it matches, or else the index from which the leader
  * should retry, skipping the whole conflicting term.
  */
-export function whereItDiffers(s: Logged, before: Place): number | undefined {
+export function findConflict(s: ReplicatedLog, before: LogPosition): number | undefined {
   if (before.index < s.base.index) return undefined;
   const term = termAt(s, before.index);
   if (term === before.term) return undefined;
@@ -176,9 +184,9 @@ export function whereItDiffers(s: Logged, before: Place): number | undefined {
 }
 
 /** A batch of reads that waits for a majority to confirm that this node is still the leader. */
-interface Confirmation {
+interface PendingConfirmation {
   readonly to: NodeId;
-  readonly question: Question;
+  readonly question: ReadBatchId;
   readonly index: number;
   readonly round: number;
 }
@@ -188,7 +196,7 @@ export interface Rounds {
   round: number;
   /** The rounds that no majority has acknowledged yet, with their send times. */
   rounds: (readonly [round: number, sentUs: number])[];
-  confirmations: Confirmation[];
+  confirmations: PendingConfirmation[];
 }
 
 /**
@@ -196,18 +204,19 @@ export interface Rounds {
  * acknowledged round.
  * @param quorumValue Returns the highest value that a majority has reached, given the value of each node.
  */
-export function answerConfirmed(
-  s: Serving & Rounds & { readonly peers: ReadonlyMap<NodeId, Peer> },
-  reached: (of: (id: NodeId) => number) => number,
+export function releaseConfirmedReads(
+  s: ClientFacingState & Rounds & { readonly peers: ReadonlyMap<NodeId, Peer> },
+  quorumValue: (of: (id: NodeId) => number) => number,
 ): number | undefined {
   const { self } = s.config;
   if (s.leader !== self || s.rounds.length + s.confirmations.length === 0) return undefined;
-  const round = reached((id) => (id === self ? s.round : (s.peers.get(id)?.round ?? 0)));
-  const answered = s.rounds.findLastIndex(([number]) => number <= round);
-  const [, sentUs] = s.rounds.splice(0, answered + 1).at(-1) ?? [];
-  const sure = s.confirmations.filter((one) => one.round <= round);
-  if (sure.length > 0) s.confirmations = s.confirmations.filter((one) => one.round > round);
-  for (const { to, question, index } of sure) tell(s, to, question, index);
+  const round = quorumValue((id) => (id === self ? s.round : (s.peers.get(id)?.round ?? 0)));
+  const acknowledged = s.rounds.findLastIndex(([number]) => number <= round);
+  const [, sentUs] = s.rounds.splice(0, acknowledged + 1).at(-1) ?? [];
+  const confirmed = s.confirmations.filter((pending) => pending.round <= round);
+  if (confirmed.length > 0)
+    s.confirmations = s.confirmations.filter((pending) => pending.round > round);
+  for (const { to, question, index } of confirmed) sendReadIndex(s, to, question, index);
   return sentUs;
 }
 
@@ -215,29 +224,29 @@ export function answerConfirmed(
  * Handles a snapshot chunk acknowledgement. After `done`, replication continues from the snapshot; after `next`, the
  * next chunk may be sent.
  */
-export function onPieced(peer: Peer, m: Pieced): 'done' | 'next' | 'old' {
-  const now = afterPiece(peer.snapshot, m);
-  if (now !== 'done') return now;
+export function onChunkAck(peer: Peer, m: SnapshotChunkAck): 'done' | 'next' | 'old' {
+  const progress = applyChunkAck(peer.snapshot, m);
+  if (progress !== 'done') return progress;
   const { index } = m.place;
   Object.assign(peer, { match: Math.max(peer.match, index), next: index + 1, snapshot: null });
-  return now;
+  return progress;
 }
 
 /** Handles a snapshot chunk. `install` receives the complete snapshot and returns false if it is invalid. */
-export function onPiece<S extends Logged & { arriving: Arriving | null }>(
+export function receiveChunk<S extends ReplicatedLog & { arriving: IncomingSnapshot | null }>(
   s: S,
   from: NodeId,
-  m: Piece,
-  install: (s: S, place: Place, bytes: Uint8Array) => boolean,
+  m: SnapshotChunk,
+  install: (s: S, position: LogPosition, bytes: Uint8Array) => boolean,
 ): void {
-  const { place, of, term } = m;
-  const have = (at: number, after: number): void =>
-    s.out.send(from, { kind: 'PIECED', term, place, at }, after);
-  if (place.index <= s.commit) return have(of, 0);
-  const { arriving, whole } = withPiece(s.arriving, m);
+  const { place: position, of, term } = m;
+  const acknowledge = (at: number, after: number): void =>
+    s.out.send(from, { kind: 'PIECED', term, place: position, at }, after);
+  if (position.index <= s.commit) return acknowledge(of, 0);
+  const { arriving, whole } = addChunk(s.arriving, m);
   s.arriving = arriving;
-  if (whole === undefined) return have(arriving.at, 0);
+  if (whole === undefined) return acknowledge(arriving.at, 0);
   s.arriving = null;
-  if (install(s, place, whole)) have(of, positionOf(s, place.index));
-  else have(0, 0);
+  if (install(s, position, whole)) acknowledge(of, durableLsnFor(s, position.index));
+  else acknowledge(0, 0);
 }

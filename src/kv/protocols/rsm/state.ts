@@ -1,25 +1,28 @@
 /** The state that every log-based protocol has. */
-import type { Changing } from './changes.ts';
-import { type Turn, newClients } from './clients.ts';
-import { founders } from './members.ts';
+import type { ReconfigurableState } from './changes.ts';
+import { type StepContext, newPendingRequests } from './clients.ts';
+import { initialMembers } from './members.ts';
 import type { Rounds } from './replication.ts';
-import type { Arriving } from './snapshots.ts';
+import type { IncomingSnapshot } from './snapshots.ts';
 import { newStore } from './store.ts';
 
-export interface LogState extends Changing, Rounds {
+export interface LogState extends ReconfigurableState, Rounds {
   /** The index up to which the log is known to match the current leader's. */
   agreed: number;
-  arriving: Arriving | null;
+  arriving: IncomingSnapshot | null;
 }
 
 /** The values with which an incarnation starts. */
-export type Life<S extends LogState> = Pick<S, 'config' | 'incarnation' | 'lost' | keyof Turn>;
+export type BootContext<S extends LogState> = Pick<
+  S,
+  'config' | 'incarnation' | 'lost' | keyof StepContext
+>;
 
 /** Returns the initial state, before any records are replayed. */
-export function newLogState<S extends LogState>(life: Life<S>) {
-  const { config } = life;
+export function newLogState<S extends LogState>(boot: BootContext<S>) {
+  const { config } = boot;
   return {
-    ...life,
+    ...boot,
     leader: null,
     base: { index: 0, term: 0 },
     entries: [],
@@ -29,7 +32,7 @@ export function newLogState<S extends LogState>(life: Life<S>) {
     written: 0,
     writing: [],
     store: newStore(),
-    members: founders(config.acceptors ?? config.members),
+    members: initialMembers(config.acceptors ?? config.members),
     changed: 0,
     agreed: 0,
     arriving: null,
@@ -37,7 +40,7 @@ export function newLogState<S extends LogState>(life: Life<S>) {
     round: 0,
     rounds: [],
     confirmations: [],
-    clients: newClients(),
+    clients: newPendingRequests(),
     current: false,
     wish: null,
     outSince: 0,

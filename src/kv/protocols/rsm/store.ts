@@ -5,7 +5,7 @@
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import { readCommand, writeCommand } from '../../codec/command-codec.ts';
-import { type Form, LATIN1, UINT, list, map, struct } from '../../codec/forms.ts';
+import { type Codec, LATIN1, UINT, list, map, struct } from '../../codec/forms.ts';
 import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { evaluate } from '../evaluate.ts';
 import type { ByteMachine, Config } from '../machine.ts';
@@ -49,20 +49,20 @@ export function newStore(): Store {
  * Applies a write and returns its result. Returns undefined for a duplicate or a write from an earlier incarnation
  * (RS-2, RS-4).
  */
-export function apply(
+export function applyWrite(
   { values, sessions }: Store,
   { origin, id, done, command }: Write,
   { bugs, machine }: Pick<Config, 'bugs' | 'machine'>,
 ): Result | undefined {
   let session = sessions.get(origin.id);
-  if (session !== undefined && isOver(session, origin.inc, id) && !bugs.has('repeat-applied'))
+  if (session !== undefined && isFinished(session, origin.inc, id) && !bugs.has('repeat-applied'))
     return undefined;
   if (session?.inc !== origin.inc) {
     session = { inc: origin.inc, done: 0, carriedOut: [] };
     sessions.set(origin.id, session);
   }
-  note(session, id, done);
-  if (machine !== undefined) return applied(machine, command);
+  recordApplied(session, id, done);
+  if (machine !== undefined) return applyCustom(machine, command);
   if (command.f === 'set') {
     values.set(command.key, command.value);
     return DONE;
@@ -76,56 +76,56 @@ export function apply(
 }
 
 /** Records that `id` has been applied and that all requests up to `done` are finished. */
-function note(session: Session, id: number, done: number): void {
+function recordApplied(session: Session, id: number, done: number): void {
   const { carriedOut } = session;
   if (done > session.done) session.done = done;
   // Most requests arrive in sequence, so they need no individual record.
   if (id === session.done + 1) session.done = id;
-  if (carriedOut.length > 0) forgetOver(session);
+  if (carriedOut.length > 0) pruneSession(session);
   if (id <= session.done) return;
   let at = carriedOut.length;
   while (at > 0 && (carriedOut[at - 1] as number) > id) at--;
   carriedOut.splice(at, 0, id);
 }
 
-function forgetOver(session: Session): void {
+function pruneSession(session: Session): void {
   const { carriedOut } = session;
-  let over = 0;
-  while (over < carriedOut.length && (carriedOut[over] as number) <= session.done + 1)
-    session.done = Math.max(session.done, carriedOut[over++] as number);
-  carriedOut.splice(0, over);
+  let finished = 0;
+  while (finished < carriedOut.length && (carriedOut[finished] as number) <= session.done + 1)
+    session.done = Math.max(session.done, carriedOut[finished++] as number);
+  carriedOut.splice(0, finished);
 }
 
 /** A custom state machine's command is passed as the value of a `getset`, and its result as the old value. */
-function applied(machine: ByteMachine, command: Command): Result {
+function applyCustom(machine: ByteMachine, command: Command): Result {
   if (command.f !== 'getset') return failure('ERR', `this replica serves no "${command.f}"`);
-  return answerOf(() => machine.apply(command.value));
+  return callMachine(() => machine.apply(command.value));
 }
 
 /** Calls a custom state machine. An exception becomes an error result, which is the same on every replica. */
-export function answerOf(ask: () => Bytes): Result {
+export function callMachine(call: () => Bytes): Result {
   try {
-    return { type: 'value', value: ask() };
+    return { type: 'value', value: call() };
   } catch (thrown) {
     return failure('ERR', String((thrown as Error | undefined)?.message ?? thrown));
   }
 }
 
-export function isSame(a: Write | undefined, b: Write): boolean {
+export function isSameWrite(a: Write | undefined, b: Write): boolean {
   return a?.id === b.id && a.origin.id === b.origin.id && a.origin.inc === b.origin.inc;
 }
 
 /** Reports whether the write has been applied or can no longer be. */
-export function isCarriedOut(
+export function isApplied(
   { sessions }: Pick<Store, 'sessions'>,
   { origin, id }: Pick<Write, 'origin' | 'id'>,
 ): boolean {
   const known = sessions.get(origin.id);
-  return known !== undefined && isOver(known, origin.inc, id);
+  return known !== undefined && isFinished(known, origin.inc, id);
 }
 
-function isOver({ inc, done, carriedOut }: Session, life: number, id: number): boolean {
-  return life < inc || (life === inc && (id <= done || carriedOut.includes(id)));
+function isFinished({ inc, done, carriedOut }: Session, incarnation: number, id: number): boolean {
+  return incarnation < inc || (incarnation === inc && (id <= done || carriedOut.includes(id)));
 }
 
 const STORE = struct<Pick<Store, 'values' | 'sessions'>>({
@@ -139,10 +139,10 @@ export function writeStore(w: Writer, store: Store, machine?: ByteMachine): void
 }
 
 export function readStore(r: Reader): Store {
-  return { ...STORE.read(r), state: r.maybeKept() };
+  return { ...STORE.read(r), state: r.maybeCopiedBytes() };
 }
 
-export const WRITE: Form<Write> = {
+export const WRITE: Codec<Write> = {
   write(w, { origin, id, done, command }) {
     w.uint(origin.id);
     w.uint(origin.inc);

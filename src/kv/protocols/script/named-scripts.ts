@@ -22,28 +22,28 @@ export interface NamedScript {
 const HEAD = /^([ACFGMNPRZ]\d+[ab]?|[A-Z]{2}-\d+)(?: \(([^)]*)\))?( with the rules?\b)?/;
 
 /** Matches the command that starts a new cluster, which may be silent. */
-const BEGINS = /^(?:\. )?nodes /;
+const NODES_COMMAND = /^(?:\. )?nodes /;
 
 /** Parses the named blocks of a script file and skips the others. */
-export function namedScripts(text: string): NamedScript[] {
+export function parseNamedScripts(text: string): NamedScript[] {
   return text.split(/\n{2,}/).flatMap((block) => {
     const lines = block.split('\n');
     const comment = lines.filter((line) => line.startsWith('#')).map((line) => line.slice(2));
     const about = comment.join(' ');
-    const [, name, also, ruled] = HEAD.exec(about) ?? [];
+    const [, name, aliases, withRule] = HEAD.exec(about) ?? [];
     const commands = lines
       .slice(comment.length, lines.indexOf('----'))
       .filter((line) => line.trim() !== '');
-    if (name === undefined || !BEGINS.test(commands[0] ?? '')) return [];
-    const numbers = also === undefined ? [] : also.split(', ');
-    return [{ name, also: numbers, ruled: ruled !== undefined, about, commands }];
+    if (name === undefined || !NODES_COMMAND.test(commands[0] ?? '')) return [];
+    const numbers = aliases === undefined ? [] : aliases.split(', ');
+    return [{ name, also: numbers, ruled: withRule !== undefined, about, commands }];
   });
 }
 
 /** Removes the injected bug from a script that has no separate variant with the rule enabled. */
 export function withoutBug(script: NamedScript): NamedScript {
   const commands = script.commands.map((line) =>
-    BEGINS.test(line) ? line.replace(/ bug=\S+/, '') : line,
+    NODES_COMMAND.test(line) ? line.replace(/ bug=\S+/, '') : line,
   );
   return { ...script, ruled: true, commands };
 }

@@ -3,22 +3,22 @@ import { utf8Bytes, utf8Text } from '../../../base/encodings.ts';
 import type { Bytes, Command, Result } from '../../../base/operation.ts';
 
 /** Formats a value as quoted text, truncated to 40 characters, or as `nothing` if it is absent. */
-export function showValue(value: Bytes | null): string {
+export function formatValue(value: Bytes | null): string {
   if (value === null) return 'nothing';
   const text = utf8Text(value);
   return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 }
 
-export function showResult(result: Result): string {
+export function formatResult(result: Result): string {
   switch (result.type) {
     case 'value':
-      return showValue(result.value);
+      return formatValue(result.value);
     case 'done':
       return 'done';
     case 'integer':
       return String(result.value);
     case 'mismatch':
-      return `mismatch: found ${showValue(result.observed)}`;
+      return `mismatch: found ${formatValue(result.observed)}`;
     case 'error':
       return `${result.code} ${result.message}`;
   }
@@ -49,7 +49,7 @@ function bytes(text: string | undefined): Bytes {
 }
 
 /** Parses a duration such as `50ms`, `2s` or `10us` into microseconds. */
-export function micros(text: string | undefined): number {
+export function parseMicros(text: string | undefined): number {
   const [, number, unit] = /^(\d+)(us|ms|s)$/.exec(text ?? '') ?? [];
   if (number === undefined) throw new TypeError(`Invalid duration: ${text}`);
   return Number(number) * (unit === 's' ? 1_000_000 : unit === 'ms' ? 1000 : 1);

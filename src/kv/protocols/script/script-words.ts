@@ -3,7 +3,7 @@ import type { ProtocolEvent } from '../machine.ts';
 import type { ScriptWorld } from './script-world.ts';
 
 /** @typeParam S The state of a node. */
-export interface ScriptWords<S> {
+export interface ScriptDialect<S> {
   /**
    * Describes a node with one line per independently changing item, such as a key, its role or a log entry. A
    * transcript prints a line when it changes: `n1 k: V 0 => I 2.0`.
@@ -26,8 +26,8 @@ export interface ScriptWords<S> {
   /** Selects the timers that fire during the `run` command. By default, all do. */
   runs?(timer: string): boolean;
   /** The custom commands by name. They throw a `TypeError` on invalid arguments. */
-  readonly words?: Readonly<Record<string, ScriptWord>>;
+  readonly commands?: Readonly<Record<string, ScriptCommand>>;
 }
 
 /** Executes a script command with its arguments. */
-export type ScriptWord = (world: ScriptWorld, args: readonly string[]) => void;
+export type ScriptCommand = (world: ScriptWorld, args: readonly string[]) => void;

@@ -7,11 +7,11 @@ import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { Disk } from '../disk.ts';
 import { sameBytes } from '../../../base/memory.ts';
 import type { Config, Effects, Input, ProtocolEvent } from '../machine.ts';
-import { type Protocol, timingOf } from '../protocol.ts';
-import { showResult } from './operation-words.ts';
+import { type Protocol, scaledTiming } from '../protocol.ts';
+import { formatResult } from './operation-words.ts';
 
 /** A message in flight. */
-export interface Flight {
+export interface InFlightMessage {
   /** The unique id of this send. */
   readonly id: string;
   readonly from: NodeRef;
@@ -35,7 +35,7 @@ export interface Node {
 }
 
 /** The configuration of a scripted cluster. */
-export interface Setting {
+export interface ScriptConfig {
   readonly protocol: Protocol;
   readonly nodes: number;
   readonly bugs: ReadonlySet<string>;
@@ -48,13 +48,13 @@ export interface Setting {
 /** Observes a script's events in order. Everything between `began` and `ended` belongs to one step. */
 export interface ScriptWatcher {
   /** Called when a node boots or receives an input. `flight` is the message, if the input is one. */
-  began(node: Node, what: 'boot' | Input<unknown, unknown>, flight?: Flight): void;
-  sent(flight: Flight): void;
+  began(node: Node, input: 'boot' | Input<unknown, unknown>, flight?: InFlightMessage): void;
+  sent(flight: InFlightMessage): void;
   replied(node: Node, id: number, result: Result): void;
-  happened(node: Node, event: ProtocolEvent): void;
+  emitted(node: Node, event: ProtocolEvent): void;
   ended(node: Node): void;
   /** Called when a message is dropped. */
-  dropped(flight: Flight): void;
+  dropped(flight: InFlightMessage): void;
   crashed(node: Node): void;
   /** Called the first time that an invariant is violated. */
   broke(name: string, message: string): void;
@@ -62,13 +62,13 @@ export interface ScriptWatcher {
 
 export class ScriptWorld {
   nodes: Node[] = [];
-  flights: Flight[] = [];
+  flights: InFlightMessage[] = [];
   nowUs = 0;
   /** The transcript lines of the current command. */
   lines: string[] = [];
   /** The links that drop all messages, written as `n1>n2`. */
   readonly cut = new Set<string>();
-  #setting: Setting;
+  #scriptConfig: ScriptConfig;
   #ghost: unknown;
   readonly #broken = new Set<string>();
   #sends = 0;
@@ -76,26 +76,26 @@ export class ScriptWorld {
   readonly #watcher: ScriptWatcher | undefined;
 
   /** @param reload Whether to save and reload the state after every step. */
-  constructor(setting: Setting, reload: boolean, watcher?: ScriptWatcher) {
-    this.#setting = setting;
+  constructor(config: ScriptConfig, reload: boolean, watcher?: ScriptWatcher) {
+    this.#scriptConfig = config;
     this.#reload = reload;
     this.#watcher = watcher;
-    this.start(setting);
+    this.start(config);
   }
 
   get protocol(): Protocol {
-    return this.#setting.protocol;
+    return this.#scriptConfig.protocol;
   }
 
   /** Starts a new cluster and discards the previous one. */
-  start(setting: Setting): void {
-    this.#setting = setting;
-    this.#ghost = setting.protocol.machine.ghost.init();
+  start(config: ScriptConfig): void {
+    this.#scriptConfig = config;
+    this.#ghost = config.protocol.machine.ghost.init();
     this.flights = [];
     this.nowUs = 0;
     this.cut.clear();
     this.#broken.clear();
-    this.nodes = Array.from({ length: setting.nodes }, (_, id) => newNode(id));
+    this.nodes = Array.from({ length: config.nodes }, (_, id) => newNode(id));
     for (const node of this.nodes) this.#boot(node, 1);
   }
 
@@ -104,7 +104,7 @@ export class ScriptWorld {
     node.timers.clear();
     node.shown = new Map();
     Object.assign(node, { up: true, reborn: false });
-    node.disk.lose();
+    node.disk.dropUnsynced();
     const records = node.disk.records();
     const boot = { incarnation: inc, records, ...(former !== undefined && { former }) };
     const { machine } = this.protocol;
@@ -115,11 +115,11 @@ export class ScriptWorld {
   }
 
   /** Delivers messages until none are in flight other than those in `except`. */
-  settle(but: ReadonlySet<Flight> = new Set()): void {
+  settle(except: ReadonlySet<InFlightMessage> = new Set()): void {
     for (let i = 0; i < 10_000; i++) {
-      const next = this.flights.find((flight) => !but.has(flight));
+      const next = this.flights.find((flight) => !except.has(flight));
       if (next === undefined) return;
-      this.arrive(this.take(next));
+      this.deliver(this.take(next));
     }
   }
 
@@ -149,7 +149,7 @@ export class ScriptWorld {
     this.#watcher?.crashed(node);
     node.up = false;
     node.timers.clear();
-    node.disk.lose();
+    node.disk.dropUnsynced();
     this.flights = this.flights.filter(({ to }) => to !== nodeId(node.name));
   }
 
@@ -158,20 +158,20 @@ export class ScriptWorld {
     if (node.slow || !node.disk.startSync()) return;
     node.disk.finishSync();
     this.step(node, { kind: 'durable', lsn: node.disk.durableLsn });
-    for (const leave of node.disk.release()) leave();
+    for (const perform of node.disk.release()) perform();
   }
 
   /** Starts a new incarnation. With `sameProcess`, the previous state is passed on, which only injected bugs use. */
-  restart(node: Node, keeping: boolean): void {
-    this.#boot(node, node.inc + 1, keeping ? node.state : undefined);
+  restart(node: Node, sameProcess: boolean): void {
+    this.#boot(node, node.inc + 1, sameProcess ? node.state : undefined);
   }
 
   #config(node: Node): Config {
-    const { protocol, options, bugs, mode } = this.#setting;
+    const { protocol, options, bugs, mode } = this.#scriptConfig;
     return {
       self: nodeId(node.name) as NodeId,
       members: this.nodes.map((_, id) => id),
-      timing: timingOf(protocol),
+      timing: scaledTiming(protocol),
       options,
       bugs,
       seed: undefined,
@@ -186,22 +186,22 @@ export class ScriptWorld {
   }
 
   /** Removes a message from the network. */
-  take(flight: Flight): Flight {
+  take(flight: InFlightMessage): InFlightMessage {
     this.flights.splice(this.flights.indexOf(flight), 1);
     return flight;
   }
 
-  drop(flight: Flight): void {
+  drop(flight: InFlightMessage): void {
     this.take(flight);
     this.#watcher?.dropped(flight);
   }
 
   /** Delivers a message if its receiver is up. */
-  arrive(flight: Flight): void {
+  deliver(flight: InFlightMessage): void {
     const { from, to, message } = flight;
     const node = this.node(nodeName(to));
     if (node.up) this.step(node, { kind: 'message', from, message }, flight);
-    this.showChanges();
+    this.printChanges();
   }
 
   /** Fires an armed timer and advances the clock to its deadline. */
@@ -214,20 +214,20 @@ export class ScriptWorld {
   }
 
   /** Applies one input to a node and performs the resulting effects. */
-  step(node: Node, input: Input<unknown, unknown>, flight?: Flight): void {
+  step(node: Node, input: Input<unknown, unknown>, flight?: InFlightMessage): void {
     const { machine } = this.protocol;
     this.#watcher?.began(node, input, flight);
     machine.step(node.state, input, this.nowUs, this.#effects(node));
     this.#watcher?.ended(node);
     if (this.#reload) this.#saveAndLoad(node);
-    if (node.reborn && this.#setting.bearsAnew) this.#rebirth(node);
+    if (node.reborn && this.#scriptConfig.bearsAnew) this.#reincarnate(node);
     else this.write(node);
   }
 
   /** As in a real host, the log is synced and deferred effects are performed before the new incarnation starts. */
-  #rebirth(node: Node): void {
+  #reincarnate(node: Node): void {
     node.disk.syncAll();
-    for (const leave of node.disk.release()) leave();
+    for (const perform of node.disk.release()) perform();
     this.#boot(node, node.inc + 1, node.state);
   }
 
@@ -250,8 +250,8 @@ export class ScriptWorld {
   #effects(node: Node): Effects<unknown, unknown> {
     const { machine, script } = this.protocol;
     const { disk } = node;
-    const after = (position: number, leave: () => void): void => {
-      if (disk.passes(position, leave)) leave();
+    const after = (position: number, perform: () => void): void => {
+      if (disk.releaseOrDefer(position, perform)) perform();
     };
     return {
       send: (to, message, position = disk.lsn) =>
@@ -259,7 +259,7 @@ export class ScriptWorld {
       reply: (id, result, position = disk.lsn) =>
         after(position, () => {
           this.#watcher?.replied(node, id, result);
-          if (id > 0) this.#print(node, `responds to ${id}: ${showResult(result)}`);
+          if (id > 0) this.#print(node, `responds to ${id}: ${formatResult(result)}`);
         }),
       append: (record) => disk.append(record),
       checkpoint: (records) => disk.checkpoint(records),
@@ -276,7 +276,7 @@ export class ScriptWorld {
       },
       event: (event) => {
         machine.ghost.on(this.#ghost, nodeId(node.name) as NodeId, event);
-        this.#watcher?.happened(node, event);
+        this.#watcher?.emitted(node, event);
         const text = script.event?.(event);
         if (text !== undefined) this.#print(node, text);
       },
@@ -288,7 +288,7 @@ export class ScriptWorld {
     if (this.cut.has(`${node.name}>${nodeName(to)}`)) return;
     const from = { id: nodeId(node.name) as NodeId, inc: node.inc };
     const before = this.flights.at(-1);
-    const flight: Flight = { id: String(++this.#sends), from, to, message };
+    const flight: InFlightMessage = { id: String(++this.#sends), from, to, message };
     this.flights.push(flight);
     this.#watcher?.sent(flight);
     const last = this.lines.at(-1);
@@ -298,7 +298,7 @@ export class ScriptWorld {
   }
 
   /** Prints every node line that has changed since it was last printed. */
-  showChanges(): void {
+  printChanges(): void {
     const { script } = this.protocol;
     for (const node of this.nodes) {
       const now = script.lines(node.state);
@@ -315,7 +315,7 @@ export class ScriptWorld {
   }
 
   /** Prints every invariant that is violated for the first time. */
-  showBroken(): void {
+  printViolations(): void {
     const world = {
       nodes: this.nodes.filter((node) => node.up).map((node) => node.state),
       messages: this.flights.map((flight) => flight.message),
@@ -324,22 +324,23 @@ export class ScriptWorld {
       trueUs: (_: NodeId, us: number) => us,
     };
     for (const [name, invariant] of Object.entries(this.protocol.machine.invariants)) {
-      const wrong = invariant(world);
-      if (wrong === undefined || this.#broken.has(name)) continue;
+      const violation = invariant(world);
+      if (violation === undefined || this.#broken.has(name)) continue;
       this.#broken.add(name);
-      this.#watcher?.broke(name, wrong);
-      this.lines.push(`!! ${name}: ${wrong}`);
+      this.#watcher?.broke(name, violation);
+      this.lines.push(`!! ${name}: ${violation}`);
     }
   }
 
   /** Prints the state of every node. */
   show(key: string | undefined): void {
     const { script } = this.protocol;
-    for (const node of this.nodes) this.#print(node, node.up ? stateOf(script, node, key) : 'down');
+    for (const node of this.nodes)
+      this.#print(node, node.up ? formatNode(script, node, key) : 'down');
   }
 }
 
-function stateOf(script: Protocol['script'], { state }: Node, key: string | undefined): string {
+function formatNode(script: Protocol['script'], { state }: Node, key: string | undefined): string {
   if (script.state !== undefined) return script.state(state, key);
   const lines = [...script.lines(state)].filter(([name]) => key === undefined || name === key);
   return lines.map(([name, text]) => `${name} ${text}`).join('; ') || 'nothing';

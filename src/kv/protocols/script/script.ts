@@ -31,8 +31,13 @@
  */
 import { nodeId, nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
-import { micros, parseCommand } from './operation-words.ts';
-import { type Flight, type Node, type ScriptWatcher, ScriptWorld } from './script-world.ts';
+import { parseMicros, parseCommand } from './operation-words.ts';
+import {
+  type InFlightMessage,
+  type Node,
+  type ScriptWatcher,
+  ScriptWorld,
+} from './script-world.ts';
 
 type Commands = Readonly<Record<string, (args: readonly string[]) => void>>;
 
@@ -45,8 +50,8 @@ export class Script {
   /** @param reload Whether to save and reload the state after every step. */
   constructor(protocol: Protocol, reload = false, watcher?: ScriptWatcher) {
     this.#protocol = protocol;
-    const nothing = { nodes: 0, bugs: new Set<string>(), options: {}, bearsAnew: true };
-    this.#world = new ScriptWorld({ protocol, ...nothing }, reload, watcher);
+    const emptyConfig = { nodes: 0, bugs: new Set<string>(), options: {}, bearsAnew: true };
+    this.#world = new ScriptWorld({ protocol, ...emptyConfig }, reload, watcher);
   }
 
   /** Runs one command and returns its transcript lines. */
@@ -59,14 +64,14 @@ export class Script {
       .trim()
       .split(/\s+/);
     const command = this.#commands[word];
-    const own = world.protocol.script.words?.[word];
+    const custom = world.protocol.script.commands?.[word];
     if (nodeId(word) !== undefined) this.#request(world.node(word), args);
     else if (command !== undefined) command(args);
-    else if (own !== undefined) own(world, args);
+    else if (custom !== undefined) custom(world, args);
     else throw new TypeError(`Unknown script command: ${line}`);
-    world.showChanges();
+    world.printChanges();
     if (silent) world.lines = [];
-    world.showBroken();
+    world.printViolations();
     return world.lines;
   }
 
@@ -76,7 +81,7 @@ export class Script {
   }
 
   /** The messages in flight. */
-  get flights(): readonly Flight[] {
+  get flights(): readonly InFlightMessage[] {
     return this.#world.flights;
   }
 
@@ -90,9 +95,9 @@ export class Script {
     settle: () => this.#world.settle(),
     timer: ([name, ...timer]) => this.#world.fire(this.#world.node(name), timer.join(' ')),
     advance: ([time]) => {
-      this.#world.nowUs += micros(time);
+      this.#world.nowUs += parseMicros(time);
     },
-    run: ([time]) => this.#world.run(this.#world.nowUs + micros(time)),
+    run: ([time]) => this.#world.run(this.#world.nowUs + parseMicros(time)),
     cut: (links) => {
       for (const link of links) this.#world.cut.add(link);
     },
@@ -111,21 +116,21 @@ export class Script {
   #start(args: readonly string[]): void {
     const [count, ...rest] = args.filter((arg) => arg !== 'membership');
     const { dataPath } = this.#protocol;
-    const whole = dataPath === undefined || args.includes('membership');
+    const withMembership = dataPath === undefined || args.includes('membership');
     const pairs = rest.map((arg) => arg.split('=') as [string, string]);
-    const of = (wanted: string): string[] =>
+    const valuesOf = (wanted: string): string[] =>
       pairs.filter(([name]) => name === wanted).map(([, value]) => value);
     const options = pairs.filter(([name]) => name !== 'bug' && name !== 'mode');
-    const [mode] = of('mode');
+    const [mode] = valuesOf('mode');
     this.#requests = 0;
     this.#world.start({
-      protocol: whole ? this.#protocol : dataPath,
+      protocol: withMembership ? this.#protocol : dataPath,
       nodes: Number(count),
-      bugs: new Set(of('bug')),
+      bugs: new Set(valuesOf('bug')),
       options: Object.fromEntries(
         options.map(([name, value]) => [name, JSON.parse(value) as boolean | number]),
       ),
-      bearsAnew: whole,
+      bearsAnew: withMembership,
       ...(mode !== undefined && { mode }),
     });
   }
@@ -143,21 +148,21 @@ export class Script {
       return;
     }
     const at = rest.indexOf('within');
-    const deadlineUs = at < 0 ? Infinity : world.nowUs + micros(rest[at + 1]);
-    const asked = parseCommand(word, at < 0 ? rest : rest.slice(0, at));
-    world.step(node, { kind: 'request', id: ++this.#requests, command: asked, deadlineUs });
+    const deadlineUs = at < 0 ? Infinity : world.nowUs + parseMicros(rest[at + 1]);
+    const parsed = parseCommand(word, at < 0 ? rest : rest.slice(0, at));
+    world.step(node, { kind: 'request', id: ++this.#requests, command: parsed, deadlineUs });
   }
 
-  #pick(args: readonly string[]): Flight[] {
+  #pick(args: readonly string[]): InFlightMessage[] {
     const all = args[0] === 'all';
     const [kind = '*', from = '*', to = '*', key = '*'] = all ? args.slice(1) : args;
-    const fits = (pattern: string, is: string) => pattern === '*' || pattern === is;
+    const matches = (pattern: string, actual: string) => pattern === '*' || pattern === actual;
     const found = this.#world.flights.filter(
       (f) =>
-        fits(kind, this.#world.protocol.show(f.message).split(' ')[0] as string) &&
-        fits(from, nodeName(f.from.id)) &&
-        fits(to, nodeName(f.to)) &&
-        fits(key, (f.message as { readonly key?: string }).key ?? ''),
+        matches(kind, this.#world.protocol.show(f.message).split(' ')[0] as string) &&
+        matches(from, nodeName(f.from.id)) &&
+        matches(to, nodeName(f.to)) &&
+        matches(key, (f.message as { readonly key?: string }).key ?? ''),
     );
     if (found.length === 0) throw new TypeError(`No in-flight message matches: ${args.join(' ')}`);
     return all ? found : found.slice(0, 1);
@@ -165,7 +170,7 @@ export class Script {
 
   #deliver(args: readonly string[], keep: boolean): void {
     for (const flight of this.#pick(args))
-      this.#world.arrive(keep ? flight : this.#world.take(flight));
+      this.#world.deliver(keep ? flight : this.#world.take(flight));
   }
 }
 

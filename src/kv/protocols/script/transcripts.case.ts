@@ -8,21 +8,21 @@ import type { Protocol } from '../protocol.ts';
 import { transcribe } from './script.ts';
 
 /** @param directory The directory of scripts, with a trailing slash. */
-export function transcripts(protocol: Protocol, folder: URL): void {
-  const names = readdirSync(folder).filter((name) => name.endsWith('.txt'));
-  const define = process.env['HERMES_REWRITE'] === '1' ? writesAnew : keeps;
+export function testTranscripts(protocol: Protocol, directory: URL): void {
+  const names = readdirSync(directory).filter((name) => name.endsWith('.txt'));
+  const define = process.env['HERMES_REWRITE'] === '1' ? defineRewrite : defineChecks;
   describe.each(names)('%s', (name) => {
-    define(protocol, new URL(name, folder));
+    define(protocol, new URL(name, directory));
   });
 }
 
-function writesAnew(protocol: Protocol, path: URL): void {
+function defineRewrite(protocol: Protocol, path: URL): void {
   test('is regenerated', () => {
     writeFileSync(path, transcribe(protocol, readFileSync(path, 'utf8')));
   });
 }
 
-function keeps(protocol: Protocol, path: URL): void {
+function defineChecks(protocol: Protocol, path: URL): void {
   const text = readFileSync(path, 'utf8');
 
   test('matches its transcript', () => {
@@ -35,8 +35,8 @@ function keeps(protocol: Protocol, path: URL): void {
 
   test('never responds twice to a request', () => {
     for (const world of text.split(/^\.? ?nodes /m)) {
-      const answered = [...world.matchAll(/^n\d+ answers (\d+):/gm)].map(([, id]) => id);
-      expect(new Set(answered).size).toBe(answered.length);
+      const responded = [...world.matchAll(/^n\d+ answers (\d+):/gm)].map(([, id]) => id);
+      expect(new Set(responded).size).toBe(responded.length);
     }
   });
 }

@@ -1,6 +1,6 @@
-import { conforms } from '../protocol.case.ts';
-import { transcripts } from '../script/transcripts.case.ts';
+import { testConformance } from '../protocol.case.ts';
+import { testTranscripts } from '../script/transcripts.case.ts';
 import { solo } from './solo.ts';
 
-transcripts(solo, new URL('scripts/', import.meta.url));
-conforms(solo, { seeds: 100 });
+testTranscripts(solo, new URL('scripts/', import.meta.url));
+testConformance(solo, { seeds: 100 });

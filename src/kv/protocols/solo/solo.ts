@@ -8,25 +8,25 @@ import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Bytes, Command, Key, Result } from '../../../base/operation.ts';
 import { evaluate } from '../evaluate.ts';
 import type { Config, Effects } from '../machine.ts';
-import { COMMAND, RESULT, VALUE, messagesOf } from '../message-codec.ts';
+import { COMMAND, RESULT, VALUE, messageCodec } from '../message-codec.ts';
 import type { Protocol } from '../protocol.ts';
 import { loadPlain, savePlain } from '../saved-state.ts';
-import { showResult, showValue } from '../script/operation-words.ts';
+import { formatResult, formatValue } from '../script/operation-words.ts';
 
 /** A forwarded request, identified by its `id` and the sender's incarnation (`life`). */
-interface Ask {
+interface ForwardedRequest {
   readonly kind: 'ASK';
   readonly life: number;
   readonly id: number;
   readonly command: Command;
 }
-interface Told {
+interface ForwardedResult {
   readonly kind: 'TOLD';
   readonly life: number;
   readonly id: number;
   readonly result: Result;
 }
-type Message = Ask | Told;
+type Message = ForwardedRequest | ForwardedResult;
 
 /** The log record of a request, from which a restart recovers both the value and the result. */
 interface Record {
@@ -46,8 +46,8 @@ interface Solo {
   readonly open: Map<number, { readonly command: Command; readonly deadlineUs: number }>;
 }
 
-const HOLDER = 0;
-const AGAIN = 'again';
+const PRIMARY = 0;
+const RETRANSMIT_TIMER = 'again';
 const MAX_VALUE_BYTES = 8 * 1024 * 1024;
 
 /** Executes a request at most once, however often it is retransmitted. */
@@ -59,19 +59,19 @@ function serve(s: Solo, who: string, command: Command, out: Effects<Message, Rec
   if (before !== undefined) return before;
   const { next, result } = evaluate(command, value, MAX_VALUE_BYTES);
   const record = { who, key, value: next === undefined ? value : next, result };
-  remember(s, record);
+  applyRecord(s, record);
   out.append(record);
   return result;
 }
 
-function remember(s: Solo, { who, key, value, result }: Record): void {
+function applyRecord(s: Solo, { who, key, value, result }: Record): void {
   s.store.set(key, value);
   s.told.set(who, result);
 }
 
-function ask(s: Solo, out: Effects<Message, Record>): void {
+function retransmit(s: Solo, out: Effects<Message, Record>): void {
   for (const [id, { command }] of s.open)
-    out.send(HOLDER, { kind: 'ASK', life: s.life, id, command });
+    out.send(PRIMARY, { kind: 'ASK', life: s.life, id, command });
 }
 
 /** Fails expired requests and retransmits the others. */
@@ -82,14 +82,14 @@ function tick(s: Solo, nowUs: number, out: Effects<Message, Record>): void {
     const code = command.f === 'get' ? 'EXPIRED' : 'UNKNOWN';
     out.reply(id, { type: 'error', code, message: 'n1 did not answer in time' });
   }
-  ask(s, out);
-  arm(s, nowUs, out);
+  retransmit(s, out);
+  armTimer(s, nowUs, out);
 }
 
-function arm(s: Solo, nowUs: number, out: Effects<Message, Record>): void {
+function armTimer(s: Solo, nowUs: number, out: Effects<Message, Record>): void {
   const dueUs = [...s.open.values()].map(({ deadlineUs }) => Math.max(1, deadlineUs - nowUs));
   if (dueUs.length > 0)
-    out.setTimer(AGAIN, Math.min(s.config.timing['retransmitUs'] as number, ...dueUs));
+    out.setTimer(RETRANSMIT_TIMER, Math.min(s.config.timing['retransmitUs'] as number, ...dueUs));
 }
 
 export const solo: Protocol<Solo, Message, Record, never, null> = {
@@ -105,7 +105,7 @@ export const solo: Protocol<Solo, Message, Record, never, null> = {
         told: new Map(),
         open: new Map(),
       };
-      for (const record of records) remember(s, record);
+      for (const record of records) applyRecord(s, record);
       return s;
     },
     step(s, input, nowUs, out) {
@@ -114,15 +114,15 @@ export const solo: Protocol<Solo, Message, Record, never, null> = {
       else if (input.kind === 'request') {
         const { id, command, deadlineUs } = input;
         // Responses wait for the preceding log records by default, so no position is passed.
-        if (s.config.self === HOLDER)
-          return out.reply(id, serve(s, `${HOLDER}/${s.life}/${id}`, command, out));
+        if (s.config.self === PRIMARY)
+          return out.reply(id, serve(s, `${PRIMARY}/${s.life}/${id}`, command, out));
         s.open.set(id, { command, deadlineUs });
-        out.send(HOLDER, { kind: 'ASK', life: s.life, id, command });
-        arm(s, nowUs, out);
+        out.send(PRIMARY, { kind: 'ASK', life: s.life, id, command });
+        armTimer(s, nowUs, out);
       } else if (input.kind === 'message' && input.message.kind === 'ASK') {
         const { from, message } = input;
         const { life, id, command } = message;
-        if (s.config.self !== HOLDER) return;
+        if (s.config.self !== PRIMARY) return;
         const result = serve(s, `${from.id}/${life}/${id}`, command, out);
         out.send(from.id, { kind: 'TOLD', life, id, result });
       } else if (input.kind === 'message' && input.message.kind === 'TOLD') {
@@ -136,16 +136,16 @@ export const solo: Protocol<Solo, Message, Record, never, null> = {
       id: config.self,
       incarnation: life,
       state: 'serving',
-      role: config.self === HOLDER ? 'holder' : 'asker',
+      role: config.self === PRIMARY ? 'holder' : 'asker',
       members: config.members.map((id) => ({ id, inc: id === config.self ? life : 0 })),
-      leader: HOLDER,
+      leader: PRIMARY,
       keys: { V: store.size, all: store.size },
       counters: {},
     }),
     ghost: { init: () => null, on() {}, save: () => new Uint8Array(), load: () => null },
     invariants: {},
   },
-  messages: messagesOf<Message>({
+  messages: messageCodec<Message>({
     ASK: { life: UINT, id: UINT, command: COMMAND },
     TOLD: { life: UINT, id: UINT, result: RESULT },
   }),
@@ -162,11 +162,11 @@ export const solo: Protocol<Solo, Message, Record, never, null> = {
   hasLeader: true,
   bugs: [],
   show: (m) =>
-    m.kind === 'ASK' ? `ASK ${m.command.f} ${m.command.key}` : `TOLD ${showResult(m.result)}`,
+    m.kind === 'ASK' ? `ASK ${m.command.f} ${m.command.key}` : `TOLD ${formatResult(m.result)}`,
   peek: ({ store }, key) => ({ value: store.get(key) ?? null, ts: '0', state: 'V' }),
   script: {
-    lines: ({ store }) => new Map([...store].map(([key, value]) => [key, showValue(value)])),
-    quietTimers: [AGAIN],
+    lines: ({ store }) => new Map([...store].map(([key, value]) => [key, formatValue(value)])),
+    quietTimers: [RETRANSMIT_TIMER],
     quietMessages: [],
   },
 };

@@ -1,7 +1,7 @@
 /** The injectable bugs of ZAB. Each disables one rule, at the line that enforces it. */
 import type { BugInfo } from '../bug-info.ts';
 
-const SHOWN = { cannot: 'an election takes too many steps; a script reproduces the bug' };
+const SCRIPT_ONLY = { cannot: 'an election takes too many steps; a script reproduces the bug' };
 
 export const ZAB_BUGS: readonly BugInfo[] = [
   {
@@ -19,7 +19,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
     anomaly:
       'a node with an incomplete history wins the next election and truncates committed entries',
     smallest: '3 nodes, 1 write, 2 elections',
-    explore: SHOWN,
+    explore: SCRIPT_ONLY,
   },
   {
     name: 'serve-before-sync',
@@ -27,7 +27,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
     breaks: 'a new leader serves requests before a majority has synchronized with it',
     anomaly: 'a completed write is lost, or an uncommitted one reappears',
     smallest: '3 nodes, 2 writes, 1 leader change',
-    explore: SHOWN,
+    explore: SCRIPT_ONLY,
   },
   {
     name: 'ack-before-ready',
@@ -35,7 +35,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
     breaks: "a follower's acknowledgements count before it has adopted the new epoch",
     anomaly: 'a node with an older history wins the next election and truncates committed entries',
     smallest: '3 nodes, 1 write, 2 elections',
-    explore: SHOWN,
+    explore: SCRIPT_ONLY,
   },
   {
     name: 'sync-without-quorum',
@@ -43,7 +43,7 @@ export const ZAB_BUGS: readonly BugInfo[] = [
     breaks: 'a leader serves reads without confirming its leadership',
     anomaly: 'a stale read',
     smallest: '3 nodes, 1 write, 1 read, a partitioned leader',
-    explore: SHOWN,
+    explore: SCRIPT_ONLY,
   },
   {
     name: 'worse-history-leads',
@@ -51,6 +51,6 @@ export const ZAB_BUGS: readonly BugInfo[] = [
     breaks: 'the node with the highest id is elected, regardless of its history',
     anomaly: 'a committed entry is truncated',
     smallest: '3 nodes, 1 write, 1 leader change',
-    explore: SHOWN,
+    explore: SCRIPT_ONLY,
   },
 ];

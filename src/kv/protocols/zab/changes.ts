@@ -1,20 +1,20 @@
 /** Reconfiguration in ZAB (ZB-17). A non-voting follower is an observer and needs no configuration entry. */
 import type { Members } from '../rsm/members.ts';
 import { isVoter } from '../rsm/members.ts';
-import { ChangesOf } from '../rsm/changes.ts';
+import { Reconfiguration } from '../rsm/changes.ts';
 import { propose } from './leading.ts';
-import { look } from './looking.ts';
+import { startElection } from './looking.ts';
 import type { ZabState } from './state.ts';
 
-export const CHANGES = new ChangesOf<ZabState>({
+export const RECONFIGURATION = new Reconfiguration<ZabState>({
   // A serving leader has already committed everything from earlier epochs.
   isSettled: ({ changed, commit, members }) => changed <= commit && members.next === null,
   // New nodes connect and start following by themselves.
-  teach() {},
-  change,
+  addLearners() {},
+  change: proposeConfiguration,
 });
 
-function change(s: ZabState, members: Members): void {
+function proposeConfiguration(s: ZabState, members: Members): void {
   propose(s, [{ term: s.era as number, members }]);
 }
 
@@ -24,6 +24,7 @@ export function settleChange(s: ZabState): void {
   if (leader !== config.self || changed > commit || changed === s.settled) return;
   s.settled = changed;
   const { next: voters, epoch } = members;
-  if (voters !== null) change(s, { ...members, voters, next: null, epoch: epoch + 1 });
-  else if (!isVoter(members, config.self)) look(s);
+  if (voters !== null)
+    proposeConfiguration(s, { ...members, voters, next: null, epoch: epoch + 1 });
+  else if (!isVoter(members, config.self)) startElection(s);
 }

@@ -1,20 +1,20 @@
 /** The leader's handling of local and forwarded client requests (ZB-10, ZB-16). */
-import { ClientsOf, tell } from '../rsm/clients.ts';
-import { takeWrites } from '../rsm/member-log.ts';
-import { reached } from '../rsm/members.ts';
-import { answerConfirmed } from '../rsm/replication.ts';
-import { beat, propose } from './leading.ts';
+import { ClientHandler, sendReadIndex } from '../rsm/clients.ts';
+import { proposeWrites } from '../rsm/member-log.ts';
+import { quorumValue } from '../rsm/members.ts';
+import { releaseConfirmedReads } from '../rsm/replication.ts';
+import { broadcastHeartbeat, propose } from './leading.ts';
 import type { ZabState } from './state.ts';
 
-export const CLIENTS = new ClientsOf<ZabState>({
-  take: (s, writes, again) => takeWrites(s, writes, again, s.era as number, propose),
+export const CLIENTS = new ClientHandler<ZabState>({
+  append: (s, writes, isRetry) => proposeWrites(s, writes, isRetry, s.era as number, propose),
 
   /** ZB-16: in `sync` mode, as with ZooKeeper's sync, the leader does not confirm that it is still the leader. */
-  confirm(s, to, question) {
+  confirmRead(s, to, readRequest) {
     const { config, commit: index } = s;
     if (config.mode === 'sync' || config.bugs.has('sync-without-quorum'))
-      return tell(s, to, question, index);
-    s.confirmations.push({ to, question, index, round: beat(s) });
+      return sendReadIndex(s, to, readRequest, index);
+    s.confirmations.push({ to, question: readRequest, index, round: broadcastHeartbeat(s) });
     onConfirmed(s);
   },
 });
@@ -24,5 +24,5 @@ export const CLIENTS = new ClientsOf<ZabState>({
  * sent.
  */
 export function onConfirmed(s: ZabState): void {
-  answerConfirmed(s, (of) => reached(s.members, of));
+  releaseConfirmedReads(s, (valueOf) => quorumValue(s.members, valueOf));
 }

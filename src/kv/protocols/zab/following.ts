@@ -1,26 +1,27 @@
 /** The follower role in the discovery, synchronization and broadcast phases (ZB-4, ZB-7, ZB-9, ZB-11, ZB-13). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { lastIndex, placeAt, positionOf } from '../rsm/log.ts';
-import { takeEntries } from '../rsm/member-log.ts';
-import { onPiece, whereItDiffers } from '../rsm/replication.ts';
-import type { Piece } from '../rsm/snapshots.ts';
-import { commitTo, install } from './log.ts';
-import { look } from './looking.ts';
-import type { Era, NewLeader, Propose, Session } from './messages.ts';
+import { lastIndex, positionAt, durableLsnFor } from '../rsm/log.ts';
+import { appendBatch } from '../rsm/member-log.ts';
+import { receiveChunk, findConflict } from '../rsm/replication.ts';
+import type { SnapshotChunk } from '../rsm/snapshots.ts';
+import { commitTo, installSnapshot } from './log.ts';
+import { startElection } from './looking.ts';
+import type { NewEpoch, NewLeader, Propose, Session } from './messages.ts';
 import type { ZabState } from './state.ts';
 
-export function follow(s: ZabState, chief: NodeId): void {
+export function startFollowing(s: ZabState, chief: NodeId): void {
   s.follows++;
   Object.assign(s, { role: 'following', chief, heardUs: s.nowUs, agreed: 0, arriving: null });
-  ask(s);
+  sendFollow(s);
 }
 
-function ask(s: ZabState): void {
+function sendFollow(s: ZabState): void {
   const { chief, promised, promiseLsn } = s;
-  if (chief !== null) s.out.send(chief, { kind: 'FOLLOW', ...sessionOf(s), promised }, promiseLsn);
+  if (chief !== null)
+    s.out.send(chief, { kind: 'FOLLOW', ...currentSession(s), promised }, promiseLsn);
 }
 
-function sessionOf({ incarnation, follows }: ZabState): Session {
+function currentSession({ incarnation, follows }: ZabState): Session {
   return { life: incarnation, number: follows };
 }
 
@@ -28,12 +29,12 @@ function sessionOf({ incarnation, follows }: ZabState): Session {
  * Runs on every heartbeat. It abandons a silent leader, and otherwise repeats FOLLOW until synchronization is complete.
  */
 export function waitForLeader(s: ZabState): void {
-  if (s.nowUs - s.heardUs >= s.config.timing.electionUs) look(s);
-  else if (s.leader === null) ask(s);
+  if (s.nowUs - s.heardUs >= s.config.timing.electionUs) startElection(s);
+  else if (s.leader === null) sendFollow(s);
 }
 
 /** Records a message from the leader. Returns false if it is from another node or an earlier session. */
-function hears(s: ZabState, from: NodeRef, m: Session): boolean {
+function isCurrentSession(s: ZabState, from: NodeRef, m: Session): boolean {
   const { chief, role, incarnation, follows } = s;
   if (role !== 'following' || chief !== from.id) return false;
   if (m.life !== incarnation || m.number !== follows) return false;
@@ -42,24 +43,24 @@ function hears(s: ZabState, from: NodeRef, m: Session): boolean {
 }
 
 /** ZB-4: handles NEWEPOCH by promising not to follow any leader of an earlier epoch. */
-export function onEra(s: ZabState, from: NodeRef, m: Era): void {
+export function onNewEpoch(s: ZabState, from: NodeRef, m: NewEpoch): void {
   const { epoch } = m;
-  if (!hears(s, from, m) || epoch < s.promised) return;
+  if (!isCurrentSession(s, from, m) || epoch < s.promised) return;
   const { epoch: of } = s;
   if (epoch > s.promised) {
     Object.assign(s, { promised: epoch, promisedTo: { id: from.id, life: from.inc } });
     s.promiseLsn = s.out.append({ kind: 'promised', epoch });
-    if (s.config.bugs.has('epoch-first')) takeEpoch(s, epoch);
+    if (s.config.bugs.has('epoch-first')) adoptEpoch(s, epoch);
   }
   // Two leaders may have chosen the same epoch. The acknowledgement counts only for the one that this node promised it
   // to.
   const counts = s.promisedTo?.id === from.id && s.promisedTo.life === from.inc;
-  const history = { of, last: placeAt(s, lastIndex(s)), counts };
-  const after = Math.max(s.promiseLsn, positionOf(s, lastIndex(s)));
-  s.out.send(from.id, { kind: 'EPOCHOK', ...sessionOf(s), epoch, ...history }, after);
+  const history = { of, last: positionAt(s, lastIndex(s)), counts };
+  const after = Math.max(s.promiseLsn, durableLsnFor(s, lastIndex(s)));
+  s.out.send(from.id, { kind: 'EPOCHOK', ...currentSession(s), epoch, ...history }, after);
 }
 
-function takeEpoch(s: ZabState, epoch: number): void {
+function adoptEpoch(s: ZabState, epoch: number): void {
   s.epoch = epoch;
   s.epochLsn = s.out.append({ kind: 'epoch', epoch });
 }
@@ -67,22 +68,22 @@ function takeEpoch(s: ZabState, epoch: number): void {
 /** ZB-7: adopts the new epoch, which is persisted only after the leader's whole history. */
 export function onNewLeader(s: ZabState, from: NodeRef, m: NewLeader): void {
   const { epoch } = m;
-  if (!hears(s, from, m) || epoch !== s.promised) return;
-  if (s.epoch !== epoch) takeEpoch(s, epoch);
+  if (!isCurrentSession(s, from, m) || epoch !== s.promised) return;
+  if (s.epoch !== epoch) adoptEpoch(s, epoch);
   const after = s.config.bugs.has('ready-before-disk') ? 0 : s.epochLsn;
-  s.out.send(from.id, { kind: 'READY', ...sessionOf(s), epoch }, after);
+  s.out.send(from.id, { kind: 'READY', ...currentSession(s), epoch }, after);
 }
 
 /** ZB-11 (ZB-9, ZB-13): accepts the leader's proposals from the point where the two histories diverge. */
 export function onPropose(s: ZabState, from: NodeRef, m: Propose): void {
   const { epoch, before, round } = m;
-  if (!hears(s, from, m) || epoch !== s.promised) return;
+  if (!isCurrentSession(s, from, m) || epoch !== s.promised) return;
   const kind = m.kind === 'PROPOSE' ? 'ACK' : 'HEARD';
-  const say = (ok: boolean, index: number, after: number): void =>
-    s.out.send(from.id, { kind, ...sessionOf(s), epoch, ok, index, round }, after);
-  const differs = whereItDiffers(s, before);
-  if (differs !== undefined) return say(false, differs, 0);
-  const last = takeEntries(s, m);
+  const respond = (ok: boolean, index: number, after: number): void =>
+    s.out.send(from.id, { kind, ...currentSession(s), epoch, ok, index, round }, after);
+  const conflictIndex = findConflict(s, before);
+  if (conflictIndex !== undefined) return respond(false, conflictIndex, 0);
+  const last = appendBatch(s, m);
   s.agreed = Math.max(s.agreed, last);
   if (m.up) {
     s.leader = s.chief;
@@ -90,11 +91,11 @@ export function onPropose(s: ZabState, from: NodeRef, m: Propose): void {
     s.current ||= s.commit >= m.commit;
   }
   const isEarly = s.config.bugs.has('ready-before-disk') && !m.up;
-  say(true, last, isEarly ? 0 : positionOf(s, last));
+  respond(true, last, isEarly ? 0 : durableLsnFor(s, last));
 }
 
-export function onPieceOf(s: ZabState, from: NodeRef, m: Piece): void {
+export function onSnapshotChunk(s: ZabState, from: NodeRef, m: SnapshotChunk): void {
   if (s.role !== 'following' || s.chief !== from.id || m.term !== s.promised) return;
   s.heardUs = s.nowUs;
-  onPiece(s, from.id, m, install);
+  receiveChunk(s, from.id, m, installSnapshot);
 }

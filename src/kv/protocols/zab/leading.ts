@@ -8,57 +8,57 @@ import {
   type Batch,
   addPeer,
   beforeNext,
-  isHeard,
+  isResponsive,
   newPeer,
-  onAnswer,
-  onPieced,
-  sendLacking,
+  onAppendResult,
+  onChunkAck,
+  sendMissing,
 } from '../rsm/replication.ts';
-import type { Pieced } from '../rsm/snapshots.ts';
-import { keep } from '../rsm/member-log.ts';
-import { isMajority, reached } from '../rsm/members.ts';
-import { commitTo, snapshotOf } from './log.ts';
-import { isBetter, look, ownVote } from './looking.ts';
-import type { Ack, EraOk, Follow, Propose, Ready, Session } from './messages.ts';
+import type { SnapshotChunkAck } from '../rsm/snapshots.ts';
+import { storeEntry } from '../rsm/member-log.ts';
+import { isMajority, quorumValue } from '../rsm/members.ts';
+import { commitTo, buildSnapshot } from './log.ts';
+import { isBetter, startElection, ownVote } from './looking.ts';
+import type { Ack, AckEpoch, Follow, Propose, AckNewLeader, Session } from './messages.ts';
 import type { Follower, ZabState } from './state.ts';
 
-export function lead(s: ZabState): void {
+export function startLeading(s: ZabState): void {
   Object.assign(s, { role: 'leading', sinceUs: s.nowUs });
-  chooseEra(s);
+  chooseEpoch(s);
 }
 
 /** Handles a new or retransmitted request to follow this leader. */
 export function onFollow(s: ZabState, { id }: NodeRef, m: Follow): void {
   if (s.role !== 'leading') return;
   // The follower has promised a later epoch to a candidate that failed, so a new election is needed.
-  if (s.era !== null && m.promised > s.era) return look(s);
+  if (s.era !== null && m.promised > s.era) return startElection(s);
   const { life, number, promised } = m;
   const known = s.peers.get(id);
   if (known?.session.life === life && known.session.number === number) return;
   const session = { life, number };
   addPeer(s, id, { ...newPeer(1, s.nowUs), session, promised, phase: 'asks', counts: false });
-  if (s.era === null) chooseEra(s);
-  else sendEra(s, id);
+  if (s.era === null) chooseEpoch(s);
+  else sendNewEpoch(s, id);
 }
 
 /** ZB-3: chooses an epoch higher than any that a majority has promised. */
-function chooseEra(s: ZabState): void {
+function chooseEpoch(s: ZabState): void {
   const { self } = s.config;
   if (s.era !== null || !isMajority(s.members, (id) => id === self || s.peers.has(id))) return;
   const promises = [...s.peers.values()].map(({ promised }) => promised);
   const era = Math.max(s.promised, ...promises) + 1;
   Object.assign(s, { era, promised: era, promisedTo: { id: self, life: s.incarnation } });
   s.promiseLsn = s.out.append({ kind: 'promised', epoch: era });
-  for (const id of s.peers.keys()) sendEra(s, id);
+  for (const id of s.peers.keys()) sendNewEpoch(s, id);
 }
 
-function sendEra({ era: epoch, peers, out }: ZabState, id: NodeId): void {
+function sendNewEpoch({ era: epoch, peers, out }: ZabState, id: NodeId): void {
   const { session } = peers.get(id) as Follower;
   if (epoch !== null) out.send(id, { kind: 'EPOCH', ...session, epoch }, 0);
 }
 
 /** Records a response from a follower. Returns undefined if it belongs to another epoch or session. */
-function heard(
+function recordResponse(
   s: ZabState,
   id: NodeId,
   m: Session & { readonly epoch: number },
@@ -70,13 +70,13 @@ function heard(
   return peer;
 }
 
-export function onEraOk(s: ZabState, { id }: NodeRef, m: EraOk): void {
-  const peer = heard(s, id, m);
+export function onAckEpoch(s: ZabState, { id }: NodeRef, m: AckEpoch): void {
+  const peer = recordResponse(s, id, m);
   if (peer === undefined) return;
   const { of: epoch, last, counts } = m;
   // ZB-5: a better history restarts the election, unless a majority already backs this node, which then has every
   // committed entry.
-  if (!s.chosen && isBetter(s, { epoch, last, id: -1 }, ownVote(s))) return look(s);
+  if (!s.chosen && isBetter(s, { epoch, last, id: -1 }, ownVote(s))) return startElection(s);
   if (peer.phase !== 'asks') return;
   Object.assign(peer, { phase: 'known', counts, next: Math.min(last.index, lastIndex(s)) + 1 });
   if (s.chosen) synchronise(s, id, peer);
@@ -101,13 +101,13 @@ function synchronise(s: ZabState, id: NodeId, peer: Follower): void {
 }
 
 function replicate(s: ZabState, id: NodeId, peer: Follower): void {
-  const make = (batch: Batch): Propose => ({ kind: 'PROPOSE', ...sign(s, peer), ...batch });
-  const all = { term: s.era as number, end: lastIndex(s), make, snapshot: () => snapshotOf(s) };
-  sendLacking(s, id, peer, all);
+  const make = (batch: Batch): Propose => ({ kind: 'PROPOSE', ...buildHeader(s, peer), ...batch });
+  const all = { term: s.era as number, end: lastIndex(s), make, snapshot: () => buildSnapshot(s) };
+  sendMissing(s, id, peer, all);
 }
 
 /** Builds the header of a message to a follower. ZB-9: `up` tells it that it may serve requests. */
-function sign(s: ZabState, { session, phase }: Follower) {
+function buildHeader(s: ZabState, { session, phase }: Follower) {
   const { era, commit, round, leader } = s;
   const up = leader !== null && phase === 'ready';
   return { ...session, epoch: era as number, commit, round, up };
@@ -115,39 +115,39 @@ function sign(s: ZabState, { session, phase }: Follower) {
 
 function send(s: ZabState, id: NodeId, peer: Follower, kind: 'COMMIT' | 'BEAT'): void {
   const before = beforeNext(s, peer);
-  s.out.send(id, { kind, ...sign(s, peer), before, entries: [] }, 0);
+  s.out.send(id, { kind, ...buildHeader(s, peer), before, entries: [] }, 0);
 }
 
 /** Handles a follower's acknowledgement, or its report of where the two histories diverge. */
 export function onAck(s: ZabState, { id }: NodeRef, m: Ack): void {
-  const peer = heard(s, id, m);
+  const peer = recordResponse(s, id, m);
   if (peer === undefined || !s.chosen) return;
-  onAnswer(peer, m, m.kind === 'ACK');
-  tellThatItHasAll(s, id, peer);
-  advance(s);
+  onAppendResult(peer, m, m.kind === 'ACK');
+  sendNewLeaderIfSynced(s, id, peer);
+  advanceCommit(s);
   replicate(s, id, peer);
 }
 
-function tellThatItHasAll(s: ZabState, id: NodeId, peer: Follower): void {
+function sendNewLeaderIfSynced(s: ZabState, id: NodeId, peer: Follower): void {
   if (peer.phase === 'known' && peer.match >= s.begin)
     s.out.send(id, { kind: 'NEWLEADER', ...peer.session, epoch: s.era as number }, 0);
 }
 
-export function onPiecedBy(s: ZabState, { id }: NodeRef, m: Pieced): void {
+export function onSnapshotChunkAck(s: ZabState, { id }: NodeRef, m: SnapshotChunkAck): void {
   const peer = s.peers.get(id);
   if (peer === undefined || !s.chosen || m.term !== s.era) return;
   peer.heardUs = s.nowUs;
-  if (onPieced(peer, m) === 'old') return;
-  tellThatItHasAll(s, id, peer);
+  if (onChunkAck(peer, m) === 'old') return;
+  sendNewLeaderIfSynced(s, id, peer);
   replicate(s, id, peer);
 }
 
-export function onReady(s: ZabState, { id }: NodeRef, m: Ready): void {
-  const peer = heard(s, id, m);
+export function onReady(s: ZabState, { id }: NodeRef, m: AckNewLeader): void {
+  const peer = recordResponse(s, id, m);
   if (peer === undefined || !s.chosen) return;
   peer.phase = 'ready';
   if (s.leader === null) return establish(s);
-  advance(s);
+  advanceCommit(s);
   send(s, id, peer, 'COMMIT');
 }
 
@@ -166,18 +166,18 @@ export function establish(s: ZabState): void {
 
 /** ZB-10: appends entries to the local history and sends them in parallel to all followers past discovery. */
 export function propose(s: ZabState, entries: readonly LogEntry[]): void {
-  for (const entry of entries) keep(s, lastIndex(s) + 1, entry);
+  for (const entry of entries) storeEntry(s, lastIndex(s) + 1, entry);
   for (const [id, peer] of s.peers) if (peer.phase !== 'asks') replicate(s, id, peer);
-  advance(s);
+  advanceCommit(s);
 }
 
 /** ZB-12: commits what is durable on a majority, counting only followers that have adopted the epoch. */
-export function advance(s: ZabState): void {
+export function advanceCommit(s: ZabState): void {
   const { self, bugs } = s.config;
   if (s.role !== 'leading' || s.leader === null) return;
   const counts = ({ phase }: Follower): boolean =>
     phase === 'ready' || bugs.has('ack-before-ready');
-  const index = reached(s.members, (id) => {
+  const index = quorumValue(s.members, (id) => {
     const peer = s.peers.get(id);
     return id === self ? s.written : peer !== undefined && counts(peer) ? peer.match : 0;
   });
@@ -190,7 +190,7 @@ export function advance(s: ZabState): void {
 }
 
 /** Starts a new heartbeat round and returns its number. */
-export function beat(s: ZabState): number {
+export function broadcastHeartbeat(s: ZabState): number {
   s.round++;
   s.rounds.push([s.round, s.nowUs]);
   for (const [id, peer] of s.peers) if (peer.phase !== 'asks') send(s, id, peer, 'BEAT');
@@ -198,11 +198,11 @@ export function beat(s: ZabState): number {
 }
 
 /** Runs on every heartbeat. ZB-15: a leader that has lost its majority starts a new election. */
-export function keepLeading(s: ZabState): void {
+export function onLeaderHeartbeat(s: ZabState): void {
   const isLate = s.nowUs - s.sinceUs >= s.config.timing.electionUs;
-  if (isLate && !isMajority(s.members, (id) => isHeard(s, id))) return look(s);
+  if (isLate && !isMajority(s.members, (id) => isResponsive(s, id))) return startElection(s);
   for (const [id, peer] of s.peers)
-    if (peer.phase === 'asks' || !s.chosen) sendEra(s, id);
-    else tellThatItHasAll(s, id, peer);
-  if (s.chosen) beat(s);
+    if (peer.phase === 'asks' || !s.chosen) sendNewEpoch(s, id);
+    else sendNewLeaderIfSynced(s, id, peer);
+  if (s.chosen) broadcastHeartbeat(s);
 }

@@ -1,15 +1,15 @@
 /** Leader election, which prefers the longest history of the latest epoch (ZB-1, ZB-2, ZB-14, ZB-15). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { lastIndex, placeAt } from '../rsm/log.ts';
+import { lastIndex, positionAt } from '../rsm/log.ts';
 import { membersAt } from '../rsm/member-log.ts';
-import { allOf, isMajority, isVoter } from '../rsm/members.ts';
-import type { Note, Vote } from './messages.ts';
+import { allMembers, isMajority, isVoter } from '../rsm/members.ts';
+import type { Notification, Vote } from './messages.ts';
 import type { ZabState } from './state.ts';
 
 export const HEARTBEAT = 'heartbeat';
 
 /** ZB-15: enters the LOOKING state and starts a new election round. */
-export function look(s: ZabState): void {
+export function startElection(s: ZabState): void {
   const { out, config } = s;
   if (s.role === 'leading' && s.leader !== null && out.quiet !== true)
     out.event({ type: 'steps down', detail: s.era });
@@ -24,18 +24,18 @@ export function look(s: ZabState): void {
     rounds: [],
     confirmations: [],
   });
-  beginSearch(s, s.search + 1);
-  sendNotes(s);
+  beginRound(s, s.search + 1);
+  sendNotifications(s);
   out.setTimer(HEARTBEAT, config.timing.heartbeatUs);
 }
 
-function beginSearch(s: ZabState, search: number): void {
+function beginRound(s: ZabState, search: number): void {
   const { self } = s.config;
   Object.assign(s, { search, vote: ownVote(s), votes: new Map([[self, self]]), agreedFor: 0 });
 }
 
 export function ownVote(s: ZabState): Vote {
-  return { epoch: s.epoch, last: placeAt(s, lastIndex(s)), id: s.config.self };
+  return { epoch: s.epoch, last: positionAt(s, lastIndex(s)), id: s.config.self };
 }
 
 /** Reports whether vote `a` is for a better leader than vote `b`. */
@@ -59,33 +59,37 @@ function hasVote(s: ZabState): boolean {
 /**
  * Sends this node's vote to all known nodes and to its candidate. A non-voter uses round 0, which only asks who leads.
  */
-function sendNotes(s: ZabState): void {
+function sendNotifications(s: ZabState): void {
   const { self, members } = s.config;
-  const note: Note = { kind: 'NOTE', search: hasVote(s) ? s.search : 0, vote: s.vote };
-  const all = new Set([...members, ...allOf(s.members), s.vote.id]);
-  for (const id of all) if (id !== self) s.out.send(id, note, 0);
+  const notification: Notification = {
+    kind: 'NOTE',
+    search: hasVote(s) ? s.search : 0,
+    vote: s.vote,
+  };
+  const all = new Set([...members, ...allMembers(s.members), s.vote.id]);
+  for (const id of all) if (id !== self) s.out.send(id, notification, 0);
 }
 
 /** ZB-1: handles an election notification. All nodes converge on the best known vote. */
-export function onNote(s: ZabState, { id }: NodeRef, m: Note): void {
-  if (s.chief === id && isNoLeader(s, m)) return look(s);
-  if (s.role !== 'looking') return name(s, id);
+export function onNotification(s: ZabState, { id }: NodeRef, m: Notification): void {
+  if (s.chief === id && cannotLead(s, m)) return startElection(s);
+  if (s.role !== 'looking') return reportLeader(s, id);
   // A node in an earlier round catches up with the next heartbeat.
   if (m.search < s.search || !hasVote(s)) return;
-  if (m.search > s.search) beginSearch(s, m.search);
+  if (m.search > s.search) beginRound(s, m.search);
   s.votes.set(id, m.vote.id);
   if (!isBetter(s, m.vote, s.vote)) return;
   s.vote = m.vote;
   s.votes.set(s.config.self, m.vote.id);
   s.agreedFor = 0;
-  sendNotes(s);
+  sendNotifications(s);
 }
 
 /**
  * Reports whether the followed node cannot become leader, because it is no longer a voter (ZB-17) or because its worse
  * history would make it give up every time (ZB-5).
  */
-function isNoLeader(s: ZabState, { search, vote }: Note): boolean {
+function cannotLead(s: ZabState, { search, vote }: Notification): boolean {
   return search === 0 || (s.leader === null && isBetter(s, { ...ownVote(s), id: -1 }, vote));
 }
 
@@ -93,7 +97,7 @@ function isNoLeader(s: ZabState, { search, vote }: Note): boolean {
  * ZB-14: tells a latecomer who leads. A silent leader is not named, or two nodes could keep referring each other to a
  * dead one.
  */
-function name(s: ZabState, to: NodeId): void {
+function reportLeader(s: ZabState, to: NodeId): void {
   const { role, config, leader, heardUs, nowUs, out } = s;
   const isHeard = leader !== null && nowUs - heardUs < config.timing.electionUs / 2;
   if (role === 'leading') out.send(to, { kind: 'NAMED', leader: config.self }, 0);
@@ -101,7 +105,7 @@ function name(s: ZabState, to: NodeId): void {
 }
 
 /** Counts a node that is already waiting to follow this one as a vote for it. */
-export function onWanted(s: ZabState, id: NodeId): void {
+export function onProspectiveFollower(s: ZabState, id: NodeId): void {
   const { self } = s.config;
   if (!hasVote(s)) return;
   if (s.vote.id !== self) Object.assign(s, { vote: ownVote(s), votes: new Map([[self, self]]) });
@@ -113,6 +117,6 @@ export function hasAgreed(s: ZabState): boolean {
   const isAgreed = hasVote(s) && isMajority(s.members, (id) => s.votes.get(id) === s.vote.id);
   s.agreedFor = isAgreed ? s.agreedFor + 1 : 0;
   if (s.agreedFor >= 2) return true;
-  sendNotes(s);
+  sendNotifications(s);
   return false;
 }

@@ -1,32 +1,32 @@
 /** The messages and log records of ZAB, with their text and binary formats. */
 import type { Writer } from '../../../base/bytes.ts';
-import { BOOL, type Form, UINT, list, struct } from '../../codec/forms.ts';
+import { BOOL, type Codec, UINT, list, struct } from '../../codec/forms.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
-import { messagesOf, recordsOf } from '../message-codec.ts';
+import { messageCodec, recordCodec } from '../message-codec.ts';
 import {
   type ClientMessage,
-  REQUEST_FORMS,
-  WISH_FORMS,
+  REQUEST_CODECS,
+  CHANGE_CODECS,
   isClientMessage,
-  showClientMessage,
+  formatClientMessage,
 } from '../rsm/client-messages.ts';
-import { type LogRecord, ENTRY, RECORD_FORMS, showEntries } from '../rsm/entry-codec.ts';
-import type { LogEntry, Place } from '../rsm/log.ts';
-import { type Answer, type Batch, writeAnswer } from '../rsm/replication.ts';
+import { type LogRecord, ENTRY, RECORD_CODECS, formatEntries } from '../rsm/entry-codec.ts';
+import type { LogEntry, LogPosition } from '../rsm/log.ts';
+import { type AppendResult, type Batch, writeAppendResult } from '../rsm/replication.ts';
 import {
-  type Piece,
-  type Pieced,
-  PIECE_FORMS,
-  PLACE,
-  showPieces,
-  showPlace,
+  type SnapshotChunk,
+  type SnapshotChunkAck,
+  CHUNK_CODECS,
+  POSITION,
+  formatChunkMessage,
+  formatPosition,
 } from '../rsm/snapshots.ts';
 
 /** A vote for node `id`, with the epoch and last entry of that node's history. */
 export interface Vote {
   readonly epoch: number;
-  readonly last: Place;
+  readonly last: LogPosition;
   readonly id: NodeId;
 }
 
@@ -37,58 +37,58 @@ export interface Session {
 }
 
 /** An election notification, which carries the sender's round and vote. */
-export interface Note {
+export interface Notification {
   readonly kind: 'NOTE';
   readonly search: number;
   readonly vote: Vote;
 }
 /** Tells a node in the LOOKING state who the leader is. */
-export interface Named {
+export interface LeaderHint {
   readonly kind: 'NAMED';
   readonly leader: NodeId;
 }
 /** Asks to follow the receiver (CEPOCH in the paper). */
 export type Follow = Session & { readonly kind: 'FOLLOW'; readonly promised: number };
-interface OfEpoch extends Session {
+interface EpochHeader extends Session {
   readonly epoch: number;
 }
 /** Proposes a new epoch (NEWEPOCH in the paper). */
-export type Era = OfEpoch & { readonly kind: 'EPOCH' };
+export type NewEpoch = EpochHeader & { readonly kind: 'EPOCH' };
 /**
  * Acknowledges an epoch and reports the follower's history (ACK-E). `counts` is set if the promise was made to this
  * leader.
  */
-export type EraOk = OfEpoch & {
+export type AckEpoch = EpochHeader & {
   readonly kind: 'EPOCHOK';
   readonly of: number;
-  readonly last: Place;
+  readonly last: LogPosition;
   readonly counts: boolean;
 };
 /** Tells a synchronized follower to adopt the epoch. */
-export type NewLeader = OfEpoch & { readonly kind: 'NEWLEADER' };
-export type Ready = OfEpoch & { readonly kind: 'READY' };
+export type NewLeader = EpochHeader & { readonly kind: 'NEWLEADER' };
+export type AckNewLeader = EpochHeader & { readonly kind: 'READY' };
 /** `COMMIT` and `BEAT` carry no entries. `up` is set once the leader is serving. */
-export type Propose = OfEpoch &
+export type Propose = EpochHeader &
   Batch & {
     readonly kind: 'PROPOSE' | 'COMMIT' | 'BEAT';
     readonly commit: number;
     readonly round: number;
     readonly up: boolean;
   };
-export type Ack = OfEpoch & Answer & { readonly kind: 'ACK' | 'HEARD' };
+export type Ack = EpochHeader & AppendResult & { readonly kind: 'ACK' | 'HEARD' };
 
 export type ZabMessage =
-  | Note
-  | Named
+  | Notification
+  | LeaderHint
   | Follow
-  | Era
-  | EraOk
+  | NewEpoch
+  | AckEpoch
   | NewLeader
-  | Ready
+  | AckNewLeader
   | Propose
   | Ack
-  | Piece
-  | Pieced
+  | SnapshotChunk
+  | SnapshotChunkAck
   | ClientMessage;
 
 export type ZabRecord =
@@ -96,11 +96,11 @@ export type ZabRecord =
   /** An entry record truncates a conflicting entry at its index and all later entries. */
   | LogRecord;
 
-export function showZabMessage(m: ZabMessage): string {
-  if (isClientMessage(m)) return showClientMessage(m);
+export function formatZabMessage(m: ZabMessage): string {
+  if (isClientMessage(m)) return formatClientMessage(m);
   switch (m.kind) {
     case 'NOTE':
-      return `NOTE ${nodeName(m.vote.id)} with ${showPlace(m.vote.last)} of epoch ${m.vote.epoch}`;
+      return `NOTE ${nodeName(m.vote.id)} with ${formatPosition(m.vote.last)} of epoch ${m.vote.epoch}`;
     case 'NAMED':
       return `NAMED ${nodeName(m.leader)}`;
     case 'FOLLOW':
@@ -110,9 +110,9 @@ export function showZabMessage(m: ZabMessage): string {
     case 'READY':
       return `${m.kind} ${m.epoch}`;
     case 'EPOCHOK':
-      return `EPOCHOK ${m.epoch} with ${showPlace(m.last)} of epoch ${m.of}${m.counts ? '' : ', does not count'}`;
+      return `EPOCHOK ${m.epoch} with ${formatPosition(m.last)} of epoch ${m.of}${m.counts ? '' : ', does not count'}`;
     case 'PROPOSE':
-      return `PROPOSE ${showEntries(m.before, m.entries)}`;
+      return `PROPOSE ${formatEntries(m.before, m.entries)}`;
     case 'COMMIT':
     case 'BEAT':
       return `${m.kind} ${m.commit}`;
@@ -121,28 +121,28 @@ export function showZabMessage(m: ZabMessage): string {
       return `${m.kind} ${m.ok ? `up to ${m.index}` : `no, from ${m.index}`}`;
     case 'PIECE':
     case 'PIECED':
-      return showPieces(m);
+      return formatChunkMessage(m);
   }
 }
 
 /** The maximum number of entries in one message. */
-const MOST = 100_000;
+const MAX_ENTRIES = 100_000;
 
 const SESSION = { life: UINT, number: UINT };
-const OF_EPOCH = { ...SESSION, epoch: UINT };
-const ENTRIES: Form<readonly LogEntry[]> = list(ENTRY, MOST);
+const EPOCH_HEADER = { ...SESSION, epoch: UINT };
+const ENTRIES: Codec<readonly LogEntry[]> = list(ENTRY, MAX_ENTRIES);
 
-function writeEpoch(w: Writer, { life, number, epoch }: OfEpoch): void {
+function writeEpoch(w: Writer, { life, number, epoch }: EpochHeader): void {
   w.uint(life);
   w.uint(number);
   w.uint(epoch);
 }
 
-function proposeAs(kind: Propose['kind']): Form<Propose> {
+function proposeCodec(kind: Propose['kind']): Codec<Propose> {
   return {
     write(w, m) {
       writeEpoch(w, m);
-      PLACE.write(w, m.before);
+      POSITION.write(w, m.before);
       ENTRIES.write(w, m.entries);
       w.uint(m.commit);
       w.uint(m.round);
@@ -153,7 +153,7 @@ function proposeAs(kind: Propose['kind']): Form<Propose> {
       life: r.uint(),
       number: r.uint(),
       epoch: r.uint(),
-      before: PLACE.read(r),
+      before: POSITION.read(r),
       entries: ENTRIES.read(r),
       commit: r.uint(),
       round: r.uint(),
@@ -162,11 +162,11 @@ function proposeAs(kind: Propose['kind']): Form<Propose> {
   };
 }
 
-function ackAs(kind: Ack['kind']): Form<Ack> {
+function ackCodec(kind: Ack['kind']): Codec<Ack> {
   return {
     write(w, m) {
       writeEpoch(w, m);
-      writeAnswer(w, m);
+      writeAppendResult(w, m);
     },
     read(r) {
       const [life, number, epoch] = [r.uint(), r.uint(), r.uint()];
@@ -175,26 +175,26 @@ function ackAs(kind: Ack['kind']): Form<Ack> {
   };
 }
 
-export const zabMessages = messagesOf<ZabMessage>({
-  NOTE: { search: UINT, vote: struct<Vote>({ epoch: UINT, last: PLACE, id: UINT }) },
+export const zabMessages = messageCodec<ZabMessage>({
+  NOTE: { search: UINT, vote: struct<Vote>({ epoch: UINT, last: POSITION, id: UINT }) },
   NAMED: { leader: UINT },
   FOLLOW: { ...SESSION, promised: UINT },
-  EPOCH: OF_EPOCH,
-  EPOCHOK: { ...OF_EPOCH, of: UINT, last: PLACE, counts: BOOL },
-  NEWLEADER: OF_EPOCH,
-  READY: OF_EPOCH,
-  PROPOSE: proposeAs('PROPOSE'),
-  COMMIT: proposeAs('COMMIT'),
-  BEAT: proposeAs('BEAT'),
-  ACK: ackAs('ACK'),
-  HEARD: ackAs('HEARD'),
-  ...PIECE_FORMS,
-  ...REQUEST_FORMS,
-  ...WISH_FORMS,
+  EPOCH: EPOCH_HEADER,
+  EPOCHOK: { ...EPOCH_HEADER, of: UINT, last: POSITION, counts: BOOL },
+  NEWLEADER: EPOCH_HEADER,
+  READY: EPOCH_HEADER,
+  PROPOSE: proposeCodec('PROPOSE'),
+  COMMIT: proposeCodec('COMMIT'),
+  BEAT: proposeCodec('BEAT'),
+  ACK: ackCodec('ACK'),
+  HEARD: ackCodec('HEARD'),
+  ...CHUNK_CODECS,
+  ...REQUEST_CODECS,
+  ...CHANGE_CODECS,
 });
 
-export const zabRecords = recordsOf<ZabRecord>({
+export const zabRecords = recordCodec<ZabRecord>({
   promised: { epoch: UINT },
   epoch: { epoch: UINT },
-  ...RECORD_FORMS,
+  ...RECORD_CODECS,
 });

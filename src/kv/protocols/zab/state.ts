@@ -3,7 +3,7 @@ import type { NodeId } from '../../../base/operation.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { MemberLog } from '../rsm/member-log.ts';
 import type { Peer } from '../rsm/replication.ts';
-import { type Life, type LogState, newLogState } from '../rsm/state.ts';
+import { type BootContext, type LogState, newLogState } from '../rsm/state.ts';
 import type { Session, Vote, ZabMessage, ZabRecord } from './messages.ts';
 import type { ZabTiming } from './timing.ts';
 
@@ -61,8 +61,8 @@ export interface ZabState extends MemberLog, LogState {
   settled: number;
 }
 
-export function newState(life: Life<ZabState>): ZabState {
-  const state = newLogState<ZabState>(life);
+export function newState(boot: BootContext<ZabState>): ZabState {
+  const state = newLogState<ZabState>(boot);
   return {
     ...state,
     baseMembers: state.members,
@@ -73,7 +73,7 @@ export function newState(life: Life<ZabState>): ZabState {
     epochLsn: 0,
     role: 'looking',
     search: 0,
-    vote: { epoch: 0, last: state.base, id: life.config.self },
+    vote: { epoch: 0, last: state.base, id: boot.config.self },
     votes: new Map(),
     agreedFor: 0,
     chief: null,

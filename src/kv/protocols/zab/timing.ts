@@ -1,5 +1,5 @@
 /** The timing parameters of ZAB. */
-import type { Duration } from '../protocol.ts';
+import type { TimingParameter } from '../protocol.ts';
 
 export const ZAB_TIMING = {
   heartbeatUs: {
@@ -11,6 +11,6 @@ export const ZAB_TIMING = {
     about: 'time without contact after which a node starts a new election',
   },
   retransmitUs: { us: 100_000, about: 'time before a request to the leader is retransmitted' },
-} as const satisfies Readonly<Record<string, Duration>>;
+} as const satisfies Readonly<Record<string, TimingParameter>>;
 
 export type ZabTiming = Readonly<Record<keyof typeof ZAB_TIMING, number>>;

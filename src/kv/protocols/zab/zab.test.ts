@@ -1,7 +1,7 @@
 /** Runs the ZAB scripts and the protocol conformance suite. */
-import { conforms } from '../protocol.case.ts';
-import { transcripts } from '../script/transcripts.case.ts';
+import { testConformance } from '../protocol.case.ts';
+import { testTranscripts } from '../script/transcripts.case.ts';
 import { zab } from './zab.ts';
 
-transcripts(zab, new URL('scripts/', import.meta.url));
-conforms(zab);
+testTranscripts(zab, new URL('scripts/', import.meta.url));
+testConformance(zab);

@@ -2,17 +2,17 @@
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
 import type { MemberCommand } from '../rsm/changes.ts';
-import { showEntry } from '../rsm/entry-codec.ts';
+import { formatEntry } from '../rsm/entry-codec.ts';
 import type { LogGhost } from '../rsm/invariants.ts';
-import { ledFromStart } from '../rsm/led-model.ts';
+import { modelWithLeader } from '../rsm/led-model.ts';
 import {
   COMPACT,
-  CONFIRMED,
-  LOCAL,
+  CONFIRMED_READS,
+  LOCAL_READS,
   LOG_PROTOCOL,
   LOG_QUIET,
-  linesOf,
-  newsOfLeaders,
+  transcriptLines,
+  leaderAnnotations,
 } from '../rsm/protocol.ts';
 import { ZAB_BUGS } from './bugs.ts';
 import { zabMachine } from './machine.ts';
@@ -20,7 +20,7 @@ import { HEARTBEAT } from './looking.ts';
 import {
   type ZabMessage,
   type ZabRecord,
-  showZabMessage,
+  formatZabMessage,
   zabMessages,
   zabRecords,
 } from './messages.ts';
@@ -38,25 +38,28 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
   timing: ZAB_TIMING,
   options: { compact: COMPACT },
   modes: [
-    CONFIRMED,
+    CONFIRMED_READS,
     {
       name: 'sync',
       promises: ['session-guarantees'],
       about:
         "ZooKeeper's sync before each read: the leader responds without confirming its leadership",
     },
-    { ...LOCAL, about: "ZooKeeper's default reads: the node's local state, which may be stale" },
+    {
+      ...LOCAL_READS,
+      about: "ZooKeeper's default reads: the node's local state, which may be stale",
+    },
   ],
   survives: { data: 'disk', clocks: 'free' },
   bugs: ZAB_BUGS,
-  show: showZabMessage,
-  ...newsOfLeaders('epoch', 'looking'),
+  show: formatZabMessage,
+  ...leaderAnnotations('epoch', 'looking'),
   script: {
     lines: (s) =>
       new Map([
-        ['role', roleOf(s)],
+        ['role', describeRole(s)],
         ['history', `of epoch ${s.epoch}`],
-        ...linesOf(s, 'log', 'committed', (entry) => `${entry.term} ${showEntry(entry)}`),
+        ...transcriptLines(s, 'log', 'committed', (entry) => `${entry.term} ${formatEntry(entry)}`),
       ]),
     ...LOG_QUIET,
   },
@@ -64,8 +67,8 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
     of(bounds) {
       const nodes = Array.from({ length: bounds.nodes }, (_, node) => node);
       const rounds = Array.from({ length: ELECTED_AFTER }, () => nodes).flat();
-      const turns = rounds.map((node) => [node, HEARTBEAT] as const);
-      return ledFromStart(zab, bounds, HEARTBEAT, {}, turns);
+      const firings = rounds.map((node) => [node, HEARTBEAT] as const);
+      return modelWithLeader(zab, bounds, HEARTBEAT, {}, firings);
     },
   },
 };
@@ -73,7 +76,7 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
 /** The number of heartbeat rounds after which a leader is established. */
 const ELECTED_AFTER = 6;
 
-function roleOf({ role, leader, chief, era }: ZabState): string {
+function describeRole({ role, leader, chief, era }: ZabState): string {
   if (role === 'looking' || chief === null) {
     if (role === 'looking') return 'looking for a leader';
     return leader === null ? 'prospective leader' : `leader in epoch ${era ?? 0}`;

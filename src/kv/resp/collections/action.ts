@@ -1,7 +1,7 @@
 /** The interface of collection commands, and their shared argument parsers and reply builders. */
 import { latin1Text } from '../../../base/encodings.ts';
-import { int64Of } from '../../../base/int64.ts';
-import { keep } from '../../../base/memory.ts';
+import { parseInt64 } from '../../../base/int64.ts';
+import { copyBytes } from '../../../base/memory.ts';
 import type { Bytes } from '../../../base/operation.ts';
 import type { Reply, RespVersion } from '../../../harness/wire/resp.ts';
 import type { Entries } from './entries.ts';
@@ -10,7 +10,7 @@ import type { Entries } from './entries.ts';
  * The nondeterministic inputs of a command. They are replicated with the edit so that every replica gets the same
  * result.
  */
-export interface Circumstances {
+export interface CommandContext {
   readonly version: RespVersion;
   /** The Unix time in milliseconds at the replica that received the command. */
   readonly nowMs: number;
@@ -28,14 +28,14 @@ export interface Action {
    * Executes the command with the arguments that follow the key. It must reject invalid input before it changes
    * anything.
    */
-  run(entries: Entries, args: readonly Bytes[], circumstances: Circumstances): Reply;
+  run(entries: Entries, args: readonly Bytes[], context: CommandContext): Reply;
 }
 
 /** Actions by lower-case command name. */
 export type Actions = Readonly<Record<string, Action>>;
 
 /** The error that an action throws. Its message becomes the text of an `ERR` reply. */
-export class Refusal extends Error {}
+export class CommandError extends Error {}
 
 export const NIL: Reply = { type: 'null' };
 
@@ -51,30 +51,31 @@ export function array(values: readonly Bytes[], type: 'array' | 'set' = 'array')
   return { type, items: values.map(bulk) };
 }
 
-export function wrongArguments(name: string): Refusal {
-  return new Refusal(`wrong number of arguments for '${name}' command`);
+export function wrongArguments(name: string): CommandError {
+  return new CommandError(`wrong number of arguments for '${name}' command`);
 }
 
-export function wordOf(arg: Bytes | undefined): string {
+export function lowerCaseArg(arg: Bytes | undefined): string {
   return arg === undefined ? '' : latin1Text(arg).toLowerCase();
 }
 
-export function integerOf(arg: Bytes | undefined): bigint {
-  const number = arg === undefined ? undefined : int64Of(arg);
-  if (number === undefined) throw new Refusal('value is not an integer or out of range');
+export function parseIntegerArg(arg: Bytes | undefined): bigint {
+  const number = arg === undefined ? undefined : parseInt64(arg);
+  if (number === undefined) throw new CommandError('value is not an integer or out of range');
   return number;
 }
 
 /** A larger reply might not fit into a frame between replicas. */
-const MOST_POPPED = 100_000;
+const MAX_POP_COUNT = 100_000;
 
 /** Parses the optional count of a pop command. Without a count, the reply is a single element rather than an array. */
-export function countOf(args: readonly Bytes[]): number | undefined {
-  if (args.length > 1) throw new Refusal('syntax error');
+export function parsePopCount(args: readonly Bytes[]): number | undefined {
+  if (args.length > 1) throw new CommandError('syntax error');
   if (args[0] === undefined) return undefined;
-  const count = int64Of(args[0]) ?? -1;
-  if (count < 0) throw new Refusal('value is out of range, must be positive');
-  if (count > MOST_POPPED) throw new Refusal(`at most ${MOST_POPPED} are popped at once here`);
+  const count = parseInt64(args[0]) ?? -1;
+  if (count < 0) throw new CommandError('value is out of range, must be positive');
+  if (count > MAX_POP_COUNT)
+    throw new CommandError(`at most ${MAX_POP_COUNT} are popped at once here`);
   return Number(count);
 }
 
@@ -82,16 +83,16 @@ export function countOf(args: readonly Bytes[]): number | undefined {
  * Converts inclusive `start stop` indexes, which count from the end if negative, into a range `[from, to)` within
  * `count`.
  */
-export function rangeOf(args: readonly Bytes[], count: number): [from: number, to: number] {
-  const place = (arg: Bytes | undefined): number => {
-    const index = Number(integerOf(arg));
+export function parseRange(args: readonly Bytes[], count: number): [from: number, to: number] {
+  const resolveIndex = (arg: Bytes | undefined): number => {
+    const index = Number(parseIntegerArg(arg));
     return index < 0 ? index + count : index;
   };
-  const from = Math.min(Math.max(0, place(args[0])), count);
-  return [from, Math.max(from, Math.min(place(args[1]) + 1, count))];
+  const from = Math.min(Math.max(0, resolveIndex(args[0])), count);
+  return [from, Math.max(from, Math.min(resolveIndex(args[1]) + 1, count))];
 }
 
-export function pairsOf(items: readonly Bytes[]): (readonly [Bytes, Bytes])[] {
+export function toPairs(items: readonly Bytes[]): (readonly [Bytes, Bytes])[] {
   return Array.from({ length: items.length / 2 }, (_, i) => [
     items[2 * i] as Bytes,
     items[2 * i + 1] as Bytes,
@@ -99,19 +100,19 @@ export function pairsOf(items: readonly Bytes[]): (readonly [Bytes, Bytes])[] {
 }
 
 /** Removes `count` entries and returns copies of them. */
-export function cut(entries: Entries, from: number, count: number): Bytes[] {
-  const taken = entries.slice(from, from + count).map((entry) => keep(entry));
+export function takeEntries(entries: Entries, from: number, count: number): Bytes[] {
+  const taken = entries.slice(from, from + count).map((entry) => copyBytes(entry));
   entries.splice(from, count);
   return taken;
 }
 
 /** Defines a command that returns the size of a collection with `width` entries per element. */
-export function counting(summary: string, width = 1): Action {
+export function sizeAction(summary: string, width = 1): Action {
   return { arity: 2, does: 'reads', summary, run: ({ count }) => integer(count / width) };
 }
 
 /** Defines a command that tests whether an element exists, by the first of its `width` entries. */
-export function having(summary: string, width = 1): Action {
+export function existsAction(summary: string, width = 1): Action {
   return {
     arity: 3,
     does: 'reads',
@@ -121,7 +122,7 @@ export function having(summary: string, width = 1): Action {
 }
 
 /** Defines a command that removes elements by name. */
-export function removing(summary: string, width = 1): Action {
+export function removeAction(summary: string, width = 1): Action {
   return {
     arity: -3,
     does: 'removes',

@@ -3,9 +3,9 @@
  * string commands: each is either a read of the value or an edit (`edits.ts`).
  */
 import type { Bytes } from '../../../base/operation.ts';
-import { type Kind, kindOf, WRONG_KIND } from '../../codec/value-kind.ts';
-import { errorOf, type Reply } from '../../../harness/wire/resp.ts';
-import { type Action, type Actions, type Circumstances, Refusal } from './action.ts';
+import { type Kind, readKind, WRONG_KIND } from '../../codec/value-kind.ts';
+import { parseErrorReply, type Reply } from '../../../harness/wire/resp.ts';
+import { type Action, type Actions, type CommandContext, CommandError } from './action.ts';
 import { Entries } from './entries.ts';
 import { HASHES } from './hashes.ts';
 import { LISTS } from './lists.ts';
@@ -36,33 +36,33 @@ export const COLLECTION_COMMANDS: ReadonlyMap<string, CollectionCommand> = new M
 export const WRONG_TYPE: Reply = { type: 'error', code: 'WRONGTYPE', message: WRONG_KIND };
 
 /** Returns the entries of a value, or undefined if it has another type. */
-export function entriesOf(kind: Kind, value: Bytes | null): Entries | undefined {
-  return value === null || kindOf(value) === kind ? new Entries(kind, value) : undefined;
+export function openEntries(kind: Kind, value: Bytes | null): Entries | undefined {
+  return value === null || readKind(value) === kind ? new Entries(kind, value) : undefined;
 }
 
 /** Executes a command and returns its reply, which may be an error. */
-export function carryOut(
+export function executeCommand(
   command: CollectionCommand,
   entries: Entries,
   args: readonly Bytes[],
-  circumstances: Circumstances,
+  context: CommandContext,
 ): Reply {
-  if (stepsOf(entries, args) > MOST_STEPS)
-    return errorOf(
+  if (estimateWork(entries, args) > MAX_WORK)
+    return parseErrorReply(
       'ERR so many members at once would hold up the replica: send them in smaller parts',
     );
   try {
-    return command.run(entries, args, circumstances);
+    return command.run(entries, args, context);
   } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
-    return errorOf(`ERR ${error.message}`);
+    if (!(error instanceof CommandError)) throw error;
+    return parseErrorReply(`ERR ${error.message}`);
   }
 }
 
 /** The work limit of about 100 ms. A replica that is busy for much longer risks being suspected as failed. */
-export const MOST_STEPS = 20_000_000;
+export const MAX_WORK = 20_000_000;
 
 /** Returns an upper bound on the entries that a command examines. Each member or field needs a linear search. */
-export function stepsOf({ kind, count }: Entries, { length }: readonly Bytes[]): number {
+export function estimateWork({ kind, count }: Entries, { length }: readonly Bytes[]): number {
   return kind === 'list' || kind === 'stream' ? 0 : length * (count + length);
 }

@@ -1,25 +1,25 @@
 import { expect, test } from 'vitest';
 import { Writer } from '../../../base/bytes.ts';
 import { utf8Bytes, utf8Text } from '../../../base/encodings.ts';
-import { joined } from '../../../base/memory.ts';
+import { concatBytes } from '../../../base/memory.ts';
 import type { Bytes } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
 import { MAX_FRAME_BYTES } from '../../../harness/wire/frames.ts';
 import { interpret } from '../resp-interpret.ts';
-import { PlainReader } from '../resp-plain.ts';
+import { FastPathReader } from '../resp-plain.ts';
 import { encodeRequest, MAX_BULK_BYTES } from '../../../harness/wire/resp.ts';
-import { applyEdits, packEdit, repliesOf } from './edits.ts';
+import { applyEdits, packEdit, splitReplies } from './edits.ts';
 
 const MAX = 8 * 1024 * 1024;
 
-function edit(line: string, nowMs = 5, chance = 0): Bytes {
+function edit(line: string, nowMs = 5, random = 0): Bytes {
   const [name = '', ...args] = line.split(' ');
-  return packEdit(name, args.map(utf8Bytes), { version: 2, nowMs, chance });
+  return packEdit(name, args.map(utf8Bytes), { version: 2, nowMs, chance: random });
 }
 
 function after(edits: readonly Bytes[], value: Bytes | null = null, maxBytes = MAX) {
-  const { next, replies } = applyEdits(joined(edits), value, maxBytes);
-  return { next, said: repliesOf(replies).map((reply) => utf8Text(reply).trim()) };
+  const { next, replies } = applyEdits(concatBytes(edits), value, maxBytes);
+  return { next, said: splitReplies(replies).map((reply) => utf8Text(reply).trim()) };
 }
 
 const members = (count: number): string => Array.from({ length: count }, (_, i) => i).join(' ');
@@ -31,13 +31,13 @@ test('a batch of edits has the same effect as applying them one by one, for any 
     const edits = Array.from({ length: 16 }, () => edit(draw.pick(lines.split(','))));
     const start = after(edits.splice(0, 2)).next ?? null;
     let value = start;
-    const said = edits.flatMap((one) => {
-      const made = after([one], value);
-      if (made.next !== undefined) value = made.next;
-      return made.said;
+    const replies = edits.flatMap((one) => {
+      const result = after([one], value);
+      if (result.next !== undefined) value = result.next;
+      return result.said;
     });
     const row = after(edits, start);
-    expect([row.next === undefined ? start : row.next, row.said]).toEqual([value, said]);
+    expect([row.next === undefined ? start : row.next, row.said]).toEqual([value, replies]);
   }
 });
 
@@ -50,15 +50,15 @@ test('edits that change nothing write nothing', () => {
 });
 
 test('stream IDs follow the clock and keep increasing when it goes back', () => {
-  const { said } = after([7, 7, 3, 9].map((nowMs) => edit('xadd * f v', nowMs)));
-  expect(said.map((reply) => reply.slice(4))).toEqual(['7-0', '7-1', '7-2', '9-0']);
+  const { said: replies } = after([7, 7, 3, 9].map((nowMs) => edit('xadd * f v', nowMs)));
+  expect(replies.map((reply) => reply.slice(4))).toEqual(['7-0', '7-1', '7-2', '9-0']);
 });
 
 test.each(['spop', 'spop 2'])('%s removes an arbitrary member and keeps the others', (line) => {
   const { next } = after([edit('sadd a b c d')]);
   const first = new Set<string | undefined>();
-  for (let chance = 0; chance < 40; chance++) {
-    const popped = after([edit(line, 0, chance), edit('spop 9')], next).said.join();
+  for (let random = 0; random < 40; random++) {
+    const popped = after([edit(line, 0, random), edit('spop 9')], next).said.join();
     expect(popped.match(/[a-d]/g)?.toSorted()).toEqual(['a', 'b', 'c', 'd']);
     first.add(/[a-d]/.exec(popped)?.[0]);
   }
@@ -66,9 +66,9 @@ test.each(['spop', 'spop 2'])('%s removes an arbitrary member and keeps the othe
 });
 
 test('a collection cannot grow beyond its limit but can still shrink', () => {
-  const { next, said } = after(Array<Bytes>(50).fill(edit('rpush abcdefgh')), null, 200);
+  const { next, said: replies } = after(Array<Bytes>(50).fill(edit('rpush abcdefgh')), null, 200);
   expect(next?.length).toBeLessThanOrEqual(200);
-  expect(said.at(-1)).toBe('-ERR a collection holds at most 200 bytes here');
+  expect(replies.at(-1)).toBe('-ERR a collection holds at most 200 bytes here');
   expect(after([edit('lpop')], next, 200).said).toEqual(['$8\r\nabcdefgh']);
 });
 
@@ -81,10 +81,15 @@ test('rejects an expensive edit or defers it to the next batch', () => {
 
 test('a value and the replies to its edits fit into one frame', () => {
   const pushes = [1, 2].map(() => edit(`rpush${` ${'x'.repeat(78)}`.repeat(50_000)}`));
-  const { next, said } = after([edit('lpop 100001'), ...pushes, edit('lpop 100000'), edit('lpop')]);
-  expect(said[0]).toBe('-ERR at most 100000 are popped at once here');
-  expect(said).toHaveLength(4);
-  expect(said.join().length + (next?.length ?? 0)).toBeLessThan(MAX_FRAME_BYTES);
+  const { next, said: replies } = after([
+    edit('lpop 100001'),
+    ...pushes,
+    edit('lpop 100000'),
+    edit('lpop'),
+  ]);
+  expect(replies[0]).toBe('-ERR at most 100000 are popped at once here');
+  expect(replies).toHaveLength(4);
+  expect(replies.join().length + (next?.length ?? 0)).toBeLessThan(MAX_FRAME_BYTES);
   const half = new Uint8Array(MAX_BULK_BYTES / 2 + 1);
   expect(interpret([utf8Bytes('rpush'), utf8Bytes('k'), half, half]).kind).toBe('error');
 });
@@ -93,10 +98,13 @@ test('never mistakes a string for a collection', () => {
   const list = after([edit('rpush a')]).next as Bytes;
   const ask = (...args: (string | Bytes)[]) =>
     interpret(args.map((arg) => (typeof arg === 'string' ? utf8Bytes(arg) : arg)));
-  const refused = { kind: 'error', message: expect.stringMatching(/mark a collection$/) as string };
+  const rejected = {
+    kind: 'error',
+    message: expect.stringMatching(/mark a collection$/) as string,
+  };
   for (const name of ['set', 'setnx', 'getset', 'mset'])
-    expect(ask(name, 'k', list)).toEqual(refused);
-  expect(new PlainReader().read(encodeRequest(['SET', 'k', list]), 0)).toBeUndefined();
+    expect(ask(name, 'k', list)).toEqual(rejected);
+  expect(new FastPathReader().read(encodeRequest(['SET', 'k', list]), 0)).toBeUndefined();
   const [get, w] = [ask('get', 'k'), new Writer()];
   if (get.kind === 'one') get.write(w, { type: 'value', value: list.subarray(0, 15) }, 2);
   expect(utf8Text(w.view())).toMatch(/^\$15\r\n/);

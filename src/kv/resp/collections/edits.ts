@@ -3,18 +3,18 @@
  * batch of their replies. Batches can be merged by concatenating them.
  */
 import { Reader, Writer } from '../../../base/bytes.ts';
-import { keep } from '../../../base/memory.ts';
+import { copyBytes } from '../../../base/memory.ts';
 import type { Bytes } from '../../../base/operation.ts';
 import { writeReply } from '../resp-write.ts';
-import { errorOf, type Reply } from '../../../harness/wire/resp.ts';
-import type { Circumstances } from './action.ts';
+import { parseErrorReply, type Reply } from '../../../harness/wire/resp.ts';
+import type { CommandContext } from './action.ts';
 import {
-  carryOut,
+  executeCommand,
   COLLECTION_COMMANDS,
   type CollectionCommand,
-  entriesOf,
-  MOST_STEPS,
-  stepsOf,
+  openEntries,
+  MAX_WORK,
+  estimateWork,
   WRONG_TYPE,
 } from './collections.ts';
 import { ENTRY_BYTES, type Entries } from './entries.ts';
@@ -26,27 +26,28 @@ import { ENTRY_BYTES, type Entries } from './entries.ts';
 const REPLY_BYTES = 512 * 1024;
 
 /** The maximum number of bytes by which an entry may exceed its argument, as with a score, a sum or an ID. */
-const SLACK = 20;
+const MAX_ENTRY_GROWTH = 20;
 
-interface Edit extends Circumstances {
+interface Edit extends CommandContext {
   readonly command: CollectionCommand;
   /** The arguments that follow the key. */
   readonly args: readonly Bytes[];
 }
 
-export function packEdit(name: string, args: readonly Bytes[], at: Circumstances): Bytes {
+export function packEdit(name: string, args: readonly Bytes[], context: CommandContext): Bytes {
   const w = new Writer(64);
   w.latin1(name);
-  for (const number of [at.version, at.nowMs, at.chance, args.length]) w.uint(number);
+  for (const number of [context.version, context.nowMs, context.chance, args.length])
+    w.uint(number);
   for (const arg of args) w.bytes(arg);
   return w.view();
 }
 
 function readEdit(r: Reader): Edit {
   const command = COLLECTION_COMMANDS.get(r.latin1()) as CollectionCommand;
-  const [version, nowMs, chance] = [r.uint() as 2 | 3, r.uint(), r.uint()];
+  const [version, nowMs, random] = [r.uint() as 2 | 3, r.uint(), r.uint()];
   const args = Array.from({ length: r.uint() }, () => r.bytes());
-  return { command, args, version, nowMs, chance };
+  return { command, args, version, nowMs, chance: random };
 }
 
 /**
@@ -54,40 +55,43 @@ function readEdit(r: Reader): Edit {
  * change nothing. `maxBytes` limits the size of the value.
  */
 export function applyEdits(
-  row: Bytes,
+  batch: Bytes,
   value: Bytes | null,
   maxBytes: number,
 ): { next: Bytes | null | undefined; replies: Bytes } {
-  const [r, replies, reply] = [new Reader(row), new Writer(256), new Writer(64)];
+  const [r, replies, reply] = [new Reader(batch), new Writer(256), new Writer(64)];
   let entries: Entries | undefined;
   let changed: Entries | undefined;
   let steps = 0;
-  while (r.at < r.end && steps < MOST_STEPS && replies.length < REPLY_BYTES) {
+  while (r.at < r.end && steps < MAX_WORK && replies.length < REPLY_BYTES) {
     const edit = readEdit(r);
     const { kind } = edit.command;
     // An emptied collection is deleted, so the key may be recreated with another type.
     if (entries === undefined || entries.count === 0)
-      entries = entriesOf(kind, changed === undefined ? value : null);
-    const fitting = entries?.kind === kind ? entries : undefined;
-    if (fitting !== undefined) steps += stepsOf(fitting, edit.args);
+      entries = openEntries(kind, changed === undefined ? value : null);
+    const matching = entries?.kind === kind ? entries : undefined;
+    if (matching !== undefined) steps += estimateWork(matching, edit.args);
     reply.reset();
-    writeReply(reply, fitting ? applyEdit(edit, fitting, maxBytes) : WRONG_TYPE, edit.version);
+    writeReply(reply, matching ? applyEdit(edit, matching, maxBytes) : WRONG_TYPE, edit.version);
     replies.bytes(reply.view());
     if (entries?.changed === true) changed = entries;
   }
-  return { next: changed?.value(), replies: keep(replies.view()) };
+  return { next: changed?.value(), replies: copyBytes(replies.view()) };
 }
 
 function applyEdit(edit: Edit, entries: Entries, maxBytes: number): Reply {
   const { command, args } = edit;
-  const most = args.reduce((sum, { length }) => sum + length + ENTRY_BYTES, entries.size + SLACK);
-  if (command.does === 'adds' && most > maxBytes)
-    return errorOf(`ERR a collection holds at most ${maxBytes} bytes here`);
-  return carryOut(command, entries, args, edit);
+  const maxSize = args.reduce(
+    (sum, { length }) => sum + length + ENTRY_BYTES,
+    entries.size + MAX_ENTRY_GROWTH,
+  );
+  if (command.does === 'adds' && maxSize > maxBytes)
+    return parseErrorReply(`ERR a collection holds at most ${maxBytes} bytes here`);
+  return executeCommand(command, entries, args, edit);
 }
 
 /** Splits the result of an `edit` into its RESP-encoded replies. */
-export function repliesOf(result: Bytes): Bytes[] {
+export function splitReplies(result: Bytes): Bytes[] {
   const r = new Reader(result);
   const replies: Bytes[] = [];
   while (r.at < r.end && !r.failed) replies.push(r.bytes());

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Bytes } from '../../../base/operation.ts';
-import { kindOf } from '../../codec/value-kind.ts';
+import { readKind } from '../../codec/value-kind.ts';
 import { Entries } from './entries.ts';
 
 const entry = fc
@@ -20,19 +20,19 @@ const hex = (bytes: Bytes): string => Buffer.from(bytes).toString('hex');
 test('behaves like an array and never mutates a value that it has returned', () => {
   const property = fc.property(fc.array(splice, { maxLength: 40, size: 'max' }), (splices) => {
     let entries = new Entries('list', null);
-    const twin: Bytes[] = [];
+    const reference: Bytes[] = [];
     const stored: [Bytes, string][] = [];
     for (const { place, removed, added, isStored } of splices) {
-      const index = place % (twin.length + 1);
-      entries.splice(index, twin.splice(index, removed, ...added).length, added);
-      const all = twin.map(hex);
+      const index = place % (reference.length + 1);
+      entries.splice(index, reference.splice(index, removed, ...added).length, added);
+      const all = reference.map(hex);
       expect(entries.slice().map(hex)).toEqual(all);
-      expect(twin.map((_, i) => hex(entries.at(i)))).toEqual(all);
+      expect(reference.map((_, i) => hex(entries.at(i)))).toEqual(all);
       for (const each of added) expect(entries.indexOf(each)).toBe(all.indexOf(hex(each)));
       if (!isStored || !entries.changed) continue;
       const value = entries.value();
-      expect(value && [kindOf(value), value.length]).toEqual(
-        twin.length === 0 ? null : ['list', entries.size],
+      expect(value && [readKind(value), value.length]).toEqual(
+        reference.length === 0 ? null : ['list', entries.size],
       );
       if (value !== null) stored.push([value, hex(value)]);
       entries = new Entries('list', value);

@@ -79,14 +79,14 @@ export class Entries {
   splice(index: number, removed: number, added: readonly Bytes[] = []): void {
     if (removed === 0 && added.length === 0) return;
     const before = this.#offset(index) - this.#start;
-    const behind = this.#end - this.#offset(index + removed);
+    const after = this.#end - this.#offset(index + removed);
     const needed = added.reduce((sum, { length }) => sum + spaceFor(length), 0);
-    const growth = before + needed + behind - (this.#end - this.#start);
-    const free = before < behind ? this.#start - HEAD_BYTES : this.#bytes.length - this.#end;
+    const growth = before + needed + after - (this.#end - this.#start);
+    const free = before < after ? this.#start - HEAD_BYTES : this.#bytes.length - this.#end;
     if (!this.changed || growth > free) this.#copy(Math.max(0, growth));
     const [start, end] = [this.#start, this.#end];
-    if (before < behind) this.#bytes.copyWithin((this.#start -= growth), start, start + before);
-    else this.#bytes.copyWithin((this.#end += growth) - behind, end - behind, end);
+    if (before < after) this.#bytes.copyWithin((this.#start -= growth), start, start + before);
+    else this.#bytes.copyWithin((this.#end += growth) - after, end - after, end);
     let at = this.#start + before;
     for (const entry of added) at = this.#put(at, entry);
     this.count += added.length - removed;

@@ -1,6 +1,6 @@
 /** Hashes are stored as alternating field and value entries. */
 import { latin1Bytes } from '../../../base/encodings.ts';
-import { int64Of } from '../../../base/int64.ts';
+import { parseInt64 } from '../../../base/int64.ts';
 import type { Bytes } from '../../../base/operation.ts';
 import type { Reply } from '../../../harness/wire/resp.ts';
 import {
@@ -8,13 +8,13 @@ import {
   type Actions,
   array,
   bulk,
-  counting,
-  having,
+  sizeAction,
+  existsAction,
   integer,
-  integerOf,
-  pairsOf,
-  Refusal,
-  removing,
+  parseIntegerArg,
+  toPairs,
+  CommandError,
+  removeAction,
   wrongArguments,
 } from './action.ts';
 import type { Entries } from './entries.ts';
@@ -27,7 +27,7 @@ export const HASHES: Actions = {
     run(hash, args) {
       if (args.length % 2 !== 0) throw wrongArguments('hset');
       const before = hash.count;
-      for (const [field, value] of pairsOf(args)) put(hash, field, value);
+      for (const [field, value] of toPairs(args)) put(hash, field, value);
       return integer((hash.count - before) / 2);
     },
   },
@@ -37,17 +37,17 @@ export const HASHES: Actions = {
     summary: 'Increments the integer value of a hash field.',
     run(hash, args) {
       const field = args[0] as Bytes;
-      const delta = integerOf(args[1]);
-      const present = int64Of(get(hash, field) ?? latin1Bytes('0'));
-      if (present === undefined) throw new Refusal('hash value is not an integer');
-      const sum = present + delta;
+      const delta = parseIntegerArg(args[1]);
+      const current = parseInt64(get(hash, field) ?? latin1Bytes('0'));
+      if (current === undefined) throw new CommandError('hash value is not an integer');
+      const sum = current + delta;
       if (BigInt.asIntN(64, sum) !== sum)
-        throw new Refusal('increment or decrement would overflow');
+        throw new CommandError('increment or decrement would overflow');
       put(hash, field, latin1Bytes(String(sum)));
       return integer(sum);
     },
   },
-  hdel: removing('Removes fields of a hash.', 2),
+  hdel: removeAction('Removes fields of a hash.', 2),
   hget: {
     arity: 3,
     does: 'reads',
@@ -60,19 +60,22 @@ export const HASHES: Actions = {
     summary: 'Returns the values of hash fields.',
     run: (hash, fields) => ({ type: 'array', items: fields.map((f) => bulk(get(hash, f))) }),
   },
-  hlen: counting('Returns the number of fields in a hash.', 2),
-  hexists: having('Determines whether a field exists in a hash.', 2),
-  hgetall: telling('the fields of a hash with their values', (pairs) => ({
+  hlen: sizeAction('Returns the number of fields in a hash.', 2),
+  hexists: existsAction('Determines whether a field exists in a hash.', 2),
+  hgetall: listingAction('the fields of a hash with their values', (pairs) => ({
     type: 'map',
     entries: pairs.map(([field, value]) => [bulk(field), bulk(value)]),
   })),
-  hkeys: telling('the fields of a hash', (pairs) => array(pairs.map(([field]) => field))),
-  hvals: telling('the values of a hash', (pairs) => array(pairs.map(([, value]) => value))),
+  hkeys: listingAction('the fields of a hash', (pairs) => array(pairs.map(([field]) => field))),
+  hvals: listingAction('the values of a hash', (pairs) => array(pairs.map(([, value]) => value))),
 };
 
-function telling(what: string, tell: (pairs: (readonly [Bytes, Bytes])[]) => Reply): Action {
-  const summary = `Returns ${what}.`;
-  return { arity: 2, does: 'reads', summary, run: (hash) => tell(pairsOf(hash.slice())) };
+function listingAction(
+  description: string,
+  toReply: (pairs: (readonly [Bytes, Bytes])[]) => Reply,
+): Action {
+  const summary = `Returns ${description}.`;
+  return { arity: 2, does: 'reads', summary, run: (hash) => toReply(toPairs(hash.slice())) };
 }
 
 function get(hash: Entries, field: Bytes): Bytes | undefined {

@@ -6,26 +6,26 @@ import {
   type Actions,
   array,
   bulk,
-  counting,
-  countOf,
-  cut,
+  sizeAction,
+  parsePopCount,
+  takeEntries,
   integer,
-  integerOf,
+  parseIntegerArg,
   NIL,
-  rangeOf,
+  parseRange,
 } from './action.ts';
 
 export const LISTS: Actions = {
-  lpush: pushing('head'),
-  rpush: pushing('tail'),
-  lpop: popping('head'),
-  rpop: popping('tail'),
-  llen: counting('Returns the length of a list.'),
+  lpush: pushAction('head'),
+  rpush: pushAction('tail'),
+  lpop: popAction('head'),
+  rpop: popAction('tail'),
+  llen: sizeAction('Returns the length of a list.'),
   lrange: {
     arity: 4,
     does: 'reads',
     summary: 'Returns a range of elements from a list.',
-    run: (list, args) => array(list.slice(...rangeOf(args, list.count))),
+    run: (list, args) => array(list.slice(...parseRange(args, list.count))),
   },
   lindex: {
     arity: 3,
@@ -33,8 +33,8 @@ export const LISTS: Actions = {
     summary: 'Returns an element of a list by its index.',
     run(list, [arg]) {
       if (list.count === 0) return NIL;
-      const asked = Number(integerOf(arg));
-      const index = asked < 0 ? asked + list.count : asked;
+      const requested = Number(parseIntegerArg(arg));
+      const index = requested < 0 ? requested + list.count : requested;
       return index < 0 || index >= list.count ? NIL : bulk(list.at(index));
     },
   },
@@ -43,7 +43,7 @@ export const LISTS: Actions = {
     does: 'removes',
     summary: 'Trims a list to a range of elements.',
     run(list, args) {
-      const [from, to] = rangeOf(args, list.count);
+      const [from, to] = parseRange(args, list.count);
       list.splice(to, list.count - to);
       list.splice(0, from);
       return OK;
@@ -51,7 +51,7 @@ export const LISTS: Actions = {
   },
 };
 
-function pushing(end: 'head' | 'tail'): Action {
+function pushAction(end: 'head' | 'tail'): Action {
   return {
     arity: -3,
     does: 'adds',
@@ -64,18 +64,20 @@ function pushing(end: 'head' | 'tail'): Action {
   };
 }
 
-function popping(end: 'head' | 'tail'): Action {
+function popAction(end: 'head' | 'tail'): Action {
   return {
     arity: -2,
     does: 'removes',
     summary: `Removes and returns elements from the ${end} of a list.`,
     run(list, args) {
-      const wanted = countOf(args);
+      const requestedCount = parsePopCount(args);
       if (list.count === 0) return NIL;
-      const count = Math.min(wanted ?? 1, list.count);
+      const count = Math.min(requestedCount ?? 1, list.count);
       const taken =
-        end === 'head' ? cut(list, 0, count) : cut(list, list.count - count, count).toReversed();
-      return wanted === undefined ? bulk(taken[0]) : array(taken);
+        end === 'head'
+          ? takeEntries(list, 0, count)
+          : takeEntries(list, list.count - count, count).toReversed();
+      return requestedCount === undefined ? bulk(taken[0]) : array(taken);
     },
   };
 }

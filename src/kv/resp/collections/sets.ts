@@ -5,12 +5,12 @@ import {
   type Actions,
   array,
   bulk,
-  counting,
-  countOf,
-  cut,
-  having,
+  sizeAction,
+  parsePopCount,
+  takeEntries,
+  existsAction,
   integer,
-  removing,
+  removeAction,
 } from './action.ts';
 import type { Entries } from './entries.ts';
 
@@ -25,19 +25,19 @@ export const SETS: Actions = {
       return integer(set.count - before);
     },
   },
-  srem: removing('Removes members of a set.'),
+  srem: removeAction('Removes members of a set.'),
   spop: {
     arity: -2,
     does: 'removes',
     summary: 'Removes and returns random members of a set.',
-    run(set, args, { chance }) {
-      const wanted = countOf(args);
-      const taken = draw(set, Math.min(wanted ?? 1, set.count), chance);
-      return wanted === undefined ? bulk(taken[0]) : array(taken, 'set');
+    run(set, args, { chance: seed }) {
+      const requestedCount = parsePopCount(args);
+      const taken = popRandom(set, Math.min(requestedCount ?? 1, set.count), seed);
+      return requestedCount === undefined ? bulk(taken[0]) : array(taken, 'set');
     },
   },
-  scard: counting('Returns the number of members in a set.'),
-  sismember: having('Determines whether a member belongs to a set.'),
+  scard: sizeAction('Returns the number of members in a set.'),
+  sismember: existsAction('Determines whether a member belongs to a set.'),
   smembers: {
     arity: 2,
     does: 'reads',
@@ -46,10 +46,10 @@ export const SETS: Actions = {
   },
 };
 
-function draw(set: Entries, count: number, chance: number): Bytes[] {
+function popRandom(set: Entries, count: number, seed: number): Bytes[] {
   if (count === 0) return [];
-  if (count === 1) return cut(set, chance % set.count, 1);
-  const shuffled = random(chance).shuffle(cut(set, 0, set.count));
+  if (count === 1) return takeEntries(set, seed % set.count, 1);
+  const shuffled = random(seed).shuffle(takeEntries(set, 0, set.count));
   set.splice(0, 0, shuffled.slice(count));
   return shuffled.slice(0, count);
 }

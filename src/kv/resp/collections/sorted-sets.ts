@@ -9,16 +9,16 @@ import {
   type Actions,
   array,
   bulk,
-  counting,
-  countOf,
-  cut,
+  sizeAction,
+  parsePopCount,
+  takeEntries,
   integer,
   NIL,
-  pairsOf,
-  rangeOf,
-  Refusal,
-  removing,
-  wordOf,
+  toPairs,
+  parseRange,
+  CommandError,
+  removeAction,
+  lowerCaseArg,
 } from './action.ts';
 import type { Entries } from './entries.ts';
 
@@ -28,26 +28,26 @@ export const SORTED_SETS: Actions = {
     does: 'adds',
     summary: 'Adds members to a sorted set, or changes their scores.',
     run(zset, args) {
-      if (/^(nx|xx|gt|lt|ch|incr)$/.test(wordOf(args[0])))
-        throw new Refusal('ZADD has no options here');
-      if (args.length % 2 !== 0) throw new Refusal('syntax error');
-      const added = pairsOf(args).map(([score, member]) => [member, parseScore(score)] as const);
+      if (/^(nx|xx|gt|lt|ch|incr)$/.test(lowerCaseArg(args[0])))
+        throw new CommandError('ZADD has no options here');
+      if (args.length % 2 !== 0) throw new CommandError('syntax error');
+      const added = toPairs(args).map(([score, member]) => [member, parseScore(score)] as const);
       const before = zset.count;
-      for (const [member, score] of added) place(zset, member, score);
+      for (const [member, score] of added) insertMember(zset, member, score);
       return integer((zset.count - before) / 2);
     },
   },
-  zrem: removing('Removes members of a sorted set.', 2),
-  zpopmin: popping('lowest'),
-  zpopmax: popping('highest'),
-  zcard: counting('Returns the number of members in a sorted set.', 2),
+  zrem: removeAction('Removes members of a sorted set.', 2),
+  zpopmin: popAction('lowest'),
+  zpopmax: popAction('highest'),
+  zcard: sizeAction('Returns the number of members in a sorted set.', 2),
   zscore: {
     arity: 3,
     does: 'reads',
     summary: 'Returns the score of a member of a sorted set.',
     run(zset, [member]) {
       const index = zset.indexOf(member as Bytes, 2);
-      return index < 0 ? NIL : { type: 'double', value: scoreOf(zset.at(index + 1)) };
+      return index < 0 ? NIL : { type: 'double', value: readScore(zset.at(index + 1)) };
     },
   },
   zrange: {
@@ -55,63 +55,67 @@ export const SORTED_SETS: Actions = {
     does: 'reads',
     summary: 'Returns members of a sorted set by rank, optionally WITHSCORES.',
     run(zset, args, { version }) {
-      if (args.slice(2).some((option) => wordOf(option) !== 'withscores'))
-        throw new Refusal('ZRANGE supports only ranks and the WITHSCORES option');
-      const [from, to] = rangeOf(args, zset.count / 2);
-      const pairs = pairsOf(zset.slice(2 * from, 2 * to));
-      return args.length > 2 ? scored(pairs, version === 3) : array(pairs.map(([name]) => name));
+      if (args.slice(2).some((option) => lowerCaseArg(option) !== 'withscores'))
+        throw new CommandError('ZRANGE supports only ranks and the WITHSCORES option');
+      const [from, to] = parseRange(args, zset.count / 2);
+      const pairs = toPairs(zset.slice(2 * from, 2 * to));
+      return args.length > 2
+        ? scoredReply(pairs, version === 3)
+        : array(pairs.map(([name]) => name));
     },
   },
 };
 
-function popping(end: 'lowest' | 'highest'): Action {
+function popAction(end: 'lowest' | 'highest'): Action {
   return {
     arity: -2,
     does: 'removes',
     summary: `Removes and returns the ${end}-scoring members of a sorted set.`,
     run(zset, args, { version }) {
-      const wanted = countOf(args);
-      const count = Math.min(2 * (wanted ?? 1), zset.count);
-      const pairs = pairsOf(cut(zset, end === 'lowest' ? 0 : zset.count - count, count));
-      const isNested = version === 3 && wanted !== undefined;
-      return scored(end === 'lowest' ? pairs : pairs.toReversed(), isNested);
+      const requestedCount = parsePopCount(args);
+      const count = Math.min(2 * (requestedCount ?? 1), zset.count);
+      const pairs = toPairs(takeEntries(zset, end === 'lowest' ? 0 : zset.count - count, count));
+      const isNested = version === 3 && requestedCount !== undefined;
+      return scoredReply(end === 'lowest' ? pairs : pairs.toReversed(), isNested);
     },
   };
 }
 
-function scored(pairs: readonly (readonly [Bytes, Bytes])[], isNested: boolean): Reply {
-  const told = pairs.map(([member, score]): Reply[] => [
+function scoredReply(pairs: readonly (readonly [Bytes, Bytes])[], isNested: boolean): Reply {
+  const replies = pairs.map(([member, score]): Reply[] => [
     bulk(member),
-    { type: 'double', value: scoreOf(score) },
+    { type: 'double', value: readScore(score) },
   ]);
   const items = isNested
-    ? told.map((pair): Reply => ({ type: 'array', items: pair }))
-    : told.flat();
+    ? replies.map((pair): Reply => ({ type: 'array', items: pair }))
+    : replies.flat();
   return { type: 'array', items };
 }
 
-function place(zset: Entries, member: Bytes, score: number): void {
+function insertMember(zset: Entries, member: Bytes, score: number): void {
   const index = zset.indexOf(member, 2);
-  if (index >= 0 && scoreOf(zset.at(index + 1)) === score) return;
+  if (index >= 0 && readScore(zset.at(index + 1)) === score) return;
   if (index >= 0) zset.splice(index, 2);
   const name = latin1Text(member);
   const rank = firstWhere(zset.count / 2, (at) => {
-    const [other, itsScore] = zset.slice(2 * at, 2 * at + 2) as [Bytes, Bytes];
-    return scoreOf(itsScore) === score ? latin1Text(other) > name : scoreOf(itsScore) > score;
+    const [other, otherScore] = zset.slice(2 * at, 2 * at + 2) as [Bytes, Bytes];
+    return readScore(otherScore) === score
+      ? latin1Text(other) > name
+      : readScore(otherScore) > score;
   });
   const bytes = allocate(8);
   new DataView(bytes.buffer, bytes.byteOffset).setFloat64(0, score, true);
   zset.splice(2 * rank, 0, [member, bytes]);
 }
 
-function scoreOf(entry: Bytes): number {
+function readScore(entry: Bytes): number {
   return new DataView(entry.buffer, entry.byteOffset).getFloat64(0, true);
 }
 
 function parseScore(arg: Bytes): number {
-  const word = wordOf(arg);
+  const word = lowerCaseArg(arg);
   if (/^[+-]?inf(inity)?$/.test(word)) return word.startsWith('-') ? -Infinity : Infinity;
   const score = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/.test(word) ? Number(word) : NaN;
-  if (!Number.isFinite(score)) throw new Refusal('value is not a valid float');
+  if (!Number.isFinite(score)) throw new CommandError('value is not a valid float');
   return score;
 }

@@ -8,11 +8,11 @@ import {
   type Actions,
   array,
   bulk,
-  counting,
-  integerOf,
+  sizeAction,
+  parseIntegerArg,
   NIL,
-  Refusal,
-  wordOf,
+  CommandError,
+  lowerCaseArg,
   wrongArguments,
 } from './action.ts';
 
@@ -23,33 +23,40 @@ export const STREAMS: Actions = {
     arity: -5,
     does: 'adds',
     summary: 'Appends an item to a stream; the ID * is generated automatically.',
-    run(stream, [asked, ...fields], { nowMs }) {
-      const word = wordOf(asked);
-      if (/^(nomkstream|maxlen|minid)$/.test(word)) throw new Refusal('XADD has no options here');
-      const last: Id = stream.count === 0 ? [0, 0] : idOf(stream.at(stream.count - 1));
+    run(stream, [idArg, ...fields], { nowMs }) {
+      const word = lowerCaseArg(idArg);
+      if (/^(nomkstream|maxlen|minid)$/.test(word))
+        throw new CommandError('XADD has no options here');
+      const last: Id = stream.count === 0 ? [0, 0] : readId(stream.at(stream.count - 1));
       const id = newId(word, last, nowMs);
       if (fields.length % 2 !== 0) throw wrongArguments('xadd');
-      check(id, last);
+      validateId(id, last);
       const item = new Writer(64);
       for (const number of id) item.uint(number);
       for (const field of fields) item.bytes(field);
       stream.splice(stream.count, 0, [item.view()]);
-      return told(id);
+      return idReply(id);
     },
   },
-  xlen: counting('Returns the number of items in a stream.'),
+  xlen: sizeAction('Returns the number of items in a stream.'),
   xrange: {
     arity: -4,
     does: 'reads',
     summary: 'Returns the items of a stream within a range of IDs, up to COUNT.',
     run(stream, [start, end, ...options]) {
-      const [low, high] = [bound(wordOf(start), 0), bound(wordOf(end), Infinity)];
-      const most = mostOf(options);
-      if (most <= 0 && stream.count > 0) return NIL;
-      const id = (index: number): Id => idOf(stream.at(index));
+      const [low, high] = [
+        parseBound(lowerCaseArg(start), 0),
+        parseBound(lowerCaseArg(end), Infinity),
+      ];
+      const limit = parseCountOption(options);
+      if (limit <= 0 && stream.count > 0) return NIL;
+      const id = (index: number): Id => readId(stream.at(index));
       const from = firstWhere(stream.count, (index) => !isBefore(id(index), low));
       const to = firstWhere(stream.count, (index) => isBefore(high, id(index)));
-      return { type: 'array', items: stream.slice(from, Math.min(to, from + most)).map(itemOf) };
+      return {
+        type: 'array',
+        items: stream.slice(from, Math.min(to, from + limit)).map(itemReply),
+      };
     },
   },
 };
@@ -63,11 +70,13 @@ function newId(word: string, last: Id, nowMs: number): Id {
   return [ms, ms === last[0] ? last[1] + 1 : 0];
 }
 
-function check(id: Id, last: Id): void {
-  if (!id.every(Number.isSafeInteger)) throw new Refusal('the numbers of an ID end at 2^53 here');
-  if (!isBefore([0, 0], id)) throw new Refusal('The ID specified in XADD must be greater than 0-0');
+function validateId(id: Id, last: Id): void {
+  if (!id.every(Number.isSafeInteger))
+    throw new CommandError('the numbers of an ID end at 2^53 here');
+  if (!isBefore([0, 0], id))
+    throw new CommandError('The ID specified in XADD must be greater than 0-0');
   if (!isBefore(last, id))
-    throw new Refusal(
+    throw new CommandError(
       'The ID specified in XADD is equal or smaller than the target stream top item',
     );
 }
@@ -76,41 +85,43 @@ function check(id: Id, last: Id): void {
  * Parses a range bound. `sequence` is the default sequence number, which is 0 for the start. A leading `(` makes it
  * exclusive.
  */
-function bound(word: string, sequence: number): Id {
+function parseBound(word: string, sequence: number): Id {
   if (word === '-' || word === '+') return word === '-' ? [0, 0] : [Infinity, 0];
   if (!word.startsWith('(')) return parseId(word, sequence);
-  const [ms, within] = parseId(word.slice(1), sequence);
-  return [ms, within + (sequence === 0 ? 1 : -1)];
+  const [ms, sequencePart] = parseId(word.slice(1), sequence);
+  return [ms, sequencePart + (sequence === 0 ? 1 : -1)];
 }
 
 function parseId(word: string, sequence: number): Id {
-  const [, ms, within = sequence] = /^(\d+)(?:-(\d+))?$/.exec(word) ?? [];
-  if (ms === undefined) throw new Refusal('Invalid stream ID specified as stream command argument');
-  return [Number(ms), Number(within)];
+  const [, ms, sequencePart = sequence] = /^(\d+)(?:-(\d+))?$/.exec(word) ?? [];
+  if (ms === undefined)
+    throw new CommandError('Invalid stream ID specified as stream command argument');
+  return [Number(ms), Number(sequencePart)];
 }
 
-function mostOf(options: readonly Bytes[]): number {
+function parseCountOption(options: readonly Bytes[]): number {
   if (options.length === 0) return Infinity;
-  if (options.length !== 2 || wordOf(options[0]) !== 'count') throw new Refusal('syntax error');
-  return Number(integerOf(options[1]));
+  if (options.length !== 2 || lowerCaseArg(options[0]) !== 'count')
+    throw new CommandError('syntax error');
+  return Number(parseIntegerArg(options[1]));
 }
 
 function isBefore(a: Id, b: Id): boolean {
   return a[0] === b[0] ? a[1] < b[1] : a[0] < b[0];
 }
 
-function idOf(entry: Bytes, r = new Reader(entry)): Id {
+function readId(entry: Bytes, r = new Reader(entry)): Id {
   return [r.uint(), r.uint()];
 }
 
-function itemOf(entry: Bytes): Reply {
+function itemReply(entry: Bytes): Reply {
   const r = new Reader(entry);
-  const id = idOf(entry, r);
+  const id = readId(entry, r);
   const fields: Bytes[] = [];
   while (r.at < r.end && !r.failed) fields.push(r.bytes());
-  return { type: 'array', items: [told(id), array(fields)] };
+  return { type: 'array', items: [idReply(id), array(fields)] };
 }
 
-function told(id: Id): Reply {
+function idReply(id: Id): Reply {
   return bulk(latin1Bytes(id.join('-')));
 }

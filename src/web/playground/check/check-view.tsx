@@ -1,33 +1,33 @@
 /** The Check view. A dropped, pasted or selected history is checked in a worker and shown as a report. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { count } from '../../../base/figures.ts';
-import type { Given } from '../given.ts';
+import type { DroppedFile } from '../given.ts';
 import { EXAMPLES } from './examples.ts';
-import { type Check, type Standing, useCheck } from './use-check.ts';
+import { type Check, type CheckState, useCheck } from './use-check.ts';
 
 interface CheckProps {
   /** The dropped or pasted file, if any. */
-  readonly given: Given | undefined;
-  onGive(given: Given): void;
+  readonly input: DroppedFile | undefined;
+  onInput(input: DroppedFile): void;
 }
 
-export function CheckView({ given, onGive }: CheckProps) {
+export function CheckView({ input: given, onInput }: CheckProps) {
   const check = useCheck();
   const [flags, setFlags] = useState('');
-  const judge = (name: string, file: Blob, how = flags): void =>
-    check.begin({ name, file, flags: how });
-  const judgeRef = useRef(judge);
+  const startCheck = (name: string, file: Blob, checkFlags = flags): void =>
+    check.begin({ name, file, flags: checkFlags });
+  const startCheckRef = useRef(startCheck);
   useEffect(() => {
-    judgeRef.current = judge;
+    startCheckRef.current = startCheck;
   });
   useEffect(() => {
-    if (given !== undefined) judgeRef.current(given.name, given.file);
+    if (given !== undefined) startCheckRef.current(given.name, given.file);
   }, [given]);
-  const { standing } = check;
+  const { state } = check;
   return (
     <>
-      <section class={standing.is === 'idle' ? 'drop' : 'drop small'} aria-label="A history">
-        {standing.is === 'idle' && (
+      <section class={state.is === 'idle' ? 'drop' : 'drop small'} aria-label="A history">
+        {state.is === 'idle' && (
           <>
             <h1>Check a history for consistency violations</h1>
             <p>
@@ -44,7 +44,7 @@ export function CheckView({ given, onGive }: CheckProps) {
               type="file"
               onChange={({ currentTarget }) => {
                 const [file] = currentTarget.files ?? [];
-                if (file !== undefined) onGive({ name: file.name, file });
+                if (file !== undefined) onInput({ name: file.name, file });
                 currentTarget.value = '';
               }}
             />
@@ -57,8 +57,8 @@ export function CheckView({ given, onGive }: CheckProps) {
               spellcheck={false}
               onInput={({ currentTarget }) => setFlags(currentTarget.value)}
               onKeyDown={({ key }) => {
-                if (key === 'Enter' && standing.is !== 'idle')
-                  judge(standing.asked.name, standing.asked.file);
+                if (key === 'Enter' && state.is !== 'idle')
+                  startCheck(state.asked.name, state.asked.file);
               }}
             />
           </label>
@@ -68,16 +68,16 @@ export function CheckView({ given, onGive }: CheckProps) {
           <b>Nothing is uploaded</b>: this page cannot make network requests and works offline.
         </p>
         <Examples
-          onChoose={({ name, text, flags: how }) => {
-            setFlags(how);
-            judge(name, new Blob([text]), how);
+          onChoose={({ name, text, flags: checkFlags }) => {
+            setFlags(checkFlags);
+            startCheck(name, new Blob([text]), checkFlags);
           }}
         />
       </section>
       <div aria-live="polite">
         <Progress check={check} />
       </div>
-      {standing.is === 'done' && <Report standing={standing} />}
+      {state.is === 'done' && <Report standing={state} />}
     </>
   );
 }
@@ -101,28 +101,28 @@ function Examples({
 }
 
 /** Shows the progress of a running check, or its error. */
-function Progress({ check: { standing, stop } }: { readonly check: Check }) {
-  switch (standing.is) {
+function Progress({ check: { state, stop } }: { readonly check: Check }) {
+  switch (state.is) {
     case 'idle':
     case 'done':
       return null;
     case 'refused':
       return (
         <p class="refused" role="alert">
-          <b>{standing.message}</b> {standing.hint}
+          <b>{state.message}</b> {state.hint}
         </p>
       );
     case 'drawing':
       return (
         <p>
-          <b>{standing.judged.words}</b>. Rendering the report…
+          <b>{state.judged.summary}</b>. Rendering the report…
         </p>
       );
     case 'busy': {
-      const { text, part } = howFar(standing);
+      const { text, part } = describeProgress(state);
       return (
         <p class="row">
-          <progress value={part} aria-label={`Checking ${standing.asked.name}`} />
+          <progress value={part} aria-label={`Checking ${state.asked.name}`} />
           <span>{text}</span>
           <button type="button" onClick={stop}>
             Stop
@@ -133,26 +133,26 @@ function Progress({ check: { standing, stop } }: { readonly check: Check }) {
   }
 }
 
-function howFar({ asked, progress }: Extract<Standing, { is: 'busy' }>): {
+function describeProgress({ asked: request, progress }: Extract<CheckState, { is: 'busy' }>): {
   text: string;
   part?: number;
 } {
   const { read, done = 0, of = 0 } = progress ?? {};
-  if (read !== undefined && read < 1) return { text: `reading ${asked.name}`, part: read };
+  if (read !== undefined && read < 1) return { text: `reading ${request.name}`, part: read };
   return of > 1
     ? { text: `checked ${count(done)} of ${count(of)} keys`, part: done / of }
-    : { text: `checking ${asked.name}` };
+    : { text: `checking ${request.name}` };
 }
 
-function Report({ standing }: { readonly standing: Extract<Standing, { is: 'done' }> }) {
-  const { html, took, asked } = standing;
+function Report({ standing: state }: { readonly standing: Extract<CheckState, { is: 'done' }> }) {
+  const { html, took, asked: request } = state;
   return (
     <>
       <p class="soft row">
         <span>Checked and rendered in {took}.</span>
         <a
           href={`data:text/html;charset=utf-8,${encodeURIComponent(html)}`}
-          download={besides(asked.name)}
+          download={reportFileName(request.name)}
         >
           Save this report
         </a>
@@ -163,7 +163,7 @@ function Report({ standing }: { readonly standing: Extract<Standing, { is: 'done
 }
 
 /** Derives the report's file name as `hermes check` does, such as `mine.check.html` from `mine.jsonl.gz`. */
-function besides(name: string): string {
+function reportFileName(name: string): string {
   return `${name.replace(/(\.(jsonl|json|edn|log|csv|tsv|txt))?(\.gz)?$/, '')}.check.html`;
 }
 

@@ -1,8 +1,8 @@
 /** Parses the `hermes check` flags typed into the page's text field. */
 import { didYouMean } from '../../../base/nearest.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { columnMap } from '../../../history/formats/fields.ts';
-import { type JudgingFlags, judgedBy } from '../../../report/check-flags.ts';
+import { parseColumnMap } from '../../../history/formats/fields.ts';
+import { type CheckFlags, toCheckJob } from '../../../report/check-flags.ts';
 import type { CheckJob } from '../../../checkers/analyze/checked.ts';
 
 const CHOICES: Readonly<Record<string, readonly string[]>> = {
@@ -14,15 +14,15 @@ const CHOICES: Readonly<Record<string, readonly string[]>> = {
 };
 const LISTS = ['checker', 'consistency-models'];
 const SWITCHES = ['wfr-keys', 'sequential-keys', 'linearizable-keys'];
-const KNOWN = [...Object.keys(CHOICES), 'model', ...LISTS, 'init', 'map', ...SWITCHES];
+const KNOWN_FLAGS = [...Object.keys(CHOICES), 'model', ...LISTS, 'init', 'map', ...SWITCHES];
 
 /** Builds a check job. Throws a `UserError` on an unknown flag. */
-export function jobOf(path: string, text: string): CheckJob {
-  const typed = parse(text);
-  const map = typed.get('map');
-  const values = [...typed].map(([name, value]) => [name, valueOf(name, value)]);
-  const flags = { algorithm: 'auto', ...Object.fromEntries(values) } as JudgingFlags;
-  return { path, ...judgedBy(flags), map: map === undefined ? undefined : columnMap(map) };
+export function buildJob(path: string, text: string): CheckJob {
+  const parsed = parse(text);
+  const map = parsed.get('map');
+  const values = [...parsed].map(([name, value]) => [name, parseValue(name, value)]);
+  const flags = { algorithm: 'auto', ...Object.fromEntries(values) } as CheckFlags;
+  return { path, ...toCheckJob(flags), map: map === undefined ? undefined : parseColumnMap(map) };
 }
 
 /** Parses `--name value` and `--name=value` with shell-style quoting. */
@@ -32,10 +32,10 @@ function parse(text: string): Map<string, string> {
   while (rest !== '') {
     const flag = /^--([\w-]+)(?:(?:=|\s+)(?!--)('[^']*'|"[^"]*"|\S+))?\s*/.exec(rest);
     const name = flag?.[1] ?? '';
-    if (flag === null || !KNOWN.includes(name))
+    if (flag === null || !KNOWN_FLAGS.includes(name))
       throw new UserError(
         `Unknown flag ${rest.split(/\s/)[0]}.`,
-        `${didYouMean(name, KNOWN)}Supported flags: ${KNOWN.map((known) => `--${known}`).join(', ')}.`,
+        `${didYouMean(name, KNOWN_FLAGS)}Supported flags: ${KNOWN_FLAGS.map((known) => `--${known}`).join(', ')}.`,
       );
     found.set(name, (flag[2] ?? '').replace(/^(['"])(.*)\1$/s, '$2'));
     rest = rest.slice(flag[0].length);
@@ -43,7 +43,7 @@ function parse(text: string): Map<string, string> {
   return found;
 }
 
-function valueOf(name: string, text: string): string | readonly string[] | true {
+function parseValue(name: string, text: string): string | readonly string[] | true {
   if (SWITCHES.includes(name)) return true;
   if (LISTS.includes(name)) return [text];
   const choices = CHOICES[name];

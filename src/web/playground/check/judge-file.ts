@@ -1,49 +1,49 @@
 /** A request to check one file and render its report, as `hermes check` does. It is handled in the worker. */
-import { capital } from '../../../base/figures.ts';
-import { shellWord } from '../../../base/shell-word.ts';
+import { capitalize } from '../../../base/figures.ts';
+import { shellQuote } from '../../../base/shell-word.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
 import { runPage } from '../../../report/html/run-page.ts';
-import { shownHistory } from '../../../report/html/shown-history.ts';
-import { verdictWords } from '../../../report/html/verdict-section.ts';
+import { loadReportHistory } from '../../../report/html/shown-history.ts';
+import { formatVerdictLine } from '../../../report/html/verdict-section.ts';
 import {
   type CheckDocument,
-  choicesOf,
-  documentOf,
-  refuseIdle,
+  describeChoices,
+  buildDocument,
+  rejectInapplicableFlags,
 } from '../../../checkers/analyze/check-document.ts';
 import { checkJob } from '../../../checkers/analyze/check-job.ts';
 import { open } from '../instead/blocks.ts';
-import { jobOf } from './flags.ts';
+import { buildJob } from './flags.ts';
 
-export interface Asked {
+export interface CheckRequest {
   readonly name: string;
   readonly file: Blob;
   /** The flags for `hermes check`. */
   readonly flags: string;
 }
 
-export interface Judged {
+export interface VerdictSummary {
   readonly valid: CheckDocument['valid'];
   /** A one-line summary of the verdict. */
-  readonly words: string;
+  readonly summary: string;
 }
 
 /**
  * Checks a file and returns the report's HTML, calling `onVerdict` before rendering it. Throws a `UserError` on invalid
  * input.
  */
-export async function judgeFile(
-  { name, file, flags }: Asked,
+export async function checkFile(
+  { name, file, flags }: CheckRequest,
   onProgress: (progress: CheckProgress) => void,
-  onVerdict: (judged: Judged) => void,
+  onVerdict: (summary: VerdictSummary) => void,
 ): Promise<string> {
   open(name, file);
-  const job = jobOf(name, flags);
+  const job = buildJob(name, flags);
   const checked = await checkJob(job, onProgress);
-  refuseIdle(job, checked, name);
-  const verdict = documentOf(name, checked, choicesOf(job, checked), {});
-  onVerdict({ valid: verdict.valid, words: capital(verdictWords(verdict)) });
-  const again = `hermes check ${[shellWord(name), flags.trim()].join(' ').trim()}`;
+  rejectInapplicableFlags(job, checked, name);
+  const verdict = buildDocument(name, checked, describeChoices(job, checked), {});
+  onVerdict({ valid: verdict.valid, summary: capitalize(formatVerdictLine(verdict)) });
+  const again = `hermes check ${[shellQuote(name), flags.trim()].join(' ').trim()}`;
   const { notes } = verdict;
   return runPage({
     name,
@@ -51,6 +51,6 @@ export async function judgeFile(
     verdict,
     again,
     notes,
-    ...(await shownHistory({ job, checked }, file.size)),
+    ...(await loadReportHistory({ job, checked }, file.size)),
   });
 }

@@ -2,63 +2,73 @@
 import { useRef, useState } from 'preact/hooks';
 import { duration } from '../../../base/figures.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
-import type { Asked, Judged } from './judge-file.ts';
-import type { Answer } from './worker.ts';
+import type { CheckRequest, VerdictSummary } from './judge-file.ts';
+import type { WorkerMessage } from './worker.ts';
 
-export type Standing =
+export type CheckState =
   | { readonly is: 'idle' }
-  | { readonly is: 'busy'; readonly asked: Asked; readonly progress?: CheckProgress }
-  | { readonly is: 'drawing'; readonly asked: Asked; readonly judged: Judged }
-  | { readonly is: 'done'; readonly asked: Asked; readonly html: string; readonly took: string }
+  | { readonly is: 'busy'; readonly asked: CheckRequest; readonly progress?: CheckProgress }
+  | { readonly is: 'drawing'; readonly asked: CheckRequest; readonly judged: VerdictSummary }
+  | {
+      readonly is: 'done';
+      readonly asked: CheckRequest;
+      readonly html: string;
+      readonly took: string;
+    }
   | {
       readonly is: 'refused';
-      readonly asked: Asked;
+      readonly asked: CheckRequest;
       readonly message: string;
       readonly hint: string | undefined;
     };
 
 export interface Check {
-  readonly standing: Standing;
-  begin(asked: Asked): void;
+  readonly state: CheckState;
+  begin(request: CheckRequest): void;
   /** Cancels the check by terminating its worker. */
   stop(): void;
 }
 
 export function useCheck(): Check {
-  const [standing, setStanding] = useState<Standing>({ is: 'idle' });
+  const [state, setState] = useState<CheckState>({ is: 'idle' });
   const workerRef = useRef<Worker>(undefined);
   const stop = (): void => {
     workerRef.current?.terminate();
     workerRef.current = undefined;
-    setStanding({ is: 'idle' });
+    setState({ is: 'idle' });
   };
-  const begin = (asked: Asked): void => {
+  const begin = (request: CheckRequest): void => {
     stop();
     const began = performance.now();
-    const own = startWorker();
-    workerRef.current = own;
-    setStanding({ is: 'busy', asked });
-    own.addEventListener('message', ({ data }: MessageEvent<Answer>) =>
-      setStanding(after(data, asked, began)),
+    const worker = startWorker();
+    workerRef.current = worker;
+    setState({ is: 'busy', asked: request });
+    worker.addEventListener('message', ({ data }: MessageEvent<WorkerMessage>) =>
+      setState(nextState(data, request, began)),
     );
-    own.addEventListener('error', ({ message }) =>
-      setStanding({ is: 'refused', asked, message, hint: 'The check stopped unexpectedly.' }),
+    worker.addEventListener('error', ({ message }) =>
+      setState({ is: 'refused', asked: request, message, hint: 'The check stopped unexpectedly.' }),
     );
-    own.postMessage(asked);
+    worker.postMessage(request);
   };
-  return { standing, begin, stop };
+  return { state, begin, stop };
 }
 
-function after(answer: Answer, asked: Asked, began: number): Standing {
-  switch (answer.type) {
+function nextState(message: WorkerMessage, request: CheckRequest, began: number): CheckState {
+  switch (message.type) {
     case 'progress':
-      return { is: 'busy', asked, progress: answer.progress };
+      return { is: 'busy', asked: request, progress: message.progress };
     case 'judged':
-      return { is: 'drawing', asked, judged: answer.judged };
+      return { is: 'drawing', asked: request, judged: message.judged };
     case 'page':
-      return { is: 'done', asked, html: answer.html, took: duration(performance.now() - began) };
+      return {
+        is: 'done',
+        asked: request,
+        html: message.html,
+        took: duration(performance.now() - began),
+      };
     case 'refused':
-      return { is: 'refused', asked, message: answer.message, hint: answer.hint };
+      return { is: 'refused', asked: request, message: message.message, hint: message.hint };
   }
 }
 

@@ -1,11 +1,11 @@
 /** A message from the checker's worker, which runs the page's own script without a document. */
 import { UserError } from '../../../base/user-error.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
-import { type Asked, type Judged, judgeFile } from './judge-file.ts';
+import { type CheckRequest, type VerdictSummary, checkFile } from './judge-file.ts';
 
-export type Answer =
+export type WorkerMessage =
   | { readonly type: 'progress'; readonly progress: CheckProgress }
-  | { readonly type: 'judged'; readonly judged: Judged }
+  | { readonly type: 'judged'; readonly judged: VerdictSummary }
   | { readonly type: 'page'; readonly html: string }
   /** An error, with an optional hint on how to fix it. */
   | { readonly type: 'refused'; readonly message: string; readonly hint: string | undefined };
@@ -14,15 +14,15 @@ const PROGRESS_MS = 100;
 
 /** Handles check requests from the page. */
 export function listen(): void {
-  const post = (answer: Answer): void => postMessage(answer);
-  let told = 0;
+  const post = (message: WorkerMessage): void => postMessage(message);
+  let lastProgressAt = 0;
   const onProgress = (progress: CheckProgress): void => {
-    if (performance.now() - told < PROGRESS_MS) return;
-    told = performance.now();
+    if (performance.now() - lastProgressAt < PROGRESS_MS) return;
+    lastProgressAt = performance.now();
     post({ type: 'progress', progress });
   };
-  addEventListener('message', ({ data }: MessageEvent<Asked>) => {
-    judgeFile(data, onProgress, (judged) => post({ type: 'judged', judged })).then(
+  addEventListener('message', ({ data }: MessageEvent<CheckRequest>) => {
+    checkFile(data, onProgress, (judged) => post({ type: 'judged', judged })).then(
       (html) => post({ type: 'page', html }),
       (error: unknown) => {
         const { message } = error as Error;

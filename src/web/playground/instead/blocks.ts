@@ -2,7 +2,12 @@
  * The browser substitute for `history/blocks.ts`. It reads a dropped file in blocks and decompresses it if it is
  * gzipped.
  */
-import { type Between, EMPTY, type Take, feeding } from '../../../history/feeding.ts';
+import {
+  type ReadProgress,
+  EMPTY,
+  type BlockConsumer,
+  createFeeder,
+} from '../../../history/feeding.ts';
 
 const BLOCK = 1 << 20;
 const opened = new Map<string, Blob>();
@@ -13,12 +18,16 @@ export function open(name: string, file: Blob): void {
 }
 
 /** Behaves like `eachBlock` in `history/blocks.ts`. */
-export async function eachBlock(path: string, take: Take, between?: Between): Promise<boolean> {
+export async function eachBlock(
+  path: string,
+  take: BlockConsumer,
+  between?: ReadProgress,
+): Promise<boolean> {
   const file = opened.get(path);
   if (file === undefined) throw Object.assign(new Error(`no file ${path}`), { code: 'ENOENT' });
-  const feed = feeding(take);
+  const feed = createFeeder(take);
   let read = 0;
-  for await (const block of (await isGzip(file)) ? unpacked(file) : plain(file)) {
+  for await (const block of (await isGzip(file)) ? readGzipped(file) : readPlain(file)) {
     if (!feed(Buffer.from(block.buffer, block.byteOffset, block.length), false)) return false;
     read = Math.min(file.size, read + block.length);
     between?.(read, file.size);
@@ -31,12 +40,12 @@ async function isGzip(file: Blob): Promise<boolean> {
   return first === 0x1f && second === 0x8b;
 }
 
-async function* plain(file: Blob): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+async function* readPlain(file: Blob): AsyncGenerator<Uint8Array<ArrayBuffer>> {
   for (let at = 0; at < file.size; at += BLOCK)
     yield new Uint8Array(await file.slice(at, at + BLOCK).arrayBuffer());
 }
 
-async function* unpacked(file: Blob): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+async function* readGzipped(file: Blob): AsyncGenerator<Uint8Array<ArrayBuffer>> {
   const reader = file.stream().pipeThrough(new DecompressionStream('gzip')).getReader();
   try {
     for (;;) {

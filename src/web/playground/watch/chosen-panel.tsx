@@ -1,23 +1,29 @@
 /** Shows the actions available for the selected node or message. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Flight, Frame } from '../../../kv/scene/frames.ts';
-import type { Chosen } from './scene-drawing.tsx';
+import type { SceneSelection } from './scene-drawing.tsx';
 import type { Play } from './use-play.ts';
 
-export function ChosenPanel({ play, chosen }: { readonly play: Play; readonly chosen: Chosen }) {
+export function SelectionPanel({
+  play,
+  chosen: selection,
+}: {
+  readonly play: Play;
+  readonly chosen: SceneSelection;
+}) {
   const frame = play.stage.frames[play.at] as Frame;
-  const under = frame.flights.filter(({ ended }) => ended === undefined || ended > play.at);
+  const inFlight = frame.flights.filter(({ ended }) => ended === undefined || ended > play.at);
   if (play.stage.scene.told !== undefined)
     return (
       <p class="soft">
         This is a fixed recording. To inject your own faults, choose a protocol below.
       </p>
     );
-  if (chosen === undefined)
+  if (selection === undefined)
     return <p class="soft">Click a node, a message or a link to act on it.</p>;
-  if ('node' in chosen)
-    return <NodePanel play={play} name={chosen.node} frame={frame} under={under} />;
-  const flight = under.find(({ id }) => id === chosen.message);
+  if ('node' in selection)
+    return <NodePanel play={play} name={selection.node} frame={frame} under={inFlight} />;
+  const flight = inFlight.find(({ id }) => id === selection.message);
   return flight === undefined ? (
     <p class="soft">The message has arrived.</p>
   ) : (
@@ -32,7 +38,7 @@ interface NodePanelProps {
   readonly under: readonly Flight[];
 }
 
-function NodePanel({ play, name, frame, under }: NodePanelProps) {
+function NodePanel({ play, name, frame, under: inFlight }: NodePanelProps) {
   const names = frame.nodes.map((one) => one.name);
   const node = names.indexOf(name);
   const view = frame.nodes[node];
@@ -79,7 +85,7 @@ function NodePanel({ play, name, frame, under }: NodePanelProps) {
           <dd key={`${line} text`}>{text}</dd>,
         ])}
       </dl>
-      {under
+      {inFlight
         .filter(({ to }) => to === name)
         .map((flight) => (
           <MessageRow key={flight.id} play={play} flight={flight} />

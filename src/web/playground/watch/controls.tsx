@@ -3,10 +3,10 @@ import type { Play } from './use-play.ts';
 
 export function Controls({ play }: { readonly play: Play }) {
   const { stage, at, playing, speed } = play;
-  const wrong = stage.wrong?.frame;
+  const violationFrame = stage.anomaly?.frame;
   // A recording has a known length, whereas a simulation keeps growing.
   const limit = stage.scene.told === undefined ? 40 : Infinity;
-  const end = Math.max(at, wrong ?? 0, Math.min(stage.frames.length - 1, limit));
+  const end = Math.max(at, violationFrame ?? 0, Math.min(stage.frames.length - 1, limit));
   return (
     <div class="controls row" role="group" aria-label="Playback">
       <button type="button" aria-label="Back to the beginning" onClick={() => play.seek(0)}>
@@ -27,11 +27,11 @@ export function Controls({ play }: { readonly play: Play }) {
         ▶
       </button>
       <span class="speed">
-        <button type="button" aria-label="Slower" onClick={() => play.hurry(-1)}>
+        <button type="button" aria-label="Slower" onClick={() => play.changeSpeed(-1)}>
           −
         </button>
         <span aria-live="polite">{speed} steps/s</span>
-        <button type="button" aria-label="Faster" onClick={() => play.hurry(1)}>
+        <button type="button" aria-label="Faster" onClick={() => play.changeSpeed(1)}>
           +
         </button>
       </span>

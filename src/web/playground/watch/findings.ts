@@ -2,7 +2,7 @@
  * Builds the stories that show the bugs in the published protocol. The bundler replaces this module with its result.
  */
 import { FINDINGS } from '../../../kv/protocols/hermes/findings.ts';
-import { namedTrace } from '../../../kv/replay/named-trace.ts';
+import { runNamedTrace } from '../../../kv/replay/named-trace.ts';
 import { sceneOfTrace } from '../../../kv/replay/told-trace.ts';
 import { formatScene } from '../../../kv/scene/scene.ts';
 import { playScene } from '../../../kv/scene/play-scene.ts';
@@ -10,9 +10,9 @@ import type { Story } from './stories.ts';
 
 async function findingStories(): Promise<Story[]> {
   const stories = FINDINGS.map(async ({ id, trace }): Promise<Story[]> => {
-    const scene = sceneOfTrace(await namedTrace(trace, { rules: 'published' }));
+    const scene = sceneOfTrace(await runNamedTrace(trace, { rules: 'published' }));
     if (scene === undefined) return [];
-    const wrong = playScene(scene).wrong?.frame ?? 0;
+    const wrong = playScene(scene).anomaly?.frame ?? 0;
     return [{ about: id, scene: formatScene(scene), wrong }];
   });
   return (await Promise.all(stories)).flat();

@@ -9,8 +9,8 @@ export function Intro({ play }: { readonly play: Play }) {
   const { scene } = play.stage;
   return (
     <div class="intro">
-      <h1>{headOf(play)}</h1>
-      <p>{aboutOf(play)}</p>
+      <h1>{sceneHeading(play)}</h1>
+      <p>{describeScene(play)}</p>
       <Stories label="Consistency violations" stories={STORIES} play={play} />
       <Stories label="Bugs in the published protocol" stories={FINDING_STORIES} play={play} />
       {scene.run !== undefined && <p class="soft">These are the steps of a shrunk run.</p>}
@@ -18,7 +18,7 @@ export function Intro({ play }: { readonly play: Play }) {
   );
 }
 
-function headOf({ stage: { scene } }: Play): string {
+function sceneHeading({ stage: { scene } }: Play): string {
   if (scene.told?.wrong !== undefined) return 'A bug, step by step';
   if (scene.told !== undefined) return 'A recorded run, step by step';
   return scene.bugs.length > 0 || scene.mode !== undefined
@@ -26,18 +26,18 @@ function headOf({ stage: { scene } }: Play): string {
     : 'Watch a database work, and break it';
 }
 
-function aboutOf({ stage: { scene, protocol, frames } }: Play): string {
+function describeScene({ stage: { scene, protocol, frames } }: Play): string {
   if (scene.told !== undefined) return scene.told.title;
-  const [mistake] = protocol.bugs.filter(({ name }) => scene.bugs.includes(name));
+  const [bug] = protocol.bugs.filter(({ name }) => scene.bugs.includes(name));
   const servers = plural(frames[0]?.nodes.length ?? scene.nodes, 'server');
-  const told = `${servers} replicate one value. Clients read and write at any server while messages are in flight.`;
+  const overview = `${servers} replicate one value. Clients read and write at any server while messages are in flight.`;
   if (scene.bugs.length > 1)
-    return `${told} These servers follow the protocol as it was published.`;
+    return `${overview} These servers follow the protocol as it was published.`;
   const mode = protocol.modes.find(({ name }) => name === scene.mode);
-  if (mode !== undefined) return `${told} In this mode, ${mode.about}.`;
-  const written = formatScene({ ...scene, acts: [] });
-  const plain = STORIES.find((story) => story.scene === written)?.plain ?? mistake?.breaks;
-  return plain === undefined ? told : `${told} The injected bug: ${plain}.`;
+  if (mode !== undefined) return `${overview} In this mode, ${mode.about}.`;
+  const serialized = formatScene({ ...scene, acts: [] });
+  const plain = STORIES.find((story) => story.scene === serialized)?.plain ?? bug?.breaks;
+  return plain === undefined ? overview : `${overview} The injected bug: ${plain}.`;
 }
 
 interface StoriesProps {
@@ -47,7 +47,7 @@ interface StoriesProps {
 }
 
 function Stories({ label, stories, play }: StoriesProps) {
-  const written = formatScene({ ...play.stage.scene, acts: [] });
+  const serialized = formatScene({ ...play.stage.scene, acts: [] });
   return (
     <div class="stories">
       <span>{label}</span>
@@ -55,7 +55,7 @@ function Stories({ label, stories, play }: StoriesProps) {
         <button
           key={scene}
           type="button"
-          aria-pressed={scene === written}
+          aria-pressed={scene === serialized}
           onClick={() => play.begin(parseScene(scene))}
         >
           {about}

@@ -1,18 +1,18 @@
 /** Draws the nodes, the links between them, and the messages, which are animated at the display's frame rate. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { cut } from '../../../base/cut.ts';
+import { truncate } from '../../../base/cut.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Flight, Frame, NodeView } from '../../../kv/scene/frames.ts';
-import { type Places, type Point, placeOf, placesOf } from './places.ts';
+import { type Layout, type Point, messagePosition, layOutNodes } from './places.ts';
 import type { Play } from './use-play.ts';
 
 /** The selected node or message, if any. */
-export type Chosen = { readonly node: NodeName } | { readonly message: string } | undefined;
+export type SceneSelection = { readonly node: NodeName } | { readonly message: string } | undefined;
 
 interface DrawingProps {
   readonly play: Play;
-  readonly chosen: Chosen;
-  onChoose(chosen: Chosen): void;
+  readonly chosen: SceneSelection;
+  onChoose(chosen: SceneSelection): void;
 }
 
 export function SceneDrawing({ play, chosen, onChoose }: DrawingProps) {
@@ -20,7 +20,7 @@ export function SceneDrawing({ play, chosen, onChoose }: DrawingProps) {
   const width = useWidth(boxRef);
   const frame = play.stage.frames[play.at] as Frame;
   const names = frame.nodes.map(({ name }) => name);
-  const places = placesOf(names, width);
+  const places = layOutNodes(names, width);
   const node = chosen !== undefined && 'node' in chosen ? chosen.node : undefined;
   return (
     <div ref={boxRef} class="stage">
@@ -52,16 +52,16 @@ function useWidth(boxRef: { readonly current: HTMLDivElement | null }): number {
   useLayoutEffect(() => {
     const box = boxRef.current;
     if (box === null) return undefined;
-    const watch = new ResizeObserver(() => setWidth(Math.max(300, box.clientWidth)));
+    const observer = new ResizeObserver(() => setWidth(Math.max(300, box.clientWidth)));
     setWidth(Math.max(300, box.clientWidth));
-    watch.observe(box);
-    return () => watch.disconnect();
+    observer.observe(box);
+    return () => observer.disconnect();
   }, [boxRef]);
   return width;
 }
 
 interface LinksProps {
-  readonly places: Places;
+  readonly places: Layout;
   readonly names: readonly NodeName[];
   readonly frame: Frame;
   readonly play: Play;
@@ -96,18 +96,18 @@ function Links({ places, names, frame, play }: LinksProps) {
 interface MessagesProps {
   readonly play: Play;
   readonly frame: Frame;
-  readonly places: Places;
-  onChoose(chosen: Chosen): void;
+  readonly places: Layout;
+  onChoose(chosen: SceneSelection): void;
 }
 
 function Messages({ play, frame, places, onChoose }: MessagesProps) {
   const groupRef = useRef<SVGGElement>(null);
-  const flying = frame.flights.filter(({ ended }) => ended === undefined || ended > play.at);
-  const now = { play, flying, places };
+  const inFlight = frame.flights.filter(({ ended }) => ended === undefined || ended > play.at);
+  const now = { play, flying: inFlight, places };
   const nowRef = useRef(now);
   useLayoutEffect(() => {
     nowRef.current = now;
-    put(groupRef.current, now, play.move(0));
+    positionMessages(groupRef.current, now, play.move(0));
   });
   useEffect(() => {
     let last = performance.now();
@@ -115,17 +115,17 @@ function Messages({ play, frame, places, onChoose }: MessagesProps) {
     const draw = (time: number): void => {
       const seconds = Math.max(0, Math.min(0.25, (time - last) / 1000));
       last = time;
-      put(groupRef.current, nowRef.current, nowRef.current.play.move(seconds));
+      positionMessages(groupRef.current, nowRef.current, nowRef.current.play.move(seconds));
       request = requestAnimationFrame(draw);
     };
     request = requestAnimationFrame(draw);
     return () => cancelAnimationFrame(request);
   }, []);
-  const { wrong } = play.stage;
+  const { anomaly: wrong } = play.stage;
   const blamed = wrong !== undefined && play.at >= wrong.frame ? wrong.frames : undefined;
   return (
-    <g ref={groupRef} class={flying.length > MANY ? 'many' : ''} aria-hidden="true">
-      {flying.map((flight) => (
+    <g ref={groupRef} class={inFlight.length > MAX_LABELLED ? 'many' : ''} aria-hidden="true">
+      {inFlight.map((flight) => (
         <Message
           key={flight.id}
           flight={flight}
@@ -138,21 +138,21 @@ function Messages({ play, frame, places, onChoose }: MessagesProps) {
 }
 
 /** Moves the message elements to their current positions. */
-function put(
+function positionMessages(
   group: SVGGElement | null,
-  { flying, places }: { readonly flying: readonly Flight[]; readonly places: Places },
-  place: number,
+  { flying: inFlight, places }: { readonly flying: readonly Flight[]; readonly places: Layout },
+  position: number,
 ): void {
   for (const [i, element] of [...(group?.children ?? [])].entries()) {
-    const flight = flying[i];
+    const flight = inFlight[i];
     if (flight === undefined) continue;
-    const { x, y } = placeOf(flight, places, place);
+    const { x, y } = messagePosition(flight, places, position);
     element.setAttribute('transform', `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
   }
 }
 
 /** Above this many messages, labels appear only on hover. */
-const MANY = 14;
+const MAX_LABELLED = 14;
 
 interface MessageProps {
   readonly flight: Flight;
@@ -186,9 +186,9 @@ function Node({ view, at, radius, isChosen, onChoose }: NodeProps) {
   const { name, up, key, role, client } = view;
   const state = key === undefined ? '' : `${key.state} ${key.ts}`;
   const words = [name, up ? role : 'is down', key && `holds ${key.value ?? 'nothing'}`, state];
-  const asked =
+  const clientLabel =
     client &&
-    `${cut(client.asked, ROOM)}${client.told === undefined ? ' …' : ` → ${cut(client.told, ROOM)}`}`;
+    `${truncate(client.asked, MAX_LABEL_LENGTH)}${client.told === undefined ? ' …' : ` → ${truncate(client.told, MAX_LABEL_LENGTH)}`}`;
   return (
     <g
       class={`node ${up ? '' : 'down'} ${isChosen ? 'chosen' : ''} state-${key?.state ?? 'none'}`}
@@ -220,7 +220,7 @@ function Node({ view, at, radius, isChosen, onChoose }: NodeProps) {
         y={-radius - 7}
         text-anchor="middle"
       >
-        {up && asked}
+        {up && clientLabel}
       </text>
       <Log view={view} y={radius + 6} />
     </g>
@@ -228,11 +228,11 @@ function Node({ view, at, radius, isChosen, onChoose }: NodeProps) {
 }
 
 /** The number of characters that fit above a node. */
-const ROOM = 16;
+const MAX_LABEL_LENGTH = 16;
 
 /** Draws the last log entries with their terms. Committed entries are filled. */
 function Log({ view, y }: { readonly view: NodeView; readonly y: number }) {
-  const entries = logOf(view.lines);
+  const entries = parseLog(view.lines);
   const width = 15;
   const left = (-entries.length * width) / 2;
   return (
@@ -265,7 +265,7 @@ interface LogEntry {
 const MAX_LOG_ENTRIES = 6;
 
 /** Returns the last entries of a node's log, or none if the protocol has no log. */
-function logOf(lines: ReadonlyMap<string, string>): LogEntry[] {
+function parseLog(lines: ReadonlyMap<string, string>): LogEntry[] {
   const committed = Number(lines.get('committed') ?? 0);
   const entries = [...lines].flatMap(([name, text]): LogEntry[] => {
     const index = Number(/^log (\d+)$/.exec(name)?.[1] ?? Number.NaN);

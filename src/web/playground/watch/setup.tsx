@@ -1,7 +1,7 @@
 /** The form that selects the scene's protocol, node count, seed, mode and injected bug. */
 import type { ComponentChildren } from 'preact';
 import { loadProtocol, PROTOCOL_NAMES } from '../../../kv/protocols/protocols.ts';
-import { FEWEST_NODES, MOST_NODES, type Scene } from '../../../kv/scene/scene.ts';
+import { MIN_SCENE_NODES, MAX_SCENE_NODES, type Scene } from '../../../kv/scene/scene.ts';
 
 interface SetupProps {
   readonly scene: Scene;
@@ -16,7 +16,7 @@ export function Setup({ scene, onChange }: SetupProps) {
   const nodes = scene.nodes || 3;
   const change = (part: Partial<Scene>): void =>
     onChange({ ...scene, nodes, acts: [], run: undefined, told: undefined, ...part });
-  const usual = protocol?.modes[0]?.name;
+  const defaultMode = protocol?.modes[0]?.name;
   const about = protocol?.bugs.find(({ name }) => name === bug)?.breaks;
   return (
     <section class="setup" aria-label="Scene settings">
@@ -30,8 +30,8 @@ export function Setup({ scene, onChange }: SetupProps) {
           {PROTOCOL_NAMES.map(option)}
         </Choice>
         <Choice name="Nodes" value={nodes} onChange={(text) => change({ nodes: Number(text) })}>
-          {Array.from({ length: MOST_NODES - FEWEST_NODES + 1 }, (_, i) =>
-            option(FEWEST_NODES + i),
+          {Array.from({ length: MAX_SCENE_NODES - MIN_SCENE_NODES + 1 }, (_, i) =>
+            option(MIN_SCENE_NODES + i),
           )}
         </Choice>
         <label>
@@ -48,8 +48,8 @@ export function Setup({ scene, onChange }: SetupProps) {
         {protocol !== undefined && protocol.modes.length > 1 && (
           <Choice
             name="Reads"
-            value={scene.mode ?? usual}
-            onChange={(mode) => change({ mode: mode === usual ? undefined : mode })}
+            value={scene.mode ?? defaultMode}
+            onChange={(mode) => change({ mode: mode === defaultMode ? undefined : mode })}
           >
             {protocol.modes.map(({ name }) => option(name))}
           </Choice>

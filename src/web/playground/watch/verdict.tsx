@@ -1,13 +1,13 @@
 /** Shows the verdict on the responses so far. */
 import { useEffect, useState } from 'preact/hooks';
-import { capital } from '../../../base/figures.ts';
+import { capitalize } from '../../../base/figures.ts';
 import { packScene } from '../../../kv/scene/scene-link.ts';
 import { formatScene } from '../../../kv/scene/scene.ts';
 import type { Play } from './use-play.ts';
 
 export function Verdict({ play }: { readonly play: Play }) {
   const { stage, at } = play;
-  const { wrong, broken } = stage;
+  const { anomaly: wrong, violation: broken } = stage;
   const mode = stage.protocol.modes.find(({ name }) => name === stage.scene.mode);
   if (wrong !== undefined && at >= wrong.frame)
     return (
@@ -18,29 +18,31 @@ export function Verdict({ play }: { readonly play: Play }) {
             ? 'A client observed a violation'
             : 'The violation occurs here'}
         </h2>
-        <p>{capital(wrong.why)}</p>
+        <p>{capitalize(wrong.why)}</p>
         {mode !== undefined && !mode.promises.includes('linearizable') && (
           <p class="soft">
             These reads guarantee only {mode.promises.join(', ').replaceAll('-', ' ')}.
           </p>
         )}
-        <Again play={play} />
+        <Reproduce play={play} />
       </div>
     );
   if (stage.scene.told !== undefined && wrong === undefined) return null;
-  const inside = broken !== undefined && at >= broken.frame ? broken.text : undefined;
+  const brokenInvariant = broken !== undefined && at >= broken.frame ? broken.text : undefined;
   return (
     <div class="verdict">
       <h2>
         <span class="good">✔</span> No violation so far
       </h2>
-      {inside !== undefined && <p class="soft">No client has noticed yet, but {inside}.</p>}
+      {brokenInvariant !== undefined && (
+        <p class="soft">No client has noticed yet, but {brokenInvariant}.</p>
+      )}
     </div>
   );
 }
 
 /** Offers a link and a command that reproduce the scene. */
-function Again({ play }: { readonly play: Play }) {
+function Reproduce({ play }: { readonly play: Play }) {
   const [copied, setCopied] = useState(false);
   const [packed, setPacked] = useState('');
   const text = formatScene(play.stage.scene);

@@ -7,13 +7,13 @@ import { UserError } from '../../../base/user-error.ts';
 import { formatScene, parseScene, type Scene } from '../../../kv/scene/scene.ts';
 import { packScene } from '../../../kv/scene/scene-link.ts';
 import { Controls } from './controls.tsx';
-import { ChosenPanel } from './chosen-panel.tsx';
-import { type Chosen, SceneDrawing } from './scene-drawing.tsx';
+import { SelectionPanel } from './chosen-panel.tsx';
+import { type SceneSelection, SceneDrawing } from './scene-drawing.tsx';
 import { Intro } from './intro.tsx';
 import { Setup } from './setup.tsx';
 import { StepList } from './step-list.tsx';
 import { STORIES } from './stories.ts';
-import { usePlay } from './use-play.ts';
+import { usePlayback } from './use-play.ts';
 import { Verdict } from './verdict.tsx';
 
 interface WatchProps {
@@ -24,22 +24,22 @@ interface WatchProps {
 }
 
 export function WatchView({ text, story }: WatchProps) {
-  const [{ scene, problem }] = useState(() => (story ? { scene: story } : sceneIn(text)));
-  const play = usePlay(scene, !matchMedia('(prefers-reduced-motion: reduce)').matches);
-  const [chosen, setChosen] = useState<Chosen>();
+  const [{ scene, problem }] = useState(() => (story ? { scene: story } : parseFragment(text)));
+  const play = usePlayback(scene, !matchMedia('(prefers-reduced-motion: reduce)').matches);
+  const [chosen, setChosen] = useState<SceneSelection>();
   // A recorded run is too long for a URL.
-  const written = play.stage.scene === story ? text : formatScene(play.stage.scene);
+  const serialized = play.stage.scene === story ? text : formatScene(play.stage.scene);
   useEffect(() => {
     // The URL stays short until the user changes something.
-    if (written === text || (text === '' && written === STORIES[0]?.scene)) return undefined;
-    let isOld = false;
-    void packScene(written).then((packed) => {
-      if (!isOld) history.replaceState(null, '', `#${packed}`);
+    if (serialized === text || (text === '' && serialized === STORIES[0]?.scene)) return undefined;
+    let isStale = false;
+    void packScene(serialized).then((packed) => {
+      if (!isStale) history.replaceState(null, '', `#${packed}`);
     });
     return () => {
-      isOld = true;
+      isStale = true;
     };
-  }, [written, text]);
+  }, [serialized, text]);
   useKeys(play);
   return (
     <>
@@ -53,7 +53,7 @@ export function WatchView({ text, story }: WatchProps) {
         <section aria-label="The cluster">
           <SceneDrawing play={play} chosen={chosen} onChoose={setChosen} />
           <Controls play={play} />
-          <ChosenPanel play={play} chosen={chosen} />
+          <SelectionPanel play={play} chosen={chosen} />
         </section>
         <section class="told" aria-label="What happened">
           <Verdict play={play} />
@@ -65,7 +65,7 @@ export function WatchView({ text, story }: WatchProps) {
   );
 }
 
-function sceneIn(text: string): { scene: Scene; problem?: string } {
+function parseFragment(text: string): { scene: Scene; problem?: string } {
   const first = parseScene(STORIES[0]?.scene ?? '');
   if (text === '') return { scene: first };
   try {
@@ -78,7 +78,7 @@ function sceneIn(text: string): { scene: Scene; problem?: string } {
 }
 
 /** Binds the keys: space plays or pauses, the arrows step, and plus and minus change the speed. */
-function useKeys(play: ReturnType<typeof usePlay>): void {
+function useKeys(play: ReturnType<typeof usePlayback>): void {
   useEffect(() => {
     const press = (event: KeyboardEvent): void => {
       const { target, key } = event;
@@ -88,8 +88,8 @@ function useKeys(play: ReturnType<typeof usePlay>): void {
         ArrowRight: () => play.seek(play.at + 1),
         ArrowLeft: () => play.seek(play.at - 1),
         Home: () => play.seek(0),
-        '+': () => play.hurry(1),
-        '-': () => play.hurry(-1),
+        '+': () => play.changeSpeed(1),
+        '-': () => play.changeSpeed(-1),
         ...(!(target instanceof HTMLButtonElement) && { ' ': play.toggle }),
       };
       if (act[key] === undefined) return;

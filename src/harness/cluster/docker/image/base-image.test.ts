@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Engine } from '../engine.ts';
 import { baseTag, ensureBase } from './base-image.ts';
-import { OFFICIAL } from './dockerfile.ts';
+import { NODE_IMAGE } from './dockerfile.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'hermes-base-'));
+  directory = mkdtempSync(join(tmpdir(), 'hermes-base-'));
 });
 afterEach(() => {
   vi.unstubAllEnvs();
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 /**
@@ -20,8 +20,8 @@ afterEach(() => {
  * engine, which has the official image.
  */
 function engineWithForeignBuilder(flags: readonly string[]): Engine {
-  const images = join(folder, 'images');
-  writeFileSync(images, `${OFFICIAL}\n`);
+  const images = join(directory, 'images');
+  writeFileSync(images, `${NODE_IMAGE}\n`);
   const script = `#!/bin/sh
 shift ${flags.length}
 case "$1" in
@@ -29,12 +29,12 @@ case "$1" in
   build) cat > /dev/null
     while [ "$1" != --tag ]; do shift; done
     [ "\${BUILDX_BUILDER:-foreign}" != foreign ] && echo "$2" >> ${images}
-    echo "$BUILDX_BUILDER" > ${folder}/builder ;;
+    echo "$BUILDX_BUILDER" > ${directory}/builder ;;
   *) echo "not expected: $*" >&2; exit 1 ;;
 esac
 `;
-  writeFileSync(join(folder, 'docker'), script, { mode: 0o755 });
-  vi.stubEnv('PATH', `${folder}:${process.env['PATH']}`);
+  writeFileSync(join(directory, 'docker'), script, { mode: 0o755 });
+  vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
   return new Engine({ flags, url: 'x' });
 }
 
@@ -45,5 +45,5 @@ test.each([
   vi.stubEnv('BUILDX_BUILDER', 'foreign');
   const engine = engineWithForeignBuilder(flags);
   expect(await ensureBase(engine, () => {})).toBe(baseTag());
-  expect(readFileSync(join(folder, 'builder'), 'utf8').trim()).toBe(builder);
+  expect(readFileSync(join(directory, 'builder'), 'utf8').trim()).toBe(builder);
 });

@@ -4,18 +4,18 @@
  */
 import { createHash } from 'node:crypto';
 import { UserError } from '../../../../base/user-error.ts';
-import { type Engine, stderrOf } from '../engine.ts';
-import { engineTrouble } from '../engine-trouble.ts';
+import { type Engine, getStderr } from '../engine.ts';
+import { toEngineError } from '../engine-trouble.ts';
 import { LABEL, labelFlags } from '../labels.ts';
-import { BASE_STAGE, DOCKERFILE, OFFICIAL } from './dockerfile.ts';
+import { BASE_STAGE, DOCKERFILE, NODE_IMAGE } from './dockerfile.ts';
 import { machineRoot } from './machine-root.ts';
 import type { TarEntry } from './archive.ts';
 
 /** How long to wait for a registry's first response. */
-const ANSWER_WITHIN_MS = 4_000;
-export const PULL_WITHIN_MS = 600_000;
-const BUILD_WITHIN_MS = 300_000;
-const IMPORT_WITHIN_MS = 120_000;
+const REGISTRY_TIMEOUT_MS = 4_000;
+export const PULL_TIMEOUT_MS = 600_000;
+const BUILD_TIMEOUT_MS = 300_000;
+const IMPORT_TIMEOUT_MS = 120_000;
 /** Increment this when the way the base image is built changes. */
 const RECIPE = 4;
 
@@ -29,8 +29,8 @@ export function baseTag(): string {
 export async function ensureBase(engine: Engine, onStep: (text: string) => void): Promise<string> {
   const tag = baseTag();
   if (await hasImage(engine, tag)) return tag;
-  const answers = (await hasImage(engine, OFFICIAL)) || (await pull(engine, onStep));
-  if (answers && (await buildOnOfficial(engine, tag, onStep))) return tag;
+  const hasOfficial = (await hasImage(engine, NODE_IMAGE)) || (await pull(engine, onStep));
+  if (hasOfficial && (await buildOnOfficial(engine, tag, onStep))) return tag;
   onStep("image: no registry is reachable; building from this machine's files");
   await importMachine(engine, tag);
   return tag;
@@ -41,37 +41,37 @@ export async function hasImage(engine: Engine, tag: string): Promise<boolean> {
     await engine.call(['image', 'inspect', '--format', '{{.Id}}', tag]);
     return true;
   } catch (error) {
-    if (/no such image/i.test(stderrOf(error))) return false;
-    throw engineTrouble('look up an image', stderrOf(error), error as Error);
+    if (/no such image/i.test(getStderr(error))) return false;
+    throw toEngineError('look up an image', getStderr(error), error as Error);
   }
 }
 
 /** Pulls the official image. Returns false if no registry responds in time. */
 async function pull(engine: Engine, onStep: (text: string) => void): Promise<boolean> {
-  onStep(`image: contacting the registry for ${OFFICIAL}`);
-  const answered = Promise.withResolvers<boolean>();
-  const enough = new AbortController();
-  const silence = setTimeout(() => answered.resolve(false), ANSWER_WITHIN_MS);
+  onStep(`image: contacting the registry for ${NODE_IMAGE}`);
+  const responded = Promise.withResolvers<boolean>();
+  const abort = new AbortController();
+  const timer = setTimeout(() => responded.resolve(false), REGISTRY_TIMEOUT_MS);
   const pulled = engine
-    .call(['pull', OFFICIAL], {
-      timeoutMs: PULL_WITHIN_MS,
-      signal: enough.signal,
+    .call(['pull', NODE_IMAGE], {
+      timeoutMs: PULL_TIMEOUT_MS,
+      signal: abort.signal,
       onOutput: (text) => {
-        if (/Pulling from/.test(text)) answered.resolve(true);
+        if (/Pulling from/.test(text)) responded.resolve(true);
       },
     })
     .then(
       () => true,
       () => false,
     );
-  void pulled.then(answered.resolve);
+  void pulled.then(responded.resolve);
   try {
-    if (!(await answered.promise)) return false;
-    onStep(`image: pulling ${OFFICIAL}`);
+    if (!(await responded.promise)) return false;
+    onStep(`image: pulling ${NODE_IMAGE}`);
     return await pulled;
   } finally {
-    clearTimeout(silence);
-    enough.abort();
+    clearTimeout(timer);
+    abort.abort();
   }
 }
 
@@ -106,7 +106,7 @@ export async function build(
     ['build', ...flags, '--tag', tag, ...labelFlags({ [LABEL.image]: kind }), '-'],
     {
       input: dockerfile,
-      timeoutMs: BUILD_WITHIN_MS,
+      timeoutMs: BUILD_TIMEOUT_MS,
       // Use the engine's built-in builder. A builder selected with `docker buildx use` neither sees the engine's images
       // nor stores its results there.
       env: { BUILDX_BUILDER: flag === '--context' ? (context ?? 'default') : 'default' },
@@ -115,11 +115,11 @@ export async function build(
 }
 
 async function importMachine(engine: Engine, tag: string): Promise<void> {
-  const [there, here] = await platforms(engine);
-  if (there !== here) {
+  const [enginePlatform, localPlatform] = await platforms(engine);
+  if (enginePlatform !== localPlatform) {
     throw new UserError(
-      `cannot pull ${OFFICIAL}, and this machine (${here}) cannot build an image for the engine (${there}).`,
-      `Run docker pull ${OFFICIAL} on a machine with registry access, and transfer it with docker save and docker load.`,
+      `cannot pull ${NODE_IMAGE}, and this machine (${localPlatform}) cannot build an image for the engine (${enginePlatform}).`,
+      `Run docker pull ${NODE_IMAGE} on a machine with registry access, and transfer it with docker save and docker load.`,
     );
   }
   await importFiles(engine, tag, await machineRoot(), [`LABEL ${LABEL.image}=base`]);
@@ -127,8 +127,12 @@ async function importMachine(engine: Engine, tag: string): Promise<void> {
 
 /** Returns the platforms of the engine and of this machine, such as `linux/amd64`. */
 export async function platforms(engine: Engine): Promise<readonly [string, string]> {
-  const there = await engine.step('report its platform', ['version', '--format', PLATFORM]);
-  return [there.trim(), `${process.platform}/${GO_ARCH[process.arch] ?? process.arch}`];
+  const enginePlatform = await engine.step('report its platform', [
+    'version',
+    '--format',
+    PLATFORM,
+  ]);
+  return [enginePlatform.trim(), `${process.platform}/${GO_ARCH[process.arch] ?? process.arch}`];
 }
 
 /** Creates an image that contains only these files. */
@@ -142,7 +146,7 @@ export async function importFiles(
   const { createArchive } = await import('./archive.ts');
   await engine.step('import an image', ['import', ...flags, '-', tag], {
     input: createArchive(files),
-    timeoutMs: IMPORT_WITHIN_MS,
+    timeoutMs: IMPORT_TIMEOUT_MS,
   });
 }
 

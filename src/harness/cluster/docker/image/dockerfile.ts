@@ -4,7 +4,7 @@
  */
 
 /** The image from which the base is built when a registry is reachable. */
-export const OFFICIAL = 'node:24-bookworm-slim';
+export const NODE_IMAGE = 'node:24-bookworm-slim';
 
 /** The name of the first build stage. */
 export const BASE_STAGE = 'base';
@@ -13,7 +13,7 @@ export const DOCKERFILE = `# The hermes image. The first "hermes cluster up --ru
 # To build it manually from a clone: npm ci && npm run build && docker build -t hermes -f docker/Dockerfile .
 
 # Node and the tools that inject network faults into a container.
-FROM ${OFFICIAL} AS ${BASE_STAGE}
+FROM ${NODE_IMAGE} AS ${BASE_STAGE}
 RUN apt-get update \\
  && apt-get install --yes --no-install-recommends iproute2 iptables \\
  && rm -rf /var/lib/apt/lists/* \\

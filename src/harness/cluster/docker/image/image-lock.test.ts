@@ -19,7 +19,7 @@ const locks = (): string[] => readdirSync(join(cache, 'hermes'));
 
 test('serializes builds and notifies the waiting caller', async () => {
   const order: string[] = [];
-  const said: string[] = [];
+  const output: string[] = [];
   const first = Promise.withResolvers<void>();
   const one = withImageLock(
     'unix:///a',
@@ -32,7 +32,7 @@ test('serializes builds and notifies the waiting caller', async () => {
   );
   const two = withImageLock(
     'unix:///a',
-    (text) => said.push(text),
+    (text) => output.push(text),
     async () => {
       order.push('two');
     },
@@ -45,7 +45,7 @@ test('serializes builds and notifies the waiting caller', async () => {
   first.resolve();
   await Promise.all([one, two]);
   expect(order).toEqual(['one begins', 'elsewhere', 'one ends', 'two']);
-  expect(said).toEqual(['image: waiting for another hermes process to build it']);
+  expect(output).toEqual(['image: waiting for another hermes process to build it']);
   expect(locks()).toEqual([]);
 });
 

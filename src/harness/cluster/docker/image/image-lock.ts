@@ -6,9 +6,9 @@ import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { makeFolder } from '../../../../history/make-folder.ts';
+import { makeDirectory } from '../../../../history/make-folder.ts';
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** An older lock is ignored. This is safe, because two processes that build the same image merely duplicate work. */
 const STALE_MS = 15 * 60_000;
 
@@ -19,11 +19,11 @@ export async function withImageLock<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   const file = lockFile(url);
-  let said = false;
-  while (!take(file)) {
-    if (!said) onStep('image: waiting for another hermes process to build it');
-    said = true;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+  let notified = false;
+  while (!tryAcquire(file)) {
+    if (!notified) onStep('image: waiting for another hermes process to build it');
+    notified = true;
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
   try {
     return await work();
@@ -33,22 +33,22 @@ export async function withImageLock<T>(
 }
 
 /** Returns the directory that holds locks and cached engine probes, creating it if necessary. */
-export function cacheFolder(): string {
+export function cacheDirectory(): string {
   const cache =
     process.env['XDG_CACHE_HOME'] ||
     join(homedir() || `/tmp/${process.getuid?.() ?? -1}`, '.cache');
-  const folder = join(cache, 'hermes');
-  makeFolder(folder, 0o700);
-  return folder;
+  const directory = join(cache, 'hermes');
+  makeDirectory(directory, 0o700);
+  return directory;
 }
 
 function lockFile(url: string): string {
   const name = createHash('sha256').update(url).digest('hex').slice(0, 12);
-  return join(cacheFolder(), `image-${name}.lock`);
+  return join(cacheDirectory(), `image-${name}.lock`);
 }
 
 /** Tries to acquire the lock and returns whether it succeeded. A stale lock is removed for the next attempt. */
-function take(file: string): boolean {
+function tryAcquire(file: string): boolean {
   try {
     writeFileSync(file, `${process.pid}\n`, { flag: 'wx' });
     return true;

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { closureOf, packagesOf } from './installed-packages.ts';
+import { resolveDependencies, parsePackages } from './installed-packages.ts';
 
 const line = (name: string, needs = '', provides = '', essential = 'no', status = 'ii '): string =>
   [status, name, '1', essential, provides, '', needs].join('\t');
 
-const PACKAGES = packagesOf(
+const PACKAGES = parsePackages(
   [
     line('store', 'lib (>= 2), runtime | other-runtime, mailer:any | post'),
     line('lib', 'store'),
@@ -17,10 +17,10 @@ const PACKAGES = packagesOf(
 );
 
 test('includes dependencies, virtual packages and essential packages', () => {
-  const names = closureOf(PACKAGES, ['store'])?.map(({ name }) => name);
+  const names = resolveDependencies(PACKAGES, ['store'])?.map(({ name }) => name);
   expect(names?.toSorted()).toEqual(['java', 'lib', 'post', 'shell', 'store']);
 });
 
 test('treats a removed package as not installed', () => {
-  expect(closureOf(PACKAGES, ['store', 'runtime'])).toBeUndefined();
+  expect(resolveDependencies(PACKAGES, ['store', 'runtime'])).toBeUndefined();
 });

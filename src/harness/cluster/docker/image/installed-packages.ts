@@ -5,7 +5,7 @@
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOutput } from '../../run-program.ts';
-import { merged } from './machine-root.ts';
+import { resolveParent } from './machine-root.ts';
 import type { TarEntry } from './archive.ts';
 
 /** A package, as dpkg describes it. */
@@ -22,7 +22,7 @@ export interface Package {
 const FIELDS = ['Package', 'Version', 'Essential', 'Provides', 'Pre-Depends', 'Depends'];
 const FORMAT = `\${db:Status-Abbrev}\t${FIELDS.map((field) => `\${${field}}`).join('\t')}\n`;
 /** Matches documentation and locale files, which a container does not need. */
-const LEFT_OUT = /^\/usr\/share\/(?:doc|man|info|locale|lintian|bug)\//;
+const EXCLUDED = /^\/usr\/share\/(?:doc|man|info|locale|lintian|bug)\//;
 
 /**
  * Returns the named packages and their dependencies, or undefined if one is not installed or this is not a Debian
@@ -31,22 +31,24 @@ const LEFT_OUT = /^\/usr\/share\/(?:doc|man|info|locale|lintian|bug)\//;
 export async function installedPackages(
   names: readonly string[],
 ): Promise<readonly Package[] | undefined> {
-  const said = await readOutput(['dpkg-query', '--show', `--showformat=${FORMAT}`]).catch(() => '');
-  return closureOf(packagesOf(said), names);
+  const output = await readOutput(['dpkg-query', '--show', `--showformat=${FORMAT}`]).catch(
+    () => '',
+  );
+  return resolveDependencies(parsePackages(output), names);
 }
 
-export function packagesOf(said: string): readonly Package[] {
-  return said.split('\n').flatMap((line) => {
+export function parsePackages(output: string): readonly Package[] {
+  return output.split('\n').flatMap((line) => {
     const [status = '', name = '', version = '', essential, provides = '', ...needs] =
       line.split('\t');
     if (!status.startsWith('ii')) return [];
-    const needed = needs.flatMap(namesIn);
+    const needed = needs.flatMap(parseDependencies);
     return [
       {
         name,
         version,
         essential: essential === 'yes',
-        provides: namesIn(provides).flat(),
+        provides: parseDependencies(provides).flat(),
         needs: needed,
       },
     ];
@@ -54,7 +56,7 @@ export function packagesOf(said: string): readonly Package[] {
 }
 
 /** Parses a dependency list. For example, `a (>= 1) | b, c:any` becomes `[[a, b], [c]]`. */
-function namesIn(text: string): string[][] {
+function parseDependencies(text: string): string[][] {
   const groups = text.split(',').filter((group) => group.trim() !== '');
   return groups.map((group) => group.split('|').map((each) => each.trim().replace(/[\s(:].*/, '')));
 }
@@ -63,13 +65,15 @@ function namesIn(text: string): string[][] {
  * Returns the named and the essential packages with their transitive dependencies, or undefined if a named package is
  * missing.
  */
-export function closureOf(
+export function resolveDependencies(
   packages: readonly Package[],
   names: readonly string[],
 ): readonly Package[] | undefined {
-  const named = new Map(packages.toReversed().map((each) => [each.name, each]));
-  const standing = new Map(packages.flatMap((each) => each.provides.map((name) => [name, each])));
-  const find = (name: string): Package | undefined => named.get(name) ?? standing.get(name);
+  const byName = new Map(packages.toReversed().map((each) => [each.name, each]));
+  const byVirtualName = new Map(
+    packages.flatMap((each) => each.provides.map((name) => [name, each])),
+  );
+  const find = (name: string): Package | undefined => byName.get(name) ?? byVirtualName.get(name);
   const wanted = names.map(find);
   if (wanted.includes(undefined)) return undefined;
   const found = new Set([
@@ -79,45 +83,53 @@ export function closureOf(
   // The loop also visits packages that are added while it runs.
   for (const { needs } of found)
     for (const group of needs) {
-      const one = group.map(find).find((each) => each !== undefined);
-      if (one !== undefined) found.add(one);
+      const provider = group.map(find).find((each) => each !== undefined);
+      if (provider !== undefined) found.add(provider);
     }
   return [...found];
 }
 
 /** Returns all files of the packages, plus the symlinks of Debian's alternatives system. */
-export async function filesOf(packages: readonly Package[]): Promise<readonly TarEntry[]> {
-  const said = await readOutput(['dpkg-query', '--listfiles', ...packages.map(({ name }) => name)]);
-  const paths = new Set(said.split('\n').filter((path) => path.startsWith('/') && path !== '/.'));
-  return [...paths, ...alternatives(paths)].filter((path) => !LEFT_OUT.test(path)).flatMap(entryOf);
+export async function listPackageFiles(packages: readonly Package[]): Promise<readonly TarEntry[]> {
+  const output = await readOutput([
+    'dpkg-query',
+    '--listfiles',
+    ...packages.map(({ name }) => name),
+  ]);
+  const paths = new Set(output.split('\n').filter((path) => path.startsWith('/') && path !== '/.'));
+  return [...paths, ...alternatives(paths)]
+    .filter((path) => !EXCLUDED.test(path))
+    .flatMap(toTarEntries);
 }
 
-function entryOf(path: string): TarEntry[] {
+function toTarEntries(path: string): TarEntry[] {
   const found = lstatSync(path, { throwIfNoEntry: false });
   // Top-level symlinks such as `/lib` are added by `usrMergeLinks`.
   if (found === undefined || (found.isSymbolicLink() && path.indexOf('/', 1) < 0)) return [];
-  const [inside, mode] = [merged(path).slice(1), found.mode & 0o1777];
+  const [inside, mode] = [resolveParent(path).slice(1), found.mode & 0o1777];
   if (found.isSymbolicLink()) return [{ path: inside, content: { link: readlinkSync(path) } }];
   if (found.isDirectory()) return [{ path: inside, content: { directory: true }, mode }];
   return found.isFile() ? [{ path: inside, content: { file: path, size: found.size }, mode }] : [];
 }
 
-const CHOICES = '/var/lib/dpkg/alternatives';
+const ALTERNATIVES_DIRECTORY = '/var/lib/dpkg/alternatives';
 
 /**
  * Returns the symlinks of Debian's alternatives system, such as `/usr/bin/java` → `/etc/alternatives/java` → a packaged
  * file. Neither link belongs to a package.
  */
 function alternatives(paths: ReadonlySet<string>): string[] {
-  return readdirSync(CHOICES).flatMap((name) => {
-    const [, link = '', ...rest] = readFileSync(join(CHOICES, name), 'utf8').split('\n');
+  return readdirSync(ALTERNATIVES_DIRECTORY).flatMap((name) => {
+    const [, link = '', ...rest] = readFileSync(join(ALTERNATIVES_DIRECTORY, name), 'utf8').split(
+      '\n',
+    );
     const others = rest.slice(0, rest.indexOf(''));
     const all = [name, link, ...others];
     return all.flatMap((choice, i) => {
       if (i % 2 === 1) return [];
       const chosen = `/etc/alternatives/${choice}`;
-      const there = lstatSync(chosen, { throwIfNoEntry: false })?.isSymbolicLink() === true;
-      return there && paths.has(readlinkSync(chosen)) ? [chosen, all[i + 1] as string] : [];
+      const isLink = lstatSync(chosen, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+      return isLink && paths.has(readlinkSync(chosen)) ? [chosen, all[i + 1] as string] : [];
     });
   });
 }

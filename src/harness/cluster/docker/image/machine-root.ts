@@ -10,16 +10,16 @@ import { readOutput } from '../../run-program.ts';
 import { INSIDE } from '../inside-paths.ts';
 import type { TarEntry } from './archive.ts';
 
-const NETWORK = ['ip', 'tc', 'ss'] as const;
+const NETWORK_TOOLS = ['ip', 'tc', 'ss'] as const;
 const IPTABLES = ['iptables', 'iptables-save', 'iptables-restore'] as const;
 /** This library loads its plugins by name, so `ldd` does not list them. */
 const PLUGIN_LIBRARY = /\/libxtables\.so/;
 /** The directories that may hold the delay distribution tables of `tc`. The location depends on how it was built. */
-const TABLES_OF_TC = ['/usr/lib/tc', '/lib/tc', '/usr/lib64/tc', '/usr/share/tc'];
+const TC_TABLE_DIRECTORIES = ['/usr/lib/tc', '/lib/tc', '/usr/lib64/tc', '/usr/share/tc'];
 
 /** Returns every file of the root file system. Throws a `UserError` that lists any missing tools. */
 export async function machineRoot(): Promise<TarEntry[]> {
-  const missing = [...NETWORK, ...IPTABLES].filter((name) => findTool(name) === undefined);
+  const missing = [...NETWORK_TOOLS, ...IPTABLES].filter((name) => findTool(name) === undefined);
   if (missing.length > 0) {
     throw new UserError(
       `no registry is reachable, and an image cannot be built locally without ${missing.join(', ')}.`,
@@ -28,24 +28,24 @@ export async function machineRoot(): Promise<TarEntry[]> {
   }
   const programs = new Map<string, string>([[INSIDE.node, realpathSync(process.execPath)]]);
   const links = new Map<string, string>();
-  for (const name of NETWORK) programs.set(`/usr/sbin/${name}`, real(name));
+  for (const name of NETWORK_TOOLS) programs.set(`/usr/sbin/${name}`, resolveTool(name));
   for (const name of IPTABLES) {
-    const multi = real(name);
+    const multi = resolveTool(name);
     const inside = `/usr/sbin/${multi.split('/').at(-1)}`;
     programs.set(inside, multi);
     if (inside !== `/usr/sbin/${name}`) links.set(`/usr/sbin/${name}`, inside);
   }
-  const libraries = await librariesOf([...programs.values()]);
-  const plugins = pluginsOf(libraries);
-  const more = await librariesOf(plugins);
-  const tc = filesIn(TABLES_OF_TC, '.dist');
-  const same = [...libraries, ...plugins, ...more, ...tc].map(
-    (path) => [merged(path), path] as const,
+  const libraries = await findLibraries([...programs.values()]);
+  const plugins = findPlugins(libraries);
+  const pluginLibraries = await findLibraries(plugins);
+  const tc = filesIn(TC_TABLE_DIRECTORIES, '.dist');
+  const hostFiles = [...libraries, ...plugins, ...pluginLibraries, ...tc].map(
+    (path) => [resolveParent(path), path] as const,
   );
   return [
     ...skeleton(),
-    ...mergedFolders(),
-    ...[...new Map([...programs, ...same])].map(([inside, path]) => copied(inside, path)),
+    ...usrMergeLinks(),
+    ...[...new Map([...programs, ...hostFiles])].map(([inside, path]) => fileEntry(inside, path)),
     ...[...links].map(([path, link]): TarEntry => ({ path: path.slice(1), content: { link } })),
   ];
 }
@@ -75,7 +75,7 @@ export function skeleton(): TarEntry[] {
  * Returns `/lib`, `/bin` and the like if they are symlinks into `/usr` on this machine, because programs refer to files
  * by either path.
  */
-export function mergedFolders(): TarEntry[] {
+export function usrMergeLinks(): TarEntry[] {
   return ['lib', 'lib32', 'lib64', 'bin', 'sbin'].flatMap((path): TarEntry[] => {
     try {
       return [{ path, content: { link: readlinkSync(`/${path}`) } }];
@@ -86,33 +86,33 @@ export function mergedFolders(): TarEntry[] {
 }
 
 /** Resolves the symlinks in a path's directory, but not in its last component. */
-export function merged(path: string): string {
+export function resolveParent(path: string): string {
   return join(realpathSync(dirname(path)), basename(path));
 }
 
 /** Returns the programs and their shared libraries, at the same paths as on this machine. */
 export async function withLibraries(programs: readonly string[]): Promise<TarEntry[]> {
-  const paths = [...programs, ...(await librariesOf(programs))];
-  return [...new Map(paths.map((path) => [merged(path), path]))].map(([inside, path]) =>
-    copied(inside, path),
+  const paths = [...programs, ...(await findLibraries(programs))];
+  return [...new Map(paths.map((path) => [resolveParent(path), path]))].map(([inside, path]) =>
+    fileEntry(inside, path),
   );
 }
 
-function copied(inside: string, path: string): TarEntry {
+function fileEntry(inside: string, path: string): TarEntry {
   const { size, mode } = statSync(path);
   return { path: inside.slice(1), content: { file: path, size }, mode: mode & 0o755 };
 }
 
-function real(name: string): string {
+function resolveTool(name: string): string {
   return realpathSync(findTool(name) as string);
 }
 
 /** Returns the shared libraries that these files load at startup, including the dynamic loader. */
-async function librariesOf(files: readonly string[]): Promise<string[]> {
+async function findLibraries(files: readonly string[]): Promise<string[]> {
   if (files.length === 0) return [];
   const found = new Set<string>();
-  const said = await readOutput(['ldd', ...files], 60_000);
-  for (const line of said.split('\n')) {
+  const output = await readOutput(['ldd', ...files], 60_000);
+  for (const line of output.split('\n')) {
     const missing = /^\s*(\S+) => not found/.exec(line);
     if (missing !== null) throw new Error(`the shared library ${missing[1]} was not found`);
     const path = /^\s*(?:\S+ => )?(\/\S+) \(0x/.exec(line)?.[1];
@@ -125,18 +125,18 @@ async function librariesOf(files: readonly string[]): Promise<string[]> {
  * Returns the iptables extensions, which are in a directory next to libxtables. Both paths are tried, because /lib may
  * be a symlink.
  */
-function pluginsOf(libraries: readonly string[]): string[] {
-  const folders = libraries
+function findPlugins(libraries: readonly string[]): string[] {
+  const directories = libraries
     .filter((path) => PLUGIN_LIBRARY.test(path))
     .flatMap((path) => [path, realpathSync(path)])
     .map((path) => join(dirname(path), 'xtables'));
-  return filesIn(folders, '.so');
+  return filesIn(directories, '.so');
 }
 
 /** Returns the files with this suffix in the first of the directories that exists. */
-function filesIn(folders: readonly string[], ending: string): string[] {
-  const folder = folders.find((each) => existsSync(each));
-  if (folder === undefined) return [];
-  const names = readdirSync(folder).filter((name) => name.endsWith(ending));
-  return names.map((name) => join(folder, name));
+function filesIn(directories: readonly string[], suffix: string): string[] {
+  const directory = directories.find((each) => existsSync(each));
+  if (directory === undefined) return [];
+  const names = readdirSync(directory).filter((name) => name.endsWith(suffix));
+  return names.map((name) => join(directory, name));
 }

@@ -7,11 +7,11 @@ import { DOCKERFILE } from './dockerfile.ts';
 import { programFiles, SOURCE } from './program-files.ts';
 import { createArchive } from './archive.ts';
 
-let folder: string;
+let directory: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'hermes-program-'));
+  directory = mkdtempSync(join(tmpdir(), 'hermes-program-'));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 test('includes only what containers run, without tests, commands or checkers', () => {
   const paths = programFiles()
@@ -27,20 +27,20 @@ test('includes only what containers run, without tests, commands or checkers', (
 test('produces files that run unmodified', async () => {
   const chunks: Uint8Array[] = [];
   for await (const chunk of createArchive(programFiles().entries())) chunks.push(chunk);
-  execFileSync('tar', ['-xf', '-', '-C', folder], { input: Buffer.concat(chunks) });
-  const entry = join(folder, 'opt/hermes/src/kv/server/main.js');
+  execFileSync('tar', ['-xf', '-', '-C', directory], { input: Buffer.concat(chunks) });
+  const entry = join(directory, 'opt/hermes/src/kv/server/main.js');
   const run = (): string =>
     execFileSync(process.execPath, [entry, '--nonsense'], { encoding: 'utf8', stdio: 'pipe' });
   expect(run).toThrow(/Unknown option '--nonsense'/);
 });
 
 test('changes the hash only when the code changes', () => {
-  const copy = join(folder, 'src');
+  const copy = join(directory, 'src');
   cpSync(SOURCE, copy, {
     recursive: true,
     filter: (path) => !/\.(test|case)\.tsx?$/.test(path),
   });
-  writeFileSync(join(folder, 'package.json'), readFileSync(join(SOURCE, '../package.json')));
+  writeFileSync(join(directory, 'package.json'), readFileSync(join(SOURCE, '../package.json')));
   expect(programFiles(copy).hash).toBe(programFiles().hash);
   writeFileSync(join(copy, 'checkers/verdict.ts'), 'export const other = 1;\n');
   expect(programFiles(copy).hash).toBe(programFiles().hash);
@@ -50,9 +50,9 @@ test('changes the hash only when the code changes', () => {
 });
 
 test('rejects an import that would be missing in a container', () => {
-  const copy = join(folder, 'src');
+  const copy = join(directory, 'src');
   cpSync(SOURCE, copy, { recursive: true, filter: (path) => !/\.test\.tsx?$/.test(path) });
-  writeFileSync(join(folder, 'package.json'), readFileSync(join(SOURCE, '../package.json')));
+  writeFileSync(join(directory, 'package.json'), readFileSync(join(SOURCE, '../package.json')));
   const main = join(copy, 'kv/server/main.ts');
   writeFileSync(main, `import 'execa';\n${readFileSync(main, 'utf8')}`);
   expect(() => programFiles(copy)).toThrow(

@@ -42,16 +42,16 @@ export interface ProgramFiles {
 /** Reads the entry points and their transitive imports. Throws if an import is missing or names a package. */
 export function programFiles(
   source: string = SOURCE,
-  started: readonly string[] = ENTRIES,
+  entryPoints: readonly string[] = ENTRIES,
 ): ProgramFiles {
   const extension = extname(import.meta.url);
   const files = new Map<string, string>();
-  const pending = started.map((entry) => join(source, entry + extension));
+  const pending = entryPoints.map((entry) => join(source, entry + extension));
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     if (files.has(path)) continue;
     const text = readFileSync(path, 'utf8');
     files.set(path, text);
-    pending.push(...importsOf(text, path));
+    pending.push(...findImports(text, path));
   }
   const named = [...files].map(([path, text]): [string, string] => {
     const inside = insidePath(path, source);
@@ -64,8 +64,8 @@ export function programFiles(
   return {
     hash: hash.digest('hex').slice(0, 12),
     entries: () =>
-      quietly(() =>
-        named.map(([path, text]) => entryOf(path, extension === '.ts' ? strip(text) : text)),
+      withoutWarnings(() =>
+        named.map(([path, text]) => toTarEntry(path, extension === '.ts' ? strip(text) : text)),
       ),
   };
 }
@@ -73,7 +73,7 @@ export function programFiles(
 /** Increment this when the way files are transformed changes. */
 const RECIPE = 1;
 
-function entryOf(path: string, text: string): TarEntry {
+function toTarEntry(path: string, text: string): TarEntry {
   return { path: path.slice(1), content: { bytes: Buffer.from(text, 'utf8') } };
 }
 
@@ -85,7 +85,7 @@ function strip(text: string): string {
 }
 
 /** Suppresses Node's warning that type stripping is experimental. Running from source relies on that feature anyway. */
-function quietly<T>(work: () => T): T {
+function withoutWarnings<T>(work: () => T): T {
   const { emitWarning } = process;
   process.emitWarning = () => {};
   try {
@@ -99,10 +99,10 @@ function quietly<T>(work: () => T): T {
 const IMPORT =
   /^(?:import|export)\s+(?!type\b)(?:[^'"`;]*?\sfrom\s+)?'([^']+)'|\bimport\(\s*'([^']+)'\s*\)/gm;
 
-function importsOf(text: string, path: string): string[] {
+function findImports(text: string, path: string): string[] {
   const found: string[] = [];
-  for (const [, still, moving] of text.matchAll(IMPORT)) {
-    const name = still ?? moving ?? '';
+  for (const [, staticImport, dynamicImport] of text.matchAll(IMPORT)) {
+    const name = staticImport ?? dynamicImport ?? '';
     if (name.startsWith('node:')) continue;
     if (!name.startsWith('.'))
       throw new Error(`${path} imports ${name}, but packages are not available in containers`);

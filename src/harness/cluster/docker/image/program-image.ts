@@ -3,8 +3,8 @@
  * The tag is a hash of the contents, so changed code gets a new image automatically.
  */
 import { UserError } from '../../../../base/user-error.ts';
-import { type Engine, engineVersion, stderrOf } from '../engine.ts';
-import { engineTrouble } from '../engine-trouble.ts';
+import { type Engine, engineVersion, getStderr } from '../engine.ts';
+import { toEngineError } from '../engine-trouble.ts';
 import { INSIDE } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { baseTag, ensureBase, hasImage } from './base-image.ts';
@@ -14,7 +14,7 @@ import { programFiles, SOURCE, type ProgramFiles } from './program-files.ts';
 const REPOSITORY = 'hermes';
 const LATEST = `${REPOSITORY}:latest`;
 /** The number of unused images of other versions to keep, for users who switch between branches. */
-const KEPT = 3;
+const IMAGES_TO_KEEP = 3;
 
 /** Returns the image tag for the current code. */
 export function imageTag(files: ProgramFiles = programFiles()): string {
@@ -53,8 +53,8 @@ async function addProgram(
   { entries }: ProgramFiles,
 ): Promise<void> {
   const labels = labelFlags({ [LABEL.image]: 'building' });
-  const made = await engine.step('create an image', ['create', ...labels, base, 'none']);
-  const container = made.trim();
+  const output = await engine.step('create an image', ['create', ...labels, base, 'none']);
+  const container = output.trim();
   try {
     const { createArchive } = await import('./archive.ts');
     const copy = ['cp', '--archive', '-', `${container}:/`];
@@ -71,10 +71,10 @@ async function addProgram(
     // `docker/compose.yaml` refers to the image by this tag.
     await engine.call(['tag', tag, LATEST]);
   } catch (error) {
-    const stderr = stderrOf(error);
+    const stderr = getStderr(error);
     throw error instanceof UserError
       ? error
-      : engineTrouble('create an image', stderr, error as Error);
+      : toEngineError('create an image', stderr, error as Error);
   } finally {
     await engine.call(['rm', '--force', container]).catch(() => {});
   }
@@ -83,17 +83,17 @@ async function addProgram(
 /** Returns the old hermes images that can be removed, newest first. */
 export async function oldImages(engine: Engine, current: string): Promise<string[]> {
   const args = ['image', 'ls', '--filter', `label=${LABEL.image}`];
-  const said = await engine.call([...args, '--format', '{{.Repository}}:{{.Tag}} {{.ID}}']);
-  const lines = said.split('\n').filter((line) => line !== '');
+  const output = await engine.call([...args, '--format', '{{.Repository}}:{{.Tag}} {{.ID}}']);
+  const lines = output.split('\n').filter((line) => line !== '');
   const names = lines.map((line) => line.split(' ') as [string, string]);
-  const nameless = names.filter(([name]) => name.includes('<none>')).map(([, id]) => id);
+  const untagged = names.filter(([name]) => name.includes('<none>')).map(([, id]) => id);
   const programs = names
     .map(([name]) => name)
     .filter((name) => name.startsWith(`${REPOSITORY}:`) && ![current, LATEST].includes(name));
   const bases = names
     .map(([name]) => name)
     .filter((name) => name.startsWith(`${REPOSITORY}-base:`) && name !== baseTag());
-  return [...nameless, ...programs.slice(KEPT), ...bases.slice(1)];
+  return [...untagged, ...programs.slice(IMAGES_TO_KEEP), ...bases.slice(1)];
 }
 
 /** Removes old images. The engine refuses to remove any that a container still uses. */

@@ -8,8 +8,13 @@ import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { UserError } from '../../../../base/user-error.ts';
 import type { NeededProgram, Target } from '../../../target.ts';
-import { type Build, findProgram, installLine, versionIn } from '../../../target/find-program.ts';
-import { type Engine, stderrOf } from '../engine.ts';
+import {
+  type Build,
+  findProgram,
+  installCommand,
+  parseVersion,
+} from '../../../target/find-program.ts';
+import { type Engine, getStderr } from '../engine.ts';
 import { LABEL } from '../labels.ts';
 import {
   build,
@@ -17,11 +22,11 @@ import {
   hasImage,
   importFiles,
   platforms,
-  PULL_WITHIN_MS,
+  PULL_TIMEOUT_MS,
 } from './base-image.ts';
 import { withImageLock } from './image-lock.ts';
-import { filesOf, installedPackages } from './installed-packages.ts';
-import { mergedFolders, skeleton, withLibraries } from './machine-root.ts';
+import { listPackageFiles, installedPackages } from './installed-packages.ts';
+import { usrMergeLinks, skeleton, withLibraries } from './machine-root.ts';
 import type { TarEntry } from './archive.ts';
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -32,40 +37,40 @@ type OnStep = (text: string) => void;
 export async function systemImage(
   engine: Engine,
   system: System,
-  asked: string | undefined,
+  requested: string | undefined,
   onStep: OnStep,
 ): Promise<string> {
-  if (asked === undefined) return ownImage(engine, system, onStep);
-  if (await hasImage(engine, asked)) return asked;
-  onStep(`image: pulling ${asked}`);
-  await engine.call(['pull', asked], { timeoutMs: PULL_WITHIN_MS }).catch((error: Error) => {
+  if (requested === undefined) return buildSystemImage(engine, system, onStep);
+  if (await hasImage(engine, requested)) return requested;
+  onStep(`image: pulling ${requested}`);
+  await engine.call(['pull', requested], { timeoutMs: PULL_TIMEOUT_MS }).catch((error: Error) => {
     throw new UserError(
-      `--image ${asked}: the engine has no such image, and it could not be pulled.`,
-      `${error.message}. To build it yourself: docker build --tag ${asked} .`,
+      `--image ${requested}: the engine has no such image, and it could not be pulled.`,
+      `${error.message}. To build it yourself: docker build --tag ${requested} .`,
     );
   });
-  return asked;
+  return requested;
 }
 
 /** Returns the version of a program in an image, with the image's id as the checksum. */
-export async function buildIn(
+export async function inspectBuild(
   engine: Engine,
   image: string,
   { program, version = [] }: NeededProgram,
 ): Promise<Build> {
   const inspect = ['image', 'inspect', '--format', '{{.Id}}', image];
   const id = await engine.step('inspect an image', inspect);
-  const box = ['--rm', '--network', 'none', '--user', '65534:65534', '--cap-drop', 'ALL'];
-  const said = await engine
-    .call(['run', ...box, '--entrypoint', program, image, ...version])
+  const sandboxFlags = ['--rm', '--network', 'none', '--user', '65534:65534', '--cap-drop', 'ALL'];
+  const output = await engine
+    .call(['run', ...sandboxFlags, '--entrypoint', program, image, ...version])
     .catch((error: unknown) => {
-      if (!/executable file not found|no such file/i.test(stderrOf(error))) return '';
+      if (!/executable file not found|no such file/i.test(getStderr(error))) return '';
       throw new UserError(
         `the image ${image} has no program ${program} in its PATH.`,
         'Use --image to select an image that contains it.',
       );
     });
-  const found = versionIn(said);
+  const found = parseVersion(output);
   return {
     path: image,
     ...(found !== undefined && { version: found }),
@@ -73,14 +78,15 @@ export async function buildIn(
   };
 }
 
-async function ownImage(
+async function buildSystemImage(
   engine: Engine,
   { name, needs = [] }: System,
   onStep: OnStep,
 ): Promise<string> {
-  const [there, here] = await platforms(engine);
-  const installed = there === here ? await installedHere(needs) : undefined;
-  const recipe = installed?.parts ?? packagesOf(needs);
+  const [enginePlatform, localPlatform] = await platforms(engine);
+  const installed =
+    enginePlatform === localPlatform ? await findLocalInstallation(needs) : undefined;
+  const recipe = installed?.parts ?? packageNames(needs);
   const hash = createHash('sha256')
     .update([RECIPE, ...recipe].join('\n'))
     .digest('hex');
@@ -96,19 +102,21 @@ async function ownImage(
 }
 
 /** The files that an image takes from this machine. */
-interface Installed {
+interface LocalInstallation {
   /** The strings that are hashed to form the image's tag. */
   readonly parts: readonly string[];
   files(): Promise<readonly TarEntry[]>;
 }
 
 /** Describes the local installation, or returns undefined if any part is missing. */
-async function installedHere(needs: readonly NeededProgram[]): Promise<Installed | undefined> {
-  if (!needs.some(isForeign)) {
-    const packages = await installedPackages(packagesOf(needs));
+async function findLocalInstallation(
+  needs: readonly NeededProgram[],
+): Promise<LocalInstallation | undefined> {
+  if (!needs.some(isThirdParty)) {
+    const packages = await installedPackages(packageNames(needs));
     if (packages === undefined) return undefined;
     const parts = packages.map((each) => `${each.name} ${each.version}`);
-    return { parts, files: () => filesOf(packages) };
+    return { parts, files: () => listPackageFiles(packages) };
   }
   const programs = needs.flatMap((need) => findProgram(need) ?? []);
   if (programs.length < needs.length) return undefined;
@@ -116,12 +124,12 @@ async function installedHere(needs: readonly NeededProgram[]): Promise<Installed
   return { parts, files: () => withLibraries(programs) };
 }
 
-function packagesOf(needs: readonly NeededProgram[]): readonly string[] {
+function packageNames(needs: readonly NeededProgram[]): readonly string[] {
   return [...new Set(needs.map((need) => need.package))];
 }
 
 /** Returns whether the program comes from outside Debian. */
-function isForeign({ from }: NeededProgram): boolean {
+function isThirdParty({ from }: NeededProgram): boolean {
   return from !== undefined;
 }
 
@@ -133,12 +141,14 @@ async function copy(
   engine: Engine,
   tag: string,
   needs: readonly NeededProgram[],
-  installed: Installed,
+  installed: LocalInstallation,
 ): Promise<void> {
   const programs = needs.map(findProgram);
-  const folders = new Set(programs.flatMap((path) => (path === undefined ? [] : [dirname(path)])));
-  const files = [...skeleton(), ...mergedFolders(), ...(await installed.files())];
-  await importFiles(engine, tag, files, [CHANGE, `ENV PATH=${[...folders, PATH].join(':')}`]);
+  const directories = new Set(
+    programs.flatMap((path) => (path === undefined ? [] : [dirname(path)])),
+  );
+  const files = [...skeleton(), ...usrMergeLinks(), ...(await installed.files())];
+  await importFiles(engine, tag, files, [CHANGE, `ENV PATH=${[...directories, PATH].join(':')}`]);
 }
 
 async function install(
@@ -147,15 +157,15 @@ async function install(
   needs: readonly NeededProgram[],
   onStep: OnStep,
 ): Promise<void> {
-  const packages = packagesOf(needs).join(' ');
-  const mend = `Install it on this machine (${installLine(needs)}), or select an image with --image.`;
-  if (needs.some(isForeign))
-    throw new UserError(`no image contains ${packages}, and Debian does not package it.`, mend);
+  const packages = packageNames(needs).join(' ');
+  const fix = `Install it on this machine (${installCommand(needs)}), or select an image with --image.`;
+  if (needs.some(isThirdParty))
+    throw new UserError(`no image contains ${packages}, and Debian does not package it.`, fix);
   const base = await ensureBase(engine, onStep);
   onStep(`image: apt-get install ${packages}`);
   const text = dockerfile(base, packages, needs);
   await build(engine, tag, 'system', text).catch((error: Error) => {
-    throw new UserError(`could not build an image with ${packages}: ${error.message}.`, mend);
+    throw new UserError(`could not build an image with ${packages}: ${error.message}.`, fix);
   });
 }
 
@@ -168,7 +178,7 @@ export function dockerfile(
   packages: string,
   needs: readonly NeededProgram[],
 ): string {
-  const patterns = [...new Set(needs.flatMap(({ folders = [] }) => folders))];
+  const patterns = [...new Set(needs.flatMap(({ folders: directories = [] }) => directories))];
   const links = patterns.map(
     (pattern, i) =>
       `for at in ${pattern}; do [ ! -d "$at" ] || ln -sfn "$at" /opt/programs/${i}; done`,

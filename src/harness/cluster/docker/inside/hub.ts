@@ -4,16 +4,18 @@
  * otherwise.
  */
 import { FRAME_FORMAT } from '../../../wire/frames.ts';
-import { answerBy, Rpc } from '../../control/rpc.ts';
-import { tool } from '../../netns/tool.ts';
+import { createObjectHandler, Rpc } from '../../control/rpc.ts';
+import { runTool } from '../../netns/tool.ts';
 import { LinkProxy } from '../../proxy/link-proxy.ts';
 
 class Hub extends LinkProxy {
   /** Adds an address to the interface on the cluster's network. */
   async address(address: string): Promise<void> {
-    await tool(['ip', 'addr', 'add', address, 'dev', 'eth0']);
+    await runTool(['ip', 'addr', 'add', address, 'dev', 'eth0']);
   }
 }
 
 const hub = new Hub(process.argv[2] === 'frames' ? FRAME_FORMAT : undefined);
-void new Rpc(process.stdin, process.stdout, answerBy(hub)).closed.then(() => process.exit(0));
+void new Rpc(process.stdin, process.stdout, createObjectHandler(hub)).closed.then(() =>
+  process.exit(0),
+);

@@ -16,35 +16,35 @@ export interface Launch {
 }
 
 const STDIN = 0;
-const LOOK_AGAIN_MS = 5;
+const POLL_INTERVAL_MS = 5;
 
 /** Reads one byte at a time, so that everything after the line stays in the pipe. */
-function firstLine(): string | undefined {
+function readFirstLine(): string | undefined {
   const bytes: number[] = [];
-  const one = new Uint8Array(1);
+  const buffer = new Uint8Array(1);
   for (;;) {
-    const read = readOne(one);
+    const read = readByte(buffer);
     if (read === 0) return undefined;
     if (read < 0) continue;
-    if (one[0] === 10) return Buffer.from(bytes).toString('utf8');
-    bytes.push(one[0] as number);
+    if (buffer[0] === 10) return Buffer.from(bytes).toString('utf8');
+    bytes.push(buffer[0] as number);
   }
 }
 
 /** Reads one byte. Returns 0 at the end of input, and -1 if no data is available yet. */
-function readOne(into: Uint8Array): number {
+function readByte(into: Uint8Array): number {
   try {
     return readSync(STDIN, into, 0, 1, null);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'EOF') return 0;
     if (code !== 'EAGAIN') throw error;
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOOK_AGAIN_MS);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_INTERVAL_MS);
     return -1;
   }
 }
 
-const line = firstLine();
+const line = readFirstLine();
 if (line === undefined) process.exit(0);
 const { command, args, env } = JSON.parse(line) as Launch;
 process.removeAllListeners('warning');

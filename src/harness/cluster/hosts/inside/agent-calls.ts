@@ -36,7 +36,7 @@ export type AgentEvent =
   | { readonly exit: Exit };
 
 /** The label of a connection to a host, which names the address to connect to there. */
-export interface WayDown {
+export interface InboundLabel {
   readonly host: string;
   readonly port: number;
   /** The source address to bind to, if any. */
@@ -44,7 +44,7 @@ export interface WayDown {
 }
 
 /** The label of a connection from a host. The connection without a `way` carries the agent's RPC. */
-export interface WayUp {
+export interface OutboundLabel {
   readonly way?: string;
   /** The address of the process that opened the connection. */
   readonly by?: string;

@@ -1,23 +1,23 @@
 /** The entry point that identifies the build of an external system on a host. It prints one JSON line. */
 import { UserError } from '../../../../base/user-error.ts';
 import type { Target } from '../../../target.ts';
-import { type Build, chosenBuild } from '../../../target/find-program.ts';
+import { type Build, resolveBuild } from '../../../target/find-program.ts';
 
 /** The program to look for. */
-export interface AskedBuild extends Pick<Target, 'name' | 'needs'> {
+export interface BuildRequest extends Pick<Target, 'name' | 'needs'> {
   /** A path on the host that overrides the installed program. */
   readonly bin?: string;
 }
 
 /** The response. `trouble` holds an error message and an optional hint. */
-export type SaidBuild =
+export type BuildResponse =
   | { readonly build?: Build }
   | { readonly trouble: readonly [string, string?] };
 
-async function look(): Promise<SaidBuild> {
-  const { bin, ...target } = JSON.parse(process.argv[2] as string) as AskedBuild;
+async function findBuild(): Promise<BuildResponse> {
+  const { bin, ...target } = JSON.parse(process.argv[2] as string) as BuildRequest;
   try {
-    const build = await chosenBuild(target as Target, bin);
+    const build = await resolveBuild(target as Target, bin);
     return build === undefined ? {} : { build };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
@@ -26,4 +26,6 @@ async function look(): Promise<SaidBuild> {
   }
 }
 
-void look().then((said) => process.stdout.write(`hermes-build ${JSON.stringify(said)}\n`));
+void findBuild().then((response) =>
+  process.stdout.write(`hermes-build ${JSON.stringify(response)}\n`),
+);

@@ -4,32 +4,32 @@
  */
 import type { NodeName } from '../../../../base/operation.ts';
 import { NETNS } from '../../netns/addresses.ts';
-import { layNetwork, layNode } from '../../netns/lay-network.ts';
-import { tool } from '../../netns/tool.ts';
+import { createNetwork, createNodeNamespace } from '../../netns/lay-network.ts';
+import { runTool } from '../../netns/tool.ts';
 import { prepareMounts } from '../../netns/unshare.ts';
 
-let laid = false;
+let initialized = false;
 
 /** Creates the network for the initial nodes, or extends it for nodes that are added later. */
-export async function layPart(
-  own: readonly NodeName[],
-  others: readonly NodeName[],
+export async function setUpHostNetwork(
+  localNodes: readonly NodeName[],
+  remoteNodes: readonly NodeName[],
 ): Promise<void> {
-  if (!laid) {
+  if (!initialized) {
     await prepareMounts([]);
-    await layNetwork(own);
-  } else for (const node of own) await layNode(node);
-  laid = true;
-  await ip('add', others);
+    await createNetwork(localNodes);
+  } else for (const node of localNodes) await createNodeNamespace(node);
+  initialized = true;
+  await changeAddresses('add', remoteNodes);
 }
 
 /** Releases the addresses of a removed node that ran on another host. */
-export async function standBack(node: NodeName): Promise<void> {
-  await ip('del', [node]);
+export async function releaseAddresses(node: NodeName): Promise<void> {
+  await changeAddresses('del', [node]);
 }
 
-async function ip(change: 'add' | 'del', nodes: readonly NodeName[]): Promise<void> {
+async function changeAddresses(change: 'add' | 'del', nodes: readonly NodeName[]): Promise<void> {
   const addresses = nodes.flatMap((node) => [NETNS.proxy(node), NETNS.node(node)]);
   const lines = addresses.map((address) => `addr ${change} ${address}/24 dev br0`);
-  if (lines.length > 0) await tool(['ip', '-batch', '-'], { input: lines.join('\n') });
+  if (lines.length > 0) await runTool(['ip', '-batch', '-'], { input: lines.join('\n') });
 }

@@ -4,10 +4,10 @@
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { netnsTrouble, type NetnsProbe, probeNetns } from '../../netns/probe.ts';
+import { findNetnsBlocker, type NetnsProbe, probeNetns } from '../../netns/probe.ts';
 
 /** The result of probing a host. */
-export interface Looked {
+export interface HostProbe {
   readonly node: string;
   readonly program: string;
   /** The result of the packet probe, if it was requested. */
@@ -18,23 +18,23 @@ export interface Looked {
 
 const [program = '', packets] = process.argv.slice(2);
 
-async function look(): Promise<Looked> {
-  const own = { node: process.execPath, program };
-  if (packets === undefined) return own;
+async function probeHost(): Promise<HostProbe> {
+  const basics = { node: process.execPath, program };
+  if (packets === undefined) return basics;
   const probe = await probeNetns();
-  if (netnsTrouble(probe) === undefined || process.getuid?.() === 0)
-    return { ...own, packets: probe };
-  return { ...own, ...((await asRoot()) ?? { packets: probe }) };
+  if (findNetnsBlocker(probe) === undefined || process.getuid?.() === 0)
+    return { ...basics, packets: probe };
+  return { ...basics, ...((await probeAsRoot()) ?? { packets: probe }) };
 }
 
 /** Repeats the probe as root. Returns undefined if sudo is not allowed or even root cannot create the network. */
-async function asRoot(): Promise<Pick<Looked, 'packets' | 'sudo'> | undefined> {
-  const again = ['-n', process.execPath, ...process.argv.slice(1)];
-  const said = await promisify(execFile)('sudo', again).catch(() => undefined);
-  const found = /^hermes-host (.+)$/m.exec(said?.stdout ?? '')?.[1];
-  const probe = found === undefined ? undefined : (JSON.parse(found) as Looked).packets;
-  if (probe === undefined || netnsTrouble(probe) !== undefined) return undefined;
+async function probeAsRoot(): Promise<Pick<HostProbe, 'packets' | 'sudo'> | undefined> {
+  const sudoArgs = ['-n', process.execPath, ...process.argv.slice(1)];
+  const result = await promisify(execFile)('sudo', sudoArgs).catch(() => undefined);
+  const found = /^hermes-host (.+)$/m.exec(result?.stdout ?? '')?.[1];
+  const probe = found === undefined ? undefined : (JSON.parse(found) as HostProbe).packets;
+  if (probe === undefined || findNetnsBlocker(probe) !== undefined) return undefined;
   return { packets: probe, sudo: true };
 }
 
-void look().then((looked) => process.stdout.write(`hermes-host ${JSON.stringify(looked)}\n`));
+void probeHost().then((probed) => process.stdout.write(`hermes-host ${JSON.stringify(probed)}\n`));

@@ -3,106 +3,106 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import type { NodeName } from '../../../../base/operation.ts';
-import { within } from '../../../../base/within.ts';
+import { getOrCreate } from '../../../../base/within.ts';
 import type { Command } from '../../testbed/node-handle.ts';
 import { NodeProcess } from '../../testbed/node-process.ts';
-import { Guardian } from '../../supervisor/guardian.ts';
+import { Watchdog } from '../../supervisor/guardian.ts';
 import type { AgentCalls, AgentEvent } from './agent-calls.ts';
 
-const LOOK_EVERY_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** The maximum number of log bytes in one message. */
-const MOST_BYTES = 256 * 1024;
+const MAX_CHUNK_BYTES = 256 * 1024;
 
 interface Running {
   readonly process: NodeProcess;
-  readonly log: Log;
+  readonly log: LogReader;
 }
 
 export class Programs {
-  readonly #folder: string;
-  readonly #tell: (event: AgentEvent) => void;
+  readonly #directory: string;
+  readonly #emit: (event: AgentEvent) => void;
   readonly #running = new Map<NodeName, Running>();
   /** Kills the nodes if this process is killed. */
-  readonly #guardian = new Guardian();
+  readonly #watchdog = new Watchdog();
 
-  constructor(folder: string, tell: (event: AgentEvent) => void) {
-    this.#folder = folder;
-    this.#tell = tell;
+  constructor(directory: string, emit: (event: AgentEvent) => void) {
+    this.#directory = directory;
+    this.#emit = emit;
     setInterval(() => {
-      for (const node of this.#running.keys()) this.#sendSome(node);
-    }, LOOK_EVERY_MS).unref();
+      for (const node of this.#running.keys()) this.#sendChunk(node);
+    }, POLL_INTERVAL_MS).unref();
   }
 
   async start({
     node,
     argv,
     program,
-    folder,
+    folder: directory,
   }: AgentCalls['start']['args']): Promise<number | null> {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const { process: its } = this.#of(node);
-    await its.start(argv, withOwnPath(program));
-    const { group } = its;
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    const { process: child } = this.#getOrCreate(node);
+    await child.start(argv, withHostPath(program));
+    const { group } = child;
     if (group === undefined) return null;
-    this.#guardian.group(group, true);
-    void its.gone.then(() => this.#guardian.group(group, false));
+    this.#watchdog.group(group, true);
+    void child.gone.then(() => this.#watchdog.group(group, false));
     return group;
   }
 
   hold(node: NodeName, paused: boolean): Promise<boolean> {
-    return this.#of(node).process.hold(paused);
+    return this.#getOrCreate(node).process.hold(paused);
   }
 
   async kill(node: NodeName): Promise<boolean> {
-    const killed = await this.#of(node).process.kill();
+    const killed = await this.#getOrCreate(node).process.kill();
     this.#sendLog(node);
     return killed;
   }
 
   async stop(node: NodeName, graceMs: number): Promise<void> {
-    await this.#of(node).process.stop(graceMs);
+    await this.#getOrCreate(node).process.stop(graceMs);
     this.#sendLog(node);
   }
 
   async killAll(): Promise<void> {
     await Promise.all([...this.#running.values()].map(({ process }) => process.kill()));
-    this.#guardian.close();
+    this.#watchdog.close();
   }
 
-  #of(node: NodeName): Running {
-    return within(this.#running, node, () => {
-      const file = join(this.#folder, `${node}.log`);
+  #getOrCreate(node: NodeName): Running {
+    return getOrCreate(this.#running, node, () => {
+      const file = join(this.#directory, `${node}.log`);
       const process = new NodeProcess(node, file, (exit) => {
         this.#sendLog(node);
-        this.#tell({ exit });
+        this.#emit({ exit });
       });
-      return { process, log: new Log(file) };
+      return { process, log: new LogReader(file) };
     });
   }
 
   /** Sends all of the node's pending output. */
   #sendLog(node: NodeName): void {
-    while (this.#sendSome(node));
+    while (this.#sendChunk(node));
   }
 
   /** Sends the next chunk of the log. Returns false if there was nothing to send. */
-  #sendSome(node: NodeName): boolean {
-    const log = this.#running.get(node)?.log.more(MOST_BYTES) ?? '';
-    if (log !== '') this.#tell({ log, node });
+  #sendChunk(node: NodeName): boolean {
+    const log = this.#running.get(node)?.log.more(MAX_CHUNK_BYTES) ?? '';
+    if (log !== '') this.#emit({ log, node });
     return log !== '';
   }
 }
 
 /** Appends this host's PATH to the one in the command's environment. */
-function withOwnPath(program: Command): Command {
-  const asked = program.env?.['PATH'];
-  if (asked === undefined) return program;
-  const path = [asked, process.env['PATH']].join(delimiter);
+function withHostPath(program: Command): Command {
+  const requested = program.env?.['PATH'];
+  if (requested === undefined) return program;
+  const path = [requested, process.env['PATH']].join(delimiter);
   return { ...program, env: { ...program.env, PATH: path } };
 }
 
 /** Reads a growing log file incrementally. */
-class Log {
+class LogReader {
   readonly #path: string;
   readonly #decoder = new StringDecoder('utf8');
   #file: number | undefined;
@@ -113,10 +113,10 @@ class Log {
   }
 
   /** Returns up to `maxBytes` of the text appended since the last call. */
-  more(most: number): string {
+  more(maxBytes: number): string {
     try {
       this.#file ??= openSync(this.#path, 'r');
-      const bytes = Buffer.alloc(Math.min(most, fstatSync(this.#file).size - this.#read));
+      const bytes = Buffer.alloc(Math.min(maxBytes, fstatSync(this.#file).size - this.#read));
       this.#read += readSync(this.#file, bytes, 0, bytes.length, this.#read);
       return this.#decoder.write(bytes);
     } catch {

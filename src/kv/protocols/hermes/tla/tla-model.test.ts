@@ -6,7 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { Search } from '../../../explore/search.ts';
 import { Space } from '../../../explore/space.ts';
-import { type TlaBounds, tlaBounds, tlaModel } from './tla-model.ts';
+import { type TlaBounds, parseTlaBounds, tlaModel } from './tla-model.ts';
 import { project } from './tla-node.ts';
 
 /** Each row has the number of distinct states and the number of states on the longest shortest path. */
@@ -23,7 +23,7 @@ const PUBLISHED: readonly (readonly [string, number, number])[] = [
   ['tla-3x1-rmw', 9155, 22],
 ];
 
-function searched(bounds: TlaBounds): Search {
+function runSearch(bounds: TlaBounds): Search {
   const search = new Search(new Space(tlaModel(bounds)), 'bfs');
   while (!search.advance(10_000));
   return search;
@@ -37,16 +37,16 @@ const LARGE: typeof PUBLISHED = [
   ['tla-3x2-rmw', 1_427_355, 38],
 ];
 
-function hasThatMany(name: string, distinct: number, depth: number): void {
-  const search = searched(tlaBounds(name) as TlaBounds);
+function expectStateCount(name: string, distinct: number, depth: number): void {
+  const search = runSearch(parseTlaBounds(name) as TlaBounds);
   expect(search.end).toEqual({ type: 'complete' });
   expect({ distinct: search.distinct, depth: search.depth + 1 }).toEqual({ distinct, depth });
 }
 
-test.each(PUBLISHED)('%s', { timeout: 60_000 }, hasThatMany);
+test.each(PUBLISHED)('%s', { timeout: 60_000 }, expectStateCount);
 
 describe.runIf(process.env['HERMES_LARGE'] === '1')('large configurations', () => {
-  test.each(LARGE)('%s', { timeout: 900_000 }, hasThatMany);
+  test.each(LARGE)('%s', { timeout: 900_000 }, expectStateCount);
 });
 
 describe('distinguishing states by all saved bytes yields more states but the same projections', () => {
@@ -56,21 +56,21 @@ describe('distinguishing states by all saved bytes yields more states but the sa
     ['tla-3x1', 14_835],
     ['tla-3x1-rmw', 9155],
   ])('%s', { timeout: 60_000 }, (name, distinct) => {
-    const search = searched({ ...(tlaBounds(name) as TlaBounds), identity: 'machine' });
+    const search = runSearch({ ...(parseTlaBounds(name) as TlaBounds), identity: 'machine' });
     expect(search.end).toEqual({ type: 'complete' });
     expect(search.distinct).toBeGreaterThanOrEqual(distinct);
-    expect(new Set(looks(search)).size).toBe(distinct);
+    expect(new Set(projections(search)).size).toBe(distinct);
   });
 });
 
 /** Projects each state onto the variables of the specification. */
-function looks(search: Search): string[] {
-  const { posts, machines, environments, width } = search.space;
+function projections(search: Search): string[] {
+  const { endpoints: posts, machines, environments, width } = search.space;
   return Array.from({ length: search.distinct }, (_, at) => {
     const state = search.path(at).at(-1) as Uint32Array;
     const nodes = Array.from(state.subarray(0, width - 2), (post) => {
       const { state: node } = machines.locals[posts.locals[post] as number]!;
-      return `${project(node as never)} / ${posts.letters(post).join()}`;
+      return `${project(node as never)} / ${posts.inbox(post).join()}`;
     });
     return `${nodes.join('; ')} ${JSON.stringify(environments[state[width - 1] as number])}`;
   });
@@ -79,7 +79,7 @@ function looks(search: Search): string[] {
 /**
  * The actions in which our rules differ from the specification, and the resulting state counts (docs/internals/tla.md).
  */
-const BRIDGED: readonly (readonly [string, Partial<TlaBounds>, number])[] = [
+const RULE_VARIANTS: readonly (readonly [string, Partial<TlaBounds>, number])[] = [
   ['tla-2x2', { without: ['write-plus-one'] }, 31],
   ['tla-2x2', { without: ['complete-on-higher-val'] }, 178],
   ['tla-3x1', { without: ['complete-on-higher-val'] }, 11_349],
@@ -88,27 +88,31 @@ const BRIDGED: readonly (readonly [string, Partial<TlaBounds>, number])[] = [
   ['tla-3x1-rmw', { options: { x3: true } }, 8959],
 ];
 
-test.each(BRIDGED)('%s with one of our rules: %j', { timeout: 60_000 }, (name, ours, distinct) => {
-  const search = searched({ ...(tlaBounds(name) as TlaBounds), ...ours });
-  expect(search.end).toEqual({ type: 'complete' });
-  expect(search.distinct).toBe(distinct);
-});
+test.each(RULE_VARIANTS)(
+  '%s with one of our rules: %j',
+  { timeout: 60_000 },
+  (name, ours, distinct) => {
+    const search = runSearch({ ...(parseTlaBounds(name) as TlaBounds), ...ours });
+    expect(search.end).toEqual({ type: 'complete' });
+    expect(search.distinct).toBe(distinct);
+  },
+);
 
 test('the pre-2024 specification keeps acknowledgements after a failure and violates its invariant (F6)', () => {
-  const bounds = { ...(tlaBounds('tla-3x1-rmw') as TlaBounds), bugs: ['keep-rmw-acks'] };
-  const { end } = searched(bounds);
+  const bounds = { ...(parseTlaBounds('tla-3x1-rmw') as TlaBounds), bugs: ['keep-rmw-acks'] };
+  const { end } = runSearch(bounds);
   expect(end).toMatchObject({ type: 'violation', violation: { name: 'HRSemanticsRMW' } });
 });
 
 test("violates the specification's invariant when stale read-modify-writes are acknowledged", () => {
-  const bounds = { ...(tlaBounds('tla-3x1-rmw') as TlaBounds), bugs: ['ack-stale-rmw'] };
-  expect(searched(bounds).end).toMatchObject({
+  const bounds = { ...(parseTlaBounds('tla-3x1-rmw') as TlaBounds), bugs: ['ack-stale-rmw'] };
+  expect(runSearch(bounds).end).toMatchObject({
     type: 'violation',
     violation: { name: 'HRSemanticsRMW' },
   });
 });
 
 test('parses configuration names', () => {
-  expect(tlaBounds('tla-3x2-rmw')).toEqual({ nodes: 3, maxVersion: 2, rmws: true });
-  expect(tlaBounds('w110')).toBeUndefined();
+  expect(parseTlaBounds('tla-3x2-rmw')).toEqual({ nodes: 3, maxVersion: 2, rmws: true });
+  expect(parseTlaBounds('w110')).toBeUndefined();
 });

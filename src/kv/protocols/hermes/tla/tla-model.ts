@@ -13,17 +13,17 @@ import type { HermesMessage } from '../messages.ts';
 import { hermesDataPath } from '../data-path.ts';
 import { compareTs, printTs } from '../timestamp.ts';
 import type { Config, Invariant } from '../../machine.ts';
-import { type Protocol, timingOf } from '../../protocol.ts';
+import { type Protocol, scaledTiming } from '../../protocol.ts';
 import type { Abstraction, Choice, Environment, NodeStep, Model } from '../../model/model.ts';
 import {
   type TlaAction,
   type TlaCommits,
   type TlaNode,
-  epochOf,
+  currentEpoch,
   hasAllAcks,
   project,
   projectMessage,
-  seen,
+  specState,
   tlaMachine,
 } from './tla-node.ts';
 
@@ -50,7 +50,7 @@ export interface TlaBounds {
 /**
  * Parses a name such as `tla-3x2` (3 nodes, maximum version 2, HSpec) or `tla-3x2-rmw` (HRSpec), or returns undefined.
  */
-export function tlaBounds(name: string): TlaBounds | undefined {
+export function parseTlaBounds(name: string): TlaBounds | undefined {
   const [, nodes, version, rmw] = /^tla-([2-5])x([1-9])(-rmw)?$/.exec(name) ?? [];
   if (nodes === undefined || version === undefined) return undefined;
   return { nodes: Number(nodes), maxVersion: Number(version), rmws: rmw !== undefined };
@@ -67,18 +67,18 @@ export function tlaModel(bounds: TlaBounds): TlaModel {
   const members = Array.from({ length: bounds.nodes }, (_, id) => id);
   return {
     protocol: tlaProtocol,
-    configs: members.map((self) => configOf(bounds, self, members)),
+    configs: members.map((self) => buildConfig(bounds, self, members)),
     network: 'set',
-    environment: environmentOf(bounds, members),
+    environment: buildEnvironment(bounds, members),
     timer: () => 'never',
     requests: new Map(),
     probes: [],
     probesWait: false,
     invariants: bounds.rmws ? { HConsistent, HRSemanticsRMW } : { HConsistent },
     linearizable: false,
-    abstraction: abstractionOf(bounds, members),
+    abstraction: buildAbstraction(bounds, members),
     reduce: false,
-    alike: [],
+    symmetricGroups: [],
   };
 }
 
@@ -99,22 +99,22 @@ export function tlaBugs(rmws: boolean): readonly string[] {
   return [...findings, 'no-help', 'val-own-ignored', ...(rmws ? [] : ['write-plus-one'])];
 }
 
-function configOf(bounds: TlaBounds, self: NodeId, members: readonly NodeId[]): Config {
+function buildConfig(bounds: TlaBounds, self: NodeId, members: readonly NodeId[]): Config {
   const { rmws, bugs = [], without = [], options } = bounds;
-  const planted = [...tlaBugs(rmws), ...bugs].filter((bug) => !without.includes(bug));
+  const injected = [...tlaBugs(rmws), ...bugs].filter((bug) => !without.includes(bug));
   return {
     self,
     members,
-    timing: timingOf(hermesDataPath),
+    timing: scaledTiming(hermesDataPath),
     options: { x1: false, x3: false, eagerReplays: 0, ...options },
-    bugs: new Set(planted),
+    bugs: new Set(injected),
     seed: undefined,
   };
 }
 
 type TlaStep = NodeStep<TlaNode, TlaAction>;
 
-function environmentOf(
+function buildEnvironment(
   bounds: TlaBounds,
   members: readonly NodeId[],
 ): Environment<Survivors, TlaNode, TlaAction> {
@@ -153,24 +153,26 @@ function actions(
   e: Survivors,
   node: NodeId,
 ): Choice<Survivors, TlaNode, TlaAction>[] {
-  const room =
+  const canAdvanceBy =
     (step: number): Guard =>
     (s) =>
-      seen(s).state === 'valid' && seen(s).ts.v + step <= maxVersion;
-  const pending: Guard = (s) => ['write', 'replay'].includes(seen(s).state);
+      specState(s).state === 'valid' && specState(s).ts.v + step <= maxVersion;
+  const pending: Guard = (s) => ['write', 'replay'].includes(specState(s).state);
   const guarded: readonly (readonly [string, TlaAction, Guard])[] = [
-    rmws ? ['HRWrite', { f: 'write' }, room(2)] : ['HWrite', { f: 'write' }, room(1)],
-    ['HRRMW', { f: 'rmw' }, (s) => rmws && room(1)(s)],
+    rmws
+      ? ['HRWrite', { f: 'write' }, canAdvanceBy(2)]
+      : ['HWrite', { f: 'write' }, canAdvanceBy(1)],
+    ['HRRMW', { f: 'rmw' }, (s) => rmws && canAdvanceBy(1)(s)],
     ['HSendVals', { f: 'send-vals' }, (s) => pending(s) && hasAllAcks(s)],
     [
       'HCoordWriteReplay',
       { f: 'coordinator-replay' },
-      (s) => pending(s) && !hasAllAcks(s) && s.writeEpoch < epochOf(s),
+      (s) => pending(s) && !hasAllAcks(s) && s.writeEpoch < currentEpoch(s),
     ],
     [
       `HFollowerWriteReplay, ${e.alive.map(nodeName).join(' ')} alive`,
       { f: 'follower-replay' },
-      (s) => seen(s).state.startsWith('invalid') && !e.alive.includes(s.lastWriter),
+      (s) => specState(s).state.startsWith('invalid') && !e.alive.includes(s.lastWriter),
     ],
   ];
   return guarded.map(([name, command, when]) => ({
@@ -180,14 +182,14 @@ function actions(
   }));
 }
 
-function abstractionOf(
+function buildAbstraction(
   bounds: TlaBounds,
   members: readonly NodeId[],
 ): Abstraction<TlaNode, HermesMessage> {
-  const whole = bounds.identity === 'machine';
+  const usesSavedState = bounds.identity === 'machine';
   return {
     nodeIdentity: (s) => {
-      const saved = whole ? latin1Text(tlaMachine.save(s)) : '';
+      const saved = usesSavedState ? latin1Text(tlaMachine.save(s)) : '';
       return `${s.dead} ${JSON.stringify(s.inner.core.installed?.others)} ${project(s)} ${saved}`;
     },
     messageIdentity: (message, from) => projectMessage(message, from.id),
@@ -201,12 +203,12 @@ type Check = Invariant<TlaNode, HermesMessage, TlaCommits>;
 
 /** All live nodes in the valid state have the same timestamp. */
 const HConsistent: Check = ({ nodes }) => {
-  const valid = nodes.filter((s) => !s.dead && seen(s).state === 'valid');
+  const valid = nodes.filter((s) => !s.dead && specState(s).state === 'valid');
   const [first] = valid;
-  const other = valid.find((s) => compareTs(seen(s).ts, seen(first as TlaNode).ts) !== 0);
+  const other = valid.find((s) => compareTs(specState(s).ts, specState(first as TlaNode).ts) !== 0);
   if (first === undefined || other === undefined) return undefined;
   const show = (s: TlaNode): string =>
-    `${nodeName(s.inner.core.self.id)} with ${printTs(seen(s).ts)}`;
+    `${nodeName(s.inner.core.self.id)} with ${printTs(specState(s).ts)}`;
   return `the key is valid at both ${show(first)} and ${show(other)}`;
 };
 

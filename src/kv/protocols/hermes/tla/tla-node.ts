@@ -13,7 +13,7 @@ import { hermesDataPath } from '../data-path.ts';
 import type { ReplicaState } from '../replica.ts';
 import { stateName } from '../state.ts';
 import { type Ts, ZERO, compareTs } from '../timestamp.ts';
-import { ghostOf } from '../../ghosts.ts';
+import { plainGhost } from '../../ghosts.ts';
 import { type Config, type Effects, type Input, type Machine, NO_EFFECTS } from '../../machine.ts';
 import { type View, firstView } from '../../membership.ts';
 import { nextView } from '../../next-view.ts';
@@ -50,7 +50,7 @@ const KEY = 'k';
 const { machine } = hermesDataPath;
 
 type Out = Effects<HermesMessage, never>;
-type Given = Input<HermesMessage, TlaAction>;
+type TlaInput = Input<HermesMessage, TlaAction>;
 
 /** The wrapper implements `Machine` so that the explorer can treat it like any other protocol. */
 export const tlaMachine: Machine<TlaNode, HermesMessage, never, TlaAction, TlaCommits> = {
@@ -71,7 +71,7 @@ export const tlaMachine: Machine<TlaNode, HermesMessage, never, TlaAction, TlaCo
   save(s) {
     const w = new Writer();
     w.bytes(machine.save(s.inner));
-    w.latin1(history(s));
+    w.latin1(formatHistoryVariables(s));
     return Uint8Array.from(w.view());
   },
   load(bytes, config) {
@@ -80,7 +80,7 @@ export const tlaMachine: Machine<TlaNode, HermesMessage, never, TlaAction, TlaCo
     return { inner, ...(JSON.parse(r.latin1()) as Omit<TlaNode, 'inner'>) };
   },
   status: (s, nowUs) => machine.status(s.inner, nowUs),
-  ghost: ghostOf<TlaCommits>(
+  ghost: plainGhost<TlaCommits>(
     () => ({ rmws: [], writes: [] }),
     (g, _node, { detail }) => {
       const { rmw, ts } = detail as { rmw: boolean; ts: Ts };
@@ -92,18 +92,25 @@ export const tlaMachine: Machine<TlaNode, HermesMessage, never, TlaAction, TlaCo
   invariants: {},
 };
 
-function history({ dead, acks, lastWriter, lastWriteTs, writeEpoch, forgotten }: TlaNode): string {
+function formatHistoryVariables({
+  dead,
+  acks,
+  lastWriter,
+  lastWriteTs,
+  writeEpoch,
+  forgotten,
+}: TlaNode): string {
   return JSON.stringify({ dead, acks, lastWriter, lastWriteTs, writeEpoch, forgotten });
 }
 
 /** The variables of the specification that are derived from the state machine. */
-interface Seen {
+interface SpecState {
   readonly state: 'valid' | 'invalid' | 'invalid_write' | 'write' | 'replay';
   readonly ts: Ts;
   readonly rmw: boolean;
 }
 
-const UNWRITTEN: Seen = { state: 'valid', ts: ZERO, rmw: false };
+const UNWRITTEN: SpecState = { state: 'valid', ts: ZERO, rmw: false };
 const STATES = {
   V: 'valid',
   'V+p': 'valid',
@@ -114,21 +121,21 @@ const STATES = {
 } as const;
 
 /** Derives nodeState, nodeTS and nodeFlagRMW from the state machine. */
-export function seen(s: TlaNode): Seen {
+export function specState(s: TlaNode): SpecState {
   const rec = s.inner.core.keys.get(KEY);
   if (rec === undefined) return UNWRITTEN;
   const { ts, rmw } = rec;
   const state = STATES[stateName(rec)];
   // The specification treats a write that was resent in a later epoch as a replay, whether or not it was superseded.
-  const again = rec.pend !== undefined && rec.pend.resent > 0;
-  if (state === 'write' && again) return { state: 'replay', ts, rmw };
-  if (state === 'invalid_write' && (again || s.forgotten)) return { state: 'invalid', ts, rmw };
+  const wasResent = rec.pend !== undefined && rec.pend.resent > 0;
+  if (state === 'write' && wasResent) return { state: 'replay', ts, rmw };
+  if (state === 'invalid_write' && (wasResent || s.forgotten)) return { state: 'invalid', ts, rmw };
   return { state, ts, rmw };
 }
 
 /** Formats all variables of a node. Two nodes have the same text exactly if the specification considers them equal. */
 export function project(s: TlaNode): string {
-  const { state, ts, rmw } = seen(s);
+  const { state, ts, rmw } = specState(s);
   const { acks, lastWriter, lastWriteTs, writeEpoch } = s;
   const stamps = `${ts.v}.${ts.c} ${lastWriteTs.v}.${lastWriteTs.c}`;
   return `${state} ${rmw ? 1 : 0} ${stamps} ${acks} ${lastWriter} ${writeEpoch}`;
@@ -148,13 +155,13 @@ export function projectMessage(message: HermesMessage, from: NodeId): string | u
   }
 }
 
-function give(s: TlaNode, out: Out, ...inputs: Input<HermesMessage, unknown>[]): void {
+function feedInputs(s: TlaNode, out: Out, ...inputs: Input<HermesMessage, unknown>[]): void {
   // The specification models no effects other than messages.
-  const passing: Out = { ...NO_EFFECTS, send: (to, message) => out.send(to, message, 0) };
-  for (const input of inputs) machine.step(s.inner, input as never, 0, passing);
+  const sendOnly: Out = { ...NO_EFFECTS, send: (to, message) => out.send(to, message, 0) };
+  for (const input of inputs) machine.step(s.inner, input as never, 0, sendOnly);
 }
 
-export function epochOf(s: TlaNode): number {
+export function currentEpoch(s: TlaNode): number {
   return s.inner.core.installed?.view.epoch ?? 0;
 }
 
@@ -169,44 +176,44 @@ export function hasAllAcks(s: TlaNode): boolean {
 }
 
 /** Implements HRcvInv, HRcvAck and HRcvVal. Messages have no addressee. */
-function onMessage(s: TlaNode, input: Given & { kind: 'message' }, out: Out): void {
+function onMessage(s: TlaNode, input: TlaInput & { kind: 'message' }, out: Out): void {
   const { message, from } = input;
   if (message.kind === 'VAL') {
     // The specification's VAL has neither an epoch nor a sender.
     const other = s.inner.core.installed?.others[0];
     if (other === undefined) return;
-    const val = { ...message, epoch: epochOf(s) };
-    give(s, out, { kind: 'message', from: { id: other, inc: 1 }, message: val });
-    tidy(s);
-  } else if (from.id === self(s) || message.epoch !== epochOf(s)) return;
+    const val = { ...message, epoch: currentEpoch(s) };
+    feedInputs(s, out, { kind: 'message', from: { id: other, inc: 1 }, message: val });
+    clearForgotten(s);
+  } else if (from.id === self(s) || message.epoch !== currentEpoch(s)) return;
   else if (message.kind === 'ACK') onAck(s, from.id, message.ts, out, input);
   else if (message.kind === 'INV') onInv(s, from.id, message.ts, out, input);
 }
 
-function onInv(s: TlaNode, from: NodeId, ts: Ts, out: Out, input: Given): void {
-  const before = seen(s);
-  give(s, out, input as never);
+function onInv(s: TlaNode, from: NodeId, ts: Ts, out: Out, input: TlaInput): void {
+  const before = specState(s);
+  feedInputs(s, out, input as never);
   if (compareTs(ts, before.ts) <= 0) return;
   s.lastWriter = from;
   // HRSpec keeps a local write pending only if the superseding update was a write.
   s.forgotten ||= before.state === 'invalid_write' && before.rmw;
-  tidy(s);
+  clearForgotten(s);
 }
 
 /**
  * The specification counts an acknowledgement (HRcvAck) and completes the write (HSendVals) in separate actions,
  * whereas the state machine does both on the last acknowledgement. That one is therefore withheld until HSendVals.
  */
-function onAck(s: TlaNode, from: NodeId, ts: Ts, out: Out, input: Given): void {
-  const { state } = seen(s);
+function onAck(s: TlaNode, from: NodeId, ts: Ts, out: Out, input: TlaInput): void {
+  const { state } = specState(s);
   if (state !== 'write' && state !== 'invalid_write' && state !== 'replay') return;
   if (compareTs(ts, s.lastWriteTs) !== 0) return;
   s.acks |= 1 << from;
-  if (!hasAllAcks(s)) give(s, out, input as never);
+  if (!hasAllAcks(s)) feedInputs(s, out, input as never);
 }
 
 /** Clears `forgotten` unless the node has a superseded write. */
-function tidy(s: TlaNode): void {
+function clearForgotten(s: TlaNode): void {
   const rec = s.inner.core.keys.get(KEY);
   if (rec === undefined || stateName(rec) !== 'T') s.forgotten = false;
 }
@@ -216,27 +223,27 @@ const REQUEST = 1;
 
 /** Issues an update whose client disconnects immediately, because the specification has no clients. */
 function update(s: TlaNode, out: Out, command: Command): void {
-  give(
+  feedInputs(
     s,
     out,
     { kind: 'request', id: REQUEST, command, deadlineUs: Infinity },
     { kind: 'gone', id: REQUEST },
   );
-  wrote(s, 0);
+  recordWrite(s, 0);
 }
 
 /** The specification's h_upd_state, which records this node as the last writer in the current epoch. */
-function wrote(s: TlaNode, acks: number): void {
+function recordWrite(s: TlaNode, acks: number): void {
   s.lastWriter = self(s);
-  s.lastWriteTs = seen(s).ts;
-  s.writeEpoch = epochOf(s);
+  s.lastWriteTs = specState(s).ts;
+  s.writeEpoch = currentEpoch(s);
   s.acks = acks;
-  tidy(s);
+  clearForgotten(s);
 }
 
 /** Adds the node's timestamp to committedRMWs or committedWrites if the key is now valid. */
-function tellCommit(s: TlaNode, out: Out): void {
-  const { state, ts, rmw } = seen(s);
+function emitCommit(s: TlaNode, out: Out): void {
+  const { state, ts, rmw } = specState(s);
   if (state === 'valid') out.event({ type: 'commit', detail: { ts, rmw } });
 }
 
@@ -253,49 +260,49 @@ const ACTIONS: Handlers = {
   write: (s, out) => update(s, out, { f: 'set', key: KEY, value: VALUE }),
   rmw: (s, out) => update(s, out, { f: 'getset', key: KEY, value: VALUE }),
   'send-vals': (s, out) => {
-    const epoch = epochOf(s);
+    const epoch = currentEpoch(s);
     for (const id of s.inner.core.installed?.others ?? []) {
       const ack = { kind: 'ACK', key: KEY, epoch, ts: s.lastWriteTs, sup: false } as const;
-      give(s, out, { kind: 'message', from: { id, inc: 1 }, message: ack });
+      feedInputs(s, out, { kind: 'message', from: { id, inc: 1 }, message: ack });
     }
-    tellCommit(s, out);
+    emitCommit(s, out);
   },
   'coordinator-replay': (s, out) => {
-    const rmw = seen(s).rmw;
-    give(s, out, { kind: 'timer', timer: `retransmit ${KEY}` });
-    wrote(s, rmw ? 0 : s.acks);
+    const rmw = specState(s).rmw;
+    feedInputs(s, out, { kind: 'timer', timer: `retransmit ${KEY}` });
+    recordWrite(s, rmw ? 0 : s.acks);
   },
   // A read blocks until the replay timer fires, and then its client disconnects.
   'follower-replay': (s, out) => {
     const command: Command = { f: 'get', key: KEY };
-    give(
+    feedInputs(
       s,
       out,
       { kind: 'request', id: REQUEST, command, deadlineUs: Infinity },
       { kind: 'timer', timer: `replay ${KEY}` },
       { kind: 'gone', id: REQUEST },
     );
-    wrote(s, 0);
+    recordWrite(s, 0);
   },
   // Messages triggered by the view change are dropped, because the specification sends them later or not at all.
   failure: (s, out, { alive }) => {
     s.acks = 0;
     s.dead = !alive.includes(self(s));
     if (s.dead) return;
-    const view = viewOf(s.inner.core.config, alive);
-    const before = seen(s).state;
+    const view = survivorView(s.inner.core.config, alive);
+    const before = specState(s).state;
     const vals: Out = {
       ...NO_EFFECTS,
       send: (to, message) => message.kind === 'VAL' && out.send(to, message),
     };
-    give(s, vals, { kind: 'admin', id: 0, command: { f: 'view', view } });
+    feedInputs(s, vals, { kind: 'admin', id: 0, command: { f: 'view', view } });
     // If acknowledgements are kept (F6), the view change may have completed the update.
-    if (before !== 'valid') tellCommit(s, out);
+    if (before !== 'valid') emitCommit(s, out);
   },
 };
 
 /** Returns the view with these survivors, which does not depend on the order of the failures. */
-function viewOf(config: Config, alive: readonly NodeId[]): View {
+function survivorView(config: Config, alive: readonly NodeId[]): View {
   const epoch = 1 + config.members.length - alive.length;
   const before = { ...firstView(config.members), epoch: epoch - 1 };
   return nextView(
