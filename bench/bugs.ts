@@ -30,7 +30,7 @@ import {
   DETECTION_METHODS,
   detectByExploration,
   detectBySimulation,
-} from '../src/kv/bugs/hunt-bug.ts';
+} from '../src/kv/bugs/detect-bug.ts';
 import { prepareTest } from '../src/harness/plan/test-setup.ts';
 
 const RESULTS_FILE = new URL('../docs/bugs.json', import.meta.url);

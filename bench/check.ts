@@ -25,11 +25,11 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { type Shape, writeHistory } from './check-histories.ts';
 import { verifyPorcupine } from './porcupine.ts';
-import { checkColumnar } from '../src/checkers/check-packed.ts';
-import { checkTxnColumns } from '../src/checkers/elle/judge-transactions.ts';
+import { checkColumnar } from '../src/checkers/check-columnar.ts';
+import { checkTxnColumns } from '../src/checkers/elle/check-transactions.ts';
 import type { Level } from '../src/checkers/elle/store.case.ts';
 import type { Verdict } from '../src/checkers/verdict.ts';
-import { readColumnar } from '../src/history/columnar/read-packed.ts';
+import { readColumnar } from '../src/history/columnar/read-columnar.ts';
 import { isTxnKind } from '../src/history/columnar/txns.ts';
 import { writeTxns } from './txn-histories.ts';
 

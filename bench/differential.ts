@@ -10,10 +10,10 @@ import { random } from '../src/base/random.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
 import { type Call, callsByKey } from '../src/checkers/calls.ts';
 import { bruteForce } from '../src/checkers/linearizability/brute-force.ts';
-import { type Algorithm, checkKey } from '../src/checkers/linearizability/judge-key.ts';
-import { checkFrontier } from '../src/checkers/linearizability/frontier/judge.ts';
+import { type Algorithm, checkKey } from '../src/checkers/linearizability/check-key.ts';
+import { checkFrontier } from '../src/checkers/linearizability/frontier/check-frontier.ts';
 import { modelTask } from '../src/checkers/linearizability/frontier/model-task.ts';
-import { OnlineChecker } from '../src/checkers/online/follower.ts';
+import { OnlineChecker } from '../src/checkers/online/online-checker.ts';
 import { verifyLinearization } from '../src/checkers/linearizability/verify.ts';
 import { type ObjectKind, builtInModel } from '../src/checkers/models/models.ts';
 import {

@@ -10,7 +10,7 @@
  */
 import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
 import type { Bounds } from '../src/kv/protocols/model/bounds.ts';
-import { count } from '../src/base/figures.ts';
+import { count } from '../src/base/format.ts';
 import { EXPLORED_CONFIGURATIONS } from '../src/kv/protocols/hermes/configurations.ts';
 import { parseConfiguration } from '../src/kv/explore/configurations.ts';
 import { explore } from '../src/kv/explore/explore.ts';

@@ -1,5 +1,5 @@
 /** Formats the results of a soak test as tables of verdicts by seed and faults by kind. */
-import { count, duration } from '../src/base/figures.ts';
+import { count, duration } from '../src/base/format.ts';
 import type { FaultResult } from '../src/harness/runner/results.ts';
 
 /** The result of one run. */

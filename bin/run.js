@@ -6,7 +6,7 @@ import module from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { OLDEST, isTooOld } from './oldest-node.cjs';
 
-const CANNOT_START = 254; // The exit code for user errors; src/cli/ending.ts lists all codes.
+const CANNOT_START = 254; // The exit code for user errors; src/cli/exit-status.ts lists all codes.
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 if (isTooOld) await reexecute();

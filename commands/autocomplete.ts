@@ -20,7 +20,7 @@ export default class AutocompleteCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args } = await this.parse(AutocompleteCommand);
     const { SHELLS, writeCompletion } = await import('../src/cli/completion.ts');
-    const { rewriteCommands: pasteable } = await import('../src/base/pasteable.ts');
+    const { rewriteCommands: pasteable } = await import('../src/base/invocation.ts');
     const { UserError } = await import('../src/base/user-error.ts');
     const requested = args.shell ?? this.config.shell;
     const shell = SHELLS.find((each) => each === requested);

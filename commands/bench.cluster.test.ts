@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { BenchDocument } from '../src/bench/document.ts';
-import { testDirectory } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
 import { start } from '../src/cli/start.case.ts';
 
 const dir = testDirectory();

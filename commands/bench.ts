@@ -1,5 +1,5 @@
 /** `hermes bench` compares the throughput and latency of stores under the same load. */
-import { shellQuote } from '../src/base/shell-word.ts';
+import { shellQuote } from '../src/base/shell-quote.ts';
 import { UserError } from '../src/base/user-error.ts';
 import { BENCH_FLAGS } from '../src/cli/bench/flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
@@ -22,7 +22,7 @@ export default class BenchCommand extends HermesCommand {
   async run(): Promise<object> {
     const { flags } = await this.parse(BenchCommand);
     if (flags.compare !== undefined) return this.#compare(flags.compare);
-    const { expectWritable, writeAtomically } = await import('../src/history/write-whole.ts');
+    const { expectWritable, writeAtomically } = await import('../src/history/write-atomically.ts');
     await expectWritable(flags.page);
     const { runBenchSession } = await import('../src/cli/bench/bench-session.ts');
     const { benchText } = await import('../src/report/bench/bench-text.ts');

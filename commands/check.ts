@@ -1,6 +1,6 @@
 import type { ColumnMap } from '../src/history/formats/fields.ts';
 import type { FileReport } from '../src/checkers/analyze/check-argument.ts';
-import { EXIT, toExitStatus, formatExitStatus } from '../src/cli/ending.ts';
+import { EXIT, toExitStatus, formatExitStatus } from '../src/cli/exit-status.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 import { Args, Flags } from '../src/cli/oclif.ts';
 
@@ -213,6 +213,6 @@ async function parseColumnMap(text: string | undefined): Promise<ColumnMap | und
 
 /** The rendering code is loaded on demand, because most histories are valid. */
 async function withDrawings(found: FileReport): Promise<FileReport> {
-  const drawing = await import('../src/report/draw-check.ts');
+  const drawing = await import('../src/report/check-files.ts');
   return drawing.writeReportFiles(found);
 }

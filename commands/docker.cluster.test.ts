@@ -6,7 +6,7 @@ import {
   listEngineResources,
   usePrivateStateDirectory,
 } from '../src/harness/cluster/lab.case.ts';
-import { testDirectory } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
 const state = usePrivateStateDirectory();

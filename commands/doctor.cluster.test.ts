@@ -1,7 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Examination } from '../src/cli/doctor/examine.ts';
-import { testDirectory } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
 const directory = testDirectory();

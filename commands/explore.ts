@@ -1,4 +1,4 @@
-import { shellQuote } from '../src/base/shell-word.ts';
+import { shellQuote } from '../src/base/shell-quote.ts';
 import { EXPLORE_FLAGS } from '../src/cli/explore/flags.ts';
 import { HermesCommand } from '../src/cli/hermes-command.ts';
 

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { testDirectory } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
 import { PROTOCOL_FINDINGS } from '../src/kv/bugs/protocol-findings.ts';
 
 const program = fileURLToPath(new URL('../bin/dev.js', import.meta.url));

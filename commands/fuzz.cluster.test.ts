@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';
-import { testDirectory } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
 import type { Results } from '../src/harness/runner/results.ts';
 import { start } from '../src/cli/start.case.ts';
 

@@ -24,7 +24,7 @@ export default class MergeCommand extends HermesCommand {
     const { mergeShards } = await import('../src/cli/merge/merge-shards.ts');
     const { mergedDocument, mergedLines } = await import('../src/cli/fuzz/merged-text.ts');
     const { junitXml } = await import('../src/report/junit.ts');
-    const { writeAtomically } = await import('../src/history/write-whole.ts');
+    const { writeAtomically } = await import('../src/history/write-atomically.ts');
     const { found, unread } = await readShards(args.file);
     const merged = mergeShards(found, unread);
     for (const line of mergedLines(merged)) this.log(line);

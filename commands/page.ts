@@ -19,7 +19,7 @@ export default class PageCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(PageCommand);
     const { pageText } = await import('../src/kv/scene/page-text.ts');
-    const { expectWritable, writeAtomically } = await import('../src/history/write-whole.ts');
+    const { expectWritable, writeAtomically } = await import('../src/history/write-atomically.ts');
     await expectWritable(args.file);
     const text = await pageText();
     await writeAtomically(args.file, [text]);

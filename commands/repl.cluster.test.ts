@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { findTool } from '../src/harness/cluster/netns/tool.ts';
-import { testDirectory } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
 import { type Ended, start } from '../src/cli/start.case.ts';
 
 const dev = fileURLToPath(new URL('../bin/dev.js', import.meta.url));

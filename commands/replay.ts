@@ -127,7 +127,7 @@ export default class ReplayCommand extends HermesCommand {
     const broken = trace.broken.map(({ invariant, message }) => `${invariant}: ${message}`);
     const title = `${trace.name}, ${rules === 'ours' ? 'corrected rules' : 'published rules'}: ${trace.about}`;
     this.log(drawText(trace.events, { clock: 'steps', title, notes: broken }).trimEnd());
-    const { sceneOfTrace } = await import('../src/kv/replay/told-trace.ts');
+    const { sceneOfTrace } = await import('../src/kv/replay/trace-scene.ts');
     const { pageLink } = await import('../src/kv/scene/page-text.ts');
     const scene = sceneOfTrace(trace);
     if (scene === undefined) return trace;

@@ -28,8 +28,8 @@ export default class RunsCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(RunsCommand);
-    const { listStoredRuns } = await import('../src/kv/replay/kept-runs.ts');
-    const { formatRunRows } = await import('../src/report/kept-text.ts');
+    const { listStoredRuns } = await import('../src/kv/replay/stored-runs.ts');
+    const { formatRunRows } = await import('../src/report/run-list-text.ts');
     const { store, limit, workload } = flags;
     const verdict = flags.verdict === 'unchecked' ? 'unjudged' : flags.verdict;
     const { runs, more } = await listStoredRuns(store, { limit, verdict, workload });

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { testDirectory } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const store = testDirectory();

@@ -51,7 +51,7 @@ export default class ShrinkCommand extends HermesCommand {
       interrupt: signals.interrupt,
       abort: signals.abort,
     });
-    const { updateLinks } = await import('../src/report/html/renew-links.ts');
+    const { updateLinks } = await import('../src/report/html/update-links.ts');
     await updateLinks(dirname(dirname(result.files['plan'] ?? '.')));
     const { before, after, reproduction, steps, files, tries, notes, page } = result;
     const stepText = steps === null ? '' : `; ${steps.after} of its ${steps.before} steps suffice`;

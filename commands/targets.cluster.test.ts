@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Results } from '../src/harness/runner/results.ts';
 import { dockerSkipReason } from '../src/harness/cluster/lab.case.ts';
-import { testDirectory } from '../src/history/folder.case.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
 import { listTargets } from '../src/harness/plan/target-list.ts';
 import { start } from '../src/cli/start.case.ts';
 

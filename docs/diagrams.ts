@@ -11,7 +11,7 @@ import { explore } from '../src/kv/explore/explore.ts';
 import { hermesModel } from '../src/kv/protocols/hermes/model.ts';
 import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
 import { type Rules, runNamedTrace } from '../src/kv/replay/named-trace.ts';
-import { getBug } from '../src/kv/protocols/bug-named.ts';
+import { getBug } from '../src/kv/protocols/get-bug.ts';
 
 const BLOCK = /<!-- drawn: (.*?) -->\n[\s\S]*?<!-- \/drawn -->/g;
 

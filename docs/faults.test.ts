@@ -8,7 +8,7 @@ import { FAULT_KINDS, type FaultKind, type Nemesis } from '../src/harness/nemesi
 import { buildSchedule, type FaultSupport } from '../src/harness/nemesis/fault-schedule.ts';
 import { KINDS, shapeNames } from '../src/harness/nemesis/kinds.ts';
 import { parseNemesis } from '../src/harness/nemesis/nemesis.ts';
-import { findViolation } from '../src/harness/nemesis/promises.ts';
+import { findViolation } from '../src/harness/nemesis/constraints.ts';
 
 const page = readFileSync(fileURLToPath(new URL('reference/faults.md', import.meta.url)), 'utf8');
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];

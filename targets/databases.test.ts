@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
-import { parseAddresses } from '../src/harness/cluster/open-at.ts';
+import { parseAddresses } from '../src/harness/cluster/open-unmanaged.ts';
 import { decodeBson, type Document, encodeBson } from './mongodb/bson.ts';
 import { MongoClient, MongoError } from './mongodb/mongodb-client.ts';
 import type { NodeInfo, Target } from '../src/harness/target.ts';

@@ -6,9 +6,9 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { outcomeFromResponse, outcomeFromError } from '../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
-import { parseAddresses } from '../src/harness/cluster/open-at.ts';
+import { parseAddresses } from '../src/harness/cluster/open-unmanaged.ts';
 import type { NodeInfo } from '../src/harness/target.ts';
 import etcd from './etcd.ts';
 

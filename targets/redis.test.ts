@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { outcomeFromResponse, outcomeFromError } from '../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../src/base/client-outcome.ts';
 import { utf8Text } from '../src/base/encodings.ts';
 import type { Op, Outcome } from '../src/base/operation.ts';
-import { parseAddresses } from '../src/harness/cluster/open-at.ts';
+import { parseAddresses } from '../src/harness/cluster/open-unmanaged.ts';
 import type { NodeInfo } from '../src/harness/target.ts';
 import { RequestParser } from '../src/kv/resp/resp-request.ts';
 import redis, { withSentinel } from './redis.ts';

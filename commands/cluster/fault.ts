@@ -21,7 +21,7 @@ export default class ClusterFaultCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(ClusterFaultCommand);
-    const { applyFault } = await import('../../src/cli/cluster/links.ts');
+    const { applyFault } = await import('../../src/cli/cluster/faults.ts');
     const { report } = await applyFault(
       flags.name,
       argv.map(String),

@@ -1,4 +1,4 @@
-import { NodeCommand } from '../../src/cli/cluster/node-verb.ts';
+import { NodeCommand } from '../../src/cli/cluster/node-command.ts';
 
 export default class ClusterKillCommand extends NodeCommand {
   static override summary = 'kill nodes (SIGKILL)';

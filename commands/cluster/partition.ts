@@ -17,7 +17,7 @@ export default class ClusterPartitionCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(ClusterPartitionCommand);
-    const { partitionNodes } = await import('../../src/cli/cluster/links.ts');
+    const { partitionNodes } = await import('../../src/cli/cluster/faults.ts');
     const { report, lines } = await partitionNodes(flags.name, argv.map(String));
     for (const line of lines) this.log(line);
     return report;

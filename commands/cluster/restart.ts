@@ -1,4 +1,4 @@
-import { NodeCommand } from '../../src/cli/cluster/node-verb.ts';
+import { NodeCommand } from '../../src/cli/cluster/node-command.ts';
 
 export default class ClusterRestartCommand extends NodeCommand {
   static override summary = 'restart nodes that are down';

@@ -1,4 +1,4 @@
-import { NodeCommand } from '../../src/cli/cluster/node-verb.ts';
+import { NodeCommand } from '../../src/cli/cluster/node-command.ts';
 
 export default class ClusterResumeCommand extends NodeCommand {
   static override summary = 'resume paused nodes (SIGCONT)';

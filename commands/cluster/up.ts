@@ -78,7 +78,7 @@ export default class ClusterUpCommand extends ChangeCommand {
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterUpCommand);
     const { startCluster, formatStartedCluster } = await import('../../src/cli/cluster/up.ts');
-    const { resolveClusterTarget } = await import('../../src/cli/cluster/chosen-target.ts');
+    const { resolveClusterTarget } = await import('../../src/cli/cluster/resolve-target.ts');
     const { parseHosts } = await import('../../src/harness/cluster/hosts/host-names.ts');
     const { name, links, image } = flags;
     const runtime = image === undefined ? flags.runtime : 'docker';

@@ -27,8 +27,8 @@ export default class RunsRemoveCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(RunsRemoveCommand);
-    const { selectRunsToRemove, removeRuns } = await import('../../src/kv/replay/kept-runs.ts');
-    const { formatRunRows, formatRunTotal } = await import('../../src/report/kept-text.ts');
+    const { selectRunsToRemove, removeRuns } = await import('../../src/kv/replay/stored-runs.ts');
+    const { formatRunRows, formatRunTotal } = await import('../../src/report/run-list-text.ts');
     const { store, keep, workload } = flags;
     const verdict = flags.verdict === 'unchecked' ? 'unjudged' : flags.verdict;
     const runs = await selectRunsToRemove(store, args.run ?? [], {

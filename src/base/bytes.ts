@@ -7,7 +7,7 @@
  */
 import { latin1Bytes, utf8Bytes, utf8Text } from './encodings.ts';
 import { allocate, copyBytes } from './memory.ts';
-import { cachedLatin1 } from './short-text.ts';
+import { cachedLatin1 } from './string-cache.ts';
 
 export class Writer {
   buffer: Uint8Array;

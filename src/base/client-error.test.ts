@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { outcomeFromResponse } from './answer.ts';
+import { outcomeFromResponse } from './client-outcome.ts';
 import { describeError, isProgrammingError } from './client-error.ts';
 
 const withCode = (error: Error, code: string) => Object.assign(error, { code });

@@ -6,7 +6,7 @@ import { UserError } from './user-error.ts';
 const MAX_LENGTH = 300;
 const MAX_FRAMES = 10;
 /** Matches the files from which hermes calls a target. The stack trace is truncated there. */
-const CALLERS = /\/(?:session|until-ready|target-hooks|programs-of)\.[jt]s:/;
+const CALLERS = /\/(?:session|until-ready|target-hooks|node-commands)\.[jt]s:/;
 
 /** `fetch` reports network errors as a `TypeError` with one of these messages. */
 const FETCH_FAILURE = /^(?:fetch failed|terminated|failed to fetch|network)/i;

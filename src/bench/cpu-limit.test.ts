@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testDirectory } from '../history/folder.case.ts';
+import { testDirectory } from '../history/directory.case.ts';
 import { cpuGroups } from './cpu-limit.ts';
 
 const all = testDirectory();

@@ -1,5 +1,5 @@
 /** A benchmark of throughput during a node failure. The node is killed under load and restarted later. */
-import { duration } from '../base/figures.ts';
+import { duration } from '../base/format.ts';
 import type { NodeName } from '../base/operation.ts';
 import { Lab, estimateSetupMs, estimateTurnMs, type BenchContext } from './lab.ts';
 import { STEP_MS } from './load/order.ts';

@@ -1,8 +1,8 @@
 /** The environment of a benchmark: its abort signal, its progress callback and its cgroup factory. */
 import { availableParallelism } from 'node:os';
-import { duration } from '../base/figures.ts';
+import { duration } from '../base/format.ts';
 import { Generators } from './generators.ts';
-import { removeTmpfsDirectory } from './memory-folder.ts';
+import { removeTmpfsDirectory } from './tmpfs.ts';
 import { formatMix } from './mix.ts';
 import { type Row, buildRow } from './row.ts';
 import { type CpuGroupFactory, Store } from './store.ts';

@@ -5,12 +5,12 @@ import { injectFault, manualFault, healNodeFaults } from '../harness/cluster/sup
 import {
   findSupervisor,
   type SupervisorClient,
-} from '../harness/cluster/supervisor/holder-client.ts';
+} from '../harness/cluster/supervisor/supervisor-client.ts';
 import { processRuntime } from '../harness/cluster/runtimes.ts';
 import type { NodeInfo, System, Target } from '../harness/target.ts';
 import type { CpuGroup } from './cpu-limit.ts';
 import type { Address } from '../harness/cluster/testbed/network.ts';
-import { tmpfsDirectory, withStateDirectory } from './memory-folder.ts';
+import { tmpfsDirectory, withStateDirectory } from './tmpfs.ts';
 import { listProcessGroup } from './processes.ts';
 import type { Subject } from './subject.ts';
 

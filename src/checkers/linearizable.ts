@@ -3,7 +3,7 @@
  * by a verified linearization and the self-check, and an invalid one by a few operations that a second checker
  * confirms.
  */
-import { capitalize } from '../base/figures.ts';
+import { capitalize } from '../base/format.ts';
 import type { Value } from '../base/operation.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import {
@@ -22,9 +22,9 @@ import {
   type KeyResult,
   type KeyTask,
   checkKey,
-} from './linearizability/judge-key.ts';
+} from './linearizability/check-key.ts';
 import { bruteForce } from './linearizability/brute-force.ts';
-import { runSelfCheck } from './linearizability/power.ts';
+import { runSelfCheck } from './linearizability/self-check.ts';
 import { type Undecided, limitReached, keyName } from './undecided.ts';
 import { verifyLinearization } from './linearizability/verify.ts';
 import type { SearchPosition } from './linearizability/wgl.ts';
@@ -36,9 +36,9 @@ import {
   replacesNil,
   hasObservations,
 } from './models/models.ts';
-import { guardModel } from './own-code.ts';
-import { type KeySummary, countKey, emptySummary, buildVerdict } from './key-sum.ts';
-import { type Interpretation, interpretCalls } from './reading.ts';
+import { guardModel } from './custom-code.ts';
+import { type KeySummary, countKey, emptySummary, buildVerdict } from './key-summary.ts';
+import { type Interpretation, interpretCalls } from './interpretation.ts';
 import type { Invalid, Limits, UnknownReason, Valid, Verdict } from './verdict.ts';
 
 export interface LinearizableRequest extends Interpretation {

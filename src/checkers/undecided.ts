@@ -1,5 +1,5 @@
 /** Describes why a key or a whole history could not be decided. */
-import { capitalize, plural } from '../base/figures.ts';
+import { capitalize, plural } from '../base/format.ts';
 import type { Value } from '../base/operation.ts';
 import type { KeyName } from './calls.ts';
 import type { Unknown, UnknownReason } from './verdict.ts';

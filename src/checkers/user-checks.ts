@@ -3,11 +3,11 @@ import type { Value } from '../base/operation.ts';
 import type { History } from '../history/event.ts';
 import { checkHistory } from './check.ts';
 import type { Model } from './checker.ts';
-import type { TransactionsRequest } from './elle/judge-transactions.ts';
+import type { TransactionsRequest } from './elle/check-transactions.ts';
 import type { ConsistencyModel } from './elle/models.ts';
 import type { ModelName } from './models/models.ts';
 import { findProperty } from './properties/properties.ts';
-import type { Interpretation } from './reading.ts';
+import type { Interpretation } from './interpretation.ts';
 import { unknownVerdict } from './undecided.ts';
 import type { Limits, Verdict } from './verdict.ts';
 

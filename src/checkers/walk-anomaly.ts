@@ -2,7 +2,7 @@
  * Builds the step-by-step walkthrough of an anomaly. It covers all operations on the key, or only the evidence if the
  * key is too large or the walk gets stuck elsewhere. A walk that gets stuck is itself a proof.
  */
-import { truncate } from '../base/cut.ts';
+import { truncate } from '../base/truncate.ts';
 import type { Value } from '../base/operation.ts';
 import { type Call, isIndeterminate, toOp } from './calls.ts';
 import type { Model } from './checker.ts';
@@ -12,7 +12,7 @@ import { makeBlind, makeOptional, replacedValues } from './linearizability/weake
 import { type ObjectKind, builtInModel, isModelName, objectKind } from './models/models.ts';
 import { type Stack, elementsOfStack } from './models/stack.ts';
 import { registerModel } from './models/register.ts';
-import { type Interpretation, interpretCalls } from './reading.ts';
+import { type Interpretation, interpretCalls } from './interpretation.ts';
 import type { Anomaly } from './verdict.ts';
 import { type Walk, walk } from './walk.ts';
 

@@ -6,7 +6,7 @@ import { checkHistory } from './check.ts';
 import { parseTestHistory } from './history.case.ts';
 import { bruteForce } from './linearizability/brute-force.ts';
 import { registerModel } from './models/register.ts';
-import { toCalls } from './properties/judge-property.ts';
+import { toCalls } from './properties/check-property.ts';
 import { randomEvents, registerFamily } from './random-history.case.ts';
 import type { Anomaly } from './verdict.ts';
 import { walkAnomaly } from './walk-anomaly.ts';

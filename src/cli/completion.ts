@@ -5,7 +5,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import Create from '../../node_modules/@oclif/plugin-autocomplete/lib/commands/autocomplete/create.js';
-import { shellQuote } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-quote.ts';
 import type { Interfaces } from './oclif.ts';
 
 export const SHELLS = ['bash', 'zsh', 'powershell'] as const;

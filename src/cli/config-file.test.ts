@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testDirectory } from '../history/folder.case.ts';
+import { testDirectory } from '../history/directory.case.ts';
 import { readConfigArguments } from './config-file.ts';
 
 const dir = testDirectory();

@@ -1,6 +1,6 @@
 /** Implements `hermes help`. */
 import { fold } from '../base/fold.ts';
-import { rewriteCommands } from '../base/pasteable.ts';
+import { rewriteCommands } from '../base/invocation.ts';
 import { UserError } from '../base/user-error.ts';
 import { WORDS, wordOf, type Word } from '../base/words.ts';
 import { didYouMean } from '../base/nearest.ts';

@@ -3,7 +3,7 @@
  * last.
  */
 import { fold } from '../base/fold.ts';
-import { rewriteCommands } from '../base/pasteable.ts';
+import { rewriteCommands } from '../base/invocation.ts';
 import { type Command, CommandHelp, Help } from './oclif.ts';
 
 class ExamplesFirst extends CommandHelp {

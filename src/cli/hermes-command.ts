@@ -5,15 +5,15 @@
 import { existsSync } from 'node:fs';
 import type { Interfaces } from '@oclif/core';
 import { fold } from '../base/fold.ts';
-import { rewriteCommands } from '../base/pasteable.ts';
+import { rewriteCommands } from '../base/invocation.ts';
 import { redactFlags } from '../base/secrets.ts';
-import { shellQuote } from '../base/shell-word.ts';
-import { EXIT, toExitStatus, formatExitStatus, type ExitStatus } from './ending.ts';
+import { shellQuote } from '../base/shell-quote.ts';
+import { EXIT, toExitStatus, formatExitStatus, type ExitStatus } from './exit-status.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { Command, Flags } from './oclif.ts';
 
-export { EXIT } from './ending.ts';
+export { EXIT } from './exit-status.ts';
 
 /** The possible names of the config file, in order of precedence. */
 const CONFIG_FILES = ['ts', 'mts', 'js', 'mjs', 'json'].map((status) => `hermes.config.${status}`);
@@ -105,7 +105,7 @@ export abstract class HermesCommand extends Command {
 
   /** Asks for confirmation, and throws a `UserError` unless the user gives it. */
   async confirm(action: string): Promise<void> {
-    const { confirm: agreed } = await import('./agreed.ts');
+    const { confirm: agreed } = await import('./confirm.ts');
     const answer = this.jsonEnabled() ? undefined : await agreed(`${action}. Continue? [y/N] `);
     if (answer === undefined) throw new UserError(`${action}.`, 'Pass --yes to confirm.');
     if (!answer) throw new UserError('cancelled; nothing was changed.');

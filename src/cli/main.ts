@@ -3,9 +3,9 @@
  * sources.
  */
 import { fold } from '../base/fold.ts';
-import { rewriteCommands, setInvocation } from '../base/pasteable.ts';
+import { rewriteCommands, setInvocation } from '../base/invocation.ts';
 import { UserError } from '../base/user-error.ts';
-import { EXIT, toExitStatus, formatExitStatus } from './ending.ts';
+import { EXIT, toExitStatus, formatExitStatus } from './exit-status.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { detectLauncher } from './program.ts';
 import { type Command, Config, type Interfaces, flush, run } from './oclif.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { testDirectory } from '../history/folder.case.ts';
+import { testDirectory } from '../history/directory.case.ts';
 import { fuzz } from '../harness/runner/fuzz.ts';
 import { writeNewFile } from './new-file.ts';
 

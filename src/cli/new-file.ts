@@ -2,7 +2,7 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { didYouMean } from '../base/nearest.ts';
-import { shellQuote } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
 import { packageRoot } from '../harness/runner/build-info.ts';
 

@@ -1,6 +1,6 @@
 /** Detects how hermes was started, so that printed commands can be pasted. */
 import { basename, delimiter, dirname, relative } from 'node:path';
-import { shellQuote } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-quote.ts';
 
 /** The command with which each package manager runs a project's executables. */
 const RUNNERS = { pnpm: 'pnpm exec', yarn: 'yarn', bun: 'bunx' } as const;

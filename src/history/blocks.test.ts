@@ -6,8 +6,8 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { random } from '../base/random.ts';
 import { eachBlock } from './blocks.ts';
-import { EMPTY, type BlockConsumer, createFeeder } from './feeding.ts';
-import { testDirectory } from './folder.case.ts';
+import { EMPTY, type BlockConsumer, createFeeder } from './block-feeder.ts';
+import { testDirectory } from './directory.case.ts';
 
 const MB = 1 << 20;
 const dir = testDirectory();

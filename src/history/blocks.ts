@@ -4,7 +4,7 @@
  */
 import { createReadStream, fstatSync, openSync, closeSync, read, readFileSync } from 'node:fs';
 import { createGunzip, gunzipSync } from 'node:zlib';
-import { type ReadProgress, EMPTY, type BlockConsumer, createFeeder } from './feeding.ts';
+import { type ReadProgress, EMPTY, type BlockConsumer, createFeeder } from './block-feeder.ts';
 
 /** The block size, which is small enough to stay in the CPU cache. */
 const BLOCK = 1 << 20;

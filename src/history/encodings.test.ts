@@ -3,8 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { testDirectory } from './folder.case.ts';
-import { readColumnar } from './columnar/read-packed.ts';
+import { testDirectory } from './directory.case.ts';
+import { readColumnar } from './columnar/read-columnar.ts';
 import { readHistory } from './read.ts';
 
 const dir = testDirectory();

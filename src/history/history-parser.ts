@@ -2,19 +2,19 @@
  * Builds a history from one record per event. It validates the fields, checks that invocations and completions
  * alternate, and reports errors precisely. Every input format ends up here.
  */
-import { plural } from '../base/figures.ts';
+import { plural } from '../base/format.ts';
 import type { Value } from '../base/operation.ts';
 import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
-import { EventNormalizer, type DeferredEvent } from './normalize/customs.ts';
+import { EventNormalizer, type DeferredEvent } from './normalize/event-normalizer.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
-import { externalNemesisValue } from './foreign-faults.ts';
+import { externalNemesisValue } from './jepsen-faults.ts';
 import { jsonRecord, parseRecord } from './formats/json-events.ts';
 import type { RecordSink } from './formats/record-sink.ts';
-import { isObject } from './formats/unfolded.ts';
-import { isOperation } from './formats/words.ts';
-import { withDefaultChecker } from './normalize/customary-checks.ts';
-import { matchInvocation } from './normalize/same-text.ts';
+import { isObject } from './formats/flatten.ts';
+import { isOperation } from './formats/vocabulary.ts';
+import { withDefaultChecker } from './normalize/default-checkers.ts';
+import { matchInvocation } from './normalize/canonical-text.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
 import { addsVersion, contradicts, outcomeIn } from './written.ts';
 

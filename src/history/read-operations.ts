@@ -1,6 +1,6 @@
 /** Reads some or all operations of a columnar history again, as objects. */
 import type { HistoryEvent } from './event.ts';
-import { fileChangedError, readEvents } from './columnar/read-packed.ts';
+import { fileChangedError, readEvents } from './columnar/read-columnar.ts';
 import { type ReadOptions, readHistory } from './read.ts';
 
 /**

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../base/user-error.ts';
-import { testDirectory } from './folder.case.ts';
+import { testDirectory } from './directory.case.ts';
 import { parseHistory, readHistory } from './read.ts';
 
 const HEADER = '{"hermes":1,"workload":"register"}';

@@ -8,10 +8,10 @@
  * Unknown fields are preserved.
  */
 import { basename } from 'node:path';
-import { capitalize } from '../base/figures.ts';
+import { capitalize } from '../base/format.ts';
 import { fileError } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
-import type { ReadProgress, BlockConsumer } from './feeding.ts';
+import type { ReadProgress, BlockConsumer } from './block-feeder.ts';
 import { CsvEvents } from './formats/csv-events.ts';
 import { EdnEvents } from './formats/edn-events.ts';
 import type { ColumnMap } from './formats/fields.ts';
@@ -28,7 +28,7 @@ import {
   type ReadHistory,
   NO_EVENTS_MESSAGE,
 } from './history-parser.ts';
-import { rejectContainer } from './other-containers.ts';
+import { rejectContainer } from './unsupported-containers.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
 import { LegacyEncodingError, eachText, decodingConsumer } from './text-blocks.ts';
 

@@ -1,7 +1,7 @@
 /** Implements `record()`, which records a history from operations that a user's own test performs. */
-import { outcomeFromResponse, outcomeFromError } from '../base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../base/client-outcome.ts';
 import type { Op, Value } from '../base/operation.ts';
-import { getOrCreate } from '../base/within.ts';
+import { getOrCreate } from '../base/get-or-create.ts';
 import type { History } from './event.ts';
 import { recordInMemory } from './recorder.ts';
 

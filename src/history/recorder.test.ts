@@ -3,7 +3,7 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BatchWriter } from './batch-writer.ts';
-import { testDirectory } from './folder.case.ts';
+import { testDirectory } from './directory.case.ts';
 import { readHistory } from './read.ts';
 import { openRecorder } from './recorder.ts';
 

@@ -1,7 +1,7 @@
 import { mkdir, readdir, readlink, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { testDirectory } from './folder.case.ts';
+import { testDirectory } from './directory.case.ts';
 import { createRun, locate } from './store.ts';
 
 const store = join(testDirectory(), 'histories');

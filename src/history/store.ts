@@ -8,9 +8,9 @@ import { lstat, mkdir, readdir, readlink, rename, rm, stat, symlink } from 'node
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { errorReason } from '../base/file-error.ts';
-import { shellQuote } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
-import { makeDirectory } from './make-folder.ts';
+import { makeDirectory } from './make-directory.ts';
 import { spool } from './spool.ts';
 import {
   findDirectories,

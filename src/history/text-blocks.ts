@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { eachBlock } from './blocks.ts';
 import { detectEncoding, createTranscoder, lastCharacterBoundary } from './encodings.ts';
-import { type ReadProgress, type BlockConsumer, createFeeder } from './feeding.ts';
+import { type ReadProgress, type BlockConsumer, createFeeder } from './block-feeder.ts';
 
 /** Thrown if a file is not valid UTF-8. The caller must read it again with `legacy` set. */
 export class LegacyEncodingError extends Error {

@@ -3,7 +3,7 @@
  * effect, but a client that timed out cannot know that. A note points this out where it can affect the verdict, and
  * `--timed-out unknown` treats such failures as indeterminate.
  */
-import { plural } from '../base/figures.ts';
+import { plural } from '../base/format.ts';
 
 export type TimeoutPolicy = 'failed' | 'unknown';
 

@@ -1,16 +1,16 @@
 /** The built-in store as a system under test. This is the only module of `kv` that the harness loads. */
-import { findViolation } from '../harness/nemesis/promises.ts';
+import { findViolation } from '../harness/nemesis/constraints.ts';
 import type { Plan } from '../harness/plan/plan.ts';
 import type { RunContext, Subject } from '../harness/subject.ts';
 import type { Target } from '../harness/target.ts';
 import type { BuiltInStore } from '../harness/target/built-in-store.ts';
-import { encodingForPlan } from './codec/wire-of.ts';
-import { getBug } from './protocols/bug-named.ts';
+import { encodingForPlan } from './codec/plan-encoding.ts';
+import { getBug } from './protocols/get-bug.ts';
 import type { Protocol } from './protocols/protocol.ts';
-import { resolveProtocol } from './protocols/protocol-of.ts';
+import { resolveProtocol } from './protocols/resolve-protocol.ts';
 import { drawConditions } from './sim/conditions.ts';
 import { simCapabilities } from './sim/sim-system.ts';
-import { openSimulated } from './simulate/simulated-place.ts';
+import { openSimulated } from './simulate/open-simulated.ts';
 import {
   type ReplicaIdentity,
   replicaTarget,

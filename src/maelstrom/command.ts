@@ -1,6 +1,6 @@
 /** The functions that the Maelstrom commands use, including their progress line and final output. */
-import { trackMessages } from './explain/matter.ts';
-import { type RunFacts, listCaveats, explainProblems } from './explain/told.ts';
+import { trackMessages } from './explain/relevant-messages.ts';
+import { type RunFacts, listCaveats, explainProblems } from './explain/summary.ts';
 import { readJournal, countTraffic } from './network/journal.ts';
 import type { Progress } from './run-test.ts';
 import { prettyEdn } from '../history/formats/write-edn.ts';
@@ -11,7 +11,7 @@ export {
   challengeArguments as flagsBeside,
   checkLimits as measured,
 } from './challenges.ts';
-export { formatChallenge as challengeText, closingLine } from './explain/told.ts';
+export { formatChallenge as challengeText, closingLine } from './explain/summary.ts';
 export { InitFailed } from './nodes/nodes.ts';
 export { replayTest, formatReplay as replayText } from './replay/replay-test.ts';
 export { QUIET_MS, runTest } from './run-test.ts';

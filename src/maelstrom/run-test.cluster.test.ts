@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
-import { testDirectory } from '../history/folder.case.ts';
+import { testDirectory } from '../history/directory.case.ts';
 import { analyze, readTest, replayTest, shrinkTest } from './command.ts';
 import { type TestResult, runTest } from './run-test.ts';
 import { type TestFlags, testOptions } from './test-flags.ts';

@@ -11,7 +11,7 @@ import type { NodeExit } from './nodes/nodes.ts';
 import { resolveBin } from '../base/modules/resolve-bin.ts';
 import { type TestPlan, extractRequests } from './plan.ts';
 import { type Analysis, checkTest, workloadOptions, writeTest } from './store/stored-test.ts';
-import { createTestDirectory } from './store/test-folder.ts';
+import { createTestDirectory } from './store/test-directory.ts';
 import { type LogOptions, TestBed } from './test-bed.ts';
 import type { TestOptions } from './test-options.ts';
 import type { FinalRequests, Requests } from './workloads/workload.ts';

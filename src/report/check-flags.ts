@@ -10,13 +10,13 @@ import {
 } from '../checkers/elle/models.ts';
 import { MODEL_NAMES, isModelName } from '../checkers/models/models.ts';
 import type { KeyAssumption } from '../checkers/elle/version-order.ts';
-import type { Algorithm } from '../checkers/linearizability/judge-key.ts';
+import type { Algorithm } from '../checkers/linearizability/check-key.ts';
 import { compilePatterns } from '../checkers/analyze/log-patterns.ts';
 import { isPath } from '../checkers/analyze/user-modules.ts';
 import { isValue } from '../history/history-parser.ts';
 import type { Initials } from '../history/initial-writes.ts';
 import { TXN_KINDS } from '../history/columnar/txns.ts';
-import type { CheckJob } from '../checkers/analyze/checked.ts';
+import type { CheckJob } from '../checkers/analyze/check-types.ts';
 import { COLUMNS } from './text.ts';
 
 type Request = CheckJob['request'];

@@ -1,5 +1,5 @@
 /** Prints occasional progress lines while a large history is checked. */
-import { count } from '../base/figures.ts';
+import { count } from '../base/format.ts';
 import { formatTimeLeft, msLeft } from '../base/time-left.ts';
 import type { CheckProgress } from '../checkers/linearizable.ts';
 

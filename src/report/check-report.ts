@@ -1,5 +1,5 @@
 /** Formats the output of `hermes check` as JSON documents and as text. */
-import { count, plural } from '../base/figures.ts';
+import { count, plural } from '../base/format.ts';
 import { type Verdict, worst } from '../checkers/verdict.ts';
 import {
   type FileReport,

@@ -2,7 +2,7 @@ import { link, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from 'vitest';
-import { testDirectory } from '../history/folder.case.ts';
+import { testDirectory } from '../history/directory.case.ts';
 import { checkJob } from '../checkers/analyze/check-job.ts';
 import { convertHistory } from './convert-history.ts';
 

@@ -2,15 +2,18 @@
 import { statSync } from 'node:fs';
 import { requestedCheckers } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/models/infer.ts';
-import { shellQuote } from '../base/shell-word.ts';
+import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
-import { type NormalizedHistory, normalizeHistory } from '../history/normalize/as-meant.ts';
+import {
+  type NormalizedHistory,
+  normalizeHistory,
+} from '../history/normalize/normalize-history.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import { parseColumnMap } from '../history/formats/fields.ts';
 import { type OutputFormat, serializeHistory } from '../history/formats/write-history.ts';
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
-import { writeAtomically } from '../history/write-whole.ts';
+import { writeAtomically } from '../history/write-atomically.ts';
 import { normalizeOperations } from '../checkers/analyze/check-events.ts';
 
 export interface ConversionResult {

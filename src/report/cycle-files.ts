@@ -5,7 +5,7 @@ import { fileError } from '../base/file-error.ts';
 import type { FileReport } from '../checkers/analyze/check-argument.ts';
 import { cycleFile } from './charts/cycle-figure.ts';
 import { besideHistory } from './html/read-report.ts';
-import { writeAtomically } from '../history/write-whole.ts';
+import { writeAtomically } from '../history/write-atomically.ts';
 
 /** Matches the names of the generated files. */
 const DIAGRAM_FILE = /^\d+-[\w-]+\.svg$/;

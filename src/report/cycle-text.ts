@@ -2,9 +2,9 @@
  * Draws a transactional anomaly as text: a row per process with its transactions in event order, and the dependency
  * cycle below.
  */
-import { type Box, type CycleDiagram, buildCycleDiagram } from './charts/shown-cycle.ts';
+import { type Box, type CycleDiagram, buildCycleDiagram } from './charts/cycle-diagram.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
-import { truncate } from '../base/cut.ts';
+import { truncate } from '../base/truncate.ts';
 import { COLUMNS } from './text.ts';
 
 const NAME_WIDTH = 14;

@@ -1,5 +1,5 @@
 /** Formats the result of an exploration: the verdict, the statistics and any counterexample. */
-import { count, duration, plural } from '../base/figures.ts';
+import { count, duration, plural } from '../base/format.ts';
 import { drawText } from '../base/diagram/draw-text.ts';
 import type { Counterexample, ExploreResult } from '../kv/explore/explore.ts';
 import type { Search } from '../kv/explore/search.ts';

@@ -1,6 +1,6 @@
 /** Finds the faults that were active around an anomaly. */
 import type { History, NemesisEvent } from '../history/event.ts';
-import { asFaults } from '../history/foreign-faults.ts';
+import { asFaults } from '../history/jepsen-faults.ts';
 import type { NodeName } from '../base/operation.ts';
 import { formatFault } from '../harness/nemesis/fault-text.ts';
 

@@ -1,6 +1,6 @@
 /** Formats runs as JUnit XML for CI systems. */
 import type { RunOutcome } from '../harness/runner/results.ts';
-import { escapeXml } from '../base/xml-text.ts';
+import { escapeXml } from '../base/escape-xml.ts';
 
 /** Each run is a test case. An invalid run is a failure, and an unknown one is an error. */
 export function junitXml(runs: readonly RunOutcome[]): string {

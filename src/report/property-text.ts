@@ -1,5 +1,5 @@
 /** Formats the results of property checkers (`set`, `counter`, `stats`, …) with their metrics. */
-import { count, duration, plural } from '../base/figures.ts';
+import { count, duration, plural } from '../base/format.ts';
 import type { PropertyResult } from '../checkers/verdict.ts';
 import type { Line } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';

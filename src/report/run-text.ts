@@ -1,10 +1,10 @@
 /** The summary of a run: what was tested, the operations, the faults, the report's path and commands to paste. */
 import { relative } from 'node:path';
-import { count, duration, plural } from '../base/figures.ts';
+import { count, duration, plural } from '../base/format.ts';
 import type { FuzzResult } from '../harness/runner/fuzz-run.ts';
 import type { Results } from '../harness/runner/results.ts';
-import type { KindAvailability } from '../harness/runner/service.ts';
-import { describeDeferred, describeOnlineViolation } from './seen-text.ts';
+import type { KindAvailability } from '../harness/runner/availability.ts';
+import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
 import { aligned, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 

@@ -1,5 +1,5 @@
 /** Compares two builds that ran the same plan. */
-import { count, duration } from '../base/figures.ts';
+import { count, duration } from '../base/format.ts';
 import type { Results } from '../harness/runner/results.ts';
 import { aligned } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';

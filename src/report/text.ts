@@ -3,7 +3,7 @@
  */
 import { styleText } from 'node:util';
 import { fold, isCommand } from '../base/fold.ts';
-import { rewriteCommands } from '../base/pasteable.ts';
+import { rewriteCommands } from '../base/invocation.ts';
 import { wrap } from '../base/wrap.ts';
 import { COLUMNS } from './columns.ts';
 

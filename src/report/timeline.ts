@@ -3,11 +3,11 @@
  * ends, and the one that no order explains is marked.
  */
 import type { HistoryEvent } from '../history/event.ts';
-import { describeOperation, formatValue } from '../checkers/linearizability/sentences.ts';
+import { describeOperation, formatValue } from '../checkers/linearizability/explain-conflict.ts';
 import type { Call } from '../checkers/calls.ts';
-import { truncate } from '../base/cut.ts';
+import { truncate } from '../base/truncate.ts';
 import { COLUMNS } from './text.ts';
-import { formatResponse, chooseClock } from './told.ts';
+import { formatResponse, chooseClock } from './event-text.ts';
 
 type Clock = ReturnType<typeof chooseClock>;
 

@@ -1,5 +1,5 @@
 /** Formats transactional anomalies, with a line per transaction and a sentence per dependency. */
-import { plural } from '../base/figures.ts';
+import { plural } from '../base/format.ts';
 import { wrap } from '../base/wrap.ts';
 import { canonicalName, strongestSatisfied } from '../checkers/elle/models.ts';
 import type { ShownTxn } from '../checkers/elle/txn-text.ts';

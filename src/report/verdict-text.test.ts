@@ -6,7 +6,7 @@ import { parseTestHistory } from '../checkers/history.case.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import type { History, NemesisEvent } from '../history/event.ts';
 import { faultsNear } from './faults-near.ts';
-import { truncate } from '../base/cut.ts';
+import { truncate } from '../base/truncate.ts';
 import { labelled, wantsColor } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 

@@ -1,5 +1,5 @@
 /** Formats a verdict for an 80-column terminal, including the few operations that demonstrate an anomaly. */
-import { count, duration, plural } from '../base/figures.ts';
+import { count, duration, plural } from '../base/format.ts';
 import { printable } from '../base/printable.ts';
 import { wordOf } from '../base/words.ts';
 import { wrap } from '../base/wrap.ts';

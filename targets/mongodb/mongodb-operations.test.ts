@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { outcomeFromResponse, outcomeFromError } from '../../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../../src/base/operation.ts';
 import type { Document } from './bson.ts';
 import { MongoError, ServerTimes } from './mongodb-client.ts';

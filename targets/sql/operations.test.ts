@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { outcomeFromResponse, outcomeFromError } from '../../src/base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../../src/base/operation.ts';
 import { invokeSql, type SqlResult, SqlError, type SqlSession } from './operations.ts';
 

@@ -2,10 +2,10 @@
  * Renders a trace as an SVG sequence diagram, in which each arrow slopes down from where its message was sent to where
  * it arrived. The file is self-contained and supports light and dark themes.
  */
-import { plural } from '../figures.ts';
+import { plural } from '../format.ts';
 import type { TraceEvent } from '../trace-event.ts';
 import { wrap } from '../wrap.ts';
-import { escapeXml } from '../xml-text.ts';
+import { escapeXml } from '../escape-xml.ts';
 import {
   type Arrow,
   CLIENTS,

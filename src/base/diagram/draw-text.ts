@@ -2,7 +2,7 @@
  * Renders a trace as a sequence diagram for a terminal. Time runs downward, each replica is a column, and each message
  * is an arrow drawn at its arrival time.
  */
-import { truncate } from '../cut.ts';
+import { truncate } from '../truncate.ts';
 import type { TraceEvent } from '../trace-event.ts';
 import { wrap } from '../wrap.ts';
 import {

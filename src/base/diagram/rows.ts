@@ -5,7 +5,7 @@
  * An arrow is placed in the row where it arrives and records the row where it was sent. If there are too many rows,
  * keyless messages such as heartbeats are omitted first, and then the middle of the trace.
  */
-import { count, plural } from '../figures.ts';
+import { count, plural } from '../format.ts';
 import type { NodeName } from '../operation.ts';
 import type { MessageEvent, ShownEvent, TraceEvent, TraceMessage } from '../trace-event.ts';
 

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { importFile } from './import-file.ts';
 
 const root = testDirectory();

@@ -4,11 +4,11 @@
  * connection counts as latency.
  */
 import { performance } from 'node:perf_hooks';
-import { DueTimes, type Connection, type Listener } from './line.ts';
-import { connectionFactory } from './line-of.ts';
+import { DueTimes, type Connection, type Listener } from './connection.ts';
+import { connectionFactory } from './connection-factory.ts';
 import type { LoadOrder, LoadReport } from './order.ts';
 import { type Pace, recordedPace, steadyPace } from './pace.ts';
-import { LoadStats } from './record.ts';
+import { LoadStats } from './load-stats.ts';
 import type { Requests } from './requests.ts';
 
 /** The backoff after an error response and between connection attempts. */

@@ -1,6 +1,6 @@
 /** Writes every key once so that reads find a value. Rejected writes are retried. */
-import type { Connection, Listener } from './line.ts';
-import { connectionFactory } from './line-of.ts';
+import type { Connection, Listener } from './connection.ts';
+import { connectionFactory } from './connection-factory.ts';
 import type { LoadOrder } from './order.ts';
 import type { Requests } from './requests.ts';
 

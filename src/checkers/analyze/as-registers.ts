@@ -2,10 +2,10 @@
  * Maps the operation names of a columnar history to register operations. `normalizeOperations` does the same for event
  * objects.
  */
-import { REGISTER_OPERATIONS } from '../packed-columns.ts';
+import { REGISTER_OPERATIONS } from '../split-columns.ts';
 import { canonicalName, namesNote } from '../../history/normalize/known-names.ts';
 import { RESULT, STRIDE, VALUE } from '../../history/columnar/operations.ts';
-import type { ColumnarHistory } from '../../history/columnar/packed-history.ts';
+import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { NIL } from '../../history/columnar/values.ts';
 
 /** Returns whether `f` names a register operation. */

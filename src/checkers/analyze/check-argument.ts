@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { basename, relative } from 'node:path';
 import { mapConcurrently } from '../../base/in-order.ts';
-import { shellQuote } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Unknown } from '../verdict.ts';
 import { type Located, locate } from '../../history/store.ts';
@@ -13,7 +13,7 @@ import {
   rejectInapplicableFlags,
 } from './check-document.ts';
 import { type CheckLimits, FileChecker, checkFile, timeLimitFor } from './check-in-worker.ts';
-import type { CheckJob, CheckResult } from './checked.ts';
+import type { CheckJob, CheckResult } from './check-types.ts';
 
 export interface CheckOptions extends Omit<CheckJob, 'path'> {
   readonly store: string;

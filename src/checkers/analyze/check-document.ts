@@ -6,7 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../verdict.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import { type VerdictDocument, verdictPart } from './verdict-document.ts';
-import type { CheckJob, CheckResult } from './checked.ts';
+import type { CheckJob, CheckResult } from './check-types.ts';
 
 export interface CheckDocument extends VerdictDocument {
   readonly file: string;

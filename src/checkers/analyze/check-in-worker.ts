@@ -6,14 +6,14 @@ import { statSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { Invalid, Unknown } from '../verdict.ts';
-import type { CheckResult, CheckJob } from './checked.ts';
+import type { CheckResult, CheckJob } from './check-types.ts';
 import { KeyHelpers, withHeap } from './key-helpers.ts';
-import type { KeyQueue } from './key-share.ts';
-import type { HelperMessage } from './key-team.ts';
+import type { KeyQueue } from './key-queue.ts';
+import type { HelperMessage } from './parallel-keys.ts';
 import { isPath } from './user-modules.ts';
 
 export interface CheckLimits {

@@ -4,15 +4,15 @@
  */
 import { basename } from 'node:path';
 import type { CheckProgress } from '../linearizable.ts';
-import type { ColumnarHistory } from '../../history/columnar/packed-history.ts';
-import { readEvents, readColumnar } from '../../history/columnar/read-packed.ts';
-import { converterFor } from '../../history/normalize/same-text.ts';
-import { parseAlternativeSyntax } from './beginning.ts';
-import type { CheckJob, CheckResult } from './checked.ts';
+import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
+import { readEvents, readColumnar } from '../../history/columnar/read-columnar.ts';
+import { converterFor } from '../../history/normalize/canonical-text.ts';
+import { parseAlternativeSyntax } from './initial-values.ts';
+import type { CheckJob, CheckResult } from './check-types.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 import { RegisterCheck, modelNote } from './check-registers.ts';
-import type { Helpers } from './key-team.ts';
-import { withoutOrder } from './reading-notes.ts';
+import type { Helpers } from './parallel-keys.ts';
+import { withoutOrder } from './interpretation-notes.ts';
 import { isPath } from './user-modules.ts';
 import { decline, Declined } from '../decline.ts';
 
@@ -79,7 +79,7 @@ async function checkTransactions(
   txns: Txns,
 ): Promise<CheckResult> {
   if (history.final.length > 0) decline('the transactions are followed by replica samples');
-  const { checkColumnarTxns } = await import('../elle/check-txns.ts');
+  const { checkColumnarTxns } = await import('../elle/check-columnar-txns.ts');
   const began = performance.now();
   const verdict = checkColumnarTxns(txns, history.header, { ...request, verdictOnly });
   const checkMs = performance.now() - began;

@@ -3,20 +3,20 @@
  * group of keys at a time, and only a summary of each part is kept.
  */
 import { basename } from 'node:path';
-import { plural } from '../../base/figures.ts';
-import { prepareColumnarCheck } from '../check-packed.ts';
+import { plural } from '../../base/format.ts';
+import { prepareColumnarCheck } from '../check-columnar.ts';
 import {
   type KeySummary,
   type VerdictContext,
   emptySummary,
   mergeSummaries,
   buildVerdict,
-} from '../key-sum.ts';
+} from '../key-summary.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import { headerNilRead } from '../../history/history-parser.ts';
-import type { ColumnarHistory } from '../../history/columnar/packed-history.ts';
-import type { PartConsumer } from '../../history/columnar/read-packed.ts';
-import { canonicalize, numbersNote } from '../../history/normalize/same-text.ts';
+import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
+import type { PartConsumer } from '../../history/columnar/read-columnar.ts';
+import { canonicalize, numbersNote } from '../../history/normalize/canonical-text.ts';
 import {
   asRegisters,
   isRegisterOperation,
@@ -24,10 +24,10 @@ import {
   inferRegisterModel,
   renameNotes,
 } from './as-registers.ts';
-import type { CheckJob, CheckResult } from './checked.ts';
+import type { CheckJob, CheckResult } from './check-types.ts';
 import { selectExplainable } from './explainable.ts';
-import { type Helpers, checkKeysInParallel } from './key-team.ts';
-import { interpretationNotes } from './reading-notes.ts';
+import { type Helpers, checkKeysInParallel } from './parallel-keys.ts';
+import { interpretationNotes } from './interpretation-notes.ts';
 import { decline } from '../decline.ts';
 
 export class RegisterCheck implements PartConsumer {

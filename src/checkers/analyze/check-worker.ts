@@ -6,9 +6,9 @@ import { parentPort } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { WorkerMessage, CheckTask } from './check-in-worker.ts';
-import type { CheckJob } from './checked.ts';
+import type { CheckJob } from './check-types.ts';
 import { checkJob } from './check-job.ts';
-import type { Helpers, HelperMessage } from './key-team.ts';
+import type { Helpers, HelperMessage } from './parallel-keys.ts';
 
 const PROGRESS_MS = 100;
 

@@ -2,8 +2,8 @@
 import { extname } from 'node:path';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import type { CheckProgress } from '../linearizable.ts';
-import { type KeyQueue, readProgress } from './key-share.ts';
-import type { HelperMessage } from './key-team.ts';
+import { type KeyQueue, readProgress } from './key-queue.ts';
+import type { HelperMessage } from './parallel-keys.ts';
 import type { KeyWork } from './key-worker.ts';
 
 export class KeyHelpers {

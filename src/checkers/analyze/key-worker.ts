@@ -2,9 +2,9 @@
  * The entry point of a helper thread. It claims batches of keys until none remain, and posts the outcome for each key.
  */
 import { parentPort } from 'node:worker_threads';
-import { checkSharedKey } from './judge-shared.ts';
-import { type KeyQueue, takeBatch } from './key-share.ts';
-import type { HelperMessage } from './key-team.ts';
+import { checkSharedKey } from './check-shared-key.ts';
+import { type KeyQueue, takeBatch } from './key-queue.ts';
+import type { HelperMessage } from './parallel-keys.ts';
 
 /** The message that starts a helper. `thread` is its thread number. */
 export interface KeyWork {

@@ -1,5 +1,5 @@
 /** Adds to an anomaly the states that the object could have been in when the offending operation ran. */
-import { toCalls } from '../properties/judge-property.ts';
+import { toCalls } from '../properties/check-property.ts';
 import type { Anomaly, Verdict } from '../verdict.ts';
 import { type CheckSettings, walkAnomaly } from '../walk-anomaly.ts';
 import type { History } from '../../history/event.ts';

@@ -1,6 +1,6 @@
 /** Finds short cycles through given edges, for the few cycles that are reported. */
 import { HUB, RW } from './edges.ts';
-import type { ComponentGraph } from './small-graph.ts';
+import type { ComponentGraph } from './component-graph.ts';
 
 /** One edge of a cycle between transactions. */
 export interface CycleEdge {

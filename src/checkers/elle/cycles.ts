@@ -7,14 +7,14 @@
  * edges only, with process edges added, and with real-time edges added as well.
  */
 import { IntList } from '../../base/int-list.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 import { type Components, type Adjacency, components, buildAdjacency } from './components.ts';
 import { CyclePaths, type CycleEdge } from './cycle-paths.ts';
 import { Findings } from './findings.ts';
 import { Edges, HUB, PROCESS, REALTIME, RW, WR, WW } from './edges.ts';
 import { reachesAny } from './reach.ts';
-import { type ComponentGraph, buildComponentGraph } from './small-graph.ts';
+import { type ComponentGraph, buildComponentGraph } from './component-graph.ts';
 
 export const CLASSES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'] as const;
 const EXTENSIONS = ['', '-process', '-realtime'] as const;

@@ -2,13 +2,13 @@
  * Builds the anomalies that a verdict reports, with the transactions involved, each edge of a cycle, and an
  * explanation.
  */
-import { capitalize } from '../../base/figures.ts';
+import { capitalize } from '../../base/format.ts';
 import type { Anomaly } from '../verdict.ts';
 import type { Cycle } from './cycles.ts';
 import type { Finding } from './findings.ts';
 import type { Inference } from './inference.ts';
 import { splitAnomalyName } from './models.ts';
-import { explainStep } from './steps.ts';
+import { explainStep } from './explain-edge.ts';
 import { NIL, OK, READ, type Txns, longestList } from '../../history/columnar/txns.ts';
 import { listText, formatTxnValue, readText, describeTxns, valueText } from './txn-text.ts';
 import { type KeyAssumption, type VersionStep, findWitnesses } from './version-order.ts';

@@ -5,7 +5,7 @@ import { type Random, random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { TXN_KINDS, type TxnKind } from '../../history/columnar/txns.ts';
 import { checkHistory } from '../check.ts';
-import { TxnIndex } from './book.ts';
+import { TxnIndex } from './txn-index.ts';
 import { runStore } from './store.case.ts';
 import { type MicroOp, toTxnColumns } from './txns.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { TXN_KINDS } from '../../history/columnar/txns.ts';
-import { anomaliesAgainst, analyzeTxns } from './judge.ts';
-import { checkTxnColumns } from './judge-transactions.ts';
+import { anomaliesAgainst, analyzeTxns } from './analyze.ts';
+import { checkTxnColumns } from './check-transactions.ts';
 import {
   MODEL_NAMES,
   summarizeRefuted,

@@ -8,10 +8,10 @@
  */
 import { NIL, OK, READ, type Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type TxnAnalysis, analyzeTxns } from './judge.ts';
+import { type TxnAnalysis, analyzeTxns } from './analyze.ts';
 import { serialOrder } from './serial-order.ts';
 import { filterMicros } from './sub-history.ts';
-import type { ExplainedEdge } from './steps.ts';
+import type { ExplainedEdge } from './explain-edge.ts';
 import { formatTxnValue, describeTxns, unwritten } from './txn-text.ts';
 import { Writers } from './writers.ts';
 

@@ -5,7 +5,7 @@
  * restarts before that point with full propagation.
  */
 import { IntList } from '../../base/int-list.ts';
-import { sortIndices } from './order-places.ts';
+import { sortIndices } from './sort-indices.ts';
 import type { Mark } from './precedence.ts';
 import type { RegisterBlocks } from './register-blocks.ts';
 import type { RegisterOrder } from './register-order.ts';

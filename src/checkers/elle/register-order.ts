@@ -10,7 +10,7 @@ import { IntList } from '../../base/int-list.ts';
 import type { Inference } from './inference.ts';
 import { type Mark, NEVER, type Precedence } from './precedence.ts';
 import type { RegisterBlocks } from './register-blocks.ts';
-import { sortIndices } from './order-places.ts';
+import { sortIndices } from './sort-indices.ts';
 
 export class RegisterOrder {
   readonly #inference: Inference;

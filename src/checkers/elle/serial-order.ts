@@ -4,7 +4,7 @@
  */
 import { IntList } from '../../base/int-list.ts';
 import type { Inference } from './inference.ts';
-import { sortIndices } from './order-places.ts';
+import { sortIndices } from './sort-indices.ts';
 import { Precedence } from './precedence.ts';
 import { RegisterBlocks } from './register-blocks.ts';
 import { type SearchLimits, chooseOrder } from './register-choice.ts';

@@ -5,7 +5,7 @@ import { random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { TXN_KINDS, type TxnKind, type Txns } from '../../history/columnar/txns.ts';
 import type { Anomaly } from '../verdict.ts';
-import { anomaliesAgainst, analyzeTxns } from './judge.ts';
+import { anomaliesAgainst, analyzeTxns } from './analyze.ts';
 import { LEVELS, type Level, corrupt, runStore } from './store.case.ts';
 import { toTxnColumns } from './txns.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';

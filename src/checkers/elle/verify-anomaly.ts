@@ -16,9 +16,9 @@ import {
   reads,
   valueKey,
   wrote,
-} from './book.ts';
+} from './txn-index.ts';
 import { splitAnomalyName } from './models.ts';
-import type { ExplainedEdge } from './steps.ts';
+import type { ExplainedEdge } from './explain-edge.ts';
 import { NO_SERIAL_ORDER } from './no-serial-order.ts';
 import { assumedBefore, verifyFinding } from './verify-finding.ts';
 import { verifyNoSerialOrder } from './verify-no-serial-order.ts';

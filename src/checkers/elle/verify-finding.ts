@@ -13,7 +13,7 @@ import {
   valueKey,
   writes,
   wrote,
-} from './book.ts';
+} from './txn-index.ts';
 import type { VersionStep } from './version-order.ts';
 
 /** Describes the problem, or returns undefined if the evidence holds. */

@@ -1,7 +1,7 @@
 /** Verifies by exhaustive search that a small set of transactions has no serial order. */
 import type { Value } from '../../base/operation.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type TxnIndex, type Micro, type Name, type RecordedTxn, valueKey } from './book.ts';
+import { type TxnIndex, type Micro, type Name, type RecordedTxn, valueKey } from './txn-index.ts';
 
 /** The maximum number of transactions for an exhaustive search. */
 export const MAX_EXHAUSTIVE_TXNS = 16;

@@ -1,5 +1,5 @@
 /** Adds the edges that follow from an assumed version order of registers. Keys with a version cycle get none. */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { FAIL, NIL, OK, READ } from '../../history/columnar/txns.ts';
 import { RW, WW } from './edges.ts';
 import { type Inference, setVersionOrder } from './inference.ts';

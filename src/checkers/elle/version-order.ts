@@ -9,7 +9,7 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import {
   FAIL,
   NIL,

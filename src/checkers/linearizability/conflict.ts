@@ -1,6 +1,6 @@
 /**
  * The result of an algorithm for one key. A conflict explains why no linearization exists in terms of a few operations,
- * identified by their rows among the key's calls. `sentences.ts` describes conflicts and `evidence.ts` verifies them.
+ * identified by their rows among the key's calls. `explain-conflict.ts` describes conflicts and `evidence.ts` verifies them.
  */
 import type { Call } from '../calls.ts';
 

@@ -11,10 +11,10 @@ import {
   sortByInvocation,
   culpritLast,
 } from './evidence-parts.ts';
-import { checkFrontier } from './frontier/judge.ts';
+import { checkFrontier } from './frontier/check-frontier.ts';
 import { modelTask } from './frontier/model-task.ts';
-import { type KeyTask, checkKey } from './judge-key.ts';
-import { explainConflict, explainWindow } from './sentences.ts';
+import { type KeyTask, checkKey } from './check-key.ts';
+import { explainConflict, explainWindow } from './explain-conflict.ts';
 
 /** Evidence with more operations than this is left unchanged. */
 const MAX_EVIDENCE_OPERATIONS = 60;

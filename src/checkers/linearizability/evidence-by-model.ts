@@ -13,10 +13,10 @@ import {
   checkFromAllStates,
   windowsBefore,
 } from './evidence-parts.ts';
-import { checkFrontier } from './frontier/judge.ts';
+import { checkFrontier } from './frontier/check-frontier.ts';
 import { modelTask } from './frontier/model-task.ts';
 import { possibleInitialStates } from './initial-states.ts';
-import { type KeyResult, type KeyTask, checkPositions } from './judge-key.ts';
+import { type KeyResult, type KeyTask, checkPositions } from './check-key.ts';
 import { shrinkByModel, weakeningRules } from './shrink-by-model.ts';
 import { shrink } from './shrink.ts';
 import { translateRows } from './weaken.ts';

@@ -8,8 +8,8 @@ import {
   notApplicable,
   conflictRows,
 } from './conflict.ts';
-import type { KeyTask } from './judge-key.ts';
-import { explainConflict } from './sentences.ts';
+import type { KeyTask } from './check-key.ts';
+import { explainConflict } from './explain-conflict.ts';
 import type { ShrunkHistory } from './shrink.ts';
 import { makeOptional, weakest } from './weaken.ts';
 

@@ -23,7 +23,7 @@ import {
   stackFamily,
   textFamily,
 } from '../random-history.case.ts';
-import { confirmPositions } from './confirm-places.ts';
+import { confirmPositions } from './confirm-positions.ts';
 import { confirmReason, findUnsoundReduction } from './confirm.ts';
 
 const history = (events: readonly HistoryEvent[], family: Family): History => ({

@@ -5,7 +5,7 @@
 import { type Call, type KeyName, isDefinite, isIndeterminate } from '../calls.ts';
 import { builtInModel } from '../models/models.ts';
 import type { Anomaly } from '../verdict.ts';
-import { confirmPositions } from './confirm-places.ts';
+import { confirmPositions } from './confirm-positions.ts';
 import { confirmInvalid } from './confirm.ts';
 import { type Conflict, findCulprit, conflictRows } from './conflict.ts';
 import { evidenceFromAnyState, evidenceFromModel } from './evidence-by-model.ts';
@@ -14,11 +14,11 @@ import {
   evidenceFromWindow,
   evidenceFromPrefix,
   checkByZones,
-} from './evidence-of-register.ts';
+} from './register-evidence.ts';
 import { culpritAmong, withCulprit } from './culprit.ts';
 import { type Evidence, sortByInvocation, culpritLast, plainEvidence } from './evidence-parts.ts';
-import { type KeyResult, type KeyTask, checkKey } from './judge-key.ts';
-import { explainConflict } from './sentences.ts';
+import { type KeyResult, type KeyTask, checkKey } from './check-key.ts';
+import { explainConflict } from './explain-conflict.ts';
 import { splitObject } from './split.ts';
 import { tightenConflict } from './tighten.ts';
 import { translateRows } from './weaken.ts';

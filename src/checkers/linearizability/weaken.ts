@@ -9,7 +9,7 @@
  *   writer would remove possible orders and prove nothing.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Call, asIndeterminate, isDefinite, isIndeterminate } from '../calls.ts';
 
 /** Stands for several possible values, or an unknown one. */

@@ -5,7 +5,7 @@ import { isWriting } from '../../history/written.ts';
 import { type Call, isDefinite, isOk } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { containsAdd } from '../columns.ts';
-import type { Interpretation } from '../reading.ts';
+import type { Interpretation } from '../interpretation.ts';
 import { appendKvModel } from './append-kv.ts';
 import { appendListModel } from './append-list.ts';
 import { multiRegisterModel } from './multi-register.ts';

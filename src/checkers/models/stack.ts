@@ -1,6 +1,6 @@
 /** The sequential specification of a stack. `pop` returns the top element, or nil if the stack is empty. */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Foreseen, Foresight, Model } from '../checker.ts';
 
 /** An immutable, interned stack. Stacks with the same elements are the same object. */

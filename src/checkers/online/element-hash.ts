@@ -1,5 +1,5 @@
 /** Hashes elements, so that those that every later read must contain do not have to be stored. */
-import type { ValueKey } from './online.ts';
+import type { ValueKey } from './object-checker.ts';
 
 /** Returns a 32-bit hash of an element. */
 export function hashElement(element: ValueKey): number {

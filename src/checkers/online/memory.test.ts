@@ -15,7 +15,7 @@ import {
   registerFamily,
   setFamily,
 } from '../random-history.case.ts';
-import { OnlineChecker } from './follower.ts';
+import { OnlineChecker } from './online-checker.ts';
 import { stream } from './stream.case.ts';
 
 setFlagsFromString('--expose-gc');

@@ -13,7 +13,7 @@
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER, isDefinite, isIndeterminate } from '../calls.ts';
 import { observedSum } from '../linearizability/counter.ts';
-import type { OnlineStatus, ObjectChecker } from './online.ts';
+import type { OnlineStatus, ObjectChecker } from './object-checker.ts';
 
 interface Counted {
   /** The sum that the operation observed or produced. */

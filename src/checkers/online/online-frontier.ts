@@ -10,11 +10,11 @@ import { NEVER } from '../calls.ts';
 import { SETS, STATE, TRAIL, USED } from '../linearizability/frontier/antichain.ts';
 import { Frontier } from '../linearizability/frontier/frontier.ts';
 import { LimitReached } from '../linearizability/frontier/limits.ts';
-import { IndeterminateOperations } from '../linearizability/frontier/lost-operations.ts';
+import { IndeterminateOperations } from '../linearizability/frontier/indeterminate-operations.ts';
 import { Multisets } from '../linearizability/frontier/multisets.ts';
 import { OpenOperations } from '../linearizability/frontier/open-operations.ts';
-import type { OnlineStatus, ObjectChecker } from './online.ts';
-import type { TrackedOp } from './translated.ts';
+import type { OnlineStatus, ObjectChecker } from './object-checker.ts';
+import type { TrackedOp } from './translating-checker.ts';
 import type { Vocabulary } from './vocabulary.ts';
 
 /** The maximum number of configurations to examine per return, so that recording is never delayed for long. */

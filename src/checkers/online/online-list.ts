@@ -15,7 +15,12 @@ import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER, isDefinite, isIndeterminate } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import { hashElement, mixHash } from './element-hash.ts';
-import { type OnlineStatus, type ObjectChecker, type ValueKey, toValueKey } from './online.ts';
+import {
+  type OnlineStatus,
+  type ObjectChecker,
+  type ValueKey,
+  toValueKey,
+} from './object-checker.ts';
 
 interface Append {
   readonly element: ValueKey;

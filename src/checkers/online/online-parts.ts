@@ -1,8 +1,8 @@
 /** Checks each independent part of an object separately, such as each element of a set. */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Call } from '../calls.ts';
-import type { OnlineStatus, ObjectChecker } from './online.ts';
-import { toValueKey, type ValueKey } from './online.ts';
+import type { OnlineStatus, ObjectChecker } from './object-checker.ts';
+import { toValueKey, type ValueKey } from './object-checker.ts';
 
 export class OnlineParts implements ObjectChecker {
   readonly #create: () => ObjectChecker;

@@ -9,9 +9,14 @@
  * Dequeued elements are forgotten, so memory use is proportional to the queue's length. An indeterminate dequeue may
  * have removed any one element.
  */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Call, NEVER, isDefinite, isIndeterminate } from '../calls.ts';
-import { type OnlineStatus, type ObjectChecker, type ValueKey, toValueKey } from './online.ts';
+import {
+  type OnlineStatus,
+  type ObjectChecker,
+  type ValueKey,
+  toValueKey,
+} from './object-checker.ts';
 
 interface Element {
   readonly name: ValueKey;

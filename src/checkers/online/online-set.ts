@@ -10,8 +10,8 @@
 import { type Call, NEVER, isDefinite, isIndeterminate } from '../calls.ts';
 import { setElements } from '../models/set.ts';
 import { hashElement } from './element-hash.ts';
-import { NoveltyTracker } from './new-elements.ts';
-import type { OnlineStatus, ObjectChecker } from './online.ts';
+import { NoveltyTracker } from './novelty-tracker.ts';
+import type { OnlineStatus, ObjectChecker } from './object-checker.ts';
 
 interface Element {
   readonly call: number;

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import { callsByKey } from '../calls.ts';
 import { bruteForce } from '../linearizability/brute-force.ts';
 import { builtInModel } from '../models/models.ts';
-import { OnlineChecker } from './follower.ts';
+import { OnlineChecker } from './online-checker.ts';
 
 type Step = readonly [process: number, f: 'read' | 'write', value: number, type: 'invoke' | 'ok'];
 

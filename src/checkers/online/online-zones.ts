@@ -23,11 +23,16 @@
  * read was forgotten because of a read that is still open and may observe the second writer. A violation is therefore
  * reported only after all operations that were open at the time have returned.
  */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { NEVER } from '../calls.ts';
 import { CAS, READ, type RegisterOp, WRITE } from '../columns.ts';
-import { type OnlineStatus, type ObjectChecker, type ValueKey, toValueKey } from './online.ts';
-import type { TrackedOp } from './translated.ts';
+import {
+  type OnlineStatus,
+  type ObjectChecker,
+  type ValueKey,
+  toValueKey,
+} from './object-checker.ts';
+import type { TrackedOp } from './translating-checker.ts';
 
 type TrackedRegisterOp = TrackedOp<RegisterOp>;
 

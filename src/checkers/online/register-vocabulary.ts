@@ -1,8 +1,8 @@
 /** Numbers the values and operations of a register for the online search. */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { CAS, type RegisterOp } from '../columns.ts';
-import { RegisterTransitions } from '../linearizability/frontier/register-moves.ts';
-import { type ValueKey, toValueKey } from './online.ts';
+import { RegisterTransitions } from '../linearizability/frontier/register-transitions.ts';
+import { type ValueKey, toValueKey } from './object-checker.ts';
 import type { Vocabulary } from './vocabulary.ts';
 
 export class RegisterVocabulary implements Vocabulary<RegisterOp> {

@@ -1,6 +1,6 @@
 /** The added elements and whole-set reads that the two set checkers share. */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Call, groupByKey, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import type { Anomaly } from '../verdict.ts';

@@ -5,7 +5,7 @@
  * Operations are transactions with either one `["w", key, value]` or several `["r", key, value]`.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Call, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { type Calls, type Property, createAnomaly, withResult, notCheckable } from './property.ts';

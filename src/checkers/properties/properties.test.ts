@@ -5,7 +5,7 @@ import type { History, HistoryEvent } from '../../history/event.ts';
 import { contradicts } from '../../history/written.ts';
 import { checkHistory } from '../check.ts';
 import { parseTestHistory } from '../history.case.ts';
-import { toCalls, checkProperty } from './judge-property.ts';
+import { toCalls, checkProperty } from './check-property.ts';
 import { PROPERTIES, findProperty } from './properties.ts';
 import type { Property } from './property.ts';
 

@@ -13,7 +13,7 @@
  * Linearizable keys cannot violate any of these and are skipped (`session-keys.ts`).
  */
 import { type KeyName, describeInvocation } from '../calls.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { CausalChains } from './session-chain.ts';
 import {
   type SessionRead,
@@ -32,10 +32,10 @@ import {
   type Guarantee,
   type SessionViolation,
   sessionAnomaly,
-} from './session-missed.ts';
+} from './session-violation.ts';
 import { RegisterPast } from './session-registers.ts';
 import { verifySession } from './session-verify.ts';
-import { mutateSessions } from './session-plants.ts';
+import { mutateSessions } from './session-mutations.ts';
 import {
   type Calls,
   type PropertyOutcome,

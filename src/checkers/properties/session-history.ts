@@ -5,7 +5,7 @@
  * `cas`, `getset`) and lists (`read`, `append`). Keys with other operations are skipped and counted.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import {
   type Call,
   type KeyName,

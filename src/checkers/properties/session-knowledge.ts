@@ -5,7 +5,7 @@
  * Knowledge is freed once it can no longer be queried: a session's after its last step, and a write's after its last
  * reader. It is always kept for writes on keys that may violate a guarantee.
  */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { KeyName } from '../calls.ts';
 import { type SessionRead, type Sessions, type Write, isSessionRead } from './session-history.ts';
 import { type Past, Pasts } from './session-pasts.ts';

@@ -1,8 +1,8 @@
 /** Finds the weakest guarantee that a register read violates. */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { SessionRead, Write } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
-import type { Guarantee, SessionViolation } from './session-missed.ts';
+import type { Guarantee, SessionViolation } from './session-violation.ts';
 
 /** The state kept for a register on which a guarantee may be violated. */
 export class RegisterPast {

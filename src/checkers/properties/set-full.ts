@@ -6,7 +6,7 @@
  * the time from when it became known to the last read that lacked it, which is 0 for a linearizable set.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { quantile } from './quantile.ts';
 import { type Call, valueId, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';

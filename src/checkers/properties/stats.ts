@@ -3,7 +3,7 @@
  * tested, so the verdict is unknown regardless of the others.
  */
 import { isFailed, isOk } from '../calls.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Property } from './property.ts';
 
 export const stats: Property = {

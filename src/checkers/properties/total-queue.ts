@@ -6,7 +6,7 @@
  * there are such dequeues. An element that was enqueued several times is lost only if it was never dequeued at all.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Call, groupByKey, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { type Property, withResult, notCheckable, keyAnomaly } from './property.ts';

@@ -2,7 +2,7 @@
  * Jepsen's `unique-ids` checker. No ID may be issued twice, where an ID is the result of a `generate` or of a positive
  * `add` on one key.
  */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Call, type Id, type KeyName, valueId, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import type { Value } from '../../base/operation.ts';

@@ -1,8 +1,8 @@
 /** Turns the flags of `hermes bench` into a plan of what to measure. */
 import { UserError } from '../../base/user-error.ts';
 import type { BenchPlan } from '../../bench/bench.ts';
-import { type FiguresPlan, MAX_REPLICAS } from '../../bench/figures.ts';
-import { loadExternalSubject } from '../../bench/foreign-subject.ts';
+import { type FiguresPlan, MAX_REPLICAS } from '../../bench/paper-figures.ts';
+import { loadExternalSubject } from '../../bench/external-subject.ts';
 import { protocolSubject, type Subject } from '../../bench/subject.ts';
 import type { Load } from '../../bench/turn.ts';
 import { resolveCores, buildLoads, recordedMix } from './bench-loads.ts';

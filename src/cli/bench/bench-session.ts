@@ -1,11 +1,11 @@
 /** Runs `hermes bench` from its parsed flags: prints the estimated duration, measures, and cleans up on Ctrl-C. */
 import { arch, cpus, loadavg, platform, totalmem } from 'node:os';
-import { duration } from '../../base/figures.ts';
+import { duration } from '../../base/format.ts';
 import { bench, estimateBenchMs } from '../../bench/bench.ts';
 import { cpuGroups } from '../../bench/cpu-limit.ts';
 import { crashes, estimateCrashesMs } from '../../bench/crash.ts';
 import type { BenchDocument } from '../../bench/document.ts';
-import { estimateFiguresMs, paperFigures } from '../../bench/figures.ts';
+import { estimateFiguresMs, paperFigures } from '../../bench/paper-figures.ts';
 import type { BenchContext } from '../../bench/lab.ts';
 import type { Load } from '../../bench/turn.ts';
 import { listenToSignals } from '../fuzz/signals.ts';

@@ -3,12 +3,12 @@ import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { Fault } from '../../harness/nemesis/fault.ts';
 import type { Target } from '../../harness/target.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
-import { mostFrequentId } from '../../harness/nemesis/standing.ts';
-import { modeOfSpec, nameOfSpec, restoreTarget } from '../../harness/target/target-of-spec.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
+import { mostFrequentId } from '../../harness/nemesis/cluster-state.ts';
+import { modeOfSpec, nameOfSpec, restoreTarget } from '../../harness/target/restore-target.ts';
 import { isReplica } from '../../harness/target/target-spec.ts';
 import { latestStatus, type View, extractView } from './view-text.ts';
-import { fetchStatus } from '../../harness/cluster/supervisor/with-holder.ts';
+import { fetchStatus } from '../../harness/cluster/supervisor/with-supervisor.ts';
 
 export interface NodeReport {
   readonly name: NodeName;

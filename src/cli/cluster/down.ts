@@ -3,16 +3,16 @@ import { UserError } from '../../base/user-error.ts';
 import { resolveEngine } from '../../harness/cluster/docker/engine.ts';
 import { LABEL } from '../../harness/cluster/docker/labels.ts';
 import { findDeadClusters } from '../../harness/cluster/docker/probe.ts';
-import { type EngineCluster, removeAll } from '../../harness/cluster/docker/remains.ts';
+import { type EngineCluster, removeAll } from '../../harness/cluster/docker/resources.ts';
 import { findTool } from '../../harness/cluster/netns/tool.ts';
-import { stateRoot } from '../../harness/cluster/state/state-folder.ts';
+import { stateRoot } from '../../harness/cluster/state/state-directory.ts';
 import {
   findSupervisor,
   requireSupervisor,
   listClusters,
   type SupervisorClient,
-} from '../../harness/cluster/supervisor/holder-client.ts';
-import { withTimeout } from '../../harness/cluster/in-time.ts';
+} from '../../harness/cluster/supervisor/supervisor-client.ts';
+import { withTimeout } from '../../harness/cluster/with-timeout.ts';
 
 export interface StopResult {
   readonly name: string;

@@ -1,11 +1,11 @@
 /** Implements `hermes cluster join|leave|replace`. */
-import { duration, plural } from '../../base/figures.ts';
+import { duration, plural } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo, Target } from '../../harness/target.ts';
-import type { SupervisorClient } from '../../harness/cluster/supervisor/holder-client.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
+import type { SupervisorClient } from '../../harness/cluster/supervisor/supervisor-client.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
 import { healNodeFaults } from '../../harness/cluster/supervisor/faults.ts';
 import { nameFlag } from './status-text.ts';
 import {
@@ -22,7 +22,7 @@ import {
   requireNode,
   fetchStatus,
   withSupervisor,
-} from '../../harness/cluster/supervisor/with-holder.ts';
+} from '../../harness/cluster/supervisor/with-supervisor.ts';
 
 const POLL_INTERVAL_MS = 100;
 /** How long to wait for a node that makes no progress. */

@@ -1,11 +1,11 @@
 /** Implements `hermes cluster kill|pause|resume|restart`. */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { SupervisorClient } from '../../harness/cluster/supervisor/holder-client.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
+import type { SupervisorClient } from '../../harness/cluster/supervisor/supervisor-client.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
 import { loadProtocol } from '../../kv/protocols/protocols.ts';
-import { nameOfSpec, restoreTarget } from '../../harness/target/target-of-spec.ts';
+import { nameOfSpec, restoreTarget } from '../../harness/target/restore-target.ts';
 import { untilResponds } from '../../harness/cluster/until-ready.ts';
 import {
   parseNodeNames,
@@ -16,7 +16,7 @@ import {
 import { restartNode } from './members.ts';
 import { nameFlag } from './status-text.ts';
 import { quorumSize, formatTransfer } from './view-text.ts';
-import { requireNode, withSupervisor } from '../../harness/cluster/supervisor/with-holder.ts';
+import { requireNode, withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
 
 /** The affected nodes and the lines to print. */
 export interface NodeCommandResult {

@@ -5,10 +5,10 @@
  * starts it again without data, after all members have lost their memory or a majority of acceptors have lost their
  * disks.
  */
-import { count, duration } from '../../base/figures.ts';
+import { count, duration } from '../../base/format.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
 import { untilReady } from '../../harness/cluster/until-ready.ts';
 import type { ProgressObserver } from './members.ts';
 import { nameFlag } from './status-text.ts';
@@ -18,7 +18,7 @@ import {
   requireNode,
   fetchStatus,
   withSupervisor,
-} from '../../harness/cluster/supervisor/with-holder.ts';
+} from '../../harness/cluster/supervisor/with-supervisor.ts';
 
 const READY_TIMEOUT_MS = 60_000;
 

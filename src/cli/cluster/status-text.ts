@@ -1,5 +1,5 @@
 /** Formats the output of `hermes cluster status`. */
-import { count } from '../../base/figures.ts';
+import { count } from '../../base/format.ts';
 import { loadProtocol } from '../../kv/protocols/protocols.ts';
 import type { NodeStatus } from '../../base/operation.ts';
 import { formatFault } from '../../harness/nemesis/fault-text.ts';

@@ -1,9 +1,9 @@
 /** Implements `hermes cluster up`. */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { System, Target } from '../../harness/target.ts';
 import { type PlacementSettings, resolveRuntime } from '../../harness/cluster/runtimes.ts';
-import { findSupervisor } from '../../harness/cluster/supervisor/holder-client.ts';
+import { findSupervisor } from '../../harness/cluster/supervisor/supervisor-client.ts';
 import { findTool } from '../../harness/cluster/netns/tool.ts';
 import { fetchClusterReport, type ClusterReport } from './cluster-status.ts';
 import { nameFlag } from './status-text.ts';

@@ -1,5 +1,5 @@
 /** Formats views, acceptors and state transfer progress. */
-import { count } from '../../base/figures.ts';
+import { count } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 

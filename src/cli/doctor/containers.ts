@@ -1,7 +1,7 @@
 /** Turns the result of `probeDocker` into findings about the Docker engine and the packet faults that it supports. */
 import type { PacketFeatures } from '../../harness/cluster/docker/inside/measure.ts';
 import { probeDocker } from '../../harness/cluster/docker/probe.ts';
-import type { EngineCluster } from '../../harness/cluster/docker/remains.ts';
+import type { EngineCluster } from '../../harness/cluster/docker/resources.ts';
 import { failed, passed, type Finding } from './finding.ts';
 
 /** The name of each packet fault in the doctor's output. */

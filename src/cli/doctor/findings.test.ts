@@ -10,7 +10,7 @@ import { examineMachine } from './machine.ts';
 import { examineNamespaces } from './namespaces.ts';
 import { examineProcesses } from './processes.ts';
 import { examinePrograms } from './programs.ts';
-import { examineStateDirectory } from './state-folder.ts';
+import { examineStateDirectory } from './state-directory.ts';
 
 const machine = vi.hoisted(() => ({
   platform: 'linux',

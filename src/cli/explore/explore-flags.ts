@@ -2,16 +2,16 @@
 import { UserError } from '../../base/user-error.ts';
 import { parseConfiguration } from '../../kv/explore/configurations.ts';
 import type { ExploreOptions } from '../../kv/explore/explore.ts';
-import { buildModel as modelOfProtocol } from '../../kv/explore/model-of.ts';
+import { buildModel as modelOfProtocol } from '../../kv/explore/build-model.ts';
 import type { BugInfo } from '../../kv/protocols/bug-info.ts';
 import { type Bounds, LINEARIZABILITY, DEFAULT_BOUNDS } from '../../kv/protocols/model/bounds.ts';
 import type { Model } from '../../kv/protocols/model/model.ts';
 import type { Protocol } from '../../kv/protocols/protocol.ts';
 import { given } from '../../base/given.ts';
 import { planOptions } from '../../harness/plan/make-plan.ts';
-import { resolveProtocol } from '../../kv/protocols/protocol-of.ts';
+import { resolveProtocol } from '../../kv/protocols/resolve-protocol.ts';
 import type { ExploreFlags } from './flags.ts';
-import { getBug } from '../../kv/protocols/bug-named.ts';
+import { getBug } from '../../kv/protocols/get-bug.ts';
 
 /** Returns the model to explore and its description. */
 export function resolveModel(flags: ExploreFlags): {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { describe, expect, test } from 'vitest';
 import { Space } from '../../kv/explore/space.ts';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { hermes } from '../../kv/protocols/hermes/hermes.ts';
 import { resolveBounds, resolveModel } from './explore-flags.ts';
 import { runExploreSession } from './explore-session.ts';

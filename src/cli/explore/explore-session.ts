@@ -2,13 +2,13 @@
 import { renderDot } from '../../kv/explore/dot.ts';
 import { explore } from '../../kv/explore/explore.ts';
 import { Space } from '../../kv/explore/space.ts';
-import { expectWritable, writeAtomically } from '../../history/write-whole.ts';
+import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
 import type { Model } from '../../kv/protocols/model/model.ts';
 import { exploreDocument, exploreProgress, exploreText } from '../../report/explore-text.ts';
 import { parseMemoryMb } from '../../report/memory-flag.ts';
-import { BestEffort } from '../../harness/runner/attempts.ts';
+import { BestEffort } from '../../harness/runner/best-effort.ts';
 import { pageLink } from '../../kv/scene/page-text.ts';
-import { sceneOfPath } from '../../kv/replay/told-trace.ts';
+import { sceneOfPath } from '../../kv/replay/trace-scene.ts';
 import { listenToSignals } from '../fuzz/signals.ts';
 import { toExploreOptions, resolveModel } from './explore-flags.ts';
 import type { ExploreFlags } from './flags.ts';

@@ -1,5 +1,5 @@
 /** Formats the progress and the results of a batch of seeds. */
-import { count, duration, plural } from '../../base/figures.ts';
+import { count, duration, plural } from '../../base/format.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { verdictSign } from '../../report/verdict-sign.ts';
 import type { RunOutcome } from '../../harness/runner/results.ts';

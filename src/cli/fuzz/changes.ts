@@ -1,5 +1,5 @@
 /** The lines that `--verbose` adds to the plain view: one for each fault and each change of a node's state. */
-import type { Progress } from '../../harness/runner/driven.ts';
+import type { Progress } from '../../harness/runner/run-record.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { formatFaultRecord } from './plain-view.ts';
 

@@ -4,10 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatSchedule } from '../../harness/nemesis/fault-text.ts';
 import { checkStoreWritable, runsIn } from '../../history/store.ts';
-import { expectWritable, writeAtomically } from '../../history/write-whole.ts';
+import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
 import { junitXml } from '../../report/junit.ts';
 import { formatRun, formatRunLine } from '../../report/run-text.ts';
-import { BestEffort } from '../../harness/runner/attempts.ts';
+import { BestEffort } from '../../harness/runner/best-effort.ts';
 import {
   type Batch as RecordedBatch,
   fuzzBatch,
@@ -24,7 +24,7 @@ import {
 } from '../../harness/plan/shard.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { isSimulated } from '../../harness/plan/place.ts';
+import { isSimulated } from '../../harness/plan/deployment.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { formatIneffective, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';

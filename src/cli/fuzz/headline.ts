@@ -1,4 +1,4 @@
-import { count, plural } from '../../base/figures.ts';
+import { count, plural } from '../../base/format.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 
 /**

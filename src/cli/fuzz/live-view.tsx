@@ -1,13 +1,13 @@
 /** The live terminal view of a run: each node's state and rate, the outcomes, the latencies and the faults. */
 import { Box, render, Static, Text } from 'ink';
 import { useEffect, useState } from 'react';
-import { count, duration } from '../../base/figures.ts';
+import { count, duration } from '../../base/format.ts';
 import { fold } from '../../base/fold.ts';
 import { formatTimeLeft } from '../../base/time-left.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { rewriteCommands } from '../../base/pasteable.ts';
+import { rewriteCommands } from '../../base/invocation.ts';
 import type { FaultKind } from '../../harness/nemesis/fault.ts';
-import type { Progress } from '../../harness/runner/driven.ts';
+import type { Progress } from '../../harness/runner/run-record.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
 import type { Plan } from '../../harness/plan/plan.ts';

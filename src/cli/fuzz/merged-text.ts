@@ -1,5 +1,5 @@
 /** Formats merged shards as a single process would have, followed by any problems with the shards. */
-import { count, plural } from '../../base/figures.ts';
+import { count, plural } from '../../base/format.ts';
 import type { MergedBatch } from '../merge/merge-shards.ts';
 import { summarizeBatch, formatIneffective, unrecordedLines } from './batch-text.ts';
 

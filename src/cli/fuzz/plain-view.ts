@@ -2,11 +2,11 @@
  * Prints progress without a terminal: a line for each set-up step, then one every few seconds. It all goes to stderr,
  * so that stdout carries only the result.
  */
-import { count, duration, plural } from '../../base/figures.ts';
+import { count, duration, plural } from '../../base/format.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { scheduleEndNs } from '../../harness/nemesis/fault-schedule.ts';
 import { formatFault } from '../../harness/nemesis/fault-text.ts';
-import type { Progress, OnlineViolation } from '../../harness/runner/driven.ts';
+import type { Progress, OnlineViolation } from '../../harness/runner/run-record.ts';
 import type { FuzzObserver } from '../../harness/runner/fuzz-run.ts';
 import type { FaultRecord } from '../../harness/runner/nemesis-run.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';

@@ -1,7 +1,7 @@
 /** Fixtures for tests of the views. */
 import type { NodeStatus } from '../../base/operation.ts';
 import type { FaultRecord } from '../../harness/runner/nemesis-run.ts';
-import type { Progress } from '../../harness/runner/driven.ts';
+import type { Progress } from '../../harness/runner/run-record.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { Tally } from '../../harness/runner/tally.ts';
 

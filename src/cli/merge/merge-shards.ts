@@ -2,7 +2,7 @@
  * Merges the shards of a batch into the result that a single process would have produced. The verdict is recomputed
  * rather than taken from the worst shard, because a kind of fault counts as effective if it took effect in any shard.
  */
-import { count } from '../../base/figures.ts';
+import { count } from '../../base/format.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { combineRuns } from '../../harness/runner/fuzz-batch.ts';
 import type { Results } from '../../harness/runner/results.ts';

@@ -1,7 +1,7 @@
 /** Persists the REPL's line history. The file has the oldest line first. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { makeDirectory } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-directory.ts';
 
 const MAX_LINES = 500;
 

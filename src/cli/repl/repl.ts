@@ -6,11 +6,11 @@ import type { NetConnectOpts } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { ClusterDescription } from '../../harness/cluster/supervisor/holder-config.ts';
-import { withSupervisor } from '../../harness/cluster/supervisor/with-holder.ts';
-import { stateRoot } from '../../harness/cluster/state/state-folder.ts';
+import type { ClusterDescription } from '../../harness/cluster/supervisor/supervisor-config.ts';
+import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
+import { stateRoot } from '../../harness/cluster/state/state-directory.ts';
 import { RespClient } from '../../harness/target/resp-client.ts';
-import { restoreTarget } from '../../harness/target/target-of-spec.ts';
+import { restoreTarget } from '../../harness/target/restore-target.ts';
 import { isReplica } from '../../harness/target/target-spec.ts';
 import type { Target } from '../../harness/target.ts';
 import { loadHistory, saveHistory } from './history-file.ts';
@@ -20,8 +20,8 @@ import {
   type ReplHost,
   type TranscriptEntry,
 } from './session.ts';
-import { openTargetConnection } from './target-line.ts';
-import { complete } from './words.ts';
+import { openTargetConnection } from './target-connection.ts';
+import { complete } from './commands.ts';
 
 export interface ReplOptions {
   readonly cluster: string;

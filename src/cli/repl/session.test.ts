@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test, vi } from 'vitest';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { ReplSession, type ReplConnection, type ReplHost } from './session.ts';
-import { complete, helpText } from './words.ts';
+import { complete, helpText } from './commands.ts';
 
 /** A fake cluster of three replicas that share one map. */
 class Replicas implements ReplHost {

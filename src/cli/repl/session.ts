@@ -2,7 +2,7 @@
 import { utf8Text } from '../../base/encodings.ts';
 import { sameBytes } from '../../base/memory.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { withTimeout } from '../../harness/cluster/in-time.ts';
+import { withTimeout } from '../../harness/cluster/with-timeout.ts';
 import { splitInline } from '../../kv/resp/resp-request.ts';
 import { COMMANDS } from '../../kv/resp/resp-table.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
@@ -15,7 +15,7 @@ import {
   BUILT_IN_COMMANDS,
   resolveBuiltIn,
   type BuiltInCommand,
-} from './words.ts';
+} from './commands.ts';
 
 /** A connection to a replica. */
 export interface ReplConnection {

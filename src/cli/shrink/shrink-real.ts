@@ -10,8 +10,8 @@ import { diagramRun } from '../../kv/replay/diagram-run.ts';
 import { type FuzzResult, fuzzRun } from '../../harness/runner/fuzz-run.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
-import { restoreSetup } from '../../harness/runner/setup-of.ts';
-import type { StopSignals } from '../../harness/runner/stops.ts';
+import { restoreSetup } from '../../harness/runner/restore-setup.ts';
+import type { StopSignals } from '../../harness/runner/stop-signals.ts';
 import { type ExplicitPlan, makeExplicit } from '../../harness/shrink/shrink-plan.ts';
 import type { Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
 

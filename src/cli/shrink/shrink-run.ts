@@ -7,12 +7,12 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { makeDirectory } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-directory.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { readHistory } from '../../history/read.ts';
 import { runDirectory } from '../../history/store.ts';
-import { writeAtomically } from '../../history/write-whole.ts';
-import { BestEffort } from '../../harness/runner/attempts.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
+import { BestEffort } from '../../harness/runner/best-effort.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
 import { evidenceOf } from '../../checkers/analyze/verdict-document.ts';
 import {
@@ -29,7 +29,7 @@ import { RealTrial } from './shrink-real.ts';
 import { SimulatedTrial } from '../../kv/shrink/shrink-simulated.ts';
 import type { ShrinkResult, Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
 import { simulatePlan } from '../../kv/simulate/simulate-plan.ts';
-import type { StopSignals } from '../../harness/runner/stops.ts';
+import type { StopSignals } from '../../harness/runner/stop-signals.ts';
 
 export interface ShrinkRequest extends StopSignals {
   /** The run, in any form that `locate` accepts. */

@@ -3,7 +3,7 @@
  * when it reaches its quota of operations or has too many indeterminate ones.
  */
 import type { Random } from '../../base/random.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { zipf } from './zipf.ts';
 
 /** A key is retired after this many `info` operations, because each one enlarges the checker's search. */

@@ -1,5 +1,5 @@
 /** Determines which faults a runtime can inject into a target, based on probe results. */
-import { fromKeys } from '../../base/record-of.ts';
+import { fromKeys } from '../../base/from-keys.ts';
 import type { Requirement } from '../nemesis/kind.ts';
 import { FAULT_KINDS, KINDS } from '../nemesis/kinds.ts';
 import type { Capabilities, RuntimeOptions, Target } from '../target.ts';

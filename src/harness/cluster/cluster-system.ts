@@ -20,9 +20,9 @@ import {
   type SupervisorClient,
   readLogTail,
   type OwnedSupervisor,
-} from './supervisor/holder-client.ts';
-import { withTimeout } from './in-time.ts';
-import { findNode } from './info-of.ts';
+} from './supervisor/supervisor-client.ts';
+import { withTimeout } from './with-timeout.ts';
+import { findNode } from './find-node.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
 import { resolveLeader } from './resolve-leader.ts';
 import { untilResponds, untilSettled } from './until-ready.ts';

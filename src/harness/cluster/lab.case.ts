@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { resolveEngine } from './docker/engine.ts';
 import { probeDocker } from './docker/probe.ts';
-import { findClusters } from './docker/remains.ts';
+import { findClusters } from './docker/resources.ts';
 import { findNetnsBlocker, probeNetns } from './netns/probe.ts';
 
 /**

@@ -8,7 +8,7 @@ import type { Fault } from '../nemesis/fault.ts';
 import type { System } from '../target.ts';
 import { resetCluster, resetNode } from '../../cli/cluster/reset.ts';
 import type { ProgressObserver } from '../../cli/cluster/members.ts';
-import { requireSupervisor } from './supervisor/holder-client.ts';
+import { requireSupervisor } from './supervisor/supervisor-client.ts';
 import { usePrivateStateDirectory } from './lab.case.ts';
 import { attachCluster } from './open-cluster.ts';
 import { RUNTIMES } from './runtimes.ts';

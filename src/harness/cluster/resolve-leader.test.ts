@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Fault } from '../nemesis/fault.ts';
 import type { NodeInfo } from '../target.ts';
 import { resolveLeader } from './resolve-leader.ts';
-import { mostFrequentId } from '../nemesis/standing.ts';
+import { mostFrequentId } from '../nemesis/cluster-state.ts';
 
 const infos = ['n1', 'n2', 'n3'].map((name) => ({ name }) as NodeInfo);
 const fault: Fault = {

@@ -6,7 +6,7 @@
 import { MEMBERSHIP_TIMING } from '../../kv/protocols/membership/timing.ts';
 import { scaledTiming } from '../../kv/protocols/protocol.ts';
 import { afterAll, expect, test } from 'vitest';
-import { duration } from '../../base/figures.ts';
+import { duration } from '../../base/format.ts';
 import type { NodeName, NodeStatus, Op, Outcome } from '../../base/operation.ts';
 import type { Fault, FaultReport } from '../nemesis/fault.ts';
 import type { System } from '../target.ts';

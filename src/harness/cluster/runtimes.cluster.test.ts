@@ -3,7 +3,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import type { Fault, FaultReport, Link } from '../nemesis/fault.ts';
 import type { System } from '../target.ts';
 import { conforms, type SystemUnderTest } from '../target.case.ts';
-import { clusterNames } from './state/state-folder.ts';
+import { clusterNames } from './state/state-directory.ts';
 import { resolveEngine } from './docker/engine.ts';
 import {
   dockerSkipReason,

@@ -18,7 +18,7 @@ import { ensureImage } from './docker/image/program-image.ts';
 import { inspectBuild, systemImage } from './docker/image/system-image.ts';
 import { rejectHosts } from './hosts/host-names.ts';
 import { hostsRuntime, supportsHosts } from './hosts/hosts-runtime.ts';
-import { cachedPacketFeatures, probePacketFeatures } from './docker/packet-means.ts';
+import { cachedPacketFeatures, probePacketFeatures } from './docker/packet-features.ts';
 import type { Build } from '../target/find-program.ts';
 import { FRAME_FORMAT } from '../wire/frames.ts';
 

@@ -2,7 +2,7 @@
  * A client's connection to one node. It reconnects when the connection is lost, carries one operation at a time and
  * never resends an operation.
  */
-import { outcomeFromResponse, outcomeFromError } from '../../base/answer.ts';
+import { outcomeFromResponse, outcomeFromError } from '../../base/client-outcome.ts';
 import { isProgrammingError } from '../../base/client-error.ts';
 import { Definite, type Op, type Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED, outcomeOfNoResponse } from '../../base/outcomes.ts';

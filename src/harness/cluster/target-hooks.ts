@@ -1,9 +1,9 @@
 /** Calls a target's `setup` and `teardown` with a timeout, and attributes their errors to the target. */
-import { outcomeFromResponse } from '../../base/answer.ts';
+import { outcomeFromResponse } from '../../base/client-outcome.ts';
 import { describeError, targetError } from '../../base/client-error.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo, Target } from '../target.ts';
-import { withTimeout } from './in-time.ts';
+import { withTimeout } from './with-timeout.ts';
 
 const SETUP_TIMEOUT_MS = 60_000;
 const TEARDOWN_TIMEOUT_MS = 30_000;

@@ -1,7 +1,7 @@
 /** Reusable implementations of a fault kind's `begin` step. */
 import type { NodeName } from '../../base/operation.ts';
 import type { FaultKindSpec, OnLink } from './kind.ts';
-import type { ActiveFault } from './place.ts';
+import type { ActiveFault } from './fault-site.ts';
 import { runWork, allSettled, type Work } from './work.ts';
 
 /** Implements a fault by applying `onLink` to each of its links. */

@@ -5,7 +5,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { FaultShapeSpec } from './kind.ts';
-import type { Selector, Link, Params, Selection } from './strike.ts';
+import type { Selector, Link, Params, Selection } from './selection.ts';
 
 /** Returns all links between two groups of nodes, in both directions. */
 export function cut(left: readonly NodeName[], right: readonly NodeName[]): Link[] {

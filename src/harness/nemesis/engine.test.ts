@@ -4,7 +4,7 @@ import { cut } from './draw.ts';
 import { FaultEngine } from './engine.ts';
 import type { Fault, FaultReport } from './fault.ts';
 import { FAULT_KINDS, KINDS, shapeNames } from './kinds.ts';
-import { buildFault, Lab, status } from './place.case.ts';
+import { buildFault, Lab, status } from './fault-site.case.ts';
 import { runWork, type Work } from './work.ts';
 
 const NAMES = ['n1', 'n2', 'n3'];

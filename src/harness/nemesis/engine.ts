@@ -7,9 +7,9 @@ import type { NodeName } from '../../base/operation.ts';
 import { cut } from './draw.ts';
 import type { Fault, FaultReport } from './fault.ts';
 import { KINDS, getShapeSpec } from './kinds.ts';
-import type { ActiveFault, FaultCoordinator, FaultSite } from './place.ts';
-import { killsNodes } from './promises.ts';
-import { mostFrequentId, selectVictims } from './standing.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from './fault-site.ts';
+import { killsNodes } from './constraints.ts';
+import { mostFrequentId, selectVictims } from './cluster-state.ts';
 import { all, fromSync, fromCallback, type Work } from './work.ts';
 
 interface TrackedFault extends ActiveFault {

@@ -5,7 +5,7 @@ import { FAULT_KINDS, type Fault } from './fault.ts';
 import { type FaultSupport, buildSchedule, scheduleEndNs } from './fault-schedule.ts';
 import { formatFault, formatSchedule } from './fault-text.ts';
 import { parseNemesis } from './nemesis.ts';
-import { findViolation } from './promises.ts';
+import { findViolation } from './constraints.ts';
 import { shapeNames } from './kinds.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];

@@ -17,8 +17,8 @@ import { UserError } from '../../base/user-error.ts';
 import type { Fault, Nemesis, NemesisOptions, Schedule } from './fault.ts';
 import { type FaultKind, KINDS, getShapeSpec } from './kinds.ts';
 import { formatChoice, type FaultChoice } from './nemesis.ts';
-import { enforceConstraints, type Slot } from './settle.ts';
-import type { Selection } from './strike.ts';
+import { enforceConstraints, type Slot } from './enforce-constraints.ts';
+import type { Selection } from './selection.ts';
 import { pickSwarm, pickPace, withStrength } from './swarm.ts';
 
 /** For each kind of fault, true if the runtime supports it, or else the reason why not. */

@@ -2,7 +2,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import { parseDistribution } from './distribution.ts';
 import type { Fault, Schedule } from './fault.ts';
-import type { Link } from './strike.ts';
+import type { Link } from './selection.ts';
 
 /** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
 export function formatFault(

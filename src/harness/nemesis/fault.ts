@@ -2,10 +2,10 @@
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { FaultKind } from './kinds.ts';
-import type { Link, FaultFields } from './strike.ts';
+import type { Link, FaultFields } from './selection.ts';
 
 export { FAULT_KINDS, type FaultKind } from './kinds.ts';
-export type { Link } from './strike.ts';
+export type { Link } from './selection.ts';
 
 /** A fault that is injected at `atNs` and healed `forNs` later. */
 export interface Fault extends FaultFields {

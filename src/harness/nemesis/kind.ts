@@ -2,8 +2,8 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { ProgramEffect } from './program-effects.ts';
 import type { Effect, PacketEffect } from './link-effects.ts';
-import type { ActiveFault, FaultCoordinator, FaultSite } from './place.ts';
-import type { Selector, Params, FaultFields } from './strike.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from './fault-site.ts';
+import type { Selector, Params, FaultFields } from './selection.ts';
 import type { Work } from './work.ts';
 
 export interface FaultKindSpec {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { type FaultKind, KINDS } from './kinds.ts';
-import type { Link, Selection } from './strike.ts';
+import type { Link, Selection } from './selection.ts';
 
 const names = (n: number): NodeName[] => Array.from({ length: n }, (_, i) => `n${i + 1}`);
 

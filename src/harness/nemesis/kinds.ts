@@ -15,7 +15,7 @@ import { messages } from './kinds/messages.ts';
 import { partition } from './kinds/partition.ts';
 import { pause } from './kinds/pause.ts';
 import { throttle } from './kinds/throttle.ts';
-import type { FaultFields } from './strike.ts';
+import type { FaultFields } from './selection.ts';
 
 export const FAULT_KINDS = [
   'partition',

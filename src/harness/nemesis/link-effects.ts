@@ -6,7 +6,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { random } from '../../base/random.ts';
 import type { Delay } from './distribution.ts';
-import type { FaultFields } from './strike.ts';
+import type { FaultFields } from './selection.ts';
 
 /** An effect on the frames of a link. */
 export type Effect =

@@ -3,7 +3,7 @@
  * command that repeats the run.
  */
 import { redactAddresses, redactArguments } from '../../base/secrets.ts';
-import { shellQuote } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import type { NodeName } from '../../base/operation.ts';
 
 export interface PlanRequest {

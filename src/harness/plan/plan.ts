@@ -2,7 +2,7 @@
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Build } from '../target/find-program.ts';
-import type { PlannedOperation } from '../clients/crew.ts';
+import type { PlannedOperation } from '../clients/client-pool.ts';
 import type { KeyPoolOptions } from '../clients/key-pool.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import type { Fault, Schedule } from '../nemesis/fault.ts';

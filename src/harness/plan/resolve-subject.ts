@@ -4,7 +4,7 @@ import { UNKNOWN_SYSTEM } from '../runner/client-program.ts';
 import type { Subject } from '../subject.ts';
 import type { Target } from '../target.ts';
 import { loadBuiltInStore } from '../target/built-in-store.ts';
-import { buildFor, configureForRuntime } from './build-for.ts';
+import { buildFor, configureForRuntime } from './resolve-build.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
 import { loadTarget } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';

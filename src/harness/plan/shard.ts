@@ -3,7 +3,7 @@
  * merge` combines their output.
  */
 import { createHash } from 'node:crypto';
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import { UserError } from '../../base/user-error.ts';
 import { makePlan } from './make-plan.ts';
 import { formatRepeatCommand, type RunSettings } from './plan-request.ts';

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { loadNemesis, loadTarget, loadWorkload, WORKLOADS } from './user-modules.ts';
 import { loadChecker, loadModel } from '../../checkers/analyze/user-modules.ts';
 

@@ -9,7 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import { getSecret, getSpec, withSpec } from '../target/target-spec.ts';
 import { NodeProcess } from '../wire/node-protocol/node-process.ts';
 import { KEY_DOES_NOT_EXIST, RpcError } from '../wire/node-protocol/errors.ts';
-import { validateResponse } from '../wire/node-protocol/form.ts';
+import { validateResponse } from '../wire/node-protocol/schema.ts';
 import { type Body, readMessage } from '../wire/node-protocol/message.ts';
 import type { Ask } from '../wire/node-protocol/requests.ts';
 import type { Client, NodeInfo, Target } from '../target.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Fault } from '../nemesis/fault.ts';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { SERVER_ARGS } from './defective-target.case.ts';
 import { fuzzRun } from './fuzz-run.ts';
 import { makePlan } from '../plan/make-plan.ts';

@@ -1,7 +1,7 @@
 /** Tests that a verdict survives failures in reporting. */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { type FuzzRunOptions, fuzzRun } from './fuzz-run.ts';
 import { prepareTest } from '../plan/test-setup.ts';
 

@@ -5,20 +5,20 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { aborted } from '../../base/aborted.ts';
 import { checkHistory, joinVerdicts } from '../../checkers/check.ts';
-import { OnlineChecker } from '../../checkers/online/follower.ts';
+import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import type { Limits, Verdict } from '../../checkers/verdict.ts';
 import { openWriter } from '../../history/batch-writer.ts';
 import { openRecorder, type Recorder } from '../../history/recorder.ts';
 import { createRun, type RunDirectory } from '../../history/store.ts';
-import { writeAtomically } from '../../history/write-whole.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
 import type { History } from '../../history/event.ts';
 import type { System } from '../target.ts';
-import { BestEffort } from './attempts.ts';
+import { BestEffort } from './best-effort.ts';
 import { type CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
-import { Runner } from './drive.ts';
-import type { RunRecord, Progress, OnlineViolation } from './driven.ts';
+import { Runner } from './runner.ts';
+import type { RunRecord, Progress, OnlineViolation } from './run-record.ts';
 import { buildHeader } from './history-header.ts';
-import { decideRunVerdict } from './judge.ts';
+import { decideRunVerdict } from './run-verdict.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { DEFAULT_PANIC_PATTERNS, type Panic } from './panics.ts';
 import { findPanics, logTails, redactLogs } from './run-logs.ts';
@@ -31,7 +31,7 @@ import { readSamples } from './read-samples.ts';
 import { type LoopDelay, makeResults, type Results } from './results.ts';
 import { RunClock } from './run-clock.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
-import type { StopSignals } from './stops.ts';
+import type { StopSignals } from './stop-signals.ts';
 import { listWarnings } from '../plan/plan-warnings.ts';
 
 export interface FuzzRunOptions extends StopSignals {

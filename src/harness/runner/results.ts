@@ -7,7 +7,7 @@ import type { Fault } from '../nemesis/fault.ts';
 import { formatFault } from '../nemesis/fault-text.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
-import type { RunRecord } from './driven.ts';
+import type { RunRecord } from './run-record.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import { given } from '../../base/given.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -16,7 +16,7 @@ import {
   type KindAvailability,
   measureAvailability,
   availabilityByKind,
-} from './service.ts';
+} from './availability.ts';
 import type { OperationMetrics } from './tally.ts';
 import {
   evidenceOf,

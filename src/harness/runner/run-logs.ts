@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { lastLines } from '../cluster/testbed/node-process.ts';
-import { writeAtomically } from '../../history/write-whole.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
 import { findPanic, type Panic } from './panics.ts';
 
 const NODE_LOG = /^(n\d+)\.log$/;

@@ -1,10 +1,10 @@
 /** Running totals of a run: outcomes and latencies by operation, and errors by message. */
 import type { NodeName } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { count } from '../../base/figures.ts';
+import { count } from '../../base/format.ts';
 import { Histogram } from '../../base/histogram.ts';
 import { isResponse } from '../../base/outcomes.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 
 /** A `mismatch` is a compare-and-set that found a different value, and so acts as a read. */
 const OUTCOMES = ['ok', 'mismatch', 'fail', 'info'] as const;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { PlannedOperation } from '../clients/crew.ts';
+import type { PlannedOperation } from '../clients/client-pool.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import {

@@ -5,7 +5,7 @@
  */
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { PlannedOperation } from '../clients/crew.ts';
+import type { PlannedOperation } from '../clients/client-pool.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -1,7 +1,7 @@
 /** The interface through which the shrinker runs and presents plans, whether simulated or real. */
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { RunDirectory } from '../../history/store.ts';
-import type { BestEffort } from '../runner/attempts.ts';
+import type { BestEffort } from '../runner/best-effort.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { ExplicitPlan, PlanSize } from './shrink-plan.ts';
 

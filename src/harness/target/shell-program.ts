@@ -2,7 +2,7 @@
  * Reduces a program with set-up commands to one command line: a shell that runs them if the node's directory is new and
  * then execs the program. Every runtime can then start it like any other command.
  */
-import { shellQuote } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import type { NodeInfo, Program } from '../target.ts';
 import type { Command } from '../cluster/testbed/node-handle.ts';
 

@@ -8,10 +8,10 @@ import { isSample, isValue, clampedTimesNote, nemesisEvent } from '../history-pa
 import { timedOutNote } from '../timed-out.ts';
 import { valueEnd } from './characters.ts';
 import type { EventPicker } from './event-picker.ts';
-import { learnTemplate } from './learn-shape.ts';
+import { learnTemplate } from './learn-template.ts';
 import { MicroReader } from './micro-reader.ts';
 import { FAIL, INFO } from './operations.ts';
-import type { ColumnBuilder } from './packer.ts';
+import type { ColumnBuilder } from './column-builder.ts';
 import {
   INVOKE,
   type ScannedEvent,
@@ -19,9 +19,9 @@ import {
   toScannedEvent,
   readIndexAndTime,
 } from './scanned.ts';
-import { SLACK, TemplateMatcher } from './shapes.ts';
+import { SLACK, TemplateMatcher } from './templates.ts';
 import type { TxnBuilder } from './txn-builder.ts';
-import { TxnPairer } from './txn-intake.ts';
+import { TxnPairer } from './txn-pairer.ts';
 import { NIL, NONE } from './values.ts';
 
 /**

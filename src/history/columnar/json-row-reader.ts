@@ -8,7 +8,7 @@ import { NamedFields } from '../formats/named-fields.ts';
 import type { RecordSink } from '../formats/record-sink.ts';
 import { CLOSE_MAP, OPEN_MAP, valueEnd } from './characters.ts';
 import type { EventPicker } from './event-picker.ts';
-import type { ColumnBuilder } from './packer.ts';
+import type { ColumnBuilder } from './column-builder.ts';
 import { type Table, TableReader } from './table-reader.ts';
 
 /** A longer object may be a wrapper around the whole history rather than a row. */

@@ -4,7 +4,7 @@
  */
 import { ScratchFile } from '../scratch-file.ts';
 import { EVENT, KEY, Operations, STRIDE } from './operations.ts';
-import type { ColumnarHistory } from './packed-history.ts';
+import type { ColumnarHistory } from './columnar-history.ts';
 
 /** The number of integers in a chunk of the file. */
 const CHUNK_SIZE = STRIDE << 11;

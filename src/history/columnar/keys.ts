@@ -1,6 +1,6 @@
 /** Assigns IDs to keys, starting at 0, in order of first appearance. */
 import { LargeMap } from './large-map.ts';
-import { growColumn } from './wider.ts';
+import { growColumn } from './grow-column.ts';
 
 /** Integer keys below this limit are looked up in an array. */
 const DIRECT = 1 << 24;

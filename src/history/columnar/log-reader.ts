@@ -7,7 +7,7 @@ import { NamedFields } from '../formats/named-fields.ts';
 import { isTimeoutError } from '../timed-out.ts';
 import { BLANK, COLON, NEWLINE } from './characters.ts';
 import { LineReader } from './line-reader.ts';
-import { tryParse, rejectingSink } from './refusing-sink.ts';
+import { tryParse, rejectingSink } from './rejecting-sink.ts';
 import type { ScannedEvent } from './scanned.ts';
 import { NIL, NONE } from './values.ts';
 

@@ -1,5 +1,5 @@
 /** A reusable buffer for the micro-operations of one event. */
-import { growColumn } from './wider.ts';
+import { growColumn } from './grow-column.ts';
 
 export class Micros {
   n = 0;

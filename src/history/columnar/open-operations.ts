@@ -1,5 +1,5 @@
 /** Tracks the open operation of each process. Processes are identified by numbers, or by names in some histories. */
-import { growColumn } from './wider.ts';
+import { growColumn } from './grow-column.ts';
 
 type Process = number | string;
 

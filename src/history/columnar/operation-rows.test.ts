@@ -3,12 +3,12 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../../base/random.ts';
-import { splitColumnsByKey } from '../../checkers/packed-columns.ts';
-import { testDirectory } from '../folder.case.ts';
+import { splitColumnsByKey } from '../../checkers/split-columns.ts';
+import { testDirectory } from '../directory.case.ts';
 import { parseHistory } from '../read.ts';
-import { textToColumns } from './pack-text.case.ts';
-import type { ColumnarHistory } from './packed-history.ts';
-import { readEvents, readColumnar } from './read-packed.ts';
+import { textToColumns } from './columnar-text.case.ts';
+import type { ColumnarHistory } from './columnar-history.ts';
+import { readEvents, readColumnar } from './read-columnar.ts';
 
 const HEAD = 'client,op,key,value,start,end\n';
 

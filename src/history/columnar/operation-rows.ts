@@ -3,10 +3,10 @@
  * are usually almost sorted by start time. In that case, events that precede all future rows are emitted early, and
  * only open operations are kept.
  */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import { IntList } from '../../base/int-list.ts';
-import { getOrCreate } from '../../base/within.ts';
-import { orderByTime } from '../formats/in-time.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { orderByTime } from '../formats/order-by-time.ts';
 import { READ_OPERATIONS } from '../formats/row-record.ts';
 import { INVOKE, NO_END, type ScannedEvent, emptyEvent } from './scanned.ts';
 import { NIL, NONE } from './values.ts';

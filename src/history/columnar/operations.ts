@@ -2,7 +2,7 @@
  * The operations of a register history in invocation order. Each one is eight adjacent integers, so that it fits in a
  * cache line. They are stored in chunks that never move and can be freed individually.
  */
-import { growColumn } from './wider.ts';
+import { growColumn } from './grow-column.ts';
 
 /** The completion states of an operation. */
 export const OPEN = 0;

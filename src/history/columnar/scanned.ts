@@ -1,6 +1,6 @@
 /** The numeric representation of one event, which the readers for all formats produce. */
 import type { Value } from '../../base/operation.ts';
-import { isMicros, withCasPair } from '../normalize/customs.ts';
+import { isMicros, withCasPair } from '../normalize/event-normalizer.ts';
 import { isValue } from '../history-parser.ts';
 import { isTimeoutError } from '../timed-out.ts';
 import type { LongTimes } from './long-times.ts';

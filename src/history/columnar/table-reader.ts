@@ -2,16 +2,16 @@
  * The columnar reader for tables. The general table parser interprets the first row of each template. Tables with
  * decreasing event times or multi-line strings are left to the general reader.
  */
-import type { Operation, Row } from '../formats/in-time.ts';
-import type { Timestamp } from '../formats/moments.ts';
+import type { Operation, Row } from '../formats/order-by-time.ts';
+import type { Timestamp } from '../formats/timestamps.ts';
 import type { RecordSink } from '../formats/record-sink.ts';
 import { READ_OPERATIONS } from '../formats/row-record.ts';
 import type { Rows } from '../formats/rows.ts';
 import type { EventPicker } from './event-picker.ts';
 import { LineReader } from './line-reader.ts';
 import { OperationRows } from './operation-rows.ts';
-import type { ColumnBuilder } from './packer.ts';
-import { tryParse, rejectingSink } from './refusing-sink.ts';
+import type { ColumnBuilder } from './column-builder.ts';
+import { tryParse, rejectingSink } from './rejecting-sink.ts';
 import { type ScannedEvent, toRecord } from './scanned.ts';
 
 type Json = Record<string, unknown>;

@@ -1,7 +1,7 @@
 /** Builds the columns of a transactional history event by event. */
 import { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { asKey } from '../independent.ts';
 import { KeyTable } from './keys.ts';
 import { LongestLists } from './longest-lists.ts';

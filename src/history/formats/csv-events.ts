@@ -13,12 +13,12 @@ import {
   columnIndex,
   formatColumnMap,
 } from './fields.ts';
-import { parseTimestamp } from './moments.ts';
-import { LocalizedNumbers, THOUSANDS } from './numerals.ts';
+import { parseTimestamp } from './timestamps.ts';
+import { LocalizedNumbers, THOUSANDS } from './localized-numbers.ts';
 import { parsePrinted } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
 import { Rows } from './rows.ts';
-import { isOperation, parseOutcome, parseEventType } from './words.ts';
+import { isOperation, parseOutcome, parseEventType } from './vocabulary.ts';
 
 const SEPARATORS = ['\t', ';', ',', '|'];
 /**

@@ -3,7 +3,7 @@
  * unambiguous.
  */
 import { UserError } from '../../base/user-error.ts';
-import { isOperation, parseEventType } from './words.ts';
+import { isOperation, parseEventType } from './vocabulary.ts';
 
 /** The event fields, each with the column names that identify it. */
 const FIELDS = {

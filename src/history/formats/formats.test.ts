@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { testDirectory } from '../folder.case.ts';
+import { testDirectory } from '../directory.case.ts';
 import { parseHistory, readHistory } from '../read.ts';
 import { parseColumnMap } from './fields.ts';
 import { EdnReader, ednValue } from './edn.ts';

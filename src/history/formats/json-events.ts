@@ -4,7 +4,7 @@
  */
 import { parseJson } from '../exact-numbers.ts';
 import { sortPairs } from './edn.ts';
-import { isObject, flattenEvent, unwrapTyped } from './unfolded.ts';
+import { isObject, flattenEvent, unwrapTyped } from './flatten.ts';
 
 type Json = Record<string, unknown>;
 

@@ -2,10 +2,10 @@
  * Finds JSON event objects in a text. They may be in one array as for elle-cli (`[{"index":0,"type":"invoke",…}]`),
  * concatenated on one or many lines, inside a wrapper object, or embedded in other text.
  */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import { parseJson } from '../exact-numbers.ts';
 import { countKnownFields } from './fields.ts';
-import { unwrapEvents, holdsEvents } from './json-around.ts';
+import { unwrapEvents, holdsEvents } from './json-wrappers.ts';
 import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
 import { dataClassBracket, isPrinted, parsePrinted } from './printed.ts';

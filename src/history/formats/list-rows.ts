@@ -6,7 +6,7 @@ import { type ColumnMap, type FieldColumns, mappedColumns, columnIndex } from '.
 import { parsePrinted } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
 import { Rows } from './rows.ts';
-import { parseEventType } from './words.ts';
+import { parseEventType } from './vocabulary.ts';
 
 /** Returns whether the text starts with a flat list that contains an event type. */
 export function isListRows(begin: string): boolean {

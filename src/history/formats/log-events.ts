@@ -10,7 +10,7 @@ import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
 import { parseWord } from './printed.ts';
 import type { RecordSink } from './record-sink.ts';
-import { isOperation } from './words.ts';
+import { isOperation } from './vocabulary.ts';
 import { isTimeoutError } from '../timed-out.ts';
 
 /** Matches a Jepsen log line with any prefix before the process, such as a date, thread or line number. */

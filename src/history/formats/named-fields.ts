@@ -2,7 +2,7 @@
  * Maps event objects from other programs, such as `{"client":0,"op":"write",…}`, to standard fields using `--map` or
  * else their names. Events that already use Jepsen's names pass through unchanged.
  */
-import { isMicros } from '../normalize/customs.ts';
+import { isMicros } from '../normalize/event-normalizer.ts';
 import {
   type ColumnMap,
   type FieldColumns,
@@ -14,9 +14,9 @@ import {
 } from './fields.ts';
 import type { RecordSink } from './record-sink.ts';
 import { Rows } from './rows.ts';
-import { MultipleRunDetector } from './several-runs.ts';
-import { type ParsedCall, fromArguments, withCall } from './told-call.ts';
-import { parseEventType } from './words.ts';
+import { MultipleRunDetector } from './multiple-runs.ts';
+import { type ParsedCall, fromArguments, withCall } from './call-syntax.ts';
+import { parseEventType } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 

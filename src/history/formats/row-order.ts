@@ -1,14 +1,14 @@
 /** Sorts the parsed rows into events in time order. */
-import { getOrCreate } from '../../base/within.ts';
-import type { TimedRow } from './day-clock.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { TimedRow } from './clock-wraparound.ts';
 import {
   type Operation,
   type SourceLocation,
   type Row,
   orderByTime,
   pairByTime,
-} from './in-time.ts';
-import { type Timestamp, compareTimestamps, elapsedBetween, sinceFirst } from './moments.ts';
+} from './order-by-time.ts';
+import { type Timestamp, compareTimestamps, elapsedBetween, sinceFirst } from './timestamps.ts';
 import type { RecordSink } from './record-sink.ts';
 import { READ_OPERATIONS } from './row-record.ts';
 import { type RunRow, type RunColumn, areIndependentRuns, separateRuns } from './row-runs.ts';

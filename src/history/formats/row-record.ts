@@ -1,6 +1,6 @@
 /** Converts the cells of one row to an event, with its argument, result and outcome. */
 import type { FieldColumns, Field } from './fields.ts';
-import { parseEventType } from './words.ts';
+import { parseEventType } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 

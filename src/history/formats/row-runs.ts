@@ -1,7 +1,7 @@
 /** Handles tables that contain several independent runs, each with its own keys and clients. */
-import type { TimedRow } from './day-clock.ts';
+import type { TimedRow } from './clock-wraparound.ts';
 import type { FieldColumns } from './fields.ts';
-import { compareTimestamps } from './moments.ts';
+import { compareTimestamps } from './timestamps.ts';
 import { type TxnStep, cellText } from './row-record.ts';
 
 type Json = Record<string, unknown>;

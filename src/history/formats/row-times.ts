@@ -1,7 +1,7 @@
 /** Parses the times in rows, including their unit and the end time that a duration implies. */
 import { type FieldColumns, type Field, unitFromName } from './fields.ts';
-import { type TimedRow, findRunStart, unwrapTime } from './day-clock.ts';
-import type { SourceLocation } from './in-time.ts';
+import { type TimedRow, findRunStart, unwrapTime } from './clock-wraparound.ts';
+import type { SourceLocation } from './order-by-time.ts';
 import {
   type Timestamp,
   isAmbiguousDate,
@@ -12,7 +12,7 @@ import {
   wrapPeriod,
   slashDay,
   parseDuration,
-} from './moments.ts';
+} from './timestamps.ts';
 import type { RecordSink } from './record-sink.ts';
 import { type Cells, quoteCell, cellText } from './row-record.ts';
 

@@ -2,7 +2,7 @@
  * Converts table rows, or JSON objects with custom field names, to events. A row holds either one event or a whole
  * operation.
  */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import {
   type ColumnMap,
   type FieldColumns,
@@ -10,8 +10,8 @@ import {
   isSuccessColumn,
   mappedOperations,
 } from './fields.ts';
-import type { Operation, SourceLocation, Row } from './in-time.ts';
-import { type Timestamp, compareTimestamps } from './moments.ts';
+import type { Operation, SourceLocation, Row } from './order-by-time.ts';
+import { type Timestamp, compareTimestamps } from './timestamps.ts';
 import type { RecordSink } from './record-sink.ts';
 import {
   READ_OPERATIONS,
@@ -29,12 +29,12 @@ import {
   outcomeInResult,
   cellText,
 } from './row-record.ts';
-import { RowConventions, isReadWithResult } from './row-habits.ts';
+import { RowConventions, isReadWithResult } from './row-conventions.ts';
 import { RowOrder } from './row-order.ts';
 import { RowRuns } from './row-runs.ts';
 import { RowTimes, type LocatedRow } from './row-times.ts';
-import { parseCall, withCall } from './told-call.ts';
-import { normalizeOperationName, parseOutcome } from './words.ts';
+import { parseCall, withCall } from './call-syntax.ts';
+import { normalizeOperationName, parseOutcome } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 

@@ -5,7 +5,7 @@
 import { parseFormAt } from './edn.ts';
 import { ednRecord } from './edn-events.ts';
 import type { NamedFields } from './named-fields.ts';
-import { parseEventType } from './words.ts';
+import { parseEventType } from './vocabulary.ts';
 
 /** Matches the start of an event vector. */
 const VECTOR = /\[\s*:?[\w.-]+\s+:(?:invoke|ok|fail|info)\s+:/;

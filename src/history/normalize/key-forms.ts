@@ -4,7 +4,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { casPair } from './customs.ts';
+import { casPair } from './event-normalizer.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { asPair } from '../independent.ts';
 import { canonicalName } from './known-names.ts';

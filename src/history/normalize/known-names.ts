@@ -3,7 +3,7 @@ import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { RESULT_NAMES } from '../formats/fields.ts';
 import { isOutcome } from '../formats/row-record.ts';
-import { isOperation, parseEventType } from '../formats/words.ts';
+import { isOperation, parseEventType } from '../formats/vocabulary.ts';
 import { isValue } from '../history-parser.ts';
 
 /** The keys are in lowercase and have no word separators. */

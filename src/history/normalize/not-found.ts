@@ -2,7 +2,7 @@
  * Recognizes reads that report a missing value with a placeholder string, such as redis-cli's `(nil)`, `:not-found` or
  * `undefined`.
  */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { canonicalName } from './known-names.ts';

@@ -1,9 +1,9 @@
 /**
  * Generates `docs/reference/bugs.md`, which lists every injectable bug, the rule that it breaks and how it is detected.
  */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import { type ListedBug, METHOD_NAMES, unsuitableMethods } from './bug-list.ts';
-import type { Detection, Detections, DetectionMethod } from './hunt-bug.ts';
+import type { Detection, Detections, DetectionMethod } from './detect-bug.ts';
 
 /** The results of `npm run bugs`, keyed by bug number (such as `M2`). */
 export interface DetectionResults {

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, expect, test, vi } from 'vitest';
-import { shellQuote } from '../../base/shell-word.ts';
-import { testDirectory } from '../../history/folder.case.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { findingArguments } from './finding-arguments.ts';
 
 const dir = testDirectory();

@@ -5,7 +5,7 @@
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { didYouMean } from '../../base/nearest.ts';
-import { shellQuote } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { wrap } from '../../base/wrap.ts';
 import type { Finding, FindingVerdict } from './finding.ts';

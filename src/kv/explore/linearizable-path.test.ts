@@ -1,7 +1,7 @@
 /** Tests the incremental linearizability check along a path. */
 import { expect, test } from 'vitest';
 import type { Command } from '../../base/operation.ts';
-import type { Observation } from './happening.ts';
+import type { Observation } from './observation.ts';
 import { PATH_START, applyObservations } from './linearizable-path.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');

@@ -8,7 +8,7 @@
  */
 import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
 import type { Requests } from '../protocols/model/model.ts';
-import type { Observation } from './happening.ts';
+import type { Observation } from './observation.ts';
 
 /**
  * The canonical, immutable checker state. For each key it lists the possible register states: the value, the pending or

@@ -4,7 +4,7 @@
  */
 import type { Bytes, Command, NodeId, NodeRef, Result } from '../../base/operation.ts';
 import type { Input } from '../protocols/machine.ts';
-import type { Observation } from './happening.ts';
+import type { Observation } from './observation.ts';
 import { Interner } from './interner.ts';
 import type { Model, NodeInput } from '../protocols/model/model.ts';
 import { canonicalKey } from './plain-data.ts';

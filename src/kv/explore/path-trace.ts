@@ -4,7 +4,7 @@ import type { ShownEvent } from '../../base/trace-event.ts';
 import type { NodeInput } from '../protocols/model/model.ts';
 import { Tracer, describeMessage } from '../trace/tracer.ts';
 import type { Envelope, Transition } from './machines.ts';
-import type { Move } from './posts.ts';
+import type { Move } from './endpoints.ts';
 import type { Space, ExploredStep } from './space.ts';
 
 /** Formats a step, for example `n2 receives INV k0 2.0 ="a" from n1`. */

@@ -9,7 +9,7 @@ import { Interner } from './interner.ts';
 import { checkRead } from './linearizable-path.ts';
 import { Machines } from './machines.ts';
 import type { Charge, Choice, NodeStep, Model, Violation } from '../protocols/model/model.ts';
-import { type Move, Endpoints } from './posts.ts';
+import { type Move, Endpoints } from './endpoints.ts';
 import { Symmetry } from './symmetry.ts';
 import { TupleTable } from './tuple-table.ts';
 

@@ -3,7 +3,7 @@ import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
 import { Disk } from '../protocols/disk.ts';
 import type { Effects, ProtocolEvent, TimerId } from '../protocols/machine.ts';
 import type { Model } from '../protocols/model/model.ts';
-import type { Observation } from './happening.ts';
+import type { Observation } from './observation.ts';
 
 /** A message or a response, either of which may be deferred until the disk is synced. */
 type Effect =

@@ -12,7 +12,7 @@ import { minusOnes } from '../../base/int-list.ts';
 import type { NodeInput } from '../protocols/model/model.ts';
 import type { Ghosts } from './ghosts.ts';
 import type { Origin, Machines, Transition } from './machines.ts';
-import type { Endpoints } from './posts.ts';
+import type { Endpoints } from './endpoints.ts';
 
 /** The new id of each node. */
 export type Permutation = readonly NodeId[];

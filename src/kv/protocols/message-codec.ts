@@ -2,7 +2,7 @@
 import type { Reader, Writer } from '../../base/bytes.ts';
 import { readCommand, readResult, writeCommand, writeResult } from '../codec/command-codec.ts';
 import { readWhole } from '../codec/compound.ts';
-import { type Codec, struct } from '../codec/forms.ts';
+import { type Codec, struct } from '../codec/codecs.ts';
 import type { Bytes, Command, Result } from '../../base/operation.ts';
 import type { MessageCodec, RecordCodec } from './protocol.ts';
 

@@ -9,7 +9,7 @@ import { random } from '../../base/random.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import { parseConfiguration } from '../explore/configurations.ts';
 import { explore } from '../explore/explore.ts';
-import { buildModel } from '../explore/model-of.ts';
+import { buildModel } from '../explore/build-model.ts';
 import { Driver } from '../sim/driver.ts';
 import { RELIABLE_LINK } from '../sim/network.case.ts';
 import { Network } from '../sim/network.ts';

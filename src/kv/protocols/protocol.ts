@@ -9,8 +9,8 @@ import type { OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
 import type { Machine, ProtocolEvent, Timing } from './machine.ts';
 import type { Abstraction, Models } from './model/model.ts';
-import type { ScriptDialect } from './script/script-words.ts';
-import type { Annotation } from './told.ts';
+import type { ScriptDialect } from './script/script-dialect.ts';
+import type { Annotation } from './annotation.ts';
 
 /** The binary format of messages. Frame kinds start at 16, because lower kinds are link control frames. */
 export interface MessageCodec<M> {

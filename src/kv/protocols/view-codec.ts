@@ -1,5 +1,5 @@
 /** Binary codecs for views and node references, used in messages, log records and saved states. */
-import { type Codec, UINT, list, struct } from '../codec/forms.ts';
+import { type Codec, UINT, list, struct } from '../codec/codecs.ts';
 import { readList, writeList } from '../codec/compound.ts';
 import { MAX_NODES } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';

@@ -6,7 +6,7 @@ import type { TraceEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
 import { drawSvg } from '../../base/diagram/draw-svg.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
-import { expectWritable, writeAtomically } from '../../history/write-whole.ts';
+import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
 import { openClusterTrace, openRunTrace } from './read-trace.ts';

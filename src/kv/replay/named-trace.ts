@@ -9,7 +9,7 @@ import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import {
   type NamedScript,
   parseNamedScripts,
@@ -22,7 +22,7 @@ import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { Tracer, describeMessage } from '../trace/tracer.ts';
 import { packageRoot } from '../../harness/runner/build-info.ts';
-import { ResponseChecker } from './clients-judge.ts';
+import { ResponseChecker } from './response-checker.ts';
 
 /** `published` disables the rule that the trace demonstrates, which yields the protocol as published. */
 export type Rules = 'ours' | 'published';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { extract } from 'tar';
 import { expect, test } from 'vitest';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { fuzzRun } from '../../harness/runner/fuzz-run.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { replayTrace } from './replay-trace.ts';

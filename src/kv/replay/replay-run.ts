@@ -13,7 +13,7 @@ import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
 import { type Scenario, type ScenarioRead, scenarioPlan, scenarioReads } from './scenario.ts';
-import { restoreSetup } from '../../harness/runner/setup-of.ts';
+import { restoreSetup } from '../../harness/runner/restore-setup.ts';
 
 export interface ReplayRequest {
   /** The run, in any form that `locate` accepts. */

@@ -1,11 +1,11 @@
 /** Checks that playground links can be replayed in the terminal, including links to recorded traces. */
 import { expect, test } from 'vitest';
 import { formatScene, parseScene, scheduleScene } from '../scene/scene.ts';
-import { parseRun } from '../sim/show.ts';
+import { parseRun } from '../sim/run-text.ts';
 import { packScene, unpackScene } from '../scene/scene-link.ts';
 import { runNamedTrace } from './named-trace.ts';
 import { isScene, replayScene } from './replay-scene.ts';
-import { sceneOfTrace } from './told-trace.ts';
+import { sceneOfTrace } from './trace-scene.ts';
 
 test('round-trips a finding through its link and fails at its last violated invariant', async () => {
   const scene = sceneOfTrace(await runNamedTrace('G3', { rules: 'published' }));

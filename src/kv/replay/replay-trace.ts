@@ -2,9 +2,9 @@
  * Implements `hermes replay --trace`, which feeds the recorded inputs of real replicas to fresh state machines and
  * compares their effects.
  */
-import { count, plural } from '../../base/figures.ts';
+import { count, plural } from '../../base/format.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
-import { type ReplaySummary, TraceReplayer } from '../trace/take-again.ts';
+import { type ReplaySummary, TraceReplayer } from '../trace/trace-replayer.ts';
 import { readRun } from '../../harness/runner/read-run.ts';
 import { openRunTrace } from './read-trace.ts';
 

@@ -6,7 +6,7 @@
 import { readFile } from 'node:fs/promises';
 import { nodeName } from '../../base/node-name.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { PlannedOperation } from '../../harness/clients/crew.ts';
+import type { PlannedOperation } from '../../harness/clients/client-pool.ts';
 import type { Fault } from '../../harness/nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { detectEncoding, createTranscoder } from '../../history/encodings.ts';

@@ -8,7 +8,7 @@ import { copyBytes } from '../../base/memory.ts';
 import type { Command, Key } from '../../base/operation.ts';
 import { isCollection, MARKED_STRING } from '../codec/value-kind.ts';
 import { COLLECTION_COMMANDS } from './collections/collections.ts';
-import { unknownCommand } from './resp-absent.ts';
+import { unknownCommand } from './resp-unsupported.ts';
 import {
   asAllDone,
   asCollection,

@@ -6,7 +6,7 @@
 import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
 import { concatBytes } from '../../base/memory.ts';
 import type { Command } from '../../base/operation.ts';
-import { FastPathReader } from './resp-plain.ts';
+import { FastPathReader } from './resp-fast-path.ts';
 import { MAX_BULK_BYTES, RespError } from '../../harness/wire/resp.ts';
 
 export interface RequestLimits {

@@ -1,8 +1,8 @@
-import type { Playback } from './played.ts';
-import { getProtocol } from './protocol-named.ts';
+import type { Playback } from './playback.ts';
+import { getProtocol } from './get-protocol.ts';
 import type { Scene } from './scene.ts';
 import { Stage } from './stage.ts';
-import { RecordedStage } from './told.ts';
+import { RecordedStage } from './recorded-stage.ts';
 
 /**
  * Starts playing a scene. `before` is an earlier playback whose first `same` frames are identical and need no checking.

@@ -8,11 +8,11 @@ import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
-import { getBug } from '../protocols/bug-named.ts';
+import { getBug } from '../protocols/get-bug.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
-import { formatRun, parseRun, type RunText } from '../sim/show.ts';
-import { getProtocol } from './protocol-named.ts';
+import { formatRun, parseRun, type RunText } from '../sim/run-text.ts';
+import { getProtocol } from './get-protocol.ts';
 
 /** An intervention by the user after `at` steps. `message` is a message's name in the step list, such as `12>n2`. */
 export type Intervention = { readonly at: number } & (

@@ -1,6 +1,6 @@
 /** Checks that scenes are deterministic and that an intervention does not affect earlier frames. */
 import { expect, test } from 'vitest';
-import { describeStep } from './event-words.ts';
+import { describeStep } from './describe-event.ts';
 import { formatScene, parseScene } from './scene.ts';
 import { Stage } from './stage.ts';
 

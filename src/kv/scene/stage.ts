@@ -17,9 +17,9 @@ import { World } from '../sim/world.ts';
 import type { WorldConfig } from '../sim/world-config.ts';
 import { Clients } from './clients.ts';
 import { type Frame, Frames } from './frames.ts';
-import { SceneChecker } from './judge.ts';
-import type { Playback } from './played.ts';
-import { getProtocol } from './protocol-named.ts';
+import { SceneChecker } from './scene-checker.ts';
+import type { Playback } from './playback.ts';
+import { getProtocol } from './get-protocol.ts';
 import type { Intervention, Scene } from './scene.ts';
 
 /** The network reorders messages and delays some of them heavily. */

@@ -15,10 +15,10 @@ import {
   type Replica,
   simple,
   unknownSubcommand,
-} from './client-answers.ts';
+} from './host-command.ts';
 import { hermes } from './client-hermes.ts';
 import { infoSections, infoText, keyCount } from './client-info.ts';
-import { auth, client, hello, reset } from './client-itself.ts';
+import { auth, client, hello, reset } from './connection-commands.ts';
 import type { ClientSession } from './client-session.ts';
 import { handleTransactionCommand } from './client-transactions.ts';
 

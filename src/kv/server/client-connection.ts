@@ -11,7 +11,7 @@ import { interpret } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { asDone, asEdited, asString } from '../resp/resp-results.ts';
 import { OK, parseErrorReply, type Reply, RespError } from '../../harness/wire/resp.ts';
-import type { HostCommandHandler } from './client-answers.ts';
+import type { HostCommandHandler } from './host-command.ts';
 import { toEditCommand } from './client-edits.ts';
 import {
   type ClientRequest,

@@ -9,7 +9,7 @@ import {
   error,
   type Replica,
   unknownSubcommand,
-} from './client-answers.ts';
+} from './host-command.ts';
 import type { Verbosity } from './log.ts';
 
 const helpLines = ({ adminHelp }: Replica): readonly string[] => [

@@ -4,13 +4,13 @@
  */
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Result } from '../../base/operation.ts';
-import type { HostCommandHandler } from './client-answers.ts';
+import type { HostCommandHandler } from './host-command.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
 import { EditBatcher } from './client-edits.ts';
 import type { ClientRequest } from './client-request.ts';
 import { type ClientSession, newSession } from './client-session.ts';
 import { type EarlyListener, type HostPort, listenOn, listenOnSocket } from './listen.ts';
-import { InFlightRequests } from './under-way.ts';
+import { InFlightRequests } from './in-flight-requests.ts';
 
 /**
  * The maximum number of in-flight commands per node. It is low enough that no queue of the state machine can overflow,

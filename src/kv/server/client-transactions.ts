@@ -4,7 +4,7 @@
  * to be atomic, so all of them are rejected.
  */
 import { OK, type Reply } from '../../harness/wire/resp.ts';
-import { error } from './client-answers.ts';
+import { error } from './host-command.ts';
 import type { ClientSession } from './client-session.ts';
 
 const PIPELINE_HINT =

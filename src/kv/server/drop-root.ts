@@ -5,7 +5,7 @@
  */
 import { chownSync, fchownSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeDirectory } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-directory.ts';
 import { EarlyListener } from './listen.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { openForTrace } from './replica-trace.ts';

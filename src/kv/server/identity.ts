@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { makeDirectory } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-directory.ts';
 import { LOG, changeFile, syncDirectory } from './file-log.ts';
 
 const FILE = 'incarnation';

@@ -12,7 +12,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
 import { MAX_NODES, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Side } from '../../harness/wire/link-control.ts';
 import { afterRead } from './after-read.ts';
 import { listenOn, type HostPort } from './listen.ts';

@@ -8,7 +8,7 @@ import { MAX_NODES, nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { BugInfo } from '../protocols/bug-info.ts';
-import { getBug } from '../protocols/bug-named.ts';
+import { getBug } from '../protocols/get-bug.ts';
 import { findMode, type Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import type { HostOptions } from './host-options.ts';

@@ -11,7 +11,7 @@ import type { Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { replay, type ReplayOptions } from '../sim/replay.ts';
 import { type FailingRun, shrink, type ShrunkRun } from '../sim/shrink.ts';
-import { formatAnnotatedRun } from '../sim/show.ts';
+import { formatAnnotatedRun } from '../sim/run-text.ts';
 import { WorldTrace } from '../sim/world-trace.ts';
 import type { Failure } from '../sim/watcher.ts';
 import type { SimulationResult } from '../simulate/simulate-plan.ts';

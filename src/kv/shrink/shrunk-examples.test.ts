@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { replay } from '../sim/replay.ts';
-import { parseRun } from '../sim/show.ts';
+import { parseRun } from '../sim/run-text.ts';
 import type { Failure } from '../sim/watcher.ts';
 import { failureOptions, renderSteps } from './shrink-steps.ts';
 

@@ -4,7 +4,7 @@
  */
 import { EventQueue } from '../../base/event-queue.ts';
 import type { NodeId } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NetworkModel } from './network.ts';
 import type { ArmedTimer, Envelope, Watcher } from './watcher.ts';
 import type { World } from './world.ts';

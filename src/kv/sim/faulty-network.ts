@@ -9,7 +9,7 @@
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Fault, Link } from '../../harness/nemesis/fault.ts';
 import { sampleDelayMs } from '../../harness/nemesis/distribution.ts';
 import { onLink } from '../../harness/nemesis/kinds.ts';

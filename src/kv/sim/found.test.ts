@@ -8,7 +8,7 @@ import type { Protocol } from '../protocols/protocol.ts';
 import { FIXED, SCRIPTED, SCRIPTED_OPTIONS } from './hermes.case.ts';
 import { RELIABLE } from './membership.case.ts';
 import { replay } from './replay.ts';
-import { parseRun } from './show.ts';
+import { parseRun } from './run-text.ts';
 import { toReplayOptions } from './simulate.case.ts';
 
 const directory = new URL('found/', import.meta.url);

@@ -20,7 +20,7 @@ import {
 } from './hermes.case.ts';
 import { replay } from './replay.ts';
 import type { Scenario, ScenarioLimits } from './scenario.case.ts';
-import { formatAnnotatedRun } from './show.ts';
+import { formatAnnotatedRun } from './run-text.ts';
 import type { ShrunkRun } from './shrink.ts';
 import { toReplayOptions, type RunOptions, simulate } from './simulate.case.ts';
 

@@ -6,7 +6,7 @@ import { hermesDataPath } from '../protocols/hermes/data-path.ts';
 import { findNonLinearizableKey } from './linearizable.case.ts';
 import { drawScenario, type Scenario, type ScenarioLimits } from './scenario.case.ts';
 import { installLatestView, withScript } from './scripted-views.case.ts';
-import { formatAnnotatedRun } from './show.ts';
+import { formatAnnotatedRun } from './run-text.ts';
 import { type FailingRun, shrink, type ShrinkOptions, type ShrunkRun } from './shrink.ts';
 import { toReplayOptions, type Run, type RunOptions, simulate } from './simulate.case.ts';
 import type { World } from './world.ts';

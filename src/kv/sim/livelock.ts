@@ -3,7 +3,7 @@
  * down a cycle of messages or timers, and a run could consume any amount of real time before its virtual time is over.
  * The limit is counted in events, so that a seed exceeds it at the same step on every machine.
  */
-import { count, duration, plural } from '../../base/figures.ts';
+import { count, duration, plural } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import { describeMessage } from '../trace/tracer.ts';
 import type { ScheduledEvent } from './driver.ts';

@@ -6,7 +6,7 @@ import { nodeId, nodeName } from '../../base/node-name.ts';
 import { Writer } from '../../base/bytes.ts';
 import type { NodeId, NodeName, NodeStatus, Op, Outcome } from '../../base/operation.ts';
 import { random, type Random } from '../../base/random.ts';
-import { fromKeys } from '../../base/record-of.ts';
+import { fromKeys } from '../../base/from-keys.ts';
 import { decodeValue, encodeKey, type ValueEncoding } from '../codec/translate.ts';
 import { FaultEngine } from '../../harness/nemesis/engine.ts';
 import { FAULT_KINDS, type Fault, type FaultReport } from '../../harness/nemesis/fault.ts';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { findNonLinearizableKey } from './linearizable.case.ts';
 import { replay } from './replay.ts';
 import { drawScenario, type ScenarioLimits } from './scenario.case.ts';
-import { parseRun, formatAnnotatedRun } from './show.ts';
+import { parseRun, formatAnnotatedRun } from './run-text.ts';
 import { shrink } from './shrink.ts';
 import { toReplayOptions, type Run, type RunOptions, simulate } from './simulate.case.ts';
 import { TINY, TINY_BUGS } from './tiny.case.ts';

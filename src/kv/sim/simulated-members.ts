@@ -2,7 +2,7 @@
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus, Result } from '../../base/operation.ts';
 import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../harness/nemesis/kinds/member.ts';
-import type { Members } from '../../harness/nemesis/place.ts';
+import type { Members } from '../../harness/nemesis/fault-site.ts';
 import { fromSync, fromCallback, type Work } from '../../harness/nemesis/work.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';

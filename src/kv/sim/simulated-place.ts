@@ -9,9 +9,9 @@ import type {
   LinkInjector,
   FaultSite,
   ProgramInjector,
-} from '../../harness/nemesis/place.ts';
+} from '../../harness/nemesis/fault-site.ts';
 import type { ClockEffect, ProgramEffect } from '../../harness/nemesis/program-effects.ts';
-import type { FaultFields } from '../../harness/nemesis/strike.ts';
+import type { FaultFields } from '../../harness/nemesis/selection.ts';
 import { all, fromSync, fromCallback, type Work } from '../../harness/nemesis/work.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';

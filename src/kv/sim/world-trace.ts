@@ -2,7 +2,7 @@
 import { nodeName } from '../../base/node-name.ts';
 import type { Command, NodeId, Outcome, Result } from '../../base/operation.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { ProtocolEvent } from '../protocols/machine.ts';
 import { describeMessage, Tracer } from '../trace/tracer.ts';

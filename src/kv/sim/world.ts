@@ -12,7 +12,7 @@ import type { Config, Input, ProtocolEvent } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { Host, SENDS_PER_STEP, type HostEnvironment } from './host.ts';
 import { Fingerprint } from './fingerprint.ts';
-import { InvariantMonitor } from './invariant-watch.ts';
+import { InvariantMonitor } from './invariant-monitor.ts';
 import { Ledger } from './ledger.ts';
 import { NodeClocks } from './node-clocks.ts';
 import type { Action, ClockChange, MessageName, Step } from './step.ts';

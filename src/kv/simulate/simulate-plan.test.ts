@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { replay } from '../sim/replay.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';

@@ -5,7 +5,7 @@ import type { Workload } from '../../harness/clients/workload.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { SimSystem } from '../sim/sim-system.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
-import { encodingForPlan } from '../codec/wire-of.ts';
+import { encodingForPlan } from '../codec/plan-encoding.ts';
 
 export interface SimulatedSystemOptions {
   /** The number of steps between invariant checks, or 0 to disable them. The default is 1. */

@@ -1,7 +1,7 @@
 /** Membership changes and leader discovery for a cluster of built-in replicas. */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import { mostFrequentId } from '../../harness/nemesis/standing.ts';
+import { mostFrequentId } from '../../harness/nemesis/cluster-state.ts';
 import type { MemberChanges, NodeInfo } from '../../harness/target.ts';
 import { sendCommand, fetchStatus } from './replica-admin.ts';
 import { ReplicaError } from '../../harness/target/refused.ts';

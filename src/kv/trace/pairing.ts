@@ -4,7 +4,7 @@
  * later one on its link has arrived and it does not arrive within the maximum link delay.
  */
 import type { MessageEvent, TraceEvent } from '../../base/trace-event.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 
 /** The maximum time in µs for which a proxy or a link delays a frame. */
 const MAX_DELAY_US = 3_000_000;

@@ -4,7 +4,7 @@
  */
 import { Reader, Writer } from '../../base/bytes.ts';
 import { writeResult } from '../codec/command-codec.ts';
-import { type Codec, LATIN1, UINT, struct } from '../codec/forms.ts';
+import { type Codec, LATIN1, UINT, struct } from '../codec/codecs.ts';
 import type { NodeId, Result } from '../../base/operation.ts';
 import type { Effects, Input, ProtocolEvent } from '../protocols/machine.ts';
 import { COMMAND, recordCodec } from '../protocols/message-codec.ts';

@@ -4,7 +4,7 @@
  */
 import type { Transport } from '../network/network.ts';
 import { ResponseTimeout } from '../../harness/wire/node-protocol/errors.ts';
-import { type ResponseSchema, validateResponse } from '../../harness/wire/node-protocol/form.ts';
+import { type ResponseSchema, validateResponse } from '../../harness/wire/node-protocol/schema.ts';
 import type { Body } from '../../harness/wire/node-protocol/message.ts';
 
 export const TIMEOUT_MS = 5_000;

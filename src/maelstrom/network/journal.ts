@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseJson } from '../../harness/wire/node-protocol/json.ts';
 import { type Message, involvesClient } from '../../harness/wire/node-protocol/message.ts';
-import { BufferedFile } from '../store/growing-file.ts';
+import { BufferedFile } from '../store/buffered-file.ts';
 
 export interface JournalEvent {
   /** The time in µs since the test began. */

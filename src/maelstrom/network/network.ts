@@ -4,7 +4,7 @@
  * partitioned.
  */
 import { type Random, random } from '../../base/random.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Message, involvesClient } from '../../harness/wire/node-protocol/message.ts';
 import type { Journal } from './journal.ts';
 import type { Grudge } from './partitions.ts';

@@ -1,6 +1,6 @@
 /** Manages the node processes of a test: starts them, sends `init`, and stops them along with their child processes. */
 import { join } from 'node:path';
-import { truncate } from '../../base/cut.ts';
+import { truncate } from '../../base/truncate.ts';
 import type { Transport } from '../network/network.ts';
 import { isClient, readMessage } from '../../harness/wire/node-protocol/message.ts';
 import { Connection } from '../clients/connection.ts';

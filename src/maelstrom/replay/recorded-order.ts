@@ -3,7 +3,7 @@
  * message is delivered at its recorded position. Client requests come from the recording, and services use the recorded
  * seed. A node that depends only on its messages therefore behaves identically.
  */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { JournalEvent } from '../network/journal.ts';
 import type { Delivered } from '../network/network.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';

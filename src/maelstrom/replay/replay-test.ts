@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type WorkloadClient, performOperation } from '../clients/completion.ts';
 import type { TestEvent } from '../history.ts';
 import { type JournalEvent, readJournal, countTraffic } from '../network/journal.ts';
@@ -10,7 +10,7 @@ import { seededServices } from '../network/services.ts';
 import { Nodes, type NodeExit, describeExit } from '../nodes/nodes.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
 import { ResponseTimeout } from '../../harness/wire/node-protocol/errors.ts';
-import { validateResponse } from '../../harness/wire/node-protocol/form.ts';
+import { validateResponse } from '../../harness/wire/node-protocol/schema.ts';
 import { type Body, formatValue } from '../../harness/wire/node-protocol/message.ts';
 import {
   type Analysis,

@@ -5,7 +5,7 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import { reductions } from '../../base/reductions.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { TestEvent } from '../history.ts';

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import type { TestEvent } from '../history.ts';
-import { type Results, buildResults } from '../judge/results.ts';
+import { type Results, buildResults } from '../checkers/results.ts';
 import type { Traffic } from '../network/journal.ts';
 import { topology } from '../network/topology.ts';
 import type { TestPlan } from '../plan.ts';

@@ -1,6 +1,6 @@
 /** Eventually consistent counters. `g-counter` only increases, and `pn-counter` can also decrease. */
 import type { TestEvent } from '../history.ts';
-import { integer } from '../../harness/wire/node-protocol/form.ts';
+import { integer } from '../../harness/wire/node-protocol/schema.ts';
 import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import { Seq } from '../../history/formats/write-edn.ts';
 import { finalRead } from './sets.ts';

@@ -1,6 +1,6 @@
 /** The simplest workload, in which a node returns the value that it was sent. */
 import type { TestEvent } from '../history.ts';
-import { anything } from '../../harness/wire/node-protocol/form.ts';
+import { anything } from '../../harness/wire/node-protocol/schema.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import type { MaelstromWorkload } from './workload.ts';

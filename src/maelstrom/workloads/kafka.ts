@@ -1,9 +1,15 @@
 /** Kafka-style append-only logs. Clients send messages, poll from their current offsets and commit their progress. */
 import type { Random } from '../../base/random.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Invocation, TestEvent } from '../history.ts';
-import { checkLogs } from '../judge/logs.ts';
-import { anything, listOf, mapOf, tuple, integer } from '../../harness/wire/node-protocol/form.ts';
+import { checkLogs } from '../checkers/logs.ts';
+import {
+  anything,
+  listOf,
+  mapOf,
+  tuple,
+  integer,
+} from '../../harness/wire/node-protocol/schema.ts';
 import { type Entries, type LogStep, highestOffsets } from './log-steps.ts';
 import {
   type Client,

@@ -1,9 +1,9 @@
 /** Independent linearizable registers with read, write and compare-and-set. */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { TestEvent } from '../history.ts';
-import { toValue } from '../judge/values.ts';
+import { toValue } from '../checkers/values.ts';
 import type { WorkloadResult, MaelstromWorkload, Requests, WorkloadOptions } from './workload.ts';
 import { requestRegister } from '../../harness/wire/node-protocol/requests.ts';
 

@@ -1,6 +1,6 @@
 /** The `broadcast` and `g-set` workloads, in which every node must eventually have every element. */
-import { checkSet } from '../judge/set-full.ts';
-import { anything, listOf } from '../../harness/wire/node-protocol/form.ts';
+import { checkSet } from '../checkers/set-full.ts';
+import { anything, listOf } from '../../harness/wire/node-protocol/schema.ts';
 import type { Invocation } from '../history.ts';
 import { type MaelstromWorkload, type Requests, addAndReadClient, mix } from './workload.ts';
 

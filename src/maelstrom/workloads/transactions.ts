@@ -4,7 +4,7 @@ import { summarizeRefuted } from '../../checkers/elle/models.ts';
 import type { Value } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { TestEvent } from '../history.ts';
-import { toValue } from '../judge/values.ts';
+import { toValue } from '../checkers/values.ts';
 import { fromJson, keyword } from '../../history/formats/write-edn.ts';
 import {
   type WorkloadResult,

@@ -1,7 +1,7 @@
 /** The `unique-ids` workload, in which nodes generate globally unique IDs of any type. */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { TestEvent } from '../history.ts';
-import { anything } from '../../harness/wire/node-protocol/form.ts';
+import { anything } from '../../harness/wire/node-protocol/schema.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { formatValue } from '../../harness/wire/node-protocol/message.ts';
 import { fromJson } from '../../history/formats/write-edn.ts';

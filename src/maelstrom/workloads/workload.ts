@@ -3,7 +3,7 @@ import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Invocation, TestEvent } from '../history.ts';
-import type { Schema } from '../../harness/wire/node-protocol/form.ts';
+import type { Schema } from '../../harness/wire/node-protocol/schema.ts';
 import type { Body } from '../../harness/wire/node-protocol/message.ts';
 import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
 

@@ -1,6 +1,6 @@
 /** Renders the results of a benchmark as a self-contained HTML page with charts, ratios and all measurements. */
 import { availableParallelism } from 'node:os';
-import { count, duration } from '../../base/figures.ts';
+import { count, duration } from '../../base/format.ts';
 import type { BenchDocument } from '../../bench/document.ts';
 import type { Row } from '../../bench/row.ts';
 import { CHART_STYLE, type Chart, chart } from '../charts/line-chart.ts';

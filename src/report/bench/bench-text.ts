@@ -1,6 +1,6 @@
 /** Formats the results of a benchmark as tables for a terminal. */
 import { availableParallelism } from 'node:os';
-import { count, duration, plural } from '../../base/figures.ts';
+import { count, duration, plural } from '../../base/format.ts';
 import type { Crash } from '../../bench/crash.ts';
 import { formatMix } from '../../bench/mix.ts';
 import type { BenchDocument } from '../../bench/document.ts';

@@ -1,5 +1,5 @@
 /** Formats benchmark rows as table cells. */
-import { count, duration } from '../../base/figures.ts';
+import { count, duration } from '../../base/format.ts';
 import { formatDistribution } from '../../bench/mix.ts';
 import type { Row, Spread } from '../../bench/row.ts';
 

@@ -1,5 +1,5 @@
 /** Formats the comparison of two benchmarks for a terminal. */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import { formatMix } from '../../bench/mix.ts';
 import type { Change, Comparison } from '../../bench/compare.ts';
 

@@ -1,14 +1,14 @@
 /** Tests the diagrams of anomalies found in randomly generated histories. */
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { checkTxnHistory } from '../../checkers/elle/judge-transactions.ts';
+import { checkTxnHistory } from '../../checkers/elle/check-transactions.ts';
 import { LEVELS, type Level, runStore } from '../../checkers/elle/store.case.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { TXN_KINDS, type TxnKind } from '../../history/columnar/txns.ts';
 import { cycleText } from '../cycle-text.ts';
 import { cycleFigure, cycleFile } from './cycle-figure.ts';
 import { layOut } from './cycle-layout.ts';
-import { buildCycleDiagram } from './shown-cycle.ts';
+import { buildCycleDiagram } from './cycle-diagram.ts';
 
 function anomalies(cases: number): Anomaly[] {
   return Array.from({ length: cases }, (_, i) => {

@@ -2,12 +2,12 @@
  * Draws a transactional anomaly as SVG, either inline or as a file. Each process has a row, each transaction a box from
  * invocation to completion (in event order, not to scale), and each edge an arrow labelled with its type and key.
  */
-import { escapeXml } from '../../base/xml-text.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import { truncate } from '../../base/cut.ts';
+import { truncate } from '../../base/truncate.ts';
 import { type Layout, type PlacedBox, layOut } from './cycle-layout.ts';
 import { CHAR_WIDTH, round } from './frame.ts';
-import { type Box, buildCycleDiagram } from './shown-cycle.ts';
+import { type Box, buildCycleDiagram } from './cycle-diagram.ts';
 import { STYLE } from './style.ts';
 
 /** The height of the title in a standalone file. */

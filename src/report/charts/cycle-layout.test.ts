@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { layOut } from './cycle-layout.ts';
-import type { Arrow, Box } from './shown-cycle.ts';
+import type { Arrow, Box } from './cycle-diagram.ts';
 
 /** Generates transactions on a few processes, sequential within each process. */
 function boxesOf(seed: number): Box[] {

@@ -1,8 +1,8 @@
 /** Lays out the boxes and arrows of a cycle diagram. */
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Point, type Route, bezierPoint, polylineRoute, curveRoute } from './cycle-route.ts';
 import { CHAR_WIDTH } from './frame.ts';
-import type { Arrow, Box, CycleDiagram } from './shown-cycle.ts';
+import type { Arrow, Box, CycleDiagram } from './cycle-diagram.ts';
 
 export interface PlacedBox {
   readonly box: Box;

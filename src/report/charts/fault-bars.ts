@@ -1,7 +1,7 @@
 /** Draws faults as labelled bars below a plot and as bands behind it. */
-import { count, duration } from '../../base/figures.ts';
-import { truncate } from '../../base/cut.ts';
-import { escapeXml } from '../../base/xml-text.ts';
+import { count, duration } from '../../base/format.ts';
+import { truncate } from '../../base/truncate.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 import {
   LANE,
   CHAR_WIDTH,

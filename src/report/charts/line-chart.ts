@@ -2,8 +2,8 @@
  * Draws an SVG chart of points and lines, inline or as a standalone file. The x axis is the time of a test or a varied
  * parameter.
  */
-import { duration } from '../../base/figures.ts';
-import { escapeXml } from '../../base/xml-text.ts';
+import { duration } from '../../base/format.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 import { roundUp, formatCompact, ticks } from './axis.ts';
 import { LEFT, CHAR_WIDTH, RIGHT, WIDTH, faultClass, round } from './frame.ts';
 import { horizontalGridLine, verticalGridLine } from './plots.ts';

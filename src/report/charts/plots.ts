@@ -1,5 +1,5 @@
 /** Draws the plots of a run over time: total and per-node throughput, view changes and the time axis. */
-import { escapeXml } from '../../base/xml-text.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 import { roundUp, formatCompact, ticks } from './axis.ts';
 import { faultBands, faultBar, faultBars } from './fault-bars.ts';
 import {

@@ -2,10 +2,10 @@
  * Draws a run's throughput over time, in total and per node, with its faults and view changes, like the failure figure
  * in the Hermes paper. The result is a standalone SVG file for light and dark themes.
  */
-import { count, duration, plural } from '../../base/figures.ts';
+import { count, duration, plural } from '../../base/format.ts';
 import type { History } from '../../history/event.ts';
 import type { ChartInput } from '../../harness/runner/fuzz-run.ts';
-import { escapeXml } from '../../base/xml-text.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 import { LEFT, WIDTH } from './frame.ts';
 import { timeChart } from './plots.ts';
 import { type RunSeries, runSeries, type Sample } from './run-series.ts';

@@ -1,13 +1,13 @@
 /**
  * Renders each anomaly with its explanation, a timeline, the evidence table, and the states or transactions involved.
  */
-import { count, plural } from '../../base/figures.ts';
+import { count, plural } from '../../base/format.ts';
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../../checkers/calls.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { type AnomalyWalk, type CheckSettings, walkAnomaly } from '../../checkers/walk-anomaly.ts';
 import { cycleFigure } from '../charts/cycle-figure.ts';
-import { formatMoment } from '../told.ts';
+import { formatMoment } from '../event-text.ts';
 import { type ShownTransaction, edgesIn, transactionsIn } from '../transaction-text.ts';
 import { headline, describeEvidenceSize } from '../verdict-text.ts';
 import { type Html, type Part, html, trusted } from './html.ts';

@@ -2,7 +2,7 @@
  * Draws a run on one time axis: throughput, faults, latencies, and a row per node with its throughput, outages, views
  * and lease. The page's script adds zooming and panning; without it the chart shows the whole run.
  */
-import { duration } from '../../base/figures.ts';
+import { duration } from '../../base/format.ts';
 import {
   type Frame,
   LEFT,
@@ -15,7 +15,7 @@ import {
 } from '../charts/frame.ts';
 import { horizontalGridLine, timeChart } from '../charts/plots.ts';
 import type { RunSeries, Sample } from '../charts/run-series.ts';
-import { escapeXml } from '../../base/xml-text.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 import { type Html, trusted } from './html.ts';
 import { type Latencies, aggregateLatencies } from './latencies.ts';
 import { formatResult, formatInvocation, type Operation, type OutcomeName } from './operations.ts';

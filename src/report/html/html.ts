@@ -2,7 +2,7 @@
  * An HTML template tag that escapes every interpolated value unless it is already `Html`. A value from a history can
  * therefore never become an element, an attribute or a script.
  */
-import { escapeXml } from '../../base/xml-text.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 
 /** A string of safe HTML. Create it only with `html` or `trusted`. */
 export class Html {

@@ -3,7 +3,7 @@
  * each occupied cell and outcome, and quantiles for each interval.
  */
 import { quantile } from '../../base/quantile.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Operation, type OutcomeName, outcomeName } from './operations.ts';
 
 /** The width and height of the plot, in cells. */

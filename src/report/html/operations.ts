@@ -1,10 +1,10 @@
 /** Pairs the invocations and completions of a history, and formats them for diagrams. */
-import { truncate } from '../../base/cut.ts';
+import { truncate } from '../../base/truncate.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER } from '../../checkers/calls.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { quoteUnlessInteger } from '../../history/exact-numbers.ts';
-import { formatResponse } from '../told.ts';
+import { formatResponse } from '../event-text.ts';
 
 /**
  * An invocation and its completion. `end` is undefined if the operation was still pending at the end of the history.

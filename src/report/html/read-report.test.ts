@@ -1,10 +1,10 @@
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { checkArgument } from '../../checkers/analyze/check-argument.ts';
-import { writeReportFiles } from '../draw-check.ts';
-import { listRunFiles, updateLinks } from './renew-links.ts';
+import { writeReportFiles } from '../check-files.ts';
+import { listRunFiles, updateLinks } from './update-links.ts';
 import { runLinks } from './run-links.ts';
 import { besideHistory, writeCheckPage, writeReport } from './read-report.ts';
 

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { shellQuote } from '../../base/shell-word.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { readHistory } from '../../history/read.ts';
 import { type Located, locate } from '../../history/store.ts';
@@ -11,11 +11,11 @@ import { readDocument } from '../../harness/runner/read-run.ts';
 import { readSamples } from '../../harness/runner/read-samples.ts';
 import type { Results } from '../../harness/runner/results.ts';
 import { checkArgument, type FileReport } from '../../checkers/analyze/check-argument.ts';
-import { expectWritable, writeAtomically } from '../../history/write-whole.ts';
+import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
 import type { ReportInput } from './report-input.ts';
-import { listRunFiles, updateLinks } from './renew-links.ts';
+import { listRunFiles, updateLinks } from './update-links.ts';
 import { runPage } from './run-page.ts';
-import { loadReportHistory } from './shown-history.ts';
+import { loadReportHistory } from './report-history.ts';
 
 export interface ReportOptions {
   readonly store: string;

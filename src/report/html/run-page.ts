@@ -3,15 +3,15 @@
  * same recorded files always produce the same bytes.
  */
 import { relative } from 'node:path';
-import { count } from '../../base/figures.ts';
+import { count } from '../../base/format.ts';
 import type { CheckSettings } from '../../checkers/walk-anomaly.ts';
 import type { PagedRun } from '../../harness/runner/fuzz-run.ts';
 import { type RunSeries, type Sample, runSeries } from '../charts/run-series.ts';
-import { isToScale } from '../told.ts';
+import { isToScale } from '../event-text.ts';
 import { anomaliesSection } from './anomaly-section.ts';
 import { axisFigure } from './axis-figure.ts';
 import { type Html, html } from './html.ts';
-import { type LegendEntry, renderLegend } from './key.ts';
+import { type LegendEntry, renderLegend } from './legend.ts';
 import type { Latencies } from './latencies.ts';
 import { type Operation, type OutcomeName, pairOperations } from './operations.ts';
 import { page } from './page.ts';

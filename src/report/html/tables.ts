@@ -1,6 +1,6 @@
 /** Renders the tables of a report: faults, operations, errors and nodes. */
-import { count, duration, plural } from '../../base/figures.ts';
-import { getOrCreate } from '../../base/within.ts';
+import { count, duration, plural } from '../../base/format.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
 import type { FaultResult } from '../../harness/runner/results.ts';
 import type { RunSeries, Sample } from '../charts/run-series.ts';

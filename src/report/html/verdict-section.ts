@@ -1,6 +1,6 @@
 /** Renders the header of a report: the verdict, what it means, and what was run. */
-import { rewriteCommands } from '../../base/pasteable.ts';
-import { count, duration, plural } from '../../base/figures.ts';
+import { rewriteCommands } from '../../base/invocation.ts';
+import { count, duration, plural } from '../../base/format.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
 import type { Results } from '../../harness/runner/results.ts';
@@ -10,7 +10,7 @@ import { type Line, withText } from '../text.ts';
 import { leadersText, logRows, describeOutage } from '../run-text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { headline, describeValid } from '../verdict-text.ts';
-import { describeDeferred, describeOnlineViolation } from '../seen-text.ts';
+import { describeDeferred, describeOnlineViolation } from '../online-check-text.ts';
 import { type Html, html } from './html.ts';
 import type { ReportInput } from './report-input.ts';
 import { runLinks } from './run-links.ts';

@@ -3,7 +3,7 @@
  * to them, and the effect that each pending operation would have. The last step is the response that no order explains.
  * The page's script shows one step at a time and highlights its operations; without it, all steps are visible.
  */
-import { plural } from '../../base/figures.ts';
+import { plural } from '../../base/format.ts';
 import type { AnomalyWalk } from '../../checkers/walk-anomaly.ts';
 import type { NextEffect, WalkStep, Walk, WalkOrder } from '../../checkers/walk.ts';
 import { type Html, html } from './html.ts';

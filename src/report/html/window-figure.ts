@@ -2,16 +2,16 @@
  * Draws the time around an anomaly to scale. Each process has a row, and each operation has a bar from invocation to
  * response, open-ended if it is indeterminate. Other operations on the key provide context, and each bar has a tooltip.
  */
-import { duration } from '../../base/figures.ts';
+import { duration } from '../../base/format.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { formatCompact, ticks } from '../charts/axis.ts';
 import { faultClass, round, WIDTH } from '../charts/frame.ts';
 import { verticalGridLine } from '../charts/plots.ts';
 import type { FaultSpan } from '../charts/run-series.ts';
-import { truncate } from '../../base/cut.ts';
-import { escapeXml } from '../../base/xml-text.ts';
+import { truncate } from '../../base/truncate.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 import { type Html, trusted } from './html.ts';
-import { type LegendEntry, renderLegend } from './key.ts';
+import { type LegendEntry, renderLegend } from './legend.ts';
 import { formatResult, formatInvocation, type Operation } from './operations.ts';
 import type { Window, WindowOperation } from './window.ts';
 

@@ -1,7 +1,7 @@
 /** Writes anomaly files in Maelstrom's layout: `elle/` for transactions and `linear.svg` for each register. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { escapeXml } from '../../base/xml-text.ts';
+import { escapeXml } from '../../base/escape-xml.ts';
 import type { Evidence } from '../../maelstrom/workloads/workload.ts';
 import { cycleFile } from '../charts/cycle-figure.ts';
 import { pairOperations } from '../html/operations.ts';

@@ -1,7 +1,7 @@
 /** Draws the charts of the Kafka workload: consumer lag and unseen messages. */
 import type { TestEvent } from '../../maelstrom/history.ts';
-import { getOrCreate } from '../../base/within.ts';
-import { computeLags } from '../../maelstrom/judge/realtime-lag.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { computeLags } from '../../maelstrom/checkers/realtime-lag.ts';
 import { jsonKey } from '../../harness/wire/node-protocol/json.ts';
 import { type LogStep, polledEntries } from '../../maelstrom/workloads/log-steps.ts';
 import { type Point, type Series, chartFile, seriesColor } from '../charts/line-chart.ts';

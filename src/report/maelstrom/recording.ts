@@ -1,11 +1,11 @@
 /** Builds `play.html`: the playground page with the messages and faults of one test embedded in it. */
-import { count, plural } from '../../base/figures.ts';
+import { count, plural } from '../../base/format.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import {
   type TrackedMessage,
   selectRelevantMessages,
   toTraceEvents,
-} from '../../maelstrom/explain/matter.ts';
+} from '../../maelstrom/explain/relevant-messages.ts';
 import type { Analysis } from '../../maelstrom/store/stored-test.ts';
 import type { TestOptions } from '../../maelstrom/test-options.ts';
 import { type FaultSpan, extractFaults } from './faults.ts';

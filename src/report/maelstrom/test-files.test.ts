@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { type Op, sequential } from '../../maelstrom/history.case.ts';
 import type { TestEvent } from '../../maelstrom/history.ts';
 import { checkTest, writeResults } from '../../maelstrom/store/stored-test.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { drawSvg } from '../../base/diagram/draw-svg.ts';
-import { trackMessages, toTraceEvents } from '../../maelstrom/explain/matter.ts';
+import { trackMessages, toTraceEvents } from '../../maelstrom/explain/relevant-messages.ts';
 import { readJournal } from '../../maelstrom/network/journal.ts';
 import { type Analysis, splitRegisters } from '../../maelstrom/store/stored-test.ts';
 import type { TestOptions } from '../../maelstrom/test-options.ts';

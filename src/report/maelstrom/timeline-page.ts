@@ -2,12 +2,12 @@
  * Renders a timeline with a column for each client and a box for each operation, from invocation to completion. Time
  * runs downwards, one row per event.
  */
-import { count, duration } from '../../base/figures.ts';
+import { count, duration } from '../../base/format.ts';
 import type { TestEvent } from '../../maelstrom/history.ts';
 import { valueText } from '../../maelstrom/store/history-text.ts';
 import { type Html, html } from '../html/html.ts';
 import { page } from '../html/page.ts';
-import { truncate } from '../../base/cut.ts';
+import { truncate } from '../../base/truncate.ts';
 import { type Operation, pairOperations } from './operations.ts';
 
 /** The maximum number of operations on a page. More would make it slow to open. */

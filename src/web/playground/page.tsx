@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { CheckView } from './check/check-view.tsx';
 import { unpackScene } from '../../kv/scene/scene-link.ts';
-import { type DroppedFile, useDroppedFile } from './given.ts';
+import { type DroppedFile, useDroppedFile } from './dropped-file.ts';
 import type { Scene } from '../../kv/scene/scene.ts';
 import { readEmbeddedRecording, loadRecording } from './watch/recorded.ts';
 import { WatchView } from './watch/watch-view.tsx';

@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, readdir, symlink, writeFile } from 'node:fs/promises';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { unpackRuns } from './archive.ts';
 import { type RunningServer, listen } from './listen.ts';
 import { StoredRuns } from './stored-runs.ts';

@@ -4,7 +4,7 @@ import { type Context, Hono } from 'hono';
 import { UserError } from '../../base/user-error.ts';
 import { runDirectory } from '../../history/store.ts';
 import { pageFile } from '../../report/html/read-report.ts';
-import { removeRuns } from '../../kv/replay/kept-runs.ts';
+import { removeRuns } from '../../kv/replay/stored-runs.ts';
 import { readDocument } from '../../harness/runner/read-run.ts';
 import { packRun } from './archive.ts';
 import { SECURITY_HEADERS, rejectionReason } from './guard.ts';

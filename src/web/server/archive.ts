@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { create, extract } from 'tar';
 import { errorReason } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
-import { makeDirectory } from '../../history/make-folder.ts';
+import { makeDirectory } from '../../history/make-directory.ts';
 
 /** Streams the archive of a run. `id` is the run's path in its store, and prefixes every path in the archive. */
 export function packRun(store: string, id: string): Readable {

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { testDirectory } from '../../history/folder.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { launchBrowser } from '../playground/browser.case.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';

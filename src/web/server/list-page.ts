@@ -1,7 +1,7 @@
 /** Renders the page that lists the store's runs. */
-import { count, plural } from '../../base/figures.ts';
-import { rewriteCommands } from '../../base/pasteable.ts';
-import { formatBytes } from '../../report/kept-text.ts';
+import { count, plural } from '../../base/format.ts';
+import { rewriteCommands } from '../../base/invocation.ts';
+import { formatBytes } from '../../report/run-list-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { runRow, servedPage, verdictLabel } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';

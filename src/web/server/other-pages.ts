@@ -1,6 +1,6 @@
 /** Renders the comparison page, the removal confirmation and error pages. */
-import { plural } from '../../base/figures.ts';
-import { formatBytes } from '../../report/kept-text.ts';
+import { plural } from '../../base/format.ts';
+import { formatBytes } from '../../report/run-list-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { comparedRows } from '../../report/side-by-side.ts';
 import type { Plan } from '../../harness/plan/plan.ts';

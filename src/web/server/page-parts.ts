@@ -1,6 +1,6 @@
 /** The style, script and run summaries shared by the pages of `hermes serve`. */
-import { count } from '../../base/figures.ts';
-import { dayAndTime, formatBytes } from '../../report/kept-text.ts';
+import { count } from '../../base/format.ts';
+import { dayAndTime, formatBytes } from '../../report/run-list-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { page } from '../../report/html/page.ts';
 import { verdictSign } from '../../report/verdict-sign.ts';

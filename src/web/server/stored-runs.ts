@@ -3,7 +3,7 @@ import { open, stat } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import { jepsenRuns } from '../../history/jepsen-store.ts';
 import { runsIn } from '../../history/store.ts';
-import { type StoredRunSummary, summarizeStoredRun } from '../../kv/replay/kept-runs.ts';
+import { type StoredRunSummary, summarizeStoredRun } from '../../kv/replay/stored-runs.ts';
 
 export interface StoredRun extends StoredRunSummary {
   /** The run's slash-separated path in the store, such as `rmw/20261222T201357Z-2`. */

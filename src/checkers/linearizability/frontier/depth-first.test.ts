@@ -21,7 +21,7 @@ import {
 } from '../../random-history.case.ts';
 import { bruteForce } from '../brute-force.ts';
 import { verifyLinearization } from '../verify.ts';
-import { type FrontierResult, type TierName, checkFrontier } from './judge.ts';
+import { type FrontierResult, type TierName, checkFrontier } from './check-frontier.ts';
 import { modelTask } from './model-task.ts';
 
 const FAMILIES: readonly (readonly [ObjectKind, Family])[] = [

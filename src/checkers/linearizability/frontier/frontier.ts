@@ -19,13 +19,13 @@
  */
 import { SETS, STATE, TRAIL, USED } from './antichain.ts';
 import { Configurations, collectField, popcount, remapField } from './configurations.ts';
-import type { OperationIndex } from './insight.ts';
+import type { OperationIndex } from './operation-index.ts';
 import type { FrontierLimits } from './limits.ts';
-import type { IndeterminateOperations } from './lost-operations.ts';
-import { ModelIndex } from './model-insight.ts';
+import type { IndeterminateOperations } from './indeterminate-operations.ts';
+import { ModelIndex } from './model-index.ts';
 import type { OpenOperations } from './open-operations.ts';
-import { ReturnSearch } from './passage.ts';
-import { RegisterIndex } from './register-insight.ts';
+import { ReturnSearch } from './return-search.ts';
+import { RegisterIndex } from './register-index.ts';
 import type { Transitions } from './task.ts';
 import type { Step, Trails } from './trails.ts';
 

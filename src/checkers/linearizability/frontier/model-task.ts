@@ -3,7 +3,7 @@
  * are encountered, and transitions are memoized.
  */
 import type { Op, Outcome } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import { type Call, NEVER, isDefinite, isIndeterminate, toOp, toOutcome } from '../../calls.ts';
 import type { Foreseen, Foresight, Model } from '../../checker.ts';
 import type { Transitions, Task } from './task.ts';

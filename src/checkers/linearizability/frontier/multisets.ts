@@ -2,7 +2,7 @@
  * Interns the multisets of indeterminate operations that configurations have used. Operations of the same kind are
  * interchangeable, so a multiset is a vector of counts by kind.
  */
-import { getOrCreate } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 
 /** Whether multisets are compared by content or only by size. Comparing by size drops more configurations. */
 export type Comparison = 'exact' | 'size';

@@ -2,7 +2,7 @@
  * The open operations. Each occupies a *slot*, a bit that it releases when it returns, so the number of slots equals
  * the maximum concurrency.
  */
-import type { OperationIndex } from './insight.ts';
+import type { OperationIndex } from './operation-index.ts';
 
 export interface Operations {
   readonly kind: Int32Array;

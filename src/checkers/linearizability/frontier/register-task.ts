@@ -5,7 +5,7 @@
  */
 import { NEVER } from '../../calls.ts';
 import { CAS, type Columns, NOT, READ, WRITE, withColumns } from '../../columns.ts';
-import { RegisterTransitions } from './register-moves.ts';
+import { RegisterTransitions } from './register-transitions.ts';
 import { type Task, hasIndeterminate } from './task.ts';
 
 export function registerTask(columns: Columns): Task {

@@ -5,7 +5,7 @@
  */
 import { NEVER } from '../../calls.ts';
 import { Frontier } from './frontier.ts';
-import { BeamSchedule } from './effort.ts';
+import { BeamSchedule } from './beam-schedule.ts';
 import { type FrontierLimits, LimitReached } from './limits.ts';
 import type { Comparison } from './multisets.ts';
 import type { Task } from './task.ts';

@@ -1,6 +1,6 @@
 /** The events of a task in time order, and the operations that are open at the search's current position. */
 import { NEVER } from '../../calls.ts';
-import { IndeterminateOperations, numberIndeterminateKinds } from './lost-operations.ts';
+import { IndeterminateOperations, numberIndeterminateKinds } from './indeterminate-operations.ts';
 import { type Comparison, Multisets } from './multisets.ts';
 import { OpenOperations } from './open-operations.ts';
 import type { Task } from './task.ts';

@@ -3,7 +3,7 @@
  * inserted at the first point where it has no effect, or just before the write that hides it.
  */
 import { NEVER } from '../../calls.ts';
-import { numberIndeterminateKinds } from './lost-operations.ts';
+import { numberIndeterminateKinds } from './indeterminate-operations.ts';
 import type { Task } from './task.ts';
 import type { Step } from './trails.ts';
 

@@ -12,7 +12,7 @@ import { RespClient } from '../../target/resp-client.ts';
 import { type Engine, resolveEngine } from './engine.ts';
 import { ensureImage } from './image/program-image.ts';
 import { freshName } from './lab.case.ts';
-import { removeAll } from './remains.ts';
+import { removeAll } from './resources.ts';
 
 const FILE = fileURLToPath(new URL('../../../../docker/compose.yaml', import.meta.url));
 const problem = await dockerSkipReason();

@@ -24,11 +24,11 @@ import { sidecarFlags, createFlags } from './container-flags.ts';
 import type { DockerConfig } from './docker-config.ts';
 import { dockerSite } from './docker-site.ts';
 import { clientEnv, type Engine, getStderr } from './engine.ts';
-import type { EngineWatchdog } from './engine-guard.ts';
-import { toEngineError } from './engine-trouble.ts';
+import type { EngineWatchdog } from './engine-watchdog.ts';
+import { toEngineError } from './engine-errors.ts';
 import { INSIDE } from './inside-paths.ts';
 import { LABEL, labelFlags } from './labels.ts';
-import { removeAll } from './remains.ts';
+import { removeAll } from './resources.ts';
 import { freeSubnets } from './subnet.ts';
 import { Tunnel } from './tunnel.ts';
 

@@ -12,7 +12,7 @@ import type { Command, Exit, NodeHandle, ProcessState } from '../testbed/node-ha
 import { lastLines } from '../testbed/node-process.ts';
 import type { DockerNetwork } from './docker-network.ts';
 import { clientEnv, getStderr } from './engine.ts';
-import { toEngineError } from './engine-trouble.ts';
+import { toEngineError } from './engine-errors.ts';
 import { SOURCE } from './image/program-files.ts';
 import { insideCommand } from './inside-paths.ts';
 import type { Launch } from './inside/launch.ts';

@@ -15,7 +15,7 @@ import type { DockerConfig } from './docker-config.ts';
 import { DockerNetwork } from './docker-network.ts';
 import { DockerNode } from './docker-node.ts';
 import { Engine } from './engine.ts';
-import { EngineWatchdog } from './engine-guard.ts';
+import { EngineWatchdog } from './engine-watchdog.ts';
 import { LABEL } from './labels.ts';
 
 export function makeDockerTestbed(

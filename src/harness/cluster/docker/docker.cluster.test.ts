@@ -6,7 +6,7 @@ import type { Link } from '../../nemesis/fault.ts';
 import type { System } from '../../target.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { stopCluster } from '../../../cli/cluster/down.ts';
-import { findSupervisor } from '../supervisor/holder-client.ts';
+import { findSupervisor } from '../supervisor/supervisor-client.ts';
 import {
   eventually,
   dockerSkipReason,
@@ -15,7 +15,7 @@ import {
   findClusterProcesses,
 } from '../lab.case.ts';
 import { isClean } from '../netns/rules.ts';
-import { clusterDir } from '../state/state-folder.ts';
+import { clusterDir } from '../state/state-directory.ts';
 import { dockerRuntime } from '../runtimes.ts';
 import { replicaTarget } from '../../../kv/target/replica.ts';
 import { type Engine, resolveEngine } from './engine.ts';

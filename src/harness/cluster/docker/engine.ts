@@ -7,9 +7,9 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
 import { findTool, toolEnv } from '../netns/tool.ts';
-import { toEngineError } from './engine-trouble.ts';
+import { toEngineError } from './engine-errors.ts';
 import { readOutput, type RunOptions, runProgram } from '../run-program.ts';
-import { KeyedMutex } from '../turns.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 
 /** Identifies an engine. It can be serialized as JSON. */
 export interface EngineAddress {

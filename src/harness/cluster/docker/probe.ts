@@ -6,13 +6,13 @@ import { connect } from 'node:net';
 import { hostname } from 'node:os';
 import { UserError } from '../../../base/user-error.ts';
 import type { Problem } from '../netns/probe.ts';
-import { FILES } from '../state/state-folder.ts';
+import { FILES } from '../state/state-directory.ts';
 import { resolveEngine, engineVersion, type Engine } from './engine.ts';
 import { hasImage } from './image/base-image.ts';
 import { imageTag, oldImages } from './image/program-image.ts';
 import type { PacketFeatures } from './inside/measure.ts';
-import { cachedPacketFeatures, probePacketFeatures } from './packet-means.ts';
-import { findClusters, type EngineCluster } from './remains.ts';
+import { cachedPacketFeatures, probePacketFeatures } from './packet-features.ts';
+import { findClusters, type EngineCluster } from './resources.ts';
 
 export interface DockerProbe {
   /** The problem that prevents Docker clusters from running, if any. */

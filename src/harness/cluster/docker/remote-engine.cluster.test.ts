@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { listClusters } from '../supervisor/holder-client.ts';
+import { listClusters } from '../supervisor/supervisor-client.ts';
 import { usePrivateStateDirectory, findClusterProcesses } from '../lab.case.ts';
 import { freshName, inject, once, openContainers, serves, undo } from './lab.case.ts';
-import { findClusters } from './remains.ts';
+import { findClusters } from './resources.ts';
 import {
   secondEngineSkipReason,
   startSecondEngine,

@@ -5,7 +5,7 @@ import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Command, Exit, NodeHandle, ProcessState } from '../testbed/node-handle.ts';
-import type { HostConnection } from './host-line.ts';
+import type { HostConnection } from './host-connection.ts';
 
 export interface NodeLocation {
   /** Returns the connection to the node's host, once it is open. */

@@ -11,13 +11,13 @@ import { SOURCE } from '../docker/image/program-files.ts';
 import { insidePath } from '../docker/inside-paths.ts';
 import type { Address, Network, RemotePaths } from '../testbed/network.ts';
 import { NETNS } from '../netns/addresses.ts';
-import { insideNode } from '../netns/lay-network.ts';
+import { insideNode } from '../netns/create-network.ts';
 import { NodePackets } from '../netns/node-packets.ts';
 import { forward } from '../proxy/forward.ts';
 import { LOOPBACK } from '../testbed/loopback.ts';
 import type { OnGroup } from '../testbed/spawn-group.ts';
-import type { RemoteHost } from './far-host.ts';
-import { HostConnection, type Route } from './host-line.ts';
+import type { RemoteHost } from './remote-host.ts';
+import { HostConnection, type Route } from './host-connection.ts';
 import type { HostNode } from './host-node.ts';
 import type { AgentEvent } from './inside/agent-calls.ts';
 

@@ -1,5 +1,5 @@
 /** Provides the process and netns runtimes on the remote hosts of `--hosts`. */
-import { fromKeys } from '../../../base/record-of.ts';
+import { fromKeys } from '../../../base/from-keys.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Runtime } from '../../target.ts';
 import {
@@ -10,7 +10,7 @@ import {
 } from '../capabilities.ts';
 import { findNetnsBlocker } from '../netns/probe.ts';
 import { createRuntime, logToStderr } from '../open-cluster.ts';
-import { prepareHosts, type ProbedHost } from './look-at-hosts.ts';
+import { prepareHosts, type ProbedHost } from './prepare-hosts.ts';
 
 const HOST_RUNTIMES = ['auto', 'process', 'netns'] as const;
 type HostRuntimeName = (typeof HOST_RUNTIMES)[number];

@@ -13,10 +13,10 @@ import {
   findClusterProcesses,
 } from '../lab.case.ts';
 import { resolveRuntime } from '../runtimes.ts';
-import { clusterNames } from '../state/state-folder.ts';
+import { clusterNames } from '../state/state-directory.ts';
 import { replicaTarget } from '../../../kv/target/replica.ts';
 import { expectRootDropped } from '../testbed/drop-root.case.ts';
-import { buildOnHosts } from './far-build.ts';
+import { buildOnHosts } from './remote-build.ts';
 import { type Machines, machinesSkipReason, startMachines } from './machines.case.ts';
 
 const HOSTS = ['m1', 'm2', 'm3'];

@@ -2,7 +2,7 @@
 import { UserError } from '../../../base/user-error.ts';
 import { type RunOptions, runProgram } from '../run-program.ts';
 import { sshCommand } from './ssh-command.ts';
-import { toSshError } from './ssh-trouble.ts';
+import { toSshError } from './ssh-errors.ts';
 
 /** Returns the command's stdout. Throws a `UserError` if ssh or the command fails. There is no timeout by default. */
 export async function runSsh(

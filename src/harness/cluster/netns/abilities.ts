@@ -3,18 +3,18 @@
  * `probe.ts` starts there. It prints one JSON line and exits, which destroys the namespaces.
  */
 import { connect } from 'node:net';
-import { fromKeys } from '../../../base/record-of.ts';
+import { fromKeys } from '../../../base/from-keys.ts';
 import { isProgram } from '../../../base/modules/is-program.ts';
 import { NETNS } from './addresses.ts';
 import { FaultRules, type IptablesName } from './fault-rules.ts';
-import { createNetwork } from './lay-network.ts';
+import { createNetwork } from './create-network.ts';
 import {
   attempt,
   probeDuplication,
   probeDisconnect,
   probeNetem,
   probeRate,
-} from './shaping-abilities.ts';
+} from './shaping-probes.ts';
 import { NETNS_SITE } from './site.ts';
 import { runTool } from './tool.ts';
 import { prepareMounts } from './unshare.ts';

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../../base/user-error.ts';
 import { disconnect, FaultRules } from './fault-rules.ts';
-import { insideNode } from './lay-network.ts';
-import { FakeIptables } from './pretended-iptables.case.ts';
+import { insideNode } from './create-network.ts';
+import { FakeIptables } from './fake-iptables.case.ts';
 import { NetnsNetwork } from './netns-network.ts';
 import { unshareCommand } from './unshare.ts';
 

@@ -3,7 +3,7 @@
  * serialized.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import {
   formatInstall,
@@ -13,7 +13,7 @@ import {
   type RuleEffect,
 } from './rules.ts';
 import { NETNS_SITE, type Site } from './site.ts';
-import { KeyedMutex } from '../turns.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 
 /** The iptables variant: the machine's default, or the legacy one if the default fails. */
 export type IptablesName = 'iptables' | 'iptables-legacy';

@@ -10,7 +10,7 @@ import { NETNS } from './addresses.ts';
 import type { IptablesName } from './fault-rules.ts';
 import { NetnsNetwork } from './netns-network.ts';
 import { isClean } from './rules.ts';
-import { insideNode } from './lay-network.ts';
+import { insideNode } from './create-network.ts';
 import { runTool } from './tool.ts';
 import type { Counters } from '../testbed/network.ts';
 import type { Link } from '../../nemesis/fault.ts';

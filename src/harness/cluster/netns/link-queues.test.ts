@@ -4,7 +4,7 @@ import type { Link } from '../../nemesis/fault.ts';
 import type { LinkShaping } from '../testbed/network.ts';
 import { NETNS } from './addresses.ts';
 import { LinkQueues } from './link-queues.ts';
-import { FakeTc } from './pretended-tc.case.ts';
+import { FakeTc } from './fake-tc.case.ts';
 import { qdiscArgs, parseQueueCounts } from './shaping.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];

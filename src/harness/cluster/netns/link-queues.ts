@@ -7,11 +7,11 @@
  * each rate-limited destination gets its own class.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { Counters, LinkShaping } from '../testbed/network.ts';
 import type { Site } from './site.ts';
-import { KeyedMutex } from '../turns.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 import {
   classId,
   classLine,

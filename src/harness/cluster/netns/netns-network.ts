@@ -13,7 +13,7 @@ import {
   createNodeNamespace,
   removeNetwork,
   removeNode,
-} from './lay-network.ts';
+} from './create-network.ts';
 import { NodePackets } from './node-packets.ts';
 import { ToolError } from './tool.ts';
 import { prepareMounts } from './unshare.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import { NodePackets } from './node-packets.ts';
-import { FakeTc } from './pretended-tc.case.ts';
+import { FakeTc } from './fake-tc.case.ts';
 import type { Site } from './site.ts';
 
 const LINKS: readonly Link[] = [['n1', 'n2']];

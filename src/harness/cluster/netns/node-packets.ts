@@ -3,13 +3,13 @@
  * packets, and tc does the rest. Each kernel feature is probed once, on first use.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 import type { Counters, LinkShape, PacketFaults } from '../testbed/network.ts';
 import { disconnect, FaultRules, type IptablesName } from './fault-rules.ts';
 import { LinkQueues } from './link-queues.ts';
-import { isTransient, probeDuplication, probeNetem, probeRate } from './shaping-abilities.ts';
+import { isTransient, probeDuplication, probeNetem, probeRate } from './shaping-probes.ts';
 import { NETNS_SITE, type Site } from './site.ts';
 
 export class NodePackets implements PacketFaults {

@@ -4,7 +4,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { NETWORK_FEATURES, probeFeatures, type FeatureProbe } from './abilities.ts';
-import { createNetwork, removeNetwork } from './lay-network.ts';
+import { createNetwork, removeNetwork } from './create-network.ts';
 import { findNetnsBlocker, probeNetns } from './probe.ts';
 
 const real = { path: process.env['PATH'], platform: process.platform };

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { fromKeys } from '../../../base/record-of.ts';
+import { fromKeys } from '../../../base/from-keys.ts';
 import { NETWORK_FEATURES, type NetworkFeature, type FeatureProbe } from './abilities.ts';
 import type { IptablesName } from './fault-rules.ts';
 import { findTool, runTool } from './tool.ts';

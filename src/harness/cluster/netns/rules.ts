@@ -5,7 +5,7 @@
  * removes them. No other rule or chain is ever modified or flushed.
  */
 import type { NodeName } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 

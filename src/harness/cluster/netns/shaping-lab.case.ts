@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import type { LinkShape, LinkShaping } from '../testbed/network.ts';
 import { NETNS } from './addresses.ts';
 import { Listener, type Arrival, type Burst } from './shaping-agent.case.ts';
-import { insideNode } from './lay-network.ts';
+import { insideNode } from './create-network.ts';
 import { NetnsNetwork } from './netns-network.ts';
 import type { NodePackets } from './node-packets.ts';
 import { runTool } from './tool.ts';

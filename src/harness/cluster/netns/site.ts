@@ -4,7 +4,7 @@
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { NETNS } from './addresses.ts';
-import { insideNode } from './lay-network.ts';
+import { insideNode } from './create-network.ts';
 import { runTool } from './tool.ts';
 
 export interface Site {

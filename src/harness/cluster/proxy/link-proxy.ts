@@ -7,7 +7,7 @@
  */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import type { FrameFormat } from '../../wire/frames.ts';
 import { Direction } from './direction.ts';

@@ -4,12 +4,12 @@
 import { nodeId } from '../../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../../base/operation.ts';
 import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member.ts';
-import type { Members } from '../../nemesis/place.ts';
+import type { Members } from '../../nemesis/fault-site.ts';
 import { fromPromise, type Work } from '../../nemesis/work.ts';
 import type { MemberChanges, NodeInfo, Target } from '../../target.ts';
-import { findNode } from '../info-of.ts';
+import { findNode } from '../find-node.ts';
 import type { ClusterNodes } from './cluster-nodes.ts';
-import { retryUntil } from './until.ts';
+import { retryUntil } from './retry.ts';
 
 const RETRY_DELAY_MS = 100;
 

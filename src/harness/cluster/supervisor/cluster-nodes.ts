@@ -10,15 +10,15 @@ import { UserError } from '../../../base/user-error.ts';
 import type { NodeInfo, Target } from '../../target.ts';
 import type { Testbed, NodePlacement } from '../testbed/testbed.ts';
 import { namedPorts } from '../testbed/named-ports.ts';
-import { findNode } from '../info-of.ts';
+import { findNode } from '../find-node.ts';
 import { forward } from '../proxy/forward.ts';
 import { removeTree } from '../state/data-directory.ts';
-import { FILES } from '../state/state-folder.ts';
-import { buildNodeCommands } from '../../target/programs-of.ts';
+import { FILES } from '../state/state-directory.ts';
+import { buildNodeCommands } from '../../target/node-commands.ts';
 import { releasePorts, reservePort, type ReservedPorts } from './client-ports.ts';
 import { getClusterId, getSecret } from '../../target/target-spec.ts';
-import { KeyedMutex } from '../turns.ts';
-import { forwardsClientPorts, type SupervisorConfig } from './holder-config.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
+import { forwardsClientPorts, type SupervisorConfig } from './supervisor-config.ts';
 
 /** Clients reach every node through loopback, wherever it runs, so that no other machine can connect. */
 const LOOPBACK = '127.0.0.1';

@@ -7,9 +7,9 @@ import { UserError } from '../../../base/user-error.ts';
 import type { Fault, FaultReport, Link } from '../../nemesis/fault.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { parseNemesis } from '../../nemesis/nemesis.ts';
-import type { SupervisorClient } from './holder-client.ts';
+import type { SupervisorClient } from './supervisor-client.ts';
 import { resolveLeader } from '../resolve-leader.ts';
-import { nameOfSpec, restoreTarget } from '../../target/target-of-spec.ts';
+import { nameOfSpec, restoreTarget } from '../../target/restore-target.ts';
 
 /** Builds a fault that lasts until it is healed. The supervisor assigns its id. */
 export function manualFault(fields: Partial<Fault> & Pick<Fault, 'kind'>): Fault {

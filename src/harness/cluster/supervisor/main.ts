@@ -5,8 +5,8 @@
  */
 import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { Supervisor } from './holder.ts';
-import type { SupervisorConfig } from './holder-config.ts';
+import { Supervisor } from './supervisor.ts';
+import type { SupervisorConfig } from './supervisor-config.ts';
 
 const lines = createInterface({ input: process.stdin });
 lines.once('line', (line) => void main(JSON.parse(line) as SupervisorConfig));

@@ -6,9 +6,9 @@
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { NodeInfo, ProgramFaults as TargetFaults, Target } from '../../target.ts';
-import { findNode } from '../info-of.ts';
+import { findNode } from '../find-node.ts';
 import { ReplicaError } from '../../target/refused.ts';
-import { retryUntil } from './until.ts';
+import { retryUntil } from './retry.ts';
 
 export interface ProgramFaultContext {
   target(): Promise<Target>;

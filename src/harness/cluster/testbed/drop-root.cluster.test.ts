@@ -3,7 +3,7 @@ import { chmodSync, existsSync, readFileSync, readlinkSync, writeFileSync } from
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
-import { findSupervisor, listClusters } from '../supervisor/holder-client.ts';
+import { findSupervisor, listClusters } from '../supervisor/supervisor-client.ts';
 import { netnsSkipReason, usePrivateStateDirectory } from '../lab.case.ts';
 import { netnsRuntime, processRuntime } from '../runtimes.ts';
 import { expectRootDropped, openProgram, privateDirectory } from './drop-root.case.ts';

@@ -2,7 +2,7 @@
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import { onLink } from '../../nemesis/kinds.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
-import type { Counters } from '../../nemesis/place.ts';
+import type { Counters } from '../../nemesis/fault-site.ts';
 import type { Links } from './links.ts';
 import type { PacketFaults } from './network.ts';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import { forward } from '../proxy/forward.ts';
-import { FILES } from '../state/state-folder.ts';
+import { FILES } from '../state/state-directory.ts';
 import type { Testbed, TestbedConfig, TestbedNode, NodePlacement, Programs } from './testbed.ts';
 import { type HealResult, LinkFaults } from './link-faults.ts';
 import { LOOPBACK } from './loopback.ts';

@@ -4,7 +4,7 @@ import type { Target } from '../../target.ts';
 import { importFile } from '../../../base/modules/import-file.ts';
 import { FRAME_FORMAT, type FrameFormat } from '../../wire/frames.ts';
 import { LinkProxy } from '../proxy/link-proxy.ts';
-import type { RemoteHost } from '../hosts/far-host.ts';
+import type { RemoteHost } from '../hosts/remote-host.ts';
 import { HostNode } from '../hosts/host-node.ts';
 import { HostsNetwork } from '../hosts/hosts-network.ts';
 import { NetnsNetwork } from '../netns/netns-network.ts';

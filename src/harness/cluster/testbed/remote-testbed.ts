@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import type { NodeName } from '../../../base/operation.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
 import { currentPrivilege, type Privilege, unshareCommand } from '../netns/unshare.ts';
-import { FILES } from '../state/state-folder.ts';
+import { FILES } from '../state/state-directory.ts';
 import type { Exit } from './node-handle.ts';
 import { type OnGroup, spawnGroup } from './spawn-group.ts';
 import type { NodePlacement, Testbed, TestbedConfig, TestbedEvent } from './testbed.ts';

@@ -9,7 +9,7 @@ import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../../target.ts';
-import type { RemoteHost } from '../hosts/far-host.ts';
+import type { RemoteHost } from '../hosts/remote-host.ts';
 import type { IptablesName } from '../netns/fault-rules.ts';
 import type { HealResult } from './link-faults.ts';
 import type { RemotePaths } from './network.ts';

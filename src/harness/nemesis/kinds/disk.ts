@@ -6,7 +6,7 @@ import type { Random } from '../../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
 import { nodeSelection, onRandomNodes } from '../draw.ts';
 import type { FaultKindSpec, FaultShapeSpec } from '../kind.ts';
-import type { Selector, Params } from '../strike.ts';
+import type { Selector, Params } from '../selection.ts';
 
 export const disk: FaultKindSpec = {
   needs: 'faultPoints',

@@ -6,9 +6,9 @@ import type { NodeName } from '../../../base/operation.ts';
 import { forEachNode } from '../begin.ts';
 import { GROUPS, nodeSelection } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
-import type { ActiveFault, FaultCoordinator, FaultSite } from '../place.ts';
-import { nodesWithData } from '../standing.ts';
-import type { Selector } from '../strike.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from '../fault-site.ts';
+import { nodesWithData } from '../cluster-state.ts';
+import type { Selector } from '../selection.ts';
 import { runWork, fromCallback, type Work } from '../work.ts';
 
 /** How long a node stays down in a rolling kill, and how often to check whether it has recovered. */

@@ -7,7 +7,7 @@ import { throughLinks } from '../begin.ts';
 import { DISTRIBUTIONS, parseDistribution } from '../distribution.ts';
 import { onRandomLinks, randomDelay } from '../draw.ts';
 import type { FaultKindSpec, LinkEffects, FaultShapeSpec } from '../kind.ts';
-import type { Params } from '../strike.ts';
+import type { Params } from '../selection.ts';
 
 type LinkShapeSpec = FaultShapeSpec & { readonly effects: (params: Params) => LinkEffects };
 

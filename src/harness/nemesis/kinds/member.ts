@@ -12,7 +12,7 @@ import { nodeId } from '../../../base/node-name.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import { nodeSelection } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
-import type { ActiveFault, FaultSite } from '../place.ts';
+import type { ActiveFault, FaultSite } from '../fault-site.ts';
 import { all, type Work } from '../work.ts';
 
 /** How long a node may take to join and start serving, and to leave. */

@@ -6,7 +6,7 @@ import { throughLinks } from '../begin.ts';
 import { onRandomLinks, randomDelay, randomDelayMs } from '../draw.ts';
 import type { FaultKindSpec, FaultShapeSpec } from '../kind.ts';
 import type { Effect } from '../link-effects.ts';
-import type { Params } from '../strike.ts';
+import type { Params } from '../selection.ts';
 
 type MessageShapeSpec = FaultShapeSpec & { readonly effect: (params: Params) => Effect };
 

@@ -4,7 +4,7 @@ import type { Random } from '../../../base/random.ts';
 import { throughLinks } from '../begin.ts';
 import { cut, inOrder, minority, linkSelection, nodeSelection, randomPairs } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
-import type { Link, Selection } from '../strike.ts';
+import type { Link, Selection } from '../selection.ts';
 import { killOthers, restart } from './restart.ts';
 
 // A link that is listed in both directions is cut. One that is listed in a single direction is muted.

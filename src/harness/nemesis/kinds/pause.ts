@@ -3,7 +3,7 @@ import type { Random } from '../../../base/random.ts';
 import { forEachNode } from '../begin.ts';
 import { perGroup } from '../draw.ts';
 import type { FaultKindSpec } from '../kind.ts';
-import type { Selection } from '../strike.ts';
+import type { Selection } from '../selection.ts';
 import { all } from '../work.ts';
 
 export const pause: FaultKindSpec = {

@@ -7,8 +7,8 @@ import type { NodeName } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
 import { forEachNode, runInBackground } from '../begin.ts';
 import { cut, linkSelection } from '../draw.ts';
-import type { ActiveFault, FaultCoordinator, FaultSite } from '../place.ts';
-import type { Selection } from '../strike.ts';
+import type { ActiveFault, FaultCoordinator, FaultSite } from '../fault-site.ts';
+import type { Selection } from '../selection.ts';
 import { fromCallback, type Work } from '../work.ts';
 
 export function restart(random: Random, nodes: readonly NodeName[]): Selection | undefined {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { anything, listOf, mapOf, tuple, integer, findResponseProblem } from './form.ts';
+import { anything, listOf, mapOf, tuple, integer, findResponseProblem } from './schema.ts';
 import { jsonKey, parseJson, integerText } from './json.ts';
 import { readMessage } from './message.ts';
 

@@ -1,5 +1,5 @@
 /** Parses the messages that Maelstrom nodes exchange: one JSON object per line, from `src` to `dest`. */
-import { truncate } from '../../../base/cut.ts';
+import { truncate } from '../../../base/truncate.ts';
 import { isObject, parseJson } from './json.ts';
 
 export interface Body {

@@ -1,6 +1,6 @@
 /** The requests of Maelstrom's `lin-kv` and transaction workloads, which `--client` programs also serve. */
 import { MalformedResponse } from './errors.ts';
-import { type ResponseSchema, anything, type Schema, listOf } from './form.ts';
+import { type ResponseSchema, anything, type Schema, listOf } from './schema.ts';
 import { jsonKey } from './json.ts';
 import { type Body, formatValue } from './message.ts';
 

@@ -1,7 +1,7 @@
 /** ABD: a quorum-replicated register that needs no leader, lease or clock. */
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Protocol } from '../protocol.ts';
-import { formatValue } from '../script/operation-words.ts';
+import { formatValue } from '../script/operation-syntax.ts';
 import { ABD_ABSTRACTION } from './abstraction.ts';
 import { ABD_BUGS } from './bugs.ts';
 import type { AbdGhost } from './invariants.ts';

@@ -3,7 +3,7 @@ import type { Key } from '../../../base/operation.ts';
 import { newestVersionGhost } from '../ghosts.ts';
 import type { Invariant, GlobalState } from '../machine.ts';
 import { sameBytes } from '../../../base/memory.ts';
-import { formatValue } from '../script/operation-words.ts';
+import { formatValue } from '../script/operation-syntax.ts';
 import type { AbdMessage } from './messages.ts';
 import type { AbdState } from './state.ts';
 import { getVersion } from './state.ts';

@@ -1,8 +1,8 @@
 /** The messages and log records of ABD, with their text and binary formats. */
-import { type Codec, LATIN1 } from '../../codec/forms.ts';
+import { type Codec, LATIN1 } from '../../codec/codecs.ts';
 import type { Bytes, Key } from '../../../base/operation.ts';
 import { VALUE, messageCodec, recordCodec } from '../message-codec.ts';
-import { formatValue } from '../script/operation-words.ts';
+import { formatValue } from '../script/operation-syntax.ts';
 import { type Ts, TS, printTs } from './timestamp.ts';
 
 /** A value and the timestamp of the write that produced it. */

@@ -2,7 +2,7 @@
  * An ABD timestamp: a version number and the identity of the write. Timestamps are unique because each node numbers its
  * writes within each incarnation.
  */
-import type { Codec } from '../../codec/forms.ts';
+import type { Codec } from '../../codec/codecs.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import { VERSION } from '../message-codec.ts';

@@ -1,6 +1,6 @@
 /** CQ-13: a joining node copies all keys from the tail while it receives new versions through the chain. */
 import type { NodeRef } from '../../../base/operation.ts';
-import { advanceTransfer, nextChunk } from '../copying.ts';
+import { advanceTransfer, nextChunk } from '../state-transfer.ts';
 import type { Chain } from './chain.ts';
 import type { Copy, CopyRequest } from './messages.ts';
 import { type Core, newestVersion } from './state.ts';

@@ -1,11 +1,11 @@
 /** The messages of CRAQ, with their text and binary formats. Each message is valid in one epoch only. */
 import { readCommand, readResult, writeCommand, writeResult } from '../../codec/command-codec.ts';
-import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
+import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/codecs.ts';
 import type { Key, Result } from '../../../base/operation.ts';
-import type { TransferChunk } from '../copying.ts';
+import type { TransferChunk } from '../state-transfer.ts';
 import type { UpdateCommand } from '../evaluate.ts';
 import { RESULT, VALUE, messageCodec } from '../message-codec.ts';
-import { formatResult, formatValue } from '../script/operation-words.ts';
+import { formatResult, formatValue } from '../script/operation-syntax.ts';
 import { ID } from '../view-codec.ts';
 import {
   type VersionedValue,

@@ -4,7 +4,7 @@
  * `out` and `nowUs` belong to the current step and are not saved.
  */
 import type { Key, NodeId, Result } from '../../../base/operation.ts';
-import type { TransferProgress } from '../copying.ts';
+import type { TransferProgress } from '../state-transfer.ts';
 import type { UpdateCommand } from '../evaluate.ts';
 import { type DataPath, NO_HINTS, unavailableErrorFor } from '../in-view.ts';
 import { type Config, type Effects, NO_EFFECTS } from '../machine.ts';

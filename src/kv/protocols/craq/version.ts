@@ -1,5 +1,5 @@
 /** A version of a key: a number and the epoch of the head that assigned it. Every update has a unique version. */
-import type { Codec } from '../../codec/forms.ts';
+import type { Codec } from '../../codec/codecs.ts';
 import type { Bytes, NodeId, Result } from '../../../base/operation.ts';
 import { VERSION } from '../message-codec.ts';
 

@@ -2,7 +2,7 @@
 import type { Command, Result } from '../../../base/operation.ts';
 import { EXPIRED } from '../in-view.ts';
 import { DONE } from '../results.ts';
-import { respond, respondToRead, emitRead, unavailableError, reply } from './answers.ts';
+import { respond, respondToRead, emitRead, unavailableError, reply } from './responses.ts';
 import { issue } from './coordinator.ts';
 import { track } from './deadlines.ts';
 import { type UpdateCommand, evaluate } from '../evaluate.ts';

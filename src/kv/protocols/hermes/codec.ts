@@ -3,7 +3,7 @@
  * start at 16. Decoding never throws; it returns `undefined` for invalid input.
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
-import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/forms.ts';
+import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/codecs.ts';
 import { VERSION } from '../message-codec.ts';
 import type { MessageCodec } from '../protocol.ts';
 import { REF } from '../view-codec.ts';

@@ -2,10 +2,10 @@
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Key } from '../../../base/operation.ts';
 import type { Protocol } from '../protocol.ts';
-import { explainViolation } from './means.ts';
+import { explainViolation } from './explain-violation.ts';
 import { HERMES_OPTIONS } from './options.ts';
 import type { CoreHolder } from './invariants.ts';
-import { annotateEvent } from '../membership/tell.ts';
+import { annotateEvent } from '../membership/annotate-event.ts';
 import { type Core, stateName } from './state.ts';
 import { HERMES_TIMING } from './timing.ts';
 import { printTs } from './timestamp.ts';

@@ -4,7 +4,7 @@
  */
 import type { Bytes, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { DONE } from '../results.ts';
-import { respond, emitEvent } from './answers.ts';
+import { respond, emitEvent } from './responses.ts';
 import type { Ack, Inv } from './messages.ts';
 import {
   type Core,

@@ -12,7 +12,7 @@ import { PUBLISHED } from './findings.ts';
 import type { HermesGhost } from './ghost.ts';
 import { type HermesMessage, formatMessage } from './messages.ts';
 import { type ReplicaState, HERMES_DATA } from './replica.ts';
-import { DATA_PATH_SCRIPT } from './script-words.ts';
+import { DATA_PATH_SCRIPT } from './script-dialect.ts';
 
 export const hermesDataPath: Protocol<
   ReplicaState<undefined>,

@@ -6,7 +6,7 @@
  */
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
-import { respond, retire } from './answers.ts';
+import { respond, retire } from './responses.ts';
 import { remove, withdraw } from './queue.ts';
 import { type Core, type Request, touch } from './state.ts';
 

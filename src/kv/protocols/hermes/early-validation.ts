@@ -4,7 +4,7 @@
  * must not expose one before its coordinator knows the outcome (R-8.3).
  */
 import type { NodeId } from '../../../base/operation.ts';
-import { emitEvent } from './answers.ts';
+import { emitEvent } from './responses.ts';
 import { popcount } from './coordinator.ts';
 import {
   type Core,

@@ -1,7 +1,7 @@
 /** How a follower handles INV and VAL messages (§3.2 of the paper). */
 import type { NodeRef } from '../../../base/operation.ts';
 import { failure } from '../results.ts';
-import { respond, emitEvent } from './answers.ts';
+import { respond, emitEvent } from './responses.ts';
 import { countAck, finishUpdate, cancelRetransmission } from './coordinator.ts';
 import { usesEarlyValidation, recordWitness } from './early-validation.ts';
 import type { Inv, Val } from './messages.ts';

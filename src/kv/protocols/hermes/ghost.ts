@@ -5,11 +5,11 @@
  * Violations that are evident from a single event are stored in `broken` and reported by `invariants.ts`.
  */
 import type { Bytes, Key, NodeId, NodeRef } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/within.ts';
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import { plainGhost } from '../ghosts.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import type { View } from '../membership.ts';
-import type { ReplyDetail } from './answers.ts';
+import type { ReplyDetail } from './responses.ts';
 import {
   type MembershipGhost,
   recordViolation,

@@ -18,7 +18,7 @@ import type { HermesGhost } from './ghost.ts';
 import { type HermesMessage, formatMessage } from './messages.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
 import { HERMES_MODELS } from './models.ts';
-import { HERMES_SCRIPT } from './script-words.ts';
+import { HERMES_SCRIPT } from './script-dialect.ts';
 import { type ReplicaState, HERMES_DATA } from './replica.ts';
 
 export const hermes: Protocol<

@@ -2,7 +2,7 @@
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 import { failure } from '../results.ts';
-import { respond } from './answers.ts';
+import { respond } from './responses.ts';
 import { restartUpdate } from './coordinator.ts';
 import { type Core, type InstalledView, type KeyRecord, setState, touch } from './state.ts';
 import { ZERO } from './timestamp.ts';

@@ -10,7 +10,7 @@ import { type View, includesRef } from '../membership.ts';
 import { type GhostKey, type HermesGhost, isClean, highestView, latestView } from './ghost.ts';
 import { grantName, refName } from './membership-ghost.ts';
 import type { HermesMessage, Inv } from './messages.ts';
-import { formatValue } from '../script/operation-words.ts';
+import { formatValue } from '../script/operation-syntax.ts';
 import { type Core, type KeyRecord, isOperational, stateName } from './state.ts';
 import { type Ts, ZERO, compareTs, printTs } from './timestamp.ts';
 

@@ -3,8 +3,8 @@
  * sender is identified by the link rather than by a field.
  */
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
-import type { TransferChunk } from '../copying.ts';
-import { formatValue } from '../script/operation-words.ts';
+import type { TransferChunk } from '../state-transfer.ts';
+import { formatValue } from '../script/operation-syntax.ts';
 import { type Ts, printTs } from './timestamp.ts';
 
 interface KeyMessageHeader {

@@ -1,6 +1,6 @@
 /** The per-key request queues, with their ordering, limits and write coalescing. */
 import { failure } from '../results.ts';
-import { respond } from './answers.ts';
+import { respond } from './responses.ts';
 import { type Core, type KeyRecord, type Request, type KeyWaiters, getWaiters } from './state.ts';
 
 /**

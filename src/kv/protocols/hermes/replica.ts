@@ -1,7 +1,7 @@
 /** Adapts the Hermes data path to the generic replica. */
 import type { DataRules, Replica } from '../replica.ts';
 import { onRequest } from './admission.ts';
-import { emitEvent } from './answers.ts';
+import { emitEvent } from './responses.ts';
 import { newCore, onMessage, onTimer } from './core.ts';
 import { onGone } from './deadlines.ts';
 import { type HermesGhost, hermesGhost } from './ghost.ts';

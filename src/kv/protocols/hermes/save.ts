@@ -15,7 +15,7 @@ import {
   nullable,
   oneOf,
   struct,
-} from '../../codec/forms.ts';
+} from '../../codec/codecs.ts';
 import type { Config } from '../machine.ts';
 import { COMMAND, RESULT, VALUE } from '../message-codec.ts';
 import { REF, VIEW } from '../view-codec.ts';

@@ -5,7 +5,7 @@
 import { admit } from './admission.ts';
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
-import { respond, respondToRead, emitEvent, unavailableError, retire } from './answers.ts';
+import { respond, respondToRead, emitEvent, unavailableError, retire } from './responses.ts';
 import { replay } from './coordinator.ts';
 import { dropIfEmpty, enqueueFirst, hasWaiters, remove, takeReads, takeUpdate } from './queue.ts';
 import {

@@ -6,7 +6,7 @@
  */
 import type { Random } from '../../../base/random.ts';
 import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
-import type { TransferProgress } from '../copying.ts';
+import type { TransferProgress } from '../state-transfer.ts';
 import type { DataPath } from '../in-view.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { View } from '../membership.ts';

@@ -8,8 +8,8 @@
  * acknowledgement.
  */
 import type { NodeRef } from '../../../base/operation.ts';
-import { advanceTransfer, nextChunk } from '../copying.ts';
-import { emitEvent } from './answers.ts';
+import { advanceTransfer, nextChunk } from '../state-transfer.ts';
+import { emitEvent } from './responses.ts';
 import type { Chunk, ChunkItem, ChunkRequest } from './messages.ts';
 import {
   type Core,

@@ -8,12 +8,12 @@ import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, pendingAcceptors } from '../paxos/proposer.ts';
 import type { AcceptorRecord } from './codec.ts';
-import { shouldDeferPromise } from './hopeless.ts';
+import { shouldDeferPromise } from './dead-views.ts';
 import { forgetGrants, refKey, stopLease } from './lease.ts';
 import type { Accept, Hold, MembershipMessage, Nack, Prepare } from './messages.ts';
-import { validateView } from './sanity.ts';
+import { validateView } from './validate-view.ts';
 import { type MembershipState, type MembershipStep, hasBug } from './state.ts';
-import { desiredView } from './wanted-view.ts';
+import { desiredView } from './desired-view.ts';
 
 export const HOLD_TIMER = 'membership hold';
 

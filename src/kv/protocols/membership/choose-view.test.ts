@@ -5,9 +5,9 @@ import { type View, firstView, printView } from '../membership.ts';
 import { nextView } from '../next-view.ts';
 import { type ChooseInput, chooseView, trackNonMembers } from './choose-view.ts';
 import { recordHeartbeat, newDetector } from './detector.ts';
-import { ref } from './lone-node.case.ts';
+import { ref } from './isolated-node.case.ts';
 import type { Heartbeat } from './messages.ts';
-import { validateView } from './sanity.ts';
+import { validateView } from './validate-view.ts';
 
 interface Situation {
   readonly chosen: View;

@@ -1,6 +1,6 @@
 /** The binary format of the membership messages and of its log record. */
 import { readWhole } from '../../codec/compound.ts';
-import { BOOL, type Codec, UINT, list, nullable, oneOf, struct } from '../../codec/forms.ts';
+import { BOOL, type Codec, UINT, list, nullable, oneOf, struct } from '../../codec/codecs.ts';
 import { MAX_NODES } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';

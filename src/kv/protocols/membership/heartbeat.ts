@@ -5,11 +5,11 @@ import type { Acceptor } from '../paxos/acceptor.ts';
 import { backOff, knownIds, sendTo, propose, sendProposal } from './agreement.ts';
 import { trackNonMembers } from './choose-view.ts';
 import { discountPause, recordHeartbeat, liveIds, isAlive } from './detector.ts';
-import { shouldAbandon } from './hopeless.ts';
+import { shouldAbandon } from './dead-views.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
 import { type MembershipStep, hasBug } from './state.ts';
-import { buildChooseInput, desiredView } from './wanted-view.ts';
+import { buildChooseInput, desiredView } from './desired-view.ts';
 
 export const HEARTBEAT_TIMER = 'membership heartbeat';
 

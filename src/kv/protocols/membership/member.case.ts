@@ -3,7 +3,7 @@ import { firstView, type View } from '../membership.ts';
 import { nextView } from '../next-view.ts';
 import type { Ballot } from '../paxos/ballot.ts';
 import type { AcceptorRecord } from './codec.ts';
-import { IsolatedNode, ref } from './lone-node.case.ts';
+import { IsolatedNode, ref } from './isolated-node.case.ts';
 import type { Accept } from './messages.ts';
 
 export const one = firstView([0, 1, 2]);

@@ -1,4 +1,4 @@
-import { TIMING, IsolatedNode, receivers, ref } from './lone-node.case.ts';
+import { TIMING, IsolatedNode, receivers, ref } from './isolated-node.case.ts';
 import { describe, expect, test } from 'vitest';
 import { nextView } from '../next-view.ts';
 import { HOLD_TIMER } from './agreement.ts';

@@ -32,7 +32,7 @@ import { isAlive, newDetector } from './detector.ts';
 import { HEARTBEAT_TIMER, sendHeartbeats, onHeartbeat, onHeartbeatAck } from './heartbeat.ts';
 import { holdUs, newLease } from './lease.ts';
 import type { MembershipMessage } from './messages.ts';
-import { settleAdminCommands, onAdminCommand } from './orders.ts';
+import { settleAdminCommands, onAdminCommand } from './admin-commands.ts';
 import { loadMembership, saveMembership } from './save.ts';
 import type { MembershipCommand, MembershipState, MembershipStep } from './state.ts';
 

@@ -14,7 +14,7 @@ import {
   optional,
   set,
   struct,
-} from '../../codec/forms.ts';
+} from '../../codec/codecs.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { Config } from '../machine.ts';
 import type { View } from '../membership.ts';

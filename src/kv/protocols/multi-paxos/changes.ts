@@ -1,5 +1,5 @@
 /** Reconfiguration in Multi-Paxos (PX-10). */
-import { Reconfiguration } from '../rsm/changes.ts';
+import { Reconfiguration } from '../rsm/reconfiguration.ts';
 import { isVoter } from '../rsm/members.ts';
 import { addPeer, newPeer } from '../rsm/replication.ts';
 import { stepDown } from './acceptor.ts';

@@ -1,5 +1,5 @@
 /** The persistent log of accepted values, and the application of chosen ones (PX-5, PX-7, PX-10, PX-11). */
-import { UINT, struct } from '../../codec/forms.ts';
+import { UINT, struct } from '../../codec/codecs.ts';
 import {
   type LogEntry,
   type EntryIdentifier,

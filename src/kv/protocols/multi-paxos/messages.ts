@@ -1,5 +1,5 @@
 /** The messages and log records of Multi-Paxos, with their text and binary formats. */
-import { type Codec, UINT, list, nullable } from '../../codec/forms.ts';
+import { type Codec, UINT, list, nullable } from '../../codec/codecs.ts';
 import { messageCodec, recordCodec } from '../message-codec.ts';
 import {
   type ClientMessage,

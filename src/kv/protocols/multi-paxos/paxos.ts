@@ -1,10 +1,10 @@
 /** Multi-Paxos: a leader orders updates into slots, and quorum reads bypass the leader. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
-import type { MemberCommand } from '../rsm/changes.ts';
+import type { MemberCommand } from '../rsm/reconfiguration.ts';
 import { formatEntry } from '../rsm/entry-codec.ts';
 import type { LogGhost } from '../rsm/invariants.ts';
-import { modelWithLeader } from '../rsm/led-model.ts';
+import { modelWithLeader } from '../rsm/leader-model.ts';
 import { type LogEntry, annotateCommit } from '../rsm/log.ts';
 import {
   COMPACT,

@@ -4,7 +4,7 @@
  * The incarnation prevents a restarted proposer, which has forgotten its rounds, from using one ballot for two values
  * (bug M39).
  */
-import { UINT, struct } from '../../codec/forms.ts';
+import { UINT, struct } from '../../codec/codecs.ts';
 import type { NodeId } from '../../../base/operation.ts';
 
 export interface Ballot {

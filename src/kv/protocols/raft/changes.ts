@@ -1,10 +1,10 @@
 /** Membership changes and leadership transfer (RF-18 to RF-21). */
 import type { NodeId } from '../../../base/operation.ts';
-import { Reconfiguration, onChangeCompleted } from '../rsm/changes.ts';
+import { Reconfiguration, onChangeCompleted } from '../rsm/reconfiguration.ts';
 import { lastIndex } from '../rsm/log.ts';
 import { type Members, allMembers, sortedUnique, isMember, isVoter } from '../rsm/members.ts';
 import { addPeer, newPeer } from '../rsm/replication.ts';
-import { sendHeartbeat, propose } from './leading.ts';
+import { sendHeartbeat, propose } from './leader.ts';
 import { becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
 

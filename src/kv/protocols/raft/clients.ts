@@ -3,7 +3,7 @@ import { ClientHandler, sendReadIndex } from '../rsm/clients.ts';
 import { proposeWrites } from '../rsm/member-log.ts';
 import { quorumValue } from '../rsm/members.ts';
 import { releaseConfirmedReads } from '../rsm/replication.ts';
-import { broadcastHeartbeat, propose } from './leading.ts';
+import { broadcastHeartbeat, propose } from './leader.ts';
 import type { RaftState } from './state.ts';
 
 export const CLIENTS = new ClientHandler<RaftState>({

@@ -1,10 +1,10 @@
 /** Leader election, including pre-vote (RF-3 to RF-8, RF-18). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { becomeLeader } from './leading.ts';
+import { becomeLeader } from './leader.ts';
 import { type LogPosition, lastIndex, positionAt } from '../rsm/log.ts';
 import { membersAt } from '../rsm/member-log.ts';
 import { isMajority, isMember, isVoter, otherMembers } from '../rsm/members.ts';
-import { notifyRemoved } from '../rsm/changes.ts';
+import { notifyRemoved } from '../rsm/reconfiguration.ts';
 import type { TimeoutNow, RequestVote, RequestVoteResponse } from './messages.ts';
 import { resetElectionTimer, enterTerm, persistVote } from './role.ts';
 import type { RaftState } from './state.ts';

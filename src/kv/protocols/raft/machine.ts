@@ -16,13 +16,13 @@ import {
   onRequestVote,
   onVoteResponse,
 } from './election.ts';
-import { onAppendEntries, onSnapshotChunk } from './following.ts';
+import { onAppendEntries, onSnapshotChunk } from './follower.ts';
 import {
   advanceCommit,
   onAppendEntriesResponse,
   onHeartbeat,
   onSnapshotChunkAck,
-} from './leading.ts';
+} from './leader.ts';
 import { decodeSnapshot } from './log.ts';
 import type { RaftMessage, RaftRecord } from './messages.ts';
 import { ELECTION, HEARTBEAT, resetElectionTimer } from './role.ts';

@@ -1,6 +1,6 @@
 /** The messages and log records of Raft, with their text and binary formats. */
 import { readMaybe, writeMaybe } from '../../codec/compound.ts';
-import { BOOL, type Codec, UINT, list } from '../../codec/forms.ts';
+import { BOOL, type Codec, UINT, list } from '../../codec/codecs.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import { messageCodec, recordCodec } from '../message-codec.ts';
 import {

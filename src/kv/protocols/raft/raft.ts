@@ -1,10 +1,10 @@
 /** Raft: a leader orders all updates, and any node accepts requests. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
-import { type MemberCommand, MEMBER_HELP, parseMemberCommand } from '../rsm/changes.ts';
+import { type MemberCommand, MEMBER_HELP, parseMemberCommand } from '../rsm/reconfiguration.ts';
 import { formatEntry } from '../rsm/entry-codec.ts';
 import type { LogGhost } from '../rsm/invariants.ts';
-import { modelWithLeader } from '../rsm/led-model.ts';
+import { modelWithLeader } from '../rsm/leader-model.ts';
 import {
   COMPACT,
   CONFIRMED_READS,

@@ -1,8 +1,8 @@
 /** The messages with which nodes forward client requests to the leader, with their text and binary formats. */
-import { BOOL, type Codec, UINT, list, oneOf } from '../../codec/forms.ts';
+import { BOOL, type Codec, UINT, list, oneOf } from '../../codec/codecs.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { Command, NodeId } from '../../../base/operation.ts';
-import { formatValue } from '../script/operation-words.ts';
+import { formatValue } from '../script/operation-syntax.ts';
 import { type ChangeRequestId, IDS } from './members.ts';
 import { type Write, WRITE } from './store.ts';
 

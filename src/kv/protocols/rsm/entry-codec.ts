@@ -1,5 +1,5 @@
 /** The log entries and records that log-based protocols share, with their text and binary formats. */
-import { type Codec, UINT } from '../../codec/forms.ts';
+import { type Codec, UINT } from '../../codec/codecs.ts';
 import { BYTES } from '../message-codec.ts';
 import { formatCommand } from './client-messages.ts';
 import type { EntryRecord, LogEntry, LogPosition } from './log.ts';

@@ -5,7 +5,7 @@
 import type { NodeId } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import { DONE, failure } from '../results.ts';
-import type { Annotation } from '../told.ts';
+import type { Annotation } from '../annotation.ts';
 import { type ClientFacingState, completeWrite } from './clients.ts';
 import type { Members } from './members.ts';
 import { type Store, type Write, applyWrite, isApplied, isSameWrite } from './store.ts';

@@ -8,7 +8,7 @@ import {
   type MemberCommand,
   unavailableError,
   servingState,
-} from './changes.ts';
+} from './reconfiguration.ts';
 import type {
   ClientMessage,
   Forward,

@@ -2,7 +2,7 @@
  * The configuration of a replicated log, which is stored in the log itself. A quorum is a majority of the voters and,
  * under joint consensus, also a majority of the new voters.
  */
-import { type Codec, UINT, list, nullable, struct } from '../../codec/forms.ts';
+import { type Codec, UINT, list, nullable, struct } from '../../codec/codecs.ts';
 import { MAX_NODES, nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import type { Config } from '../machine.ts';

@@ -1,10 +1,10 @@
 /** The `Protocol` properties that all log-based protocols share. */
 import { type Mode, LINEARIZABLE } from '../../../base/mode.ts';
 import type { Protocol } from '../protocol.ts';
-import { MEMBER_HELP, parseMemberCommand } from './changes.ts';
+import { MEMBER_HELP, parseMemberCommand } from './reconfiguration.ts';
 import { LOG_EXPLANATIONS } from './invariants.ts';
 import { type LogEntry, type ReplicatedLog, COMPACT_AFTER, annotateCommit } from './log.ts';
-import { formatValue } from '../script/operation-words.ts';
+import { formatValue } from '../script/operation-syntax.ts';
 
 export const LOG_PROTOCOL = {
   operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],

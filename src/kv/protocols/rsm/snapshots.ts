@@ -2,7 +2,7 @@
 import { concatBytes, copyBytes } from '../../../base/memory.ts';
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { readWhole } from '../../codec/compound.ts';
-import { type Codec, UINT, struct } from '../../codec/forms.ts';
+import { type Codec, UINT, struct } from '../../codec/codecs.ts';
 import { BYTES } from '../message-codec.ts';
 import {
   type EntryRecord,

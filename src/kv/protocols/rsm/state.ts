@@ -1,5 +1,5 @@
 /** The state that every log-based protocol has. */
-import type { ReconfigurableState } from './changes.ts';
+import type { ReconfigurableState } from './reconfiguration.ts';
 import { type StepContext, newPendingRequests } from './clients.ts';
 import { initialMembers } from './members.ts';
 import type { Rounds } from './replication.ts';

@@ -5,7 +5,7 @@
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import { readCommand, writeCommand } from '../../codec/command-codec.ts';
-import { type Codec, LATIN1, UINT, list, map, struct } from '../../codec/forms.ts';
+import { type Codec, LATIN1, UINT, list, map, struct } from '../../codec/codecs.ts';
 import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { evaluate } from '../evaluate.ts';
 import type { ByteMachine, Config } from '../machine.ts';

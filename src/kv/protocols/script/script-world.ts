@@ -8,7 +8,7 @@ import { Disk } from '../disk.ts';
 import { sameBytes } from '../../../base/memory.ts';
 import type { Config, Effects, Input, ProtocolEvent } from '../machine.ts';
 import { type Protocol, scaledTiming } from '../protocol.ts';
-import { formatResult } from './operation-words.ts';
+import { formatResult } from './operation-syntax.ts';
 
 /** A message in flight. */
 export interface InFlightMessage {

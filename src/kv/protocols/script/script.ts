@@ -31,7 +31,7 @@
  */
 import { nodeId, nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
-import { parseMicros, parseCommand } from './operation-words.ts';
+import { parseMicros, parseCommand } from './operation-syntax.ts';
 import {
   type InFlightMessage,
   type Node,

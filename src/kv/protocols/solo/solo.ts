@@ -3,7 +3,7 @@
  * requests to it. It never discards its deduplication records, so it is unsuitable for long runs.
  */
 import { readWhole } from '../../codec/compound.ts';
-import { LATIN1, UINT, struct } from '../../codec/forms.ts';
+import { LATIN1, UINT, struct } from '../../codec/codecs.ts';
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import type { Bytes, Command, Key, Result } from '../../../base/operation.ts';
 import { evaluate } from '../evaluate.ts';
@@ -11,7 +11,7 @@ import type { Config, Effects } from '../machine.ts';
 import { COMMAND, RESULT, VALUE, messageCodec } from '../message-codec.ts';
 import type { Protocol } from '../protocol.ts';
 import { loadPlain, savePlain } from '../saved-state.ts';
-import { formatResult, formatValue } from '../script/operation-words.ts';
+import { formatResult, formatValue } from '../script/operation-syntax.ts';
 
 /** A forwarded request, identified by its `id` and the sender's incarnation (`life`). */
 interface ForwardedRequest {

@@ -1,9 +1,9 @@
 /** Reconfiguration in ZAB (ZB-17). A non-voting follower is an observer and needs no configuration entry. */
 import type { Members } from '../rsm/members.ts';
 import { isVoter } from '../rsm/members.ts';
-import { Reconfiguration } from '../rsm/changes.ts';
-import { propose } from './leading.ts';
-import { startElection } from './looking.ts';
+import { Reconfiguration } from '../rsm/reconfiguration.ts';
+import { propose } from './leader.ts';
+import { startElection } from './election.ts';
 import type { ZabState } from './state.ts';
 
 export const RECONFIGURATION = new Reconfiguration<ZabState>({

@@ -1,5 +1,5 @@
 /** Applies a node's history and compacts it into snapshots (ZB-13). */
-import { struct } from '../../codec/forms.ts';
+import { struct } from '../../codec/codecs.ts';
 import { type LogPosition, applyUpTo, adoptSnapshot } from '../rsm/log.ts';
 import { compact, recomputeMembers, membersAt } from '../rsm/member-log.ts';
 import { MEMBERS } from '../rsm/members.ts';

@@ -15,7 +15,7 @@ import {
   onSnapshotChunk,
   onPropose,
   waitForLeader,
-} from './following.ts';
+} from './follower.ts';
 import {
   advanceCommit,
   beginSynchronising,
@@ -27,14 +27,14 @@ import {
   onFollow,
   onSnapshotChunkAck,
   onReady,
-} from './leading.ts';
+} from './leader.ts';
 import {
   HEARTBEAT,
   hasAgreed,
   startElection,
   onNotification,
   onProspectiveFollower,
-} from './looking.ts';
+} from './election.ts';
 import { BASE_MEMBERS } from './log.ts';
 import type { ZabMessage, ZabRecord } from './messages.ts';
 import { type ZabState, newState } from './state.ts';

@@ -1,6 +1,6 @@
 /** The messages and log records of ZAB, with their text and binary formats. */
 import type { Writer } from '../../../base/bytes.ts';
-import { BOOL, type Codec, UINT, list, struct } from '../../codec/forms.ts';
+import { BOOL, type Codec, UINT, list, struct } from '../../codec/codecs.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import { messageCodec, recordCodec } from '../message-codec.ts';

@@ -1,10 +1,10 @@
 /** ZAB, the atomic broadcast protocol of ZooKeeper. */
 import { nodeName } from '../../../base/node-name.ts';
 import type { Protocol } from '../protocol.ts';
-import type { MemberCommand } from '../rsm/changes.ts';
+import type { MemberCommand } from '../rsm/reconfiguration.ts';
 import { formatEntry } from '../rsm/entry-codec.ts';
 import type { LogGhost } from '../rsm/invariants.ts';
-import { modelWithLeader } from '../rsm/led-model.ts';
+import { modelWithLeader } from '../rsm/leader-model.ts';
 import {
   COMPACT,
   CONFIRMED_READS,
@@ -16,7 +16,7 @@ import {
 } from '../rsm/protocol.ts';
 import { ZAB_BUGS } from './bugs.ts';
 import { zabMachine } from './machine.ts';
-import { HEARTBEAT } from './looking.ts';
+import { HEARTBEAT } from './election.ts';
 import {
   type ZabMessage,
   type ZabRecord,

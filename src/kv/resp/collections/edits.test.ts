@@ -6,7 +6,7 @@ import type { Bytes } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
 import { MAX_FRAME_BYTES } from '../../../harness/wire/frames.ts';
 import { interpret } from '../resp-interpret.ts';
-import { FastPathReader } from '../resp-plain.ts';
+import { FastPathReader } from '../resp-fast-path.ts';
 import { encodeRequest, MAX_BULK_BYTES } from '../../../harness/wire/resp.ts';
 import { applyEdits, packEdit, splitReplies } from './edits.ts';
 

@@ -1,7 +1,7 @@
 /** The Check view. A dropped, pasted or selected history is checked in a worker and shown as a report. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { count } from '../../../base/figures.ts';
-import type { DroppedFile } from '../given.ts';
+import { count } from '../../../base/format.ts';
+import type { DroppedFile } from '../dropped-file.ts';
 import { EXAMPLES } from './examples.ts';
 import { type Check, type CheckState, useCheck } from './use-check.ts';
 

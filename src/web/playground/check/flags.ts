@@ -3,7 +3,7 @@ import { didYouMean } from '../../../base/nearest.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { parseColumnMap } from '../../../history/formats/fields.ts';
 import { type CheckFlags, toCheckJob } from '../../../report/check-flags.ts';
-import type { CheckJob } from '../../../checkers/analyze/checked.ts';
+import type { CheckJob } from '../../../checkers/analyze/check-types.ts';
 
 const CHOICES: Readonly<Record<string, readonly string[]>> = {
   algorithm: ['auto', 'zones', 'frontier', 'wgl', 'linear', 'competition'],

@@ -1,8 +1,8 @@
 /** The state of a check, as the view shows it. */
 import { useRef, useState } from 'preact/hooks';
-import { duration } from '../../../base/figures.ts';
+import { duration } from '../../../base/format.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
-import type { CheckRequest, VerdictSummary } from './judge-file.ts';
+import type { CheckRequest, VerdictSummary } from './check-file.ts';
 import type { WorkerMessage } from './worker.ts';
 
 export type CheckState =

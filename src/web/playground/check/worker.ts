@@ -1,7 +1,7 @@
 /** A message from the checker's worker, which runs the page's own script without a document. */
 import { UserError } from '../../../base/user-error.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
-import { type CheckRequest, type VerdictSummary, checkFile } from './judge-file.ts';
+import { type CheckRequest, type VerdictSummary, checkFile } from './check-file.ts';
 
 export type WorkerMessage =
   | { readonly type: 'progress'; readonly progress: CheckProgress }

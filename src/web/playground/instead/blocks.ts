@@ -7,7 +7,7 @@ import {
   EMPTY,
   type BlockConsumer,
   createFeeder,
-} from '../../../history/feeding.ts';
+} from '../../../history/block-feeder.ts';
 
 const BLOCK = 1 << 20;
 const opened = new Map<string, Blob>();

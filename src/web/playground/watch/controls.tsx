@@ -1,5 +1,5 @@
 /** The playback controls: play, pause, step, speed and position. */
-import type { Play } from './use-play.ts';
+import type { Play } from './use-playback.ts';
 
 export function Controls({ play }: { readonly play: Play }) {
   const { stage, at, playing, speed } = play;

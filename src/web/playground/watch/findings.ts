@@ -3,7 +3,7 @@
  */
 import { FINDINGS } from '../../../kv/protocols/hermes/findings.ts';
 import { runNamedTrace } from '../../../kv/replay/named-trace.ts';
-import { sceneOfTrace } from '../../../kv/replay/told-trace.ts';
+import { sceneOfTrace } from '../../../kv/replay/trace-scene.ts';
 import { formatScene } from '../../../kv/scene/scene.ts';
 import { playScene } from '../../../kv/scene/play-scene.ts';
 import type { Story } from './stories.ts';

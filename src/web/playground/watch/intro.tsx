@@ -1,9 +1,9 @@
 /** Introduces the current scene to a newcomer and offers other stories. */
-import { plural } from '../../../base/figures.ts';
+import { plural } from '../../../base/format.ts';
 import { formatScene, parseScene } from '../../../kv/scene/scene.ts';
 import { FINDING_STORIES } from './findings.ts';
 import { STORIES, type Story } from './stories.ts';
-import type { Play } from './use-play.ts';
+import type { Play } from './use-playback.ts';
 
 export function Intro({ play }: { readonly play: Play }) {
   const { scene } = play.stage;

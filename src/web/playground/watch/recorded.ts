@@ -1,12 +1,12 @@
 /** Converts recordings to scenes: Maelstrom journals (`messages.jsonl`) and replica traces (`trace.jsonl`). */
 import type { ShownEvent, TraceEvent } from '../../../base/trace-event.ts';
-import { trackMessages, toTraceEvents } from '../../../maelstrom/explain/matter.ts';
+import { trackMessages, toTraceEvents } from '../../../maelstrom/explain/relevant-messages.ts';
 import { parseJson } from '../../../harness/wire/node-protocol/json.ts';
 import type { JournalEvent } from '../../../maelstrom/network/journal.ts';
 import { PROTOCOL_NAMES } from '../../../kv/protocols/protocols.ts';
 import { parseTraceLine } from '../../../kv/trace/parse-trace.ts';
 import { type Scene, type RecordedTrace, recordedScene } from '../../../kv/scene/scene.ts';
-import type { DroppedFile } from '../given.ts';
+import type { DroppedFile } from '../dropped-file.ts';
 
 /** The limits on the bytes read from a file and on the events played. */
 const MAX_BYTES = 32e6;

@@ -1,10 +1,10 @@
 /** Draws the nodes, the links between them, and the messages, which are animated at the display's frame rate. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { truncate } from '../../../base/cut.ts';
+import { truncate } from '../../../base/truncate.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Flight, Frame, NodeView } from '../../../kv/scene/frames.ts';
-import { type Layout, type Point, messagePosition, layOutNodes } from './places.ts';
-import type { Play } from './use-play.ts';
+import { type Layout, type Point, messagePosition, layOutNodes } from './layout.ts';
+import type { Play } from './use-playback.ts';
 
 /** The selected node or message, if any. */
 export type SceneSelection = { readonly node: NodeName } | { readonly message: string } | undefined;

@@ -1,7 +1,7 @@
 /** Lists the most recent steps and highlights those involved in the violation. */
-import { describeStep } from '../../../kv/scene/event-words.ts';
+import { describeStep } from '../../../kv/scene/describe-event.ts';
 import type { Frame } from '../../../kv/scene/frames.ts';
-import type { Play } from './use-play.ts';
+import type { Play } from './use-playback.ts';
 
 /** The number of recent steps that are listed. */
 const RECENT_STEPS = 11;

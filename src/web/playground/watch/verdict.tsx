@@ -1,9 +1,9 @@
 /** Shows the verdict on the responses so far. */
 import { useEffect, useState } from 'preact/hooks';
-import { capitalize } from '../../../base/figures.ts';
+import { capitalize } from '../../../base/format.ts';
 import { packScene } from '../../../kv/scene/scene-link.ts';
 import { formatScene } from '../../../kv/scene/scene.ts';
-import type { Play } from './use-play.ts';
+import type { Play } from './use-playback.ts';
 
 export function Verdict({ play }: { readonly play: Play }) {
   const { stage, at } = play;

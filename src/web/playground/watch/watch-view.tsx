@@ -7,13 +7,13 @@ import { UserError } from '../../../base/user-error.ts';
 import { formatScene, parseScene, type Scene } from '../../../kv/scene/scene.ts';
 import { packScene } from '../../../kv/scene/scene-link.ts';
 import { Controls } from './controls.tsx';
-import { SelectionPanel } from './chosen-panel.tsx';
+import { SelectionPanel } from './selection-panel.tsx';
 import { type SceneSelection, SceneDrawing } from './scene-drawing.tsx';
 import { Intro } from './intro.tsx';
 import { Setup } from './setup.tsx';
 import { StepList } from './step-list.tsx';
 import { STORIES } from './stories.ts';
-import { usePlayback } from './use-play.ts';
+import { usePlayback } from './use-playback.ts';
 import { Verdict } from './verdict.tsx';
 
 interface WatchProps {

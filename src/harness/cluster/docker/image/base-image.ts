@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { UserError } from '../../../../base/user-error.ts';
 import { type Engine, getStderr } from '../engine.ts';
-import { toEngineError } from '../engine-trouble.ts';
+import { toEngineError } from '../engine-errors.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { BASE_STAGE, DOCKERFILE, NODE_IMAGE } from './dockerfile.ts';
 import { machineRoot } from './machine-root.ts';

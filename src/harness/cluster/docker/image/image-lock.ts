@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { makeDirectory } from '../../../../history/make-folder.ts';
+import { makeDirectory } from '../../../../history/make-directory.ts';
 
 const POLL_INTERVAL_MS = 100;
 /** An older lock is ignored. This is safe, because two processes that build the same image merely duplicate work. */

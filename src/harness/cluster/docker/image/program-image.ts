@@ -4,7 +4,7 @@
  */
 import { UserError } from '../../../../base/user-error.ts';
 import { type Engine, engineVersion, getStderr } from '../engine.ts';
-import { toEngineError } from '../engine-trouble.ts';
+import { toEngineError } from '../engine-errors.ts';
 import { INSIDE } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { baseTag, ensureBase, hasImage } from './base-image.ts';

@@ -5,7 +5,7 @@ import {
   probeDisconnect,
   probeNetem,
   probeRate,
-} from '../../netns/shaping-abilities.ts';
+} from '../../netns/shaping-probes.ts';
 import type { Site } from '../../netns/site.ts';
 import { runTool } from '../../netns/tool.ts';
 

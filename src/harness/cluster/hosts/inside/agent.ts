@@ -8,13 +8,13 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createHandler, Rpc } from '../../control/rpc.ts';
 import { freePorts } from '../../testbed/ports.ts';
-import { removeNode } from '../../netns/lay-network.ts';
+import { removeNode } from '../../netns/create-network.ts';
 import { runTool } from '../../netns/tool.ts';
 import { forward } from '../../proxy/forward.ts';
 import { makeTraversable, removeTree } from '../../state/data-directory.ts';
 import { readLabel, writeLabel } from '../label.ts';
 import type { AgentCalls, InboundLabel } from './agent-calls.ts';
-import { setUpHostNetwork, releaseAddresses } from './lay-part.ts';
+import { setUpHostNetwork, releaseAddresses } from './host-network.ts';
 import { Programs } from './programs.ts';
 
 /** After this many ticks without a call, the connection is considered dead. sshd itself may not notice for hours. */

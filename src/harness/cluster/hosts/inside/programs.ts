@@ -3,10 +3,10 @@ import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import type { NodeName } from '../../../../base/operation.ts';
-import { getOrCreate } from '../../../../base/within.ts';
+import { getOrCreate } from '../../../../base/get-or-create.ts';
 import type { Command } from '../../testbed/node-handle.ts';
 import { NodeProcess } from '../../testbed/node-process.ts';
-import { Watchdog } from '../../supervisor/guardian.ts';
+import { Watchdog } from '../../supervisor/watchdog.ts';
 import type { AgentCalls, AgentEvent } from './agent-calls.ts';
 
 const POLL_INTERVAL_MS = 50;

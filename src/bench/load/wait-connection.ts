@@ -1,0 +1,71 @@
+/**
+ * A Redis connection whose writes complete only once the replicas have them. It sends one WAIT per batch of writes, as
+ * a pipelining client would.
+ */
+import type { ConnectionOptions } from './connection.ts';
+import { READ } from './requests.ts';
+import { RespConnection } from './resp-connection.ts';
+
+/** The placeholder in the queue of scheduled times that marks a WAIT. */
+const WAIT_MARKER = Number.NaN;
+const WAIT_TIMEOUT_MS = 1000;
+
+export class WaitConnection extends RespConnection {
+  readonly #copies: number;
+  readonly #wait: Buffer;
+  /** Whether any write has been buffered since the last WAIT. */
+  #written = false;
+  /** The scheduled times of writes that the primary has acknowledged but WAIT has not confirmed. */
+  #unconfirmed: number[] = [];
+
+  constructor(parts: ConnectionOptions, copies: number) {
+    super({ ...parts, depth: 2 * parts.depth }, true);
+    this.#copies = copies;
+    const words = ['WAIT', String(copies), String(WAIT_TIMEOUT_MS)];
+    this.#wait = Buffer.from(
+      `*3\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`,
+    );
+  }
+
+  /** Sends a request. A write's scheduled time is stored as a negative number to distinguish it from a read. */
+  override ask(i: number, due: number): void {
+    const reads = this.requests.kinds[i] === READ;
+    super.ask(i, reads ? due : -1 - due);
+    this.#written ||= !reads;
+  }
+
+  override flush(): void {
+    if (this.#written) {
+      this.#written = false;
+      this.reserve(this.#wait.length);
+      this.put(this.#wait);
+      this.asked(WAIT_MARKER);
+      this.inFlight--; // WAIT is not a client request.
+    }
+    super.flush();
+  }
+
+  protected override told(due: number, error: string | undefined, number: number): void {
+    if (due >= 0) return super.told(due, error, number);
+    if (due < 0 && error !== undefined) return super.told(-1 - due, error, number);
+    this.inFlight++; // A write stays in flight until WAIT confirms it, and WAIT itself was never counted.
+    if (due < 0) return void this.#unconfirmed.push(-1 - due);
+    const unconfirmed = this.#unconfirmed;
+    this.#unconfirmed = [];
+    this.inFlight -= unconfirmed.length;
+    const missing =
+      number < this.#copies ? `only ${number} replicas acknowledged the write in time` : undefined;
+    for (const each of unconfirmed) super.told(each, error ?? missing, number);
+  }
+
+  override *pendingTimes(): Generator<number> {
+    yield* this.#unconfirmed;
+    for (const due of super.pendingTimes()) if (!Number.isNaN(due)) yield due < 0 ? -1 - due : due;
+  }
+
+  protected override reset(): void {
+    super.reset();
+    this.#unconfirmed = [];
+    this.#written = false;
+  }
+}

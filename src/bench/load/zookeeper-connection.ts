@@ -1,0 +1,141 @@
+/** A pipelined ZooKeeper connection that uses getData and setData. */
+import { DueTimes, Connection, type ConnectionOptions } from './connection.ts';
+import { ADD, READ } from './requests.ts';
+
+const CREATE = 1;
+const GET = 4;
+const SET = 5;
+const SYNC = 9;
+const NODE_EXISTS = -110;
+const SESSION_MS = 10_000;
+/** The size of a reply header: length, xid, zxid and error code. */
+const HEADER_BYTES = 20;
+/** The placeholder in the queue of scheduled times that marks a sync. */
+const SYNC_MARKER = Number.NaN;
+
+/** An ACL with the single entry world:anyone, followed by empty create flags. */
+const OPEN_TO_ALL = Buffer.concat([
+  ints(1, 31, 5),
+  Buffer.from('world'),
+  ints(6),
+  Buffer.from('anyone'),
+  ints(0),
+]);
+const CONNECT_REQUEST = Buffer.concat([ints(45, 0, 0, 0, SESSION_MS, 0, 0, 16), Buffer.alloc(17)]);
+
+export class ZooKeeperConnection extends Connection {
+  readonly #sync: boolean;
+  readonly #due: DueTimes;
+  readonly #head = Buffer.alloc(HEADER_BYTES);
+  #headerBytes = 0;
+  /** The remaining bytes of the current message. */
+  #skip = 0;
+  #xid = 0;
+  #onHandshake: (() => void) | undefined;
+
+  constructor(parts: ConnectionOptions, sync: boolean) {
+    super(parts);
+    this.#sync = sync;
+    this.#due = new DueTimes(2 * parts.depth);
+  }
+
+  protected override handshake(done: () => void): void {
+    this.#onHandshake = done;
+    this.reserve(CONNECT_REQUEST.length);
+    this.put(CONNECT_REQUEST);
+    this.flush();
+  }
+
+  ask(i: number, due: number): void {
+    const { kinds, keys } = this.requests;
+    const kind = kinds[i];
+    const key = keys[i] as number;
+    if (kind === READ) {
+      if (this.#sync) {
+        this.#begin(SYNC, key, 0);
+        this.#due.push(SYNC_MARKER);
+      }
+      this.#begin(GET, key, 1);
+      this.out[this.end++] = 0; // Do not set a watch.
+    } else {
+      const { block } = this.values;
+      const size = this.requests.sizes?.[i] ?? this.values.size;
+      const rest = kind === ADD ? OPEN_TO_ALL.length : 4;
+      this.#begin(kind === ADD ? CREATE : SET, key, 4 + size + rest);
+      this.#int(size);
+      const at = this.values.next();
+      this.put(block, at, at + size);
+      if (kind === ADD) this.put(OPEN_TO_ALL);
+      else this.#int(-1); // Match any version.
+    }
+    this.#due.push(due);
+    this.inFlight++;
+  }
+
+  /** Writes the length, xid, type and path of a request that has `more` bytes after the path. */
+  #begin(type: number, key: number, more: number): void {
+    const { bytes, starts } = this.requests.names;
+    const from = starts[key] as number;
+    const to = starts[key + 1] as number;
+    const length = 4 + 4 + 4 + 1 + to - from + more;
+    this.reserve(4 + length);
+    this.#int(length);
+    this.#int(++this.#xid & 0x7fff_ffff);
+    this.#int(type);
+    this.#int(1 + to - from);
+    this.out[this.end++] = 47; // The path starts with a slash.
+    this.put(bytes, from, to);
+  }
+
+  #int(x: number): void {
+    this.end = this.out.writeInt32BE(x, this.end);
+  }
+
+  protected read(bytes: Buffer, length: number): void {
+    let at = 0;
+    while (at < length) {
+      if (this.#headerBytes < HEADER_BYTES) {
+        const taken = Math.min(HEADER_BYTES - this.#headerBytes, length - at);
+        for (let i = 0; i < taken; i++) this.#head[this.#headerBytes++] = bytes[at++] as number;
+        if (this.#headerBytes < HEADER_BYTES) return;
+        this.#skip = 4 + this.#head.readInt32BE(0) - HEADER_BYTES;
+      } else {
+        const skipped = Math.min(this.#skip, length - at);
+        at += skipped;
+        this.#skip -= skipped;
+      }
+      if (this.#skip === 0) this.#message();
+    }
+  }
+
+  #message(): void {
+    this.#headerBytes = 0;
+    const onHandshake = this.#onHandshake;
+    if (onHandshake !== undefined) {
+      this.#onHandshake = undefined;
+      onHandshake();
+      return;
+    }
+    const due = this.#due.shift();
+    if (Number.isNaN(due)) return;
+    this.inFlight--;
+    const code = this.#head.readInt32BE(HEADER_BYTES - 4);
+    const ok = code === 0 || code === NODE_EXISTS;
+    this.listener.answered(this, due, ok ? undefined : `ZooKeeper error ${code}`);
+  }
+
+  *pendingTimes(): Generator<number> {
+    for (const due of this.#due.values()) if (!Number.isNaN(due)) yield due;
+  }
+
+  protected reset(): void {
+    this.#due.clear();
+    this.#headerBytes = this.#skip = 0;
+  }
+}
+
+function ints(...values: readonly number[]): Buffer {
+  const bytes = Buffer.alloc(4 * values.length);
+  for (const [i, value] of values.entries()) bytes.writeInt32BE(value, 4 * i);
+  return bytes;
+}

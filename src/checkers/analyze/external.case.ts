@@ -1,0 +1,90 @@
+/** Helpers that check a string as if it were a history file from an external tool. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { UserError } from '../../base/user-error.ts';
+import { parseColumnMap } from '../../history/formats/fields.ts';
+import type { CheckJob } from './check-types.ts';
+import { checkJob } from './check-job.ts';
+
+/** A temporary directory for the test files. */
+export const dir = mkdtempSync(join(tmpdir(), 'hermes-brought-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+type CheckTextOptions = Omit<Partial<CheckJob>, 'map'> & { readonly map?: string };
+
+/** Returns the verdict with its explanation and notes, or the error message if the file is rejected. */
+export async function checkText(
+  text: string | Buffer,
+  asked: CheckTextOptions = {},
+  name = 'history',
+): Promise<string> {
+  const path = join(dir, name);
+  writeFileSync(path, text);
+  const { map, ...rest } = asked;
+  const job = {
+    path,
+    request: {},
+    ...rest,
+    ...(map !== undefined && { map: parseColumnMap(map) }),
+  };
+  try {
+    const { verdict, notes } = await checkJob(job);
+    const why =
+      verdict.valid === false
+        ? verdict.anomalies.map((anomaly) => `${anomaly.type} ${anomaly.why}`)
+        : verdict.valid === true
+          ? []
+          : [verdict.why];
+    return [`${verdict.valid}`, ...why, ...notes].join('\n');
+  } catch (error) {
+    if (error instanceof UserError) return `rejected: ${error.message}`;
+    throw error;
+  }
+}
+
+/** An event as a tuple of process, type, operation and value. */
+export type EventTuple = readonly [number, string, string, number | null];
+
+/** Returns a history in which process 0 writes 1 and then 2, and process 1 then reads `read`. */
+export function events(read: number): readonly EventTuple[] {
+  return [
+    [0, 'invoke', 'write', 1],
+    [0, 'ok', 'write', 1],
+    [0, 'invoke', 'write', 2],
+    [0, 'ok', 'write', 2],
+    [1, 'invoke', 'read', null],
+    [1, 'ok', 'read', read],
+  ];
+}
+
+/** An operation with its invocation and completion in one record. */
+export interface OperationRecord {
+  readonly client: number;
+  readonly op: string;
+  readonly value: number;
+  readonly start: number;
+  readonly end: number;
+}
+
+export function operations(read: number): readonly OperationRecord[] {
+  return [
+    { client: 0, op: 'write', value: 1, start: 1, end: 2 },
+    { client: 0, op: 'write', value: 2, start: 3, end: 4 },
+    { client: 1, op: 'read', value: read, start: 5, end: 6 },
+  ];
+}
+
+/** Formats the objects as JSON Lines. */
+export function rows(all: readonly object[]): string {
+  return all.map((one) => JSON.stringify(one)).join('\n');
+}
+
+/** Asserts for each format that the history is invalid if the read returns 1 and valid if it returns 2. */
+export function testFormats(forms: Readonly<Record<string, (read: number) => string>>): void {
+  test.each(Object.entries(forms))('%s', async (_, form) => {
+    expect(await checkText(form(1))).toMatch(/^false\n.*returned "?1"?\b/);
+    expect(await checkText(form(2))).toMatch(/^true/);
+  });
+}

@@ -1,0 +1,66 @@
+/**
+ * Interprets `--init` for a history. The argument is parsed as JSON, or else in whichever other syntax is consistent
+ * with the history.
+ */
+import type { Value } from '../../base/operation.ts';
+import type { History } from '../../history/event.ts';
+import { EdnMap, ednValue, parseFormAt } from '../../history/formats/edn.ts';
+import { type Initials, keysOf } from '../../history/initial-writes.ts';
+import { converterFor, containsText } from '../../history/normalize/canonical-text.ts';
+import type { CheckJob } from './check-types.ts';
+
+interface InitialValues {
+  /** The initial value of every key. */
+  readonly initial?: Value | undefined;
+  readonly initials?: Initials | undefined;
+}
+
+/**
+ * Resolves the initial values, converting numbers to strings if the history stores them as strings. `headed` marks a
+ * native hermes history, which needs no such conversion.
+ */
+export function resolveInitialValues(
+  job: CheckJob,
+  history: History,
+  headed: boolean,
+): InitialValues & { readonly notes: readonly string[] } {
+  const typed = job.request.initial;
+  const other = parseAlternativeSyntax(typed);
+  const useAlternative =
+    other !== undefined && !containsText(history, typed as string) && hasKeys(history, other);
+  const { initial, initials } = useAlternative ? other : { initial: typed, initials: job.initials };
+  const notes = useAlternative
+    ? [
+        `--init was parsed as ${JSON.stringify(initials ?? initial)} because the history does not contain it as a string`,
+      ]
+    : [];
+  if (headed || (initial ?? initials) === undefined) return { initial, initials, notes };
+  const coerce = converterFor(history);
+  return {
+    initial: initial === undefined ? undefined : coerce(initial),
+    initials:
+      initials && Object.fromEntries(Object.entries(initials).map(([key, x]) => [key, coerce(x)])),
+    notes,
+  };
+}
+
+/**
+ * Parses the alternative syntaxes `x=1,y=2` and `{x: 1}`, and EDN such as `{:x 1}`, `[1 2]`, `:empty` or `nil`. Returns
+ * undefined if none applies.
+ */
+export function parseAlternativeSyntax(text: Value | undefined): InitialValues | undefined {
+  if (typeof text !== 'string' || !/^[[{:]|=|^nil$/.test(text)) return undefined;
+  const edn = text.startsWith('{')
+    ? text.replaceAll("'", '"').replaceAll(/(?<=[\w"])[:=]/g, ' ')
+    : text.replace(/^.+=.+$/, (pairs) => `{${pairs.replaceAll('=', ' ')}}`);
+  const found = parseFormAt(edn);
+  if (found?.isLast !== true) return undefined;
+  const value = ednValue(found.form);
+  if (!(found.form instanceof EdnMap)) return { initial: value };
+  return { initials: Object.fromEntries(value as readonly (readonly Value[])[]) as Initials };
+}
+
+function hasKeys(history: History, { initials }: InitialValues): boolean {
+  const keys = keysOf(history);
+  return initials === undefined || Object.keys(initials).some((name) => keys.has(name));
+}

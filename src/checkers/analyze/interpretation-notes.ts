@@ -1,0 +1,34 @@
+/** Builds the notes that accompany a verdict, and strips the parts of a verdict that are too large to return. */
+import { plural } from '../../base/format.ts';
+import type { Verdict } from '../verdict.ts';
+
+/**
+ * Returns notes on the choices made in interpreting the history. `inferred` means that the nil-read mode was inferred
+ * from the other reads.
+ */
+export function interpretationNotes(
+  split: boolean,
+  nilRead: 'any' | 'unset',
+  nils: number,
+  inferred = false,
+): string[] {
+  const notes: string[] = [];
+  if (split) notes.push('independent: yes (the values are [key value])');
+  const many = nils > 1;
+  if (nilRead === 'any' && nils > 0)
+    notes.push(
+      `nil-read: any (${plural(nils, 'read')} of nil ${many ? 'are' : 'is'} ignored); use --nil-read unset to treat nil as an absent key`,
+    );
+  if (nilRead === 'unset' && inferred && nils > 0)
+    notes.push(
+      `nil-read: unset (${plural(nils, 'read')} without a result ${many ? 'mean' : 'means'} that the key was absent); use --nil-read any to ignore ${many ? 'them' : 'it'}`,
+    );
+  return notes;
+}
+
+/** Removes the linearization or serial order from a verdict, because it is as long as the history. */
+export function withoutOrder(full: Verdict): Verdict {
+  if (full.valid !== true) return full;
+  const { linearization: _, serialOrder: __, ...rest } = full;
+  return rest;
+}

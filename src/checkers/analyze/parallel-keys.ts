@@ -1,0 +1,187 @@
+/**
+ * Checks the keys of one history that need a search, using several threads when that is worthwhile. The calling thread
+ * starts alone, and shares the remaining keys once both the elapsed and the estimated remaining time exceed a
+ * threshold. Keys are checked independently, so the verdict does not depend on the number of threads.
+ */
+import { capitalize } from '../../base/format.ts';
+import { setImmediate } from 'node:timers/promises';
+import type { ColumnarCheck } from '../check-columnar.ts';
+import type { KeyOutcome } from '../check-key-columns.ts';
+import { DEFAULT_BYTES } from '../linearizability/wgl.ts';
+import type { ColumnarKey } from '../split-columns.ts';
+import { keyName } from '../undecided.ts';
+import { checkSharedKey } from './check-shared-key.ts';
+import { type KeyQueue, publishPosition, readPosition, shareKeys, takeBatch } from './key-queue.ts';
+
+/** A message from a helper thread. */
+export type HelperMessage =
+  | {
+      readonly type: 'outcomes';
+      readonly outcomes: readonly { readonly task: number; readonly outcome: KeyOutcome }[];
+    }
+  /** The thread found no more batches. */
+  | { readonly type: 'idle'; readonly thread: number }
+  /** The thread crashed or ran out of memory while checking a key. */
+  | {
+      readonly type: 'lost';
+      readonly thread: number;
+      readonly reason: 'memory' | 'crashed-check';
+      readonly why: string;
+    };
+
+export interface Helpers {
+  /** The maximum number of threads that can be started. */
+  readonly count: number;
+  /** Starts `count` threads, numbered from 1. The last message from each is `idle` or `lost`. */
+  start(share: KeyQueue, count: number, onMessage: (message: HelperMessage) => void): void;
+}
+
+/**
+ * Keys are shared once the elapsed and the estimated remaining time both exceed this many milliseconds. Starting a
+ * thread takes about 50 ms.
+ */
+const SHARE_THRESHOLD_MS = 100;
+
+/** Checks all keys, using zones where they apply and a search otherwise. Returns the number of threads used. */
+export async function checkKeysInParallel(
+  check: ColumnarCheck,
+  helpers?: Helpers,
+  thresholdMs = SHARE_THRESHOLD_MS,
+): Promise<number> {
+  const size = (key: number): number => (check.keys[key] as ColumnarKey).columns.n;
+  const keys = check.checkZonesFirst().sort((x, y) => size(y) - size(x));
+  if (helpers !== undefined && helpers.count > 0)
+    return new ParallelKeyCheck(check, keys, helpers, thresholdMs).run();
+  for (const key of keys) check.record(key, check.search(key));
+  return 1;
+}
+
+class ParallelKeyCheck {
+  readonly #check: ColumnarCheck;
+  /** The keys in descending order of size. Task 0 is the first key that was shared. */
+  readonly #keys: readonly number[];
+  readonly #helpers: Helpers;
+  readonly #thresholdMs: number;
+  readonly #began = performance.now();
+  /**
+   * The number of keys started before sharing, followed by the operation counts of the started and the remaining keys.
+   */
+  #startedKeys = 0;
+  #startedOperations = 0;
+  #remainingOperations: number;
+  #share: KeyQueue | undefined;
+  readonly #missing = new Set<number>();
+  readonly #working = new Set<number>();
+  readonly #allIdle = Promise.withResolvers<void>();
+
+  constructor(
+    check: ColumnarCheck,
+    keys: readonly number[],
+    helpers: Helpers,
+    thresholdMs: number,
+  ) {
+    this.#thresholdMs = thresholdMs;
+    this.#check = check;
+    this.#keys = keys;
+    this.#helpers = helpers;
+    this.#remainingOperations = keys.reduce((sum, key) => sum + this.#key(key).columns.n, 0);
+  }
+
+  async run(): Promise<number> {
+    while (this.#share === undefined && this.#startedKeys < this.#keys.length) {
+      const key = this.#keys[this.#startedKeys++] as number;
+      const { n } = this.#key(key).columns;
+      this.#startedOperations += n;
+      this.#remainingOperations -= n;
+      this.#check.record(
+        key,
+        this.#check.search(key, () => this.#shareRest()),
+      );
+      this.#shareRest();
+    }
+    return this.#share === undefined ? 1 : this.#checkShared(this.#share);
+  }
+
+  /** Shares the remaining keys if that is worthwhile. */
+  #shareRest(): void {
+    const took = performance.now() - this.#began;
+    const left = (took / this.#startedOperations) * this.#remainingOperations;
+    const rest = this.#keys.slice(this.#startedKeys);
+    if (this.#share !== undefined || rest.length === 0) return;
+    if (Math.min(took, left) < this.#thresholdMs) return;
+    const count = Math.min(this.#helpers.count, rest.length);
+    const options = this.#check.optionsFor(rest[0] as number);
+    const bytes = (options.limits.bytes ?? DEFAULT_BYTES) / (count + 1);
+    const share = shareKeys(
+      rest.map((key) => ({ ...this.#key(key), plant: this.#check.optionsFor(key).plant })),
+      this.#check.event,
+      count + 1,
+      {
+        ask: { ...options, limits: { ...options.limits, bytes } },
+        of: this.#check.keys.length,
+        done: this.#check.keys.length - rest.length,
+      },
+    );
+    this.#share = share;
+    for (const task of rest.keys()) this.#missing.add(task);
+    for (let thread = 1; thread <= count; thread++) this.#working.add(thread);
+    this.#helpers.start(share, count, (message) => this.#onMessage(share, message));
+  }
+
+  async #checkShared(share: KeyQueue): Promise<number> {
+    const threads = 1 + this.#working.size;
+    for (let tasks = takeBatch(share); tasks.length > 0; tasks = takeBatch(share)) {
+      for (const task of tasks) this.#record(share, task, checkSharedKey(share, task, 0));
+      // Yield so that messages from the other threads are delivered.
+      await setImmediate();
+    }
+    await this.#allIdle.promise;
+    // Retry the keys that a crashed thread had claimed but not started, and those that ran out of memory while the
+    // limit was divided among threads.
+    for (const task of this.#missing) {
+      const key = this.#keyForTask(task);
+      this.#check.record(key, this.#check.search(key));
+    }
+    return threads;
+  }
+
+  #onMessage(share: KeyQueue, message: HelperMessage): void {
+    if (message.type === 'outcomes') {
+      for (const { task, outcome } of message.outcomes) this.#record(share, task, outcome);
+      return;
+    }
+    if (message.type === 'lost') this.#onThreadLost(share, message);
+    this.#working.delete(message.thread);
+    if (this.#working.size === 0) this.#allIdle.resolve();
+  }
+
+  #record(share: KeyQueue, task: number, outcome: KeyOutcome): void {
+    if (outcome.short === true) return;
+    this.#missing.delete(task);
+    this.#check.record(this.#keyForTask(task), outcome);
+    if (outcome.result.type === 'invalid') share.plant.fill(0);
+  }
+
+  /** Records the key that a crashed thread was checking as unknown, without retrying it. */
+  #onThreadLost(share: KeyQueue, lost: Extract<HelperMessage, { readonly type: 'lost' }>): void {
+    const position = readPosition(share, lost.thread);
+    if (position === undefined) return;
+    const { task, reached } = position;
+    const { key } = this.#key(this.#keyForTask(task));
+    const why = `${capitalize(keyName(key))}: ${lost.why}`;
+    const { reason } = lost;
+    publishPosition(share, lost.thread);
+    this.#record(share, task, {
+      by: 'frontier',
+      result: { type: 'lost', reason, why, ...(reached && { at: reached }) },
+    });
+  }
+
+  #keyForTask(task: number): number {
+    return this.#keys[this.#startedKeys + task] as number;
+  }
+
+  #key(key: number): ColumnarKey {
+    return this.#check.keys[key] as ColumnarKey;
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * Checks a transactional history and reports which of the requested consistency models are violated, and by which
+ * anomalies. A valid verdict is backed by a replayed serial order and by the self-check.
+ */
+import { capitalize, plural } from '../../base/format.ts';
+import type { Value } from '../../base/operation.ts';
+import type { History } from '../../history/event.ts';
+import { NIL, OK, type TxnKind, type Txns, WRITE } from '../../history/columnar/txns.ts';
+import { unknownVerdict } from '../undecided.ts';
+import type { VerdictBase as JudgedPart, Verdict } from '../verdict.ts';
+import { type TxnAnalysis, anomaliesAgainst, analyzeTxns } from './analyze.ts';
+import {
+  DEFAULT_MODEL,
+  MODEL_NAMES,
+  summarizeConsistency,
+  requestedModels,
+  explainUnsupportedModel,
+} from './models.ts';
+import { applyInitialValues } from './initial-values.ts';
+import { runTxnSelfCheck } from './self-check.ts';
+import { checkerBugVerdict, isStrict, provePass } from './prove-pass.ts';
+import { toTxnColumns, inferKind } from './txns.ts';
+import { verifyAnomalies } from './verify-anomaly.ts';
+import type { KeyAssumption } from './version-order.ts';
+
+export interface TransactionsRequest {
+  /** Either `list-append` or `rw-register`. By default it is inferred from the micro-operations. */
+  readonly kind?: TxnKind | undefined;
+  /** The consistency models to check, named as in Elle. Defaults to strict-serializable. */
+  readonly consistencyModels?: readonly string[] | undefined;
+  /** The initial value of every key. Defaults to the one in the header, or else to empty. */
+  readonly initial?: Value | undefined;
+  /** The initial values of individual register keys. */
+  readonly initials?: Readonly<Record<string, Value>> | undefined;
+  /** The assumptions about each individual key. */
+  readonly keyAssumptions?: readonly KeyAssumption[] | undefined;
+  /** Whether to skip building a serial order and running the self-check. */
+  readonly verdictOnly?: boolean | undefined;
+}
+
+/** Checks a history. Throws `MalformedHistory` only for histories that a reader would have rejected. */
+export function checkTxnHistory(history: History, request: TransactionsRequest = {}): Verdict {
+  const rejection = rejectUnsupportedModels(request);
+  if (rejection !== undefined) return rejection;
+  const kind = request.kind ?? inferKind(history.events);
+  if (kind === undefined)
+    return unknownVerdict(
+      'nothing-to-check',
+      'The history contains no list-append or rw-register transactions.',
+    );
+  const { initial = history.header.initial } = request;
+  const { consistencyModels = requestedModels(history.header) } = request;
+  return checkTxnColumns(toTxnColumns(history.events, kind), {
+    ...request,
+    initial,
+    consistencyModels,
+  });
+}
+
+/** Returns `unknown` if a requested model has no rule, because it could never be violated. */
+function rejectUnsupportedModels({
+  consistencyModels = [],
+}: TransactionsRequest): Verdict | undefined {
+  const why = consistencyModels.map(explainUnsupportedModel).find((each) => each !== undefined);
+  if (why === undefined) return undefined;
+  const names = MODEL_NAMES.join(', ');
+  return unknownVerdict('not-applicable', `${capitalize(why)} The supported models are ${names}.`);
+}
+
+/** Like `checkTxnHistory`, but for a history in columnar form. */
+export function checkTxnColumns(recorded: Txns, request: TransactionsRequest = {}): Verdict {
+  const rejection = rejectUnsupportedModels(request);
+  if (rejection !== undefined) return rejection;
+  const { consistencyModels: requested = [DEFAULT_MODEL], keyAssumptions = [], initial } = request;
+  const txns = applyInitialValues(recorded, initial ?? null, request.initials);
+  if (typeof txns === 'string') return unknownVerdict('not-applicable', txns);
+  const analysis = analyzeTxns(
+    txns,
+    keyAssumptions,
+    request.verdictOnly !== true || isStrict(requested),
+  );
+  const { inference, found } = analysis;
+  const part: JudgedPart = {
+    checker: `${txns.kind}: ${plural(txns.n, 'transaction')}, ${plural(inference.edges.n, 'edge')}`,
+    operations: txns.n,
+    keys: txns.keyNames.length,
+    consistency: summarizeConsistency(requested, Object.fromEntries(found), keyAssumptions),
+  };
+  const { duplicate: twice } = inference.writers;
+  if (twice !== undefined)
+    return {
+      ...part,
+      valid: 'unknown',
+      reason: 'not-applicable',
+      why: explainDuplicateWrite(txns, twice),
+    };
+  const anomalies = anomaliesAgainst(requested, analysis);
+  if (anomalies.length > 0) {
+    const problem = verifyAnomalies(txns, anomalies, keyAssumptions);
+    if (problem !== undefined)
+      return checkerBugVerdict(part, `The evidence failed verification: ${problem}.`);
+    return { ...part, valid: false, anomalies };
+  }
+  const vacuous = explainVacuous(analysis, requested, keyAssumptions);
+  return vacuous === undefined
+    ? provePass(analysis, requested, request, part)
+    : { ...part, valid: 'unknown', reason: 'nothing-to-check', why: vacuous };
+}
+
+/** Explains that two micro-operations wrote the same value. */
+function explainDuplicateWrite(txns: Txns, [a, b]: readonly [number, number]): string {
+  const events = [a, b].map((m) => txns.invoked[txns.of[m] as number]);
+  const value = JSON.stringify(txns.nameOf(txns.v[a] as number));
+  const all =
+    txns.kind === 'rw-register'
+      ? '; otherwise use --model multi-register, which checks all keys as one linearizable object'
+      : '';
+  return `The transactions at events ${events.join(' and ')} both write ${value} to key ${txns.keyNames[txns.key[a] as number]}, so reads of that value are ambiguous. Written values must be unique per key${all}.`;
+}
+
+/** Explains why the history could not have exhibited an anomaly, or returns undefined if it could have. */
+function explainVacuous(
+  { inference: { txns, observed, edges } }: TxnAnalysis,
+  requested: readonly string[],
+  keyAssumptions: readonly KeyAssumption[],
+): string | undefined {
+  const none = `None of the ${txns.n} transactions`;
+  if (!observed)
+    return `${none} returned the result of a read, so no anomaly could have been detected.`;
+  if (edges.n > 0) return undefined;
+  if (!hasNonEmptyValue(txns))
+    return `${none} wrote or read a non-empty value, so no anomaly could have been detected.`;
+  // A transaction with no dependencies can still be internally inconsistent or read a value that was never written.
+  if (runTxnSelfCheck(txns, requested, keyAssumptions).planted > 0) return undefined;
+  return `${none} read or overwrote another's writes, so no anomaly that ${requested.join(', ')} ${requested.length === 1 ? 'forbids' : 'forbid'} could have been detected.`;
+}
+
+/** Returns whether any committed transaction wrote or read a non-empty value. */
+function hasNonEmptyValue({ f, v, of, type, kind }: Txns): boolean {
+  const empty = kind === 'list-append' ? 0 : NIL;
+  return f.some((each, m) => type[of[m] as number] === OK && (each === WRITE || v[m] !== empty));
+}

@@ -1,0 +1,59 @@
+/**
+ * Handles keys with an initial value. A read of a register's initial value becomes a read of nil in the columns, and
+ * `seen` keeps the original value for messages.
+ */
+import type { Value } from '../../base/operation.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { FAIL, NIL, READ, type Txns, WRITE } from '../../history/columnar/txns.ts';
+import { isEmptyList } from '../models/append-list.ts';
+import { valueKey } from './txn-index.ts';
+
+/**
+ * Rewrites the history so that all keys start empty, or returns a sentence that explains why it cannot be checked.
+ * `initial` applies to every key, and `perKey` overrides it by key name.
+ */
+export function applyInitialValues(
+  txns: Txns,
+  initial: Value,
+  perKey?: Readonly<Record<string, Value>>,
+): Txns | string {
+  const { kind, keyNames } = txns;
+  if (keyNames.length === 0 || (isEmptyList(initial) && perKey === undefined)) return txns;
+  if (kind === 'rw-register')
+    return rewriteRegisterReads(
+      txns,
+      keyNames.map((key) => perKey?.[key] ?? initial),
+    );
+  return isEmptyList(initial)
+    ? txns
+    : `Key ${keyNames[0]} has the initial value ${valueKey(initial)}, but list-append requires lists that start empty.`;
+}
+
+/** `initials` is indexed by key ID. */
+function rewriteRegisterReads(txns: Txns, initials: readonly Value[]): Txns | string {
+  const { f, key, v, of, type, keyNames } = txns;
+  const names = new Map<number, string>();
+  const texts = initials.map((initial) => (initial === null ? undefined : valueKey(initial)));
+  const isInitial = (m: number): boolean => {
+    const [id, at] = [v[m] as number, key[m] as number];
+    if (id >= 0) return id === initials[at];
+    return getOrCreate(names, id, () => valueKey(txns.nameOf(id))) === texts[at];
+  };
+  const read = new Uint8Array(keyNames.length);
+  const now = v.map((id, m) => {
+    if (f[m] !== READ || !isInitial(m)) return id;
+    read[key[m] as number] = 1;
+    return NIL;
+  });
+  const again = f.findIndex(
+    (each, m) =>
+      each === WRITE &&
+      read[key[m] as number] === 1 &&
+      type[of[m] as number] !== FAIL &&
+      isInitial(m),
+  );
+  if (again < 0) return { ...txns, v: now, seen: v };
+  const event = txns.invoked[of[again] as number];
+  const at = key[again] as number;
+  return `The transaction at event ${event} writes ${texts[at]} to key ${keyNames[at]}, which is also its initial value, so reads of that value are ambiguous. Written values must be unique per key.`;
+}

@@ -1,0 +1,105 @@
+/**
+ * The self-check for transactions, which tests whether the checker would have detected a violation. It injects
+ * violations near the start, middle and end of copies of the history and runs the same checker on them. A copy of a
+ * long history contains only a few keys, so that all trials together cost less than the check.
+ */
+import { minusOnes } from '../../base/int-list.ts';
+import type { Txns } from '../../history/columnar/txns.ts';
+import { analyzeTxns } from './analyze.ts';
+import { forbiddenBy, refutes } from './models.ts';
+import { NO_SERIAL_ORDER, hasNoSerialOrder } from './no-serial-order.ts';
+import { type MutationSite, mutationsFor } from './mutations.ts';
+import { projectKeys } from './sub-history.ts';
+import type { KeyAssumption } from './version-order.ts';
+import { Writers } from './writers.ts';
+
+export interface TxnSelfCheck {
+  readonly planted: number;
+  readonly found: number;
+  /** The names of the violations that were not detected. */
+  readonly missed: readonly string[];
+}
+
+/** The relative positions in the history at which violations are injected. */
+const POSITIONS = [0.1, 0.5, 0.9] as const;
+/** The target number of micro-operations in a copy. Smaller histories are copied whole. */
+const TRIAL_SIZE = 2000;
+
+/** A part of the history to inject violations into. */
+interface Trial extends MutationSite {
+  readonly txns: Txns;
+}
+
+/** Injects every kind of violation that the models forbid, wherever the history has a suitable location. */
+export function runTxnSelfCheck(
+  txns: Txns,
+  models: readonly string[],
+  assume: readonly KeyAssumption[] = [],
+): TxnSelfCheck {
+  const forbidden = forbiddenBy(models);
+  const uses = isLong(txns) ? measureKeyUsage(txns) : undefined;
+  const trials = POSITIONS.map((place) => trialAt(txns, uses, place));
+  const missed: string[] = [];
+  let planted = 0;
+  const attempt = (name: string, copy: Txns): void => {
+    planted++;
+    const analysis = analyzeTxns(copy, assume);
+    const seen = [...analysis.found.keys()].some((type) => refutes(type, forbidden));
+    const decides = copy.kind === 'rw-register' && refutes(NO_SERIAL_ORDER, forbidden);
+    if (!seen && !(decides && hasNoSerialOrder(analysis))) missed.push(name);
+  };
+  for (const [i, { name, causes, apply: plant }] of mutationsFor(txns.kind).entries()) {
+    if (!refutes(causes, forbidden)) continue;
+    const before = planted;
+    for (const [j, trial] of trials.entries()) {
+      // If one key makes up much of the history, inject each kind at only one position.
+      if (trial.txns.f.length > txns.f.length / 4 && isLong(txns) && j !== i % trials.length)
+        continue;
+      const copy = plant(trial.txns, trial);
+      if (copy !== undefined) attempt(name, copy);
+    }
+    if (planted > before) continue;
+    const copy = plant(txns, { writers: new Writers(txns), place: 0.5 });
+    if (copy !== undefined) attempt(name, copy);
+  }
+  return { planted, found: planted - missed.length, missed };
+}
+
+function isLong({ f }: Txns): boolean {
+  return f.length > TRIAL_SIZE;
+}
+
+/** For each key, the number of its micro-operations and the indices of the first and last. */
+interface KeyUsage {
+  readonly count: Int32Array;
+  readonly first: Int32Array;
+  readonly last: Int32Array;
+}
+
+function measureKeyUsage({ key, keyNames }: Txns): KeyUsage {
+  const keys = keyNames.length;
+  const [count, first, last] = [new Int32Array(keys), minusOnes(keys), new Int32Array(keys)];
+  for (let m = 0; m < key.length; m++) {
+    const k = key[m] as number;
+    (count[k] as number)++;
+    if (first[k] === -1) first[k] = m;
+    last[k] = m;
+  }
+  return { count, first, last };
+}
+
+/** Builds a copy with enough of the keys that were first used around a relative position. */
+function trialAt(txns: Txns, uses: KeyUsage | undefined, place: number): Trial {
+  if (uses === undefined) return { txns, place, writers: new Writers(txns) };
+  const keys = txns.keyNames.length;
+  let from = Math.min(keys - 1, Math.floor(place * keys));
+  let to = from;
+  let got = 0;
+  while (got < TRIAL_SIZE && to < keys) got += uses.count[to++] as number;
+  while (got < TRIAL_SIZE && from > 0) got += uses.count[--from] as number;
+  const [first, last] = [uses.first.subarray(from, to), uses.last.subarray(from, to)];
+  const begin = first.reduce((least, m) => Math.min(least, m), txns.f.length);
+  const end = last.reduce((most, m) => Math.max(most, m + 1), 0);
+  const part = projectKeys(txns, from, to, [Math.max(0, begin), end]);
+  return { txns: part, place, writers: new Writers(part) };
+}

@@ -1,0 +1,201 @@
+/** Chooses the cheapest algorithm that can check a key, and reports which one was used. */
+import type { Value } from '../../base/operation.ts';
+import type { Call } from '../calls.ts';
+import type { Model } from '../checker.ts';
+import { type Columns, isInapplicable, registerColumns, containsAdd } from '../columns.ts';
+import { type ObjectKind, builtInModel } from '../models/models.ts';
+import type { Limits } from '../verdict.ts';
+import { listPositions } from './append-list.ts';
+import { type Positions, checkChain } from './chain.ts';
+import { type SearchResult, findCulprit, notApplicable } from './conflict.ts';
+import { counterPositions, isAddWithoutResult } from './counter.ts';
+import { checkFrontier } from './frontier/check-frontier.ts';
+import { modelTask } from './frontier/model-task.ts';
+import { registerTask } from './frontier/register-task.ts';
+import { checkQueue } from './queues.ts';
+import { checkWholeSet } from './whole-set.ts';
+import { type ObjectPart, splitObject, mergeOrders } from './split.ts';
+import { type SearchPosition, checkWgl } from './wgl.ts';
+import { checkZones } from './zones.ts';
+
+/**
+ * `auto` uses the cheapest applicable algorithm, and `zones` uses only the fast rules. `frontier` and `wgl` force that
+ * search.
+ */
+export type Algorithm = 'auto' | 'zones' | 'frontier' | 'wgl';
+
+/**
+ * The algorithm that checked a key. `parts` means that the key was split and each part was checked by the cheapest
+ * applicable algorithm.
+ */
+export type AlgorithmUsed =
+  | 'zones'
+  | 'chain'
+  | 'append-list'
+  | 'matching'
+  | 'parts'
+  | 'queue'
+  | 'inclusion'
+  | 'frontier'
+  | 'wgl';
+
+export interface KeyResult {
+  readonly by: AlgorithmUsed;
+  readonly answer: SearchResult;
+  /** The input that zones, the chain rule or the frontier search checked. The self-check mutates copies of it. */
+  readonly columns?: Columns;
+  readonly places?: Positions;
+  /** The calls, if they were checked directly against a built-in model. Only then can the self-check mutate them. */
+  readonly searched?: {
+    readonly calls: readonly Call[];
+    readonly kind: ObjectKind;
+    /** Runs the same algorithm on other calls. */
+    judge(calls: readonly Call[], limits: Limits): SearchResult;
+  };
+  /**
+   * The peak number of configurations in the frontier search and, if it failed, the states that were still possible.
+   */
+  readonly widest?: number;
+  readonly states?: readonly Value[];
+}
+
+export interface KeyTask {
+  readonly calls: readonly Call[];
+  /** This is undefined for a custom model, which only a search can check. */
+  readonly kind: ObjectKind | undefined;
+  readonly initial: Value;
+  readonly model: Model<unknown>;
+  readonly algorithm: Algorithm;
+  readonly limits: Limits;
+  /** Whether to skip building a linearization and any evidence beyond the conflict. */
+  readonly verdictOnly?: boolean | undefined;
+  /** Called periodically with the position of the search. */
+  readonly onReached?: ((reached: SearchPosition) => void) | undefined;
+}
+
+/** Checks one key. A valid result includes a linearization if one was requested. */
+export function checkKey(task: KeyTask): KeyResult {
+  const { calls, algorithm, model, limits, onReached, verdictOnly } = task;
+  const wantOrder = verdictOnly !== true;
+  const fast = algorithm === 'auto' || algorithm === 'zones' ? checkByFastRules(task) : undefined;
+  if (fast !== undefined && (algorithm === 'zones' || fast.answer.type !== 'not-applicable'))
+    return { ...fast, ...rerunHandle(task, (other) => checkByFastRules(other)?.answer) };
+  if (algorithm !== 'wgl') {
+    const found = runFrontier(task, { limits, wantOrder, onReached });
+    const final = algorithm === 'frontier' || task.kind === 'register';
+    if (final || found.answer.type !== 'undecided')
+      return { ...found, ...rerunHandle(task, refuteOrSearch) };
+  }
+  return {
+    by: 'wgl',
+    answer: checkWgl(calls, model, limits, wantOrder, onReached),
+    ...rerunHandle(task, (other) => checkWgl(other.calls, other.model, other.limits)),
+  };
+}
+
+/** Tries to refute the history with the fast rules, and falls back to the search. */
+function refuteOrSearch(task: KeyTask): SearchResult {
+  const fast = task.algorithm === 'auto' ? checkByFastRules(task)?.answer : undefined;
+  return fast?.type === 'invalid' ? fast : runFrontier(task, task).answer;
+}
+
+/** Returns a handle that reruns the same algorithm on other calls for this key. */
+function rerunHandle(
+  { calls, kind, initial, algorithm }: KeyTask,
+  run: (other: KeyTask) => SearchResult | undefined,
+): Pick<KeyResult, 'searched'> {
+  if (kind === undefined) return {};
+  const judge = (other: readonly Call[], limits: Limits): SearchResult => {
+    const model = builtInModel(kind, other, initial);
+    const answer = run({ calls: other, kind, initial, model, algorithm, limits });
+    return answer ?? notApplicable('the algorithm does not apply to these calls');
+  };
+  return { searched: { calls, kind, judge } };
+}
+
+const STATES_SHOWN = 10;
+
+/** Runs the frontier search, on columns if the key is a register that fits them, and on the model otherwise. */
+function runFrontier(
+  { calls, kind, initial, model }: KeyTask,
+  options: Parameters<typeof checkFrontier>[1],
+): KeyResult {
+  const columns = kind === 'register' ? registerColumns(calls, initial) : undefined;
+  if (columns === undefined || isInapplicable(columns)) {
+    const { answer, widest } = checkFrontier(modelTask(calls, model), options);
+    return { by: 'frontier', answer, widest };
+  }
+  const { answer, widest, states } = checkFrontier(registerTask(columns), options);
+  const values = states?.flatMap((id) => columns.values[id] ?? []).slice(0, STATES_SHOWN);
+  return { by: 'frontier', answer, widest, columns, ...(values && { states: values }) };
+}
+
+function checkByFastRules(task: KeyTask): KeyResult | undefined {
+  const { calls, kind, initial } = task;
+  const parts = kind && splitObject(kind, calls, initial);
+  if (parts !== undefined) return checkParts(task, parts);
+  switch (kind) {
+    case 'register':
+      return checkRegister(task);
+    case 'list':
+      return checkPositions('append-list', listPositions(calls, initial));
+    case 'queue':
+    case 'bag':
+    case 'stack':
+      return { by: 'queue', answer: checkQueue(calls, initial, kind) };
+    case 'set':
+      return { by: 'inclusion', answer: checkWholeSet(calls, initial) };
+    default:
+      return undefined;
+  }
+}
+
+function checkRegister({ calls, initial, verdictOnly }: KeyTask): KeyResult {
+  if (containsAdd(calls)) {
+    const by = calls.some(isAddWithoutResult) ? 'matching' : 'chain';
+    const counter = checkPositions(by, counterPositions(calls, initial));
+    if (counter.answer.type !== 'not-applicable') return counter;
+  }
+  const columns = registerColumns(calls, initial);
+  if (isInapplicable(columns)) return { by: 'zones', answer: notApplicable(columns.unfit) };
+  return { by: 'zones', answer: checkZones(columns, verdictOnly !== true), columns };
+}
+
+/** The key is valid if every part is. Otherwise, this reports the earliest return at which a part fails. */
+function checkParts(task: KeyTask, parts: readonly ObjectPart[]): KeyResult {
+  const { calls } = task;
+  const orders: number[][] = [];
+  let [failed, undecided, widest]: [number, SearchResult | undefined, number] = [-1, undefined, 0];
+  for (const { kind, initial, calls: some, rows } of parts) {
+    const model = builtInModel(kind, some, initial);
+    const part = { ...task, kind, initial, calls: some, model, onReached: undefined };
+    const partResult = checkKey(part);
+    widest = Math.max(widest, partResult.widest ?? 0);
+    const { answer } = partResult;
+    if (answer.type === 'valid')
+      orders.push(Array.from(answer.order, (row) => rows[row] as number));
+    else if (answer.type === 'invalid') {
+      const { answer: exact } = runFrontier(part, { limits: task.limits });
+      const { conflict } = exact.type === 'invalid' ? exact : answer;
+      const at = rows[findCulprit(some, conflict)] as number;
+      if (failed === -1 || (calls[at] as Call).ret < (calls[failed] as Call).ret) failed = at;
+    } else
+      undecided ??=
+        answer.type === 'undecided' ? { ...answer, at: rows[answer.at] as number } : answer;
+  }
+  const answer: SearchResult =
+    failed !== -1
+      ? { type: 'invalid', conflict: { kind: 'exhausted', op: failed } }
+      : (undecided ?? { type: 'valid', order: mergeOrders(calls, orders) });
+  return { by: 'parts', answer, widest };
+}
+
+export function checkPositions(
+  by: AlgorithmUsed,
+  positions: ReturnType<typeof counterPositions>,
+): KeyResult {
+  if (isInapplicable(positions)) return { by, answer: notApplicable(positions.unfit) };
+  if ('conflict' in positions)
+    return { by, answer: { type: 'invalid', conflict: positions.conflict } };
+  return { by, answer: checkChain(positions, true), places: positions };
+}

@@ -1,0 +1,152 @@
+/**
+ * The `OperationIndex` for registers, keyed by the values that open operations require and write. Registers permit
+ * three extra optimizations, all of them exact: values that are never observed again are merged, a step must have an
+ * immediate benefit, and an operation is enabled only by the value that it requires.
+ */
+import type { OperationIndex } from './operation-index.ts';
+import type { IndeterminateOperations } from './indeterminate-operations.ts';
+import type { OpenOperations } from './open-operations.ts';
+import type { RegisterFacts } from './task.ts';
+
+export class RegisterIndex implements OperationIndex {
+  /** The open writes, one word at a time. */
+  readonly total: Int32Array;
+  readonly #facts: RegisterFacts;
+  readonly #open: OpenOperations;
+  readonly #lost: IndeterminateOperations;
+  readonly #words: number;
+  /** The open operations that assert that the register does not hold some value. */
+  readonly #nots: Int32Array;
+  /** The capacity of the tables, in values. */
+  #size: number;
+  /**
+   * Bit sets indexed by value: its reads and writes, the operations that replace it, those that write it, and those
+   * that assert its absence.
+   */
+  #same: Int32Array;
+  #from: Int32Array;
+  #to: Int32Array;
+  #not: Int32Array;
+
+  constructor(facts: RegisterFacts, open: OpenOperations, lost: IndeterminateOperations) {
+    this.#facts = facts;
+    this.#open = open;
+    this.#lost = lost;
+    this.#words = open.words;
+    this.total = new Int32Array(open.words);
+    this.#nots = new Int32Array(open.words);
+    this.#size = facts.lastUse.length;
+    const length = this.#size * open.words;
+    this.#same = new Int32Array(length);
+    this.#from = new Int32Array(length);
+    this.#to = new Int32Array(length);
+    this.#not = new Int32Array(facts.dead === -1 ? length : 0);
+  }
+
+  get bytes(): number {
+    return 3 * this.#same.byteLength + this.#not.byteLength;
+  }
+
+  toggle(op: number): void {
+    const { kind, slot } = this.#open.of;
+    const k = kind[op] as number;
+    const word = (slot[op] as number) >> 5;
+    const bit = 1 << ((slot[op] as number) & 31);
+    const needs = this.#facts.needs[k] as number;
+    const makes = this.#facts.writes[k] as number;
+    const refuses = this.#facts.refuses[k] as number;
+    if (needs >= this.#size || makes >= this.#size || refuses >= this.#size)
+      this.#grow(Math.max(needs, makes, refuses));
+    if (needs !== -1) flip(makes === -1 ? this.#same : this.#from, needs * this.#words + word, bit);
+    if (makes !== -1) flip(this.#to, makes * this.#words + word, bit);
+    if (needs === -1 && makes !== -1) {
+      flip(this.#same, makes * this.#words + word, bit);
+      flip(this.total, word, bit);
+    }
+    if (refuses !== -1) {
+      flip(this.#not, refuses * this.#words + word, bit);
+      flip(this.#nots, word, bit);
+    }
+  }
+
+  #grow(value: number): void {
+    this.#size = Math.max(16, 2 * this.#size, value + 1);
+    const grown = (table: Int32Array): Int32Array => {
+      const larger = new Int32Array(this.#size * this.#words);
+      larger.set(table);
+      return larger;
+    };
+    this.#same = grown(this.#same);
+    this.#from = grown(this.#from);
+    this.#to = grown(this.#to);
+    this.#not = grown(this.#not);
+  }
+
+  noOps(state: number, word: number, set: number): number {
+    const nots = this.#nots[word] as number;
+    if (state >= this.#size) return set & nots;
+    const at = state * this.#words + word;
+    const same = this.#same[at] as number;
+    return set & (nots === 0 ? same : same | (nots & ~(this.#not[at] as number)));
+  }
+
+  effective(state: number, word: number): number {
+    const writes = this.total[word] as number;
+    return state < this.#size
+      ? writes | (this.#from[state * this.#words + word] as number)
+      : writes;
+  }
+
+  /** Returns whether an unused operation replaces the new value. */
+  enablesOthers(sets: Int32Array, after: number, used: number): boolean {
+    if (this.#anyToDo(this.#from, sets, after)) return true;
+    return this.#lost.usable && this.#lost.some(used, this.#facts.needs, after);
+  }
+
+  viable(sets: Int32Array, state: number, used: number, k: number): boolean {
+    const need = this.#facts.needs[k] as number;
+    if (need === state || need === -1 || this.#anyToDo(this.#to, sets, need)) return true;
+    return this.#lost.usable && this.#lost.some(used, this.#facts.writes, need);
+  }
+
+  makesDead(k: number, now: number): boolean {
+    const { dead, writes: makes, lastUse } = this.#facts;
+    if (dead === -1) return false;
+    const value = makes[k] as number;
+    if (value === -1 || (lastUse[value] as number) > now) return false;
+    for (let w = 0; w < this.#words; w++) {
+      const at = value * this.#words + w;
+      const reads = (this.#same[at] as number) & ~(this.total[w] as number);
+      if ((reads | (this.#from[at] as number)) !== 0) return false;
+    }
+    return true;
+  }
+
+  settled(sets: Int32Array, state: number, x: number, now: number): number {
+    const { dead, lastUse } = this.#facts;
+    if (dead === -1 || state === dead || (lastUse[state] as number) > now) return state;
+    const slot = this.#open.of.slot[x] as number;
+    for (let w = 0; w < this.#words; w++) {
+      const at = state * this.#words + w;
+      // A read still observes the value while it is pending, and a replacement does so until it is done.
+      const reads = (this.#same[at] as number) & ~(this.total[w] as number) & (sets[w] as number);
+      const replaces = (this.#from[at] as number) & ~(sets[this.#words + w] as number);
+      const others = slot >> 5 === w ? ~(1 << (slot & 31)) : -1;
+      if (((reads | replaces) & others) !== 0) return state;
+    }
+    return dead;
+  }
+
+  /** Returns whether the table has an operation for this value that is not yet done. */
+  #anyToDo(table: Int32Array, sets: Int32Array, value: number): boolean {
+    if (value >= this.#size) return false;
+    const words = this.#words;
+    for (let w = 0; w < words; w++)
+      if (((table[value * words + w] as number) & ~(sets[words + w] as number)) !== 0) return true;
+    return false;
+  }
+}
+
+function flip(table: Int32Array, at: number, bit: number): void {
+  table[at] = (table[at] as number) ^ bit;
+}

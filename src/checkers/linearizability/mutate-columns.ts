@@ -1,0 +1,117 @@
+/**
+ * Injects one violation into a copy of a register's columns. Each violation is definite even if values repeat:
+ *
+ * - *stale read*: a read returns an *overwritten* value. That means that an operation that completed before the read
+ *   was invoked observed or wrote a different value, and that every writer of the old value that was invoked before
+ *   the read returned had itself returned before that operation was invoked;
+ * - *lost update*: a read-modify-write replaces an overwritten value;
+ * - *phantom*: a read returns a value that was never written;
+ * - *reordered pair*: two consecutive reads swap values, and no writer of the later value was invoked before the
+ *   earlier read returned.
+ */
+import { NEVER } from '../calls.ts';
+import { CAS, type Columns, NOT, READ, withColumns } from '../columns.ts';
+import { sampleFromMiddle, middle, type Mutation, rowsWhere } from './mutation.ts';
+
+/** Returns a copy of the columns with the violation, or undefined if the history has no suitable location. */
+export function mutateColumns(c: Columns, mutation: Mutation): Columns | undefined {
+  const reads = rowsWhere(c.n, (i) => c.f[i] === READ);
+  switch (mutation) {
+    case 'phantom': {
+      const i = middle(reads);
+      return i === undefined ? undefined : withA(c, [[i, c.size]], c.size + 1);
+    }
+    case 'stale read':
+      return withStaleValue(c, reads);
+    case 'lost update':
+      return withStaleValue(
+        c,
+        rowsWhere(c.n, (i) => c.f[i] === CAS && c.ret[i] !== NEVER),
+      );
+    case 'reordered pair':
+      return swapReads(c, reads);
+  }
+}
+
+/** Gives one of the operations a value that had been overwritten before it was invoked. */
+function withStaleValue(c: Columns, rows: readonly number[]): Columns | undefined {
+  for (const i of sampleFromMiddle(rows, c.n)) {
+    const value = findOverwrittenValue(c, i);
+    if (value !== undefined) return withA(c, [[i, value]]);
+  }
+  return undefined;
+}
+
+/** Returns the most recently overwritten value that the register cannot have held at any time during operation `i`. */
+function findOverwrittenValue(c: Columns, i: number): number | undefined {
+  const [begin, end] = [c.call[i] as number, c.ret[i] as number];
+  /** Among the operations that completed before `i`, the last one invoked and the last one with a different value. */
+  let [last, other] = [-1, -1];
+  /** For each value, the latest return among its writers that `i` could have observed, or -2 if there is none. */
+  const until = new Int32Array(c.size).fill(-2);
+  until[0] = -1;
+  for (let j = 0; j < c.n; j++) {
+    const f = c.f[j] as number;
+    if (f === NOT || j === i) continue;
+    const value = valueAfter(c, j);
+    if (f !== READ && (c.call[j] as number) < end)
+      until[value] = Math.max(until[value] as number, c.ret[j] as number);
+    if ((c.ret[j] as number) >= begin) continue;
+    if (last === -1 || (c.call[j] as number) > (c.call[last] as number)) {
+      if (last !== -1 && valueAfter(c, last) !== value) other = last;
+      last = j;
+    } else if (
+      valueAfter(c, last) !== value &&
+      (other === -1 || (c.call[j] as number) > (c.call[other] as number))
+    )
+      other = j;
+  }
+  let best: number | undefined;
+  for (let value = 0; value < c.size && last !== -1; value++) {
+    const lastWritten = until[value] as number;
+    const over = valueAfter(c, last) === value ? other : last;
+    if (lastWritten === -2 || over === -1 || lastWritten >= (c.call[over] as number)) continue;
+    if (c.f[i] === CAS && value === c.b[i]) continue;
+    if (best === undefined || lastWritten > (until[best] as number)) best = value;
+  }
+  return best;
+}
+
+function swapReads(c: Columns, reads: readonly number[]): Columns | undefined {
+  /** The invocation of each value's first writer. */
+  const written = new Int32Array(c.size).fill(NEVER);
+  written[0] = -1;
+  for (let j = 0; j < c.n; j++) {
+    if (c.f[j] === READ || c.f[j] === NOT) continue;
+    const value = valueAfter(c, j);
+    if ((c.call[j] as number) < (written[value] as number)) written[value] = c.call[j] as number;
+  }
+  for (const x of [...sampleFromMiddle(reads, c.n), ...reads.slice(0, 4)]) {
+    const ended = c.ret[x] as number;
+    const y = reads.find(
+      (later) =>
+        (c.call[later] as number) > ended && (written[c.a[later] as number] as number) > ended,
+    );
+    if (y === undefined) continue;
+    return withA(c, [
+      [x, c.a[y] as number],
+      [y, c.a[x] as number],
+    ]);
+  }
+  return undefined;
+}
+
+/** Returns the value that an operation observed or wrote. */
+function valueAfter(c: Columns, i: number): number {
+  return (c.f[i] === CAS ? c.b[i] : c.a[i]) as number;
+}
+
+function withA(
+  c: Columns,
+  changes: readonly (readonly [number, number])[],
+  size = c.size,
+): Columns {
+  const a = c.a.slice();
+  for (const [i, value] of changes) a[i] = value;
+  return withColumns(c, { a, size });
+}

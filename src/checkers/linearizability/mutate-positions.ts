@@ -1,0 +1,54 @@
+/** Injects one violation into a copy of the positions of a counter or list. */
+import { NEVER } from '../calls.ts';
+import { PLACED, type Positions, OBSERVED } from './chain.ts';
+import { sampleFromMiddle, middle, type Mutation, rowsWhere } from './mutation.ts';
+
+/** Returns a copy of the positions with the violation, or undefined if the history has no suitable location. */
+export function mutatePositions(p: Positions, mutation: Mutation): Positions | undefined {
+  const reads = rowsWhere(p.n, (i) => p.kind[i] === OBSERVED);
+  const adds = rowsWhere(p.n, (i) => p.kind[i] === PLACED && p.ret[i] !== NEVER);
+  switch (mutation) {
+    case 'phantom': {
+      const i = middle(reads);
+      return i === undefined ? undefined : withPositions(p, [[i, p.n + 1]]);
+    }
+    case 'lost update': {
+      const [i, j] = [middle(adds), adds.at(-1)];
+      return i === undefined || j === undefined || i === j
+        ? undefined
+        : withPositions(p, [[j, p.place[i] as number]]);
+    }
+    case 'stale read': {
+      const known = [...reads, ...adds];
+      for (const i of sampleFromMiddle(reads, p.n)) {
+        let least = 0;
+        for (const k of known)
+          if ((p.ret[k] as number) < (p.call[i] as number))
+            least = Math.max(least, p.place[k] as number);
+        if (least > 0) return withPositions(p, [[i, least - 1]]);
+      }
+      return undefined;
+    }
+    case 'reordered pair': {
+      for (const x of sampleFromMiddle(reads, p.n)) {
+        const y = reads.find(
+          (later) =>
+            (p.call[later] as number) > (p.ret[x] as number) &&
+            (p.place[x] as number) < (p.place[later] as number),
+        );
+        if (y === undefined) continue;
+        return withPositions(p, [
+          [x, p.place[y] as number],
+          [y, p.place[x] as number],
+        ]);
+      }
+      return undefined;
+    }
+  }
+}
+
+function withPositions(p: Positions, changes: readonly (readonly [number, number])[]): Positions {
+  const place = p.place.slice();
+  for (const [i, q] of changes) place[i] = q;
+  return { ...p, place };
+}

@@ -1,0 +1,127 @@
+/**
+ * Finds evidence for registers, in the form of weakened histories or short windows that are not linearizable from any
+ * initial value.
+ */
+import type { Value } from '../../base/operation.ts';
+import type { Call } from '../calls.ts';
+import { type Columns, isInapplicable, registerColumns, containsAdd } from '../columns.ts';
+import { builtInModel } from '../models/models.ts';
+import { confirmReason } from './confirm.ts';
+import { type SearchResult, notApplicable } from './conflict.ts';
+import {
+  type Evidence,
+  standaloneEvidence,
+  checkFromAllStates,
+  windowsBefore,
+} from './evidence-parts.ts';
+import { checkFrontier } from './frontier/check-frontier.ts';
+import { registerTask } from './frontier/register-task.ts';
+import type { KeyTask } from './check-key.ts';
+import { shrink } from './shrink.ts';
+import { translateRows } from './weaken.ts';
+import { checkWgl } from './wgl.ts';
+import { checkZones } from './zones.ts';
+
+/**
+ * Checks a subset of a key's operations in columnar form. `hasAdd` means that the key has an add, so an absent value is
+ * equivalent to 0.
+ */
+function checkAsColumns(
+  calls: readonly Call[],
+  initial: Value,
+  hasAdd: boolean,
+  check: (columns: Columns) => SearchResult,
+): SearchResult {
+  const columns = registerColumns(calls, initial, hasAdd);
+  return isInapplicable(columns) ? notApplicable(columns.unfit) : check(columns);
+}
+
+export function checkByZones(
+  calls: readonly Call[],
+  { initial, calls: all }: KeyTask,
+): SearchResult {
+  return checkAsColumns(calls, initial, containsAdd(all), (columns) => checkZones(columns));
+}
+
+/**
+ * Shrinks a history by weakening it, or returns undefined if the violation cannot be reproduced. `first` lists the rows
+ * to try first. `searched` means that the WGL search found the conflict and therefore cannot confirm it.
+ */
+export function evidenceFromShrinking(
+  task: KeyTask,
+  first: readonly number[],
+  check: (calls: readonly Call[]) => SearchResult,
+  { searched = false, trials = 400 } = {},
+): Evidence | undefined {
+  const { calls, model } = task;
+  const small = shrink(calls, first, check, trials);
+  if (small === undefined) return undefined;
+  const models = [model];
+  const confirmed = confirmReason(calls, small, models, searched);
+  return standaloneEvidence(task, { ...small, models }, confirmed);
+}
+
+/** The total step budget for shrinking a history with a search. */
+const SHRINK_STEPS = 8_000_000;
+
+/** Shrinks the prefix of the history that ends at the offending return. */
+export function evidenceFromPrefix(
+  task: KeyTask,
+  prefix: readonly number[],
+  by: 'frontier' | 'wgl',
+): Evidence | undefined {
+  const { calls, model, initial } = task;
+  const steps = Math.max(20_000, 3 * calls.length);
+  const hasAdd = containsAdd(calls);
+  const searched = by === 'wgl';
+  const check = (some: readonly Call[]): SearchResult =>
+    searched ? checkWgl(some, model, { steps }) : refute(some, initial, hasAdd, steps);
+  const trials = Math.ceil(SHRINK_STEPS / steps);
+  return evidenceFromShrinking(task, prefix, check, { searched, trials });
+}
+
+/** The step limit for searching a window, and the number of trials for shrinking it. */
+const WINDOW_STEPS = 50_000;
+const WINDOW_TRIALS = 200;
+
+/** Finds a window of the history that is not linearizable from any initial value, if there is one. */
+export function evidenceFromWindow(task: KeyTask, culprit: number): Evidence | undefined {
+  const { calls, initial, model } = task;
+  const hasAdd = containsAdd(calls);
+  for (const { rows, window: stretch, whole } of windowsBefore(calls, culprit)) {
+    const starts = whole ? [initial] : possibleInitialValues(stretch, initial);
+    const check = (some: readonly Call[]): SearchResult =>
+      checkFromAllStates(starts, (start) => refute(some, start, hasAdd, WINDOW_STEPS));
+    if (check(stretch).type !== 'invalid') continue;
+    const small = shrink(stretch, [...stretch.keys()], check, WINDOW_TRIALS);
+    if (small === undefined) return undefined;
+    const models = starts.map((start) =>
+      start === initial ? model : builtInModel('register', stretch, start),
+    );
+    const confirmed = confirmReason(stretch, small, models);
+    return standaloneEvidence(task, { ...translateRows(rows, small), models }, confirmed);
+  }
+  return undefined;
+}
+
+/** Returns the possible initial values of a window: every value that occurs in it, plus one that does not. */
+function possibleInitialValues(stretch: readonly Call[], initial: Value): Value[] {
+  const columns = registerColumns(stretch, initial);
+  return isInapplicable(columns) ? [] : [...columns.values, [['any other']]];
+}
+
+/** Runs the frontier search only to prove that no linearization exists. */
+function refute(
+  calls: readonly Call[],
+  initial: Value,
+  hasAdd: boolean,
+  steps: number,
+): SearchResult {
+  const options = { limits: { steps }, onlyInvalid: true };
+  return checkAsColumns(
+    calls,
+    initial,
+    hasAdd,
+    (columns) => checkFrontier(registerTask(columns), options).answer,
+  );
+}

@@ -1,0 +1,158 @@
+/**
+ * The self-check, which tests whether the checker would have detected a violation. It injects violations that real-time
+ * order makes definite into copies of the checked data (`mutate-columns.ts`, `mutate-positions.ts`, `mutate-calls.ts`)
+ * and runs the same algorithm on them. If the algorithm misses one, its `valid` verdict cannot be trusted.
+ */
+import { type Call, asIndeterminate } from '../calls.ts';
+import { type Columns, prefixColumns } from '../columns.ts';
+import { checkChain } from './chain.ts';
+import { checkFrontier } from './frontier/check-frontier.ts';
+import { registerTask } from './frontier/register-task.ts';
+import type { KeyResult } from './check-key.ts';
+import { MUTATIONS, type Mutation, stepsToRefute } from './mutation.ts';
+import { mutateCalls } from './mutate-calls.ts';
+import { mutateColumns } from './mutate-columns.ts';
+import { mutatePositions } from './mutate-positions.ts';
+import { checkZones } from './zones.ts';
+
+/** The number of violations that the self-check injected, and the number that the checker detected. */
+export interface Power {
+  readonly planted: number;
+  readonly found: number;
+}
+
+/** The total number of rows to recheck, which keeps the self-check cheaper than the check. */
+const ROWS_MAX = 500_000;
+/**
+ * Only this many operations of a longer key are used, because a non-linearizable prefix makes the whole history
+ * non-linearizable.
+ */
+const MAX_PREFIX = 50_000;
+
+/** Injects each kind of violation once per key, largest keys first, until `ROWS_MAX` is reached. */
+export function runSelfCheck(keys: readonly KeyResult[]): Power {
+  return mutateInOrder(planMutations(keys.map(sizeOf)), (key) =>
+    selfCheckKey(keys[key] as KeyResult),
+  );
+}
+
+function sizeOf(key: KeyResult): number {
+  return (key.columns ?? key.places)?.n ?? key.searched?.calls.length ?? 0;
+}
+
+/**
+ * The order in which keys are mutated. Keys in `required` are always mutated, and the others only until one violation
+ * has been injected.
+ */
+export interface MutationPlan {
+  readonly order: readonly number[];
+  readonly required: ReadonlySet<number>;
+}
+
+/**
+ * Orders the keys from largest to smallest. `sizes` holds their operation counts, and `share` is the fraction of all
+ * keys that they represent.
+ */
+export function planMutations(sizes: readonly number[], share = 1): MutationPlan {
+  const size = (key: number): number => sizes[key] as number;
+  const order = [...sizes.keys()].sort((x, y) => size(y) - size(x));
+  const sure = new Set<number>();
+  let rows = ROWS_MAX * share;
+  for (const key of order) {
+    if (rows < 0) break;
+    sure.add(key);
+    rows -= MUTATIONS.length * Math.min(MAX_PREFIX, size(key));
+  }
+  return { order, required: sure };
+}
+
+/** Applies `mutate` to the keys in order and sums the results. */
+export function mutateInOrder(
+  { order, required: sure }: MutationPlan,
+  mutate: (key: number) => Power,
+): Power {
+  let [planted, found] = [0, 0];
+  for (const key of order) {
+    if (planted > 0 && !sure.has(key)) break;
+    const tried = mutate(key);
+    planted += tried.planted;
+    found += tried.found;
+  }
+  return { planted, found };
+}
+
+/** Injects each kind of violation once into a key, where the key has a suitable location. */
+export function selfCheckKey(key: KeyResult): Power {
+  const caught = MUTATIONS.map((mutate) => tryMutation(key, mutate)).filter(
+    (found) => found !== undefined,
+  );
+  return { planted: caught.length, found: caught.filter(Boolean).length };
+}
+
+/**
+ * Returns whether the injected violation was detected, or undefined if it could not be injected or a limit was reached.
+ */
+function tryMutation(key: KeyResult, mutate: Mutation): boolean | undefined {
+  if (key.columns !== undefined)
+    return tryInColumns(key.columns, mutate, key.by === 'zones' ? refutedByZones : refuted);
+  if (key.places !== undefined) {
+    const changed = mutatePositions(key.places, mutate);
+    return changed && checkChain(changed).type === 'invalid';
+  }
+  if (key.searched === undefined) return undefined;
+  const { calls } = key.searched;
+  let caught =
+    calls.length > MAX_PREFIX
+      ? tryInCalls(key.searched, prefixCalls(calls, MAX_PREFIX), mutate)
+      : undefined;
+  caught ??= tryInCalls(key.searched, calls, mutate);
+  // Too many indeterminate operations may precede the violation. A short prefix has fewer of them.
+  for (const length of SHORT_PREFIXES)
+    if (caught === undefined && calls.length > length)
+      caught = tryInCalls(key.searched, prefixCalls(calls, length), mutate);
+  return caught;
+}
+
+/** Mutates a prefix of long columns, and falls back to the whole if the prefix has no suitable location. */
+function tryInColumns(
+  columns: Columns,
+  mutate: Mutation,
+  found: (changed: Columns) => boolean | undefined,
+): boolean | undefined {
+  const tryIn = (c: Columns): boolean | undefined => {
+    const changed = mutateColumns(c, mutate);
+    return changed && found(changed);
+  };
+  const short = columns.n > MAX_PREFIX ? tryIn(prefixColumns(columns, MAX_PREFIX)) : undefined;
+  return short ?? tryIn(columns);
+}
+
+const SHORT_PREFIXES = [200, 40, 10];
+
+/** Returns a prefix of the calls. Operations that are still open at its end become indeterminate. */
+function prefixCalls(calls: readonly Call[], length: number): Call[] {
+  const end = (calls[length] as Call).call;
+  return calls.slice(0, length).map((call) => (call.ret > end ? asIndeterminate(call) : call));
+}
+
+function tryInCalls(
+  { kind, judge }: NonNullable<KeyResult['searched']>,
+  calls: readonly Call[],
+  mutate: Mutation,
+): boolean | undefined {
+  const changed = mutateCalls(calls, kind, mutate);
+  const answer = changed && judge(changed, { steps: stepsToRefute(calls.length) });
+  return answer?.type === 'invalid' ? true : answer?.type === 'valid' ? false : undefined;
+}
+
+function refutedByZones(columns: Columns): boolean {
+  return checkZones(columns).type === 'invalid';
+}
+
+function refuted(columns: Columns): boolean | undefined {
+  const { answer } = checkFrontier(registerTask(columns), {
+    limits: { steps: stepsToRefute(columns.n) },
+    onlyInvalid: true,
+  });
+  return answer.type === 'undecided' ? undefined : answer.type === 'invalid';
+}

@@ -1,0 +1,78 @@
+/** The online checkers for each kind of object, in order of preference. Each is a fallback for the one before it. */
+import type { Value } from '../../base/operation.ts';
+import type { Model } from '../checker.ts';
+import { isEmptyList } from '../models/append-list.ts';
+import { type ObjectKind, builtInModel } from '../models/models.ts';
+import { registerModel } from '../models/register.ts';
+import { ModelVocabulary } from './model-vocabulary.ts';
+import { type ObjectChecker, toValueKey } from './object-checker.ts';
+import { OnlineCounter } from './online-counter.ts';
+import { OnlineFrontier } from './online-frontier.ts';
+import { OnlineList } from './online-list.ts';
+import { OnlineParts } from './online-parts.ts';
+import { OnlineQueue } from './online-queue.ts';
+import { OnlineSet } from './online-set.ts';
+import { OnlineZones } from './online-zones.ts';
+import { RegisterVocabulary } from './register-vocabulary.ts';
+import { TranslatingChecker, asRegister, unlessFailed } from './translating-checker.ts';
+
+export type FallbackChain = readonly ((initial: Value) => ObjectChecker)[];
+
+/** Returns the fallback chain for an object. `adds` marks a register with `add`, where absent is equivalent to 0. */
+export function fallbackChain(kind: ObjectKind, adds: boolean): FallbackChain {
+  return kind === 'register' && adds ? COUNTERS : CHAINS[kind];
+}
+
+/** Creates a frontier search for a model. Errors thrown by the model propagate. */
+function createSearch(model: Model<unknown>): ObjectChecker {
+  return new TranslatingChecker(
+    unlessFailed,
+    new OnlineFrontier(new ModelVocabulary(model), model.init),
+  );
+}
+
+const byModel = (kind: ObjectKind): FallbackChain => [
+  (initial) => createSearch(builtInModel(kind, [], initial)),
+];
+
+/** Wraps a checker that requires an initially empty object. `what` names the object in the reason. */
+const fromEmpty =
+  (what: string, create: () => ObjectChecker): FallbackChain[number] =>
+  (initial) =>
+    isEmptyList(initial)
+      ? create()
+      : {
+          called: () => ({ unfit: `${what} that is not initially empty` }),
+          returned: () => 'fine',
+        };
+
+const CHAINS: Readonly<Record<ObjectKind, FallbackChain>> = {
+  register: [
+    (initial) => new TranslatingChecker(asRegister(false), new OnlineZones(initial)),
+    (initial) =>
+      new TranslatingChecker(
+        asRegister(false),
+        new OnlineFrontier(new RegisterVocabulary(), toValueKey(initial)),
+      ),
+    ...byModel('register'),
+  ],
+  list: [fromEmpty('a list', () => new OnlineList()), ...byModel('list')],
+  set: [
+    fromEmpty('a set', () => new OnlineSet()),
+    // The membership of each element is independent of the others.
+    (initial) => new OnlineParts(() => createSearch(builtInModel('set', [], initial)), ['read']),
+    ...byModel('set'),
+  ],
+  queue: [fromEmpty('a queue', () => new OnlineQueue('fifo')), ...byModel('queue')],
+  bag: [fromEmpty('a queue', () => new OnlineQueue('any')), ...byModel('bag')],
+  stack: byModel('stack'),
+  mutex: byModel('mutex'),
+  'multi-register': byModel('multi-register'),
+  text: byModel('text'),
+};
+
+const COUNTERS: FallbackChain = [
+  (initial) => new OnlineCounter(initial),
+  (initial) => new TranslatingChecker(asRegister(true), new OnlineZones(initial ?? 0)),
+  (initial) => createSearch(registerModel({ initial, nullIsZero: true }) as Model<unknown>),
+];

@@ -1,0 +1,116 @@
+/**
+ * Checks a history while it is being recorded. It covers every check in the header that can be irrevocably violated
+ * before the end. Its memory grows with the open and indeterminate operations and the contents of the keys, but not
+ * with the length of the history.
+ *
+ * It finds violations but never reports `valid`. That is left to the final check, which examines the whole history and
+ * also explains the violations. A violation found here holds for every history that starts with the same events.
+ */
+import { plural } from '../../base/format.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
+import { isTxnKind } from '../../history/columnar/txns.ts';
+import { DEFAULT_CHECKERS, requestedCheckers } from '../check-names.ts';
+import { requestedModels } from '../elle/models.ts';
+import { isModelName, kindOfModel } from '../models/models.ts';
+import { OnlineKeys } from './online-keys.ts';
+import { OnlineProperty, isWatched } from './online-property.ts';
+import { OnlineTransactions } from './online-transactions.ts';
+import type { FoundViolation, OnlineCheck, Deferral } from './online-check.ts';
+
+export interface OnlineProgress {
+  /** The number of events checked so far, and the number waiting for an open operation to complete. */
+  readonly judged: number;
+  readonly waiting: number;
+  /** The number of keys deferred to the final check. */
+  readonly left: number;
+}
+
+export class OnlineChecker {
+  #checks: readonly OnlineCheck[];
+  /** The checks that need the whole history or that were abandoned. */
+  readonly #deferred: Deferral[] = [];
+  #events = 0;
+
+  constructor(header: HistoryHeader = { hermes: 1 }) {
+    const checkers: readonly string[] = requestedCheckers(header) ?? DEFAULT_CHECKERS;
+    this.#checks = checkers.flatMap((check) => {
+      const found = createOnlineCheck(check, header);
+      if (typeof found === 'string') this.#deferred.push({ what: check, why: found });
+      return found === undefined || typeof found === 'string' ? [] : [found];
+    });
+  }
+
+  /** Consumes the next client event. Malformed events are ignored. */
+  take(event: HistoryEvent): void {
+    this.#events++;
+    this.#each((check) => check.take(event));
+  }
+
+  finish(): void {
+    this.#each((check) => check.finish());
+  }
+
+  /** Runs a step on every check. A check that throws on a malformed history is deferred to the final check. */
+  #each(step: (check: OnlineCheck) => void): void {
+    for (const check of this.#checks)
+      try {
+        step(check);
+      } catch (error) {
+        const why = error instanceof Error ? error.message : String(error);
+        this.#deferred.push({ what: 'a check', why });
+        this.#checks = this.#checks.filter((other) => other !== check);
+      }
+  }
+
+  get violation(): FoundViolation | undefined {
+    for (const { violation } of this.#checks) if (violation !== undefined) return violation;
+    return undefined;
+  }
+
+  /** Whether there is nothing to check online. */
+  get idle(): boolean {
+    return this.#checks.length === 0;
+  }
+
+  /** Descriptions of the checks and keys deferred to the final check so far, with the reasons. */
+  get left(): readonly string[] {
+    const by = new Map<string, { keys: number; readonly names: string[] }>();
+    for (const { what, why } of [...this.#checks.flatMap(({ left }) => left), ...this.#deferred]) {
+      const of = getOrCreate(by, why, () => ({ keys: 0, names: [] }));
+      if (what === 'key') of.keys++;
+      else of.names.push(what);
+    }
+    return [...by].map(([why, { keys, names }]) => {
+      const counted = keys === 0 ? [] : [plural(keys, 'key')];
+      return `${[...counted, ...names].join(', ')}: ${why}`;
+    });
+  }
+
+  get progress(): OnlineProgress {
+    const waiting = Math.max(0, ...this.#checks.map((check) => check.waiting));
+    const left = this.#checks.flatMap((check) => check.left);
+    const keys = left.filter(({ what }) => what === 'key').length;
+    return { judged: this.#events - waiting, waiting, left: keys };
+  }
+}
+
+/**
+ * Returns the online check for a checker name, a string that explains why there is none, or undefined if the checker
+ * does not apply.
+ */
+function createOnlineCheck(check: string, header: HistoryHeader): OnlineCheck | string | undefined {
+  const { model, initial = null } = header;
+  const txns = isTxnKind(model);
+  if (check === 'elle' && txns && requestedModels(header) !== undefined)
+    return 'weaker consistency models are checked only on the whole history';
+  if (check === 'elle') return txns ? new OnlineTransactions(model) : undefined;
+  if (isWatched(check)) return new OnlineProperty(check, header);
+  if (check === 'divergent') return undefined;
+  if (check !== 'linearizable') return 'it needs the whole history';
+  if (txns) return undefined;
+  if (model === undefined) return new OnlineKeys('register', initial);
+  return isModelName(model)
+    ? new OnlineKeys(kindOfModel(model), initial)
+    : `unknown model "${model}"`;
+}

@@ -1,0 +1,170 @@
+/**
+ * Checks one key online, using the first applicable checker in its fallback chain. The earliest events are buffered so
+ * that a fallback can start from the beginning.
+ */
+import type { Value } from '../../base/operation.ts';
+import type { Call } from '../calls.ts';
+import { CAS, type Inapplicable, isInapplicable, registerOp } from '../columns.ts';
+import { OPERATIONS, type ObjectKind } from '../models/models.ts';
+import { fallbackChain } from './fallback-chains.ts';
+import type { OnlineStatus, ObjectChecker } from './object-checker.ts';
+import type { SettledSink } from './settled-events.ts';
+
+/** The maximum number of events to buffer for a fallback. */
+const MAX_BUFFERED = 128;
+
+export class OnlineKey implements SettledSink {
+  readonly #kind: ObjectKind;
+  readonly #initial: Value;
+  /**
+   * For registers, absent and 0 are equivalent once an `add` is seen. Until then, these flags record whether both have
+   * occurred.
+   */
+  #adds = false;
+  #null = false;
+  #zero = false;
+  #tier = 0;
+  #online: ObjectChecker;
+  /** The buffered events, or undefined once it is too late to fall back. */
+  #buffered: Call[] | undefined = [];
+  /** The reason why the key was deferred to the final check. */
+  left: string | undefined;
+  /** The operation whose invocation or return made the violation certain. */
+  culprit: Call | undefined;
+
+  constructor(kind: ObjectKind, initial: Value) {
+    this.#kind = kind;
+    this.#initial = initial;
+    this.#online = this.#createChecker();
+    this.#noteValue(initial);
+  }
+
+  /** The number of events buffered for a fallback. */
+  get bufferedCount(): number {
+    return this.#buffered?.length ?? 0;
+  }
+
+  /** Whether online checking has ended, because of a violation or because the key was deferred. */
+  get over(): boolean {
+    return this.#online === NO_CHECKER;
+  }
+
+  /** Discards the buffered events. */
+  dropBuffer(): void {
+    this.#buffered = undefined;
+  }
+
+  rest(): void {
+    this.#online.suspend?.();
+  }
+
+  called(call: Call): void {
+    if (this.over) return;
+    const { f } = call.invoke;
+    if (!OPERATIONS[this.#kind].includes(f)) {
+      this.#defer(`this data type does not support "${f}"`);
+      return;
+    }
+    this.#keep(call);
+    this.#noteValues(call);
+    if (this.#kind === 'register' && f === 'add' && !this.#adds) {
+      this.#adds = true;
+      this.#fallBack(0, 'an add made absent equivalent to 0 when it was too late to restart');
+    } else this.#take('called', call);
+  }
+
+  returned(call: Call): void {
+    if (this.over) return;
+    this.#keep(call);
+    this.#take('returned', call);
+  }
+
+  #take(what: 'called' | 'returned', call: Call): void {
+    const status = this.#dispatch(what, call);
+    if (status === 'violated') this.#end(call);
+    else if (status !== 'fine') this.#fallBack(this.#tier + 1, status.unfit);
+  }
+
+  /** Passes an event to the current checker. Any exception is converted to an inapplicable result. */
+  #dispatch(what: 'called' | 'returned', call: Call): OnlineStatus {
+    try {
+      return this.#online[what](call);
+    } catch (error) {
+      return { unfit: error instanceof Error ? error.message : String(error) };
+    }
+  }
+
+  /** Replays the buffered events with the first applicable checker at or after index `from`. */
+  #fallBack(from: number, because: string): void {
+    let why = because;
+    for (this.#tier = from; this.#tier < this.#chain.length; this.#tier++) {
+      if (this.#buffered === undefined) break;
+      this.#online = this.#createChecker();
+      const unfit = this.#replay(this.#buffered);
+      if (unfit === undefined) return;
+      why = unfit.unfit;
+    }
+    this.#defer(why);
+  }
+
+  #replay(kept: readonly Call[]): Inapplicable | undefined {
+    const called = new Set<Call>();
+    for (const call of kept) {
+      const status = this.#dispatch(called.has(call) ? 'returned' : 'called', call);
+      if (typeof status !== 'string') return status;
+      if (status === 'violated') {
+        this.#end(call);
+        return undefined;
+      }
+      called.add(call);
+    }
+    return undefined;
+  }
+
+  get #chain(): ReturnType<typeof fallbackChain> {
+    return fallbackChain(this.#kind, this.#adds);
+  }
+
+  #createChecker(): ObjectChecker {
+    return (this.#chain[this.#tier] as (initial: Value) => ObjectChecker)(this.#initial);
+  }
+
+  #keep(call: Call): void {
+    if (this.#buffered?.push(call) === MAX_BUFFERED) this.#buffered = undefined;
+  }
+
+  #end(culprit: Call): void {
+    // A later add would make absent equivalent to 0, so the violation is not certain.
+    if (this.#null && this.#zero && !this.#adds && this.#kind === 'register') {
+      this.#defer('both absent and 0 were observed, and a later add would make them equivalent');
+      return;
+    }
+    this.culprit = culprit;
+    this.#online = NO_CHECKER;
+    this.#buffered = undefined;
+  }
+
+  #defer(why: string): void {
+    this.left = why;
+    this.#online = NO_CHECKER;
+    this.#buffered = undefined;
+  }
+
+  #noteValues(call: Call): void {
+    if (this.#kind !== 'register' || this.#adds) return;
+    const op = registerOp(call);
+    if (op === undefined) return;
+    // The operation is a delete.
+    if (isInapplicable(op)) return this.#noteValue(null);
+    this.#noteValue(op.a);
+    if (op.f === CAS) this.#noteValue(op.b);
+  }
+
+  #noteValue(value: Value): void {
+    this.#null ||= value === null;
+    this.#zero ||= value === 0;
+  }
+}
+
+/** The placeholder checker for a key that is no longer checked online. */
+const NO_CHECKER: ObjectChecker = { called: () => 'fine', returned: () => 'fine' };

@@ -1,0 +1,92 @@
+/**
+ * Checks online those properties that a single observation can irrevocably violate, namely duplicate IDs and incorrect
+ * bank totals. Other properties are checked at the end.
+ */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
+import type { Call } from '../calls.ts';
+import { bank } from '../properties/bank.ts';
+import type { FoundViolation, OnlineCheck, Deferral } from './online-check.ts';
+import { type ValueKey, toValueKey } from './object-checker.ts';
+
+/**
+ * Inspects a completed operation. Returns true for a violation, or a string that explains why online checking cannot
+ * continue.
+ */
+type Watch = (call: Call) => boolean | string;
+
+/** The properties that can be checked online, by checker name. */
+const WATCHES: Readonly<Record<string, (header: HistoryHeader) => Watch>> = {
+  bank: watchBank,
+  'unique-ids': watchIds,
+};
+
+export function isWatched(check: string): boolean {
+  return Object.hasOwn(WATCHES, check);
+}
+
+export class OnlineProperty implements OnlineCheck {
+  readonly #name: string;
+  readonly #watch: Watch;
+  readonly #open = new Map<number | string, HistoryEvent>();
+  readonly left: Deferral[] = [];
+  readonly waiting = 0;
+  violation: FoundViolation | undefined;
+
+  /** `name` must be a property for which `isWatched` is true. */
+  constructor(name: string, header: HistoryHeader) {
+    this.#name = name;
+    this.#watch = (WATCHES[name] as (typeof WATCHES)[string])(header);
+  }
+
+  take(event: HistoryEvent): void {
+    if (event.type === 'invoke') {
+      this.#open.set(event.process, event);
+      return;
+    }
+    const invoke = this.#open.get(event.process);
+    this.#open.delete(event.process);
+    if (invoke === undefined || this.left.length > 0) return;
+    const call: Call = { invoke, end: event, call: invoke.index, ret: event.index };
+    const result = this.#watch(call);
+    if (typeof result === 'string') this.left.push({ what: this.#name, why: result });
+    else if (result) this.violation ??= { key: invoke.key, invoke };
+  }
+
+  finish(): void {}
+}
+
+function watchBank(header: HistoryHeader): Watch {
+  let first: Call | undefined;
+  return (call) => {
+    if (call.invoke.f !== 'read' || call.end?.type !== 'ok') return false;
+    const { anomalies, inapplicable: unfit } = bank.check({
+      header,
+      all: [(first ??= call), call],
+    });
+    return unfit ?? anomalies.length > 0;
+  };
+}
+
+/** The maximum number of unissued IDs below the largest one that are tracked per key. */
+const HOLES_MAX = 4096;
+
+function watchIds(): Watch {
+  const keys = new Map<ValueKey, { largest: number; readonly holes: Set<number> }>();
+  return ({ invoke: { f, key = null, value }, end }) => {
+    if (f === 'read') return false;
+    const adds = f === 'add' && typeof value === 'number' && value > 0;
+    if (!adds && f !== 'generate') return `"${f}" does not generate an ID`;
+    if (end?.type !== 'ok') return false;
+    const id = f === 'add' ? end.result : (end.result ?? end.value);
+    if (!Number.isSafeInteger(id)) return 'the IDs are not integers';
+    const of = getOrCreate(keys, toValueKey(key), () => ({ largest: 0, holes: new Set<number>() }));
+    const numericId = id as number;
+    if (numericId <= of.largest)
+      return numericId > 0 ? !of.holes.delete(numericId) : 'an ID is less than 1';
+    if (numericId - of.largest + of.holes.size > HOLES_MAX) return 'the IDs are too sparse';
+    for (let hole = of.largest + 1; hole < numericId; hole++) of.holes.add(hole);
+    of.largest = numericId;
+    return false;
+  };
+}

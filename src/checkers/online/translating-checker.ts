@@ -1,0 +1,72 @@
+/** Adapts a checker that expects a different representation of calls. */
+import type { Value } from '../../base/operation.ts';
+import { type Call, NEVER, isDefinite, isIndeterminate } from '../calls.ts';
+import {
+  CAS,
+  READ,
+  type RegisterOp,
+  type Inapplicable,
+  isInapplicable,
+  registerOp,
+} from '../columns.ts';
+import { type OnlineStatus, type ObjectChecker, toValueKey } from './object-checker.ts';
+
+/** An operation that an online checker is tracking. */
+export interface TrackedOp<T> {
+  readonly op: T;
+  /** The ranks among the object's events. `ret` is NEVER for an indeterminate operation. */
+  readonly call: number;
+  readonly ret: number;
+}
+
+/** Translates a call, or returns undefined if it neither has an effect nor observes anything. */
+type Translate<T> = (call: Call) => T | Inapplicable | undefined;
+
+export class TranslatingChecker<T extends object> implements ObjectChecker {
+  readonly #translate: Translate<T>;
+  readonly #checker: ObjectChecker<TrackedOp<T>>;
+  readonly #open = new Map<Call, TrackedOp<T>>();
+
+  constructor(translate: Translate<T>, checker: ObjectChecker<TrackedOp<T>>) {
+    this.#translate = translate;
+    this.#checker = checker;
+  }
+
+  suspend(): void {
+    this.#checker.suspend?.();
+  }
+
+  called(call: Call): OnlineStatus {
+    const op = this.#translate(call);
+    if (op === undefined) return 'fine';
+    if (isInapplicable(op)) return op;
+    const tracked = { op, call: call.call, ret: call.ret };
+    if (call.ret !== NEVER) this.#open.set(call, tracked);
+    return this.#checker.called(tracked);
+  }
+
+  returned(call: Call): OnlineStatus {
+    const tracked = this.#open.get(call);
+    if (tracked === undefined) return 'fine';
+    this.#open.delete(call);
+    return this.#checker.returned(tracked);
+  }
+}
+
+/** Returns the call unchanged, or undefined if it failed without reporting a value. */
+export function unlessFailed(call: Call): Call | undefined {
+  return isDefinite(call) || isIndeterminate(call) ? call : undefined;
+}
+
+/** Translates register calls to reads, writes and replacements. `nullIsZero` equates absent and 0. */
+export function asRegister(nullIsZero: boolean): Translate<RegisterOp> {
+  const plain = (value: Value): Value => (value === null && nullIsZero ? 0 : value);
+  return (call) => {
+    const op = registerOp(call);
+    if (op === undefined || isInapplicable(op)) return op;
+    const [a, b] = [plain(op.a), plain(op.b)];
+    if (op.f !== CAS || toValueKey(a) !== toValueKey(b)) return { f: op.f, a, b };
+    // Replacing a value with itself is equivalent to a read, and can be dropped if it is indeterminate.
+    return call.ret === NEVER ? undefined : { f: READ, a, b };
+  };
+}

@@ -1,0 +1,94 @@
+/**
+ * Builds self-check copies of a history in which one read returns nothing although its session must know of a write to
+ * the key. Each copy ends at that read, so it is cheap regardless of the history's length.
+ */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { type Call, type KeyName, asIndeterminate, isOk } from '../calls.ts';
+import { type Calls, withResult } from './property.ts';
+import {
+  type SessionRead,
+  type Sessions,
+  isSessionRead,
+  isAcknowledged,
+  buildSessions,
+} from './session-history.ts';
+import type { Guarantee } from './session-violation.ts';
+
+/**
+ * How a session knows of a write to a key: it wrote it (`own`), read it (`seen`), or observed a later write by the
+ * session that wrote it (`indirect`).
+ */
+type KnowledgeSource = 'own' | 'seen' | 'indirect';
+
+/** The guarantees that depend on each source of knowledge. */
+const GUARANTEES_BY_SOURCE: Readonly<Record<KnowledgeSource, readonly Guarantee[]>> = {
+  own: ['read-your-writes', 'pram', 'causal'],
+  seen: ['monotonic-reads', 'pram', 'causal'],
+  indirect: ['pram', 'causal'],
+};
+
+/** Returns one copy for each source of knowledge, mutating the first eligible read. */
+export function mutateSessions(calls: Calls, included: readonly Guarantee[]): readonly Calls[] {
+  const sessions = buildSessions(calls);
+  if (typeof sessions === 'string') return [];
+  const sources = (['own', 'seen', 'indirect'] as const).filter((source) =>
+    GUARANTEES_BY_SOURCE[source].some((guarantee) => included.includes(guarantee)),
+  );
+  const found = firstEligibleReads(sessions, sources);
+  return [...found.values()].map((read) => {
+    const nothing = { value: read.list ? [] : (calls.header.initial ?? null) };
+    return truncateAt(withResult(calls, read.call, nothing), read.call);
+  });
+}
+
+/**
+ * Finds, for each source of knowledge, the first non-empty read of a key that its session knows of from that source.
+ */
+function firstEligibleReads(
+  { steps: moments }: Sessions,
+  sources: readonly KnowledgeSource[],
+): ReadonlyMap<KnowledgeSource, SessionRead> {
+  const found = new Map<KnowledgeSource, SessionRead>();
+  const known: Record<KnowledgeSource, Known> = {
+    own: new Map(),
+    seen: new Map(),
+    indirect: new Map(),
+  };
+  for (const step of moments) {
+    if (found.size === sources.length) break;
+    const { session, key, call } = step;
+    if (!isSessionRead(step)) {
+      if (isAcknowledged(step)) addKnown(known.own, session, key, step.seq);
+      continue;
+    }
+    const last = step.saw.at(-1);
+    if (last === undefined) continue;
+    if (call.invoke.f === 'read' && isOk(call))
+      for (const source of sources)
+        if (!found.has(source) && known[source].get(session)?.has(key) === true)
+          found.set(source, step);
+    addKnown(known.seen, session, key);
+    // The first key that the other session had definitely written earlier is enough.
+    const [first] = known.own.get(last.session) ?? [];
+    if (first !== undefined && first[1] < last.seq && last.session !== session)
+      addKnown(known.indirect, session, first[0]);
+  }
+  return found;
+}
+
+/** For each session, the keys that it knows of, in order, each with the step at which it learned of them. */
+type Known = Map<number, Map<KeyName, number>>;
+
+function addKnown(known: Known, session: number, key: KeyName, seq = 0): void {
+  getOrCreate(
+    getOrCreate(known, session, () => new Map<KeyName, number>()),
+    key,
+    () => seq,
+  );
+}
+
+/** Truncates the history at the return of a call. Operations that are open at that point become indeterminate. */
+function truncateAt(calls: Calls, last: Call): Calls {
+  const all = calls.all.filter(({ call }) => call < last.ret);
+  return { ...calls, all: all.map((call) => (call.ret > last.ret ? asIndeterminate(call) : call)) };
+}

@@ -1,0 +1,152 @@
+/** Implements `hermes cluster partition|fault|heal`. */
+import { UserError } from '../../base/user-error.ts';
+import { formatFault } from '../../harness/nemesis/fault-text.ts';
+import type { FaultReport } from '../../harness/nemesis/fault.ts';
+import type { Capabilities } from '../../harness/target.ts';
+import {
+  parseNodeNames,
+  formatEffect,
+  injectFault,
+  manualFault,
+  resolveFaultLeader,
+  buildFault,
+} from '../../harness/cluster/supervisor/faults.ts';
+import { partitionLinks } from './partition-groups.ts';
+import { nameFlag } from './status-text.ts';
+import { withSupervisor } from '../../harness/cluster/supervisor/with-supervisor.ts';
+
+export interface FaultOutput {
+  readonly report: FaultReport;
+  readonly lines: readonly string[];
+}
+
+/** Partitions the network between the groups of nodes in `words`. */
+export async function partitionNodes(
+  cluster: string,
+  words: readonly string[],
+): Promise<FaultOutput> {
+  return withSupervisor(cluster, async (supervisor, { nodes, capabilities }) => {
+    const names = nodes.map(({ name }) => name);
+    assertSupported(capabilities, 'partition');
+    const links = partitionLinks(words, names);
+    const fault = manualFault({ kind: 'partition', shape: 'links', links });
+    const report = await injectFault(supervisor, fault);
+    const lines = [
+      `#${report.id} ${formatFault(fault, names)}`,
+      `  to heal it: hermes cluster heal${nameFlag(cluster)}`,
+    ];
+    return { report, lines };
+  });
+}
+
+export interface FaultFlags {
+  /** The fault's parameters, each as `name=number`. */
+  readonly set: readonly string[];
+  /** The duration in seconds. By default the fault lasts until it is healed. */
+  readonly seconds: string | undefined;
+  /** By default a new seed is used each time. */
+  readonly seed: string | undefined;
+}
+
+/** Injects a fault. If `seconds` is set, waits that long, heals the fault and reports its effect. */
+export async function applyFault(
+  cluster: string,
+  words: readonly string[],
+  flags: FaultFlags,
+  print: (line: string) => void,
+): Promise<{ report: FaultReport }> {
+  const [text, ...rest] = words;
+  if (text === undefined)
+    throw new UserError(
+      'missing the fault to inject.',
+      'For example: hermes cluster fault messages:lose',
+    );
+  const seconds = parseSeconds(flags.seconds);
+  return withSupervisor(cluster, async (supervisor, { nodes, capabilities }) => {
+    const names = nodes.map(({ name }) => name);
+    const request = {
+      text,
+      nodes: parseNodeNames(rest, names),
+      params: parseParams(flags.set),
+      seed: flags.seed ?? Date.now(),
+    };
+    const fault = await resolveFaultLeader(supervisor, buildFault(request, names));
+    const shape = `${fault.kind}:${fault.shape}` as const;
+    const capability = capabilities[shape] === undefined ? fault.kind : shape;
+    assertSupported(capabilities, capability);
+    const report = await injectFault(supervisor, fault);
+    print(`#${report.id} ${formatFault(fault, names)}`);
+    if (seconds === undefined) {
+      const { connectionsReset } = report.counters;
+      if (fault.kind === 'member')
+        print(`  ${report.nodes.join(' ') || 'no nodes'}: ${formatEffect(report)}`);
+      if (connectionsReset !== undefined) print(`  ${formatEffect(report)}`);
+      else print(`  to heal it: hermes cluster heal${nameFlag(cluster)}`);
+      return { report };
+    }
+    await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+    const last = await supervisor.call('undo', { id: report.id });
+    print(`#${last.id} healed: ${formatEffect(last)}`);
+    return { report: last };
+  });
+}
+
+function assertSupported(capabilities: Capabilities, capability: keyof Capabilities): void {
+  const support = capabilities[capability];
+  if (support !== true)
+    throw new UserError(`this cluster does not support ${capability} faults: ${support}.`);
+}
+
+/** Heals the faults with the given ids or, if none are given, all faults except kills. */
+export async function healFaults(
+  cluster: string,
+  words: readonly string[],
+): Promise<{ healed: readonly FaultReport[]; lines: readonly string[] }> {
+  return withSupervisor(cluster, async (supervisor, { faults }) => {
+    const ids = words.map((word) => Number(word.replace(/^#/, '')));
+    for (const [i, id] of ids.entries())
+      if (!faults.some((fault) => fault.id === id))
+        throw new UserError(
+          `fault ${words[i]} is not active.`,
+          'List the active faults with: hermes cluster status',
+        );
+    const chosen = faults.filter(({ id, kind }) =>
+      ids.length > 0 ? ids.includes(id) : kind !== 'kill',
+    );
+    const healed = await Promise.all(chosen.map(({ id }) => supervisor.call('undo', { id })));
+    const lines = healed.map((report) =>
+      report.left === true
+        ? `#${report.id} could not be healed: ${report.error} (to retry: hermes cluster heal ${report.id}${nameFlag(cluster)})`
+        : `#${report.id} healed: ${report.error ?? formatEffect(report)}`,
+    );
+    const dead = faults.filter((fault) => fault.kind === 'kill' && !chosen.includes(fault));
+    if (healed.length === 0) lines.push('no active faults');
+    if (dead.length > 0) {
+      const names = dead.flatMap(({ nodes }) => (nodes === 'leader' ? [] : nodes)).join(' ');
+      lines.push(`  still down: ${names} (hermes cluster restart ${names}${nameFlag(cluster)})`);
+    }
+    return { healed, lines };
+  });
+}
+
+function parseParams(texts: readonly string[]): Record<string, number> {
+  return Object.fromEntries(
+    texts.map((text) => {
+      const [, name, value] = /^(\w+)=(-?\d+(?:\.\d+)?)$/.exec(text) ?? [];
+      if (name === undefined)
+        throw new UserError(
+          `Invalid --set "${text}": expected NAME=NUMBER.`,
+          'For example: --set percent=30',
+        );
+      return [name, Number(value)];
+    }),
+  );
+}
+
+function parseSeconds(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const seconds = Number(text);
+  if (text.trim() === '' || !(seconds >= 0) || seconds > 86_400)
+    throw new UserError(`Invalid --for "${text}": expected a number of seconds from 0 to 86400.`);
+  return seconds;
+}

@@ -1,0 +1,70 @@
+/** Selects the system that `hermes cluster up` starts: the built-in store or an external target. */
+import { UserError } from '../../base/user-error.ts';
+import type { PlacementSettings } from '../../harness/cluster/runtimes.ts';
+import { clusterDir, FILES } from '../../harness/cluster/state/state-directory.ts';
+import { replicaTarget } from '../../kv/target/replica.ts';
+import type { Target } from '../../harness/target.ts';
+import { buildFor, configureForRuntime } from '../../harness/plan/resolve-build.ts';
+import { planMode } from '../../harness/plan/make-plan.ts';
+import { resolveProtocol } from '../../kv/protocols/resolve-protocol.ts';
+import { loadTarget } from '../../harness/plan/user-modules.ts';
+import { getBug } from '../../kv/protocols/get-bug.ts';
+
+export interface ClusterTargetOptions {
+  /** The cluster name. */
+  readonly name: string;
+  readonly mode: string | undefined;
+  readonly runtime: string;
+  readonly place: PlacementSettings;
+  /** The name or path of an external target. The fields from `protocol` onward apply only to the built-in store. */
+  readonly target: string | undefined;
+  readonly bin: string | undefined;
+  readonly args: readonly string[] | undefined;
+  readonly protocol: string;
+  readonly bugs: readonly string[];
+  readonly timeScale: string;
+  readonly verbose: boolean;
+  readonly trace: boolean;
+}
+
+/** Resolves the options to a target. Throws a `UserError` for an unknown name. */
+export async function resolveClusterTarget(options: ClusterTargetOptions): Promise<Target> {
+  return options.target === undefined
+    ? resolveBuiltInTarget(options)
+    : resolveExternalTarget(options.target, options);
+}
+
+async function resolveExternalTarget(
+  nameOrPath: string,
+  options: ClusterTargetOptions,
+): Promise<Target> {
+  const { bin, place, runtime } = options;
+  const { value } = await loadTarget(nameOrPath);
+  const { mode } = planMode(options.mode, { modes: value.modes ?? [], system: value.name });
+  const build = await buildFor(runtime, value, { ...place, bin });
+  return configureForRuntime(runtime, value, { mode: mode?.name, build, args: options.args });
+}
+
+function resolveBuiltInTarget({
+  name,
+  timeScale,
+  trace,
+  verbose,
+  ...options
+}: ClusterTargetOptions): Target {
+  const protocol = resolveProtocol(options.protocol);
+  const { mode } = planMode(options.mode, { modes: protocol.modes ?? [], system: protocol.name });
+  const scale = Number(timeScale);
+  if (!(scale > 0) || !Number.isFinite(scale))
+    throw new UserError(`Invalid --time-scale "${timeScale}": expected a positive number.`);
+  const bugs = options.bugs.map((bug) => getBug(protocol, bug));
+  return replicaTarget({
+    protocol: protocol.name,
+    ...(mode !== undefined && { mode: mode.name }),
+    bugs: bugs.map((bug) => bug.name),
+    options: Object.assign({}, ...bugs.map(({ options }) => options ?? {})),
+    timeScale: scale,
+    verbose: verbose ? 1 : 0,
+    ...(trace && { traceDir: FILES.logs(clusterDir(name)) }),
+  });
+}

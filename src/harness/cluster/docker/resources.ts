@@ -1,0 +1,72 @@
+/** Finds and removes a cluster's resources on an engine. Resources are always selected by label, never by name. */
+import { getOrCreate } from '../../../base/get-or-create.ts';
+import type { Engine } from './engine.ts';
+import { LABEL } from './labels.ts';
+
+/**
+ * Removes all containers, networks and volumes with a label (`name` or `name=value`). Returns the errors of failed
+ * removals.
+ */
+export async function removeAll(engine: Engine, label: string): Promise<string[]> {
+  const filter = ['--filter', `label=${label}`];
+  const left: string[] = [];
+  const list = async (args: readonly string[]): Promise<string[]> => {
+    const output = await engine.call([...args, ...filter, '--quiet']).catch((error: Error) => {
+      left.push(error.message);
+      return '';
+    });
+    return output.split('\n').filter((line) => line !== '');
+  };
+  const remove = async (args: readonly string[], names: readonly string[]): Promise<void> => {
+    if (names.length === 0) return;
+    await engine.call([...args, ...names], { timeoutMs: 30_000 }).catch((error: Error) => {
+      if (!/no such|not found/i.test(error.message)) left.push(error.message);
+    });
+  };
+  await remove(['rm', '--force', '--volumes'], await list(['ps', '--all']));
+  const [networks, volumes] = await Promise.all([list(['network', 'ls']), list(['volume', 'ls'])]);
+  await Promise.all([
+    remove(['network', 'rm'], networks),
+    remove(['volume', 'rm', '--force'], volumes),
+  ]);
+  return left;
+}
+
+/** The timeout is short, so that an unreachable remote engine does not stall the command. */
+const LIST_TIMEOUT_MS = 5_000;
+
+/** A cluster that has resources on an engine. */
+export interface EngineCluster {
+  readonly id: string;
+  readonly name: string;
+  /** The cluster's state directory. `host` names the machine that it is on. */
+  readonly dir: string;
+  readonly host: string;
+  /** The cluster's resources, such as `container hermes-default-n1`. */
+  readonly objects: readonly string[];
+}
+
+/** Returns every cluster that has resources on the engine, regardless of its owner. Throws `EngineError`. */
+export async function findClusters(engine: Engine): Promise<EngineCluster[]> {
+  const filter = ['--filter', `label=${LABEL.id}`];
+  const labels = [LABEL.id, LABEL.cluster, LABEL.dir, LABEL.host].map((l) => `{{.Label "${l}"}}`);
+  const format = (name: string): string[] => ['--format', [`{{.${name}}}`, ...labels].join('\t')];
+  const options = { timeoutMs: LIST_TIMEOUT_MS };
+  const [containers, networks, volumes] = await Promise.all([
+    engine.call(['ps', '--all', ...filter, ...format('Names')], options),
+    engine.call(['network', 'ls', ...filter, ...format('Name')], options),
+    engine.call(['volume', 'ls', ...filter, ...format('Name')], options),
+  ]);
+  const found = new Map<string, EngineCluster & { objects: string[] }>();
+  const add = (kind: string, output: string): void => {
+    for (const line of output.split('\n').filter((each) => each !== '')) {
+      const [object = '', id = '', name = '', dir = '', host = ''] = line.split('\t');
+      const cluster = getOrCreate(found, id, () => ({ id, name, dir, host, objects: [] }));
+      cluster.objects.push(`${kind} ${object}`);
+    }
+  };
+  add('container', containers);
+  add('network', networks);
+  add('volume', volumes);
+  return [...found.values()];
+}

@@ -1,0 +1,95 @@
+/** Opens nodes that hermes did not start (`--address`). Clients can use them, but no fault can be injected. */
+import { aborted } from '../../base/aborted.ts';
+import { nodeName } from '../../base/node-name.ts';
+import { fromKeys } from '../../base/from-keys.ts';
+import { MASK, redactAddresses } from '../../base/secrets.ts';
+import { UserError } from '../../base/user-error.ts';
+import { FAULT_KINDS } from '../nemesis/fault.ts';
+import type { Capabilities, NodeInfo, Target } from '../target.ts';
+import { ClusterSystem, type ClusterSystemOptions } from './cluster-system.ts';
+import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
+import { untilReady } from './until-ready.ts';
+
+const READY_TIMEOUT_MS = 10_000;
+const NO_FAULTS_REASON = 'hermes did not start the nodes (--address), so it cannot inject faults';
+
+export const UNMANAGED_CAPABILITIES: Capabilities = fromKeys(FAULT_KINDS, () => NO_FAULTS_REASON);
+
+/** Parses `host:port,host:port` into nodes n1, n2 and so on. Throws a `UserError` for an invalid address. */
+export function parseAddresses(
+  addresses: string,
+  run: string,
+  { ports }: Pick<Target, 'ports'>,
+): readonly NodeInfo[] {
+  const found = addresses.split(',').map((text, i) => {
+    const [, host = '', port] = /^\s*\[?([^\s[\]]+?)\]?:(\d{1,5})\s*$/.exec(text) ?? [];
+    if (port === undefined || Number(port) < 1 || Number(port) > 65_535)
+      throw new UserError(
+        `Invalid --address "${redactAddresses(addresses).split(',')[i]?.trim() ?? MASK}": expected host:port.`,
+        'Give the client host and port of each node: --address 10.0.0.1:2379,10.0.0.2:2379.',
+      );
+    return { name: nodeName(i), host, port: Number(port) };
+  });
+  const places = found.map(({ name, host, port }) => ({
+    name,
+    host,
+    outside: host,
+    ports: { client: port },
+  }));
+  return found.map(({ name, host, port }) => ({
+    name,
+    run,
+    host,
+    port,
+    listen: { host, port, peerPort: port },
+    dataDir: '',
+    peers: [],
+    ...(ports !== undefined && { places }),
+  }));
+}
+
+/** Resolves when every node is ready. `stop` removes the run's data and leaves the nodes running. */
+export async function openUnmanaged(
+  infos: readonly NodeInfo[],
+  baseTarget: Target,
+  clientTimeoutMs: number,
+  signal: AbortSignal,
+): Promise<ClusterSystem> {
+  const target = withDefaultTeardown(baseTarget);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]);
+  await Promise.all(infos.map((info) => untilReady(target, info, deadline))).catch(
+    (error: Error) => {
+      signal.throwIfAborted();
+      if (error instanceof UserError) throw error;
+      throw new UserError(
+        `${error.message}.`,
+        'Check that the nodes accept clients at these addresses.',
+      );
+    },
+  );
+  const teardown = (): Promise<string[]> => tearDown(target, infos);
+  try {
+    await Promise.race([setUp(target, infos), aborted(signal)]);
+  } catch (error) {
+    await teardown();
+    throw error;
+  }
+  return new ClusterSystem({
+    client: NO_SUPERVISOR,
+    own: undefined,
+    target,
+    infos,
+    capabilities: UNMANAGED_CAPABILITIES,
+    clientTimeoutMs,
+    teardown,
+  });
+}
+
+/** A stub for the supervisor, which these nodes do not have. */
+const NO_SUPERVISOR: ClusterSystemOptions['client'] = {
+  name: '',
+  closed: new Promise(() => {}),
+  onEvent: () => {},
+  call: () => Promise.reject(new Error(NO_FAULTS_REASON)),
+  close: () => {},
+};

@@ -1,0 +1,185 @@
+/**
+ * Adjusts a generated schedule so that it satisfies the constraints in `constraints.ts`. If a fault would kill the last
+ * node that has the data, other nodes are chosen, and if no choice works, the fault is dropped. Faults that kill no
+ * node are unchanged. One fault of each kind is guaranteed to take effect (`sure`), so kills must leave some of its
+ * nodes alive.
+ */
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import type { Fault } from './fault.ts';
+import { KINDS, getShapeSpec } from './kinds.ts';
+import { findViolationBy, killsNodes, recoveryEndNs } from './constraints.ts';
+
+/** The earliest start and the maximum duration of a fault. */
+export interface Slot {
+  readonly atNs: number;
+  readonly forNs: number;
+}
+
+export interface EnforceOptions {
+  readonly slots: readonly Slot[];
+  /** Whether the schedule has no fixed end. */
+  readonly open: boolean;
+  /** The faults that must take effect. */
+  readonly sure: ReadonlySet<Fault>;
+  /** A fault that starts this long before its nodes go down is assumed to have taken effect. */
+  readonly headNs: number;
+}
+
+/** How long a killed node may take to exchange messages again. */
+const START_NS = 5e9;
+
+/**
+ * Returns the adjusted faults in time order. A guaranteed fault for which no nodes work moves to another slot, or to
+ * the end if the schedule is open-ended. If that fails and its kind would be missing entirely, non-guaranteed faults
+ * are dropped to make room.
+ */
+export function enforceConstraints(
+  random: Random,
+  generated: readonly Fault[],
+  nodes: readonly NodeName[],
+  { slots, open, sure, headNs }: EnforceOptions,
+): Fault[] {
+  const order = [...generated].sort((a, b) => a.atNs - b.atNs);
+  const settled = order.filter((fault) => !killsNodes(fault));
+  const plan: Plan = { nodes, settled, sure, headNs };
+  const dropped: Fault[] = [];
+  for (const [i, fault] of order.filter(killsNodes).entries()) {
+    const fitting = fit(random.split(`${fault.kind} victims ${i}`), fault, plan);
+    if (fitting === undefined) dropped.push(fault);
+    else settled.push(fitting);
+  }
+  const endSlot = { atNs: Math.max(0, ...settled.map(recoveryEndNs)), forNs: Infinity };
+  const candidateSlots = open ? [...slots, endSlot] : slots;
+  for (const kind of new Set(dropped.map((fault) => fault.kind))) {
+    const unplaced = dropped
+      .filter((fault) => fault.kind === kind)
+      .sort((a, b) => Number(sure.has(b)) - Number(sure.has(a)));
+    const left = settled.some((fault) => fault.kind === kind && killsNodes(fault));
+    if (left && !unplaced.some((fault) => sure.has(fault))) continue;
+    const rng = random.split(`${kind} elsewhere`);
+    const placed =
+      relocate(rng, unplaced, candidateSlots, plan) ??
+      relocate(rng, unplaced, candidateSlots, { ...plan, sure: NONE });
+    if (placed !== undefined) settled.push(placed);
+    else if (!left) displaceOthers(rng, unplaced, candidateSlots, plan);
+  }
+  return settled.sort((a, b) => a.atNs - b.atNs);
+}
+
+/** The schedule so far, with which a new fault must be compatible. */
+interface Plan {
+  readonly nodes: readonly NodeName[];
+  readonly settled: Fault[];
+  readonly sure: ReadonlySet<Fault>;
+  readonly headNs: number;
+}
+
+/**
+ * Places one of the unplaced faults by dropping the faults that conflict with it. Changes nothing if that is
+ * impossible.
+ */
+function displaceOthers(
+  random: Random,
+  unplaced: readonly Fault[],
+  candidateSlots: readonly Slot[],
+  { settled, ...plan }: Plan,
+): void {
+  const { nodes, sure } = plan;
+  const fixed = settled.filter((fault) => sure.has(fault) || isLastOfKind(fault, settled, sure));
+  const placed = relocate(random, unplaced, candidateSlots, {
+    ...plan,
+    settled: fixed,
+    sure: NONE,
+  });
+  if (placed === undefined) return;
+  const all = [...fixed, placed];
+  for (const fault of settled) {
+    if (fixed.includes(fault)) continue;
+    const kills = [...all, fault].filter(killsNodes);
+    if (kills.every((each) => findViolationBy(each, [...all, fault], nodes) === undefined))
+      all.push(fault);
+  }
+  settled.splice(0, settled.length, ...all);
+}
+
+/** Returns whether this is the first fault of a kind that has no guaranteed one, so that the kind depends on it. */
+function isLastOfKind(fault: Fault, settled: readonly Fault[], sure: ReadonlySet<Fault>): boolean {
+  const sameKind = settled.filter(({ kind }) => kind === fault.kind);
+  return sameKind[0] === fault && !sameKind.some((each) => sure.has(each));
+}
+
+const NONE: ReadonlySet<Fault> = new Set();
+
+/**
+ * Returns the fault, moved to other nodes if necessary to satisfy the constraints, or undefined if no choice of nodes
+ * works.
+ */
+function fit(random: Random, fault: Fault, plan: Plan): Fault | undefined {
+  const { nodes, settled, sure, headNs } = plan;
+  const nearby = settled.filter(
+    (other) =>
+      killsNodes(other) && other.atNs < recoveryEndNs(fault) && recoveryEndNs(other) > fault.atNs,
+  );
+  return candidates(random, fault, nodes).find(
+    (candidate) =>
+      !settled.some(
+        (other) => sure.has(other) && isMasked(other, [...settled, candidate], headNs),
+      ) &&
+      [candidate, ...nearby].every(
+        (each) => findViolationBy(each, [...settled, candidate], nodes) === undefined,
+      ),
+  );
+}
+
+/**
+ * Returns whether a fault would have no effect, because all of its nodes, or one end of each of its links, are dead or
+ * paused.
+ */
+function isMasked(fault: Fault, others: readonly Fault[], headNs: number): boolean {
+  const endNs = fault.atNs + Math.min(fault.forNs, headNs);
+  const gone = new Set(
+    others.flatMap((other) => {
+      const untilNs = other.atNs + other.forNs + (killsNodes(other) ? START_NS : 0);
+      const overlaps = other !== fault && other.atNs < endNs && untilNs > fault.atNs;
+      const takesDown =
+        (killsNodes(other) || KINDS[other.kind].exclusive) && !getShapeSpec(other)?.rolling;
+      return overlaps && takesDown && other.nodes !== 'leader' ? other.nodes : [];
+    }),
+  );
+  if (fault.links.length > 0) return fault.links.every(([a, b]) => gone.has(a) || gone.has(b));
+  if (fault.nodes === 'leader' || fault.nodes.length === 0) return false;
+  return fault.nodes.every((node) => gone.has(node));
+}
+
+/** Lists the fault as generated, then on other sets of the same size, then on progressively fewer nodes. */
+function candidates(random: Random, fault: Fault, nodes: readonly NodeName[]): Fault[] {
+  if (fault.nodes === 'leader' || getShapeSpec(fault)?.rolling) return [fault];
+  const order = random.shuffle(nodes);
+  const count = fault.nodes.length;
+  const fewest = fault.shape === 'majority' ? Math.floor(nodes.length / 2) + 1 : 1;
+  const others = Array.from({ length: count - fewest + 1 }, (_, less) =>
+    order.map((_, first) => {
+      const generated = new Set([...order, ...order].slice(first, first + count - less));
+      return { ...fault, nodes: nodes.filter((node) => generated.has(node)) };
+    }),
+  );
+  return [fault, ...others.flat()];
+}
+
+/** Returns the first of the faults that fits into one of the slots, if any. */
+function relocate(
+  random: Random,
+  unplaced: readonly Fault[],
+  candidateSlots: readonly Slot[],
+  plan: Plan,
+): Fault | undefined {
+  for (const fault of unplaced) {
+    for (const { atNs, forNs } of candidateSlots) {
+      const moved = { ...fault, atNs, forNs: Math.min(fault.forNs, forNs) };
+      const fitting = fit(random.split(`at ${atNs}`), moved, plan);
+      if (fitting !== undefined) return fitting;
+    }
+  }
+  return undefined;
+}

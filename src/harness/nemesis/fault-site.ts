@@ -1,0 +1,100 @@
+/**
+ * Defines what faults need from a cluster. Simulated and real clusters both implement `FaultSite`, so each fault is
+ * implemented only once (`kinds/`, `engine.ts`).
+ */
+import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import type { Link, FaultFields } from './selection.ts';
+import type { Work } from './work.ts';
+
+/** A fault's counters by name, such as packets dropped or milliseconds paused. */
+export type Counters = Readonly<Record<string, number>>;
+
+export interface FaultSite {
+  /** Returns the names of the cluster's current nodes. */
+  nodes(): readonly NodeName[];
+  /** Returns a monotonic time in microseconds, with an arbitrary origin. */
+  nowUs(): number;
+  sleep(ms: number): Work<void>;
+  /** Yields the statuses of the nodes that respond, or undefined if the system does not report any. */
+  statuses(): Work<readonly NodeStatus[] | undefined>;
+  /** Yields whether the node is serving clients. It is used for systems that report no statuses. */
+  serves(node: NodeName): Work<boolean>;
+  /** Pauses a node. Yields false if it was not running. */
+  pause(node: NodeName, fault: number): Work<boolean>;
+  /** Resumes a node unless another fault still pauses it. */
+  resume(node: NodeName, fault: number): Work<void>;
+  /** Kills a node. Yields false if it was already down. */
+  kill(node: NodeName): Work<boolean>;
+  /** Restarts a node with its existing disk. Yields false if it is already running. */
+  start(node: NodeName): Work<boolean>;
+  /**
+   * Whether a kill also keeps down a node that was already dead. It is false in the simulator, where it would change
+   * the behaviour of existing seeds.
+   */
+  readonly keepsDeadNodesDown: boolean;
+  readonly links: LinkInjector;
+  readonly programs: ProgramInjector;
+  readonly members: Members;
+}
+
+/** Injects faults into messages and packets. Each method throws if the cluster does not support it. */
+export interface LinkInjector {
+  /** Applies the fault's `onLink` effect to each of its links. */
+  inject(fault: FaultFields): Work<void>;
+  /**
+   * Heals the fault. `sure` is set if the affected packets are not counted, but there was enough traffic that some were
+   * almost certainly affected.
+   */
+  calm(id: number): Work<{ readonly counters: Counters; readonly sure?: boolean }>;
+  /** Resets the connections between the ends of the links and yields their number. */
+  reset(links: readonly Link[]): Work<number>;
+}
+
+/** Injects clock and disk faults inside the nodes' processes. */
+export interface ProgramInjector {
+  inject(fault: FaultFields, nodes: readonly NodeName[]): Work<Counters>;
+  /** Heals the fault and restarts the nodes that exited because of it. */
+  mend(id: number, coordinator: FaultCoordinator): Work<Counters>;
+}
+
+/** Changes the membership. Each method waits for the change to complete, and yields false on timeout. */
+export interface Members {
+  /** Yields the latest view that any node reports. */
+  view(): Work<Pick<NodeStatus, 'epoch' | 'members'>>;
+  /** Joins a node and waits until it is serving as a member. */
+  join(node: NodeName): Work<boolean>;
+  /** Removes a member gracefully and waits until it has left. */
+  leave(node: NodeName): Work<boolean>;
+  /** Waits until the node's presence in the latest view equals `wanted`. */
+  has(node: NodeName, wanted: boolean): Work<boolean>;
+  /** Starts a new node that is not yet a member. */
+  add(): Work<NodeName>;
+  /** Stops and removes a node permanently. */
+  remove(node: NodeName): Work<void>;
+}
+
+/** Coordinates the active faults. `FaultEngine` implements it. */
+export interface FaultCoordinator {
+  /**
+   * Yields the subset of `nodes` that can be affected now while enough others have the data, and records it on the
+   * fault.
+   */
+  claim(active: ActiveFault, nodes: readonly NodeName[]): Work<readonly NodeName[]>;
+  /** Restarts the nodes that no fault keeps down, and yields their number. */
+  startAll(nodes: readonly NodeName[]): Work<number>;
+}
+
+/** The state of an active fault. */
+export interface ActiveFault {
+  readonly fault: FaultFields;
+  /** The nodes that the fault actually affected. */
+  nodes: readonly NodeName[];
+  /** The nodes that the fault keeps down. */
+  down: readonly NodeName[];
+  readonly counters: Record<string, number>;
+  /** Whether the fault took effect. If it is omitted, the counters decide. */
+  bitten?: boolean;
+  error?: string;
+  /** Heals the fault. If this throws, the fault is still active. */
+  undo: () => Work<void>;
+}

@@ -1,0 +1,19 @@
+/** Recovers the flags that select a running cluster's system. */
+import { withSupervisor } from '../cluster/supervisor/with-supervisor.ts';
+import { modeOfSpec, nameOfSpec } from '../target/restore-target.ts';
+import { isReplica } from '../target/target-spec.ts';
+import type { PlanRequest } from './plan-request.ts';
+import { toTargetArgument } from './user-modules.ts';
+
+/** It is empty if the system was created programmatically, so that no flag can name it. */
+export type ClusterFlags = Pick<PlanRequest, 'system' | 'protocol' | 'mode'>;
+
+/** Throws a `UserError` if the cluster is not running. */
+export function readClusterFlags(cluster: string): Promise<ClusterFlags> {
+  return withSupervisor(cluster, async (_, { target }) => {
+    if (isReplica(target)) return { protocol: nameOfSpec(target), ...modeOfSpec(target) };
+    return target.kind === 'other'
+      ? {}
+      : { system: toTargetArgument(target), ...modeOfSpec(target) };
+  });
+}

@@ -1,0 +1,127 @@
+/** Decides where a run's nodes are: in a new cluster, in an existing one, or in the simulator. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Workload } from '../clients/workload.ts';
+import { rejectDockerSettings } from '../cluster/docker/docker-settings.ts';
+import { rejectHosts } from '../cluster/hosts/host-names.ts';
+import {
+  UNMANAGED_CAPABILITIES,
+  parseAddresses,
+  openUnmanaged,
+} from '../cluster/open-unmanaged.ts';
+import { attachCluster } from '../cluster/open-cluster.ts';
+import { resolveRuntime } from '../cluster/runtimes.ts';
+import type { Capabilities, System, Target } from '../target.ts';
+import { redactAddresses } from '../../base/secrets.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Plan } from './plan.ts';
+import type { PlanRequest } from './plan-request.ts';
+import type { Subject } from '../subject.ts';
+
+export interface OpenOptions {
+  /** A name that is unique among this user's clusters. It also prefixes the run's keys. */
+  readonly run: string;
+  readonly logDir: string;
+  /** Whether each replica writes a trace to `logDir`. With `true`, a system that cannot is rejected. */
+  readonly trace: boolean | 'if possible';
+  readonly onPhase: (phase: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** The location of the nodes, and the faults that it supports. */
+export interface Deployment {
+  readonly runtime: string;
+  readonly able: Capabilities;
+  readonly nodes: readonly NodeName[] | undefined;
+  open(plan: Plan, target: Target, options: OpenOptions): Promise<System>;
+}
+
+/** Throws a `UserError` if the requested runtime or cluster is unavailable. */
+export async function resolveDeployment(
+  request: PlanRequest,
+  { target: probe, simulator }: Subject,
+  workload: Workload,
+): Promise<Deployment> {
+  if (request.address !== undefined) return externalCluster(request.address, probe);
+  if (request.cluster !== undefined) return runningCluster(request.cluster, probe);
+  if (isSimulated(request)) return simulatedCluster(request, workload, simulator);
+  return newCluster(request, probe);
+}
+
+/** Returns the runtime that the flag or the environment requests. */
+function requestedRuntime(request: PlanRequest): string {
+  return request.runtime ?? process.env['HERMES_RUNTIME'] ?? 'auto';
+}
+
+export function isSimulated(request: PlanRequest): boolean {
+  return request.cluster === undefined && requestedRuntime(request) === 'sim';
+}
+
+function simulatedCluster(
+  request: PlanRequest,
+  workload: Workload,
+  simulator: Subject['simulator'],
+): Deployment {
+  if (simulator === undefined)
+    throw new UserError(
+      `--runtime sim cannot run ${request.system}: it simulates only the built-in store.`,
+      'Remove --target, or choose the runtime process, netns or docker.',
+    );
+  rejectDockerSettings(request, 'sim');
+  rejectHosts(request.hosts, 'sim');
+  return {
+    runtime: 'sim',
+    able: simulator.capabilities,
+    nodes: undefined,
+    open: (plan, _target, options) =>
+      simulator.open(plan, workload, { ...options, trace: options.trace !== false }),
+  };
+}
+
+async function newCluster(request: PlanRequest, target: Target): Promise<Deployment> {
+  const { runtime } = await resolveRuntime(requestedRuntime(request), request);
+  return {
+    runtime: runtime.name,
+    able: await runtime.probe(target),
+    nodes: undefined,
+    open: (plan, runTarget, { run, logDir, onPhase, signal }) => {
+      const settings = {
+        name: run,
+        nodes: plan.nodes,
+        basePort: undefined,
+        links: 'proxy',
+        logDir,
+        detached: false,
+        clientTimeoutMs: plan.clients.timeoutMs,
+      } as const;
+      return runtime.open(runTarget, settings, onPhase, signal);
+    },
+  };
+}
+
+async function runningCluster(name: string, target: Target): Promise<Deployment> {
+  const attached = await attachCluster(name, target);
+  const { nodes, capabilities } = attached;
+  await attached.stop();
+  return {
+    runtime: `cluster ${name}`,
+    able: capabilities,
+    nodes,
+    open: (plan, runTarget, { run }) => attachCluster(name, runTarget, plan.clients.timeoutMs, run),
+  };
+}
+
+/** Uses nodes that hermes did not start. */
+function externalCluster(addresses: string, target: Target): Deployment {
+  return {
+    runtime: `address ${redactAddresses(addresses)}`,
+    able: UNMANAGED_CAPABILITIES,
+    nodes: parseAddresses(addresses, '', target).map(({ name }) => name),
+    open: (plan, runTarget, { run, signal }) =>
+      openUnmanaged(
+        parseAddresses(addresses, run, runTarget),
+        runTarget,
+        plan.clients.timeoutMs,
+        signal,
+      ),
+  };
+}

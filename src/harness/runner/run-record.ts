@@ -1,0 +1,83 @@
+/** The state of a run in progress, and the record of a finished one. */
+import type { OnlineProgress } from '../../checkers/online/online-checker.ts';
+import type { FoundViolation } from '../../checkers/online/online-check.ts';
+import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import type { FailedRead } from '../clients/final-reads.ts';
+import type { SystemEvent } from '../target.ts';
+import type { NotRecovered } from './await-serving.ts';
+import type { FinalWrite } from './final-write.ts';
+import type { WrongResponse } from './initial-check.ts';
+import type { LostHost } from './lost-hosts.ts';
+import type { FaultRecord } from './nemesis-run.ts';
+import type { TimedChange } from './node-changes.ts';
+import type { Tally } from './tally.ts';
+
+/** A replica that exited unexpectedly. */
+export type Crash = Extract<SystemEvent, { type: 'exit' }> & { readonly timeNs: number };
+
+/** The cluster's supervisor exited during the run. */
+export type SupervisorExit = Extract<SystemEvent, { type: 'gone' }> & { readonly timeNs: number };
+
+/** A violation that a monitor inside the system detected. */
+export type InternalViolation = Extract<SystemEvent, { type: 'broken' }> & {
+  readonly timeNs: number;
+};
+
+/** A violation that the online check detected, with its time. */
+export interface OnlineViolation extends FoundViolation {
+  readonly timeNs: number;
+  /** Whether the run was stopped because of it. */
+  readonly stopped: boolean;
+}
+
+export type Phase =
+  | 'working'
+  | 'healing'
+  | 'rejoining'
+  | 'reading'
+  | 'writing'
+  | 'comparing'
+  | 'done';
+
+/** A snapshot of a run in progress, which views poll. */
+export interface Progress {
+  readonly phase: Phase;
+  readonly timeNs: number;
+  readonly tally: Tally;
+  readonly faults: readonly FaultRecord[];
+  readonly status: ReadonlyMap<NodeName, NodeStatus | undefined>;
+  /** The progress of the online check, if the workload has one. */
+  readonly followed?: OnlineProgress | undefined;
+  /** The first violation that the online check found. */
+  readonly violation?: OnlineViolation | undefined;
+}
+
+export interface RunRecord {
+  readonly faults: readonly FaultRecord[];
+  readonly tally: Tally;
+  /** The nodes that did not serve again after all faults were healed. */
+  readonly notRecovered: readonly NotRecovered[];
+  readonly notServed: readonly FailedRead[];
+  /** It is absent if the plan has no final write, or if the run did not get that far. */
+  readonly finalWrite?: FinalWrite | undefined;
+  /** The initial check found this response, and the workload never started. */
+  readonly wrongResponse?: WrongResponse | undefined;
+  readonly crashes: readonly Crash[];
+  /** The hosts that became unreachable, if any. */
+  readonly lostHosts?: readonly LostHost[];
+  /** The changes in the nodes' states, views and leases. */
+  readonly changes: readonly TimedChange[];
+  /** If the supervisor exited, the history proves nothing. */
+  readonly gone?: SupervisorExit | undefined;
+  /** A monitor inside the system detected a violation, which ended the run. */
+  readonly broken?: InternalViolation | undefined;
+  /** Whether the user stopped the run early. */
+  readonly interrupted: boolean;
+  /** The violation that the online check found. */
+  readonly violation?: OnlineViolation | undefined;
+  /** Descriptions of what the online check deferred to the final check. */
+  readonly judgedLate: readonly string[];
+  /** The time from the first operation to the end of the replica comparison. */
+  readonly durationNs: number;
+  readonly notes: readonly string[];
+}

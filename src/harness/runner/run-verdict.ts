@@ -1,0 +1,149 @@
+/**
+ * Combines the verdict on a history with everything else that happened in the run. A node that crashed or panicked
+ * makes the run invalid. An operation that never got a response, a cluster that lost its data or did not recover, or a
+ * kind of fault that never took effect makes it unknown. Invalid outranks unknown, which outranks valid. If the
+ * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
+ */
+import { capitalize } from '../../base/format.ts';
+import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
+import type { InternalViolation, Crash } from './run-record.ts';
+import {
+  allLost,
+  contradicted,
+  type RunEvents,
+  supervisorExited,
+  livelock,
+  lostItsPort,
+  noResponse,
+  notApplied,
+  notRecovered,
+  notReplicated,
+  notServed,
+  notWritable,
+  portTaken,
+  type RecoveryEvents,
+  wrongResponse,
+} from './unknown-reasons.ts';
+import type { Panic } from './panics.ts';
+import { given } from '../../base/given.ts';
+
+export interface RunVerdictOptions {
+  /** Set by `--allow-missing-faults`. */
+  readonly allowMissingFaults: boolean;
+  /**
+   * In virtual time, only the replicas themselves can prevent a key from being served after healing. That makes the run
+   * invalid rather than unknown.
+   */
+  readonly mustServe?: boolean;
+  /** The panics found in the nodes' logs. */
+  readonly panics?: readonly Panic[];
+}
+
+export function decideRunVerdict(
+  checked: Verdict,
+  run: RunEvents,
+  options: RunVerdictOptions,
+): Verdict {
+  const { checker, operations, keys, checkMs, consistency, properties, onlyProperties } = checked;
+  const more = given({ checkMs, consistency, properties, onlyProperties });
+  const common = { checker, operations, keys, ...more };
+  if (run.gone !== undefined) return { ...common, valid: 'unknown', ...supervisorExited(run.gone) };
+  const { panics = [] } = options;
+  const crashes = run.crashes.filter((crash) => !lostItsPort(crash));
+  const anomalies = [
+    ...collectAnomalies(checked, run),
+    ...crashes.map((crash) => crashAnomaly(crash, panics)),
+    ...panics
+      .filter(({ node }) => !run.crashes.some((crash) => crash.node === node))
+      .map(panicAnomaly),
+    ...(run.broken === undefined || run.broken.kind === 'livelock'
+      ? []
+      : [internalAnomaly(run.broken)]),
+  ];
+  if (anomalies.length > 0) return { ...common, valid: false, anomalies };
+  if (run.broken !== undefined) return { ...common, valid: 'unknown', ...livelock(run.broken) };
+  const lost = allLost(run);
+  const stuck = lost === undefined && options.mustServe === true ? stuckAnomaly(run) : undefined;
+  if (stuck !== undefined) return { ...common, valid: false, anomalies: [stuck] };
+  if (lost !== undefined) return { ...common, valid: 'unknown', ...lost };
+  // These causes explain why the checker may have had nothing to check, so they come first.
+  const cause = wrongResponse(run) ?? portTaken(run) ?? noResponse(run);
+  if (cause !== undefined) return { ...common, valid: 'unknown', ...cause };
+  if (checked.valid === 'unknown') return checked;
+  if (run.violation !== undefined) return { ...common, valid: 'unknown', ...contradicted(run) };
+  const reason =
+    notRecovered(run) ??
+    notWritable(run) ??
+    notServed(run) ??
+    notReplicated(run) ??
+    (options.allowMissingFaults ? undefined : notApplied(run));
+  return reason === undefined ? checked : { ...common, valid: 'unknown', ...reason };
+}
+
+/** Returns the anomalies of the final check or, if it was undecided, the violation that the online check found. */
+function collectAnomalies(checked: Verdict, { violation }: RunEvents): readonly Anomaly[] {
+  if (checked.valid === false) return checked.anomalies;
+  if (checked.valid !== 'unknown' || violation === undefined) return [];
+  const { key, invoke } = violation;
+  return [
+    {
+      type: 'nonlinearizable',
+      ...(key !== undefined && { key }),
+      why: `The online check found no valid order for ${key === undefined ? 'the history' : `key ${key}`} up to the operation of event ${invoke.index}. The final check could not produce smaller evidence: ${checked.why}`,
+      operations: [invoke.index],
+    },
+  ];
+}
+
+function crashAnomaly(
+  { node, code, signal, log, timeNs }: Crash,
+  panics: readonly Panic[],
+): Anomaly {
+  const how = signal === null ? `with code ${code}` : `on ${signal}`;
+  const panic = panics.find((each) => each.node === node);
+  const lines = panic?.excerpt ?? log;
+  const last = lines.at(-1) ?? '';
+  const evidence =
+    panic === undefined ? last && ` The last line of its log: ${last}` : ` ${panicText(panic)}`;
+  return {
+    type: 'crash',
+    why: `${node} exited unexpectedly ${how}, ${(timeNs / 1e9).toFixed(1)} s into the run.${evidence}`,
+    operations: [],
+    detail: { node, code, signal, log: lines },
+  };
+}
+
+function panicAnomaly(panic: Panic): Anomaly {
+  const { node, line, excerpt } = panic;
+  return {
+    type: 'panic',
+    why: `${panicText(panic)} (If such lines are expected, replace the patterns with --panic-pattern.)`,
+    operations: [],
+    detail: { node, line, log: excerpt },
+  };
+}
+
+function panicText({ node, line, excerpt }: Panic): string {
+  return `Line ${line} of nodes/${node}.log reports a panic: ${excerpt[0]}`;
+}
+
+function internalAnomaly({ kind, name, text, means, timeNs }: InternalViolation): Anomaly {
+  const when = `${(timeNs / 1e9).toFixed(3)} s into the run`;
+  const first = means === undefined ? '' : `${capitalize(means)}. `;
+  return {
+    type: kind === 'invariant' ? 'invariant' : 'crash',
+    why:
+      kind === 'invariant'
+        ? `${first}The invariant ${name} does not hold, ${when}: ${text}.`
+        : `A replica's state machine threw an error, ${when}: ${text}`,
+    operations: [],
+    detail: { name },
+  };
+}
+
+/** Returns an anomaly if a node or a key is still unavailable after all faults were healed. */
+function stuckAnomaly(run: RecoveryEvents): Anomaly | undefined {
+  const reason = notRecovered(run) ?? notServed(run);
+  if (reason === undefined) return undefined;
+  return { type: 'stuck', why: reason.why, operations: [], detail: { reason: reason.reason } };
+}

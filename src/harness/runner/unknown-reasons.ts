@@ -1,0 +1,169 @@
+/** The reasons why a run without an anomaly is still not a pass. Each function returns one if it applies. */
+import { count } from '../../base/format.ts';
+import type { Unknown } from '../../checkers/verdict.ts';
+import type { FaultKind } from '../nemesis/fault.ts';
+import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-record.ts';
+
+type UnknownReason = Pick<Unknown, 'reason' | 'why' | 'detail'>;
+
+/** The events of a run, other than its history, that affect the verdict. */
+export type RunEvents = Pick<RunRecord, 'broken' | 'crashes' | 'gone' | 'violation'> &
+  ClientEvents &
+  RecoveryEvents &
+  FaultEvents;
+type ClientEvents = Pick<RunRecord, 'wrongResponse' | 'finalWrite'> & {
+  readonly tally?: Pick<RunRecord['tally'], 'unanswered' | 'connectError' | 'invoked'>;
+};
+export type RecoveryEvents = Pick<RunRecord, 'notRecovered' | 'notServed'>;
+type FaultEvents = Pick<RunRecord, 'faults' | 'interrupted'>;
+
+export function contradicted({ violation }: RunEvents): UnknownReason {
+  return {
+    reason: 'crashed-check',
+    why: `The online check found no valid order for the operation of event ${violation?.invoke.index}, but the final check found one. This is a bug in the checker.`,
+  };
+}
+
+/** Another program took the port while the node was down, which is not a fault of the system. */
+export function lostItsPort({ log }: Crash): boolean {
+  return log.some((line) =>
+    /EADDRINUSE|address already in use|port \d+ on \S+ is taken/i.test(line),
+  );
+}
+
+export function portTaken({ crashes }: RunEvents): UnknownReason | undefined {
+  const node = crashes.find(lostItsPort)?.node;
+  if (node === undefined) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `${node} could not restart because its port was in use. Another program may have taken the port, or the server does not set SO_REUSEADDR.`,
+    detail: { nodes: [[node, 'down']] },
+  };
+}
+
+export function wrongResponse({ wrongResponse: wrong }: ClientEvents): UnknownReason | undefined {
+  if (wrong === undefined) return undefined;
+  const { node, steps, expected, actual } = wrong;
+  const before = steps.length > 1 ? `, after ${joinList(steps.slice(0, -1))}` : '';
+  return {
+    reason: 'initial-check',
+    why: `${steps.at(-1)} gave a wrong response on a fresh key${before}: expected ${expected}, got ${actual}. No fault and no other client was active on ${node}, so suspect the client first: docs/reference/targets.md lists what invoke() must return. If the client is right, --skip-initial-check runs the test anyway.`,
+    detail: { node, steps, expected, actual },
+  };
+}
+
+export function noResponse({ tally }: ClientEvents): UnknownReason | undefined {
+  if (tally?.invoked === 0 && tally.connectError !== undefined)
+    return { reason: 'no-response', why: `No client could connect: ${tally.connectError}` };
+  const silent = tally?.unanswered ?? [];
+  if (silent.length === 0) return undefined;
+  const each = silent.map(
+    ({ operation, attempts, lastError }) =>
+      `${operation} never succeeded in ${count(attempts)} attempts (last error: ${lastError})`,
+  );
+  return {
+    reason: 'no-response',
+    why: `${joinList(each)}. The run says nothing about ${silent.length === 1 ? 'this operation' : 'these operations'}. Check the client first, then the nodes' logs.`,
+    detail: { operations: silent.map(({ operation }) => operation) },
+  };
+}
+
+export function notWritable({ finalWrite }: ClientEvents): UnknownReason | undefined {
+  if (finalWrite?.node !== null) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `The cluster did not recover: no node accepted a write after all faults were healed (${byNode(finalWrite.failures)}).`,
+    detail: { nodes: Object.entries(finalWrite.failures) },
+  };
+}
+
+export function notReplicated({ finalWrite }: ClientEvents): UnknownReason | undefined {
+  const { node, failures = {} } = finalWrite ?? {};
+  const lagging = Object.keys(failures);
+  if (lagging.length === 0) return undefined;
+  return {
+    reason: 'not-recovered',
+    why: `${joinList(lagging)} did not catch up: the final write, which ${node} accepted, never appeared there (${byNode(failures)}). Only the other replicas were compared.`,
+    detail: { nodes: Object.entries(failures) },
+  };
+}
+
+/** Groups nodes with the same error: `n1, n2: timeout; n3: read-only`. */
+function byNode(errors: Readonly<Record<string, string>>): string {
+  const groups = Map.groupBy(Object.keys(errors), (node) => errors[node]);
+  return [...groups].map(([error, nodes]) => `${nodes.join(', ')}: ${error}`).join('; ');
+}
+
+/** A livelock proves no violation: on real nodes, limited bandwidth and processor time may end it. */
+export function livelock({ text, timeNs }: InternalViolation): UnknownReason {
+  return {
+    reason: 'livelock',
+    why: `The simulation was stopped ${(timeNs / 1e9).toFixed(3)} s into the run by a livelock or message storm. ${text}`,
+  };
+}
+
+/** The supervisor exited, so later responses prove nothing and the replicas could not be compared. */
+export function supervisorExited({ text, log, timeNs }: SupervisorExit): UnknownReason {
+  const last = log.at(-1);
+  return {
+    reason: 'holder-gone',
+    why: `${text}, ${(timeNs / 1e9).toFixed(1)} s into the run${last === undefined ? '' : `; the last line of its log: ${last}`}. The replicas exit with it, so this says nothing about them. Check whether it was killed or the machine ran out of memory, then run the seed again.`,
+    detail: { log },
+  };
+}
+
+/** Total data loss takes precedence over every other reason. */
+export function allLost({ notRecovered: nodes }: RecoveryEvents): UnknownReason | undefined {
+  const lost = nodes.filter(({ state }) => state === 'lost').map(({ node }) => node);
+  if (lost.length === 0) return undefined;
+  return {
+    reason: 'lost',
+    why: `${joinList(lost)} ${lost.length === 1 ? 'reports' : 'report'} that the data is lost: all members were down at the same time, and the protocol keeps data only in memory. The replicas now reject every operation instead of serving an empty store. On a running cluster, hermes cluster reset starts again with an empty store.`,
+    detail: { nodes: lost },
+  };
+}
+
+export function notRecovered({ notRecovered: nodes }: RecoveryEvents): UnknownReason | undefined {
+  if (nodes.length === 0) return undefined;
+  const states = nodes.map(({ node, state }) => `${node} (${state})`);
+  return {
+    reason: 'not-recovered',
+    why: `${joinList(states)} did not serve again after all faults were healed, so keys were read only on the other nodes. The nodes' logs and events.jsonl may show why.`,
+    detail: { nodes: nodes.map(({ node, state }) => [node, state]) },
+  };
+}
+
+function joinList(words: readonly string[]): string {
+  return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+}
+
+export function notServed({ notServed: missing }: RecoveryEvents): UnknownReason | undefined {
+  const [first] = missing;
+  if (first === undefined) return undefined;
+  const more = missing.length === 1 ? '' : `, and ${missing.length - 1} more reads failed`;
+  return {
+    reason: 'not-served',
+    why: `key ${first.key} was not served by ${first.node} after all faults were healed (${first.error})${more}. The values on these replicas are unknown. The nodes' logs may show why.`,
+    detail: { missing: missing.map(({ node, key, error }) => [node, key, error]) },
+  };
+}
+
+/** Returns the kinds of faults that never took effect. In an interrupted run, only faults that started count. */
+function missingKinds({ faults, interrupted }: FaultEvents): FaultKind[] {
+  const begun = interrupted ? faults.filter(({ startNs }) => startNs !== undefined) : faults;
+  const kinds = [...new Set(begun.map(({ fault }) => fault.kind))];
+  return kinds.filter((kind) => !begun.some(({ fault, bitten }) => fault.kind === kind && bitten));
+}
+
+export function notApplied(driven: FaultEvents): UnknownReason | undefined {
+  const missing = missingKinds(driven);
+  if (missing.length === 0) return undefined;
+  const error = driven.faults.find(
+    (record) => missing.includes(record.fault.kind) && record.error !== undefined,
+  )?.error;
+  return {
+    reason: 'fault-not-applied',
+    why: `${missing.join(' and ')} ${missing.length === 1 ? 'was' : 'were'} requested but never took effect${error === undefined ? '' : ` (${error})`}, so the run did not test what it was meant to. Try another seed, a longer --time-limit, or --allow-missing-faults.`,
+    detail: { missing },
+  };
+}

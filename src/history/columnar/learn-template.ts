@@ -1,0 +1,225 @@
+/**
+ * Learns the template of an event from its text, independently of the format. Each variable part is replaced with a
+ * unique marker, in two rounds, and the full parser's output shows which field each marker ends up in.
+ */
+import {
+  BACKSLASH,
+  BAR,
+  CLOSE_LIST,
+  COLON,
+  DELIMITER,
+  MINUS,
+  NEWLINE,
+  OPEN_LIST,
+  QUOTE,
+  SEMICOLON,
+  fractionEnd,
+  isDigit,
+  labelEnd,
+  stringEnd,
+  valueEnd,
+} from './characters.ts';
+import { LongTimes } from './long-times.ts';
+import type { IdAssigner, ScannedEvent } from './scanned.ts';
+import {
+  FILLED,
+  type Field,
+  FROM_HOLE,
+  type HoleKind,
+  LABEL,
+  MICROS,
+  NEGATIVE,
+  NUMBER,
+  type Template,
+  type TemplatePart,
+  TEXT,
+} from './templates.ts';
+import { Values } from './values.ts';
+
+type Json = Record<string, unknown>;
+
+/** A variable range of an event's text. */
+interface Hole {
+  readonly kind: HoleKind;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The parsing functions and options for the current format. */
+export interface FormatParser {
+  /** Parses one event with the full parser, or returns undefined if the text is not an event. */
+  parse(text: string): Json | undefined;
+  scanned(record: Json, numbering: IdAssigner): ScannedEvent | undefined;
+  /** Whether micro-operations have their own reader, in which case they form a single hole. */
+  readonly txns: boolean;
+  /** Whether the text is a table row, where labels are the only string holes and a number may be a status code. */
+  readonly isTable: boolean;
+}
+
+/**
+ * A row is reparsed for each hole. A row with more holes than this contains a list and is unlikely to match another
+ * row.
+ */
+const CELL_HOLES_MAX = 64;
+
+/** Learns the template of `text`, which was parsed as `event`. Returns undefined if there is no reliable template. */
+export function learnTemplate(
+  text: Buffer,
+  event: ScannedEvent,
+  parser: FormatParser,
+): Template | undefined {
+  const all = findHoles(text, parser);
+  if (all === undefined || (parser.isTable && all.length > CELL_HOLES_MAX)) return undefined;
+  const found = all.filter((hole) => !parser.isTable || mayChange(text, hole, parser));
+  const records = [0, 1].map((round) => parser.parse(substituteMarkers(text, found, round)));
+  const [first, second] = records;
+  if (first === undefined || second === undefined) return undefined;
+  // Strings that determine the type, function or process stay literal.
+  const words = [first['type'], first['f'], first['process']];
+  const holes = found.filter((hole) => hole.kind !== TEXT || !words.includes(marker(hole, 0)));
+  const fields = holes.length < found.length ? undefined : [first, second];
+  const reparsed: (Json | undefined)[] =
+    fields ?? [0, 1].map((round) => parser.parse(substituteMarkers(text, holes, round)));
+  if (reparsed.includes(undefined)) return undefined;
+  return buildTemplate(text, holes, reparsed as [Json, Json], event, parser);
+}
+
+/** Returns whether a hole can vary. A status code such as 200 or 404 determines the outcome, so it stays literal. */
+function mayChange(text: Buffer, hole: Hole, { parse }: FormatParser): boolean {
+  const { error, ...event } = parse(substituteMarkers(text, [hole], 0)) ?? {};
+  const mark = String(marker(hole, 0));
+  if (event['type'] === undefined || String(error).includes(mark)) return false;
+  if (hole.kind === LABEL) return event['f'] !== mark;
+  return hole.to - hole.from > 3 || JSON.stringify(event).includes(mark);
+}
+
+function buildTemplate(
+  text: Buffer,
+  holes: readonly Hole[],
+  records: readonly [Json, Json],
+  event: ScannedEvent,
+  { scanned }: FormatParser,
+): Template | undefined {
+  const values = new Values();
+  const numbering = {
+    values,
+    longTimes: new LongTimes(),
+    key: (key: number | string) => values.id(key),
+  };
+  const micros = holes.find(({ kind }) => kind === MICROS);
+  if (micros !== undefined)
+    for (const [round, record] of records.entries()) {
+      if (record['value'] !== marker(micros, round)) return undefined;
+      record['value'] = null;
+    }
+  const [scanned1, scanned2] = records.map((record) => scanned(record, numbering));
+  if (scanned1 === undefined || scanned2 === undefined) return undefined;
+  // Whether a string hole indicates a timeout is determined for each event.
+  const fixed = { ...event, timedOut: scanned1.timedOut };
+  const held = new Set<Field>();
+  const steps: TemplatePart[] = [];
+  let at = 0;
+  for (const hole of holes) {
+    const ids = [0, 1].map((round) => values.id(marker(hole, round)));
+    const field = hole === micros ? 'micros' : findField(hole, scanned1, scanned2, ids, records);
+    if (held.has(field) && field !== 'nowhere' && field !== 'error') return undefined;
+    held.add(field);
+    steps.push(...text.subarray(at, hole.from), { kind: hole.kind, field });
+    at = hole.to;
+  }
+  steps.push(...text.subarray(at));
+  for (const field of FILLED) {
+    if (held.has(field)) fixed[field] = FROM_HOLE;
+    else if (!Object.is(scanned1[field], scanned2[field])) return undefined;
+  }
+  if (scanned1.timedOut !== scanned2.timedOut || scanned1.type !== event.type) return undefined;
+  // Without a hole, these fields would be constant across events, so leave them to the full parser.
+  if (!held.has('index') && event.index >= 0) return undefined;
+  if (!held.has('time') && !Number.isNaN(event.time)) return undefined;
+  if (!held.has('ends') && !Number.isNaN(event.ends)) return undefined;
+  return { steps, fixed, lines: steps.filter((step) => step === NEWLINE).length };
+}
+
+/** Returns the field in which a hole's contents appear. */
+function findField(
+  hole: Hole,
+  scanned1: ScannedEvent,
+  scanned2: ScannedEvent,
+  [first, second]: readonly number[],
+  [{ error }]: readonly [Json, Json],
+): Field {
+  if (hole.kind === LABEL && scanned1.process === marker(hole, 0)) return 'process';
+  const found = FILLED.find((field) => scanned1[field] === first && scanned2[field] === second);
+  if (found !== undefined) return found;
+  const inError = JSON.stringify(error ?? '').includes(String(marker(hole, 0)));
+  return hole.kind === TEXT && inError ? 'error' : 'nowhere';
+}
+
+/** Returns the unique marker for a hole in the given round. */
+function marker({ kind, from }: Hole, round: number): number | string {
+  const number = 1_000_000_007 + 500_000_000 * round + from;
+  if (kind === LABEL) return `x${number}`;
+  if (kind === TEXT) return `some text ${number}`;
+  return kind === NEGATIVE ? -number : number;
+}
+
+function substituteMarkers(text: Buffer, holes: readonly Hole[], round: number): string {
+  let other = '';
+  let at = 0;
+  for (const hole of holes) {
+    const mark = marker(hole, round);
+    other += text.toString('utf8', at, hole.from) + (hole.kind === TEXT ? `"${mark}"` : mark);
+    at = hole.to;
+  }
+  return other + text.toString('utf8', at);
+}
+
+/** Finds the variable parts of a text. Returns undefined if it contains something that always needs the full parser. */
+function findHoles(b: Buffer, { txns, isTable }: FormatParser): Hole[] | undefined {
+  const isDelimiter = (c: number | undefined): boolean =>
+    DELIMITER[c as number] === 1 || (isTable && c === BAR);
+  const holes: Hole[] = [];
+  let inWord = false;
+  for (let p = 0; p < b.length;) {
+    const c = b[p] as number;
+    let end = p + 1;
+    if ((c === SEMICOLON && !isTable) || c === BACKSLASH) return undefined;
+    if (c === QUOTE && !isTable) {
+      end = stringEnd(b, p);
+      // A field name is followed by a colon. Strings with escapes or a leading colon always need the full parser.
+      if (end === 0) return undefined;
+      if (b[end] !== COLON) holes.push({ kind: TEXT, from: p, to: end });
+    } else if (txns && c === OPEN_LIST && isListOfLists(b, p)) {
+      end = valueEnd(b, p);
+      if (end === 0) return undefined;
+      holes.push({ kind: MICROS, from: p, to: end });
+    } else if (isTable && isLabel(b, p)) {
+      end = labelEnd(b, p);
+      holes.push({ kind: LABEL, from: p, to: end });
+    } else if (!inWord && (isDigit(c) || (c === MINUS && isDigit(b[end])))) {
+      while (isDigit(b[end])) end++;
+      if (!isTable) end = fractionEnd(b, end);
+      if (!isDelimiter(b[end])) return undefined;
+      holes.push({ kind: c === MINUS ? NEGATIVE : NUMBER, from: p, to: end });
+    }
+    inWord = !isDelimiter(c) && c !== COLON;
+    p = end;
+  }
+  return holes;
+}
+
+function isListOfLists(b: Buffer, from: number): boolean {
+  let p = from + 1;
+  while (DELIMITER[b[p] as number] === 1 && b[p] !== OPEN_LIST && b[p] !== CLOSE_LIST) p++;
+  return b[p] === OPEN_LIST || b[p] === CLOSE_LIST;
+}
+
+/** The bytes that can delimit a cell or a JSON string. */
+const CELL_DELIMITERS = Buffer.from('",;|\t\r\n');
+
+/** Returns whether a label starts at `from` that fills a whole cell or string and is not a field name. */
+function isLabel(b: Buffer, from: number): boolean {
+  if (!CELL_DELIMITERS.includes(b[from - 1] ?? NEWLINE)) return false;
+  const to = labelEnd(b, from);
+  return to > 0 && CELL_DELIMITERS.includes(b[to] ?? 0) && !/^"\s*:/.test(b.toString('latin1', to));
+}

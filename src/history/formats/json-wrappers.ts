@@ -1,0 +1,166 @@
+/**
+ * Extracts events from a JSON object that wraps them: a list next to other fields, one list per client, the columns of
+ * a data frame, or Porcupine's visualization data.
+ */
+import { countKnownFields } from './fields.ts';
+import { LABELS, isObject } from './flatten.ts';
+import { isOperation } from './vocabulary.ts';
+
+type Json = Record<string, unknown>;
+
+/** Matches the names of per-client lists, such as `client-0`, `c0` or `0`. */
+const CLIENTS = /client|process|worker|thread|session|^[cnptw]?\d+$/i;
+/** The lists in which tracers group the spans of one call. */
+const TRACES = ['spans', 'scopeSpans'];
+/** Returns whether a list is named after one kind of operation, such as `reads`. */
+const isKind = (name: string): boolean => isOperation(name.toLowerCase().replace(/s$/, ''));
+
+/**
+ * Returns the events inside an object, or undefined if it is not a wrapper. `isEvent` recognizes an event, and
+ * `parentName` is the name of the list that contains the object.
+ */
+export function unwrapEvents(
+  json: Json,
+  isEvent: (json: Json) => boolean,
+  parentName = '',
+): readonly Json[] | undefined {
+  const rows =
+    fromPorcupineVisualization(json) ??
+    fromPorcupineEvent(json) ??
+    fromLogString(json, isEvent) ??
+    fromDataFrame(json);
+  if (rows !== undefined) return rows;
+  if (['type', ':type', 'f', 'op'].some((name) => name in json)) return undefined;
+  const lists = Object.entries(json).filter(
+    (entry): entry is [string, Json[]] => isList(entry[1]) && !LABELS.test(entry[0]),
+  );
+  const [first] = lists;
+  if (first === undefined) return unwrapNested(json, isEvent);
+  const client = json['client'] ?? json['process'];
+  if (client !== undefined && isEvent(json)) return undefined;
+  const [name, list] = first;
+  const areGroups = list.every((item) => Object.values(item).some(isList) && !isEvent(item));
+  if (lists.length === 1 && !areGroups)
+    return assignClient(
+      list.flatMap((item) => fromLogString(item, isEvent) ?? [item]),
+      client ?? (CLIENTS.test(parentName) ? (json['id'] ?? json['name']) : undefined),
+      name,
+    );
+  const [only, ...others] = list;
+  if (lists.length === 1 && others.length === 0) return unwrapEvents(only as Json, isEvent, name);
+  // Any other lists may be separate runs.
+  const isTrace = TRACES.some((part) => list.every((item) => part in item));
+  if (!isTrace && !lists.every(([each]) => CLIENTS.test(each) || isKind(each))) return undefined;
+  const groups = lists.map(([client, each]) =>
+    each.flatMap(
+      (item) => unwrapEvents(item, isEvent, client) ?? assignClient([item], undefined, client),
+    ),
+  );
+  return groups.every((group) => group.every(isWholeOperation)) ? groups.flat() : undefined;
+}
+
+/** Returns the events in the only nested object that has any, as in `{"history":{"events":[…]}}`. */
+function unwrapNested(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
+  const [only, ...others] = Object.entries(json).filter(
+    ([, x]) => isObject(x) && holdsEvents(x, isEvent),
+  );
+  if (only === undefined || others.length > 0) return undefined;
+  return unwrapEvents(only[1] as Json, isEvent, only[0]);
+}
+
+/** Returns whether the object's lists, or lists nested in them, contain events. */
+export function holdsEvents(json: Json, isEvent: (json: Json) => boolean, depth = 2): boolean {
+  if (depth === 0) return false;
+  return Object.values(json).some(
+    (x) => isList(x) && x.some((item) => isEvent(item) || holdsEvents(item, isEvent, depth - 1)),
+  );
+}
+
+function isList(x: unknown): x is Json[] {
+  return Array.isArray(x) && x.length > 0 && x.every(isObject);
+}
+
+/** Returns whether the object has enough known fields to be a whole operation. */
+function isWholeOperation(json: Json): boolean {
+  return countKnownFields(Object.keys(json)) > 2;
+}
+
+/** Assigns a client to operations that lack one, using the list's ID or else its name. */
+function assignClient(list: readonly Json[], id: unknown, name: string): readonly Json[] {
+  const client = id ?? (CLIENTS.test(name) ? name : undefined);
+  return list.map((event) =>
+    typeof client === 'object' || client === undefined || !lacksClient(event)
+      ? event
+      : { process: client, ...event },
+  );
+}
+
+/** Returns whether the object is a whole operation without a client. */
+function lacksClient(event: Json): boolean {
+  const names = Object.keys(event);
+  return (
+    countKnownFields(names) > 2 && countKnownFields([...names, 'process']) > countKnownFields(names)
+  );
+}
+
+/** Extracts the operations from Porcupine's visualization data, in which each partition was checked independently. */
+function fromPorcupineVisualization({ Partitions: partitions }: Json): readonly Json[] | undefined {
+  if (!Array.isArray(partitions)) return undefined;
+  const histories = (partitions as readonly Json[]).map((partition) => partition['History']);
+  return histories.flatMap((history, i) =>
+    isList(history)
+      ? history.map(({ ClientId, Start, End, Description }) => ({
+          ClientId,
+          ...(partitions.length > 1 && { key: i }),
+          Start,
+          End,
+          op: Description,
+        }))
+      : [],
+  );
+}
+
+/** Converts a Porcupine event, which is the input or the output of the operation with that ID. */
+function fromPorcupineEvent({ Kind, Value, Id }: Json): readonly Json[] | undefined {
+  if (typeof Kind !== 'boolean' || Id === undefined) return undefined;
+  return [{ process: Id, type: Kind ? 'ok' : 'invoke', [Kind ? 'output' : 'input']: Value }];
+}
+
+/**
+ * Unwraps an event that a container or service log stores as a string. In an object that is itself an event, such a
+ * string is only a comment.
+ */
+function fromLogString(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
+  for (const name of ['log', 'message', 'msg', 'MESSAGE', 'textPayload']) {
+    const text = json[name];
+    if (typeof text !== 'string' || !/^\s*\{\s*"/.test(text)) continue;
+    if (isEvent(json)) return undefined;
+    try {
+      return [JSON.parse(text) as Json];
+    } catch {
+      return undefined;
+    }
+  }
+  return undefined;
+}
+
+/** Converts a pandas data frame in the columns, index or split orientation to rows. */
+function fromDataFrame(json: Json): readonly Json[] | undefined {
+  const { columns, data } = json;
+  if (Array.isArray(columns) && Array.isArray(data) && data.every(Array.isArray))
+    return data.map((row: unknown[]) =>
+      Object.fromEntries(columns.map((name, i) => [String(name), row[i]])),
+    );
+  const entries = Object.entries(json);
+  const inner = entries.map(([, x]) => x);
+  if (inner.length < 2 || !inner.every((x) => typeof x === 'object' && x !== null))
+    return undefined;
+  const places = Object.keys(inner[0] as object);
+  if (entries.every(([name, x]) => /^\d+$/.test(name) && isObject(x))) return inner as Json[];
+  const alike = inner.every((x) => Object.keys(x as object).length === places.length);
+  if (!alike || !places.every((at) => /^\d+$/.test(at)) || countKnownFields(Object.keys(json)) < 3)
+    return undefined;
+  return places.map((at) =>
+    Object.fromEntries(entries.map(([name, column]) => [name, (column as Json)[at]])),
+  );
+}

@@ -1,0 +1,74 @@
+/**
+ * Recognizes the Jepsen and Maelstrom workloads that have a dedicated checker by their characteristic operations:
+ * transfers, generated ids, echoes, drained queues, `broadcast`, and final reads, which follow the recovery of the
+ * network. Maelstrom's sets and counters only have to converge, so they are not checked for linearizability.
+ */
+import { plural } from '../../base/format.ts';
+import type { Value } from '../../base/operation.ts';
+import type { History, HistoryEvent } from '../event.ts';
+
+/**
+ * Selects the checker that the original tool would use, and renames the operations for it. Other histories are returned
+ * unchanged.
+ */
+export function withDefaultChecker(history: History): {
+  history: History;
+  notes: readonly string[];
+} {
+  const { events } = history;
+  const check = checkerFor(events);
+  if (check === undefined) return { history, notes: [] };
+  const note = `checked with ${check}, as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)`;
+  const header = { ...history.header, checks: [check] };
+  if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
+  let duplicateReads = 0;
+  const plain = events.map((event): HistoryEvent => {
+    if (event.f === 'broadcast') return { ...event, f: 'add' };
+    if (event.f !== 'read' || event.type !== 'ok') return event;
+    // Some languages serialize an empty list as null.
+    const elements = event.value === null ? [] : event.value;
+    const value = Array.isArray(elements) ? deduplicate(elements as readonly Value[]) : elements;
+    if (Array.isArray(elements) && (value as readonly Value[]).length < elements.length)
+      duplicateReads++;
+    return { ...event, value };
+  });
+  const duplicateNote = `${plural(duplicateReads, 'read')} ${duplicateReads === 1 ? 'contains' : 'contain'} a duplicate element, which Maelstrom allows`;
+  return {
+    history: { ...history, header, events: plain },
+    notes: duplicateReads > 0 ? [note, duplicateNote] : [note],
+  };
+}
+
+function checkerFor(events: readonly HistoryEvent[]): string | undefined {
+  const fs = new Set(events.map(({ f }) => f));
+  if (fs.has('echo')) return fs.size === 1 ? 'echo' : undefined;
+  if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
+  if (fs.has('transfer') && isOnly(fs, 'transfer', 'read')) return 'bank';
+  if (isOnly(fs, 'read') && events.some(({ type, value }) => type === 'ok' && isBalances(value)))
+    return 'bank';
+  if (fs.has('drain')) return isOnly(fs, 'enqueue', 'dequeue', 'drain') ? 'total-queue' : undefined;
+  if (fs.has('broadcast')) return isOnly(fs, 'broadcast', 'read') ? 'set-full' : undefined;
+  const final = events.find((event) => event.final === true && event.type === 'ok');
+  if (final === undefined || !isOnly(fs, 'add', 'read')) return undefined;
+  return typeof final.value === 'number' ? 'pn-counter' : 'set-full';
+}
+
+/** Returns whether the value is a list of accounts with their balances. */
+function isBalances(value: Value): boolean {
+  return (
+    Array.isArray(value) &&
+    value.length > 1 &&
+    (value as readonly Value[]).every(
+      (pair) => Array.isArray(pair) && pair.length === 2 && typeof pair[1] === 'number',
+    )
+  );
+}
+
+function isOnly(fs: ReadonlySet<string>, ...names: readonly string[]): boolean {
+  return [...fs].every((f) => names.includes(f));
+}
+
+function deduplicate(elements: readonly Value[]): readonly Value[] {
+  const seen = new Map(elements.map((element) => [JSON.stringify(element), element]));
+  return seen.size === elements.length ? elements : [...seen.values()];
+}

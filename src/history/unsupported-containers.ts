@@ -1,0 +1,31 @@
+/** Recognizes archives and binary formats that hermes cannot read, and suggests a command that extracts the history. */
+import { basename } from 'node:path';
+import { shellQuote } from '../base/shell-quote.ts';
+import { UserError } from '../base/user-error.ts';
+
+/** The signature of each format, decoded as UTF-8 or Windows-1252. In a hint, `@` is replaced with the path. */
+const CONTAINERS: readonly (readonly [RegExp, string, string])[] = [
+  [/^PK\p{Cc}{2}[^]*?(?:xl\/|\[Content_Types\])/u, 'a spreadsheet', 'Save the sheet as CSV.'],
+  [/^PK\p{Cc}{2}/u, 'a zip archive', 'unzip -p @ | hermes check -'],
+  [/^\u00FD7zXZ/, 'compressed with xz', 'xzcat @ | hermes check -'],
+  [/^\(\u00B5\/\u00FD/, 'compressed with zstd', 'zstdcat @ | hermes check -'],
+  [/^BZh\d/, 'compressed with bzip2', 'bzcat @ | hermes check -'],
+  [/^[^]{257}ustar/, 'a tar archive', 'tar -xOf @ NAME | hermes check -'],
+  [
+    /^SQLite format 3/,
+    'a SQLite database',
+    "sqlite3 -csv -header @ 'SELECT * FROM operations' | hermes check -",
+  ],
+  [/^PAR1/, 'a Parquet file', 'Save it as CSV or JSON.'],
+  [/^%PDF/, 'a PDF', 'Provide the history as plain text.'],
+];
+
+/** Throws a `UserError` if the file has one of these formats. */
+export function rejectContainer(prefix: string, path: string): void {
+  const [, description, hint] = CONTAINERS.find(([signature]) => signature.test(prefix)) ?? [];
+  if (description !== undefined && hint !== undefined)
+    throw new UserError(
+      `${basename(path)} is ${description}.`,
+      hint.replace('@', shellQuote(path)),
+    );
+}

@@ -1,0 +1,71 @@
+/**
+ * Checks the inexpensive rows of docs/reference/bugs.md: bugs that a small exploration or a few simulated runs must
+ * detect. The same exploration must find nothing when the bug is not injected.
+ */
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { parseConfiguration } from '../explore/configurations.ts';
+import { explore } from '../explore/explore.ts';
+import { hermesModel } from '../protocols/hermes/model.ts';
+import { hermes } from '../protocols/hermes/hermes.ts';
+import type { DetectionResults } from './bug-page.ts';
+import { findBugExamples } from './bug-examples.ts';
+import { listBugs } from './bug-list.ts';
+import {
+  type Detection,
+  type Detections,
+  DETECTION_METHODS,
+  detectByExploration,
+  detectBySimulation,
+} from './detect-bug.ts';
+
+const { bugs: hunted } = JSON.parse(
+  readFileSync(new URL('../../../docs/bugs.json', import.meta.url), 'utf8'),
+) as DetectionResults;
+
+function getDetection(zoo: string, world: keyof Detections): Detection | undefined {
+  const found = hunted[zoo]?.[world];
+  return found !== undefined && 'effort' in found ? found : undefined;
+}
+
+const CHEAP_STATES = 25_000;
+const CHEAP_SEEDS = 2;
+const { bugs } = hermes;
+
+test('every bug is detected by at least one method or by a dedicated script', async () => {
+  const examples = await findBugExamples(listBugs());
+  for (const { zoo } of bugs) {
+    const found = DETECTION_METHODS.filter((world) => getDetection(zoo, world) !== undefined);
+    expect([...found, ...(examples[zoo] ?? [])], zoo).not.toEqual([]);
+  }
+});
+
+const explored = bugs.filter(
+  ({ zoo }) => (getDetection(zoo, 'explore')?.effort ?? Infinity) < CHEAP_STATES,
+);
+
+describe.each(explored)('$zoo $name', (bug) => {
+  const before = getDetection(bug.zoo, 'explore') as Detection;
+
+  test('is detected by model checking, as the table states', { timeout: 60_000 }, async () => {
+    const found = await detectByExploration(bug, { states: CHEAP_STATES });
+    expect(found?.broke).toBe(before.broke);
+  });
+
+  test('causes no violation when it is not injected', { timeout: 60_000 }, async () => {
+    const bounds = parseConfiguration(bug.explore as string, hermes)!;
+    const options = { ...bounds.options, ...bug.options };
+    const limits = { states: Math.min(before.effort, 1000) };
+    expect((await explore(hermesModel({ ...bounds, options }), { limits })).valid).not.toBe(false);
+  });
+});
+
+/** The seed that exposes a bug changes whenever the use of the PRNG changes, so a few extra seeds are tried. */
+const simulated = bugs.filter(
+  ({ zoo }) => (getDetection(zoo, 'sim')?.effort ?? Infinity) <= CHEAP_SEEDS,
+);
+
+test.each(simulated)('$zoo $name is detected in simulation', { timeout: 90_000 }, async (bug) => {
+  const limits = { seeds: 10 * CHEAP_SEEDS, seconds: 80, invariants: true };
+  expect(await detectBySimulation(bug, limits)).toHaveProperty('effort');
+});

@@ -1,0 +1,101 @@
+/** The follower role in the discovery, synchronization and broadcast phases (ZB-4, ZB-7, ZB-9, ZB-11, ZB-13). */
+import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { lastIndex, positionAt, durableLsnFor } from '../rsm/log.ts';
+import { appendBatch } from '../rsm/member-log.ts';
+import { receiveChunk, findConflict } from '../rsm/replication.ts';
+import type { SnapshotChunk } from '../rsm/snapshots.ts';
+import { commitTo, installSnapshot } from './log.ts';
+import { startElection } from './election.ts';
+import type { NewEpoch, NewLeader, Propose, Session } from './messages.ts';
+import type { ZabState } from './state.ts';
+
+export function startFollowing(s: ZabState, chief: NodeId): void {
+  s.follows++;
+  Object.assign(s, { role: 'following', chief, heardUs: s.nowUs, agreed: 0, arriving: null });
+  sendFollow(s);
+}
+
+function sendFollow(s: ZabState): void {
+  const { chief, promised, promiseLsn } = s;
+  if (chief !== null)
+    s.out.send(chief, { kind: 'FOLLOW', ...currentSession(s), promised }, promiseLsn);
+}
+
+function currentSession({ incarnation, follows }: ZabState): Session {
+  return { life: incarnation, number: follows };
+}
+
+/**
+ * Runs on every heartbeat. It abandons a silent leader, and otherwise repeats FOLLOW until synchronization is complete.
+ */
+export function waitForLeader(s: ZabState): void {
+  if (s.nowUs - s.heardUs >= s.config.timing.electionUs) startElection(s);
+  else if (s.leader === null) sendFollow(s);
+}
+
+/** Records a message from the leader. Returns false if it is from another node or an earlier session. */
+function isCurrentSession(s: ZabState, from: NodeRef, m: Session): boolean {
+  const { chief, role, incarnation, follows } = s;
+  if (role !== 'following' || chief !== from.id) return false;
+  if (m.life !== incarnation || m.number !== follows) return false;
+  s.heardUs = s.nowUs;
+  return true;
+}
+
+/** ZB-4: handles NEWEPOCH by promising not to follow any leader of an earlier epoch. */
+export function onNewEpoch(s: ZabState, from: NodeRef, m: NewEpoch): void {
+  const { epoch } = m;
+  if (!isCurrentSession(s, from, m) || epoch < s.promised) return;
+  const { epoch: of } = s;
+  if (epoch > s.promised) {
+    Object.assign(s, { promised: epoch, promisedTo: { id: from.id, life: from.inc } });
+    s.promiseLsn = s.out.append({ kind: 'promised', epoch });
+    if (s.config.bugs.has('epoch-first')) adoptEpoch(s, epoch);
+  }
+  // Two leaders may have chosen the same epoch. The acknowledgement counts only for the one that this node promised it
+  // to.
+  const counts = s.promisedTo?.id === from.id && s.promisedTo.life === from.inc;
+  const history = { of, last: positionAt(s, lastIndex(s)), counts };
+  const after = Math.max(s.promiseLsn, durableLsnFor(s, lastIndex(s)));
+  s.out.send(from.id, { kind: 'EPOCHOK', ...currentSession(s), epoch, ...history }, after);
+}
+
+function adoptEpoch(s: ZabState, epoch: number): void {
+  s.epoch = epoch;
+  s.epochLsn = s.out.append({ kind: 'epoch', epoch });
+}
+
+/** ZB-7: adopts the new epoch, which is persisted only after the leader's whole history. */
+export function onNewLeader(s: ZabState, from: NodeRef, m: NewLeader): void {
+  const { epoch } = m;
+  if (!isCurrentSession(s, from, m) || epoch !== s.promised) return;
+  if (s.epoch !== epoch) adoptEpoch(s, epoch);
+  const after = s.config.bugs.has('ready-before-disk') ? 0 : s.epochLsn;
+  s.out.send(from.id, { kind: 'READY', ...currentSession(s), epoch }, after);
+}
+
+/** ZB-11 (ZB-9, ZB-13): accepts the leader's proposals from the point where the two histories diverge. */
+export function onPropose(s: ZabState, from: NodeRef, m: Propose): void {
+  const { epoch, before, round } = m;
+  if (!isCurrentSession(s, from, m) || epoch !== s.promised) return;
+  const kind = m.kind === 'PROPOSE' ? 'ACK' : 'HEARD';
+  const respond = (ok: boolean, index: number, after: number): void =>
+    s.out.send(from.id, { kind, ...currentSession(s), epoch, ok, index, round }, after);
+  const conflictIndex = findConflict(s, before);
+  if (conflictIndex !== undefined) return respond(false, conflictIndex, 0);
+  const last = appendBatch(s, m);
+  s.agreed = Math.max(s.agreed, last);
+  if (m.up) {
+    s.leader = s.chief;
+    commitTo(s, Math.min(m.commit, s.agreed));
+    s.current ||= s.commit >= m.commit;
+  }
+  const isEarly = s.config.bugs.has('ready-before-disk') && !m.up;
+  respond(true, last, isEarly ? 0 : durableLsnFor(s, last));
+}
+
+export function onSnapshotChunk(s: ZabState, from: NodeRef, m: SnapshotChunk): void {
+  if (s.role !== 'following' || s.chief !== from.id || m.term !== s.promised) return;
+  s.heardUs = s.nowUs;
+  receiveChunk(s, from.id, m, installSnapshot);
+}

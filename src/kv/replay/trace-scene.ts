@@ -1,0 +1,39 @@
+/** Converts named traces and explorer counterexamples into playground scenes, marking the step that fails. */
+import type { Counterexample } from '../explore/explore.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import { getProtocol } from '../scene/get-protocol.ts';
+import { type Scene, recordedScene } from '../scene/scene.ts';
+import type { NamedTrace } from './named-trace.ts';
+
+/** Returns undefined if the trace has no violation. */
+export function sceneOfTrace(trace: NamedTrace): Scene | undefined {
+  // The last violation is the outcome, and the earlier ones lead up to it.
+  const last = trace.broken.at(-1);
+  if (last === undefined) return undefined;
+  const { invariant, message } = last;
+  const note = `${invariant}: ${message}`;
+  const at = trace.events.find((event) => event.type === 'note' && event.text === note)?.at;
+  const explanation = explain(getProtocol(trace.protocol), invariant, message);
+  return recordedScene(trace.protocol, [], {
+    title: trace.about,
+    wrong: { why: explanation, at: at ?? trace.events.at(-1)?.at ?? 0 },
+    again: `hermes replay ${trace.name} --rules ${trace.rules}`,
+    events: trace.events,
+  });
+}
+
+/** Builds the scene for a counterexample, whose last step reaches the violation. */
+export function sceneOfPath(
+  protocol: string,
+  { about, again: command }: { readonly about: string; readonly again: string },
+  { events, violation }: Counterexample,
+): Scene {
+  const explanation = explain(getProtocol(protocol), violation.name, violation.message);
+  const anomaly = { why: explanation, at: events.at(-1)?.at ?? 0 };
+  return recordedScene(protocol, [], { title: about, wrong: anomaly, again: command, events });
+}
+
+function explain(protocol: Protocol, invariant: string, message: string): string {
+  const explanation = protocol.explainViolation?.(invariant, message);
+  return explanation === undefined ? message : `${explanation}: ${message}`;
+}

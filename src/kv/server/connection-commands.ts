@@ -1,0 +1,153 @@
+/** The connection commands `HELLO`, `AUTH`, `CLIENT` and `RESET`. */
+import { OK, type Reply } from '../../harness/wire/resp.ts';
+import { toReply } from '../resp/resp-write.ts';
+import {
+  type HostResult,
+  arityError,
+  type HostRequest,
+  error,
+  simple,
+  unknownSubcommand,
+} from './host-command.ts';
+import { REDIS_VERSION } from './client-info.ts';
+import { describeSession } from './client-session.ts';
+
+const WRONG_PASSWORD = error('invalid username-password pair or user is disabled.', 'WRONGPASS');
+
+/** There are no client passwords. As in a Redis without one, the `default` user always authenticates. */
+export function auth({ words }: HostRequest): HostResult {
+  if (words.length > 2) return error('syntax error');
+  return words.length === 1 || words[0] === 'default' ? OK : WRONG_PASSWORD;
+}
+
+export function reset({ session }: HostRequest): HostResult {
+  session.version = 2;
+  session.name = '';
+  session.inRejectedTransaction = false;
+  return simple('RESET');
+}
+
+/** Handles `HELLO [2|3 [AUTH user password] [SETNAME name]]`. Nothing changes unless all arguments are valid. */
+export function hello({ replica, session, words }: HostRequest): Reply {
+  const [version, ...rest] = words;
+  if (version !== undefined && !/^\d+$/.test(version))
+    return error('Protocol version is not an integer or out of range');
+  if (version !== undefined && version !== '2' && version !== '3')
+    return error('unsupported protocol version', 'NOPROTO');
+  let name = session.name;
+  for (let at = 0; at < rest.length;) {
+    const option = (rest[at] as string).toLowerCase();
+    if (option === 'auth' && at + 2 < rest.length) {
+      if (rest[at + 1] !== 'default') return WRONG_PASSWORD;
+      at += 3;
+    } else if (option === 'setname' && at + 1 < rest.length) {
+      name = rest[at + 1] as string;
+      if (!isName(name)) return BAD_NAME;
+      at += 2;
+    } else return error(`Syntax error in HELLO option '${option}'`);
+  }
+  session.name = name;
+  if (version !== undefined) session.version = version === '3' ? 3 : 2;
+  return toReply({
+    server: 'redis',
+    version: REDIS_VERSION,
+    proto: session.version,
+    id: session.id,
+    mode: 'standalone',
+    role: 'master',
+    modules: [],
+    hermes: replica.status().version,
+  });
+}
+
+const BAD_NAME = error('Client names cannot contain spaces, newlines or special characters.');
+
+function isName(name: string): boolean {
+  return /^[!-~]*$/.test(name);
+}
+
+/** The subcommands of `CLIENT`, each with its minimum and maximum number of arguments and its handler. */
+const SUBCOMMANDS: Readonly<
+  Record<string, readonly [least: number, most: number, answer: (request: HostRequest) => Reply]>
+> = {
+  id: [0, 0, ({ session }) => toReply(session.id)],
+  getname: [0, 0, getName],
+  setname: [1, 1, setName],
+  setinfo: [2, 2, setInfo],
+  info: [0, 0, ({ session }) => toReply(`${describeSession(session)}\n`)],
+  list: [0, Infinity, list],
+  // These are no-ops, because clients are never evicted and keys have no access time.
+  'no-evict': [1, 1, onOrOff],
+  'no-touch': [1, 1, onOrOff],
+  reply: [1, 1, acceptOnly('on', 'only CLIENT REPLY ON is supported')],
+  tracking: [1, Infinity, acceptOnly('off', 'client tracking is not supported')],
+  getredir: [0, 0, () => toReply(-1)],
+  help: [0, 0, () => toReply(HELP)],
+};
+
+const HELP = [
+  'CLIENT ID | INFO | GETNAME | SETNAME name | SETINFO LIB-NAME|LIB-VER text',
+  'CLIENT LIST [TYPE normal] [ID id ...]',
+  'CLIENT NO-EVICT ON|OFF | NO-TOUCH ON|OFF',
+];
+
+export function client(request: HostRequest): Reply {
+  const [sub = '', ...rest] = request.words;
+  const name = sub.toLowerCase();
+  const known = Object.hasOwn(SUBCOMMANDS, name) ? SUBCOMMANDS[name] : undefined;
+  if (known === undefined) return unknownSubcommand('CLIENT', request.words);
+  const [min, max, handler] = known;
+  return rest.length < min || rest.length > max ? arityError(`client|${name}`) : handler(request);
+}
+
+function onOrOff({ words }: HostRequest): Reply {
+  return /^(on|off)$/i.test(words[1] ?? '') ? OK : error('syntax error');
+}
+
+/** Creates a handler that accepts only this argument. */
+function acceptOnly(word: string, otherwise: string): (request: HostRequest) => Reply {
+  return ({ words }) => (words[1]?.toLowerCase() === word ? OK : error(otherwise));
+}
+
+function getName({ session }: HostRequest): Reply {
+  return session.name === '' ? { type: 'null' } : toReply(session.name);
+}
+
+function setName({ session, words }: HostRequest): Reply {
+  const name = words[1] as string;
+  if (!isName(name)) return BAD_NAME;
+  session.name = name;
+  return OK;
+}
+
+/** Handles `LIST [TYPE normal|master|replica|pubsub] [ID id ...]`. All clients have type normal. */
+function list({ replica, words }: HostRequest): Reply {
+  let selected = replica.sessions();
+  const [option, ...values] = words.slice(1);
+  if (option?.toLowerCase() === 'id' && values.length > 0) {
+    if (values.some((id) => !/^\d+$/.test(id))) return error('Invalid client ID');
+    selected = selected.filter(({ id }) => values.includes(String(id)));
+  } else if (option?.toLowerCase() === 'type' && values.length === 1) {
+    const type = (values[0] as string).toLowerCase();
+    if (!/^(normal|master|replica|slave|pubsub)$/.test(type))
+      return error(`Unknown client type '${type}'`);
+    if (type !== 'normal') selected = [];
+  } else if (option !== undefined) return error('syntax error');
+  return toReply(selected.map((session) => `${describeSession(session)}\n`).join(''));
+}
+
+function setInfo({ session, words }: HostRequest): Reply {
+  const [, field, value] = words as [string, string, string];
+  if (!isName(value))
+    return error(`${field.toLowerCase()} cannot contain spaces, newlines or special characters.`);
+  switch (field.toLowerCase()) {
+    case 'lib-name':
+      session.libName = value;
+      return OK;
+    case 'lib-ver':
+      session.libVersion = value;
+      return OK;
+    default:
+      return error(`Unrecognized option '${field}'`);
+  }
+}

@@ -1,0 +1,109 @@
+/** Formats the summary of a test: why it failed, how it compares with a challenge's limits, and any caveats. */
+import { drawText } from '../../base/diagram/draw-text.ts';
+import { wrap } from '../../base/wrap.ts';
+import type { LimitResult } from '../challenges.ts';
+import type { Valid } from '../checkers/results.ts';
+import type { TestResult } from '../run-test.ts';
+import type { Analysis } from '../store/stored-test.ts';
+import type { TestOptions } from '../test-options.ts';
+import type { Problem } from '../workloads/workload.ts';
+import { type TrackedMessage, selectRelevantMessages, toTraceEvents } from './relevant-messages.ts';
+
+const COLUMNS = 100;
+const ROWS = 30;
+
+/** Returns Maelstrom's closing line verbatim, because scripts match on it. */
+export function closingLine(valid: Valid): string {
+  if (valid === true) return 'Everything looks good! ヽ(‘ー`)ノ';
+  if (valid === false) return 'Analysis invalid! (ﾉಥ益ಥ）ﾉ ┻━┻';
+  return 'Errors occurred during analysis, but no anomalies found. ಠ~ಠ';
+}
+
+/** Explains the problems, with a diagram of the messages relevant to the first one. */
+export function explainProblems(
+  { problems, history }: Pick<Analysis, 'problems' | 'history'>,
+  messages: readonly TrackedMessage[],
+): string {
+  const [first] = problems;
+  if (first === undefined) return '';
+  const sentences = problems.slice(0, 5).flatMap(({ why }) => ['', ...paragraph(why)]);
+  const more = problems.length > 5 ? ['', `and ${problems.length - 5} more problems`] : [];
+  const diagram = drawProblem(first, messages, history);
+  return [
+    'Why',
+    ...sentences,
+    ...more,
+    ...(diagram === '' ? [] : ['', diagram.trimEnd()]),
+    '',
+  ].join('\n');
+}
+
+function paragraph(text: string): string[] {
+  return text
+    .split('\n')
+    .flatMap((line) => wrap(line, COLUMNS - 2))
+    .map((line) => `  ${line}`);
+}
+
+function drawProblem(
+  problem: Problem,
+  messages: readonly TrackedMessage[],
+  history: Analysis['history'],
+): string {
+  const relevant = selectRelevantMessages(messages, problem, history);
+  return relevant.length === 0
+    ? ''
+    : drawText(toTraceEvents(relevant), { rows: ROWS, keyless: true });
+}
+
+/** The facts that are only known right after a run and are not stored. */
+export interface RunFacts extends Pick<TestResult, 'lost' | 'load' | 'lateMs'> {
+  readonly options: TestOptions;
+  /** Whether the recovery period before the final reads was shortened. */
+  readonly quick?: boolean;
+}
+
+/** Returns the caveats that apply regardless of the verdict. */
+export function listCaveats(
+  { history, valid }: Pick<Analysis, 'history' | 'valid'>,
+  { options, lost, load, lateMs, quick }: RunFacts,
+): string[] {
+  const remarks: string[] = [];
+  if (options.nemesis.includes('partition') && options.nodes.length > 1 && lost === 0) {
+    const reason = history.some(({ f }) => f === 'start-partition')
+      ? 'The partitions dropped no messages, so this run did not test them.'
+      : 'No partition occurred during this run.';
+    remarks.push(`${reason} Try a shorter --nemesis-interval or a longer --time-limit.`);
+  }
+  if (load.due > 20 && load.made < 0.9 * load.due)
+    remarks.push(
+      `The clients could not sustain --rate: they sent ${load.made} of ${load.due} requests. Increase --concurrency or make the nodes respond faster.`,
+    );
+  if (lateMs > 50)
+    remarks.push(
+      `This machine was overloaded: messages were delivered up to ${Math.round(lateMs)} ms late, which inflates the latencies.`,
+    );
+  if (quick === true && valid === false && history.some(({ final }) => final))
+    remarks.push(
+      'The recovery period before the final reads was shortened. Nodes that gossip infrequently may not have converged; allow the full period.',
+    );
+  return remarks;
+}
+
+/** Formats each limit of a challenge with the measured value and whether it passed. */
+export function formatChallenge(
+  title: string,
+  valid: Valid,
+  limits: readonly LimitResult[],
+): string {
+  const rows = limits.map(({ name, below, unit, value, passed }) => {
+    const formatted = value === undefined ? 'not measured' : `${round(value)} ${unit}`.trimEnd();
+    return `  ${passed ? 'pass' : 'FAIL'}  ${name.padEnd(24)}${formatted.padEnd(12)} (below ${`${below} ${unit}`.trimEnd()})`;
+  });
+  const verdict = `  ${valid === true ? 'pass' : 'FAIL'}  correct`;
+  return [`Challenge ${title}`, verdict, ...rows].join('\n');
+}
+
+function round(x: number): number {
+  return Number(x.toFixed(1));
+}

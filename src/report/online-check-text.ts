@@ -1,0 +1,21 @@
+/** Formats the results of the online check. */
+import { duration } from '../base/format.ts';
+import type { Results } from '../harness/runner/results.ts';
+
+/** Describes when and at which operation the first violation was detected, if there was one. */
+export function describeOnlineViolation({
+  seen,
+}: Partial<Pick<Results, 'seen'>>): string | undefined {
+  if (seen === undefined || seen === null) return undefined;
+  const { atMs, f, key, event, stopped } = seen;
+  const what = `${f}${key === null ? '' : ` of key ${key}`} (event ${event})`;
+  const then = stopped ? '; no further operation was started' : '';
+  return `${duration(atMs)} into the run, at the ${what}${then}`;
+}
+
+/** Describes what the online check deferred. Results of older versions lack the field. */
+export function describeDeferred({
+  judgedLate = [],
+}: Partial<Pick<Results, 'judgedLate'>>): string | undefined {
+  return judgedLate.join('; ') || undefined;
+}
