@@ -11,5 +11,5 @@ const store = testDirectory();
 test.each(PROTOCOL_FINDINGS.map(({ name }) => name))('%s', { timeout: 120_000 }, (name) => {
   const words = [program, 'findings', name, '--store', store];
   const output = execFileSync(process.execPath, words, { encoding: 'utf8', stdio: 'pipe' });
-  expect(output).toMatch(/Seen: .*\n(?:.*\n)*Control run:\s+valid/);
+  expect(output).toMatch(/Reproduced: .*\n(?:.*\n)*Control run:\s+valid/);
 });
