@@ -1,4 +1,4 @@
-import { defineConfig, type OxlintOverride } from 'oxlint';
+import type { OxlintOverride } from 'oxlint';
 
 /** The import order of `src/README.md`. A part may import only from earlier entries, and not from its siblings. */
 const ORDER = [
@@ -53,6 +53,14 @@ function restrictPart(part: string): OxlintOverride[] {
       message: `${part} must not import ${other}; see src/README.md.`,
     })),
     { regex: '/api\\.ts$', message: 'api.ts is only for users.' },
+    ...(part === 'targets'
+      ? [
+          {
+            group: ['**/src/**', '!**/src/harness', '!**/src/harness/target-api.ts'],
+            message: 'Built-in targets use only the public API.',
+          },
+        ]
+      : []),
   ];
   const noPackages = {
     regex: '^[^.]',

@@ -22,7 +22,8 @@ import type { BugInfo } from '../src/kv/protocols/bug-info.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
 import { findBugExamples } from '../src/kv/bugs/bug-examples.ts';
 import { listBugs } from '../src/kv/bugs/bug-list.ts';
-import { renderBugsPage, type DetectionResults } from '../src/kv/bugs/bug-page.ts';
+import { renderBugTable } from '../docs/bugs-page.ts';
+import type { DetectionResults } from '../src/kv/bugs/detect-bug.ts';
 import { fuzzRun } from '../src/harness/runner/fuzz-run.ts';
 import {
   type Detections,
@@ -128,7 +129,7 @@ for (const bug of selected)
     const results: DetectionResults = { machine, bugs };
     writeFileSync(RESULTS_FILE, `${JSON.stringify(results, null, 2)}\n`);
     const listed = listBugs();
-    writeFileSync(PAGE, renderBugsPage(listed, results, await findBugExamples(listed)));
+    writeFileSync(PAGE, renderBugTable(listed, results, await findBugExamples(listed)));
   }
 if (isOutOfTime())
   console.log(

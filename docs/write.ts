@@ -5,7 +5,7 @@ import { Config, settings } from '@oclif/core';
 import { wordsPage } from '../src/base/words.ts';
 import { listBugs } from '../src/kv/bugs/bug-list.ts';
 import { findBugExamples } from '../src/kv/bugs/bug-examples.ts';
-import type { DetectionResults } from '../src/kv/bugs/bug-page.ts';
+import type { DetectionResults } from '../src/kv/bugs/detect-bug.ts';
 import { renderBugTable } from './bugs-page.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
 import { renderCommandReference } from '../src/cli/commands-page.ts';

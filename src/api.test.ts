@@ -30,13 +30,16 @@ test('exports the expected values', () => {
   expect(values.toSorted()).toMatchInlineSnapshot(`
     [
       "Definite: function",
+      "RespClient: function",
       "Unavailable: function",
       "checkLinearizable: function",
       "checkProperties: function",
       "checkTransactions: function",
+      "closeOnFailure: function",
       "connect: function",
       "explain: function",
       "fuzz: function",
+      "openSocket: function",
       "random: function",
       "record: function",
       "serve: function",

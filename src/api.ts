@@ -2,7 +2,7 @@
 export type { NodeName, NodeStatus, Op, OpName, Outcome, Value } from './base/operation.ts';
 export { Definite, Unavailable } from './base/operation.ts';
 export { random, type Random } from './base/random.ts';
-export type { Checker, CheckerAnswer, Model } from './checkers/checker.ts';
+export type { Checker, CheckerAnswer, CheckerResult, Model } from './checkers/checker.ts';
 export type { ConsistencyModel } from './checkers/elle/models.ts';
 export { explain } from './checkers/explain.ts';
 export type { ModelName } from './checkers/models/models.ts';
@@ -30,3 +30,12 @@ export type { LogGroup, LogRecords, ReplicaLog } from './kv/server/replica-log.t
 export type { StateMachine } from './kv/replicated/state-machine.ts';
 export { fuzz, type FuzzOptions } from './harness/runner/fuzz.ts';
 export type { Client, NodeInfo, Program, Responses, Target } from './harness/target.ts';
+export {
+  closeOnFailure,
+  type Mode,
+  type NodePlace,
+  openSocket,
+  RespClient,
+  type RespReply,
+  type StartOptions,
+} from './harness/target-api.ts';

@@ -3,7 +3,7 @@ import type { History } from '../history/event.ts';
 import type { Anomaly, Limits } from './verdict.ts';
 
 /** The result of a checker. A full `Verdict` also satisfies this type. */
-export type CheckerAnswer =
+export type CheckerResult =
   | { readonly valid: true }
   | { readonly valid: false; readonly anomalies: readonly Anomaly[] }
   | { readonly valid: 'unknown'; readonly why: string };
@@ -14,7 +14,7 @@ export type CheckerAnswer =
  */
 export interface Checker {
   readonly name: string;
-  check(history: History, limits?: Limits): CheckerAnswer;
+  check(history: History, limits?: Limits): CheckerResult;
 }
 
 /** A sequential specification, either built in or loaded from a module with `--model ./mine.ts`. */
@@ -73,3 +73,6 @@ export interface Traits {
    */
   readonly reset?: boolean;
 }
+
+/** @deprecated Use `CheckerResult`. */
+export type CheckerAnswer = CheckerResult;

@@ -3,7 +3,6 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { packageRoot } from '../../harness/runner/build-info.ts';
 import type { ListedBug } from './bug-list.ts';
-import type { BugExamples } from './bug-page.ts';
 import { isTraceName } from '../replay/named-trace.ts';
 
 /** The directory of shrunk schedules from simulated runs, with file names such as `M1-name.txt`. */
@@ -27,3 +26,6 @@ export async function findBugExamples(bugs: readonly ListedBug[]): Promise<BugEx
   });
   return Object.fromEntries(await Promise.all(examples));
 }
+
+/** Markdown references to step-by-step examples, keyed by bug number. */
+export type BugExamples = Readonly<Record<string, readonly string[]>>;

@@ -8,7 +8,7 @@ import { parseConfiguration } from '../explore/configurations.ts';
 import { explore } from '../explore/explore.ts';
 import { hermesModel } from '../protocols/hermes/model.ts';
 import { hermes } from '../protocols/hermes/hermes.ts';
-import type { DetectionResults } from './bug-page.ts';
+import type { DetectionResults } from './detect-bug.ts';
 import { findBugExamples } from './bug-examples.ts';
 import { listBugs } from './bug-list.ts';
 import {

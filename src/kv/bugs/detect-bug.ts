@@ -88,3 +88,10 @@ export function simulatedRequest({ name, sim }: BugInfo): PlanRequest {
     runtime: 'sim',
   };
 }
+
+/** The results of `npm run bugs`, keyed by bug number (such as `M2`). */
+export interface DetectionResults {
+  /** A one-line description of the hardware. */
+  readonly machine: string;
+  readonly bugs: Readonly<Record<string, Detections>>;
+}
