@@ -45,7 +45,8 @@ describe('the table of shapes', () => {
 });
 
 test('every kind has a row in the implementation table', () => {
-  const kinds = Array.from(page.matchAll(/^\| `([a-z]+)` \|/gm), ([, kind]) => kind);
+  const section = page.slice(page.indexOf('## Implementation'));
+  const kinds = Array.from(section.matchAll(/^\| `([a-z]+)` \|/gm), ([, kind]) => kind);
   expect(kinds).toEqual([...FAULT_KINDS].filter((kind) => kinds.includes(kind)));
   expect(new Set(kinds)).toEqual(new Set(FAULT_KINDS));
 });

@@ -5,8 +5,8 @@ import { expect, test } from 'vitest';
 const PAGES = ['protocol.md', 'protocols.md', 'raft.md', 'zab.md', 'paxos.md'];
 /** Matches the ID of a rule. */
 const RULE = /\b(?:R|L|AB|CQ|RF|RS|ZB|PX|PQ)-\d+(?:\.\d+)?\b/g;
-/** Matches a section reference that names no available document. "paper §3.2" is allowed. */
-const DANGLING_SECTION = /\b(?:spec|rules?) §|\(§/;
+/** Matches a section reference that names no available document. References to the paper are allowed. */
+const DANGLING_SECTION = /\b(?:spec|rules?) §|\(§(?![^)]*of the paper)/;
 
 function sources(): [path: string, text: string][] {
   const root = new URL('../', import.meta.url);
