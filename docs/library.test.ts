@@ -15,6 +15,6 @@ test('the examples match the tested files (npm run docs regenerates them)', () =
 });
 
 test('the page mentions every exported function and every model', () => {
-  for (const name of Object.keys(api)) expect(page).toMatch(new RegExp(`\\b${name}\\(`));
+  for (const name of Object.keys(api)) expect(page).toMatch(new RegExp(`\\b${name}(\\.\\w+)?\\(`));
   for (const name of MODEL_NAMES) expect(page).toContain(`\`${name}\``);
 });
