@@ -55,10 +55,10 @@ const CONFORMANCE = 'src/kv/protocols/*/{abd,craq,hermes,paxos,raft,solo,zab}.te
 const SHARED =
   '{workloads,src/{base,checkers,history,maelstrom,report,harness/{clients,nemesis,plan,runner,shrink,wire},kv/{bugs,codec,explore,protocols,replay,resp,scene,shrink,sim,simulate,trace}}}';
 const NEEDS_ISOLATION = [
-  'src/base/{pasteable,secrets,modules/import-file}',
+  'src/base/{invocation,secrets,modules/import-file}',
   'src/checkers/online/memory',
   'src/history/scratch-file',
-  'src/checkers/analyze/{brought*,check-in-worker}',
+  'src/checkers/analyze/{external*,check-in-worker}',
   'src/harness/plan/test-setup',
   'src/kv/bugs/finding-arguments',
 ].map((name) => `${name}.test.ts`);

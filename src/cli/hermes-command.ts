@@ -42,7 +42,7 @@ export abstract class HermesCommand extends Command {
     }),
     config: Flags.string({
       helpGroup: 'GLOBAL',
-      description: 'Read default flags from this file (default: hermes.config.ts, .js or .json).',
+      description: 'Read default flags from this file instead of hermes.config.ts (or .js, .json).',
     }),
   };
 

@@ -33,7 +33,7 @@ const probe = vi.hoisted(() => ({
 vi.mock('../../harness/cluster/netns/probe.ts', async (original) => ({
   ...(await original<object>()),
   probeNetns: async () => probe.answer,
-  userNamespaceTrouble: async () => probe.others,
+  checkUserNamespaces: async () => probe.others,
 }));
 vi.mock('../../harness/cluster/docker/probe.ts', () => ({ probeDocker: async () => probe.docker }));
 

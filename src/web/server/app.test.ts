@@ -106,12 +106,12 @@ test('lists Jepsen tests and marks corrupt runs as broken', async () => {
   const runs = await new StoredRuns(store).all();
   expect(runs.slice(0, 3)).toMatchObject([
     { id: 'set/20261205T120000Z-5', broken: 'the history is missing' },
-    { id: 'set/20261204T120000Z-4', broken: 'results.json breaks off' },
+    { id: 'set/20261204T120000Z-4', broken: 'results.json is truncated' },
     { startedAt: '2026-12-03T09:00:00.000Z', workload: 'etcd', valid: false, foreign: true },
   ]);
   const { text } = await send('/?verdict=broken');
   expect(listed(text)).toHaveLength(2);
-  expect(text).toContain('results.json breaks off');
+  expect(text).toContain('results.json is truncated');
 });
 
 test('escapes the names and contents of runs', async () => {

@@ -1,4 +1,3 @@
-import { createServer } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { releasePorts, reservePorts, type ReservedPorts } from './client-ports.ts';
 
@@ -38,15 +37,15 @@ test('takes several blocks for more nodes than one block holds', async () => {
 });
 
 test('takes the requested block, or fails and suggests the next one', async () => {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as { port: number };
-  await expect(reservePorts(port - 3, 3)).rejects.toMatchObject({
+  // The neighbours of an ephemeral port may be in use too, so the test keeps one port of a reserved block instead.
+  const { base, servers } = await take(undefined, 3);
+  await releasePorts({ servers: servers.slice(0, 2) });
+  const port = base + 3;
+  await expect(reservePorts(base, 3)).rejects.toMatchObject({
     name: 'UserError',
     message: expect.stringContaining(`port ${port} is in use`) as string,
-    hint: expect.stringContaining(`--base-port ${port - 3 + 20}`) as string,
+    hint: expect.stringContaining(`--base-port ${base + 20}`) as string,
   });
-  server.close();
 });
 
 test('takes a requested block even if its unused base port is in use', async () => {

@@ -1,4 +1,4 @@
 /** The browser substitute for `checkers/analyze/node-logs.ts`. A dropped file has no node logs. */
-export async function judgeNodeLogs(): Promise<[]> {
+export async function checkNodeLogs(): Promise<[]> {
   return [];
 }

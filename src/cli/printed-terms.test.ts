@@ -23,15 +23,16 @@ const store = testDirectory();
 /** Ordinary words. A new word in the output belongs in the glossary, or here if it needs no explanation. */
 const PLAIN = new Set(
   `
-  acknowledged after failed client told happen happened agrees all already an and anomalies answer any apart appended are at
-  attempted be been before began between bounds broke but by can changes check checked checker
-  clients come counter did does done down duplicates each earlier elements end ended event events every
-  everything explains for forbids found from fuzz had have help hermes hold i8 in into is it its
-  key keys last later left lie live longest max more ms near never no node nodes not nothing
-  outcomes observations of older on one only operation operations or order out played protocol proved put
-  read reads recovered refuted replicas rests returned rule run same saw second seen serial show
-  still suffice suffices tells than that the their them then there this through to two value
-  values verified was were what when which whole with within worst would nobody ever wrote write
+  acknowledged after agrees all already also an and anomalies answer any apart appended are artificial at
+  attempted be been before began begin between bounds but by came can changes check checked checker client
+  clients come completed counter deferred detected did does done down duplicates each earlier elements end
+  ended event events ever every everything explains failed final first for forbids found from fuzz had happen
+  happened have help hermes hold i8 imply in into is it its key keys kind last later left lie live longest max
+  more ms must name near needs never no node nodes none not nothing observations observed of older on one only
+  operation operations or order out outcomes protocol proved put read reads recovered refuted replayed
+  replicas return returned rule run same saw second seen serial show so still suffice suffices taken tested
+  than that the their them then there this through to two until up value values verified via violated was
+  weakest were what when which whole with within worst would write wrote
   `
     .trim()
     .split(/\s+/),
