@@ -50,6 +50,14 @@ export function verdictSection(input: ReportInput): Html {
             <dd>${text}</dd>`,
       )}
     </dl>
+    <details>
+      <summary>Checker details</summary>
+      <p>${verdict.checker}</p>
+      <p class="soft">
+        For linearizability, each entry names an algorithm, such as zones or chain, and the number
+        of keys that it checked.
+      </p>
+    </details>
     <h3>Reproduce</h3>
     <pre>${rewriteCommands(input.again)}</pre>
   </header>`;
@@ -103,10 +111,10 @@ function explainVerdict(verdict: VerdictDocument): string {
 }
 
 function facts({ name, verdict, plan, results, history: { header } }: ReportInput): Line[] {
-  const { checker, checkMs, power, consistency } = verdict;
+  const { checkMs, power, consistency } = verdict;
   return withText([
     ['run', formatRunDate(name) && name],
-    ['checked', `${checkMs === null ? '' : `in ${duration(checkMs)} by `}${checker}`],
+    ['check time', checkMs === null ? undefined : duration(checkMs)],
     ...modelLines(consistency),
     [
       'self-check',
