@@ -8,16 +8,16 @@ export default class MaelstromDocCommand extends HermesCommand {
     'Writes protocol.md and workloads.md, which describe every request and response, the errors, the services, and what makes a test invalid.';
   static override examples = [
     '<%= config.bin %> maelstrom doc',
-    '<%= config.bin %> maelstrom doc --folder notes',
+    '<%= config.bin %> maelstrom doc --output notes',
   ];
   static override flags = {
-    folder: Flags.string({ summary: 'output directory', default: 'doc' }),
+    output: Flags.string({ summary: 'output directory', default: 'doc', aliases: ['folder'] }),
   };
 
   async run(): Promise<object> {
     const { flags } = await this.parse(MaelstromDocCommand);
     const { writePages } = await import('../../src/maelstrom/reference/pages.ts');
-    const files = writePages(flags.folder);
+    const files = writePages(flags.output);
     for (const file of files) this.log(file);
     return { files };
   }
