@@ -86,17 +86,17 @@ function findDisagreement(
   if (kind !== 'register' && bruteForce(calls, plain) !== expected)
     return 'the model with lookahead disagrees with the plain model';
   for (const algorithm of ALGORITHMS) {
-    const { answer, by } = checkKey({ calls, kind, initial, model, algorithm, limits: {} });
-    if (answer.type !== 'valid' && answer.type !== 'invalid') return `${algorithm}: ${answer.type}`;
-    if ((answer.type === 'valid') !== expected)
-      return `${algorithm} (${by}) returned ${answer.type}`;
-    const problem = answer.type === 'valid' && verifyLinearization(calls, answer.order, model);
+    const { result, by } = checkKey({ calls, kind, initial, model, algorithm, limits: {} });
+    if (result.type !== 'valid' && result.type !== 'invalid') return `${algorithm}: ${result.type}`;
+    if ((result.type === 'valid') !== expected)
+      return `${algorithm} (${by}) returned ${result.type}`;
+    const problem = result.type === 'valid' && verifyLinearization(calls, result.order, model);
     if (problem) return `${algorithm} (${by}): ${problem}`;
   }
-  const { answer } = checkFrontier(modelTask(calls, model), {});
-  return (answer.type === 'valid') === expected
+  const { result } = checkFrontier(modelTask(calls, model), {});
+  return (result.type === 'valid') === expected
     ? undefined
-    : `model-based frontier search returned ${answer.type}`;
+    : `model-based frontier search returned ${result.type}`;
 }
 
 /** Describes the error that the online checker made on this history, if any. */

@@ -61,7 +61,7 @@ class Cluster {
     return found === -1 ? undefined : found;
   }
 
-  ask(count: number): void {
+  submit(count: number): void {
     const leader = this.#leader() as NodeId;
     const value = Buffer.from('0123456789abcdef');
     for (let id = 1; id <= count; id++) {
@@ -119,7 +119,7 @@ for (const members of [1, 3, 5, 7]) {
     const cluster = new Cluster(protocol, members);
     cluster.elect();
     const before = process.cpuUsage();
-    cluster.ask(COMMANDS);
+    cluster.submit(COMMANDS);
     const { user, system } = process.cpuUsage(before);
     if (cluster.completed !== COMMANDS)
       throw new Error(`Only ${cluster.completed} of ${COMMANDS} commands completed.`);

@@ -30,7 +30,7 @@ export default class BenchCommand extends HermesCommand {
     const document = await runBenchSession(flags, {
       command: ['hermes bench', ...this.argv.map(shellQuote)].join(' '),
       // A benchmark takes a long time, so progress is printed even with --json.
-      progress: (line) => (this.told === 'quiet' ? undefined : this.note(line)),
+      progress: (line) => (this.verbosity === 'quiet' ? undefined : this.note(line)),
     });
     this.log(benchText(document));
     if (flags.page !== undefined) await writeAtomically(flags.page, [benchPage(document)]);

@@ -182,9 +182,11 @@ export default class CheckCommand extends HermesCommand {
       reports.push(report);
       const line = verdictLine(checked.verdict);
       const named = histories.length > 1 ? `${line}   ${displayPath(located.history)}` : line;
-      const brief = this.told === 'quiet' && checked.verdict.valid === true;
+      const brief = this.verbosity === 'quiet' && checked.verdict.valid === true;
       this.log(
-        flags['verdict-only'] || brief ? named : reportText(report, color, this.told === 'verbose'),
+        flags['verdict-only'] || brief
+          ? named
+          : reportText(report, color, this.verbosity === 'verbose'),
       );
       if (histories.length > 1 && !flags['verdict-only'] && !brief) this.log('');
     }

@@ -74,7 +74,7 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
   });
 
   test('exits with 254, a one-sentence error and a hint on a user error', async () => {
-    for (const [words, says] of [
+    for (const [words, message] of [
       [
         ['fuzz', '--docker-host', 'unix:///nowhere.sock', '--store', store],
         /Docker engine is not responding/,
@@ -86,7 +86,7 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
       ],
     ] as const) {
       const { code, stderr } = await hermes(...words);
-      expect(stderr).toMatch(says);
+      expect(stderr).toMatch(message);
       expect(stderr.trim().split('\n').length).toBeLessThanOrEqual(4);
       expect(code).toBe(254);
     }

@@ -121,9 +121,9 @@ describe('a run', () => {
         looks.some((line) => line.includes(`"node":"${node}"`) && line.includes('"type":"ok"')),
         node,
       ).toBe(true);
-    const figure = readFileSync(run.files['throughput'] as string, 'utf8');
-    expect(figure).toContain(run.faults[0]?.text);
-    expect(figure.match(/class="view"/g)?.length).toBeGreaterThan(0);
+    const chart = readFileSync(run.files['throughput'] as string, 'utf8');
+    expect(chart).toContain(run.faults[0]?.text);
+    expect(chart.match(/class="view"/g)?.length).toBeGreaterThan(0);
     const page = readFileSync(run.files['report'] as string, 'utf8');
     expect(page).toContain(`>${run.faults[0]?.text}</td>`);
     expect(page).toContain('class="lease"');
@@ -156,11 +156,11 @@ describe('a run', () => {
         .map((line) => JSON.parse(line) as { time: number });
     // The history records a fault before it is injected, and events.jsonl records it once the nodes are dead.
     const killedNs = records('events').find(({ type }) => type === 'fault')?.time ?? 0;
-    const answered = records('history').filter(
+    const completed = records('history').filter(
       ({ type, time }) => type === 'ok' && time > killedNs,
     );
     // Only responses that were in flight can arrive after that.
-    expect(answered.length).toBeLessThanOrEqual(run.clients);
+    expect(completed.length).toBeLessThanOrEqual(run.clients);
     expect(run.outcomes.ok).toBeGreaterThan(0);
   });
 

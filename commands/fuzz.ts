@@ -38,7 +38,7 @@ export default class FuzzCommand extends HermesCommand {
       ...toSessionOptions(flags),
       request: toPlanRequest(flags),
       quiet: this.jsonEnabled(),
-      told: this.told,
+      verbosity: this.verbosity,
       print: (line: string) => this.log(line),
       note: (line: string) => this.note(line),
     };

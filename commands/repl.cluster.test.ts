@@ -104,10 +104,10 @@ test('exits with 254 after a mistyped command, but runs the remaining lines', as
 test.each([
   [['repl', 'n7'], /has no node n7[\s\S]*n1, n2, n3/],
   [['repl', '--name', 'other'], /no cluster named "other" is running[\s\S]*default/],
-])('%j lists the available nodes', async (args, said) => {
+])('%j lists the available nodes', async (args, message) => {
   const { code, stderr } = await hermes(args);
   expect(code).toBe(254);
-  expect(stderr).toMatch(said);
+  expect(stderr).toMatch(message);
 });
 
 test.skipIf(findTool('script') === undefined)(

@@ -78,7 +78,7 @@ export default class ReplayCommand extends HermesCommand {
             )
           : await replayScenario(args.run as string, scenario, flags, options, view ?? {});
       view?.close();
-      this.log(formatRun(replayed.result, { verbose: this.told === 'verbose' }));
+      this.log(formatRun(replayed.result, { verbose: this.verbosity === 'verbose' }));
       this.log(formatReplay(replayed));
       const { result, ...replay } = replayed;
       if (replay.same === false && !replay.otherVersion)
@@ -107,9 +107,9 @@ export default class ReplayCommand extends HermesCommand {
   }
 
   /** Replays a stored Maelstrom test. */
-  #replayMaelstrom(folder: string): Promise<object> {
+  #replayMaelstrom(dir: string): Promise<object> {
     const json = this.jsonEnabled() ? ['--json'] : [];
-    return this.config.runCommand('maelstrom:replay', [folder, ...json]);
+    return this.config.runCommand('maelstrom:replay', [dir, ...json]);
   }
 
   async #replayTrace(run: string | undefined, store: string): Promise<object> {

@@ -42,9 +42,9 @@ test(
   60_000,
 );
 
-const trouble = await dockerSkipReason();
+const skipReason = await dockerSkipReason();
 
-test.skipIf(trouble !== undefined)(
+test.skipIf(skipReason !== undefined)(
   'fresh state machines reproduce a trace recorded in containers',
   async () => {
     const store = join(dir, 'containers');

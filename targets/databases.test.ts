@@ -56,7 +56,9 @@ test('lets a write concern error override the error code of a MongoDB response',
       : { ok: 0, code: 11_000, errmsg: 'duplicate', writeConcernError },
   );
   const client = await MongoClient.open(node, signal);
-  const error = await client.ask({ findAndModify: 'kv' }, 'd').catch((thrown: unknown) => thrown);
+  const error = await client
+    .runCommand({ findAndModify: 'kv' }, 'd')
+    .catch((thrown: unknown) => thrown);
   client.close();
   expect(error).not.toBeInstanceOf(MongoError);
   expect(error).toHaveProperty(

@@ -106,7 +106,7 @@ function program(node: NodeInfo, { version }: StartOptions): Program {
 
 function buildFlags({ name, run, dataDir, places = [] }: NodeInfo): readonly string[] {
   const url = ({ host, ports }: NodePlace, port: string): string => `http://${host}:${ports[port]}`;
-  const self = places.find((place) => place.name === name) as NodePlace;
+  const self = places.find((node) => node.name === name) as NodePlace;
   const flags = {
     name,
     'data-dir': `${dataDir}/etcd`,

@@ -91,14 +91,14 @@ function galera(mode: string): Target {
 
 function program(node: NodeInfo, { bootstrap }: StartOptions): Program {
   const { name, run, dataDir, places = [] } = node;
-  const self = places.find((place) => place.name === name) as NodePlace;
+  const self = places.find((node) => node.name === name) as NodePlace;
   const address = ({ host, ports }: NodePlace, port: string): string => `${host}:${ports[port]}`;
   const server = mariadbProgram(node, {
     'wsrep-on': 'ON',
     'wsrep-provider': `${dataDir}/${LIBRARY}`,
     'wsrep-provider-options': `gmcast.listen_addr=tcp://${address(self, 'group')};ist.recv_addr=${address(self, 'changes')}`,
     'wsrep-cluster-name': run,
-    'wsrep-cluster-address': `gcomm://${places.map((place) => address(place, 'group')).join(',')}`,
+    'wsrep-cluster-address': `gcomm://${places.map((node) => address(node, 'group')).join(',')}`,
     'wsrep-node-name': name,
     'wsrep-node-address': address(self, 'group'),
     'wsrep-sst-method': 'rsync',

@@ -123,8 +123,11 @@ async function teardown(nodes: readonly NodeInfo[], signal: AbortSignal): Promis
   await onAnyNode(nodes, (node) =>
     withConnection(MongoClient.open(node, signal), signal, (local) =>
       withConnection(openPrimary(local, node, signal), signal, async (primary) => {
-        await primary.ask({ killSessions: sessions }, 'admin');
-        await primary.ask({ dropDatabase: 1, writeConcern: { w: 'majority' } }, runNamespace(node));
+        await primary.runCommand({ killSessions: sessions }, 'admin');
+        await primary.runCommand(
+          { dropDatabase: 1, writeConcern: { w: 'majority' } },
+          runNamespace(node),
+        );
       }),
     ),
   );
@@ -132,7 +135,7 @@ async function teardown(nodes: readonly NodeInfo[], signal: AbortSignal): Promis
 }
 
 function program({ name, dataDir, places = [] }: NodeInfo): Program {
-  const { host, ports } = places.find((place) => place.name === name) as NodePlace;
+  const { host, ports } = places.find((node) => node.name === name) as NodePlace;
   const flags = {
     replSet: REPLICA_SET,
     dbpath: dataDir,
@@ -151,7 +154,7 @@ function ready(node: NodeInfo, signal: AbortSignal): Promise<void> {
   return withConnection(MongoClient.open(node, signal), signal, async (local) => {
     const { isreplicaset: isNew, isWritablePrimary, secondary } = local.hello;
     if (isNew === true && !isExternal(node) && name === places[0]?.name)
-      await local.ask({ replSetInitiate: replicaSetConfig(places) }, 'admin');
+      await local.runCommand({ replSetInitiate: replicaSetConfig(places) }, 'admin');
     if (isWritablePrimary !== true && secondary !== true)
       throw new Error('neither the primary nor a secondary of a replica set');
     (await openPrimary(local, node, signal)).close();
@@ -159,9 +162,9 @@ function ready(node: NodeInfo, signal: AbortSignal): Promise<void> {
 }
 
 function replicaSetConfig(places: readonly NodePlace[]): Document {
-  const members = places.map((place, i) => ({
+  const members = places.map((node, i) => ({
     _id: i,
-    host: memberName(place),
+    host: memberName(node),
     ...(i >= MAX_VOTING_MEMBERS && { votes: 0, priority: 0 }),
   }));
   const settings = {
@@ -224,8 +227,8 @@ async function openPrimary(
 /** Returns the client address of the primary that this node reports. */
 function primaryAddress({ hello: { primary } }: MongoClient, { places = [] }: NodeInfo): Address {
   if (typeof primary !== 'string') throw new Unavailable('no primary');
-  const place = places.find((each) => memberName(each) === primary);
+  const node = places.find((each) => memberName(each) === primary);
   // In a replica set that hermes did not start, clients must be able to reach members by their configured names.
   const [host = '', port] = primary.split(/:(?=\d+$)/);
-  return { host: place?.outside ?? host, port: Number(port) };
+  return { host: node?.outside ?? host, port: Number(port) };
 }

@@ -65,7 +65,10 @@ const MODES = [
   },
 ] as const;
 
-const UPSERT = { orElse: 'ON CONFLICT (id) DO UPDATE SET', orNothing: 'ON CONFLICT DO NOTHING' };
+const UPSERT = {
+  onConflictUpdate: 'ON CONFLICT (id) DO UPDATE SET',
+  onConflictIgnore: 'ON CONFLICT DO NOTHING',
+};
 
 export default postgres('serializable');
 
@@ -129,7 +132,7 @@ async function execute(node: NodeInfo, statement: string, signal: AbortSignal): 
 }
 
 function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program {
-  const self = places.find((place) => place.name === name) as NodePlace;
+  const self = places.find((node) => node.name === name) as NodePlace;
   const source = places[0] as NodePlace;
   const from = `host=${source.host} port=${source.ports['client']} user=postgres`;
   const isPrimary = self === source;

@@ -79,7 +79,7 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     }),
     leader: async ([node]) =>
       findPrimary(node as NodeInfo).then(
-        (place) => place.name,
+        (node) => node.name,
         () => undefined,
       ),
     async settled(nodes, signal) {
@@ -97,7 +97,7 @@ export function withSentinel(name: string, mode = 'primary'): Target {
 }
 
 function configFiles({ name, places = [] }: NodeInfo): NonNullable<Program['files']> {
-  const self = places.find((place) => place.name === name) as NodePlace;
+  const self = places.find((node) => node.name === name) as NodePlace;
   const [first, ...others] = places as readonly [NodePlace, ...NodePlace[]];
   const at = ({ host, ports }: NodePlace, port = 'client'): string => `${host} ${ports[port]}`;
   const common = (port: string): string[] => [
@@ -122,12 +122,11 @@ function configFiles({ name, places = [] }: NodeInfo): NonNullable<Program['file
     'sentinel failover-timeout main 3000',
     `sentinel myid ${sentinelId(name)}`,
     // Listing the replicas and sentinels saves up to 10 s of discovery.
-    ...others.map((place) => `sentinel known-replica main ${at(place)}`),
+    ...others.map((node) => `sentinel known-replica main ${at(node)}`),
     ...places
-      .filter((place) => place !== self)
+      .filter((node) => node !== self)
       .map(
-        (place) =>
-          `sentinel known-sentinel main ${at(place, 'sentinel')} ${sentinelId(place.name)}`,
+        (node) => `sentinel known-sentinel main ${at(node, 'sentinel')} ${sentinelId(node.name)}`,
       ),
   ];
   return { 'server.conf': server.join('\n'), 'sentinel.conf': sentinel.join('\n') };
@@ -138,7 +137,7 @@ function configFiles({ name, places = [] }: NodeInfo): NonNullable<Program['file
  * the primary retries only after a second, and would otherwise trigger a failover immediately.
  */
 async function armSentinel({ name, places = [] }: NodeInfo, signal: AbortSignal): Promise<void> {
-  const { outside: host, ports } = places.find((place) => place.name === name) as NodePlace;
+  const { outside: host, ports } = places.find((node) => node.name === name) as NodePlace;
   const { sentinel: port } = ports;
   if (port === undefined) return;
   for (let reachable = false; !reachable; await pause(20)) {
@@ -161,31 +160,31 @@ async function findPrimary(
   { name, places = [] }: NodeInfo,
   sentinels?: readonly string[],
 ): Promise<NodePlace> {
-  const self = (place: NodePlace): number => Number(place.name === name);
+  const self = (node: NodePlace): number => Number(node.name === name);
   let reason = '';
-  for (const place of places.toSorted((a, b) => self(b) - self(a))) {
-    if (sentinels?.includes(place.name) === false) continue;
+  for (const node of places.toSorted((a, b) => self(b) - self(a))) {
+    if (sentinels?.includes(node.name) === false) continue;
     try {
-      const found = await queryPrimary(place, places);
+      const found = await queryPrimary(node, places);
       if (found !== undefined) return found;
     } catch (error) {
-      reason = ` (${place.name}: ${(error as Error).message})`;
+      reason = ` (${node.name}: ${(error as Error).message})`;
     }
   }
   throw new Unavailable(`no primary was found${reason}`);
 }
 
 async function queryPrimary(
-  place: NodePlace,
+  node: NodePlace,
   places: readonly NodePlace[],
 ): Promise<NodePlace | undefined> {
-  const { outside: host, ports } = place;
+  const { outside: host, ports } = node;
   const timeout = AbortSignal.timeout(QUERY_TIMEOUT_MS);
   const { client = 0, sentinel } = ports;
   // With --address, hermes knows only the servers and never contacts a sentinel.
   if (sentinel === undefined)
     return (await sendCommand({ host, port: client }, ['ROLE'], timeout))[0] === 'master'
-      ? place
+      ? node
       : undefined;
   const command = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'main'];
   const [, port] = await sendCommand({ host, port: sentinel }, command, timeout);

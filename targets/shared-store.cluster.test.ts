@@ -103,11 +103,11 @@ test.runIf(isInstalled(redis))('redis: teardown removes only the keys of its run
   await own.teardown();
   const client = await RespClient.open(own.node, signal);
   onTestFinished(() => client.close());
-  const ask = async (...words: string[]): Promise<string> =>
+  const send = async (...words: string[]): Promise<string> =>
     flattenReply(await request(client, words)).join(' ');
-  expect(await ask('KEYS', '*')).toBe(`${keyPrefix(other.node)}:${KEY}`);
-  expect(await ask('INFO', 'memory')).toContain('number_of_cached_scripts:0');
-  expect(await ask('CONFIG', 'GET', 'appendfsync')).toBe('appendfsync always');
+  expect(await send('KEYS', '*')).toBe(`${keyPrefix(other.node)}:${KEY}`);
+  expect(await send('INFO', 'memory')).toContain('number_of_cached_scripts:0');
+  expect(await send('CONFIG', 'GET', 'appendfsync')).toBe('appendfsync always');
 });
 
 test.runIf(isInstalled(zookeeper))(

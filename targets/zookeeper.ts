@@ -98,7 +98,7 @@ function zookeeper(mode: string): Target {
 }
 
 function program({ name, dataDir, places = [] }: NodeInfo): Program {
-  const id = places.findIndex((place) => place.name === name);
+  const id = places.findIndex((node) => node.name === name);
   const self = places[id] as NodePlace;
   const config = {
     dataDir,

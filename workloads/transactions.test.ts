@@ -46,13 +46,13 @@ describe.each([
     expect(new Set(written).size).toBe(written.length);
     expect(micros.filter(([f]) => f === 'r').every(([, , value]) => value === null)).toBe(true);
     expect(micros.length - written.length).toBeGreaterThan(100);
-    for (const { key, micros: own } of all) {
-      expect(own[0]?.[1]).toBe(key);
+    for (const { key, micros } of all) {
+      expect(micros[0]?.[1]).toBe(key);
       // Keys from two generations ago must no longer be used.
-      for (const [, other] of own)
+      for (const [, other] of micros)
         expect(Math.floor(key / 10) - Math.floor(other / 10)).toBeLessThan(2);
     }
-    expect(all.some(({ micros: own }) => new Set(own.map(([, key]) => key)).size > 1)).toBe(true);
+    expect(all.some(({ micros }) => new Set(micros.map(([, key]) => key)).size > 1)).toBe(true);
   });
 
   test('finally reads every key that was used in a transaction', () => {

@@ -160,7 +160,7 @@ async function checkWithAll(path: string): Promise<void> {
   const { checked } = await checkArgument(path, options);
   for (const peer of peers) {
     const name = peer.name(question);
-    if (name !== undefined) compare(path, checked.verdict, name, await peer.ask(question));
+    if (name !== undefined) compare(path, checked.verdict, name, await peer.check(question));
   }
 }
 

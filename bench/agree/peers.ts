@@ -25,7 +25,7 @@ export interface PeerResult {
 
 export interface Peer {
   name(question: PeerRequest): string | undefined;
-  ask(question: PeerRequest): Promise<PeerResult>;
+  check(question: PeerRequest): Promise<PeerResult>;
   close(): void;
 }
 
@@ -53,7 +53,7 @@ export function jvmPeer(classPath: string, limitS: number): Peer {
   return {
     name: ({ object }) =>
       object === 'list-append' || object === 'rw-register' ? 'Elle' : 'Knossos',
-    ask: ({ file, object, keyed, initial, models }) => {
+    check: ({ file, object, keyed, initial, models }) => {
       const [path, init, names] = [file, initial, models].map((x) => JSON.stringify(x));
       const start = init === 'null' ? 'nil' : init;
       java.stdin.write(
@@ -69,7 +69,7 @@ export function jvmPeer(classPath: string, limitS: number): Peer {
 export function porcupinePeer(program: string, limitS: number): Peer {
   return {
     name: ({ object }) => (object === 'register' ? 'Porcupine' : undefined),
-    ask: async ({ file, keyed, initial }) => {
+    check: async ({ file, keyed, initial }) => {
       const args = [
         '-init',
         initial === null ? 'nil' : JSON.stringify(initial),

@@ -31,7 +31,7 @@ async function runOk(...words: string[]): Promise<string> {
 }
 
 /** Sends one RESP request over TCP and returns the text of the reply. */
-async function ask(address: string, ...args: string[]): Promise<string> {
+async function send(address: string, ...args: string[]): Promise<string> {
   const [host = '', port] = address.split(':');
   const client = await RespClient.open({ host, port: Number(port) }, AbortSignal.timeout(2_000));
   const reply = await client.request(args);
@@ -52,11 +52,11 @@ const states = async (name: string): Promise<string[]> =>
   (await report(name)).nodes.map((node) => `${node.name} ${node.state}`);
 
 /** Polls until `ask` returns the expected value. On timeout, fails with the last value. */
-async function pollUntil(ask: () => Promise<string>, expected: string): Promise<void> {
+async function pollUntil(send: () => Promise<string>, expected: string): Promise<void> {
   let output = '';
   for (let i = 0; i < 200 && output !== expected; i++) {
     if (i > 0) await new Promise((resolve) => setTimeout(resolve, 50));
-    output = await ask();
+    output = await send();
   }
   expect(output).toBe(expected);
 }
@@ -81,17 +81,17 @@ describe.each(kinds)('hermes cluster, %s', (kind) => {
     expect(table).toContain(`cluster ${kind} · hermes · ${kind} · up`);
     expect(table).toContain(`n2    serving  ${n2}`);
 
-    expect(await ask(n1, 'SET', 'greeting', 'hello')).toBe('OK');
-    expect(await ask(n3, 'GET', 'greeting')).toBe('hello');
+    expect(await send(n1, 'SET', 'greeting', 'hello')).toBe('OK');
+    expect(await send(n3, 'GET', 'greeting')).toBe('hello');
 
     const cut = await runOk('partition', 'n1', '/', 'n2', 'n3', '--name', kind);
     expect(cut).toMatch(new RegExp(`to heal it: .* cluster heal --name ${kind}`));
     expect(await runOk('status', '--name', kind)).toMatch(/partition links \{n1 \| n2 n3\}/);
     // Once its lease expires, the node rejects requests immediately.
-    expect(await ask(n1, 'SET', 'lonely', 'cut')).toMatch(/^-(UNKNOWN|NOTSERVING|EXPIRED)$/);
-    await pollUntil(() => ask(n1, 'GET', 'greeting'), '-NOTSERVING');
+    expect(await send(n1, 'SET', 'lonely', 'cut')).toMatch(/^-(UNKNOWN|NOTSERVING|EXPIRED)$/);
+    await pollUntil(() => send(n1, 'GET', 'greeting'), '-NOTSERVING');
     // The other nodes resume once they have committed a view without n1.
-    await pollUntil(() => ask(n3, 'SET', 'greeting', 'hello'), 'OK');
+    await pollUntil(() => send(n3, 'SET', 'greeting', 'hello'), 'OK');
     expect(await runOk('heal', '--name', kind)).toMatch(
       /^#\d+ healed: .*(frames lost|packets dropped)/,
     );
@@ -112,11 +112,11 @@ describe.each(kinds)('hermes cluster, %s', (kind) => {
     const killed = await runOk('kill', 'n3', '--name', kind, '--json');
     expect(JSON.parse(killed)).toEqual({ nodes: ['n3'] });
     expect((await states(kind))[2]).toBe('n3 down');
-    await pollUntil(() => ask(n1, 'SET', 'greeting', 'without n3'), 'OK');
+    await pollUntil(() => send(n1, 'SET', 'greeting', 'without n3'), 'OK');
     expect(await runOk('heal', '--name', kind)).toContain('still down: n3');
     expect(await runOk('restart', 'n3', '--name', kind)).toMatch(/^n3 restarted, incarnation \d+/);
     await serve(kind, ['n1', 'n2', 'n3']);
-    expect(await ask(n3, 'GET', 'greeting')).toBe('without n3');
+    expect(await send(n3, 'GET', 'greeting')).toBe('without n3');
     expect((await report(kind)).faults).toEqual([]);
     expect(await runOk('logs', 'n3', '-n', '100', '--name', kind)).toMatch(
       /"started"[^]*"started"/,
@@ -138,7 +138,7 @@ describe.each(kinds)('hermes cluster, members, %s', (kind) => {
     const n1 = up.nodes[0]?.address ?? '';
     const members = async (): Promise<Membership> =>
       JSON.parse(await runOk('status', '--name', kind, '--json')) as Membership;
-    expect(await ask(n1, 'SET', 'k', 'v')).toBe('OK');
+    expect(await send(n1, 'SET', 'k', 'v')).toBe('OK');
     expect(await members()).toMatchObject({
       view: { epoch: 1, members: ['n1', 'n2', 'n3'], copying: [] },
       leader: 'n1',
@@ -150,7 +150,7 @@ describe.each(kinds)('hermes cluster, members, %s', (kind) => {
       address: string;
     };
     expect(joined).toMatchObject({ node: 'n4', keys: 1, members: ['n1', 'n2', 'n3', 'n4'] });
-    expect(await ask(joined.address, 'GET', 'k')).toBe('v');
+    expect(await send(joined.address, 'GET', 'k')).toBe('v');
     expect(await run(kind, 'leave', 'n4')).toMatch(
       /^✔ n4 has left: view \d+ {n1 n2 n3} .*\n.*has stopped/,
     );
@@ -158,16 +158,16 @@ describe.each(kinds)('hermes cluster, members, %s', (kind) => {
     expect(await run(kind, 'join', '--node', 'n4')).toMatch(/^✔ n4 has joined: .*n4}   1 key /);
 
     expect(await run(kind, 'leave', 'n1')).toMatch(/^✔ n1 has left: .*\n.*process keeps running/);
-    expect(await ask(n1, 'GET', 'k')).toBe('-NOTMEMBER');
+    expect(await send(n1, 'GET', 'k')).toBe('-NOTMEMBER');
     expect(await run(kind, 'join', '--node', 'n1')).toMatch(/^✔ n1 has joined/);
-    expect(await ask(n1, 'GET', 'k')).toBe('v');
+    expect(await send(n1, 'GET', 'k')).toBe('v');
 
     await runOk('kill', 'n2', '--name', kind);
     const replaced = await run(kind, 'replace', 'n2');
     expect(replaced).toMatch(/^✔ n5 has replaced n2: view \d+ {n1 n3 n4 n5}/);
     expect(replaced).toContain('2 of 3 voters remain (n1 n3): all of them must be up');
     const n5 = (await report(kind)).nodes.find(({ name }) => name === 'n5');
-    expect(await ask(n5?.address ?? '', 'GET', 'k')).toBe('v');
+    expect(await send(n5?.address ?? '', 'GET', 'k')).toBe('v');
     const refused = await hermes('replace', 'n3', '--name', kind);
     expect(refused.code).toBe(254);
     expect(refused.stderr).toMatch(/lose quorum permanently.*\n.*restart n3/);

@@ -23,14 +23,14 @@ export default class MaelstromAnalyzeCommand extends HermesCommand {
     const { args, flags } = await this.parse(MaelstromAnalyzeCommand);
     const maelstrom = await import('../../src/maelstrom/command.ts');
     const { writeReports } = await import('../../src/cli/maelstrom/write-reports.ts');
-    const folder = maelstrom.findTest(args.test ?? flags.test ?? '-1', flags.store);
-    const stored = maelstrom.readTest(folder);
+    const dir = maelstrom.findTest(args.test ?? flags.test ?? '-1', flags.store);
+    const stored = maelstrom.readTest(dir);
     const analysis = await maelstrom.analyze(stored);
-    maelstrom.writeResults(folder, analysis);
-    await writeReports(folder, stored.test, analysis);
-    this.log(await maelstrom.formatResults(analysis, { folder }));
+    maelstrom.writeResults(dir, analysis);
+    await writeReports(dir, stored.test, analysis);
+    this.log(await maelstrom.formatResults(analysis, { dir }));
     this.log(maelstrom.closingLine(analysis.valid));
     this.exitWith(analysis.valid);
-    return { valid: analysis.valid, folder, results: analysis.document };
+    return { valid: analysis.valid, folder: dir, results: analysis.document };
   }
 }

@@ -35,9 +35,9 @@ export default class MaelstromDemoCommand extends HermesCommand {
         if (session.interrupted) break;
         const { options } = testOptions({ ...flags, workload, bin }, args);
         try {
-          const { folder, valid, crashed } = await session.run(options);
+          const { dir, valid, crashed } = await session.run(options);
           this.log(`${workload.padEnd(16)} ${closingLine(valid)}`);
-          outcomes.set(folder, crashed.length > 0 ? 'crashed' : OUTCOMES[`${valid}`]);
+          outcomes.set(dir, crashed.length > 0 ? 'crashed' : OUTCOMES[`${valid}`]);
         } catch (error) {
           if (!(error instanceof InitFailed)) throw error;
           this.note(error.message);

@@ -22,11 +22,11 @@ export default class MaelstromReplayCommand extends HermesCommand {
     const { args, flags } = await this.parse(MaelstromReplayCommand);
     const maelstrom = await import('../../src/maelstrom/command.ts');
     const { listenToSignals } = await import('../../src/cli/fuzz/signals.ts');
-    const folder = maelstrom.findTest(args.test ?? '-1', flags.store);
+    const dir = maelstrom.findTest(args.test ?? '-1', flags.store);
     using signals = listenToSignals(() => this.note('Finishing.'));
     const line = maelstrom.liveLine(process.stderr);
     try {
-      const replayed = await maelstrom.replayTest(maelstrom.readTest(folder), flags.bin, {
+      const replayed = await maelstrom.replayTest(maelstrom.readTest(dir), flags.bin, {
         signal: signals.interrupt,
         note: (text) => line.note(text),
         progress: (share) => line.update(`${Math.round(share * 100)} % of the messages`),
@@ -39,7 +39,7 @@ export default class MaelstromReplayCommand extends HermesCommand {
       this.log(`\n${maelstrom.closingLine(valid)}`);
       this.exitWith(signals.interrupt.aborted && valid === true ? 'unknown' : valid);
       if (crashed.length > 0) process.exitCode = 255;
-      return { valid, folder, answers, different, first: first ?? null, missing, surplus };
+      return { valid, folder: dir, answers, different, first: first ?? null, missing, surplus };
     } finally {
       line.close();
     }

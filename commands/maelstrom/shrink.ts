@@ -46,15 +46,15 @@ export default class MaelstromShrinkCommand extends HermesCommand {
         'The failure did not reproduce; it may depend on timing or randomness. Try a higher --tries.',
       );
       this.exitWith('unknown');
-      return { folder: stored.folder, smallest: null };
+      return { folder: stored.dir, smallest: null };
     }
     const { before, smallest, shows } = shrunk;
-    const { folder, plan } = smallest;
+    const { dir, plan } = smallest;
     const { writeReports } = await import('../../src/cli/maelstrom/write-reports.ts');
-    await writeReports(folder, stored.test, smallest);
-    this.log(await maelstrom.formatResults(smallest, { folder }));
+    await writeReports(dir, stored.test, smallest);
+    this.log(await maelstrom.formatResults(smallest, { dir }));
     this.log(`From  ${maelstrom.sizeText(before)}\nto    ${maelstrom.sizeText(plan)}`);
     this.log(`Reproduced in ${shows.failures} of ${shows.runs} runs.`);
-    return { folder, plan, shows };
+    return { folder: dir, plan, shows };
   }
 }

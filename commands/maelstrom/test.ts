@@ -53,11 +53,11 @@ export default class MaelstromTestCommand extends HermesCommand {
       for (let i = 0; i < flags['test-count'] && (result?.valid ?? true) === true; i++) {
         const test = i === 0 ? options : { ...options, seed: `${options.seed}-${i}` };
         result = await session.run(test);
-        const { folder, valid, document } = result;
+        const { dir, valid, document } = result;
         const quick = flags['quick-recovery'] || session.interrupted;
         const facts = { ...result, quick, options: test };
         const again = `To repeat the same requests, delays and partitions: --seed ${test.seed}`;
-        this.log(await maelstrom.formatResults(result, { folder, facts, again }));
+        this.log(await maelstrom.formatResults(result, { dir, facts, again }));
         if (challenge !== undefined)
           this.log(
             maelstrom.challengeText(
@@ -89,9 +89,9 @@ export default class MaelstromTestCommand extends HermesCommand {
     return { challenge, flags, args: argv as string[] };
   }
 
-  #finish({ valid, document, folder, crashed }: TestResult): object {
+  #finish({ valid, document, dir, crashed }: TestResult): object {
     this.exitWith(valid);
     if (crashed.length > 0) process.exitCode = 255;
-    return { valid, folder, crashed, results: document };
+    return { valid, folder: dir, crashed, results: document };
   }
 }

@@ -37,8 +37,8 @@ test('encodes text in the same way as Node', () => {
     fc.array(fc.nat(0xffff)).map((units) => String.fromCharCode(...units)),
   );
   fc.assert(
-    fc.property(text, (said) => {
-      expect([...utf8Bytes(said)]).toEqual([...Buffer.from(said, 'utf8')]);
+    fc.property(text, (input) => {
+      expect([...utf8Bytes(input)]).toEqual([...Buffer.from(input, 'utf8')]);
     }),
   );
   fc.assert(

@@ -38,7 +38,7 @@ export function compare(before: BenchDocument, after: BenchDocument): Comparison
     return same === undefined ? [] : [[row, same] as const];
   });
   const metrics = pairs.flatMap(([one, other]) =>
-    selectMetrics(one).map((figure) => ({ before: one, after: other, figure })),
+    selectMetrics(one).map((metric) => ({ before: one, after: other, figure: metric })),
   );
   const rows = before.rows.length + after.rows.length;
   const significance = FALSE_POSITIVE_RATE / metrics.length;

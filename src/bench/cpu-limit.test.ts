@@ -11,13 +11,13 @@ const all = testDirectory();
  * Creates a fake cgroup hierarchy from the contents of /proc/self/cgroup and the existing groups with their
  * controllers.
  */
-function kernel(own: string, folders: Readonly<Record<string, string>>) {
+function kernel(own: string, directories: Readonly<Record<string, string>>) {
   const dir = mkdtempSync(join(all, 'cgroup-'));
   writeFileSync(join(dir, 'own'), own);
-  for (const [folder, controllers] of Object.entries(folders)) {
-    mkdirSync(join(dir, 'root', folder), { recursive: true });
-    writeFileSync(join(dir, 'root', folder, 'cgroup.procs'), '');
-    writeFileSync(join(dir, 'root', folder, 'cgroup.subtree_control'), controllers);
+  for (const [directory, controllers] of Object.entries(directories)) {
+    mkdirSync(join(dir, 'root', directory), { recursive: true });
+    writeFileSync(join(dir, 'root', directory, 'cgroup.procs'), '');
+    writeFileSync(join(dir, 'root', directory, 'cgroup.subtree_control'), controllers);
   }
   const root = join(dir, 'root');
   const make = cpuGroups(root, join(dir, 'own'));

@@ -11,7 +11,7 @@ import { type Durability, throwUnknownMode, type Subject } from './subject.ts';
 
 interface ExternalStore {
   load(): Promise<{ readonly default: Target }>;
-  speech(mode: string, nodes: number): WireProtocol;
+  wireProtocol(mode: string, nodes: number): WireProtocol;
   /** The default mode. If unset, the target's first mode is used. */
   readonly defaultMode?: string;
   /** Modes of the target that the load generator does not implement. */
@@ -28,7 +28,7 @@ interface ExternalStore {
 const EXTERNAL_STORES: Readonly<Record<string, ExternalStore>> = {
   redis: {
     load: () => import('../../targets/redis.ts'),
-    speech: (mode, nodes) => ({
+    wireProtocol: (mode, nodes) => ({
       type: 'resp',
       primaryOnly: true,
       ...(mode === 'wait' && { copies: nodes - 1 }),
@@ -43,14 +43,14 @@ const EXTERNAL_STORES: Readonly<Record<string, ExternalStore>> = {
   },
   etcd: {
     load: () => import('../../targets/etcd.ts'),
-    speech: (mode) => ({ type: 'etcd', serializable: mode === 'serializable' }),
+    wireProtocol: (mode) => ({ type: 'etcd', serializable: mode === 'serializable' }),
     synced: 'synced to disk',
     rmws: true,
     warmUpMs: 500,
   },
   zookeeper: {
     load: () => import('../../targets/zookeeper.ts'),
-    speech: (mode) => ({ type: 'zookeeper', sync: mode === 'sync' }),
+    wireProtocol: (mode) => ({ type: 'zookeeper', sync: mode === 'sync' }),
     unsupportedModes: ['linearizable'],
     synced: 'synced to disk',
     rmws: false,
@@ -85,7 +85,7 @@ export async function loadExternalSubject(name: string, sync: boolean): Promise<
     durability: sync ? found.synced : 'not synced',
     reads: mode.promises.join(', '),
     rmws: found.rmws,
-    speech: (nodes) => found.speech(mode.name, nodes),
+    wireProtocol: (nodes) => found.wireProtocol(mode.name, nodes),
     ...(found.firstOnly === true && { firstOnly: true }),
     warmUpMs: found.warmUpMs,
     target: () =>

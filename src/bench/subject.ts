@@ -20,7 +20,7 @@ export interface Subject {
   /** Whether it supports atomic read-modify-writes. */
   readonly rmws: boolean;
   /** Returns the wire protocol for a cluster in which `nodes` nodes stay up throughout. */
-  speech(nodes: number): WireProtocol;
+  wireProtocol(nodes: number): WireProtocol;
   /** Whether clients start at the first node because no other node accepts writes. */
   readonly firstOnly?: boolean;
   /** The warm-up time needed to reach peak performance, in ms. */
@@ -48,7 +48,7 @@ export function protocolSubject(name: string, sync: boolean): Subject {
     durability: protocol.survives.data === 'memory' ? 'in memory' : synced,
     reads: mode.promises.join(', '),
     rmws: protocol.operations.includes('getset'),
-    speech: () => ({ type: 'resp' }),
+    wireProtocol: () => ({ type: 'resp' }),
     warmUpMs: WARM_UP_MS,
     target: (timeScale) => replicaTarget({ protocol: protocolName, mode: mode.name, timeScale }),
   };

@@ -87,7 +87,7 @@ function buildOrders(
   const first = subject.firstOnly === true ? nodes.slice(0, 1) : nodes;
   const lines = Array.from({ length: clients }, (_, i) => first[i % first.length] as Address);
   return Array.from({ length: shares }, (_, share) => ({
-    speech: subject.speech(nodes.length - losses),
+    wireProtocol: subject.wireProtocol(nodes.length - losses),
     mix,
     nodes,
     // Adjacent connections go to different nodes, so each generator covers all of them.

@@ -134,7 +134,7 @@ export class ColumnarCheck {
   readonly keys: readonly ColumnarKey[];
   readonly #history: ColumnarHistory;
   readonly #request: ColumnarRequest;
-  readonly #options: Omit<KeyCheckOptions, 'plant'>;
+  readonly #options: Omit<KeyCheckOptions, 'selfCheck'>;
   readonly #sampled: boolean;
   readonly #outcomes: (KeyOutcome | undefined)[];
   readonly #mutationPlan: MutationPlan;
@@ -145,7 +145,7 @@ export class ColumnarCheck {
     history: ColumnarHistory,
     keys: readonly ColumnarKey[],
     request: ColumnarRequest,
-    options: Omit<KeyCheckOptions, 'plant'>,
+    options: Omit<KeyCheckOptions, 'selfCheck'>,
     sampled: boolean,
   ) {
     this.#history = history;
@@ -187,8 +187,8 @@ export class ColumnarCheck {
 
   /** Returns the options for checking a key. The self-check is skipped once any key is invalid. */
   optionsFor(key: number): KeyCheckOptions {
-    const plant = this.#options.prove && !this.#invalid && this.#mutationPlan.required.has(key);
-    return { ...this.#options, plant };
+    const selfCheck = this.#options.prove && !this.#invalid && this.#mutationPlan.required.has(key);
+    return { ...this.#options, selfCheck };
   }
 
   record(key: number, outcome: KeyOutcome): void {
@@ -218,7 +218,7 @@ export class ColumnarCheck {
     const { final, reads, nils } = this.#history;
     const silent = this.#request.nilRead === 'any' ? nils : 0;
     const sampled = this.#sampled ? new Set(final.map(({ key }) => key)).size : 0;
-    return { reads, silent, sampled, unplanted: !this.#options.prove };
+    return { reads, silent, sampled, selfCheckSkipped: !this.#options.prove };
   }
 
   /** Summarizes the keys checked so far, or declines if the result cannot be verified. */
@@ -229,19 +229,19 @@ export class ColumnarCheck {
     const conflicts: [number, Conflict][] = [];
     for (const [key, outcome] of this.#outcomes.entries()) {
       if (outcome === undefined) continue;
-      const { result: answer } = outcome;
+      const { result } = outcome;
       countKey(sum, outcome);
-      if (answer.type === 'invalid') conflicts.push([key, answer.conflict]);
-      else if (answer.type === 'undecided' || answer.type === 'lost')
-        sum.undecided.push(this.#undecided(key, answer));
-      else if (answer.type !== 'valid') decline('the result for a key could not be verified');
+      if (result.type === 'invalid') conflicts.push([key, result.conflict]);
+      else if (result.type === 'undecided' || result.type === 'lost')
+        sum.undecided.push(this.#undecided(key, result));
+      else if (result.type !== 'valid') decline('the result for a key could not be verified');
     }
     if (conflicts.length > 0) return { ...sum, anomalies: this.#anomalies(conflicts) };
     if (sum.undecided.length > 0 || !this.#options.prove) return sum;
     const power = mutateInOrder(this.#mutationPlan, (key) => {
       const { by, power: known } = this.#outcomes[key] as KeyOutcome;
       const { columns } = this.#key(key);
-      return known ?? selfCheckKey({ by, answer: { type: 'valid', order: [] }, columns });
+      return known ?? selfCheckKey({ by, result: { type: 'valid', order: [] }, columns });
     });
     if (power.found < power.planted) decline('the self-check missed a violation');
     return { ...sum, ...power };
@@ -251,15 +251,15 @@ export class ColumnarCheck {
     return this.keys[key] as ColumnarKey;
   }
 
-  #undecided(at: number, answer: ResultOfType<'undecided' | 'lost'>): Undecided {
+  #undecided(at: number, result: ResultOfType<'undecided' | 'lost'>): Undecided {
     const { key, nameOf } = this.#key(at);
-    if (answer.type === 'undecided')
+    if (result.type === 'undecided')
       return limitReached(
         key,
-        { f: nameOf(answer.at), index: this.event[answer.at] as number },
-        answer,
+        { f: nameOf(result.at), index: this.event[result.at] as number },
+        result,
       );
-    const { reason, why, at: last } = answer;
+    const { reason, why, at: last } = result;
     const detail = last && { event: this.event[last.at] as number, width: last.width };
     return { key, reason, why, detail };
   }

@@ -20,7 +20,7 @@ export interface KeyCheckOptions {
   /** Whether to build and verify a linearization. */
   readonly prove: boolean;
   /** Whether to run the self-check on the key. */
-  readonly plant: boolean;
+  readonly selfCheck: boolean;
 }
 
 /**
@@ -50,9 +50,9 @@ export function checkKeyByZones(
   options: KeyCheckOptions,
 ): KeyOutcome | undefined {
   if (options.algorithm === 'frontier') return undefined;
-  const answer = checkZones(columns, options.prove);
-  if (answer.type === 'not-applicable' && options.algorithm !== 'zones') return undefined;
-  return verifyResult({ by: 'zones', answer, columns }, options);
+  const result = checkZones(columns, options.prove);
+  if (result.type === 'not-applicable' && options.algorithm !== 'zones') return undefined;
+  return verifyResult({ by: 'zones', result, columns }, options);
 }
 
 /** Checks the key with the frontier search. */
@@ -66,19 +66,19 @@ export function checkKeyBySearch(
     wantOrder: options.prove,
     onReached,
   });
-  const { answer, widest, short } = found;
-  const outcome = verifyResult({ by: 'frontier', answer, widest, columns }, options);
+  const { result, widest, short } = found;
+  const outcome = verifyResult({ by: 'frontier', result, widest, columns }, options);
   return { ...outcome, ...(short && { short }) };
 }
 
 function verifyResult(
   key: KeyResult & { readonly columns: Columns },
-  { prove, plant }: Pick<KeyCheckOptions, 'prove' | 'plant'>,
+  { prove, selfCheck }: Pick<KeyCheckOptions, 'prove' | 'selfCheck'>,
 ): KeyOutcome {
-  const { by, answer, widest, columns } = key;
+  const { by, result, widest, columns } = key;
   const summary = { by, ...(widest !== undefined && { widest }) };
-  if (answer.type !== 'valid') return { ...summary, result: answer };
-  const problem = prove ? verifyColumns(columns, answer.order) : undefined;
+  if (result.type !== 'valid') return { ...summary, result };
+  const problem = prove ? verifyColumns(columns, result.order) : undefined;
   if (problem !== undefined) return { ...summary, result: { type: 'wrong', why: problem } };
-  return { ...summary, result: { type: 'valid' }, ...(plant && { power: selfCheckKey(key) }) };
+  return { ...summary, result: { type: 'valid' }, ...(selfCheck && { power: selfCheckKey(key) }) };
 }

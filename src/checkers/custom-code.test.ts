@@ -7,11 +7,11 @@ import { runCustomChecker } from './custom-code.ts';
 const history = parseTestHistory('0 invoke write 1\n0 ok write 1\n1 invoke read\n1 ok read 1');
 
 describe('a custom checker', () => {
-  const judge = (check: () => unknown) =>
+  const checkCalls = (check: () => unknown) =>
     runCustomChecker({ name: 'mine', check } as unknown as Checker, history);
 
   test('returns one of three verdicts, with missing fields filled in', () => {
-    expect(judge(() => ({ valid: true }))).toMatchObject({
+    expect(checkCalls(() => ({ valid: true }))).toMatchObject({
       valid: true,
       checker: 'mine',
       operations: 2,
@@ -20,11 +20,11 @@ describe('a custom checker', () => {
       properties: [{ name: 'mine', valid: true }],
     });
     const anomaly = { type: 'odd', why: 'it is', operations: [2], key: 1, detail: { a: 1 } };
-    expect(judge(() => ({ valid: false, anomalies: [anomaly] }))).toMatchObject({
+    expect(checkCalls(() => ({ valid: false, anomalies: [anomaly] }))).toMatchObject({
       valid: false,
       anomalies: [anomaly],
     });
-    expect(judge(() => ({ valid: 'unknown', why: 'too short.' }))).toMatchObject({
+    expect(checkCalls(() => ({ valid: 'unknown', why: 'too short.' }))).toMatchObject({
       reason: 'not-applicable',
       why: 'mine: too short.',
     });
@@ -52,7 +52,7 @@ describe('a custom checker', () => {
     ['returns valid: 1', () => ({ valid: 1 }), 'valid: 1'],
     ['omits valid', () => ({ anomalies: [] }), 'valid: undefined'],
   ])('yields unknown if it %s', (_, check, why) => {
-    const verdict = judge(check);
+    const verdict = checkCalls(check);
     expect(verdict).toMatchObject({ valid: 'unknown', reason: 'crashed-check' });
     expect(verdict.valid === 'unknown' && verdict.why).toContain(why);
   });
@@ -60,11 +60,13 @@ describe('a custom checker', () => {
   test('yields invalid even if its explanation is malformed', () => {
     const anomaly = { type: 'mine', why: 'The checker mine gave no reason.', operations: [] };
     for (const anomalies of [undefined, [], 'all', [null]])
-      expect(judge(() => ({ valid: false, anomalies }))).toMatchObject({
+      expect(checkCalls(() => ({ valid: false, anomalies }))).toMatchObject({
         valid: false,
         anomalies: [anomaly],
       });
-    expect(judge(() => ({ valid: false, anomalies: [{ operations: ['x', 2] }] }))).toMatchObject({
+    expect(
+      checkCalls(() => ({ valid: false, anomalies: [{ operations: ['x', 2] }] })),
+    ).toMatchObject({
       anomalies: [{ operations: [2] }],
     });
   });
@@ -90,8 +92,8 @@ describe('a custom model', () => {
       readonly name = 'class';
       readonly init = null;
       readonly empty = 'none';
-      step(...asked: Parameters<typeof model.step>) {
-        return model.step(...asked);
+      step(...args: Parameters<typeof model.step>) {
+        return model.step(...args);
       }
       key(s: number | null) {
         return s ?? this.empty;

@@ -60,9 +60,9 @@ export interface VerdictContext {
   /** The number of keys whose replicas were compared at the end. */
   readonly sampled: number;
   /** Whether the self-check was disabled, in which case a pass without injected violations is not weak. */
-  readonly unplanted: boolean;
+  readonly selfCheckSkipped: boolean;
   /** A reason for an unknown verdict even though every key was decided. */
-  readonly doubt?: Undecided | undefined;
+  readonly unknownReason?: Undecided | undefined;
 }
 
 export function buildVerdict(sum: KeySummary, context: VerdictContext): Verdict {
@@ -70,7 +70,7 @@ export function buildVerdict(sum: KeySummary, context: VerdictContext): Verdict 
   const began = sum.beganEmpty && { beganEmpty: true as const };
   const common = { checker: describeAlgorithms(sum, context.sampled), operations, keys, ...began };
   if (anomalies.length > 0) return { valid: false, ...common, anomalies };
-  const first = undecided[0] ?? context.doubt;
+  const first = undecided[0] ?? context.unknownReason;
   if (first !== undefined) {
     const { key, reason, why, detail } = first;
     const location = { ...(key !== undefined && { key }), ...detail };
@@ -78,7 +78,8 @@ export function buildVerdict(sum: KeySummary, context: VerdictContext): Verdict 
     return { valid: 'unknown', ...common, reason, why, detail: { ...location, decided } };
   }
   const weak =
-    context.silent > MAX_IGNORED_READS * context.reads || (!context.unplanted && planted === 0);
+    context.silent > MAX_IGNORED_READS * context.reads ||
+    (!context.selfCheckSkipped && planted === 0);
   const power = planted > 0 && { power: { planted, found } };
   return { valid: true, ...common, ...power, ...(weak && { weak }) };
 }

@@ -131,15 +131,18 @@ class LinearizabilityCheck {
       silent: this.#ignoredReads,
       sampled: 0,
       // The self-check cannot inject violations for a custom model.
-      unplanted: verdictOnly || typeof this.#model === 'object',
-      doubt: this.#vacuous(),
+      selfCheckSkipped: verdictOnly || typeof this.#model === 'object',
+      unknownReason: this.#vacuous(),
     };
     const found = buildVerdict(this.#sum, context);
     if (found.valid !== true || verdictOnly) return found;
     const power = runSelfCheck(this.#passed);
     if (power.found < power.planted) {
       const why = `The self-check detected only ${power.found} of the ${power.planted} violations injected into copies of the history, so the verdict cannot be trusted. This is a bug in the checker.`;
-      return buildVerdict(this.#sum, { ...context, doubt: { reason: 'crashed-check', why } });
+      return buildVerdict(this.#sum, {
+        ...context,
+        unknownReason: { reason: 'crashed-check', why },
+      });
     }
     const passed = buildVerdict({ ...this.#sum, ...power }, context) as Valid;
     return { ...passed, linearization: this.#orders };
@@ -160,22 +163,22 @@ class LinearizabilityCheck {
     this.#observed ||= hasObservations(calls, this.#request.nilRead);
     const keyResult = checkKey(task);
     countKey(this.#sum, keyResult);
-    const { answer } = keyResult;
-    switch (answer.type) {
+    const { result } = keyResult;
+    switch (result.type) {
       case 'invalid':
         if (this.#bruteForceAgrees(key, task, false))
-          this.#sum.anomalies.push(buildAnomaly(key, task, keyResult, answer.conflict));
+          this.#sum.anomalies.push(buildAnomaly(key, task, keyResult, result.conflict));
         return;
       case 'not-applicable': {
-        const why = `${keyName(key)} cannot be checked with zones: ${answer.why}.`;
+        const why = `${keyName(key)} cannot be checked with zones: ${result.why}.`;
         this.#unknown(key, 'not-applicable', why);
         return;
       }
       case 'undecided':
-        this.#sum.undecided.push(limitReached(key, (calls[answer.at] as Call).invoke, answer));
+        this.#sum.undecided.push(limitReached(key, (calls[result.at] as Call).invoke, result));
         return;
       case 'valid':
-        this.#accept(key, task, keyResult, answer.order);
+        this.#accept(key, task, keyResult, result.order);
     }
   }
 

@@ -102,7 +102,7 @@ class Splitter {
     const ends = starts.slice();
     const over = starts.map((start, k) => start + (perKey[k] as number));
     const backs = over.slice();
-    for (const [ops, first] of this.#history.operations.pieces(consume))
+    for (const [ops, first] of this.#history.operations.chunks(consume))
       if (!this.#distribute(ops, first, ends, backs)) return undefined;
     const before = values.id(initial);
     const ids = new DenseIds(

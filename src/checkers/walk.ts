@@ -117,18 +117,18 @@ class Walker {
   }
 
   run(): Walk | undefined {
-    let answered: number | undefined;
+    let completed: number | undefined;
     for (const { row, ends } of orderedEvents(this.#calls)) {
       if (!ends) {
         this.#running.add(row);
         continue;
       }
-      this.#keep(answered);
+      this.#keep(completed);
       const tried = this.#linearize(row);
       if (tried === undefined) return undefined;
       if (this.#orders.length === 0) return this.#buildWalk(row, tried);
       this.#running.delete(row);
-      answered = row;
+      completed = row;
     }
     return undefined;
   }
@@ -187,9 +187,13 @@ class Walker {
   }
 
   /** Takes a snapshot before the next response. */
-  #keep(answered: number | undefined): void {
+  #keep(completed: number | undefined): void {
     this.#responses++;
-    this.#snapshots.push({ answered, orders: this.#orders, running: [...this.#running] });
+    this.#snapshots.push({
+      answered: completed,
+      orders: this.#orders,
+      running: [...this.#running],
+    });
     if (this.#snapshots.length > STEPS_KEPT) this.#snapshots.shift();
   }
 

@@ -65,8 +65,8 @@ export async function readConfigArguments(
           'Put flags under the name of their command: { "fuzz": { "nodes": 3 } }.',
       );
     }
-    const own = resolveAlias(flag, invocation.flags);
-    if (own in invocation.flags && !found.has(own)) found.set(own, value);
+    const canonical = resolveAlias(flag, invocation.flags);
+    if (canonical in invocation.flags && !found.has(canonical)) found.set(canonical, value);
   }
   return [...found].flatMap(([name, value]) => {
     const flag = invocation.flags[name];

@@ -62,9 +62,9 @@ test('suggests the nearest term for an unknown one, and lists all terms', async 
   const error = await explain(['leese'], config, true).catch((e: unknown) => e);
   expect(error).toBeInstanceOf(UserError);
   expect((error as UserError).hint).toContain('Did you mean hermes help lease?');
-  const far = await explain(['xylophone', 'quartet'], config, true).catch((e: unknown) => e);
-  expect((far as UserError).hint).not.toContain('Did you mean');
-  expect((far as UserError).hint).toContain('linearizable');
+  const unrelated = await explain(['xylophone', 'quartet'], config, true).catch((e: unknown) => e);
+  expect((unrelated as UserError).hint).not.toContain('Did you mean');
+  expect((unrelated as UserError).hint).toContain('linearizable');
 });
 
 test('wraps entries to 80 columns without losing text', () => {

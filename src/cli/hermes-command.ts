@@ -48,7 +48,7 @@ export abstract class HermesCommand extends Command {
 
   /** Lists the flags that the config file added, so that an error can explain a flag that the user did not type. */
   #added: string | undefined;
-  protected told: 'quiet' | 'normal' | 'verbose' = 'normal';
+  protected verbosity: 'quiet' | 'normal' | 'verbose' = 'normal';
 
   /** Parses the command line together with the config file. */
   protected override async parse<F extends Values, B extends Values, A extends Values>(
@@ -57,8 +57,8 @@ export abstract class HermesCommand extends Command {
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
     const parsed = await super.parse(options, await this.#withConfig(argv));
     const { quiet, verbose }: Values = parsed.flags;
-    this.told = quiet === true ? 'quiet' : verbose === true ? 'verbose' : 'normal';
-    if (this.told === 'verbose' && this.#added !== undefined) this.progress(this.#added);
+    this.verbosity = quiet === true ? 'quiet' : verbose === true ? 'verbose' : 'normal';
+    if (this.verbosity === 'verbose' && this.#added !== undefined) this.progress(this.#added);
     return parsed;
   }
 
@@ -90,7 +90,7 @@ export abstract class HermesCommand extends Command {
 
   /** Whether progress is suppressed. */
   protected get silent(): boolean {
-    return this.told === 'quiet' || this.jsonEnabled();
+    return this.verbosity === 'quiet' || this.jsonEnabled();
   }
 
   /** Prints progress on stderr, unless only the result is wanted. */
@@ -106,9 +106,9 @@ export abstract class HermesCommand extends Command {
   /** Asks for confirmation, and throws a `UserError` unless the user gives it. */
   async confirm(action: string): Promise<void> {
     const { confirm: agreed } = await import('./confirm.ts');
-    const answer = this.jsonEnabled() ? undefined : await agreed(`${action}. Continue? [y/N] `);
-    if (answer === undefined) throw new UserError(`${action}.`, 'Pass --yes to confirm.');
-    if (!answer) throw new UserError('cancelled; nothing was changed.');
+    const confirmed = this.jsonEnabled() ? undefined : await agreed(`${action}. Continue? [y/N] `);
+    if (confirmed === undefined) throw new UserError(`${action}.`, 'Pass --yes to confirm.');
+    if (!confirmed) throw new UserError('cancelled; nothing was changed.');
   }
 
   /** Opens a page in the browser, or prints the reason and the path if that fails. */
@@ -143,7 +143,7 @@ export abstract class HermesCommand extends Command {
   #wantsStack(): boolean {
     return (
       process.env['DEBUG'] !== undefined ||
-      this.told === 'verbose' ||
+      this.verbosity === 'verbose' ||
       this.argv.includes('--verbose')
     );
   }

@@ -32,7 +32,7 @@ const config = {
     ['cluster', ...commandIDs].includes(id) ? ({ name: id } as never) : undefined,
 } as unknown as Parameters<typeof rejectUnknownCommand>[1];
 
-function refusal(line: string): UserError | undefined {
+function rejection(line: string): UserError | undefined {
   try {
     rejectUnknownCommand(line.split(' ').filter(Boolean), config);
     return undefined;
@@ -54,7 +54,7 @@ test.each([
   'runs open 41',
   'help lease',
   '--json fuzz',
-])('accepts %j', (line) => expect(refusal(line)).toBeUndefined());
+])('accepts %j', (line) => expect(rejection(line)).toBeUndefined());
 
 describe('rejects an unknown command with a suggestion', () => {
   test.each([
@@ -69,7 +69,7 @@ describe('rejects an unknown command with a suggestion', () => {
     ['runs opne', '"runs opne" is not a command.', 'Did you mean hermes runs open? '],
     ['benchmark', '"benchmark" is not a command.', ''],
   ])('%s', (line, message, suggestion) => {
-    const error = refusal(line);
+    const error = rejection(line);
     expect(error).toBeInstanceOf(UserError);
     expect(error?.message).toBe(message);
     expect(error?.hint).toBe(`${suggestion}All commands: hermes --help`);
@@ -77,7 +77,7 @@ describe('rejects an unknown command with a suggestion', () => {
 });
 
 test('suggests --name for a stray positional argument', () => {
-  const error = refusal('cluster down nope');
+  const error = rejection('cluster down nope');
   expect(error?.message).toBe('"hermes cluster down" does not take the argument "nope".');
   expect(error?.hint).toContain('hermes cluster down --name nope\n');
 });
@@ -94,10 +94,10 @@ test('runs as a user without a passwd entry, as in many containers', () => {
     syncBuiltinESMExports();`;
   const { SHELL: _, ...env } = process.env;
   const start = fileURLToPath(new URL('../../bin/dev.js', import.meta.url));
-  const said = execFileSync(
+  const output = execFileSync(
     process.execPath,
     ['--import', `data:text/javascript,${encodeURIComponent(nobody)}`, start, 'cluster', 'status'],
     { env: { ...env, HERMES_STATE: `/tmp/${'long/'.repeat(20)}` }, encoding: 'utf8' },
   );
-  expect(said).toContain('no cluster is running');
+  expect(output).toContain('no cluster is running');
 });

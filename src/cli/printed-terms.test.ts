@@ -128,9 +128,9 @@ test('explains the terms of a transactional anomaly', () => {
     ]),
   ];
   const { history } = parseHistory(`{"hermes":1,"model":"list-append"}\n${text.join('\n')}\n`);
-  const said = verdictText({ verdict: checkHistory(history), history });
-  expect(said).toContain('G1c');
-  expect(unexplained(said)).toEqual([]);
+  const output = verdictText({ verdict: checkHistory(history), history });
+  expect(output).toContain('G1c');
+  expect(unexplained(output)).toEqual([]);
 });
 
 test.each([...SEVERITY, ...FAULT_KINDS, 'chain', 'phantom', 'served', 'recorder'])('%s', (word) => {

@@ -374,7 +374,9 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
     });
 
     check('reports an unsupported fault instead of ignoring it', async () => {
-      const unable = Object.entries(system.capabilities).filter(([, able]) => able !== true);
+      const unable = Object.entries(system.capabilities).filter(
+        ([, supported]) => supported !== true,
+      );
       for (const [, skipNote] of unable) expect(skipNote).toMatch(/\w+ \w+/);
       const links = both(ALL_PAIRS);
       const kinds = FAULT_KINDS.filter((kind) => system.capabilities[kind] !== true);

@@ -25,7 +25,7 @@ export interface ReadHistory {
   /** The default meaning of a read of nil: ignored, as in Knossos, or an absent value. */
   readonly nilRead: 'any' | 'unset';
   /** Whether the file has a hermes header, in which case names, numbers and failures are taken literally. */
-  readonly headed: boolean;
+  readonly hasHeader: boolean;
   /** The reader's notes, for example about a truncated line or a missing header. */
   readonly notes: readonly string[];
 }
@@ -119,8 +119,13 @@ export class HistoryParser implements RecordSink {
       if (parseRecord(last) === undefined) this.truncated(this.#number);
       else this.#object(this.#json());
     }
-    const { firstUnpaired: odd } = this.#conventions;
-    if (odd !== undefined) this.reject(noOpenOperationMessage(odd.json), odd.text, odd.line);
+    const { firstUnpaired } = this.#conventions;
+    if (firstUnpaired !== undefined)
+      this.reject(
+        noOpenOperationMessage(firstUnpaired.json),
+        firstUnpaired.text,
+        firstUnpaired.line,
+      );
     for (const { json, text, line } of this.#conventions.deferredEvents()) {
       this.#goTo(text, line);
       this.#event(json);
@@ -143,7 +148,7 @@ export class HistoryParser implements RecordSink {
       : withDefaultChecker(recorded);
     for (const note of notes) this.note(note);
     const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
-    return { history, external: this.#external, nilRead, headed: hasHeader, notes: this.#notes };
+    return { history, external: this.#external, nilRead, hasHeader, notes: this.#notes };
   }
 
   #goTo(text: string, line: number): void {

@@ -32,17 +32,20 @@ test.each([
 });
 
 test('takes the key of a read without an argument from its result', () => {
-  const historyWith = (answer: string) =>
+  const historyWith = (response: string) =>
     read(`{:process 0, :type :invoke, :f :write, :value [7 3]}
 {:process 1, :type :invoke, :f :read, :value nil}
 {:process 0, :type :ok, :f :write, :value [7 3]}
-{:process 1, :type :ok, :f :read, :value ${answer}}`);
+{:process 1, :type :ok, :f :read, :value ${response}}`);
   const keyed = [{ key: 7 }, { key: 7, value: null }, { key: 7 }, { key: 7, value: 3 }];
   expect(splitKeys(historyWith('[7 3]'), 'yes').history.events).toMatchObject(keyed);
   // A register may hold pairs, but not a pair with nil that was never written.
-  expect(splitKeys(historyWith('[7 3]'), 'auto')).toMatchObject({ split: false, inDoubt: true });
+  expect(splitKeys(historyWith('[7 3]'), 'auto')).toMatchObject({
+    split: false,
+    isAmbiguous: true,
+  });
   expect(splitKeys(historyWith('[7 nil]'), 'auto')).toMatchObject({ split: true });
-  expect(splitKeys(historyWith('3'), 'auto')).toMatchObject({ split: false, inDoubt: false });
+  expect(splitKeys(historyWith('3'), 'auto')).toMatchObject({ split: false, isAmbiguous: false });
 });
 
 test.each([

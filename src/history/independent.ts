@@ -17,7 +17,7 @@ export interface SplitResult {
   /** Whether the values contained keys. */
   readonly split: boolean;
   /** Whether the values may contain keys, which only the user can determine. */
-  readonly inDoubt?: boolean;
+  readonly isAmbiguous?: boolean;
 }
 
 /**
@@ -26,7 +26,7 @@ export interface SplitResult {
  */
 export function splitKeys(history: History, independent: Independent): SplitResult {
   const found = independent === 'auto' ? detectKeys(history.events) : independent;
-  if (found !== 'yes') return { history, split: false, inDoubt: found === 'ambiguous' };
+  if (found !== 'yes') return { history, split: false, isAmbiguous: found === 'ambiguous' };
   if (independent === 'yes') rejectUnpaired(history.events);
   const keys = new Map<number | string, HistoryEvent['key']>();
   const events = withReadKeys(history.events).map((event): HistoryEvent => {

@@ -11,8 +11,13 @@ const ENDS: Readonly<Record<string, string>> = { resume: 'pause', restart: 'kill
 const LASTING = new Set(['pause', 'kill']);
 
 /** Wraps the value of an external nemesis event, which has no structured fields. */
-export function externalNemesisValue(said: unknown): NemesisEvent['value'] {
-  return { id: 0, nodes: [], links: [], ...(said !== null && said !== undefined && { said }) };
+export function externalNemesisValue(value: unknown): NemesisEvent['value'] {
+  return {
+    id: 0,
+    nodes: [],
+    links: [],
+    ...(value !== null && value !== undefined && { said: value }),
+  };
 }
 
 /** Converts nemesis events to the recorder's format. Events that are already in that format are unchanged. */
@@ -60,19 +65,19 @@ function affectedTargets(
   after: unknown,
 ): Pick<NemesisEvent['value'], 'nodes' | 'links'> & { readonly shape?: string } {
   const shape = typeof before === 'string' ? { shape: before } : {};
-  const said =
+  const value =
     Array.isArray(after) && typeof after[0] === 'string' && after.length === 2 ? after[1] : after;
-  const cut = mapEntries(said);
+  const cut = mapEntries(value);
   const links = cut.flatMap(([to, from]) =>
     Array.isArray(from) ? (from as NodeName[]).map((each) => [each, to] as const) : [],
   );
-  const nodes = cut.length > 0 ? cut.map(([node]) => node) : nodeNames(said ?? before);
+  const nodes = cut.length > 0 ? cut.map(([node]) => node) : nodeNames(value ?? before);
   return { ...shape, nodes, links };
 }
 
 /** Returns the entries of a map with string keys, or an empty list for any other value. */
-function mapEntries(said: unknown): (readonly [NodeName, Value])[] {
-  const all = Array.isArray(said) ? (said as readonly Value[]) : [];
+function mapEntries(value: unknown): (readonly [NodeName, Value])[] {
+  const all = Array.isArray(value) ? (value as readonly Value[]) : [];
   const pairs = all.filter(
     (pair): pair is [NodeName, Value] =>
       Array.isArray(pair) && pair.length === 2 && typeof pair[0] === 'string',
@@ -80,6 +85,6 @@ function mapEntries(said: unknown): (readonly [NodeName, Value])[] {
   return pairs.length === all.length ? pairs : [];
 }
 
-function nodeNames(said: unknown): NodeName[] {
-  return Array.isArray(said) && said.every((each) => typeof each === 'string') ? said : [];
+function nodeNames(value: unknown): NodeName[] {
+  return Array.isArray(value) && value.every((each) => typeof each === 'string') ? value : [];
 }

@@ -22,14 +22,14 @@ export { testOptions } from './test-flags.ts';
 
 /** Checks a stored test again. */
 export async function analyze(stored: StoredTest): Promise<Analysis> {
-  const record = await readJournal(stored.folder);
+  const record = await readJournal(stored.dir);
   return checkTest({ ...stored, traffic: countTraffic(record) });
 }
 
 /** Formats the results as Maelstrom prints them, followed by an explanation. */
 export async function formatResults(
   analysis: Analysis,
-  { folder: dir, facts, again: rerunHint }: { folder: string; facts?: RunFacts; again?: string },
+  { dir, facts, again: rerunHint }: { dir: string; facts?: RunFacts; again?: string },
 ): Promise<string> {
   const messages = analysis.problems.length === 0 ? [] : trackMessages(await readJournal(dir));
   const remarks = [

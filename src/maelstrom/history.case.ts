@@ -18,15 +18,15 @@ export function overlapping(
   steps: readonly (readonly ['invoke' | 'end', number, Op])[],
 ): TestEvent[] {
   const invoked = new Map<number, number>();
-  return steps.map(([what, id, [process, f, asked, ending]], index): TestEvent => {
+  return steps.map(([what, id, [process, f, input, ending]], index): TestEvent => {
     const final = typeof ending === 'object' && ending.final === true && { final: true as const };
     const common = { index, time: index * 1e6, process, f, node: `n${process % 3}`, ...final };
     if (what === 'invoke') {
       invoked.set(id, index);
-      return { ...common, type: 'invoke', value: asked };
+      return { ...common, type: 'invoke', value: input };
     }
     const of = invoked.get(id) as number;
     if (typeof ending === 'object') return { ...common, type: 'ok', value: ending.ok, of };
-    return { ...common, type: ending, value: asked, error: 'net-timeout', of };
+    return { ...common, type: ending, value: input, error: 'net-timeout', of };
   });
 }

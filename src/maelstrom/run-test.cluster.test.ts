@@ -114,21 +114,21 @@ beforeAll(async () => {
 
 test("writes Maelstrom's files and can check the test again from them", async () => {
   const files = ['history.edn', 'history.txt', 'jepsen.log', 'node-logs', 'results.edn'];
-  expect(readdirSync(lossy.folder)).toEqual(expect.arrayContaining(files));
-  const latest = join(lossy.folder, '..', '..', 'latest', 'results.edn');
+  expect(readdirSync(lossy.dir)).toEqual(expect.arrayContaining(files));
+  const latest = join(lossy.dir, '..', '..', 'latest', 'results.edn');
   expect(readFileSync(latest, 'utf8').trim()).toMatch(/:valid\? false}$/);
-  const again = await analyze(readTest(lossy.folder));
+  const again = await analyze(readTest(lossy.dir));
   expect(again.document).toEqual(lossy.document);
 });
 
 test('replay reproduces the recorded responses and detects a different program', async () => {
-  const stored = readTest(lossy.folder);
+  const stored = readTest(lossy.dir);
   const same = await replayTest(stored, undefined, hooks);
   expect(same).toMatchObject({ different: 0, first: undefined, missing: 0, valid: false });
   expect(same.answers).toBeGreaterThan(50);
   const echo = await run('echo', 'echo', {}, 'wrong');
   const fixed = await replayTest(
-    { ...readTest(echo.folder), test: { ...readTest(echo.folder).test, args: [] } },
+    { ...readTest(echo.dir), test: { ...readTest(echo.dir).test, args: [] } },
     undefined,
     hooks,
   );
@@ -137,7 +137,7 @@ test('replay reproduces the recorded responses and detects a different program',
 });
 
 test('shrinks a message lost in a partition to one request and one fault', async () => {
-  const stored = readTest(lossy.folder);
+  const stored = readTest(lossy.dir);
   const options = { bin: undefined, tries: 1, timeLimitS: 60, problems: lossy.problems };
   const shrunk = await shrinkTest(stored, options, hooks);
   expect(shrunk?.smallest.plan.requests).toHaveLength(1);
@@ -146,13 +146,13 @@ test('shrinks a message lost in a partition to one request and one fault', async
 });
 
 /** Returns the source of a minimal node that runs the given code for each message. */
-const nodeSource = (answer: string): string => `#!${process.execPath}
+const nodeSource = (response: string): string => `#!${process.execPath}
 const lines = require('node:readline').createInterface({ input: process.stdin });
 const say = (src, dest, body) => console.log(JSON.stringify({ src, dest, body }));
 let init;
 lines.on('line', (line) => {
   const { src, dest, body } = JSON.parse(line);
-  ${answer}
+  ${response}
 });`;
 
 /** A node that responds to `init` only after a service has responded to it. */

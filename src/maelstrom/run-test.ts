@@ -47,7 +47,7 @@ export interface RunOptions {
   /**
    * The directory for the test's files. By default a new one is created in `store`, and the `latest` links are updated.
    */
-  readonly folder?: string;
+  readonly dir?: string;
   readonly store?: string;
   /** Ends the recovery period once the servers have been silent for this long. */
   readonly quietMs?: number | undefined;
@@ -56,7 +56,7 @@ export interface RunOptions {
 }
 
 export interface TestResult extends Analysis {
-  readonly folder: string;
+  readonly dir: string;
   /** The nodes that exited unexpectedly. Any crash sets the exit code, regardless of the verdict. */
   readonly crashed: readonly NodeExit[];
   /** The requests that were sent and the faults that were injected. */
@@ -71,15 +71,14 @@ export interface TestResult extends Analysis {
 export async function runTest(options: RunOptions, hooks: TestHooks): Promise<TestResult> {
   const bin = await resolveBin(options.test.bin);
   const test = { ...options.test, bin };
-  const folder =
-    options.folder ??
-    (await createTestDirectory(options.store ?? 'store', test.workload, new Date()));
-  mkdirSync(join(folder, 'node-logs'), { recursive: true });
-  return new Test({ ...options, test, folder }, hooks).run();
+  const dir =
+    options.dir ?? (await createTestDirectory(options.store ?? 'store', test.workload, new Date()));
+  mkdirSync(join(dir, 'node-logs'), { recursive: true });
+  return new Test({ ...options, test, dir }, hooks).run();
 }
 
 interface ResolvedRunOptions extends RunOptions {
-  readonly folder: string;
+  readonly dir: string;
 }
 
 class Test {
@@ -92,13 +91,13 @@ class Test {
   #phaseBegan = performance.now();
 
   constructor(options: ResolvedRunOptions, hooks: TestHooks) {
-    const { test, log = {}, folder } = options;
+    const { test, log = {}, dir } = options;
     this.#options = options;
     this.#hooks = hooks;
     this.#bed = new TestBed({
       test,
       log,
-      folder,
+      dir,
       note: hooks.note,
       onCrash: () => this.#crash.abort(),
     });
@@ -128,10 +127,10 @@ class Test {
       broken,
       traffic: journal.traffic,
     });
-    writeTest(this.#options.folder, { test: this.#options.test, plan, analysis, broken });
+    writeTest(this.#options.dir, { test: this.#options.test, plan, analysis, broken });
     const { lost } = journal.traffic;
     const { worstDelayMs: lateMs } = network;
-    return { ...analysis, folder: this.#options.folder, crashed, plan, load, lost, lateMs };
+    return { ...analysis, dir: this.#options.dir, crashed, plan, load, lost, lateMs };
   }
 
   async #load(): Promise<{ load: Load; plan: TestPlan }> {

@@ -22,7 +22,7 @@ export interface LogOptions {
 export interface TestBedOptions {
   readonly test: TestOptions;
   readonly log: LogOptions;
-  readonly folder: string;
+  readonly dir: string;
   /** Shows a message to the user immediately. */
   readonly note: (line: string) => void;
   /** Called when a node exits unexpectedly. */
@@ -47,9 +47,9 @@ export class TestBed {
 
   constructor(options: TestBedOptions) {
     this.#options = options;
-    const { test, log, folder } = options;
-    this.#log = new TestLog(join(folder, 'jepsen.log'), log.json === true);
-    this.journal = new Journal(folder);
+    const { test, log, dir } = options;
+    this.#log = new TestLog(join(dir, 'jepsen.log'), log.json === true);
+    this.journal = new Journal(dir);
     this.network = new Network({
       seed: test.seed,
       latency: test.latency,
@@ -81,7 +81,7 @@ export class TestBed {
       names: test.nodes,
       bin: test.bin,
       args: test.args,
-      logDir: join(folder, 'node-logs'),
+      logDir: join(dir, 'node-logs'),
       network: this.network,
       nextName: () => this.nextName(),
       onLog: (node, line) => {

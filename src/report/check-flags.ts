@@ -46,7 +46,7 @@ export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
     independent: flags.independent,
     timedOut: flags['timed-out'],
     initials,
-    ownCheckers: checkerFiles(checkers),
+    customCheckers: checkerFiles(checkers),
     request: {
       checkers: checkerNames(checkers),
       algorithm: resolveAlgorithm(flags.algorithm),

@@ -164,15 +164,15 @@ describe('a checker from a file', () => {
       `return { valid: false, checker: 'mine', operations: 1, keys: 1, anomalies: [{ type: 'odd', why: 'x', operations: [0] }] };`,
     );
     await runCheck('broken.ts', `throw new Error('oh');`);
-    const check = async (ownCheckers: string[], checkers?: string[]) =>
-      (await checkArgument(file('GOOD.jsonl'), options({ ownCheckers, request: { checkers } })))
+    const check = async (customCheckers: string[], checkers?: string[]) =>
+      (await checkArgument(file('GOOD.jsonl'), options({ customCheckers, request: { checkers } })))
         .document;
     expect(await check([file('strict.ts')])).toMatchObject({
       valid: false,
       checker: 'zones 2 keys; mine',
     });
     expect(await check([file('strict.ts')], [])).toMatchObject({ valid: false, checker: 'mine' });
-    const own = options({ ownCheckers: [file('strict.ts')], request: { checkers: [] } });
+    const own = options({ customCheckers: [file('strict.ts')], request: { checkers: [] } });
     const { document } = await checkArgument(file('odd.jsonl'), own);
     expect(document).toMatchObject({ valid: false, checker: 'mine' }); // No model has a "dance" operation.
     expect(await check([file('broken.ts')], ['linearizable'])).toMatchObject({
@@ -325,7 +325,7 @@ test('checks many histories in parallel and in order, despite an unreadable one'
 });
 
 test('distinguishes files with the same name by their directory', async () => {
-  const paths = ['one', 'two'].map((folder) => file(join(folder, 'history.edn')));
+  const paths = ['one', 'two'].map((dir) => file(join(dir, 'history.edn')));
   for (const path of paths) {
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, '{:process 0, :type :ok, :f :read}');

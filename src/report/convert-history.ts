@@ -49,7 +49,7 @@ export async function convertHistory(
   const read = await readHistory(located.history, {
     map: map === undefined ? undefined : parseColumnMap(map),
   });
-  const normalized = read.headed ? undefined : normalizeHistory(read);
+  const normalized = read.hasHeader ? undefined : normalizeHistory(read);
   const split = normalized === undefined ? read.history : toNativeForm(normalized);
   await writeAtomically(out, serializeHistory(split, format));
   const notes =

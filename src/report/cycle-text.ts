@@ -42,9 +42,9 @@ function rowLines({ boxes }: CycleDiagram): string[] {
     });
 }
 
-function bar({ name, from, to, fate }: Box, column: (event: number) => number): string {
+function bar({ name, from, to, outcome }: Box, column: (event: number) => number): string {
   const width = column(to ?? Infinity) - column(from);
-  const [fill, last] = fate === 'ok' ? ['─', '┤'] : ['┄', fate === 'fail' ? '✘' : '┄'];
+  const [fill, last] = outcome === 'ok' ? ['─', '┤'] : ['┄', outcome === 'fail' ? '✘' : '┄'];
   return `├${fill}${name}${fill.repeat(Math.max(0, width - name.length - 3))}${last}`;
 }
 

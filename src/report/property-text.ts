@@ -17,10 +17,10 @@ export function propertyLines(properties: readonly PropertyResult[] = []): Line[
  * Formats metrics as `lost 3`, `ok 66.7 %` or `stable p50 1 ms p99 12.5 ms`. Adjacent metrics with the same first word
  * are joined.
  */
-export function formatMetrics(figures: PropertyResult['figures']): string[] {
+export function formatMetrics(metrics: PropertyResult['figures']): string[] {
   const texts: string[] = [];
   let last: string | undefined;
-  for (const [what, n] of Object.entries(figures)) {
+  for (const [what, n] of Object.entries(metrics)) {
     const [first = '', ...rest] = splitCamelCase(what.replace(/Percent$|Ms(?=[A-Z]|$)/, '')).split(
       ' ',
     );

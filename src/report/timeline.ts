@@ -90,9 +90,9 @@ function drawList(operations: readonly TimelineOperation[], clock: Clock): strin
   return operations.map(({ call, optional, marked }) => {
     const { invoke, end } = call;
     const time = `${clock.text(invoke)} to ${end === undefined ? 'the end' : clock.text(end)}`;
-    const who = `process ${invoke.process}${invoke.node === undefined ? '' : `, ${invoke.node}`}`;
+    const subject = `process ${invoke.process}${invoke.node === undefined ? '' : `, ${invoke.node}`}`;
     const what = `${describeOperation(call)} → ${end === undefined ? 'unknown' : formatResponse(invoke, end, shown)}`;
-    return `${marked ? '✘' : optional ? '┄' : ' '} ${time.padEnd(24)} ${who.padEnd(15)} ${truncate(what, 36)}`;
+    return `${marked ? '✘' : optional ? '┄' : ' '} ${time.padEnd(24)} ${subject.padEnd(15)} ${truncate(what, 36)}`;
   });
 }
 

@@ -4,11 +4,11 @@ import { modelLines } from './transaction-text.ts';
 
 const lines = (
   anomalies: readonly string[],
-  asked: readonly string[],
+  requested: readonly string[],
   refuted: readonly string[],
 ) =>
   modelLines({
-    asked,
+    asked: requested,
     refuted,
     ...summarizeRefuted(anomalies),
     incomplete: [],

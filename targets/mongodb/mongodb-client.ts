@@ -83,7 +83,7 @@ export class MongoClient {
    * Runs a command. Rejects with a `MongoError` if the server rejects it, and with another error if its effect or
    * durability is indeterminate.
    */
-  async ask(command: Document, $db: string): Promise<Document> {
+  async runCommand(command: Document, $db: string): Promise<Document> {
     const $clusterTime = this.times.cluster;
     const response = await runCommand(this.#messages, {
       ...command,

@@ -17,7 +17,7 @@ function server(responses: Readonly<Record<string, Document | Error>> = {}) {
     closed: false,
     nextTxnNumber: () => 7n,
     times: new ServerTimes(),
-    async ask(command: Document): Promise<Document> {
+    async runCommand(command: Document): Promise<Document> {
       requests.push(command);
       const response = responses[Object.keys(command)[0] as string] ?? CHANGED;
       if (response instanceof Error) throw response;
@@ -33,7 +33,7 @@ function found(...firstBatch: Document[]): Document {
   return { cursor: { firstBatch } };
 }
 
-function ask(client: ReturnType<typeof server>, op: Op, concerns = STRICT): Promise<Outcome> {
+function send(client: ReturnType<typeof server>, op: Op, concerns = STRICT): Promise<Outcome> {
   return invokeMongo(client, concerns, op).then(
     (value) => outcomeFromResponse(op, value),
     (error: unknown) => outcomeFromError(op, error),
@@ -52,18 +52,18 @@ const txn: Op = {
 };
 
 test('stores each key as a document that is absent until written', async () => {
-  expect(await ask(server({ find: found() }), read)).toEqual({ type: 'ok', value: null });
-  expect(await ask(server({ find: found({ value: 7 }) }), read)).toMatchObject({ value: 7 });
-  expect(await ask(server({ find: found({ value: [7, 9] }) }), read)).toMatchObject({
+  expect(await send(server({ find: found() }), read)).toEqual({ type: 'ok', value: null });
+  expect(await send(server({ find: found({ value: 7 }) }), read)).toMatchObject({ value: 7 });
+  expect(await send(server({ find: found({ value: [7, 9] }) }), read)).toMatchObject({
     value: [7, 9],
   });
 });
 
 test('sends the configured read and write concerns', async () => {
   const client = server({ find: found() });
-  await ask(client, read);
-  await ask(client, write);
-  await ask(client, write, { ...STRICT, write: 1 });
+  await send(client, read);
+  await send(client, write);
+  await send(client, write, { ...STRICT, write: 1 });
   expect(client.asked).toMatchObject([
     { readConcern: { level: 'linearizable' } },
     { writeConcern: { w: 'majority' } },
@@ -73,18 +73,22 @@ test('sends the configured read and write concerns', async () => {
 
 test('returns the old value for getset, the sum for add and nothing for append', async () => {
   const client = server({ findAndModify: { ...CHANGED, value: { value: 3 } } });
-  expect(await ask(client, { ...write, f: 'getset' })).toEqual({ type: 'ok', value: 5, result: 3 });
-  expect(await ask(client, { ...write, f: 'add' })).toEqual({ type: 'ok', value: 5, result: 3 });
-  expect(await ask(client, { ...write, f: 'append' })).toEqual({ type: 'ok', value: 5 });
+  expect(await send(client, { ...write, f: 'getset' })).toEqual({
+    type: 'ok',
+    value: 5,
+    result: 3,
+  });
+  expect(await send(client, { ...write, f: 'add' })).toEqual({ type: 'ok', value: 5, result: 3 });
+  expect(await send(client, { ...write, f: 'append' })).toEqual({ type: 'ok', value: 5 });
 });
 
 test('changes nothing if a compare-and-set finds another value', async () => {
   const cas: Op = { f: 'cas', key: 1, value: [1, 2] };
   const client = server({ findAndModify: { value: null, lastErrorObject: { n: 0 } } });
-  expect(await ask(client, cas)).toEqual({ type: 'fail', error: 'mismatch' });
+  expect(await send(client, cas)).toEqual({ type: 'fail', error: 'mismatch' });
   expect(client.asked[0]).toMatchObject({ query: { value: 1 }, upsert: false });
   const there = server({ findAndModify: new MongoError({ errmsg: 'duplicate', code: 11_000 }) });
-  expect(await ask(there, { ...cas, value: [null, 2] })).toEqual({
+  expect(await send(there, { ...cas, value: [null, 2] })).toEqual({
     type: 'fail',
     error: 'mismatch',
   });
@@ -93,7 +97,7 @@ test('changes nothing if a compare-and-set finds another value', async () => {
 
 test('runs a txn as one transaction and returns its reads', async () => {
   const client = server({ find: found({ value: [1] }) });
-  expect(await ask(client, txn)).toEqual({
+  expect(await send(client, txn)).toEqual({
     type: 'ok',
     value: [
       ['r', 3, [1]],
@@ -154,7 +158,7 @@ describe('errors', () => {
     ],
   ] as const)('%s', async (_, op, responses, type, error) => {
     const client = server({ find: found(), ...responses });
-    expect(await ask(client, op)).toEqual({ type, error });
+    expect(await send(client, op)).toEqual({ type, error });
     expect(client.closed).toBe(error === `NOTSERVING ${text}`);
   });
 });

@@ -23,7 +23,7 @@ export interface Concerns extends MongoKeys {
 }
 
 type MicroOp = readonly [f: 'r' | 'w' | 'append', key: number, value: Value];
-type Connection = Pick<MongoClient, 'ask' | 'times' | 'nextTxnNumber' | 'close'>;
+type Connection = Pick<MongoClient, 'runCommand' | 'times' | 'nextTxnNumber' | 'close'>;
 
 const DUPLICATE_KEY = 11_000;
 /**
@@ -71,7 +71,7 @@ export async function findKey(
   options: Document,
 ): Promise<Value> {
   const filter = { _id: `${run}/${key}` };
-  const { cursor } = await client.ask(
+  const { cursor } = await client.runCommand(
     { find: 'kv', filter, singleBatch: true, ...options },
     database,
   );
@@ -96,7 +96,7 @@ async function change(
     new: f === 'add',
     ...options,
   };
-  const response = await client.ask(command, database);
+  const response = await client.runCommand(command, database);
   if ((response['lastErrorObject'] as Document)['n'] === 0) throw new Definite('mismatch');
   if (f !== 'getset' && f !== 'add') return { type: 'ok', value };
   return {
@@ -125,11 +125,11 @@ async function transact(
       results.push([f, key, f === 'r' ? await findKey(client, concerns, key, options) : value]);
     }
   } catch (error) {
-    client.ask({ abortTransaction: 1, ...txn }, 'admin').catch(() => {});
+    client.runCommand({ abortTransaction: 1, ...txn }, 'admin').catch(() => {});
     throw asDefinite(client, error, 'txn') ?? aborted(error as Error);
   }
   const commit = { commitTransaction: 1, ...txn, writeConcern: { w: concerns.write } };
-  await client.ask(commit, 'admin').catch((error: Error) => {
+  await client.runCommand(commit, 'admin').catch((error: Error) => {
     // The server attaches this label only to failures without persistent effects (see its error_labels.cpp).
     if (error instanceof MongoError && error.labels.includes('TransientTransactionError'))
       throw aborted(error);

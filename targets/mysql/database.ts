@@ -14,8 +14,8 @@ import { invokeSql, selectKey, SQL_COLUMNS, SQL_TABLE, type SqlKeys } from '../s
 const DATABASE = 'test';
 
 const DIALECT = {
-  orElse: 'ON DUPLICATE KEY UPDATE',
-  orNothing: 'ON DUPLICATE KEY UPDATE id = id',
+  onConflictUpdate: 'ON DUPLICATE KEY UPDATE',
+  onConflictIgnore: 'ON DUPLICATE KEY UPDATE id = id',
   begin: 'BEGIN',
 };
 

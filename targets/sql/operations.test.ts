@@ -6,8 +6,8 @@ import { invokeSql, type SqlResult, SqlError, type SqlSession } from './operatio
 const DIALECT = {
   table: 't',
   run: 'r',
-  orElse: 'OR ELSE',
-  orNothing: 'OR NOTHING',
+  onConflictUpdate: 'OR ELSE',
+  onConflictIgnore: 'OR NOTHING',
   begin: 'BEGIN',
 };
 
@@ -28,7 +28,7 @@ function session(
   };
 }
 
-function ask(sql: SqlSession, op: Op): Promise<Outcome> {
+function send(sql: SqlSession, op: Op): Promise<Outcome> {
   return invokeSql(sql, DIALECT, op).then(
     (value) => outcomeFromResponse(op, value),
     (error: unknown) => outcomeFromError(op, error),
@@ -39,11 +39,14 @@ const write: Op = { f: 'write', key: 1, value: 5 };
 
 test('stores registers as numbers and lists with a comma after each element', async () => {
   const read: Op = { f: 'read', key: 1, value: null };
-  expect(await ask(session({ SELECT: { rows: [['7']] } }), read)).toEqual({ type: 'ok', value: 7 });
-  expect(await ask(session({ SELECT: { rows: [['7,9,']] } }), read)).toMatchObject({
+  expect(await send(session({ SELECT: { rows: [['7']] } }), read)).toEqual({
+    type: 'ok',
+    value: 7,
+  });
+  expect(await send(session({ SELECT: { rows: [['7,9,']] } }), read)).toMatchObject({
     value: [7, 9],
   });
-  expect(await ask(session({}), read)).toMatchObject({ value: null });
+  expect(await send(session({}), read)).toMatchObject({ value: null });
 });
 
 test('runs a txn as one transaction and returns its reads', async () => {
@@ -52,7 +55,7 @@ test('runs a txn as one transaction and returns its reads', async () => {
     ['r', 3, null],
     ['append', 4, 2],
   ];
-  expect(await ask(sql, { f: 'txn', key: 0, value })).toEqual({
+  expect(await send(sql, { f: 'txn', key: 0, value })).toEqual({
     type: 'ok',
     value: [
       ['r', 3, [1]],
@@ -69,12 +72,12 @@ test('runs a txn as one transaction and returns its reads', async () => {
 
 test("does not report the list's length for an append", async () => {
   const append: Op = { f: 'append', key: 1, value: 5 };
-  expect(await ask(session({}), append)).toEqual({ type: 'ok', value: 5 });
+  expect(await send(session({}), append)).toEqual({ type: 'ok', value: 5 });
 });
 
 test('reports a mismatch if a compare-and-set changes no row', async () => {
   const sql = session({ UPDATE: { changed: 0 } });
-  const outcome = await ask(sql, { f: 'cas', key: 1, value: [1, 2] });
+  const outcome = await send(sql, { f: 'cas', key: 1, value: [1, 2] });
   expect(outcome).toEqual({ type: 'fail', error: 'mismatch' });
   expect(sql.said.at(-1)).toBe('ROLLBACK');
 });
@@ -89,13 +92,13 @@ describe('errors', () => {
     [new SqlError('53100', 'disk full'), '53100 disk full'],
   ])('before COMMIT, %s is definite', async (INSERT, error) => {
     const sql = session({ INSERT });
-    expect(await ask(sql, write)).toEqual({ type: 'fail', error });
+    expect(await send(sql, write)).toEqual({ type: 'fail', error });
     expect(sql.said.at(-1)).toBe('ROLLBACK');
   });
 
   test.each(['40001', '40P01'])('at COMMIT, %s is definite', async (state) => {
     const sql = session({ COMMIT: new SqlError(state, 'try again') });
-    expect(await ask(sql, write)).toEqual({ type: 'fail', error: 'conflict' });
+    expect(await send(sql, write)).toEqual({ type: 'fail', error: 'conflict' });
   });
 
   test.each([
@@ -107,13 +110,13 @@ describe('errors', () => {
   ])('at COMMIT, %s is indeterminate', async (COMMIT) => {
     const sql = session({ COMMIT });
     const error = `COMMIT failed: ${COMMIT.message}`;
-    expect(await ask(sql, write)).toEqual({ type: 'info', error });
+    expect(await send(sql, write)).toEqual({ type: 'info', error });
     expect(sql.said.at(-1)).toBe('(closed)');
   });
 
   test('keeps the session open after a conflict at ROLLBACK', async () => {
     const sql = session({ UPDATE: { changed: 0 }, ROLLBACK: new SqlError('40001', 'deadlock') });
-    expect(await ask(sql, { f: 'cas', key: 1, value: [1, 2] })).toMatchObject({
+    expect(await send(sql, { f: 'cas', key: 1, value: [1, 2] })).toMatchObject({
       error: 'mismatch',
     });
     expect(sql.said.at(-1)).toBe('ROLLBACK');
@@ -122,7 +125,7 @@ describe('errors', () => {
   test('closes the session after a failed ROLLBACK, so that no later BEGIN commits the transaction', async () => {
     const notReady = new SqlError('08S01', 'WSREP has not yet prepared node for application use');
     const sql = session({ INSERT: notReady, ROLLBACK: notReady });
-    expect(await ask(sql, write)).toMatchObject({ type: 'fail' });
+    expect(await send(sql, write)).toMatchObject({ type: 'fail' });
     expect(sql.said.slice(-2)).toEqual(['ROLLBACK', '(closed)']);
   });
 });

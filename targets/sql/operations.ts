@@ -43,9 +43,9 @@ export interface SqlKeys {
 
 export interface Dialect extends SqlKeys {
   /** The clause of an `INSERT` that updates an existing row, up to the assignment. */
-  readonly orElse: string;
+  readonly onConflictUpdate: string;
   /** The clause of an `INSERT` that leaves an existing row unchanged. */
-  readonly orNothing: string;
+  readonly onConflictIgnore: string;
   /** The statement that begins a transaction. */
   readonly begin: string;
 }
@@ -147,13 +147,13 @@ async function perform(session: SqlSession, dialect: Dialect, op: Op): Promise<V
 
 async function compareAndSet(
   session: SqlSession,
-  { table, run, orNothing }: Dialect,
+  { table, run, onConflictIgnore }: Dialect,
   { key, value }: Op,
 ): Promise<Value> {
   const [expected, next] = (value as readonly [Value, Value]).map(encodeValue);
   const { changed } = await session.query(
     expected === 'null'
-      ? `INSERT INTO ${table} (id, val) VALUES (${rowId(run, key)}, '${next}') ${orNothing}`
+      ? `INSERT INTO ${table} (id, val) VALUES (${rowId(run, key)}, '${next}') ${onConflictIgnore}`
       : `UPDATE ${table} SET val = '${next}' WHERE id = ${rowId(run, key)} AND val = '${expected}'`,
   );
   if (changed === 0) throw new Definite('mismatch');
@@ -166,11 +166,11 @@ async function executeMicroOp(
   [f, key, value]: MicroOp,
 ): Promise<Value> {
   if (f === 'r') return selectKey(session, dialect, key);
-  const { table, run, orElse } = dialect;
+  const { table, run, onConflictUpdate } = dialect;
   const text = f === 'append' ? `${encodeValue(value)},` : encodeValue(value);
   const next = f === 'append' ? `CONCAT(${table}.val, '${text}')` : `'${text}'`;
   await session.query(
-    `INSERT INTO ${table} (id, val) VALUES (${rowId(run, key)}, '${text}') ${orElse} val = ${next}`,
+    `INSERT INTO ${table} (id, val) VALUES (${rowId(run, key)}, '${text}') ${onConflictUpdate} val = ${next}`,
   );
   return value;
 }

@@ -253,9 +253,9 @@ const OVER_HEAD = 8;
 const BESIDE_HEAD = 16;
 
 function arrowLabel(arrow: Arrow): string {
-  const fate =
+  const outcome =
     arrow.fate === 'open' ? ` (${openNote(arrow)})` : arrow.fate === 'lost' ? ' (lost)' : '';
-  return (arrow.labels[0] as string) + fate;
+  return (arrow.labels[0] as string) + outcome;
 }
 
 /** Computes the column widths from their labels. */

@@ -60,7 +60,7 @@ async function startPausingServer(atMs: number): Promise<PausingServer> {
 async function runClients(address: Address, order: Partial<LoadOrder>): Promise<LoadReport> {
   const clients = new Clients(
     {
-      speech: { type: 'resp' },
+      wireProtocol: { type: 'resp' },
       mix,
       lines: [address, address],
       nodes: [address],

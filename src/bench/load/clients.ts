@@ -140,7 +140,7 @@ export class Clients implements Listener {
   }
 
   #send(connection: Connection, due: number): void {
-    connection.ask(this.#next, due);
+    connection.send(this.#next, due);
     if (++this.#next === this.#requests.kinds.length) this.#next = 0;
   }
 

@@ -10,20 +10,20 @@ import { ZooKeeperConnection } from './zookeeper-connection.ts';
 
 /** Returns a connection factory. Its connections share one pool of values. */
 export function connectionFactory(
-  { speech, mix, share, depth }: LoadOrder,
+  { wireProtocol, mix, share, depth }: LoadOrder,
   requests: Requests,
   listener: Listener,
 ): () => Connection {
   const largest = requests.sizes?.reduce((most, size) => Math.max(most, size), mix.valueBytes);
   const values = new Values(mix.valueBytes, `values/${share}`, largest);
   const parts = { requests, values, listener, depth };
-  switch (speech.type) {
+  switch (wireProtocol.type) {
     case 'zookeeper':
-      return () => new ZooKeeperConnection(parts, speech.sync);
+      return () => new ZooKeeperConnection(parts, wireProtocol.sync);
     case 'etcd':
-      return () => new EtcdConnection(parts, speech.serializable);
+      return () => new EtcdConnection(parts, wireProtocol.serializable);
     case 'resp': {
-      const { copies, primaryOnly } = speech;
+      const { copies, primaryOnly } = wireProtocol;
       return copies === undefined
         ? () => new RespConnection(parts, primaryOnly)
         : () => new WaitConnection(parts, copies);

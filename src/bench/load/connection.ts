@@ -47,7 +47,7 @@ export abstract class Connection {
   }
 
   /** Encodes request `i` of the ring into the buffer. `flush` sends it. */
-  abstract ask(i: number, due: number): void;
+  abstract send(i: number, due: number): void;
   protected abstract read(bytes: Buffer, length: number): void;
 
   /** Performs the protocol's handshake and then calls `done`. */

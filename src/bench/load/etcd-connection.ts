@@ -54,7 +54,7 @@ export class EtcdConnection extends Connection {
     done();
   }
 
-  ask(i: number, due: number): void {
+  send(i: number, due: number): void {
     const { kinds, keys, names } = this.requests;
     const kind = kinds[i];
     const key = keys[i] as number;

@@ -28,7 +28,7 @@ test('retries rejected writes until every key is stored', async () => {
   const { port } = server.address() as AddressInfo;
   const address = { host: '127.0.0.1', port };
   const order = {
-    speech: { type: 'resp' },
+    wireProtocol: { type: 'resp' },
     mix: DEFAULT_MIX,
     lines: [address, address],
     nodes: [address],

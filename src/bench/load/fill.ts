@@ -22,7 +22,7 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
     };
     const sendMore = (connection: Connection): void => {
       while (connection.up && connection.inFlight < PIPELINE_DEPTH && next < total)
-        connection.ask(next, next++);
+        connection.send(next, next++);
     };
     /** Retries on the next connection, because this node may be temporarily out of the cluster. */
     const retry = (rejectedBy: Connection, i: number): void => {
@@ -30,7 +30,7 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
         (connections.indexOf(rejectedBy) + 1) % connections.length
       ] as Connection;
       if (!connection.up) return void setTimeout(retry, BACKOFF_MS, connection, i);
-      connection.ask(i, i);
+      connection.send(i, i);
       connection.flush();
     };
     const listener: Listener = {

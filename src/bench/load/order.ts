@@ -16,7 +16,7 @@ export type WireProtocol =
   | { readonly type: 'etcd'; readonly serializable: boolean };
 
 export interface LoadOrder {
-  readonly speech: WireProtocol;
+  readonly wireProtocol: WireProtocol;
   readonly mix: Mix;
   /** The address for each connection. */
   readonly lines: readonly Address[];

@@ -14,7 +14,7 @@ export interface TickOptions {
   readonly firstNs: bigint;
   readonly everyMs: number;
   /** Set to 1 while a tick message is pending. Sending more would keep a busy generator from reading responses. */
-  readonly told: Int32Array;
+  readonly pending: Int32Array;
 }
 
 /** Returns the number of requests that are due within `ms` of the start. */
@@ -57,7 +57,7 @@ export class Pace {
     const ticks: TickOptions = {
       firstNs: process.hrtime.bigint(),
       everyMs: this.#everyMs,
-      told: this.#pending,
+      pending: this.#pending,
     };
     const entry = new URL(`./ticks${extname(import.meta.url)}`, import.meta.url);
     this.#worker = new Worker(entry, { workerData: ticks });

@@ -60,7 +60,7 @@ async function connectToServer(
 }
 
 function sendAll(connection: Connection): void {
-  for (let i = 0; i < 4; i++) connection.ask(i, 10 + i);
+  for (let i = 0; i < 4; i++) connection.send(i, 10 + i);
   connection.flush();
 }
 
@@ -116,7 +116,7 @@ test('drops the connection without sending requests if the server is not the pri
     socket.write(word === 'WAIT' ? (responses.shift() as string) : '$-1\r\n');
   }, true);
   expect(lost).toHaveLength(1);
-  connection.ask(0, 1);
+  connection.send(0, 1);
   connection.flush();
   await expect.poll(() => received).toEqual(['WAIT', 'WAIT', 'GET']);
 });

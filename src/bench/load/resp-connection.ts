@@ -39,7 +39,7 @@ export class RespConnection extends Connection {
     super.flush();
   }
 
-  ask(i: number, due: number): void {
+  send(i: number, due: number): void {
     const { kinds, keys, names, sizes } = this.requests;
     const kind = kinds[i];
     const key = keys[i] as number;
@@ -60,7 +60,7 @@ export class RespConnection extends Connection {
       this.put(this.values.block, at, at + size);
       this.put(kind === RMW ? GET_WORD : END);
     }
-    this.asked(due);
+    this.track(due);
   }
 
   #putNumber(x: number): void {
@@ -112,16 +112,16 @@ export class RespConnection extends Connection {
       return error === undefined ? onHandshake() : this.drop();
     }
     this.inFlight--;
-    this.told(this.#due.shift(), error, number);
+    this.report(this.#due.shift(), error, number);
   }
 
   /** Reports a response. `number` is its value if it is an integer reply. */
-  protected told(due: number, error: string | undefined, _number: number): void {
+  protected report(due: number, error: string | undefined, _number: number): void {
     this.listener.answered(this, due, error);
   }
 
   /** Tracks a request that has already been written to `out`. */
-  protected asked(due: number): void {
+  protected track(due: number): void {
     this.#due.push(due);
     this.inFlight++;
   }

@@ -47,7 +47,7 @@ test.each([
   );
   const { port } = server.address() as AddressInfo;
   await new Promise<void>((up) => line.dial({ host: '127.0.0.1', port }, up));
-  for (const i of [0, 1, 2]) line.ask(i, i);
+  for (const i of [0, 1, 2]) line.send(i, i);
   line.flush();
   expect(line.inFlight).toBe(3);
   await expect.poll(() => reported).toEqual([[0, undefined]]);

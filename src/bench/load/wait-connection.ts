@@ -28,9 +28,9 @@ export class WaitConnection extends RespConnection {
   }
 
   /** Sends a request. A write's scheduled time is stored as a negative number to distinguish it from a read. */
-  override ask(i: number, due: number): void {
+  override send(i: number, due: number): void {
     const reads = this.requests.kinds[i] === READ;
-    super.ask(i, reads ? due : -1 - due);
+    super.send(i, reads ? due : -1 - due);
     this.#written ||= !reads;
   }
 
@@ -39,15 +39,15 @@ export class WaitConnection extends RespConnection {
       this.#written = false;
       this.reserve(this.#wait.length);
       this.put(this.#wait);
-      this.asked(WAIT_MARKER);
+      this.track(WAIT_MARKER);
       this.inFlight--; // WAIT is not a client request.
     }
     super.flush();
   }
 
-  protected override told(due: number, error: string | undefined, number: number): void {
-    if (due >= 0) return super.told(due, error, number);
-    if (due < 0 && error !== undefined) return super.told(-1 - due, error, number);
+  protected override report(due: number, error: string | undefined, number: number): void {
+    if (due >= 0) return super.report(due, error, number);
+    if (due < 0 && error !== undefined) return super.report(-1 - due, error, number);
     this.inFlight++; // A write stays in flight until WAIT confirms it, and WAIT itself was never counted.
     if (due < 0) return void this.#unconfirmed.push(-1 - due);
     const unconfirmed = this.#unconfirmed;
@@ -55,7 +55,7 @@ export class WaitConnection extends RespConnection {
     this.inFlight -= unconfirmed.length;
     const missing =
       number < this.#copies ? `only ${number} replicas acknowledged the write in time` : undefined;
-    for (const each of unconfirmed) super.told(each, error ?? missing, number);
+    for (const each of unconfirmed) super.report(each, error ?? missing, number);
   }
 
   override *pendingTimes(): Generator<number> {

@@ -46,7 +46,7 @@ export class ZooKeeperConnection extends Connection {
     this.flush();
   }
 
-  ask(i: number, due: number): void {
+  send(i: number, due: number): void {
     const { kinds, keys } = this.requests;
     const kind = kinds[i];
     const key = keys[i] as number;

@@ -18,20 +18,20 @@ export function isRegisterOperation(f: string): boolean {
  * in which an absent value is the empty string.
  */
 export function isStringKv(
-  { headed, stringsOnly: textsOnly, operationNames: words }: ColumnarHistory,
+  { hasHeader, stringsOnly: textsOnly, operationNames: words }: ColumnarHistory,
   model?: string,
 ): boolean {
   return (
-    !headed && model === undefined && textsOnly && words.every((f) => f === 'get' || f === 'put')
+    !hasHeader && model === undefined && textsOnly && words.every((f) => f === 'get' || f === 'put')
   );
 }
 
 /** Renames the operations to register operations. For `append-kv`, empty strings are replaced with nil in place. */
 export function asRegisters(history: ColumnarHistory, model?: string): ColumnarHistory {
-  if (history.headed) return history;
+  if (history.hasHeader) return history;
   if (isStringKv(history, model)) {
     const empty = history.values.id('');
-    for (const [ops] of history.operations.pieces())
+    for (const [ops] of history.operations.chunks())
       for (let at = 0; at < ops.length; at += STRIDE) {
         if (ops[at + VALUE] === empty) ops[at + VALUE] = NIL;
         if (ops[at + RESULT] === empty) ops[at + RESULT] = NIL;

@@ -39,7 +39,7 @@ export async function checkEvents(
     initials,
     queueModel: found,
   } = await prepareHistory(job, (read, of) => onProgress({ done: 0, of: 0, read: read / of }));
-  const custom = await Promise.all((job.ownCheckers ?? []).map(loadChecker));
+  const custom = await Promise.all((job.customCheckers ?? []).map(loadChecker));
   const logs = await checkNodeLogs(job.path, request.logPatterns);
   const began = performance.now();
   const checkRequest: CheckRequest = {
@@ -77,9 +77,9 @@ export async function prepareHistory(
 > {
   const { path, request, model, independent, map, timedOut } = job;
   const read = await readHistory(path, { map, timedOut, onRead });
-  const { headed, external: foreign } = read;
+  const { hasHeader, external: foreign } = read;
   const isCustomModel = model !== undefined && isPath(model);
-  const custom = isCustomModel ? 'model' : job.ownCheckers?.length ? 'checker' : undefined;
+  const custom = isCustomModel ? 'model' : job.customCheckers?.length ? 'checker' : undefined;
   const normalized = normalizeHistory(read, {
     independent,
     model,
@@ -91,14 +91,15 @@ export async function prepareHistory(
     initial,
     initials,
     notes: initialNotes,
-  } = resolveInitialValues(job, normalizedHistory, headed);
+  } = resolveInitialValues(job, normalizedHistory, hasHeader);
   const initialized =
     initials === undefined
       ? normalizedHistory
       : withInitialWrites(normalizedHistory, initials, model);
   // A model given by flag overrides the checkers implied by an external tool's header.
-  const selected = model === undefined || headed ? initialized : { ...initialized, header: PLAIN };
-  const named = headed || isCustomModel ? undefined : normalizeOperations(selected, model);
+  const selected =
+    model === undefined || hasHeader ? initialized : { ...initialized, header: PLAIN };
+  const named = hasHeader || isCustomModel ? undefined : normalizeOperations(selected, model);
   const history = named?.history ?? selected;
   const nilRead = request.nilRead ?? normalized.nilRead;
   const chosenNil = foreign && request.nilRead === undefined;

@@ -161,8 +161,8 @@ const INLINE_MAX_STEPS = 30_000;
  * Only built-in code may run in the calling thread. It obeys a step limit, whereas custom code or a custom pattern may
  * never terminate.
  */
-function canCheckInline({ path, model, ownCheckers = [], request }: CheckJob): boolean {
-  if ((model !== undefined && isPath(model)) || ownCheckers.length > 0) return false;
+function canCheckInline({ path, model, customCheckers = [], request }: CheckJob): boolean {
+  if ((model !== undefined && isPath(model)) || customCheckers.length > 0) return false;
   if (request.logPatterns !== undefined) return false;
   return estimateSize(path) <= INLINE_MAX_BYTES;
 }
@@ -218,12 +218,12 @@ function crashResult(
 ): CheckResult {
   if (error.code !== 'ERR_WORKER_OUT_OF_MEMORY')
     return unknownResult('crashed-check', `The checker crashed: ${error.message}`);
-  const { read, unsupportedLine: oddLine } = progress ?? {};
+  const { read, unsupportedLine } = progress ?? {};
   if (read !== undefined) {
     const cause =
-      oddLine === undefined
+      unsupportedLine === undefined
         ? ''
-        : ` Line ${oddLine} is corrupt or in an unusual format, so all events were kept in memory at about 1 KB each.`;
+        : ` Line ${unsupportedLine} is corrupt or in an unusual format, so all events were kept in memory at about 1 KB each.`;
     return unknownResult(
       'memory',
       `The check ran out of memory after reading ${Math.floor(100 * read)} % of the file.${cause}`,

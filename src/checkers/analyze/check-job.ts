@@ -27,14 +27,14 @@ export async function checkJob(
   onProgress: OnProgress = () => {},
   helpers?: Helpers,
 ): Promise<CheckResult> {
-  let oddLine: number | undefined;
+  let unsupportedLine: number | undefined;
   try {
-    return await checkFast(job, onProgress, helpers, (line) => (oddLine = line));
+    return await checkFast(job, onProgress, helpers, (line) => (unsupportedLine = line));
   } catch (error) {
     if (!(error instanceof Declined)) throw error;
     const { checkEvents } = await import('./check-events.ts');
     const checked = await checkEvents(job, (progress) =>
-      onProgress({ ...progress, unsupportedLine: oddLine }),
+      onProgress({ ...progress, unsupportedLine }),
     );
     return { ...checked, declined: error.message };
   }
@@ -47,9 +47,9 @@ async function checkFast(
   helpers: Helpers | undefined,
   onUnsupportedLine: (line: number) => void,
 ): Promise<CheckResult> {
-  const { path, request, model, independent, ownCheckers = [] } = job;
+  const { path, request, model, independent, customCheckers = [] } = job;
   if (request.logPatterns !== undefined) decline('--log-pattern was given');
-  if (ownCheckers.length > 0) decline('a custom checker was given');
+  if (customCheckers.length > 0) decline('a custom checker was given');
   if (model !== undefined && isPath(model)) decline('a custom model was given');
   if (job.initials !== undefined) decline('--init has a value per key');
   if (parseAlternativeSyntax(request.initial) !== undefined)

@@ -65,13 +65,13 @@ export class RegisterCheck implements PartConsumer {
 
   /** Checks the remaining keys, or all keys if the history was not split. */
   async finish(rest: ColumnarHistory): Promise<CheckResult> {
-    const judged = buildVerdict(...(await this.#checkPart(rest, this.#sum !== undefined)));
-    const verdict = { ...judged, checkMs: this.#ms, workers: this.#workers };
-    const { header, headed, nemesis, split } = rest;
+    const checked = buildVerdict(...(await this.#checkPart(rest, this.#sum !== undefined)));
+    const verdict = { ...checked, checkMs: this.#ms, workers: this.#workers };
+    const { header, hasHeader, nemesis, split } = rest;
     const result = { verdict, notes: this.#notes(rest) };
     if (verdict.valid !== false) return { ...result, shown: { header, events: [], nemesis } };
     const { explainSuspects } = await import('./explain-suspects.ts');
-    const read = { header, headed, nemesis, split, n: rest.reordered ? 0 : verdict.operations };
+    const read = { header, hasHeader, nemesis, split, n: rest.reordered ? 0 : verdict.operations };
     const checkRequest = {
       ...(isStringKv(rest, this.#job.model) && { model: 'append-kv' }),
       ...this.#buildRequest(rest),
@@ -113,11 +113,11 @@ export class RegisterCheck implements PartConsumer {
   ): Promise<[KeySummary, VerdictContext]> {
     if (history.resultsElsewhere) decline('the responses are in a separate field');
     const began = performance.now();
-    const judged = this.#sum?.keys ?? 0;
+    const verdict = this.#sum?.keys ?? 0;
     const onProgress = ({ done, of, ...progress }: CheckProgress): void =>
       this.#onProgress({
         ...progress,
-        done: judged + done,
+        done: verdict + done,
         of: Math.max(of, history.allKeys ?? 0),
       });
     const checkRequest = { ...this.#buildRequest(history), onProgress, last: true, partial };
@@ -143,7 +143,7 @@ export class RegisterCheck implements PartConsumer {
       verdictOnly,
     };
     const { initial } = request;
-    if (history.headed || typeof initial !== 'string') return checkRequest;
+    if (history.hasHeader || typeof initial !== 'string') return checkRequest;
     return { ...checkRequest, initial: stringKv && initial === '' ? null : canonicalize(initial) };
   }
 }

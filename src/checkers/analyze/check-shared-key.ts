@@ -5,7 +5,7 @@ import { type KeyQueue, taskColumns, markTaskDone, publishPosition } from './key
 /** Publishes the position of `thread` in `share` during the search, so that other threads can report its progress. */
 export function checkSharedKey(share: KeyQueue, task: number, thread: number): KeyOutcome {
   publishPosition(share, thread, task);
-  const options = { ...share.ask, plant: share.plant[task] === 1 };
+  const options = { ...share.options, selfCheck: share.selfCheck[task] === 1 };
   const outcome = checkKeyBySearch(taskColumns(share, task), options, (reached) =>
     publishPosition(share, thread, task, reached),
   );

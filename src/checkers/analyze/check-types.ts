@@ -15,7 +15,7 @@ export interface CheckJob {
     readonly logPatterns?: readonly string[] | undefined;
   };
   /** The paths of custom checkers, which run in addition to the built-in ones. */
-  readonly ownCheckers?: readonly string[] | undefined;
+  readonly customCheckers?: readonly string[] | undefined;
   /** Whether to skip building a linearization and running the self-check. */
   readonly verdictOnly?: boolean | undefined;
   /**

@@ -25,20 +25,20 @@ import { decline } from '../decline.ts';
  */
 export async function explainSuspects(
   { path, map, timedOut }: Pick<CheckJob, 'path' | 'map' | 'timedOut'>,
-  columnar: Pick<ColumnarHistory, 'header' | 'headed' | 'nemesis' | 'split' | 'n'>,
+  columnar: Pick<ColumnarHistory, 'header' | 'hasHeader' | 'nemesis' | 'split' | 'n'>,
   verdict: Invalid,
   request: CheckRequest,
 ): Promise<{ readonly verdict: Invalid; readonly shown: History }> {
-  const { header, headed, nemesis } = columnar;
+  const { header, hasHeader, nemesis } = columnar;
   const suspects = selectExplainable(verdict.anomalies);
   const named = suspects.map(({ operations, optional = [] }) => [operations, optional]);
   const events = await readOperations(path, new Set(named.flat(2)), columnar.n, { map, timedOut });
   const read = { header, events, nemesis };
   const keyed = splitKeys(read, columnar.split ? 'yes' : 'no').history;
-  const history = headed ? keyed : normalizeLikeColumnar(keyed, request);
+  const history = hasHeader ? keyed : normalizeLikeColumnar(keyed, request);
   const { initial } = request;
   const checkRequest =
-    headed || initial === undefined
+    hasHeader || initial === undefined
       ? request
       : { ...request, initial: converterFor(history)(initial) };
   if (readsReturnLists(history.events) || withoutVersions(history) !== undefined)
@@ -60,7 +60,7 @@ export async function explainSuspects(
   const shown = { ...history, events: evidenceOf(anomalies, history.events) };
   if (shown.events.some(({ value }) => hasOtherForm(value)))
     decline('a string may also occur in another Unicode normalization form');
-  if (!headed && withoutNilPlaceholders(history) !== undefined)
+  if (!hasHeader && withoutNilPlaceholders(history) !== undefined)
     decline('a placeholder string may stand for nil');
   return { verdict: { ...verdict, anomalies }, shown };
 }

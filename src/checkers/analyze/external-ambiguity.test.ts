@@ -312,8 +312,8 @@ describe('two-element values', () => {
           ['write', [1, 5], [1, 5]],
           ['write', [2, 6], [2, 6]],
           ['read', [1, null], [1, read]],
-        ].flatMap(([f, asked, value]) => [
-          { process: 0, type: 'invoke', f, value: asked },
+        ].flatMap(([f, invoked, value]) => [
+          { process: 0, type: 'invoke', f, value: invoked },
           { process: 0, type: 'ok', f, value },
         ]),
       );

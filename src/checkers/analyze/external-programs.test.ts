@@ -144,13 +144,13 @@ describe('content surrounding the events', () => {
 
 describe('operations written as function calls', () => {
   const encoded =
-    (write: (value: number) => unknown, read: unknown, answer: string): ((x: number) => string) =>
+    (write: (value: number) => unknown, read: unknown, response: string): ((x: number) => string) =>
     (x) =>
       rows(
         operations(x).map(({ client, op, value, start, end }) => ({
           client,
           op: op === 'write' ? write(value) : read,
-          [answer]: op === 'write' ? 'OK' : value,
+          [response]: op === 'write' ? 'OK' : value,
           start,
           end,
         })),

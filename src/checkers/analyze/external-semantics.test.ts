@@ -140,7 +140,7 @@ describe('reads of an absent key', () => {
     const path = join(dir, 'sees-word.mjs');
     const check = "(h) => h.events[1].value === 'missing' ? { valid: true } : undefined";
     writeFileSync(path, `export default { name: 'word', check: ${check} };`);
-    const request = { ownCheckers: [path], request: { checkers: [] } };
+    const request = { customCheckers: [path], request: { checkers: [] } };
     expect(await checkText(op(0, 'read', 'nil', ':missing'), request)).toMatch(/^true/);
   });
 
@@ -231,7 +231,7 @@ describe('events', () => {
       const path = join(dir, `sees-${f.length}.mjs`);
       const check = `(h) => h.events[2].f === '${f}' ? { valid: true } : undefined`;
       writeFileSync(path, `export default { name: 'name', check: ${check} };`);
-      const request = { ownCheckers: [path], request: { checkers: [] } };
+      const request = { customCheckers: [path], request: { checkers: [] } };
       expect(await checkText(op(0, 'write', 1) + op(0, f, 'nil', 1), request)).toMatch(/^true/);
     },
   );

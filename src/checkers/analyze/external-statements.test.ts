@@ -101,7 +101,7 @@ test('leaves the rows ungrouped, with a note, if a model or checker is specified
   const path = join(dir, 'counts.mjs');
   const check = '(h) => h.events.length === 8 ? { valid: true } : undefined';
   writeFileSync(path, `export default { name: 'count', check: ${check} };`);
-  expect(await checkText(text, { ownCheckers: [path], request: { checkers: [] } })).toMatch(
+  expect(await checkText(text, { customCheckers: [path], request: { checkers: [] } })).toMatch(
     /^true/,
   );
 });

@@ -82,9 +82,14 @@ test('detects a lock with two holders', async () => {
 });
 
 test("checks that Maelstrom's echo response matches the request", async () => {
-  const encoded = (answer: string): string =>
+  const encoded = (response: string): string =>
     edn(
-      ...done(0, 'echo', '"Please echo 5"', `{:type "echo_ok", :echo "${answer}", :in_reply_to 1}`),
+      ...done(
+        0,
+        'echo',
+        '"Please echo 5"',
+        `{:type "echo_ok", :echo "${response}", :in_reply_to 1}`,
+      ),
     );
   expect(await checkText(encoded('Please echo 5'))).toMatch(/^true/);
   expect(await checkText(encoded('Please echo 6'))).toMatch(

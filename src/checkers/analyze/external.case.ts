@@ -17,12 +17,12 @@ type CheckTextOptions = Omit<Partial<CheckJob>, 'map'> & { readonly map?: string
 /** Returns the verdict with its explanation and notes, or the error message if the file is rejected. */
 export async function checkText(
   text: string | Buffer,
-  asked: CheckTextOptions = {},
+  requested: CheckTextOptions = {},
   name = 'history',
 ): Promise<string> {
   const path = join(dir, name);
   writeFileSync(path, text);
-  const { map, ...rest } = asked;
+  const { map, ...rest } = requested;
   const job = {
     path,
     request: {},

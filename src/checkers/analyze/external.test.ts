@@ -132,9 +132,9 @@ Operation { client: 1, op: Get { key: "x" }, start: 50, end: None, result: None 
 {"thread_id":1,"op":"Read","started_at":30,"ended_at":40,"ret":{"ReadOk":4}}`,
       /returned 4/,
     ],
-  ])('%s', async (_, text, says, map) => {
+  ])('%s', async (_, text, message, map) => {
     expect(await checkText(text, map === undefined ? {} : { map })).toMatch(
-      new RegExp(`^false\\n.*${says.source}`),
+      new RegExp(`^false\\n.*${message.source}`),
     );
   });
 
@@ -174,8 +174,8 @@ test.each<[string, string, string?]>([
     'dates as times, and a cas with named values',
     ['write 1', 'cas {"from":1,"to":2}', 'read null "z"']
       .flatMap((line, i) => {
-        const [f, asked, output = asked] = line.split(' ');
-        return [`"invoke","value":${asked}`, `"ok","value":${output}`].map(
+        const [f, invoked, output = invoked] = line.split(' ');
+        return [`"invoke","value":${invoked}`, `"ok","value":${output}`].map(
           (type, j) =>
             `{"process":0,"f":"${f}","type":${type},"time":"2026-03-01T10:00:0${2 * i + j}Z"}`,
         );
@@ -345,14 +345,14 @@ test.each([
   ['1,250', '900', '"1,250" may contain a thousands separator or a decimal separator'],
   ['1.250', '1.250.000', '"1.250" may contain a thousands separator, as other cells do'],
   ['2.1E+03', '0,5', '"2.1E+03" was rounded by a spreadsheet'],
-])('reports an ambiguous number: %s next to %s', async (one, other, says) => {
+])('reports an ambiguous number: %s next to %s', async (one, other, message) => {
   const separator = one.includes('.') ? ';' : '\t';
   const rows = [
     ['client', 'op', 'value', 'start', 'end'],
     ['0', 'write', '1', other, one],
   ];
   const output = await checkText(rows.map((row) => row.join(separator)).join('\n'));
-  expect(output).toContain(`history, line 2: ${says}`);
+  expect(output).toContain(`history, line 2: ${message}`);
 });
 
 test.each([

@@ -22,7 +22,7 @@ interface InitialValues {
 export function resolveInitialValues(
   job: CheckJob,
   history: History,
-  headed: boolean,
+  hasHeader: boolean,
 ): InitialValues & { readonly notes: readonly string[] } {
   const typed = job.request.initial;
   const other = parseAlternativeSyntax(typed);
@@ -34,7 +34,7 @@ export function resolveInitialValues(
         `--init was parsed as ${JSON.stringify(initials ?? initial)} because the history does not contain it as a string`,
       ]
     : [];
-  if (headed || (initial ?? initials) === undefined) return { initial, initials, notes };
+  if (hasHeader || (initial ?? initials) === undefined) return { initial, initials, notes };
   const coerce = converterFor(history);
   return {
     initial: initial === undefined ? undefined : coerce(initial),

@@ -19,7 +19,7 @@ export interface KeyQueue extends PerOperation {
   readonly ends: Int32Array;
   readonly sizes: Int32Array;
   /** The self-check flags are all cleared once any key is found invalid. */
-  readonly plant: Uint8Array;
+  readonly selfCheck: Uint8Array;
   readonly keys: readonly ColumnarKey['key'][];
   /** The end offset of each batch in the task list. */
   readonly batches: Int32Array;
@@ -29,15 +29,15 @@ export interface KeyQueue extends PerOperation {
    * Three integers per thread: its task index plus one (0 if idle), the row that its search has reached, and the number
    * of concurrent operations there.
    */
-  readonly places: Int32Array;
-  readonly ask: KeyCheckOptions;
+  readonly positions: Int32Array;
+  readonly options: KeyCheckOptions;
   /** The total number of keys, and the number checked before the rest were shared. */
   readonly of: number;
   readonly done: number;
 }
 
 export interface SharedKey extends Pick<ColumnarKey, 'key' | 'columns'> {
-  readonly plant: boolean;
+  readonly selfCheck: boolean;
 }
 
 /**
@@ -52,7 +52,7 @@ export function shareKeys(
   keys: readonly SharedKey[],
   event: Int32Array,
   threads: number,
-  context: Pick<KeyQueue, 'ask' | 'of' | 'done'>,
+  context: Pick<KeyQueue, 'options' | 'of' | 'done'>,
 ): KeyQueue {
   const n = keys.reduce((sum, { columns }) => sum + columns.n, 0);
   const numbers = (length: number): Int32Array => new Int32Array(new SharedArrayBuffer(4 * length));
@@ -66,21 +66,21 @@ export function shareKeys(
     event: numbers(n),
     ends: numbers(keys.length),
     sizes: numbers(keys.length),
-    plant: new Uint8Array(new SharedArrayBuffer(keys.length)),
+    selfCheck: new Uint8Array(new SharedArrayBuffer(keys.length)),
     keys: keys.map(({ key }) => key),
     batches: splitIntoBatches(keys, Math.min(BATCH_SIZE, n / (MIN_BATCHES_PER_THREAD * threads))),
     counters: numbers(2),
-    places: numbers(3 * threads),
+    positions: numbers(3 * threads),
     ...context,
   };
   let from = 0;
-  for (const [task, { columns, plant }] of keys.entries()) {
+  for (const [task, { columns, selfCheck }] of keys.entries()) {
     for (const name of ['f', 'a', 'b', 'call', 'ret', 'row'] as const)
       share[name].set(columns[name].subarray(0, columns.n), from);
     for (const row of columns.row) share.event[from++] = event[row] as number;
     share.ends[task] = from;
     share.sizes[task] = columns.size;
-    share.plant[task] = plant ? 1 : 0;
+    share.selfCheck[task] = selfCheck ? 1 : 0;
   }
   return share;
 }
@@ -127,27 +127,27 @@ export function markTaskDone({ counters }: KeyQueue): void {
 
 /** Publishes a thread's current task and position. Omitting `task` marks the thread as idle. */
 export function publishPosition(
-  { places }: KeyQueue,
+  { positions }: KeyQueue,
   thread: number,
   task = -1,
   { at, width }: SearchPosition = { at: -1, width: 0 },
 ): void {
-  places.set([task + 1, at, width], 3 * thread);
+  positions.set([task + 1, at, width], 3 * thread);
 }
 
 /** Returns the position that a thread last published, or undefined if it is idle. */
 export function readPosition(
-  { places }: KeyQueue,
+  { positions }: KeyQueue,
   thread: number,
 ): { readonly task: number; readonly reached: SearchPosition | undefined } | undefined {
-  const [task = 0, at = -1, width = 0] = places.subarray(3 * thread, 3 * thread + 3);
+  const [task = 0, at = -1, width = 0] = positions.subarray(3 * thread, 3 * thread + 3);
   if (task === 0) return undefined;
   return { task: task - 1, reached: at < 0 ? undefined : { at, width } };
 }
 
 /** Returns the overall progress, using the position of the thread with the earliest task. */
 export function readProgress(share: KeyQueue): CheckProgress {
-  const threads = [...Array(share.places.length / 3).keys()];
+  const threads = [...Array(share.positions.length / 3).keys()];
   const [position] = threads
     .flatMap((thread) => readPosition(share, thread) ?? [])
     .filter(({ reached }) => reached !== undefined)

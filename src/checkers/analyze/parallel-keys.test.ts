@@ -231,7 +231,8 @@ describe('real worker threads', () => {
       };
       helpers = new KeyHelpers({ share: broken, count }, undefined, onMessage);
       // Delay the requesting thread so that work remains for the helper.
-      for (let i = 0; i < 1000 && share.places[3] === 0; i++) Atomics.wait(share.places, 3, 0, 10);
+      for (let i = 0; i < 1000 && share.positions[3] === 0; i++)
+        Atomics.wait(share.positions, 3, 0, 10);
     };
     await checkKeysInParallel(check, { count: 1, start }, 0);
     await helpers?.end();

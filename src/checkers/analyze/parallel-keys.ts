@@ -113,11 +113,11 @@ class ParallelKeyCheck {
     const options = this.#check.optionsFor(rest[0] as number);
     const bytes = (options.limits.bytes ?? DEFAULT_BYTES) / (count + 1);
     const share = shareKeys(
-      rest.map((key) => ({ ...this.#key(key), plant: this.#check.optionsFor(key).plant })),
+      rest.map((key) => ({ ...this.#key(key), selfCheck: this.#check.optionsFor(key).selfCheck })),
       this.#check.event,
       count + 1,
       {
-        ask: { ...options, limits: { ...options.limits, bytes } },
+        options: { ...options, limits: { ...options.limits, bytes } },
         of: this.#check.keys.length,
         done: this.#check.keys.length - rest.length,
       },
@@ -159,7 +159,7 @@ class ParallelKeyCheck {
     if (outcome.short === true) return;
     this.#missing.delete(task);
     this.#check.record(this.#keyForTask(task), outcome);
-    if (outcome.result.type === 'invalid') share.plant.fill(0);
+    if (outcome.result.type === 'invalid') share.selfCheck.fill(0);
   }
 
   /** Records the key that a crashed thread was checking as unknown, without retrying it. */

@@ -131,7 +131,7 @@ function explainVacuous(
   if (!hasNonEmptyValue(txns))
     return `${none} wrote or read a non-empty value, so no anomaly could have been detected.`;
   // A transaction with no dependencies can still be internally inconsistent or read a value that was never written.
-  if (runTxnSelfCheck(txns, requested, keyAssumptions).planted > 0) return undefined;
+  if (runTxnSelfCheck(txns, requested, keyAssumptions).injected > 0) return undefined;
   return `${none} read or overwrote another's writes, so no anomaly that ${requested.join(', ')} ${requested.length === 1 ? 'forbids' : 'forbid'} could have been detected.`;
 }
 

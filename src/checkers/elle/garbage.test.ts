@@ -19,7 +19,7 @@ function check(events: readonly unknown[], kind: TxnKind | undefined, checkers =
   return checkHistory({ header, events: events as HistoryEvent[], nemesis: [] }, { checkers });
 }
 
-const ODD: readonly unknown[] = [
+const GARBAGE: readonly unknown[] = [
   null,
   undefined,
   true,
@@ -57,13 +57,13 @@ function damage(r: Random, events: readonly unknown[]): unknown[] {
   if (kind === 0) return events.filter((_, i) => i !== at);
   if (kind === 1) return [...events.slice(0, at), event, ...events.slice(at)];
   if (kind === 2) return events.toSpliced(at, 1).toSpliced(r.below(events.length), 0, event);
-  if (kind === 3) changed['value'] = draw(r, ODD);
-  if (kind === 4) changed[draw(r, ['f', 'type', 'process', 'key', 'index'])] = draw(r, ODD);
-  if (kind === 5) micros[r.below(micros.length + 1)] = draw(r, ODD) as Value;
+  if (kind === 3) changed['value'] = draw(r, GARBAGE);
+  if (kind === 4) changed[draw(r, ['f', 'type', 'process', 'key', 'index'])] = draw(r, GARBAGE);
+  if (kind === 5) micros[r.below(micros.length + 1)] = draw(r, GARBAGE) as Value;
   if (kind >= 6 && micros.length > 0) {
     const m = r.below(micros.length);
     const micro = Array.isArray(micros[m]) ? [...(micros[m] as readonly Value[])] : [];
-    micro[r.below(4)] = draw(r, ODD) as Value;
+    micro[r.below(4)] = draw(r, GARBAGE) as Value;
     micros[m] = micro;
   }
   if (kind >= 5) changed['value'] = micros;
@@ -115,7 +115,7 @@ describe.each(TXN_KINDS)('%s', (kind) => {
       const values: readonly Value[] | undefined =
         r.below(2) === 0 ? undefined : ['a', -1, 0.5, 2 ** 40, 'ü', [1], ''];
       const events = micros(store(`kept/${i}`, kind, 20), ([f, k, v]) => {
-        const other = (x: Value): Value => odd(values, x);
+        const other = (x: Value): Value => corrupt(values, x);
         const seen = Array.isArray(v) ? (v as readonly Value[]).map(other) : other(v);
         return [f, names === undefined ? k : (names[Number(k) % 4] as Value), seen];
       });
@@ -164,7 +164,7 @@ function foreign([f, key, value]: MicroOp, type: HistoryEvent['type']): Value {
 }
 
 /** Maps each small number consistently to an unusual value. */
-function odd(values: readonly Value[] | undefined, x: Value): Value {
+function corrupt(values: readonly Value[] | undefined, x: Value): Value {
   if (values === undefined || typeof x !== 'number') return x;
   return x < values.length ? (values[x] as Value) : x;
 }

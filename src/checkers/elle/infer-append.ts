@@ -92,8 +92,8 @@ class AppendReads {
     const { txns, position } = this.#inference;
     const v = txns.v[read] as number;
     if (v < 0) return observedList(txns, read).includes(txns.v[append] as number);
-    const place = position[append] as number;
-    return place > 0 && place <= v;
+    const index = position[append] as number;
+    return index > 0 && index <= v;
   }
 
   /** Detects lost updates: at most one transaction may read a given version and then append to it. */
@@ -183,8 +183,8 @@ class AppendReads {
     if (intermediate[last] === 1) this.#intermediateRead(t, m, last);
     if (type[of[last] as number] === FAIL || of[last] === t) return;
     edges.add(of[last] as number, t, WR);
-    const place = position[last] as number;
-    const next = place === 0 ? -1 : this.#nextAfter(k, place);
+    const index = position[last] as number;
+    const next = index === 0 ? -1 : this.#nextAfter(k, index);
     if (next >= 0 && !list.includes(v[next] as number)) edges.add(t, of[next] as number, RW);
   }
 

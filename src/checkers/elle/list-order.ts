@@ -76,8 +76,8 @@ function orderList(
  * committed.
  */
 function markDivergentReads({ txns, writers, committed: happened, contradicted }: Inference): void {
-  const { f, key, v, of, type, odd } = txns;
-  for (let m = 0; odd.length > 0 && m < f.length; m++) {
+  const { f, key, v, of, type, divergent } = txns;
+  for (let m = 0; divergent.length > 0 && m < f.length; m++) {
     if (f[m] !== READ || (v[m] as number) >= 0 || v[m] === UNKNOWN) continue;
     contradicted[key[m] as number] = 1;
     if (type[of[m] as number] !== OK) continue;

@@ -230,16 +230,16 @@ export function summarizeRefuted(
 
 /** Summarizes what the anomalies imply for the requested models. `found` holds the count of each anomaly type. */
 export function summarizeConsistency(
-  asked: readonly string[],
+  requested: readonly string[],
   found: Consistency['found'],
   keyAssumptions: readonly string[] = [],
 ): Consistency {
   const refuted = refutedModels(Object.keys(found));
   return {
-    asked,
-    refuted: asked.filter((name) => refuted.has(canonicalName(name))),
+    asked: requested,
+    refuted: requested.filter((name) => refuted.has(canonicalName(name))),
     ...summarizeRefuted(Object.keys(found)),
-    incomplete: asked.filter((name) => BY_NAME.get(name)?.incomplete === true),
+    incomplete: requested.filter((name) => BY_NAME.get(name)?.incomplete === true),
     found,
     ...(keyAssumptions.length > 0 && { keyAssumptions }),
   };
@@ -251,9 +251,9 @@ export function summarizeConsistency(
  */
 export function strongestSatisfied(
   refuted: ReadonlySet<string>,
-  asked: readonly string[],
+  requested: readonly string[],
 ): string[] {
-  const { session, realtime } = requiredExtensions(asked);
+  const { session, realtime } = requiredExtensions(requested);
   const wasSearched = (name: string): boolean =>
     !name.startsWith('strong-') ||
     (name.startsWith('strong-session-') ? session || realtime : realtime);

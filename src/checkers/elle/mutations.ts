@@ -30,7 +30,7 @@ export interface MutationSite {
    * The relative position in the history, from 0 to 1, at which the search for a location starts. The search wraps
    * around.
    */
-  readonly place: number;
+  readonly position: number;
 }
 
 export interface TxnMutation {
@@ -97,7 +97,7 @@ function source(txns: Txns, writers: Writers, m: number): number {
 /** Yields the reads that observed another transaction's write, together with that write. */
 function* readsOfOthers(
   txns: Txns,
-  { writers, place: position }: MutationSite,
+  { writers, position }: MutationSite,
 ): Generator<{ t: number; m: number; w: number; writer: number }> {
   for (const { t, m } of reads(txns, position)) {
     const w = source(txns, writers, m);
@@ -119,8 +119,8 @@ function withV(txns: Txns, m: number, value: number): Txns {
 
 /** Appends an element to the list that a read observed. */
 function withElement(txns: Txns, m: number, element: number): Txns {
-  const odd = [...txns.odd, Int32Array.from([...observedList(txns, m), element])];
-  return { ...withV(txns, m, -odd.length), odd };
+  const divergent = [...txns.divergent, Int32Array.from([...observedList(txns, m), element])];
+  return { ...withV(txns, m, -divergent.length), divergent };
 }
 
 function abortedRead(txns: Txns, site: MutationSite): Txns | undefined {
@@ -134,7 +134,7 @@ function abortedRead(txns: Txns, site: MutationSite): Txns | undefined {
   return undefined;
 }
 
-function phantom(txns: Txns, { place: position }: MutationSite): Txns | undefined {
+function phantom(txns: Txns, { position }: MutationSite): Txns | undefined {
   let greatest = 0;
   for (const value of txns.v) greatest = Math.max(greatest, value);
   for (const value of txns.listItems) greatest = Math.max(greatest, value);
@@ -144,7 +144,7 @@ function phantom(txns: Txns, { place: position }: MutationSite): Txns | undefine
   return undefined;
 }
 
-function repeatedElement(txns: Txns, { place: position }: MutationSite): Txns | undefined {
+function repeatedElement(txns: Txns, { position }: MutationSite): Txns | undefined {
   for (const { m } of reads(txns, position)) {
     const last = observedList(txns, m).at(-1);
     if (last !== undefined) return withElement(txns, m, last);
@@ -181,7 +181,7 @@ function overwrittenRead(txns: Txns, site: MutationSite): Txns | undefined {
 }
 
 /** Makes two transactions that read and then write a key read the same version. */
-function lostUpdate(txns: Txns, { writers, place: position }: MutationSite): Txns | undefined {
+function lostUpdate(txns: Txns, { writers, position }: MutationSite): Txns | undefined {
   const { first, end, f, key, v } = txns;
   const updates = new Map<number, number>();
   for (const t of committed(txns, position)) {
@@ -204,7 +204,7 @@ function lostUpdate(txns: Txns, { writers, place: position }: MutationSite): Txn
 }
 
 /** Changes the second of two reads of a key in one transaction. */
-function tornRead(txns: Txns, { place: position }: MutationSite): Txns | undefined {
+function tornRead(txns: Txns, { position }: MutationSite): Txns | undefined {
   for (const { t, m } of reads(txns, position))
     for (let p = txns.first[t] as number; p < m; p++)
       if (txns.key[p] === txns.key[m] && lastOnKey(txns, p, m)) {

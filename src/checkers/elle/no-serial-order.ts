@@ -139,7 +139,7 @@ function readConstraints(txns: Txns, t: number): Reason[] {
     if (f[m] !== READ) continue;
     const writes = [...f.keys()].filter((w) => f[w] !== READ && key[w] === key[m] && of[w] !== t);
     const others = new Set(writes.filter((w) => v[w] !== v[m]).map((w) => of[w] as number));
-    const who = [...others].map(name).join(' and ');
+    const subject = [...others].map(name).join(' and ');
     const on = keyNames[key[m] as number] as number | string;
     const writer = of[writes.find((w) => v[w] === v[m]) ?? -1];
     const me = invoked[t] as number;
@@ -149,7 +149,7 @@ function readConstraints(txns: Txns, t: number): Reason[] {
         to: me,
         kind: 'wr',
         key: on,
-        why: `${name(t)} read ${formatTxnValue(txns.nameOf(v[m] as number))} from key ${on}, which ${name(writer)} wrote${who === '' ? '' : `, so ${who}, which also wrote that key, cannot come between them`}.`,
+        why: `${name(t)} read ${formatTxnValue(txns.nameOf(v[m] as number))} from key ${on}, which ${name(writer)} wrote${subject === '' ? '' : `, so ${subject}, which also wrote that key, cannot come between them`}.`,
       });
     else if (v[m] === NIL)
       for (const other of others)

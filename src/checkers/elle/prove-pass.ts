@@ -50,18 +50,18 @@ export function provePass(
   if (proof.problem !== undefined)
     return checkerBugVerdict(part, `The serial order failed verification: ${proof.problem}.`);
   const power = runTxnSelfCheck(txns, requested, keyAssumptions);
-  if (power.found < power.planted)
+  if (power.found < power.injected)
     return checkerBugVerdict(
       part,
-      `The self-check detected only ${power.found} of the ${power.planted} violations injected into copies of the history (missed: ${power.missed.join(', ')}).`,
+      `The self-check detected only ${power.found} of the ${power.injected} violations injected into copies of the history (missed: ${power.missed.join(', ')}).`,
     );
   return {
     ...part,
     valid: true,
     checker: `${part.checker}; ${proof.text}`,
     ...(proof.events !== undefined && { serialOrder: proof.events }),
-    ...(power.planted > 0 && { power: { planted: power.planted, found: power.found } }),
-    ...(power.planted === 0 && { weak: true }),
+    ...(power.injected > 0 && { power: { planted: power.injected, found: power.found } }),
+    ...(power.injected === 0 && { weak: true }),
   };
 }
 

@@ -34,8 +34,8 @@ export function reachesAny(
   const nodes = new IntList(1024);
   for (let x = 0; x < group.length; x++) if (queriedGroups.has(group[x] as number)) nodes.push(x);
   const dag = condense(rows, mask, { of, count }, nodes.view());
-  const { place, node } = timeOrder(dag, of, txn, nodes.view());
-  const at = (x: number): number => place[of[x] as number] as number;
+  const { position, node } = timeOrder(dag, of, txn, nodes.view());
+  const at = (x: number): number => position[of[x] as number] as number;
   const open = queries
     .filter(({ from, to }) => at(from) < at(to))
     .toSorted((x, y) => at(x.from) - at(y.from));
@@ -55,7 +55,7 @@ export function reachesAny(
       if (mask32 === 0) continue;
       const c = node[p] as number;
       for (let e = dag.start[c] as number; e < (dag.start[c + 1] as number); e++) {
-        const q = place[dag.to[e] as number] as number;
+        const q = position[dag.to[e] as number] as number;
         if (q <= end) (bits[q] as number) |= mask32;
       }
     }
@@ -95,7 +95,7 @@ function timeOrder(
   of: Int32Array,
   time: Int32Array,
   nodes: Int32Array,
-): { readonly place: Int32Array; readonly node: Int32Array } {
+): { readonly position: Int32Array; readonly node: Int32Array } {
   const count = dag.nodes;
   const earliest = new Int32Array(count).fill(0x7fff_ffff);
   for (const x of nodes) {
@@ -105,7 +105,7 @@ function timeOrder(
   const inDegree = new Int32Array(count);
   for (const c of dag.to) (inDegree[c] as number)++;
   const heap = new Heap(earliest);
-  const place = minusOnes(count);
+  const position = minusOnes(count);
   const begun = new Uint8Array(count);
   for (const x of nodes) {
     const c = of[x] as number;
@@ -116,12 +116,12 @@ function timeOrder(
   const node = new IntList(1024);
   while (heap.size > 0) {
     const c = heap.pop();
-    place[c] = node.push(c);
+    position[c] = node.push(c);
     for (let e = dag.start[c] as number; e < (dag.start[c + 1] as number); e++) {
       const d = dag.to[e] as number;
       inDegree[d] = (inDegree[d] as number) - 1;
       if (inDegree[d] === 0) heap.push(d);
     }
   }
-  return { place, node: node.view() };
+  return { position, node: node.view() };
 }

@@ -113,7 +113,7 @@ function listEdges(
     );
   const real = longest.filter((v) => writer(k, v) !== undefined);
   real.forEach((v, i) => add(writer(k, v), writer(k, real[i + 1] ?? null), 'ww'));
-  const odd = lists.some((list) => list.some((v, i) => v !== longest[i]));
+  const divergent = lists.some((list) => list.some((v, i) => v !== longest[i]));
   const unread = txns.filter(
     ({ type, micros }) =>
       (type === 'ok' ||
@@ -132,12 +132,13 @@ function listEdges(
       const last = list.at(-1);
       if (last === undefined || own(last) || writer(k, last) === undefined) continue;
       add(writer(k, last), t, 'wr');
-      const place = longest.indexOf(last);
-      const next = longest.slice(place + 1).find((v) => writer(k, v) !== undefined);
-      if (place >= 0 && next !== undefined && !list.includes(next)) add(t, writer(k, next), 'rw');
+      const position = longest.indexOf(last);
+      const next = longest.slice(position + 1).find((v) => writer(k, v) !== undefined);
+      if (position >= 0 && next !== undefined && !list.includes(next))
+        add(t, writer(k, next), 'rw');
     }
   }
-  if (odd || readers.length === 0) return;
+  if (divergent || readers.length === 0) return;
   for (const late of unread) {
     add(writer(k, real.at(-1) ?? null), late, 'ww');
     for (const [i, { t, value }] of readers.entries()) {

@@ -13,7 +13,7 @@ export class RegisterBlocks {
   /** The version that each micro-operation wrote or read from another transaction, or −1 for none or nil. */
   readonly versionOf: Int32Array;
   /** The index of each version in `versions`. The versions of key k range from `start[k]` to `start[k + 1]`. */
-  readonly place: Int32Array;
+  readonly position: Int32Array;
   readonly versions: Int32Array;
   readonly start: Int32Array;
   /** The index in `readers` of each version's first reader. A version's readers are contiguous. */
@@ -42,7 +42,7 @@ export class RegisterBlocks {
     this.firstReader = readers;
     this.readers = new Int32Array(readers[f.length] as number);
     this.versions = new Int32Array(this.start[keyNames.length] as number);
-    this.place = minusOnes(f.length);
+    this.position = minusOnes(f.length);
     const at = readers.slice(0, f.length);
     const free = this.start.slice();
     for (let m = 0; m < f.length; m++) {

@@ -28,38 +28,38 @@ export function chooseOrder(
   order: RegisterOrder,
   blocks: RegisterBlocks,
   key: Int32Array,
-  { propagateAfter: closer, radius: near, maxBacktracks: givesUp }: SearchLimits,
+  { propagateAfter: closer, radius, maxBacktracks: givesUp }: SearchLimits,
 ): 'found' | 'none' | 'unknown' {
   order.arrange();
-  const { versions, start, place: placeOf } = blocks;
+  const { versions, start, position: positionOf } = blocks;
   const turns = sortByStart(blocks);
   const choices = new Choices();
-  let [turn, place] = [0, placeOf[turns[0] as number] as number];
+  let [turn, position] = [0, positionOf[turns[0] as number] as number];
   /** The furthest step at which the search backtracked, and the number of backtracks since then. */
   let [stuck, backtracks] = [-1, 0];
   let left = givesUp + turns.length;
   /** Full propagation stays enabled up to this step. */
   let propagateUntil = -1;
   const put = (turned: boolean): boolean => {
-    const [version, before] = [turns[turn] as number, versions[place - 1] as number];
+    const [version, before] = [turns[turn] as number, versions[position - 1] as number];
     const mark = turned ? order.attempt(version, before) : order.attempt(before, version);
     if (mark === undefined) return false;
-    if (turned || !order.isUnchangedSince(mark)) choices.push(turn, place, turned, mark);
-    if (turned) order.swap(--place);
+    if (turned || !order.isUnchangedSince(mark)) choices.push(turn, position, turned, mark);
+    if (turned) order.swap(--position);
     return true;
   };
   const backtrack = (): boolean => {
     if (!choices.pop()) return false;
     order.undo(choices.mark);
-    if (choices.swapped) order.swap(choices.place - 1);
-    ({ turn, place } = choices);
+    if (choices.swapped) order.swap(choices.position - 1);
+    ({ turn, position } = choices);
     return true;
   };
   /** Restarts some steps earlier with full propagation, going further back if that yields a contradiction. */
   const restartWithPropagation = (): boolean => {
-    propagateUntil = stuck + near;
-    const around = turns.subarray(Math.max(0, stuck - 2 * near), propagateUntil);
-    for (let back = near; ; back *= 8) {
+    propagateUntil = stuck + radius;
+    const around = turns.subarray(Math.max(0, stuck - 2 * radius), propagateUntil);
+    for (let back = radius; ; back *= 8) {
       let any = true;
       while (turn > stuck - back && any) any = backtrack();
       if (order.propagateFully(around)) return true;
@@ -68,9 +68,9 @@ export function chooseOrder(
   };
   while (turn < turns.length) {
     const first = start[key[turns[turn] as number] as number] as number;
-    if (place === first || put(false)) {
+    if (position === first || put(false)) {
       if (turn++ === propagateUntil) order.stopPropagating();
-      place = placeOf[turns[turn] as number] as number;
+      position = positionOf[turns[turn] as number] as number;
       continue;
     }
     while (!put(true)) {
@@ -94,7 +94,7 @@ export function chooseOrder(
 class Choices {
   /** The choice that was popped last. `turn` is −1 if the stack was empty. */
   turn = -1;
-  place = 0;
+  position = 0;
   swapped = false;
   mark: Mark = 0;
   readonly #turns = new IntList(1024);
@@ -102,9 +102,9 @@ class Choices {
   readonly #places = new IntList(1024);
   #marks = new Float64Array(1024);
 
-  push(turn: number, place: number, turned: boolean, mark: Mark): void {
+  push(turn: number, position: number, turned: boolean, mark: Mark): void {
     const at = this.#turns.push(turn);
-    this.#places.push(turned ? ~place : place);
+    this.#places.push(turned ? ~position : position);
     if (at === this.#marks.length) {
       const marks = new Float64Array(2 * at);
       marks.set(this.#marks);
@@ -122,10 +122,10 @@ class Choices {
       return false;
     }
     this.#turns.n = this.#places.n = at;
-    const place = this.#places.a[at] as number;
+    const position = this.#places.a[at] as number;
     this.turn = this.#turns.a[at] as number;
-    this.swapped = place < 0;
-    this.place = this.swapped ? ~place : place;
+    this.swapped = position < 0;
+    this.position = this.swapped ? ~position : position;
     this.mark = this.#marks[at] as number;
     return true;
   }

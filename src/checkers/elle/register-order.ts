@@ -119,7 +119,7 @@ export class RegisterOrder {
 
   /** Sorts the versions of a key by the start of their blocks. */
   #arrange(k: number): void {
-    const { versions, start, place } = this.#blocks;
+    const { versions, start, position } = this.#blocks;
     const [begin, end] = [start[k] as number, start[k + 1] as number];
     const [first, before, order] = [this.#first, this.#unsorted, this.#byFirst];
     for (let p = begin; p < end; p++) {
@@ -130,7 +130,7 @@ export class RegisterOrder {
     for (let p = begin; p < end; p++) {
       const version = before[order[p] as number] as number;
       versions[p] = version;
-      place[version] = p;
+      position[version] = p;
       this.#updateLatestEnd(p, begin);
     }
     for (let p = end - 1; p >= begin; p--) this.#updateEarliestStart(p, end);
@@ -138,10 +138,10 @@ export class RegisterOrder {
 
   /** Swaps the version at index `p` with the next one. */
   swap(p: number): void {
-    const { versions, place, start } = this.#blocks;
+    const { versions, position, start } = this.#blocks;
     const [a, b] = [versions[p] as number, versions[p + 1] as number];
     [versions[p], versions[p + 1]] = [b, a];
-    [place[b], place[a]] = [p, p + 1];
+    [position[b], position[a]] = [p, p + 1];
     const k = this.#inference.txns.key[a] as number;
     this.#updateLatestEnd(p, start[k] as number);
     this.#updateEarliestStart(p + 1, start[k + 1] as number);
@@ -219,9 +219,9 @@ export class RegisterOrder {
 
   /** Orders this version relative to the key's other versions, as far as their bounds require. */
   #byTime(version: number): void {
-    const { versions, start, place } = this.#blocks;
+    const { versions, start, position } = this.#blocks;
     const k = this.#inference.txns.key[version] as number;
-    const p = place[version] as number;
+    const p = position[version] as number;
     const begins = this.#blocks.earliestStart(version);
     // While choices can be undone, a version may become unordered again.
     if (!this.#choosing) this.#isOpen[version] = 0;

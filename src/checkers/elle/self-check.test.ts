@@ -26,23 +26,23 @@ describe.each(TXN_KINDS)('%s', (kind) => {
     (n) => {
       const power = runTxnSelfCheck(serial(kind, n), ['strict-serializable']);
       expect(power).toEqual({
-        planted: 3 * mutations.length,
+        injected: 3 * mutations.length,
         found: 3 * mutations.length,
         missed: [],
       });
     },
   );
 
-  test.each(mutations.map((plant) => [plant.name, plant] as const))(
+  test.each(mutations.map((selfCheck) => [selfCheck.name, selfCheck] as const))(
     'injects %s near the requested position and causes the declared anomaly',
-    (_, { apply: plant, causes }) => {
+    (_, { apply, causes }) => {
       const txns = serial(kind, 2000);
       const writers = new Writers(txns);
-      for (const place of [0.1, 0.5, 0.9]) {
-        const copy = plant(txns, { writers, place });
+      for (const position of [0.1, 0.5, 0.9]) {
+        const copy = apply(txns, { writers, position });
         if (copy === undefined) throw new Error('no place for it');
         const changed = firstChange(txns, copy) / txns.n;
-        expect(Math.abs(changed - place), `at ${changed}`).toBeLessThan(0.1);
+        expect(Math.abs(changed - position), `at ${changed}`).toBeLessThan(0.1);
         const analysis = analyzeTxns(copy);
         const forbidden = forbiddenBy(['strict-serializable']);
         expect(
@@ -58,9 +58,9 @@ describe.each(TXN_KINDS)('%s', (kind) => {
     const weak = runTxnSelfCheck(serial(kind, 500), ['read-uncommitted']);
     // Of the injected violations, this model forbids only a duplicate list element.
     const repeated = kind === 'list-append' ? 3 : 0;
-    expect(weak.planted).toBe(repeated);
+    expect(weak.injected).toBe(repeated);
     const committed = runTxnSelfCheck(serial(kind, 500), ['read-committed']);
-    expect(committed.planted).toBe(6 + repeated);
+    expect(committed.injected).toBe(6 + repeated);
   });
 
   test('keeps a valid history valid and ordered when projected onto any keys', () => {

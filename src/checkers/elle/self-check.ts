@@ -14,7 +14,7 @@ import type { KeyAssumption } from './version-order.ts';
 import { Writers } from './writers.ts';
 
 export interface TxnSelfCheck {
-  readonly planted: number;
+  readonly injected: number;
   readonly found: number;
   /** The names of the violations that were not detected. */
   readonly missed: readonly string[];
@@ -38,31 +38,31 @@ export function runTxnSelfCheck(
 ): TxnSelfCheck {
   const forbidden = forbiddenBy(models);
   const uses = isLong(txns) ? measureKeyUsage(txns) : undefined;
-  const trials = POSITIONS.map((place) => trialAt(txns, uses, place));
+  const trials = POSITIONS.map((position) => trialAt(txns, uses, position));
   const missed: string[] = [];
-  let planted = 0;
+  let injected = 0;
   const attempt = (name: string, copy: Txns): void => {
-    planted++;
+    injected++;
     const analysis = analyzeTxns(copy, assume);
     const seen = [...analysis.found.keys()].some((type) => refutes(type, forbidden));
     const decides = copy.kind === 'rw-register' && refutes(NO_SERIAL_ORDER, forbidden);
     if (!seen && !(decides && hasNoSerialOrder(analysis))) missed.push(name);
   };
-  for (const [i, { name, causes, apply: plant }] of mutationsFor(txns.kind).entries()) {
+  for (const [i, { name, causes, apply }] of mutationsFor(txns.kind).entries()) {
     if (!refutes(causes, forbidden)) continue;
-    const before = planted;
+    const before = injected;
     for (const [j, trial] of trials.entries()) {
       // If one key makes up much of the history, inject each kind at only one position.
       if (trial.txns.f.length > txns.f.length / 4 && isLong(txns) && j !== i % trials.length)
         continue;
-      const copy = plant(trial.txns, trial);
+      const copy = apply(trial.txns, trial);
       if (copy !== undefined) attempt(name, copy);
     }
-    if (planted > before) continue;
-    const copy = plant(txns, { writers: new Writers(txns), place: 0.5 });
+    if (injected > before) continue;
+    const copy = apply(txns, { writers: new Writers(txns), position: 0.5 });
     if (copy !== undefined) attempt(name, copy);
   }
-  return { planted, found: planted - missed.length, missed };
+  return { injected, found: injected - missed.length, missed };
 }
 
 function isLong({ f }: Txns): boolean {
@@ -89,10 +89,10 @@ function measureKeyUsage({ key, keyNames }: Txns): KeyUsage {
 }
 
 /** Builds a copy with enough of the keys that were first used around a relative position. */
-function trialAt(txns: Txns, uses: KeyUsage | undefined, place: number): Trial {
-  if (uses === undefined) return { txns, place, writers: new Writers(txns) };
+function trialAt(txns: Txns, uses: KeyUsage | undefined, position: number): Trial {
+  if (uses === undefined) return { txns, position, writers: new Writers(txns) };
   const keys = txns.keyNames.length;
-  let from = Math.min(keys - 1, Math.floor(place * keys));
+  let from = Math.min(keys - 1, Math.floor(position * keys));
   let to = from;
   let got = 0;
   while (got < TRIAL_SIZE && to < keys) got += uses.count[to++] as number;
@@ -101,5 +101,5 @@ function trialAt(txns: Txns, uses: KeyUsage | undefined, place: number): Trial {
   const begin = first.reduce((least, m) => Math.min(least, m), txns.f.length);
   const end = last.reduce((most, m) => Math.max(most, m + 1), 0);
   const part = projectKeys(txns, from, to, [Math.max(0, begin), end]);
-  return { txns: part, place, writers: new Writers(part) };
+  return { txns: part, position, writers: new Writers(part) };
 }

@@ -79,8 +79,8 @@ class Store {
     }));
     let started = 0;
     for (;;) {
-      const able = clients.filter(({ at }) => at >= 0 || started < txns);
-      const client = able[this.#r.below(Math.max(1, able.length))];
+      const runnable = clients.filter(({ at }) => at >= 0 || started < txns);
+      const client = runnable[this.#r.below(Math.max(1, runnable.length))];
       if (client === undefined) return;
       if (client.at < 0) {
         started++;
@@ -102,12 +102,12 @@ class Store {
   }
 
   #draw(): [string, number, Value] {
-    const place = this.#r.below(this.#keys.length);
-    const key = this.#keys[place] as number;
+    const position = this.#r.below(this.#keys.length);
+    const key = this.#keys[position] as number;
     if (this.#r.below(2) === 0) return ['r', key, null];
     const n = (this.#count.get(key) ?? 0) + 1;
     this.#count.set(key, n);
-    if (n >= (this.#o.writesPerKey ?? Infinity)) this.#keys[place] = this.#nextKey++;
+    if (n >= (this.#o.writesPerKey ?? Infinity)) this.#keys[position] = this.#nextKey++;
     return [this.#o.kind === 'list-append' ? 'append' : 'w', key, n];
   }
 
@@ -126,12 +126,12 @@ class Store {
 
   #commit(c: Client): void {
     const { level, crashed, aborted } = this.#o;
-    const fate = this.#r.below(10_000) / 100;
-    const fails = fate < aborted;
+    const outcome = this.#r.below(10_000) / 100;
+    const fails = outcome < aborted;
     const done = !fails && this.#tryCommit(c, level);
     c.at = -1;
     if (!done) this.#emit(c, 'fail', c.micros);
-    else if (fate < aborted + crashed) {
+    else if (outcome < aborted + crashed) {
       this.#emit(c, 'info', c.micros);
       c.name = this.#nextName++;
     } else this.#emit(c, 'ok', c.micros);

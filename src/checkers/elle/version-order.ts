@@ -68,8 +68,8 @@ export function findWitnesses(
   { key, u, v }: { key: number; u: number; v: number },
 ): readonly [a: number, b: number, by: KeyAssumption] | undefined {
   const accesses = accessesByKey(txns, committed, key).get(key) ?? [];
-  const own = accesses.find(({ read, wrote }) => read === u && wrote === v);
-  if (own !== undefined && assume.includes('wfr-keys')) return [own.t, own.t, 'wfr-keys'];
+  const access = accesses.find(({ read, wrote }) => read === u && wrote === v);
+  if (access !== undefined && assume.includes('wfr-keys')) return [access.t, access.t, 'wfr-keys'];
   for (const by of ['sequential-keys', 'linearizable-keys'] as const) {
     const pair = assume.includes(by) ? findOrderedPair(by, txns, accesses, [u, v]) : undefined;
     if (pair !== undefined) return [...pair, by];

@@ -30,7 +30,7 @@ export function listPositions(
 ): Positions | { readonly conflict: Conflict } | Inapplicable {
   if (!isEmptyList(initial)) return { unfit: 'the list is not initially empty' };
   const lists = new ListAnalysis(calls);
-  return lists.checkApplicable() ?? lists.checkReads() ?? lists.checkResults() ?? lists.places();
+  return lists.checkApplicable() ?? lists.checkReads() ?? lists.checkResults() ?? lists.positions();
 }
 
 class ListAnalysis {
@@ -126,7 +126,7 @@ class ListAnalysis {
       : undefined;
   }
 
-  places(): Positions {
+  positions(): Positions {
     const positions = emptyPositions(this.#calls.length);
     for (const [row, call] of this.#calls.entries()) {
       const list = observedList(call);

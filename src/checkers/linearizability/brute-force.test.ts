@@ -45,12 +45,12 @@ const NEW = cases(100);
 
 interface Path {
   readonly family: Family;
-  judge(calls: readonly Call[], initial: Value): SearchResult;
+  check(calls: readonly Call[], initial: Value): SearchResult;
   model(calls: readonly Call[], initial: Value): Model<unknown>;
 }
 
-const zones: Pick<Path, 'judge' | 'model'> = {
-  judge(calls, initial) {
+const zones: Pick<Path, 'check' | 'model'> = {
+  check(calls, initial) {
     const columns = registerColumns(calls, initial);
     return isInapplicable(columns)
       ? { type: 'not-applicable', why: columns.unfit }
@@ -66,39 +66,39 @@ function chain(positions: ReturnType<typeof counterPositions>): SearchResult {
   return checkChain(positions, true);
 }
 
-const counter: Pick<Path, 'judge' | 'model'> = {
-  judge: (calls, initial) => chain(counterPositions(calls, initial)),
+const counter: Pick<Path, 'check' | 'model'> = {
+  check: (calls, initial) => chain(counterPositions(calls, initial)),
   model: zones.model,
 };
 
-const list: Pick<Path, 'judge' | 'model'> = {
-  judge: (calls, initial) => chain(listPositions(calls, initial)),
+const list: Pick<Path, 'check' | 'model'> = {
+  check: (calls, initial) => chain(listPositions(calls, initial)),
   model: (_, initial) => appendListModel(initial) as Model<unknown>,
 };
 
-const wgl: Pick<Path, 'judge' | 'model'> = {
-  judge: (calls, initial) => checkWgl(calls, zones.model(calls, initial), {}, true),
+const wgl: Pick<Path, 'check' | 'model'> = {
+  check: (calls, initial) => checkWgl(calls, zones.model(calls, initial), {}, true),
   model: zones.model,
 };
 
-const wglList: Pick<Path, 'judge' | 'model'> = {
-  judge: (calls, initial) => checkWgl(calls, list.model(calls, initial), {}, true),
+const wglList: Pick<Path, 'check' | 'model'> = {
+  check: (calls, initial) => checkWgl(calls, list.model(calls, initial), {}, true),
   model: list.model,
 };
 
-const frontier: Pick<Path, 'judge' | 'model'> = {
-  judge(calls, initial) {
+const frontier: Pick<Path, 'check' | 'model'> = {
+  check(calls, initial) {
     const columns = registerColumns(calls, initial);
     if (isInapplicable(columns)) return { type: 'not-applicable', why: columns.unfit };
-    return checkFrontier(registerTask(columns), { wantOrder: true }).answer;
+    return checkFrontier(registerTask(columns), { wantOrder: true }).result;
   },
   model: zones.model,
 };
 
 /** The frontier search with only the model's step function. */
-const byModel = (model: Path['model']): Pick<Path, 'judge' | 'model'> => ({
-  judge: (calls, initial) =>
-    checkFrontier(modelTask(calls, model(calls, initial)), { wantOrder: true }).answer,
+const byModel = (model: Path['model']): Pick<Path, 'check' | 'model'> => ({
+  check: (calls, initial) =>
+    checkFrontier(modelTask(calls, model(calls, initial)), { wantOrder: true }).result,
   model,
 });
 
@@ -108,10 +108,10 @@ const builtIn =
     builtInModel(kind, calls, initial);
 
 /** Uses a specialized algorithm if one applies, and the search otherwise. */
-const rule = (kind: ObjectKind): Pick<Path, 'judge' | 'model'> => ({
-  judge: (calls, initial) => {
+const rule = (kind: ObjectKind): Pick<Path, 'check' | 'model'> => ({
+  check: (calls, initial) => {
     const model = builtInModel(kind, calls, initial);
-    return checkKey({ calls, kind, initial, model, algorithm: 'auto', limits: {} }).answer;
+    return checkKey({ calls, kind, initial, model, algorithm: 'auto', limits: {} }).result;
   },
   // Build the oracle's model without lookahead, so that the lookahead is tested too.
   model: (_, initial) => builtInModel(kind, [], initial),
@@ -169,7 +169,7 @@ function compare(path: Path, seeds: Iterable<string>): Record<SearchResult['type
   for (const seed of seeds) {
     const events = randomEvents(random(seed), path.family);
     const { calls } = callsByKey(events)[0] ?? { calls: [] };
-    const result = path.judge(calls, path.family.initial);
+    const result = path.check(calls, path.family.initial);
     counts[result.type]++;
     if (result.type === 'not-applicable') continue;
     const model = path.model(calls, path.family.initial);
@@ -218,7 +218,7 @@ type Mistake =
 function naiveChain(positions: Positions, mistake: Mistake): boolean {
   const all = Array.from({ length: positions.n }, (_, i) => ({
     kind: positions.kind[i] as number,
-    place: positions.place[i] as number,
+    position: positions.position[i] as number,
     call: positions.call[i] as number,
     ret: positions.ret[i] as number,
   }));
@@ -226,18 +226,18 @@ function naiveChain(positions: Positions, mistake: Mistake): boolean {
   if (mistake === 'indeterminate adds from the latest call') lost.reverse();
   const adds = all.filter((o) => o.kind === 1);
   const reads = all.filter((o) => o.kind === 0);
-  const top = Math.max(0, ...adds.map((o) => o.place), ...reads.map((o) => o.place));
+  const top = Math.max(0, ...adds.map((o) => o.position), ...reads.map((o) => o.position));
   if (top > adds.length + lost.length) return false;
-  if (new Set(adds.map((o) => o.place)).size < adds.length) return false;
+  if (new Set(adds.map((o) => o.position)).size < adds.length) return false;
   const gaps = [];
-  for (let q = 1; q <= top; q++) if (!adds.some((o) => o.place === q)) gaps.push(q);
+  for (let q = 1; q <= top; q++) if (!adds.some((o) => o.position === q)) gaps.push(q);
   if (mistake === 'every lost add made to happen' && gaps.length < lost.length) return false;
   if (mistake === 'lost adds from the end of the chain') gaps.reverse();
   const filled = new Map(gaps.map((q, i) => [q, lost[i]]));
   let latest = -1;
   for (let q = 0; q <= top; q++) {
-    const seen = reads.filter((o) => o.place === q);
-    const own = adds.find((o) => o.place === q);
+    const seen = reads.filter((o) => o.position === q);
+    const own = adds.find((o) => o.position === q);
     const fill = q > 0 && own === undefined;
     if (fill && mistake === 'gaps not filled at all') return false;
     if (fill && mistake === 'only gaps that were read' && seen.length === 0) return false;
@@ -257,20 +257,20 @@ function naiveChain(positions: Positions, mistake: Mistake): boolean {
 function* randomPositions(
   label: string,
   count: number,
-): Iterable<{ places: Positions; right: boolean }> {
+): Iterable<{ positions: Positions; right: boolean }> {
   const r: Random = random(label);
   for (let i = 0; i < count; i++) {
     const family = counterFamily(r.pick([1, 5, -2]), r.pick([0, 7]));
     const { calls } = callsByKey(randomEvents(r, family))[0] ?? { calls: [] };
     const positions = counterPositions(calls, family.initial);
     if (isInapplicable(positions) || 'conflict' in positions) continue;
-    yield { places: positions, right: checkChain(positions).type === 'valid' };
+    yield { positions, right: checkChain(positions).type === 'valid' };
   }
 }
 
 describe('the chain rule', () => {
   test('agrees with a naive implementation', () => {
-    for (const { places: positions, right: expected } of randomPositions('plain', cases(4_000)))
+    for (const { positions, right: expected } of randomPositions('plain', cases(4_000)))
       expect(naiveChain(positions, 'none')).toBe(expected);
   });
 
@@ -284,7 +284,7 @@ describe('the chain rule', () => {
     'gaps not filled at all',
   ] satisfies Mistake[])('gives wrong results with the mistake %s', (mistake) => {
     let caught = 0;
-    for (const { places: positions, right: expected } of randomPositions('mistakes', cases(4_000)))
+    for (const { positions, right: expected } of randomPositions('mistakes', cases(4_000)))
       if (naiveChain(positions, mistake) !== expected) caught++;
     expect(caught).toBeGreaterThan(3);
   });

@@ -28,7 +28,7 @@ export interface Positions {
   /** One of `OBSERVED`, `PLACED`, `UNPLACED` or `TRAILING`. */
   readonly kind: Uint8Array;
   /** An integer from 0 (`OBSERVED`) or 1 (`PLACED`) up to 2^53. */
-  readonly place: Float64Array;
+  readonly position: Float64Array;
   readonly call: Int32Array;
   readonly ret: Int32Array;
   readonly row: Int32Array;
@@ -39,7 +39,7 @@ export function emptyPositions(size: number): Positions {
   return {
     n: 0,
     kind: new Uint8Array(size),
-    place: new Float64Array(size),
+    position: new Float64Array(size),
     call: new Int32Array(size),
     ret: new Int32Array(size),
     row: new Int32Array(size),
@@ -51,11 +51,11 @@ export function pushPosition(
   at: { readonly call: number; readonly ret: number },
   row: number,
   kind: number,
-  place = 0,
+  position = 0,
 ): void {
   const i = positions.n++;
   positions.kind[i] = kind;
-  positions.place[i] = place;
+  positions.position[i] = position;
   positions.call[i] = at.call;
   positions.ret[i] = at.ret;
   positions.row[i] = row;
@@ -88,13 +88,13 @@ class Chain {
 
   /** Checks that there are enough adds for the highest position. This runs before arrays of that size are allocated. */
   count(): Conflict | undefined {
-    const { n, kind, place, row } = this.#positions;
+    const { n, kind, position, row } = this.#positions;
     let called = 0;
     for (let i = 0; i < n; i++) {
       if (kind[i] === UNPLACED) this.#unplaced.push(i);
       if (kind[i] === UNPLACED || kind[i] === PLACED) called++;
-      if ((place[i] as number) > this.#top) {
-        this.#top = place[i] as number;
+      if ((position[i] as number) > this.#top) {
+        this.#top = position[i] as number;
         this.#topAt = i;
       }
     }
@@ -103,12 +103,12 @@ class Chain {
   }
 
   assignPositions(): Conflict | undefined {
-    const { n, kind, place, call, ret, row } = this.#positions;
+    const { n, kind, position, call, ret, row } = this.#positions;
     this.#add = new Int32Array(this.#top + 1).fill(-1);
     this.#minRet = new Int32Array(this.#top + 1).fill(NEVER);
     this.#maxCall = new Int32Array(this.#top + 1).fill(-1);
     for (let i = 0; i < n; i++) {
-      const q = place[i] as number;
+      const q = position[i] as number;
       if (kind[i] === PLACED) {
         const other = this.#add[q] as number;
         if (other !== -1)
@@ -170,12 +170,12 @@ class Chain {
 
   /** Builds the linearization: the adds in position order, each followed by its reads in invocation order. */
   order(): Int32Array {
-    const { n, kind, place, row } = this.#positions;
+    const { n, kind, position, row } = this.#positions;
     const head = new Int32Array(this.#top + 1).fill(-1);
     const next = new Int32Array(n);
     for (let i = n - 1; i >= 0; i--) {
       if (kind[i] !== OBSERVED) continue;
-      const q = place[i] as number;
+      const q = position[i] as number;
       next[i] = head[q] as number;
       head[q] = i;
     }
@@ -191,9 +191,9 @@ class Chain {
   }
 
   #readAt(q: number): number {
-    const { n, kind, place, ret } = this.#positions;
+    const { n, kind, position, ret } = this.#positions;
     for (let i = 0; i < n; i++)
-      if (kind[i] === OBSERVED && place[i] === q && ret[i] === this.#minRet[q]) return i;
+      if (kind[i] === OBSERVED && position[i] === q && ret[i] === this.#minRet[q]) return i;
     return -1;
   }
 
@@ -202,7 +202,7 @@ class Chain {
    * invoked at `latest`.
    */
   #conflict(latest: number, after: number, q: number): Conflict {
-    const { n, kind, place, call, ret, row } = this.#positions;
+    const { n, kind, position, call, ret, row } = this.#positions;
     const before = call.subarray(0, n).indexOf(latest);
     if (kind[before] !== UNPLACED && kind[after] === UNPLACED)
       return { kind: 'no-room', op: row[before] as number, add: row[after] as number };
@@ -219,7 +219,7 @@ class Chain {
     let called = 0;
     for (let i = 0; i < n; i++) {
       if ((call[i] as number) > end) continue;
-      if (kind[i] === UNPLACED || (kind[i] === PLACED && (place[i] as number) <= q)) called++;
+      if (kind[i] === UNPLACED || (kind[i] === PLACED && (position[i] as number) <= q)) called++;
     }
     return { kind: 'too-few', op: row[after] as number, needed: q, called };
   }

@@ -41,16 +41,16 @@ export type AlgorithmUsed =
 
 export interface KeyResult {
   readonly by: AlgorithmUsed;
-  readonly answer: SearchResult;
+  readonly result: SearchResult;
   /** The input that zones, the chain rule or the frontier search checked. The self-check mutates copies of it. */
   readonly columns?: Columns;
-  readonly places?: Positions;
+  readonly positions?: Positions;
   /** The calls, if they were checked directly against a built-in model. Only then can the self-check mutate them. */
   readonly searched?: {
     readonly calls: readonly Call[];
     readonly kind: ObjectKind;
     /** Runs the same algorithm on other calls. */
-    judge(calls: readonly Call[], limits: Limits): SearchResult;
+    check(calls: readonly Call[], limits: Limits): SearchResult;
   };
   /**
    * The peak number of configurations in the frontier search and, if it failed, the states that were still possible.
@@ -78,25 +78,25 @@ export function checkKey(task: KeyTask): KeyResult {
   const { calls, algorithm, model, limits, onReached, verdictOnly } = task;
   const wantOrder = verdictOnly !== true;
   const fast = algorithm === 'auto' || algorithm === 'zones' ? checkByFastRules(task) : undefined;
-  if (fast !== undefined && (algorithm === 'zones' || fast.answer.type !== 'not-applicable'))
-    return { ...fast, ...rerunHandle(task, (other) => checkByFastRules(other)?.answer) };
+  if (fast !== undefined && (algorithm === 'zones' || fast.result.type !== 'not-applicable'))
+    return { ...fast, ...rerunHandle(task, (other) => checkByFastRules(other)?.result) };
   if (algorithm !== 'wgl') {
     const found = runFrontier(task, { limits, wantOrder, onReached });
     const final = algorithm === 'frontier' || task.kind === 'register';
-    if (final || found.answer.type !== 'undecided')
+    if (final || found.result.type !== 'undecided')
       return { ...found, ...rerunHandle(task, refuteOrSearch) };
   }
   return {
     by: 'wgl',
-    answer: checkWgl(calls, model, limits, wantOrder, onReached),
+    result: checkWgl(calls, model, limits, wantOrder, onReached),
     ...rerunHandle(task, (other) => checkWgl(other.calls, other.model, other.limits)),
   };
 }
 
 /** Tries to refute the history with the fast rules, and falls back to the search. */
 function refuteOrSearch(task: KeyTask): SearchResult {
-  const fast = task.algorithm === 'auto' ? checkByFastRules(task)?.answer : undefined;
-  return fast?.type === 'invalid' ? fast : runFrontier(task, task).answer;
+  const fast = task.algorithm === 'auto' ? checkByFastRules(task)?.result : undefined;
+  return fast?.type === 'invalid' ? fast : runFrontier(task, task).result;
 }
 
 /** Returns a handle that reruns the same algorithm on other calls for this key. */
@@ -105,12 +105,12 @@ function rerunHandle(
   run: (other: KeyTask) => SearchResult | undefined,
 ): Pick<KeyResult, 'searched'> {
   if (kind === undefined) return {};
-  const judge = (other: readonly Call[], limits: Limits): SearchResult => {
+  const check = (other: readonly Call[], limits: Limits): SearchResult => {
     const model = builtInModel(kind, other, initial);
-    const answer = run({ calls: other, kind, initial, model, algorithm, limits });
-    return answer ?? notApplicable('the algorithm does not apply to these calls');
+    const result = run({ calls: other, kind, initial, model, algorithm, limits });
+    return result ?? notApplicable('the algorithm does not apply to these calls');
   };
-  return { searched: { calls, kind, judge } };
+  return { searched: { calls, kind, check } };
 }
 
 const STATES_SHOWN = 10;
@@ -122,12 +122,12 @@ function runFrontier(
 ): KeyResult {
   const columns = kind === 'register' ? registerColumns(calls, initial) : undefined;
   if (columns === undefined || isInapplicable(columns)) {
-    const { answer, widest } = checkFrontier(modelTask(calls, model), options);
-    return { by: 'frontier', answer, widest };
+    const { result, widest } = checkFrontier(modelTask(calls, model), options);
+    return { by: 'frontier', result, widest };
   }
-  const { answer, widest, states } = checkFrontier(registerTask(columns), options);
+  const { result, widest, states } = checkFrontier(registerTask(columns), options);
   const values = states?.flatMap((id) => columns.values[id] ?? []).slice(0, STATES_SHOWN);
-  return { by: 'frontier', answer, widest, columns, ...(values && { states: values }) };
+  return { by: 'frontier', result, widest, columns, ...(values && { states: values }) };
 }
 
 function checkByFastRules(task: KeyTask): KeyResult | undefined {
@@ -142,9 +142,9 @@ function checkByFastRules(task: KeyTask): KeyResult | undefined {
     case 'queue':
     case 'bag':
     case 'stack':
-      return { by: 'queue', answer: checkQueue(calls, initial, kind) };
+      return { by: 'queue', result: checkQueue(calls, initial, kind) };
     case 'set':
-      return { by: 'inclusion', answer: checkWholeSet(calls, initial) };
+      return { by: 'inclusion', result: checkWholeSet(calls, initial) };
     default:
       return undefined;
   }
@@ -154,11 +154,11 @@ function checkRegister({ calls, initial, verdictOnly }: KeyTask): KeyResult {
   if (containsAdd(calls)) {
     const by = calls.some(isAddWithoutResult) ? 'matching' : 'chain';
     const counter = checkPositions(by, counterPositions(calls, initial));
-    if (counter.answer.type !== 'not-applicable') return counter;
+    if (counter.result.type !== 'not-applicable') return counter;
   }
   const columns = registerColumns(calls, initial);
-  if (isInapplicable(columns)) return { by: 'zones', answer: notApplicable(columns.unfit) };
-  return { by: 'zones', answer: checkZones(columns, verdictOnly !== true), columns };
+  if (isInapplicable(columns)) return { by: 'zones', result: notApplicable(columns.unfit) };
+  return { by: 'zones', result: checkZones(columns, verdictOnly !== true), columns };
 }
 
 /** The key is valid if every part is. Otherwise, this reports the earliest return at which a part fails. */
@@ -171,31 +171,31 @@ function checkParts(task: KeyTask, parts: readonly ObjectPart[]): KeyResult {
     const part = { ...task, kind, initial, calls: some, model, onReached: undefined };
     const partResult = checkKey(part);
     widest = Math.max(widest, partResult.widest ?? 0);
-    const { answer } = partResult;
-    if (answer.type === 'valid')
-      orders.push(Array.from(answer.order, (row) => rows[row] as number));
-    else if (answer.type === 'invalid') {
-      const { answer: exact } = runFrontier(part, { limits: task.limits });
-      const { conflict } = exact.type === 'invalid' ? exact : answer;
+    const { result } = partResult;
+    if (result.type === 'valid')
+      orders.push(Array.from(result.order, (row) => rows[row] as number));
+    else if (result.type === 'invalid') {
+      const { result: exact } = runFrontier(part, { limits: task.limits });
+      const { conflict } = exact.type === 'invalid' ? exact : result;
       const at = rows[findCulprit(some, conflict)] as number;
       if (failed === -1 || (calls[at] as Call).ret < (calls[failed] as Call).ret) failed = at;
     } else
       undecided ??=
-        answer.type === 'undecided' ? { ...answer, at: rows[answer.at] as number } : answer;
+        result.type === 'undecided' ? { ...result, at: rows[result.at] as number } : result;
   }
-  const answer: SearchResult =
+  const result: SearchResult =
     failed !== -1
       ? { type: 'invalid', conflict: { kind: 'exhausted', op: failed } }
       : (undecided ?? { type: 'valid', order: mergeOrders(calls, orders) });
-  return { by: 'parts', answer, widest };
+  return { by: 'parts', result, widest };
 }
 
 export function checkPositions(
   by: AlgorithmUsed,
   positions: ReturnType<typeof counterPositions>,
 ): KeyResult {
-  if (isInapplicable(positions)) return { by, answer: notApplicable(positions.unfit) };
+  if (isInapplicable(positions)) return { by, result: notApplicable(positions.unfit) };
   if ('conflict' in positions)
-    return { by, answer: { type: 'invalid', conflict: positions.conflict } };
-  return { by, answer: checkChain(positions, true), places: positions };
+    return { by, result: { type: 'invalid', conflict: positions.conflict } };
+  return { by, result: checkChain(positions, true), positions };
 }

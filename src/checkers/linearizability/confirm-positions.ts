@@ -20,19 +20,20 @@ export function confirmPositions(
       return facts.impossible(call(conflict.op));
     case 'same-answer': {
       const [x, y] = [call(conflict.first), call(conflict.second)];
-      return x !== y && facts.adds(x) && facts.adds(y) && facts.place(x) === facts.place(y);
+      return x !== y && facts.adds(x) && facts.adds(y) && facts.position(x) === facts.position(y);
     }
     case 'inverted': {
       const [before, after] = [call(conflict.before), call(conflict.after)];
-      const [p, q] = [facts.place(before), facts.place(after)];
+      const [p, q] = [facts.position(before), facts.position(after)];
       const first = p < q || (p === q && facts.adds(before) && !facts.adds(after));
       return first && before.call > after.ret;
     }
     case 'too-few': {
       const op = call(conflict.op);
-      const q = facts.place(op);
+      const q = facts.position(op);
       const before = calls.filter(
-        (c) => facts.adds(c) && c.call < op.ret && !(facts.place(c) > q) && c.end?.type !== 'fail',
+        (c) =>
+          facts.adds(c) && c.call < op.ret && !(facts.position(c) > q) && c.end?.type !== 'fail',
       );
       return before.length < q;
     }
@@ -63,7 +64,7 @@ class CounterFacts {
     return call.invoke.f === 'add' && call.end?.type !== 'fail';
   }
 
-  place(call: Call): number {
+  position(call: Call): number {
     const result = resultOf(call);
     if (result === undefined) return Number.NaN;
     return (Number(result ?? 0) - this.#start) / this.#step;
@@ -72,8 +73,8 @@ class CounterFacts {
   impossible(call: Call): boolean {
     const result = resultOf(call);
     if (result !== null && typeof result !== 'number') return true;
-    const place = this.place(call);
-    return !Number.isInteger(place) || place < 0 || (this.adds(call) && place < 1);
+    const position = this.position(call);
+    return !Number.isInteger(position) || position < 0 || (this.adds(call) && position < 1);
   }
 }
 
@@ -97,7 +98,7 @@ class ListFacts {
     return call.invoke.f === 'append' && call.end?.type !== 'fail';
   }
 
-  place(call: Call): number {
+  position(call: Call): number {
     const list = this.#list(call);
     if (list !== undefined) return list.length;
     const result = resultOf(call);

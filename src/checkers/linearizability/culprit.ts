@@ -86,7 +86,7 @@ function lastFailure(
     const withoutLookahead = Object.create(model, {
       foresee: { value: undefined },
     }) as Model<unknown>;
-    const { answer: result } = checkFrontier(modelTask(calls, withoutLookahead), {
+    const { result } = checkFrontier(modelTask(calls, withoutLookahead), {
       limits: { steps: STEPS },
     });
     if (result.type !== 'invalid') return undefined;
@@ -108,7 +108,7 @@ export function culpritAmong(task: KeyTask, rows: readonly number[]): number | u
     const until = calls
       .filter(({ call }) => call < end)
       .map((call) => (call.ret > end ? asIndeterminate(call) : call));
-    return checkKey({ ...task, calls: until, verdictOnly: true }).answer.type === 'invalid';
+    return checkKey({ ...task, calls: until, verdictOnly: true }).result.type === 'invalid';
   };
   const first = rows.toSorted((x, y) => ret(x) - ret(y)).find((row) => isInvalidUntil(ret(row)));
   return first === undefined || isInvalidUntil(ret(first) - 1) ? undefined : first;

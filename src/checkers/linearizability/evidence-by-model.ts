@@ -41,8 +41,8 @@ export function evidenceFromModel(
     kind,
     model,
     always: kind === 'multi-register' ? [] : elements.map((element) => JSON.stringify(element)),
-    judge: (some: readonly Call[]): SearchResult =>
-      searched?.judge(some, limits) ?? checkByFrontier(some, model, limits),
+    check: (some: readonly Call[]): SearchResult =>
+      searched?.check(some, limits) ?? checkByFrontier(some, model, limits),
     trials: Math.max(20, Math.min(200, Math.ceil(MAX_SHRINK_OPERATIONS / (calls.length + 1)))),
   };
   const small = shrinkByModel(calls, sortByInvocation(conflictRows(conflict)), by);
@@ -87,7 +87,7 @@ const MAX_WINDOW_OPERATIONS = 400_000;
 /** Checks a counter with the chain rule instead of a search. Returns undefined if the rule does not apply. */
 function checkAsCounter(calls: readonly Call[], start: unknown): SearchResult | undefined {
   if (typeof start !== 'number') return undefined;
-  const { answer: result } = checkPositions('matching', counterPositions(calls, start));
+  const { result } = checkPositions('matching', counterPositions(calls, start));
   return result.type === 'not-applicable' ? undefined : result;
 }
 
@@ -96,5 +96,5 @@ function checkByFrontier(
   model: Model<unknown>,
   limits: Limits,
 ): SearchResult {
-  return checkFrontier(modelTask(calls, model), { limits }).answer;
+  return checkFrontier(modelTask(calls, model), { limits }).result;
 }

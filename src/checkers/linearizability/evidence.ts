@@ -87,8 +87,8 @@ function evidenceFromPart(task: KeyTask, conflict: Conflict): Evidence | undefin
   const model = builtInModel(part.kind, part.calls, part.initial);
   const partTask = { ...task, ...part, model, algorithm: 'frontier' as const };
   const keyResult = checkKey(partTask);
-  if (keyResult.answer.type !== 'invalid') return undefined;
-  const found = findEvidence(partTask, keyResult, keyResult.answer.conflict);
+  if (keyResult.result.type !== 'invalid') return undefined;
+  const found = findEvidence(partTask, keyResult, keyResult.result.conflict);
   const out = (rows: readonly number[]): number[] => rows.map((row) => part.rows[row] as number);
   return {
     ...found,

@@ -113,7 +113,7 @@ function interleave(ordering: readonly QueueItem[], rows: number): number[] | un
   const takeRets = sortedBy(takes, (item) => item.takeRet);
   const placed = new Uint8Array(rows);
   const order: number[] = [];
-  const place = (row: number): void => {
+  const append = (row: number): void => {
     placed[row] = 1;
     order.push(row);
   };
@@ -128,14 +128,14 @@ function interleave(ordering: readonly QueueItem[], rows: number): number[] | un
     const take = takes[t];
     const put = ordering[p];
     if (take !== undefined && placed[take.put] === 1 && take.takeCall <= before) {
-      place(take.take);
+      append(take.take);
       t++;
     } else if (
       put !== undefined &&
       put.putCall <= before &&
       (put.put !== put.take || take === put)
     ) {
-      place(put.put);
+      append(put.put);
       p++;
       // This item represents an observation of the empty queue, so it is enqueued and dequeued at once.
       if (put.put === put.take) t++;

@@ -16,7 +16,7 @@ export function mutatePositions(p: Positions, mutation: Mutation): Positions | u
       const [i, j] = [middle(adds), adds.at(-1)];
       return i === undefined || j === undefined || i === j
         ? undefined
-        : withPositions(p, [[j, p.place[i] as number]]);
+        : withPositions(p, [[j, p.position[i] as number]]);
     }
     case 'stale read': {
       const known = [...reads, ...adds];
@@ -24,7 +24,7 @@ export function mutatePositions(p: Positions, mutation: Mutation): Positions | u
         let least = 0;
         for (const k of known)
           if ((p.ret[k] as number) < (p.call[i] as number))
-            least = Math.max(least, p.place[k] as number);
+            least = Math.max(least, p.position[k] as number);
         if (least > 0) return withPositions(p, [[i, least - 1]]);
       }
       return undefined;
@@ -34,12 +34,12 @@ export function mutatePositions(p: Positions, mutation: Mutation): Positions | u
         const y = reads.find(
           (later) =>
             (p.call[later] as number) > (p.ret[x] as number) &&
-            (p.place[x] as number) < (p.place[later] as number),
+            (p.position[x] as number) < (p.position[later] as number),
         );
         if (y === undefined) continue;
         return withPositions(p, [
-          [x, p.place[y] as number],
-          [y, p.place[x] as number],
+          [x, p.position[y] as number],
+          [y, p.position[x] as number],
         ]);
       }
       return undefined;
@@ -48,7 +48,7 @@ export function mutatePositions(p: Positions, mutation: Mutation): Positions | u
 }
 
 function withPositions(p: Positions, changes: readonly (readonly [number, number])[]): Positions {
-  const place = p.place.slice();
-  for (const [i, q] of changes) place[i] = q;
-  return { ...p, place };
+  const position = p.position.slice();
+  for (const [i, q] of changes) position[i] = q;
+  return { ...p, position };
 }

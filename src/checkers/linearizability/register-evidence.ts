@@ -122,6 +122,6 @@ function refute(
     calls,
     initial,
     hasAdd,
-    (columns) => checkFrontier(registerTask(columns), options).answer,
+    (columns) => checkFrontier(registerTask(columns), options).result,
   );
 }

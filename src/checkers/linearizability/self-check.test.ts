@@ -75,11 +75,11 @@ test.each([registerFamily(0), registerFamily(2), registerFamily(4, 2)])(
 test.each([
   [counterFamily(1, 0), counterPositions],
   [listFamily(10), listPositions],
-] as const)('every mutation of a %o is detected', (family, placesOf) => {
+] as const)('every mutation of a %o is detected', (family, positionsOf) => {
   const injected = none();
   for (let i = 0; i < 500; i++) {
     const events = randomEvents(random(`power/${i}`), family, { operationsMax: 30, sound: true });
-    const positions = placesOf(callsByKey(events)[0]?.calls ?? [], family.initial);
+    const positions = positionsOf(callsByKey(events)[0]?.calls ?? [], family.initial);
     if (isInapplicable(positions) || 'conflict' in positions) continue;
     for (const mutation of MUTATIONS) {
       const changed = mutatePositions(positions, mutation);
@@ -113,7 +113,7 @@ describe.each(IN_CALLS)('%s', (kind, family, possible) => {
       const { initial } = family;
       const model = builtInModel(kind, calls, initial);
       const keyResult = checkKey({ calls, kind, initial, model, algorithm: 'auto', limits: {} });
-      expect(keyResult.answer.type).toBe('valid');
+      expect(keyResult.result.type).toBe('valid');
       for (const mutation of MUTATIONS) {
         const changed = mutateCalls(calls, kind, mutation);
         if (changed === undefined) continue;
@@ -132,7 +132,7 @@ describe.each(IN_CALLS)('%s', (kind, family, possible) => {
 
 test('injects nothing if no key was checked', () => {
   expect(runSelfCheck([])).toEqual({ planted: 0, found: 0 });
-  expect(runSelfCheck([{ by: 'wgl', answer: { type: 'valid', order: [] } }]).planted).toBe(0);
+  expect(runSelfCheck([{ by: 'wgl', result: { type: 'valid', order: [] } }]).planted).toBe(0);
 });
 
 test('fails the self-check for a checker that detects nothing', () => {
@@ -142,10 +142,10 @@ test('fails the self-check for a checker that detects nothing', () => {
   const blind = {
     calls,
     kind: 'register' as const,
-    judge: () => ({ type: 'valid' as const, order: [] }),
+    check: () => ({ type: 'valid' as const, order: [] }),
   };
   const power = runSelfCheck([
-    { by: 'wgl', answer: { type: 'valid', order: [] }, searched: blind },
+    { by: 'wgl', result: { type: 'valid', order: [] }, searched: blind },
   ]);
   expect(power).toMatchObject({ planted: 1, found: 0 });
 });

@@ -37,7 +37,7 @@ export function runSelfCheck(keys: readonly KeyResult[]): Power {
 }
 
 function sizeOf(key: KeyResult): number {
-  return (key.columns ?? key.places)?.n ?? key.searched?.calls.length ?? 0;
+  return (key.columns ?? key.positions)?.n ?? key.searched?.calls.length ?? 0;
 }
 
 /**
@@ -95,8 +95,8 @@ export function selfCheckKey(key: KeyResult): Power {
 function tryMutation(key: KeyResult, mutate: Mutation): boolean | undefined {
   if (key.columns !== undefined)
     return tryInColumns(key.columns, mutate, key.by === 'zones' ? refutedByZones : refuted);
-  if (key.places !== undefined) {
-    const changed = mutatePositions(key.places, mutate);
+  if (key.positions !== undefined) {
+    const changed = mutatePositions(key.positions, mutate);
     return changed && checkChain(changed).type === 'invalid';
   }
   if (key.searched === undefined) return undefined;
@@ -136,13 +136,13 @@ function prefixCalls(calls: readonly Call[], length: number): Call[] {
 }
 
 function tryInCalls(
-  { kind, judge }: NonNullable<KeyResult['searched']>,
+  { kind, check }: NonNullable<KeyResult['searched']>,
   calls: readonly Call[],
   mutate: Mutation,
 ): boolean | undefined {
   const changed = mutateCalls(calls, kind, mutate);
-  const answer = changed && judge(changed, { steps: stepsToRefute(calls.length) });
-  return answer?.type === 'invalid' ? true : answer?.type === 'valid' ? false : undefined;
+  const result = changed && check(changed, { steps: stepsToRefute(calls.length) });
+  return result?.type === 'invalid' ? true : result?.type === 'valid' ? false : undefined;
 }
 
 function refutedByZones(columns: Columns): boolean {
@@ -150,9 +150,9 @@ function refutedByZones(columns: Columns): boolean {
 }
 
 function refuted(columns: Columns): boolean | undefined {
-  const { answer } = checkFrontier(registerTask(columns), {
+  const { result } = checkFrontier(registerTask(columns), {
     limits: { steps: stepsToRefute(columns.n) },
     onlyInvalid: true,
   });
-  return answer.type === 'undecided' ? undefined : answer.type === 'invalid';
+  return result.type === 'undecided' ? undefined : result.type === 'invalid';
 }

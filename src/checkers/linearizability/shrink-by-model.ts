@@ -17,7 +17,7 @@ export interface ModelShrinkOptions {
   /** The parts that the object contained initially. They are always kept. */
   readonly always: readonly string[];
   /** Checks a candidate history. An invalid result must be sound. */
-  judge(calls: readonly Call[]): SearchResult;
+  check(calls: readonly Call[]): SearchResult;
   /** The maximum number of candidate histories to check. */
   readonly trials: number;
 }
@@ -95,9 +95,9 @@ class Shrinker {
 
   weaken(culprits: readonly number[]): ShrunkHistory | undefined {
     const first = this.#rows.flatMap((row, i) => (culprits.includes(row) ? [i] : []));
-    const judge = (calls: readonly Call[]): SearchResult => this.#options.judge(calls);
+    const check = (calls: readonly Call[]): SearchResult => this.#options.check(calls);
     const trials = Math.max(2, this.#trials);
-    const small = shrink(this.#calls, first, judge, trials, weakeningRules(this.#options));
+    const small = shrink(this.#calls, first, check, trials, weakeningRules(this.#options));
     return small && translateRows(this.#rows, small);
   }
 
@@ -112,7 +112,7 @@ class Shrinker {
       rows.push(this.#rows[i] as number);
       calls.push(changed);
     }
-    if (this.#options.judge(calls).type !== 'invalid') return false;
+    if (this.#options.check(calls).type !== 'invalid') return false;
     this.#rows = rows;
     this.#calls = calls;
     return true;

@@ -12,7 +12,7 @@ import type { ValueSpan, Interleaved } from './conflict.ts';
  */
 interface BlockElement {
   readonly i: number | undefined;
-  readonly place: number;
+  readonly position: number;
   readonly call: number;
   readonly ret: number;
 }
@@ -57,7 +57,7 @@ function nearest(
 ): [BlockElement, BlockElement] {
   let best: [BlockElement, BlockElement] | undefined;
   let [early, late]: [BlockElement | undefined, BlockElement | undefined] = [undefined, undefined];
-  const valueOf = ({ place: position }: BlockElement): number => Math.floor(position);
+  const valueOf = ({ position }: BlockElement): number => Math.floor(position);
   const distance = ([x, y]: readonly [BlockElement, BlockElement]): number =>
     Math.abs(valueOf(x) - valueOf(y));
   for (const part of parts) {
@@ -116,22 +116,23 @@ class Chains {
       const m = this.#next[v] as number;
       v = m === -1 ? -1 : (b[m] as number);
     }
-    const parts: BlockElement[] = root === 0 ? [{ i: undefined, place: 0, call: -1, ret: -1 }] : [];
+    const parts: BlockElement[] =
+      root === 0 ? [{ i: undefined, position: 0, call: -1, ret: -1 }] : [];
     for (let j = 0; j < n; j++) {
       const at = position.get((f[j] === CAS ? b[j] : a[j]) as number);
       if (at === undefined) continue;
       const within = f[j] === READ ? 0.5 : 0;
-      parts.push({ i: j, place: at + within, call: call[j] as number, ret: ret[j] as number });
+      parts.push({ i: j, position: at + within, call: call[j] as number, ret: ret[j] as number });
     }
-    return parts.toSorted((x, y) => x.place - y.place);
+    return parts.toSorted((x, y) => x.position - y.position);
   }
 
   /** Returns the writers that lead from the value of one element to that of the other, inclusive. */
   between(x: BlockElement, y: BlockElement): number[] {
-    const [low, high] = x.place < y.place ? [x, y] : [y, x];
+    const [low, high] = x.position < y.position ? [x, y] : [y, x];
     const writers: number[] = [];
     for (
-      let value = this.#valueOf(low), steps = Math.floor(high.place) - Math.floor(low.place);
+      let value = this.#valueOf(low), steps = Math.floor(high.position) - Math.floor(low.position);
       ;
     ) {
       const w = this.#writer[value] as number;

@@ -15,7 +15,7 @@ export function checkWholeSet(calls: readonly Call[], initial: Value): SearchRes
   if (!isEmptyList(initial)) return notApplicable('the set is not initially empty');
   if (calls.some(({ invoke: { f } }) => f !== 'add' && f !== 'read'))
     return notApplicable('the set has operations other than add and read');
-  return new WholeSet(calls).judge();
+  return new WholeSet(calls).check();
 }
 
 class WholeSet {
@@ -29,7 +29,7 @@ class WholeSet {
     this.#calls = calls;
   }
 
-  judge(): SearchResult {
+  check(): SearchResult {
     const conflict = this.#readAll() ?? this.#checkNesting();
     if (conflict !== undefined) return { type: 'invalid', conflict };
     const adds = new Map<Id, number>();
@@ -75,21 +75,23 @@ class WholeSet {
    * checks real-time order.
    */
   #linearize(adds: ReadonlyMap<Id, number>): SearchResult {
-    const placed = this.#reads.map(({ row }, i) => ({ row, place: 2 * this.#sizeClass(i) + 1 }));
+    const placed = this.#reads.map(({ row }, i) => ({ row, position: 2 * this.#sizeClass(i) + 1 }));
     for (const [name, row] of adds) {
       const read = this.#firstRead.get(name);
-      if (read !== undefined) placed.push({ row, place: 2 * this.#sizeClass(read) });
-      else if (!isIndeterminate(this.#call(row))) placed.push({ row, place: NEVER });
+      if (read !== undefined) placed.push({ row, position: 2 * this.#sizeClass(read) });
+      else if (!isIndeterminate(this.#call(row))) placed.push({ row, position: NEVER });
     }
-    placed.sort((x, y) => x.place - y.place || this.#call(x.row).call - this.#call(y.row).call);
+    placed.sort(
+      (x, y) => x.position - y.position || this.#call(x.row).call - this.#call(y.row).call,
+    );
     let latest = -1;
     let latestRow = -1;
     let [inPlace, inPlaceRow] = [-1, -1];
     let position = -1;
     for (const each of placed) {
-      if (each.place !== position) {
+      if (each.position !== position) {
         if (inPlace > latest) [latest, latestRow] = [inPlace, inPlaceRow];
-        position = each.place;
+        position = each.position;
       }
       const { call, ret } = this.#call(each.row);
       if (ret < latest)

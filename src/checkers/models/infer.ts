@@ -33,12 +33,12 @@ export function inferModel(
           candidates: [...TXN_KINDS, 'multi-register'],
         };
   }
-  const odd = fs.find((f) => !Object.values(OPERATIONS).some((known) => known.includes(f)));
-  if (odd !== undefined)
+  const unsupported = fs.find((f) => !Object.values(OPERATIONS).some((known) => known.includes(f)));
+  if (unsupported !== undefined)
     return {
-      why: `no built-in model supports the operation "${odd}"`,
+      why: `no built-in model supports the operation "${unsupported}"`,
       candidates: MODEL_NAMES,
-      odd,
+      odd: unsupported,
     };
   const by = 'inferred from the operations' as const;
   const only = (...names: readonly string[]): boolean =>

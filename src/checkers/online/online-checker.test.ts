@@ -174,8 +174,8 @@ describe('transactions, compared with the final check', () => {
 });
 
 describe('properties that a single observation can violate', () => {
-  const events = (f: string, answers: readonly HistoryEvent['value'][]): HistoryEvent[] =>
-    answers.flatMap((value, i) => {
+  const events = (f: string, responses: readonly HistoryEvent['value'][]): HistoryEvent[] =>
+    responses.flatMap((value, i) => {
       const of = { process: i, f, time: i, ...(f === 'add' && { key: 1 }) };
       const requested = f === 'add' ? 1 : null;
       const result = f === 'add' ? { value: requested, result: value } : { value };
@@ -309,7 +309,7 @@ describe('malformed input', () => {
           checker.take(of);
         }
         checker.finish();
-        expect(checker.progress.judged).toBeLessThanOrEqual(60);
+        expect(checker.progress.checked).toBeLessThanOrEqual(60);
       }
   });
 });
@@ -344,9 +344,9 @@ test('reports the violation and the progress', () => {
   checker.take(event(0, 0, 'invoke', 'write', 1));
   checker.take(event(1, 1, 'invoke', 'read', null));
   checker.take(event(2, 1, 'ok', 'read', 0));
-  expect(checker.progress).toEqual({ judged: 0, waiting: 3, left: 0 });
+  expect(checker.progress).toEqual({ checked: 0, waiting: 3, left: 0 });
   checker.take(event(3, 0, 'ok', 'write', 1));
-  expect(checker.progress).toEqual({ judged: 4, waiting: 0, left: 0 });
+  expect(checker.progress).toEqual({ checked: 4, waiting: 0, left: 0 });
   checker.take(event(4, 1, 'invoke', 'read', null));
   expect(checker.violation).toBeUndefined();
   checker.take(event(5, 1, 'ok', 'read', 0));

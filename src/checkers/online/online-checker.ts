@@ -20,7 +20,7 @@ import type { FoundViolation, OnlineCheck, Deferral } from './online-check.ts';
 
 export interface OnlineProgress {
   /** The number of events checked so far, and the number waiting for an open operation to complete. */
-  readonly judged: number;
+  readonly checked: number;
   readonly waiting: number;
   /** The number of keys deferred to the final check. */
   readonly left: number;
@@ -91,7 +91,7 @@ export class OnlineChecker {
     const waiting = Math.max(0, ...this.#checks.map((check) => check.waiting));
     const left = this.#checks.flatMap((check) => check.left);
     const keys = left.filter(({ what }) => what === 'key').length;
-    return { judged: this.#events - waiting, waiting, left: keys };
+    return { checked: this.#events - waiting, waiting, left: keys };
   }
 }
 

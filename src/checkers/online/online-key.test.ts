@@ -73,14 +73,17 @@ describe('falling back to another checker', () => {
   });
 
   test('happens for a set that is not initially empty', () => {
-    const ask = (value: number, result: number): HistoryEvent[] => [
+    const send = (value: number, result: number): HistoryEvent[] => [
       { index: 0, process: 0, type: 'invoke', f: 'contains', key: 1, value, time: 0 },
       { index: 1, process: 0, type: 'ok', f: 'contains', key: 1, value, result, time: 1 },
     ];
     const family = { ...setFamily(true), initial: [7] };
-    expect(follow(ask(7, 1), 'set', family)).toMatchObject({ left: undefined, culprit: undefined });
-    expect(follow(ask(7, 0), 'set', family).culprit).toBeDefined();
-    expect(follow(ask(8, 1), 'set', family).culprit).toBeDefined();
+    expect(follow(send(7, 1), 'set', family)).toMatchObject({
+      left: undefined,
+      culprit: undefined,
+    });
+    expect(follow(send(7, 0), 'set', family).culprit).toBeDefined();
+    expect(follow(send(8, 1), 'set', family).culprit).toBeDefined();
   });
 
   test('defers the key to the final check, with a reason, if it is too late', () => {

@@ -32,7 +32,7 @@ export const bank: Property = {
     }
     const count = (type: string): number => anomalies.filter((a) => a.type === type).length;
     const transfers = calls.all.filter((call) => call.invoke.f === 'transfer' && !isFailed(call));
-    const figures = {
+    const metrics = {
       reads: reads.length,
       transfers: transfers.length,
       wrongTotals: count('wrong-total'),
@@ -41,7 +41,7 @@ export const bank: Property = {
     };
     // Without any transfer, even a broken system would return equal reads.
     const observed = transfers.length === 0 && anomalies.length === 0 ? 0 : reads.length;
-    return { observed, keys: 1, anomalies, figures };
+    return { observed, keys: 1, anomalies, figures: metrics };
   },
 
   verify({ calls: { header }, anomaly: { type }, first, last }) {

@@ -28,12 +28,12 @@ export const echo: Property = {
             [call],
           ),
     );
-    const answered = ended.filter(isOk).length;
+    const completed = ended.filter(isOk).length;
     return {
       observed: ended.length,
       keys: 1,
       anomalies,
-      figures: { answered, wrong: wrong.length },
+      figures: { answered: completed, wrong: wrong.length },
     };
   },
 

@@ -33,12 +33,12 @@ export function checkLogs(logs: readonly NodeLog[], patterns: readonly RegExp[])
     }
   const name = 'log-patterns';
   const demands = 'no line of a node’s log matches the patterns';
-  const figures = { nodes: logs.length, lines, matches };
+  const metrics = { nodes: logs.length, lines, matches };
   const baseVerdict = (valid: Verdict['valid']) => ({
     checker: `${name} ${logs.length} ${logs.length === 1 ? 'node' : 'nodes'}`,
     operations: 0,
     keys: 0,
-    properties: [{ name, valid, demands, figures }],
+    properties: [{ name, valid, demands, figures: metrics }],
   });
   if (anomalies.length > 0) return { ...baseVerdict(false), valid: false, anomalies };
   if (lines > 0 && patterns.length > 0) return { ...baseVerdict(true), valid: true };

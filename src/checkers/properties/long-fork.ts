@@ -55,13 +55,13 @@ export const longFork: Property = {
       }
     }
     const forks = anomalies.filter(({ type }) => type === 'long-fork').length;
-    const figures = {
+    const metrics = {
       groups: groups.size,
       comparedReads: pairs,
       forks,
       unexpected: anomalies.length - forks,
     };
-    return { observed: pairs, keys: written.size, anomalies, figures };
+    return { observed: pairs, keys: written.size, anomalies, figures: metrics };
   },
 
   verify({ calls, anomaly, first, last }) {

@@ -143,8 +143,8 @@ describe('total-queue', () => {
 });
 
 test('echo: accepts the request echoed alone or inside a response message', () => {
-  const events = (type: string, answer: string): string =>
-    `0 invoke echo "a"\n0 ${type} echo ${answer}`;
+  const events = (type: string, response: string): string =>
+    `0 invoke echo "a"\n0 ${type} echo ${response}`;
   expect(check('echo', events('ok', '"a"'))).toMatchObject({ valid: true, power: { found: 1 } });
   expect(check('echo', events('ok', '[["type","echo_ok"],["echo","a"]]')).valid).toBe(true);
   expect(found('echo', events('ok', '[["type","echo_ok"],["echo","b"]]'))).toEqual([
@@ -430,17 +430,18 @@ const garbage = fc
   .map((steps): History => {
     const events: unknown[] = [];
     const open = new Map<number, GeneratedOp>();
-    for (const { process, type, f, key, value: asked, answer, result, observed } of steps) {
+    for (const { process, type, f, key, value, answer, result, observed } of steps) {
       const common = { index: events.length, time: events.length, process };
       const own = open.get(process);
       if (own === undefined) {
-        open.set(process, { f, key, value: asked as Value });
-        events.push({ ...common, type: 'invoke', f, key, value: asked });
+        open.set(process, { f, key, value: value as Value });
+        events.push({ ...common, type: 'invoke', f, key, value });
       } else {
         open.delete(process);
         const { f: did, value: wanted } = own;
-        const told = type === 'ok' && contradicts(did, wanted, answer as Value) ? wanted : answer;
-        events.push({ ...own, ...common, type, value: told, result, observed });
+        const reported =
+          type === 'ok' && contradicts(did, wanted, answer as Value) ? wanted : answer;
+        events.push({ ...own, ...common, type, value: reported, result, observed });
       }
     }
     return { header: { hermes: 1 }, events: events as HistoryEvent[], nemesis: [] };

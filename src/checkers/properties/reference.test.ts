@@ -321,7 +321,7 @@ function forked({ all }: Calls): boolean {
   const written = new Set(
     all.filter((call) => mayBe(call) && micros(call)[0]?.[0] === 'w').map((c) => micros(c)[0]?.[1]),
   );
-  const odd = reads.some((read) =>
+  const anomalous = reads.some((read) =>
     read.some(([, key, value]) => value !== null && (value !== key || !written.has(key))),
   );
   const sees = (read: readonly Micro[], at: number): boolean => read[at]?.[2] !== null;
@@ -330,7 +330,7 @@ function forked({ all }: Calls): boolean {
       (b) => a[0]?.[1] === b[0]?.[1] && sees(a, 0) && !sees(a, 1) && !sees(b, 0) && sees(b, 1),
     ),
   );
-  return odd || opposite;
+  return anomalous || opposite;
 }
 
 const writerOf = ({ all }: Calls, read: Call): Call | undefined =>

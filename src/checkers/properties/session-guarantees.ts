@@ -91,12 +91,12 @@ function checkSessions(calls: Calls, included: readonly Guarantee[]): PropertyOu
     return keyAnomaly('unexpected', why, [call], { rule: 'stranger', element: value });
   });
   const { looked: reads, demanding: constrained } = countReads(sessions);
-  const figures: Record<string, number> = {
+  const metrics: Record<string, number> = {
     sessions: sessions.count,
     reads,
     keysLeftOut: sessions.skipped,
   };
-  for (const name of included) figures[name] = pass?.counts.get(name) ?? 0;
+  for (const name of included) metrics[name] = pass?.counts.get(name) ?? 0;
   const chains = new CausalChains(sessions.steps);
   return {
     observed: constrained,
@@ -105,7 +105,7 @@ function checkSessions(calls: Calls, included: readonly Guarantee[]): PropertyOu
       ...(pass?.found ?? []).map(({ look: read, missed }) => sessionAnomaly(read, missed, chains)),
       ...unexpected,
     ],
-    figures,
+    figures: metrics,
     ...(pass?.gaveUp === true && {
       inapplicable: `the causal dependencies between sessions would take more than ${WORK_MAX} steps to check.`,
     }),

@@ -89,13 +89,15 @@ function classifyKey(
   calls: readonly Call[],
   initial: Value,
 ): 'register' | 'list' | { readonly odd: string } {
-  let [lists, odd] = [false, undefined as Call | undefined];
+  let [lists, unsupported] = [false, undefined as Call | undefined];
   for (const { invoke, end } of calls)
     lists ||= invoke.f === 'append' || (invoke.f === 'read' && Array.isArray(end?.value));
   const known = lists ? LIST : REGISTER;
-  for (const call of calls) if (!known.has(call.invoke.f)) odd ??= call;
-  if (odd !== undefined)
-    return { odd: `${describeInvocation(odd)} is not a ${lists ? 'list' : 'register'} operation.` };
+  for (const call of calls) if (!known.has(call.invoke.f)) unsupported ??= call;
+  if (unsupported !== undefined)
+    return {
+      odd: `${describeInvocation(unsupported)} is not a ${lists ? 'list' : 'register'} operation.`,
+    };
   const values = new Set<number | string>(lists ? [] : [valueId(initial)]);
   for (const call of calls) {
     const value = writtenBy(call);

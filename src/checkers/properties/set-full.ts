@@ -2,8 +2,8 @@
  * Jepsen's `set-full` checker, which tracks each element of a grow-only set through all reads.
  *
  * An element is *known* once its add is acknowledged or the first read that contains it completes. If a read that
- * begins after that lacks it, the element is *stale* if a later read contains it and *lost* otherwise. `stableMs` is
- * the time from when it became known to the last read that lacked it, which is 0 for a linearizable set.
+ * begins after that lacks it, the element is *stale* if a later read contains it and *lost* otherwise. Its stable
+ * latency is the time from when it became known to the last read that lacked it, which is 0 for a linearizable set.
  */
 import type { Value } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';

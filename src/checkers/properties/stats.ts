@@ -17,7 +17,7 @@ export const stats: Property = {
       const kind = getOrCreate(kinds, call.invoke.f, () => ({ ok: 0, fail: 0, info: 0 }));
       kind[isOk(call) ? 'ok' : isFailed(call) ? 'fail' : 'info']++;
     }
-    const figures = Object.fromEntries(
+    const metrics = Object.fromEntries(
       [...kinds].flatMap(([f, kind]) =>
         Object.entries(kind).map(([type, n]) => [`${f} ${type}`, n]),
       ),
@@ -33,7 +33,7 @@ export const stats: Property = {
       observed: all.length,
       keys: new Set(all.map(({ invoke }) => invoke.key)).size,
       anomalies: [],
-      figures,
+      figures: metrics,
       ...(never.length > 0 && { inapplicable: `${unfit}, so they were not tested.` }),
     };
   },

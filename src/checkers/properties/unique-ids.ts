@@ -34,13 +34,13 @@ export const uniqueIds: Property = {
       else anomalies.push(duplicateAnomaly(before, entry));
     }
     const keys = first.size;
-    const figures = {
+    const metrics = {
       attempted: calls.all.filter(({ invoke }) => invoke.f !== 'read').length,
       acknowledged: issued.length,
       duplicates: anomalies.length,
     };
     // The first ID of a key cannot be a duplicate.
-    return { observed: issued.length - keys, keys, anomalies, figures };
+    return { observed: issued.length - keys, keys, anomalies, figures: metrics };
   },
 
   verify({ first: a, last: b }) {

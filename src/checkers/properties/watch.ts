@@ -39,9 +39,9 @@ export const watch: Property = {
     ]);
     const events = watches.reduce((sum, call) => sum + changesOf(call).length, 0);
     const lost = anomalies.filter(({ type }) => type === 'lost-event').length;
-    const figures = { changes: known.size, watches: watches.length, events, lost };
+    const metrics = { changes: known.size, watches: watches.length, events, lost };
     const keys = new Set(writes.map(([key]) => valueId(key)));
-    return { observed: events, keys: keys.size, anomalies, figures };
+    return { observed: events, keys: keys.size, anomalies, figures: metrics };
   },
 
   verify({ calls, anomaly, first: call, last: other }) {

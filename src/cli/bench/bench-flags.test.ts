@@ -85,8 +85,8 @@ test.each<[Partial<BenchFlags>, string]>([
   [{ 'key-dist': 'zipf:x' }, '--key-dist "zipf:x"'],
   [{ rate: 'fast' }, '--rate "fast"'],
   [{ time: '0' }, '--time "0"'],
-])('rejects %j: %s', async (flags, said) => {
-  await expect(parsePlan(flags)).rejects.toThrow(said);
+])('rejects %j: %s', async (flags, message) => {
+  await expect(parsePlan(flags)).rejects.toThrow(message);
 });
 
 test('--figures selects the protocols of the paper and rejects flags that it varies', async () => {

@@ -74,7 +74,7 @@ function externalSubjects(flags: BenchFlags): Promise<readonly Subject[]> {
 }
 
 function assertSupported(
-  { name, rmws, speech }: Subject,
+  { name, rmws, wireProtocol }: Subject,
   loads: readonly Load[],
   largest = 0,
 ): void {
@@ -83,7 +83,7 @@ function assertSupported(
       `${name} does not support atomic read-modify-writes.`,
       'Remove it from the benchmark, or use only reads and writes.',
     );
-  const { type } = speech(1);
+  const { type } = wireProtocol(1);
   if (type === 'zookeeper' && loads.some(({ mix }) => mix.chosen === 'latest'))
     throw new UserError(
       'hermes bench cannot add keys to ZooKeeper during a measurement.',

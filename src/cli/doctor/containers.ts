@@ -15,12 +15,12 @@ const PACKET_FAULT_NAMES: Readonly<Record<keyof PacketFeatures, string>> = {
 };
 
 export async function examineContainers(): Promise<Finding[]> {
-  const { trouble, engine, imageReady, oldImages, packets, dead } = await probeDocker({
+  const { problem, engine, imageReady, oldImages, packets, dead } = await probeDocker({
     measure: true,
   });
-  if (trouble !== undefined) {
-    const fix = trouble.fix === '' ? 'Check the output of: docker info' : trouble.fix;
-    return [failed('clusters', 'docker', trouble.reason, fix)];
+  if (problem !== undefined) {
+    const fix = problem.fix === '' ? 'Check the output of: docker info' : problem.fix;
+    return [failed('clusters', 'docker', problem.reason, fix)];
   }
   const image = imageReady
     ? 'the hermes image is ready'

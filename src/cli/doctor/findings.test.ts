@@ -133,7 +133,7 @@ describe('programs', () => {
 
 describe('containers', () => {
   const none: DockerProbe = {
-    trouble: undefined,
+    problem: undefined,
     engine: '',
     imageReady: false,
     oldImages: [],
@@ -145,7 +145,7 @@ describe('containers', () => {
   test('reports a missing engine in one finding, with a fix', async () => {
     probe.docker = {
       ...none,
-      trouble: { reason: 'the Docker engine is not responding', fix: 'Start it.' },
+      problem: { reason: 'the Docker engine is not responding', fix: 'Start it.' },
     };
     expect(await examineContainers()).toEqual([
       {
@@ -157,7 +157,7 @@ describe('containers', () => {
         mend: 'Start it.',
       },
     ]);
-    probe.docker = { ...none, trouble: { reason: 'it fell over', fix: '' } };
+    probe.docker = { ...none, problem: { reason: 'it fell over', fix: '' } };
     expect((await examineContainers())[0]?.mend).toMatch(/docker info/);
   });
 

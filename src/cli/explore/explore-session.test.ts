@@ -11,7 +11,7 @@ import { runExploreSession } from './explore-session.ts';
 import type { ExploreFlags } from './flags.ts';
 import { parsePath, walkInteractively } from './interactive-walk.ts';
 
-const folder = testDirectory();
+const dir = testDirectory();
 const DEFAULTS: ExploreFlags = { symmetry: true, reduce: true, order: 'bfs', seed: 1 };
 
 async function session(flags: Partial<ExploreFlags>) {
@@ -57,7 +57,7 @@ test('explores the TLA+ specification by name', async () => {
 });
 
 test('writes the state graph', async () => {
-  const dot = join(folder, 'states.dot');
+  const dot = join(dir, 'states.dot');
   const { document } = await session({ nodes: 2, writes: '1', dot });
   const graph = readFileSync(dot, 'utf8');
   expect(graph.match(/^ {2}s\d+ \[label/gm)).toHaveLength(document['distinct'] as number);

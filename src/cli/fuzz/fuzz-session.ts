@@ -54,7 +54,7 @@ export interface SessionOptions extends Pick<
   readonly junit: string | undefined;
   /** Suppresses all text output, for `--json`. */
   readonly quiet: boolean;
-  readonly told: 'quiet' | 'normal' | 'verbose';
+  readonly verbosity: 'quiet' | 'normal' | 'verbose';
   /** Prints a line of the result on stdout. */
   print(line: string): void;
   /** Prints a line of progress on stderr. */
@@ -142,15 +142,15 @@ export async function runFuzzSession(options: SessionOptions): Promise<Batch> {
 
 /** Prints the verdict first, so that no later error can hide it. */
 async function finish(options: SessionOptions, batch: Batch): Promise<void> {
-  const { junit, note, print, quiet, told } = options;
+  const { junit, note, print, quiet, verbosity } = options;
   const last = batch.runs.at(-1);
-  const brief = told === 'quiet' && last?.verdict.valid === true;
+  const brief = verbosity === 'quiet' && last?.verdict.valid === true;
   if (last !== undefined && !quiet)
     print(
       brief
         ? formatRunLine(last)
         : formatRun(last, {
-            verbose: told === 'verbose',
+            verbose: verbosity === 'verbose',
             suggestion: await suggestFailingRun(options, last),
           }),
     );
@@ -206,14 +206,14 @@ function reportUnrecorded(
  * Whether to hide progress. A shard shows it even with `--json`, because it runs for a long time and its output goes to
  * a file.
  */
-function isSilent({ quiet, told, shard }: SessionOptions): boolean {
-  return told === 'quiet' || (quiet && shard === undefined);
+function isSilent({ quiet, verbosity, shard }: SessionOptions): boolean {
+  return verbosity === 'quiet' || (quiet && shard === undefined);
 }
 
 /** Chooses the live view on a terminal and plain lines elsewhere. */
 async function chooseView(options: SessionOptions): Promise<() => View> {
   if (isSilent(options)) return () => ({ close: () => undefined });
-  if (options.told === 'verbose') return () => plainView(options.note, trackChanges);
+  if (options.verbosity === 'verbose') return () => plainView(options.note, trackChanges);
   const terminal =
     !options.quiet &&
     process.stdout.isTTY &&

@@ -242,10 +242,10 @@ const STOPPED_STATES: Readonly<Partial<Record<FaultKind, string>>> = {
 /** Names the fault that affects a node. `cut` means that the node cannot reach a majority. */
 function findNodeFault(node: NodeName, progress: Progress): string | undefined {
   for (const { fault, nodes, links } of activeFaults(progress)) {
-    const own = links.filter((link) => link.includes(node));
+    const nodeLinks = links.filter((link) => link.includes(node));
     if (links.length === 0 && nodes.includes(node)) return STOPPED_STATES[fault.kind] ?? fault.kind;
-    if (fault.kind !== 'partition' && own.length > 0) return fault.kind;
-    const lost = new Set(own.map(([a, b]) => (a === node ? b : a))).size;
+    if (fault.kind !== 'partition' && nodeLinks.length > 0) return fault.kind;
+    const lost = new Set(nodeLinks.map(([a, b]) => (a === node ? b : a))).size;
     if (fault.kind === 'partition' && lost > (progress.status.size - 1) / 2) return 'cut';
   }
   return undefined;

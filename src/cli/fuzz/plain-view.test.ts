@@ -38,7 +38,7 @@ test("caps the remaining time at the plan's limit, and allows faults to outlast 
 });
 
 test('shows the progress of the online check', () => {
-  const followed = { judged: 1200, waiting: 0, left: 0 };
+  const followed = { checked: 1200, waiting: 0, left: 0 };
   expect(progressLine(PLAN, { ...progress(), followed })).toContain('  checked 1,200 events  ');
   expect(
     progressLine(PLAN, { ...progress(), followed: { ...followed, waiting: 7, left: 2 } }),

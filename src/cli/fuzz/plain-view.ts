@@ -118,7 +118,7 @@ function formatSeconds(ns: number): string {
 export function formatOnlineCheck({ followed, violation }: Progress): string | undefined {
   if (violation !== undefined) return `invalid since ${formatSeconds(violation.timeNs)}`;
   if (followed === undefined) return undefined;
-  const { judged: checkedEvents, waiting, left } = followed;
+  const { checked: checkedEvents, waiting, left } = followed;
   const behind = waiting === 0 ? '' : `, ${count(waiting)} pending`;
   return `checked ${count(checkedEvents)} events${behind}${left === 0 ? '' : `, ${plural(left, 'key')} deferred`}`;
 }

@@ -26,10 +26,10 @@ export async function simulateSeeds(
   signals: Signals,
 ): Promise<SimulatedBatch> {
   const { quiet, silent, allowMissingFaults, logPatterns } = options;
-  const say = silent ? (): void => {} : options.note;
+  const log = silent ? (): void => {} : options.note;
   const [first = 0] = seeds;
   const range = `seeds ${first}..${seeds.at(-1)}`;
-  say(headline(makePlan(setup.request, first, setup.context), range));
+  log(headline(makePlan(setup.request, first, setup.context), range));
   let lastPrintMs = performance.now();
   const batch = await runSimulatedBatch(seeds, {
     request: setup.request,
@@ -40,7 +40,7 @@ export async function simulateSeeds(
     onSeed: (totals) => {
       if (performance.now() - lastPrintMs < EVERY_MS) return;
       lastPrintMs = performance.now();
-      say(`  ${formatBatchProgress(totals)}`);
+      log(`  ${formatBatchProgress(totals)}`);
     },
   });
   if (!quiet) for (const line of summarizeBatch(batch)) options.print(line);

@@ -44,7 +44,7 @@ export async function testSession<T>(
         );
         line.close();
         // A failure to draw the charts does not affect the verdict.
-        await writeReports(result.folder, test, result).catch((error: Error) =>
+        await writeReports(result.dir, test, result).catch((error: Error) =>
           line.note(`Cannot write the test's charts: ${error.message}`),
         );
         return result;

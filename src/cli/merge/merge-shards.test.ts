@@ -30,26 +30,26 @@ type Valid = SimulatedSeed['valid'];
 /** Returns a simulated shard of four seeds, with the given verdicts and effective faults. */
 function simulated(
   part: number,
-  odd: Readonly<Record<number, Valid>> = {},
-  bitten: Record<string, number> = { kill: 1 },
+  overrides: Readonly<Record<number, Valid>> = {},
+  tookEffect: Record<string, number> = { kill: 1 },
   info: Partial<ShardInfo> = {},
 ): FoundShard {
   const first = 1 + (part - 1) * PER_SHARD;
   const all = Array.from({ length: PER_SHARD }, (_, i) => first + i).map(
-    (seed) => ({ seed, valid: odd[seed] ?? true, again: `seed ${seed}` }) as SimulatedSeed,
+    (seed) => ({ seed, valid: overrides[seed] ?? true, again: `seed ${seed}` }) as SimulatedSeed,
   );
   const end = all.findIndex(({ valid }) => valid === false);
   const results = end === -1 ? all : all.slice(0, end + 1);
   const verdicts = results.map(({ valid }) => valid);
   const sums = { operations: 10, messages: 20, steps: 30, simulatedNs: 40 };
   const unknown = verdicts.filter((valid) => valid === 'unknown').length;
-  const toothless = Object.keys(bitten).filter((kind) => bitten[kind] === 0);
-  const valid = end !== -1 ? false : unknown > 0 || toothless.length > 0 ? 'unknown' : true;
+  const ineffective = Object.keys(tookEffect).filter((kind) => tookEffect[kind] === 0);
+  const valid = end !== -1 ? false : unknown > 0 || ineffective.length > 0 ? 'unknown' : true;
   return {
     file: `${part}.json`,
     document: {
       shard: infoOf(part, info),
-      ...{ valid, results, bitten, toothless, interrupted: false },
+      ...{ valid, results, bitten: tookEffect, toothless: ineffective, interrupted: false },
       totals: { ...sums, seeds: results.length, unknown, of: PER_SHARD, wallMs: 100, workers: 2 },
     },
   };
@@ -133,12 +133,12 @@ test.each([
 });
 
 /** Returns a shard of real runs with the given verdicts, in which the kill did or did not take effect. */
-function real(part: number, verdicts: readonly Valid[], bitten = true): FoundShard {
+function real(part: number, verdicts: readonly Valid[], tookEffect = true): FoundShard {
   const results = verdicts.map((valid, i) => ({
     seed: 1 + (part - 1) * PER_SHARD + i,
     valid,
     interrupted: false,
-    faults: [{ kind: 'kill', bitten }],
+    faults: [{ kind: 'kill', bitten: tookEffect }],
   })) as unknown as Results[];
   const lines = results.map(({ seed }) => `line ${seed}`);
   const shard = infoOf(part, { lines, text: `text ${results.at(-1)?.seed}` });
@@ -155,8 +155,8 @@ test('prints a line for each real run, and the last one in full', () => {
   expect(merged.lines.at(-1)).toBe('line 6');
   const worse = mergeShards([real(1, good), real(2, [true, 'unknown']), real(3, [false])]);
   expect(worse).toMatchObject({ valid: false, text: 'text 9' });
-  const toothless = [1, 2, 3].map((part) => real(part, good, false));
-  expect(mergeShards(toothless)).toMatchObject({ valid: 'unknown', toothless: ['kill'] });
+  const ineffective = [1, 2, 3].map((part) => real(part, good, false));
+  expect(mergeShards(ineffective)).toMatchObject({ valid: 'unknown', toothless: ['kill'] });
 });
 
 test('merged shards equal the batch of a single process', { timeout: 240_000 }, async () => {

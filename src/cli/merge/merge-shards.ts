@@ -107,14 +107,14 @@ function batchKey({ document: { shard } }: FoundShard): string {
 
 function splitByBatch(found: readonly FoundShard[]): { own: FoundShard[]; foreign: IgnoredFile[] } {
   const batches = Map.groupBy(found, batchKey);
-  const own = [...batches.values()].reduce((most, next) =>
+  const largest = [...batches.values()].reduce((most, next) =>
     next.length > most.length ? next : most,
   );
-  const shared = sharedInfo(own);
+  const shared = sharedInfo(largest);
   const foreign = found
-    .filter((each) => !own.includes(each))
+    .filter((each) => !largest.includes(each))
     .map(({ file, document }) => ({ file, why: describeDifference(document.shard, shared) }));
-  return { own, foreign };
+  return { own: largest, foreign };
 }
 
 function describeDifference(actual: ShardInfo, expected: ShardInfo): string {
@@ -132,10 +132,13 @@ function describeDifference(actual: ShardInfo, expected: ShardInfo): string {
 }
 
 /** Orders the shards by seed. Of two copies of a shard, the one with the worse result is kept. */
-function deduplicate(own: readonly FoundShard[]): { parts: FoundShard[]; doubled: IgnoredFile[] } {
+function deduplicate(largest: readonly FoundShard[]): {
+  parts: FoundShard[];
+  doubled: IgnoredFile[];
+} {
   const rank = ({ document }: FoundShard): number =>
     document.valid === false ? 0 : isComplete(document) ? (document.valid === true ? 2 : 1) : 3;
-  const byPart = Map.groupBy(own, ({ document }) => document.shard.part);
+  const byPart = Map.groupBy(largest, ({ document }) => document.shard.part);
   const ranked = [...byPart]
     .toSorted(([a], [b]) => a - b)
     .map(([, same]) => same.toSorted((a, b) => rank(a) - rank(b)));

@@ -13,13 +13,13 @@ async function file(name: string, text: string): Promise<string> {
 
 test('reports the problem with each unreadable shard file', async () => {
   const good = await file('good', '{"shard":{"part":1,"of":2},"valid":true,"results":[]}');
-  const odd = [
+  const malformed = [
     await file('empty', ''),
     await file('torn', '{"shard": {'),
     await file('error', '{"error":{"message":"no room"}}'),
     await file('other', '{"valid":true,"results":[]}'),
   ];
-  const { found, unread } = await readShards([good, ...odd, good]);
+  const { found, unread } = await readShards([good, ...malformed, good]);
   expect(found.map((shard) => shard.file)).toEqual([good]);
   expect(unread.map(({ why }) => why)).toEqual([
     'is empty: the shard ended before it had a verdict',
@@ -27,6 +27,6 @@ test('reports the problem with each unreadable shard file', async () => {
     'contains an error: no room',
     'does not contain a shard',
   ]);
-  await expect(readShards(odd)).rejects.toThrow('none of 4 files is a shard');
+  await expect(readShards(malformed)).rejects.toThrow('none of 4 files is a shard');
   await expect(readShards([join(dir, 'shard-*.json')])).rejects.toThrow('no such file');
 });

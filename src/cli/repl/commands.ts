@@ -120,12 +120,12 @@ export function complete(
 }
 
 function completeCommand(prefix: string): string[] {
-  const own = [...BUILT_IN_COMMANDS, ...CLUSTER_COMMANDS].map(({ word }) => word);
+  const builtIn = [...BUILT_IN_COMMANDS, ...CLUSTER_COMMANDS].map(({ word }) => word);
   const lower = prefix.toLowerCase();
-  const commands = [...COMMANDS.keys()].filter((name) => !own.includes(name as BuiltInCommand));
+  const commands = [...COMMANDS.keys()].filter((name) => !builtIn.includes(name as BuiltInCommand));
   // Completions keep the case that the user started with.
   const cased = prefix !== lower ? commands.map((name) => name.toUpperCase()) : commands;
-  return [...own, ...cased]
+  return [...builtIn, ...cased]
     .filter((word) => word.toLowerCase().startsWith(lower))
     .map((word) => `${word} `);
 }

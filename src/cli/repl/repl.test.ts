@@ -24,9 +24,9 @@ beforeEach(async () => {
       (socket) => void new Rpc(socket, socket, describe),
     ),
     await listen(join(state, 'lab', 'n1.sock'), (socket) =>
-      socket.on('data', (asked: Buffer) =>
+      socket.on('data', (request: Buffer) =>
         socket.write(
-          asked.includes('HERMES') ? bulk('{"state":"serving","epoch":3}') : bulk('here'),
+          request.includes('HERMES') ? bulk('{"state":"serving","epoch":3}') : bulk('here'),
         ),
       ),
     ),
@@ -153,12 +153,12 @@ test('Ctrl-C discards the line, arrow keys recall earlier lines, and Ctrl-D exit
 
 test('reports an unknown node, and a system that does not speak RESP', async () => {
   const streams = { json: false, input: new PassThrough(), output: new PassThrough() };
-  const ask = (node: string): Promise<unknown> => runRepl({ cluster: 'lab', node, ...streams });
-  await expect(ask('n7')).rejects.toThrow(
+  const send = (node: string): Promise<unknown> => runRepl({ cluster: 'lab', node, ...streams });
+  await expect(send('n7')).rejects.toThrow(
     new UserError('the cluster lab has no node n7.', 'Its nodes are n1, n2.'),
   );
   targetKind = 'module';
-  await expect(ask('n1')).rejects.toThrow('runs ./mine.ts');
+  await expect(send('n1')).rejects.toThrow('runs ./mine.ts');
   targetKind = 'other';
-  await expect(ask('n1')).rejects.toThrow('runs other');
+  await expect(send('n1')).rejects.toThrow('runs other');
 });

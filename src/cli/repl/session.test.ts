@@ -35,10 +35,10 @@ class Replicas implements ReplHost {
       end();
       throw new Error('connection lost');
     }
-    return this.#answer(words);
+    return this.#respond(words);
   }
 
-  #answer([name = '', key = '', value = '', ...rest]: string[]): Reply {
+  #respond([name = '', key = '', value = '', ...rest]: string[]): Reply {
     const old = this.values.get(key);
     const was: Reply =
       old === undefined ? { type: 'null' } : { type: 'bulk', value: Buffer.from(old) };
@@ -67,14 +67,14 @@ beforeEach(() => {
   session = new ReplSession(replicas, 'n1');
 });
 
-async function said(...lines: string[]): Promise<string[]> {
+async function output(...lines: string[]): Promise<string[]> {
   for (const line of lines) await session.execute(line);
   return replicas.printed;
 }
 
 describe('lines', () => {
   test('shortcuts, REPL commands and replica commands are equivalent', async () => {
-    expect(await said('w k 1', 'r k', 'READ k', 'GET k', 'write k 2', 'r k')).toEqual([
+    expect(await output('w k 1', 'r k', 'READ k', 'GET k', 'write k 2', 'r k')).toEqual([
       'OK',
       '"1"',
       '"1"',
@@ -85,7 +85,7 @@ describe('lines', () => {
   });
 
   test('cas reports a mismatch with the actual value', async () => {
-    expect(await said('c k nil 1', 'c k nil 2', 'c k 1 2', 'c k 1 3')).toEqual([
+    expect(await output('c k nil 1', 'c k nil 2', 'c k 1 2', 'c k 1 3')).toEqual([
       'OK',
       '(mismatch) the value is "1"',
       'OK',
@@ -95,7 +95,7 @@ describe('lines', () => {
   });
 
   test('accepts quoted values with arbitrary bytes', async () => {
-    expect(await said('w k "two words"', 'r k', "w k 'é'", 'r k')).toEqual([
+    expect(await output('w k "two words"', 'r k', "w k 'é'", 'r k')).toEqual([
       'OK',
       '"two words"',
       'OK',
@@ -105,7 +105,7 @@ describe('lines', () => {
 
   test('trace applies to every node', async () => {
     replicas.down.add('n3');
-    await said('trace on', 'trace maybe');
+    await output('trace on', 'trace maybe');
     expect(replicas.printed.slice(-4)).toEqual([
       expect.stringMatching(/^n1 /),
       expect.stringMatching(/^n2 /),
@@ -116,7 +116,7 @@ describe('lines', () => {
   });
 
   test('connect switches nodes, and quit exits', async () => {
-    await said('connect n2', 'r k', 'connect n9');
+    await output('connect n2', 'r k', 'connect n9');
     expect(replicas.asked).toEqual(['n2 GET k']);
     expect(replicas.printed.at(-1)).toBe('(unknown node n9: the nodes are n1, n2, n3)');
     expect(await session.execute('q')).toBe(false);
@@ -124,7 +124,7 @@ describe('lines', () => {
   });
 
   test('passes cluster commands to hermes cluster', async () => {
-    await said('partition n1 / n2 n3', 'heal', 'STATUS');
+    await output('partition n1 / n2 n3', 'heal', 'STATUS');
     expect(replicas.clusterCalls).toEqual(['partition n1 / n2 n3', 'heal', 'status']);
   });
 
@@ -133,19 +133,19 @@ describe('lines', () => {
     ['partitoin n1', '(unknown command "partitoin"; did you mean partition? (try help))'],
     ['w k', '(usage: write, w KEY VALUE)'],
     ['r "k', '(unterminated quote)'],
-  ])('rejects %s and shows the usage', async (line, answer) => {
-    expect(await said(line)).toEqual([answer]);
+  ])('rejects %s and shows the usage', async (line, response) => {
+    expect(await output(line)).toEqual([response]);
     expect(session.hadInvalidLine).toBe(true);
     expect(replicas.asked).toEqual([]);
   });
 
   test('ignores blank lines and comments', async () => {
-    expect(await said('', '   ', '# a remark')).toEqual([]);
+    expect(await output('', '   ', '# a remark')).toEqual([]);
     expect(session.hadInvalidLine).toBe(false);
   });
 
   test('shows general help and help for one command', async () => {
-    const [all, one, none] = await said('?', 'help GETSET', 'help nothing');
+    const [all, one, none] = await output('?', 'help GETSET', 'help nothing');
     expect(all).toContain('Replica commands');
     expect(one).toMatch(/^GETSET/);
     expect(none).toContain('try help');
@@ -153,7 +153,7 @@ describe('lines', () => {
 
   test('prints an error reply like any other reply', async () => {
     replicas.refuses = true;
-    expect(await said('c k 1 2', 'w k 1')).toEqual([
+    expect(await output('c k 1 2', 'w k 1')).toEqual([
       '(error) NOTMEMBER not in the view',
       '(error) NOTMEMBER not in the view',
     ]);
@@ -161,12 +161,12 @@ describe('lines', () => {
   });
 
   test('offers recently used keys for completion, newest first', async () => {
-    await said('r a', 'w b 1', 'r a', 'ping');
+    await output('r a', 'w b 1', 'r a', 'ping');
     expect(session.keys).toEqual(['a', 'b']);
   });
 
   test('records each line and reply for --json', async () => {
-    await said('w k 1', 'r k', 'blah');
+    await output('w k 1', 'r k', 'blah');
     expect(session.transcript).toMatchObject([
       { node: 'n1', line: 'w k 1', reply: 'OK' },
       { node: 'n1', line: 'r k', reply: '1' },
@@ -178,22 +178,22 @@ describe('lines', () => {
 describe('an unreachable node', () => {
   test('sends nothing if the connection fails, and retries on the next line', async () => {
     replicas.down.add('n1');
-    expect(await said('w k 1')).toEqual(['(n1 is unreachable: ECONNREFUSED)']);
+    expect(await output('w k 1')).toEqual(['(n1 is unreachable: ECONNREFUSED)']);
     expect(await session.prompt()).toBe('n1 unreachable> ');
     replicas.down.clear();
-    expect(await said('w k 1')).toHaveLength(2);
+    expect(await output('w k 1')).toHaveLength(2);
     expect(await session.prompt()).toBe('n1 view 4> ');
   });
 
   test('reports a lost write as indeterminate, but not a lost read', async () => {
-    await said('r k');
+    await output('r k');
     replicas.down.add('n1');
-    await said('w k 1');
+    await output('w k 1');
     expect(replicas.printed.at(-1)).toBe('(connection lost; the outcome is indeterminate)');
     replicas.down.clear();
-    await said('r k');
+    await output('r k');
     replicas.down.add('n1');
-    await said('r k');
+    await output('r k');
     expect(replicas.printed.at(-1)).toBe('(connection lost)');
   });
 

@@ -85,10 +85,10 @@ export class ReplSession {
     const words = splitArguments(text);
     if (words === undefined) return this.#reject(text, 'unterminated quote');
     const [first = '', ...rest] = words.map((word) => word.toString());
-    const own = resolveBuiltIn(first);
+    const builtIn = resolveBuiltIn(first);
     try {
-      if (own === 'quit') return false;
-      if (own !== undefined) await this.#runBuiltIn(own, words.slice(1), text);
+      if (builtIn === 'quit') return false;
+      if (builtIn !== undefined) await this.#runBuiltIn(builtIn, words.slice(1), text);
       else if (isClusterCommand(first)) await this.#cluster(first.toLowerCase(), rest, text);
       else if (COMMANDS.has(first.toLowerCase())) await this.#command(words, text);
       else return this.#reject(text, unknownCommand(first));
@@ -106,7 +106,7 @@ export class ReplSession {
 
   async #runBuiltIn(word: BuiltInCommand, rest: readonly Buffer[], text: string): Promise<void> {
     const [key = NONE, second = NONE, third = NONE] = rest;
-    const takes = BUILT_IN_COMMANDS.find((own) => own.word === word)?.takes ?? '';
+    const takes = BUILT_IN_COMMANDS.find((builtIn) => builtIn.word === word)?.takes ?? '';
     // Arguments in brackets are optional.
     if (!takes.startsWith('[') && rest.length !== takes.split(' ').length) {
       this.#reject(text, `usage: ${helpText(word)?.split(/\s{2,}/)[0] ?? ''}`);

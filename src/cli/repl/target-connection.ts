@@ -56,7 +56,7 @@ function parseOperation([command = '', ...rest]: readonly string[]): Op | undefi
 
 function invoke(client: Client, op: Op): Promise<Outcome> {
   return client.invoke(op, AbortSignal.timeout(TIMEOUT_MS)).then(
-    (answer) => outcomeFromResponse(op, answer),
+    (response) => outcomeFromResponse(op, response),
     (error: unknown) => outcomeFromError(op, error),
   );
 }

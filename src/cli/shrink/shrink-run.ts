@@ -48,16 +48,16 @@ const MEASURING_SHARE = 0.5;
 
 /** Throws a `UserError` if the run is not invalid or does not fail again. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
-  const { directory: folder, plan, results } = await readRun(request.run, request.store);
+  const { directory, plan, results } = await readRun(request.run, request.store);
   const found = results?.valid === false ? mainAnomaly(results.anomalies) : undefined;
   if (found === undefined)
     throw new UserError(
-      `${folder.dir} has no invalid verdict, so there is nothing to shrink.`,
+      `${directory.dir} has no invalid verdict, so there is nothing to shrink.`,
       'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
-  const { history } = await readHistory(folder.history);
+  const { history } = await readHistory(directory.history);
   const first = makeExplicit(plan, history.events);
-  const output = runDirectory(join(folder.dir, 'shrunk'));
+  const output = runDirectory(join(directory.dir, 'shrunk'));
   await rm(output.dir, { recursive: true, force: true });
   makeDirectory(output.dir);
   const endMs = performance.now() + request.timeLimitS * 1000;
@@ -75,7 +75,7 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
   if (start === undefined) {
     await rm(output.dir, { recursive: true, force: true });
     throw new UserError(
-      `the plan of ${folder.dir} did not reproduce "${anomaly}" in ${trial.tries} tries.`,
+      `the plan of ${directory.dir} did not reproduce "${anomaly}" in ${trial.tries} tries.`,
       'Allow more runs, for example with --tries 20.',
     );
   }
@@ -97,7 +97,7 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
     writeAtomically(output.plan, [`${JSON.stringify(best, null, 2)}\n`]),
   );
   return {
-    run: folder.dir,
+    run: directory.dir,
     anomaly,
     before: sizeOf(first),
     after: sizeOf(best),

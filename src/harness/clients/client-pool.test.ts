@@ -16,8 +16,8 @@ const mixed: Workload<{ written: number }> = {
   checks: ['linearizable'],
   mix: { read: 2, write: 1, cas: 1 },
   init: () => ({ written: 0 }),
-  next(s, { key, random: own, seen }) {
-    const f = own.pick(['read', 'read', 'write', 'cas'] as const);
+  next(s, { key, random, seen }) {
+    const f = random.pick(['read', 'read', 'write', 'cas'] as const);
     if (f === 'read') return { f, key, value: null };
     s.written += 1;
     return { f, key, value: f === 'write' ? s.written : [seen ?? null, s.written] };
@@ -40,7 +40,7 @@ async function runPool(system: MapSystem, overrides: Overrides = {}) {
     workload,
     state,
     keys,
-    places: 4,
+    slots: 4,
     clients: 5,
     ops,
     pacing: 'max',

@@ -20,7 +20,7 @@ export interface ClientPoolOptions<S = unknown> {
   readonly state: S;
   readonly keys: KeyPool;
   /** The number of keys in use at a time. */
-  readonly places: number;
+  readonly slots: number;
   /** The number of clients. Client w connects to node w mod n and starts as process w. */
   readonly clients: number;
   readonly ops: number;
@@ -95,12 +95,12 @@ export class ClientPool<S = unknown> implements WorkerPool {
       clients: this.count,
       nodes: this.system.nodes.length,
       ops: this.#options.ops,
-      keys: this.#options.places,
-      drawPlace: this.#options.keys.drawPlace,
+      keys: this.#options.slots,
+      pickSlot: this.#options.keys.pickSlot,
     });
     for (const burst of bursts) {
       this.#at(burst.atNs, () => {
-        this.#hotSlots = burst.places;
+        this.#hotSlots = burst.hotSlots;
         for (const [w, worker] of this.workers.entries()) this.#assignBurst(worker, burst, w);
       });
     }
@@ -132,9 +132,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
       return this.#planned[this.workers.indexOf(worker)]?.shift() ?? 'done';
     const { keys, workload, state } = this.#options;
     const slot =
-      this.#hotSlots.length > 0
-        ? worker.random.pick(this.#hotSlots)
-        : keys.drawPlace(worker.random);
+      this.#hotSlots.length > 0 ? worker.random.pick(this.#hotSlots) : keys.pickSlot(worker.random);
     const key = keys.at(slot);
     const seen = worker.seen.get(key);
     return workload.next(state, {
@@ -189,7 +187,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
       worker.due += burst.counts[w] ?? 0;
       worker.wake();
     };
-    const delayNs = burst.latesNs[w] ?? 0;
+    const delayNs = burst.delaysNs[w] ?? 0;
     if (delayNs === 0) begin();
     else this.#at(burst.atNs + delayNs, begin);
   }

@@ -19,7 +19,7 @@ test('replaces a key that has too many indeterminate operations', () => {
 test('retires a key after its quota of operations', () => {
   const pool = new KeyPool({ keys: 1, opsPerKey: 4, distribution: 'uniform' });
   const keys = Array.from({ length: 10 }, () => {
-    const key = pool.at(pool.drawPlace(random(1)));
+    const key = pool.at(pool.pickSlot(random(1)));
     pool.recordInvocation(key);
     return key;
   });

@@ -21,7 +21,7 @@ export class KeyPool {
   readonly #options: KeyPoolOptions;
   readonly #slots: number[];
   /** Picks a random slot according to the key distribution. */
-  readonly drawPlace: (random: Random) => number;
+  readonly pickSlot: (random: Random) => number;
   readonly #used = new Map<number, { ops: number; infos: number }>();
   #next: number;
 
@@ -29,7 +29,7 @@ export class KeyPool {
     this.#options = options;
     this.#slots = Array.from({ length: options.keys }, (_, i) => i);
     this.#next = options.keys;
-    this.drawPlace =
+    this.pickSlot =
       options.distribution === 'uniform'
         ? (random) => random.below(options.keys)
         : zipf(options.keys, options.distribution.zipf);

@@ -15,7 +15,7 @@ const fault = (atNs: number, forNs: number): Fault => ({
 });
 const FAULTS = [fault(1e9, 0.5e9), fault(3e9, 1e9), fault(6e9, 0.7e9), fault(9e9, 1e9)];
 const EDGES = FAULTS.flatMap(({ atNs, forNs }) => [atNs, atNs + forNs]);
-const options = { clients: 5, nodes: 5, ops: 2000, keys: 10, drawPlace: () => 0 };
+const options = { clients: 5, nodes: 5, ops: 2000, keys: 10, pickSlot: () => 0 };
 
 test('uses up the operations by the end of the schedule and never exceeds them', () => {
   for (let seed = 0; seed < 50; seed++) {
@@ -63,9 +63,9 @@ test("starts a quarter of the bursts within 50 ms of a fault's start or end", ()
 test('picks one to three hot keys and includes every client in a full burst', () => {
   const bursts = planBursts(random(3), FAULTS, 10e9, {
     ...options,
-    drawPlace: (own) => own.below(10),
+    pickSlot: (rng) => rng.below(10),
   });
-  expect(new Set(bursts.map(({ places }) => places.length))).toEqual(new Set([1, 2, 3]));
+  expect(new Set(bursts.map(({ hotSlots }) => hotSlots.length))).toEqual(new Set([1, 2, 3]));
   for (const { counts } of bursts.slice(0, bursts.length / 2)) {
     for (const count of counts) {
       expect(count).toBeGreaterThanOrEqual(5);

@@ -17,9 +17,9 @@ export interface Burst {
   /** The number of operations for each client. */
   readonly counts: readonly number[];
   /** The delay of each client's start after `atNs`. */
-  readonly latesNs: readonly number[];
+  readonly delaysNs: readonly number[];
   /** The key pool slots of the hot keys. */
-  readonly places: readonly number[];
+  readonly hotSlots: readonly number[];
 }
 
 const MIN_BURST_OPS = 5;
@@ -40,7 +40,7 @@ export interface BurstOptions {
   readonly ops: number;
   readonly keys: number;
   /** Picks a random key slot according to the key distribution. */
-  drawPlace(random: Random): number;
+  pickSlot(random: Random): number;
 }
 
 /**
@@ -77,7 +77,7 @@ export function planBursts(
     });
     const spreadNs = burstRandom.pick(SPREADS_NS);
     const delaysNs = counts.map(() => (burstRandom.below(1000) / 1000) * spreadNs);
-    return { atNs, counts, latesNs: delaysNs, places: pickHotSlots(burstRandom, options) };
+    return { atNs, counts, delaysNs, hotSlots: pickHotSlots(burstRandom, options) };
   });
 }
 
@@ -114,6 +114,6 @@ function pickHotSlots(random: Random, options: BurstOptions): number[] {
   const wanted = Math.min(options.keys, random.between(1, limit));
   const slots = new Set<number>();
   for (let tries = 0; slots.size < wanted && tries < 100; tries++)
-    slots.add(options.drawPlace(random));
+    slots.add(options.pickSlot(random));
   return [...slots];
 }

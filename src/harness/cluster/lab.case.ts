@@ -55,7 +55,7 @@ export async function eventually(condition: () => boolean, ms: number): Promise<
 
 /** Returns the reason why the Docker runtime cannot be tested here, if any. */
 export async function dockerSkipReason(): Promise<string | undefined> {
-  return (await probeDocker()).trouble?.reason;
+  return (await probeDocker()).problem?.reason;
 }
 
 /** Returns the containers, networks and volumes that this state directory's clusters have on the default engine. */

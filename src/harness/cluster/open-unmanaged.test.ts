@@ -42,13 +42,13 @@ test('serves clients, rejects faults and leaves the nodes running on stop', asyn
   const target = mapTarget();
   const infos = parseAddresses('a:1,b:2', 'r', target);
   const system = await openUnmanaged(infos, target, 1_000, new AbortController().signal);
-  const ask = (node: string, f: string, value: Value): Promise<Outcome> =>
+  const send = (node: string, f: string, value: Value): Promise<Outcome> =>
     new Promise((resolve) => {
       const session = system.session(node);
       session.onUp(() => session.submit({ f, key: 1, value }, resolve));
     });
-  expect(await ask('n1', 'write', 7)).toEqual({ type: 'ok', value: 7 });
-  expect(await ask('n2', 'read', null)).toEqual({ type: 'ok', value: 7 });
+  expect(await send('n1', 'write', 7)).toEqual({ type: 'ok', value: 7 });
+  expect(await send('n2', 'read', null)).toEqual({ type: 'ok', value: 7 });
   expect(system.capabilities.kill).toContain('hermes did not start the nodes');
   expect(await system.stop()).toEqual({ left: [expect.stringContaining('no teardown()')] });
 });

@@ -24,7 +24,7 @@ export const insidePrograms: FaultKindSpec['begin'] = function* (active, { progr
   Object.assign(active.counters, yield* programs.inject(active.fault, active.nodes));
   active.undo = function* () {
     try {
-      Object.assign(active.counters, yield* programs.mend(active.fault.id, keeper));
+      Object.assign(active.counters, yield* programs.heal(active.fault.id, keeper));
     } catch (error) {
       // The fault is healed regardless, because an unresponsive node clears it as soon as it responds.
       active.error = (error as Error).message;

@@ -67,7 +67,7 @@ test('gives every kind a slot in which kills leave some of its nodes alive', () 
     const faults = getFaults(seed, 'partition,kill,disconnect,messages');
     const kills = faults.filter(({ kind }) => kind === 'kill');
     expect(kills.length).toBeGreaterThan(0);
-    const strikes = (fault: Fault): boolean => {
+    const affected = (fault: Fault): boolean => {
       const meanwhile = kills.filter(
         (k) => fault.atNs < k.atNs + k.forNs && k.atNs < fault.atNs + fault.forNs,
       );
@@ -78,7 +78,7 @@ test('gives every kind a slot in which kills leave some of its nodes alive', () 
         fault.links.some((link) => !link.some((end) => dead.includes(end)))
       );
     };
-    const kinds = new Set(faults.filter(strikes).map(({ kind }) => kind));
+    const kinds = new Set(faults.filter(affected).map(({ kind }) => kind));
     expect([...kinds].toSorted(), `seed ${seed}`).toEqual(['disconnect', 'messages', 'partition']);
   }
 });
@@ -194,7 +194,7 @@ test('formats a schedule as one line per fault', () => {
 });
 
 describe('a requested kind', () => {
-  const ABLE = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
+  const CAPABILITIES = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
   const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);
   const DURATIONS = [undefined, 3e9, 10e9, 30e9];
   const shapes = FAULT_KINDS.flatMap((kind) => shapeNames(kind).map((shape) => `${kind}:${shape}`));
@@ -210,7 +210,13 @@ describe('a requested kind', () => {
       for (const durationNs of DURATIONS)
         for (let seed = i * 2; seed < i * 2 + 2; seed++) {
           const options = { durationNs, intervalNs: undefined };
-          const { faults, skipped } = buildSchedule(random(seed), mix, names(count), ABLE, options);
+          const { faults, skipped } = buildSchedule(
+            random(seed),
+            mix,
+            names(count),
+            CAPABILITIES,
+            options,
+          );
           for (const { kind } of mix) {
             const reported = skipped.some((each) => each.kind === kind);
             const where = `${text}, seed ${seed}, ${durationNs ?? 'no'} ns: ${kind}`;
@@ -226,7 +232,7 @@ describe('a requested kind', () => {
     let without = 0;
     for (let seed = 0; seed < 200; seed++) {
       const options = { durationNs: 10e9, intervalNs: undefined };
-      const { faults, skipped } = buildSchedule(random(seed), mix, names(3), ABLE, options);
+      const { faults, skipped } = buildSchedule(random(seed), mix, names(3), CAPABILITIES, options);
       without += skipped.length;
       expect(findViolation(faults, names(3)), `seed ${seed}`).toBeUndefined();
       expect(scheduleEndNs(faults)).toBeLessThanOrEqual(10e9);

@@ -286,11 +286,11 @@ function assign(
  * effect, and a dead node has no connections to break.
  */
 function guaranteedSlots(mix: readonly FaultChoice[], priorities: readonly number[][]): number[] {
-  const slots = priorities.map((wish) => wish.indexOf(Math.max(...wish)));
+  const slots = priorities.map((priority) => priority.indexOf(Math.max(...priority)));
   for (const [k, choice] of mix.entries()) {
     if (!KINDS[choice.kind].exclusive) continue;
-    const free = (priorities[k] ?? []).map((wish, i) =>
-      slots.some((taken, other) => other !== k && taken === i) ? -1 : wish,
+    const free = (priorities[k] ?? []).map((priority, i) =>
+      slots.some((taken, other) => other !== k && taken === i) ? -1 : priority,
     );
     if (Math.max(...free) >= 0) slots[k] = free.indexOf(Math.max(...free));
   }

@@ -111,7 +111,7 @@ export class Lab implements FaultSite {
 
   readonly programs: FaultSite['programs'] = {
     inject: (fault, nodes) => this.#note(`disturb ${fault.id} ${nodes.join(' ')}`, {}),
-    mend: (id) => this.#note(`mend ${id}`, { clockMovedUs: 49 }),
+    heal: (id) => this.#note(`heal ${id}`, { clockMovedUs: 49 }),
   };
 
   readonly members: FaultSite['members'] = {

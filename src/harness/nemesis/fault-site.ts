@@ -54,7 +54,7 @@ export interface LinkInjector {
 export interface ProgramInjector {
   inject(fault: FaultFields, nodes: readonly NodeName[]): Work<Counters>;
   /** Heals the fault and restarts the nodes that exited because of it. */
-  mend(id: number, coordinator: FaultCoordinator): Work<Counters>;
+  heal(id: number, coordinator: FaultCoordinator): Work<Counters>;
 }
 
 /** Changes the membership. Each method waits for the change to complete, and yields false on timeout. */

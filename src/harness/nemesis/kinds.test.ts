@@ -9,7 +9,7 @@ const names = (n: number): NodeName[] => Array.from({ length: n }, (_, i) => `n$
 function draws(kind: FaultKind, shape: string, n: number): Selection[] {
   const draw = KINDS[kind].shapes[shape]?.draw;
   return Array.from({ length: 40 }, (_, seed) => draw?.(random(seed), names(n))).filter(
-    (strike) => strike !== undefined,
+    (targets) => targets !== undefined,
   );
 }
 
@@ -38,9 +38,9 @@ describe('majorities-ring', () => {
   test.each([3, 4, 5, 6, 7, 8, 9])(
     'lets each of %i nodes receive from exactly one distinct majority',
     (n) => {
-      const strikes = draws('partition', 'majorities-ring', n);
-      expect(strikes).toHaveLength(40);
-      for (const { links } of strikes) {
+      const affected = draws('partition', 'majorities-ring', n);
+      expect(affected).toHaveLength(40);
+      for (const { links } of affected) {
         const received = names(n).map((to) => hears(to, links, names(n)));
         expect(received.map((group) => group.length)).toEqual(
           names(n).map(() => Math.floor(n / 2) + 1),
@@ -118,15 +118,15 @@ test('selects groups of the size that their name implies', () => {
 });
 
 test('applies delays above 120 ms only to links that share one node', () => {
-  const strikes = Array.from({ length: 400 }, (_, seed) =>
+  const affected = Array.from({ length: 400 }, (_, seed) =>
     KINDS.messages.shapes['delay']?.draw(random(seed), names(5)),
-  ).filter((strike) => strike !== undefined);
-  const long = strikes.filter(({ params }) => (params['delayMs'] ?? 0) > 120);
+  ).filter((targets) => targets !== undefined);
+  const long = affected.filter(({ params }) => (params['delayMs'] ?? 0) > 120);
   expect(long.length).toBeGreaterThan(0);
   for (const { links } of long) {
     expect(names(5).some((node) => links.every((link) => link.includes(node)))).toBe(true);
   }
-  for (const { params } of strikes) {
+  for (const { params } of affected) {
     expect(params['delayMs']).toBeGreaterThanOrEqual(5);
     expect(params['delayMs']).toBeLessThanOrEqual(1000);
   }

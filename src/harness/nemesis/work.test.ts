@@ -25,12 +25,12 @@ const never = (error: unknown): never => {
 };
 
 test('resumes synchronously inside the callback', () => {
-  let tell: (value: number) => void = () => {};
+  let resolve: (value: number) => void = () => {};
   const seen: unknown[] = [];
-  const work = doubled(() => fromCallback((done) => (tell = done)));
+  const work = doubled(() => fromCallback((done) => (resolve = done)));
   runWork(work, (value) => seen.push(value), never);
   expect(seen).toEqual([]);
-  tell(3);
+  resolve(3);
   expect(seen).toEqual([6]);
 });
 

@@ -30,7 +30,7 @@ export interface OpenOptions {
 /** The location of the nodes, and the faults that it supports. */
 export interface Deployment {
   readonly runtime: string;
-  readonly able: Capabilities;
+  readonly capabilities: Capabilities;
   readonly nodes: readonly NodeName[] | undefined;
   open(plan: Plan, target: Target, options: OpenOptions): Promise<System>;
 }
@@ -70,7 +70,7 @@ function simulatedCluster(
   rejectHosts(request.hosts, 'sim');
   return {
     runtime: 'sim',
-    able: simulator.capabilities,
+    capabilities: simulator.capabilities,
     nodes: undefined,
     open: (plan, _target, options) =>
       simulator.open(plan, workload, { ...options, trace: options.trace !== false }),
@@ -81,7 +81,7 @@ async function newCluster(request: PlanRequest, target: Target): Promise<Deploym
   const { runtime } = await resolveRuntime(requestedRuntime(request), request);
   return {
     runtime: runtime.name,
-    able: await runtime.probe(target),
+    capabilities: await runtime.probe(target),
     nodes: undefined,
     open: (plan, runTarget, { run, logDir, onPhase, signal }) => {
       const settings = {
@@ -104,7 +104,7 @@ async function runningCluster(name: string, target: Target): Promise<Deployment>
   await attached.stop();
   return {
     runtime: `cluster ${name}`,
-    able: capabilities,
+    capabilities,
     nodes,
     open: (plan, runTarget, { run }) => attachCluster(name, runTarget, plan.clients.timeoutMs, run),
   };
@@ -114,7 +114,7 @@ async function runningCluster(name: string, target: Target): Promise<Deployment>
 function externalCluster(addresses: string, target: Target): Deployment {
   return {
     runtime: `address ${redactAddresses(addresses)}`,
-    able: UNMANAGED_CAPABILITIES,
+    capabilities: UNMANAGED_CAPABILITIES,
     nodes: parseAddresses(addresses, '', target).map(({ name }) => name),
     open: (plan, runTarget, { run, signal }) =>
       openUnmanaged(

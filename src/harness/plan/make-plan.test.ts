@@ -19,7 +19,7 @@ const workload: Workload = {
   next: () => 'done',
 };
 
-const able = {
+const capabilities = {
   ...Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])),
   kill: 'it would come back as a stranger',
   loss: 'no packets',
@@ -33,7 +33,7 @@ const context: PlanContext = {
   operations: ['read', 'write', 'cas', 'getset', 'add'],
   modes: [],
   subject: store.createSubject({}),
-  able,
+  capabilities,
   workload,
   nemeses: new Map(),
 };
@@ -104,8 +104,8 @@ describe('a plan', () => {
   });
 
   test('uses only the default faults that the runtime supports', () => {
-    const unable = { ...able, messages: 'no frames', pause: 'not ours' };
-    expect(plan({}, { able: unable }).nemesis).toEqual(['partition', 'disconnect']);
+    const unable = { ...capabilities, messages: 'no frames', pause: 'not ours' };
+    expect(plan({}, { capabilities: unable }).nemesis).toEqual(['partition', 'disconnect']);
   });
 
   test('handles clients per node, rates and time limits', () => {
@@ -132,7 +132,10 @@ describe('a plan', () => {
   });
 
   test('applies the settings that an injected bug needs, unless flags override them', () => {
-    const mortal = { workload: rmw as Workload, able: { ...able, kill: true } as Capabilities };
+    const mortal = {
+      workload: rmw as Workload,
+      capabilities: { ...capabilities, kill: true } as Capabilities,
+    };
     const uncounted = plan({ bugs: ['M21'] }, mortal);
     expect(uncounted).toMatchObject({
       options: { chunkKeys: 1 },

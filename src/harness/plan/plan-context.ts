@@ -35,7 +35,7 @@ export interface PlanContext {
   /** The time needed to replace a failed leader. If it is absent, any fault is assumed to last longer. */
   readonly failoverMs?: number;
   readonly subject: Subject;
-  readonly able: Capabilities;
+  readonly capabilities: Capabilities;
   readonly workload: Workload;
   /** The file that defines a user's workload. */
   readonly module?: { readonly path: string; readonly sha256: string };

@@ -61,7 +61,7 @@ export function planNemesis(
       ? undefined
       : requirePositive('--nemesis-interval', request.nemesisIntervalS) * 1e9;
   const { failoverMs } = context;
-  const built = buildSchedule(source.split('faults'), mix, nodes, context.able, {
+  const built = buildSchedule(source.split('faults'), mix, nodes, context.capabilities, {
     durationNs,
     intervalNs,
     ...(failoverMs !== undefined && { failoverNs: failoverMs * 1e6 }),
@@ -138,7 +138,7 @@ function adaptToSingleNode(
 /** Returns the faults that the injected bugs need, or else the supported default kinds. */
 function defaultMix(
   bugs: readonly InjectableBug[],
-  { able, subject }: PlanContext,
+  { capabilities, subject }: PlanContext,
   nodes: readonly NodeName[],
 ): FaultChoice[] {
   const needed = bugs.flatMap(({ run }) => (run?.nemesis === undefined ? [] : [run.nemesis]));
@@ -152,6 +152,8 @@ function defaultMix(
       : subject.volatile === true
         ? ['pause:all']
         : SINGLE_NODE_NEMESIS;
-  const kinds = defaults.filter((word) => able[word.split(':', 1)[0] as FaultKind] === true);
+  const kinds = defaults.filter(
+    (word) => capabilities[word.split(':', 1)[0] as FaultKind] === true,
+  );
   return parseNemesis(kinds.length === 0 ? ['none'] : kinds);
 }

@@ -32,9 +32,14 @@ test('parses --shard as an index and a count', () => {
 });
 
 test('gives equivalent requests the same plan hash', async () => {
-  const asked = { runtime: 'sim', nodes: 3, ops: 50 } as const;
+  const requested = { runtime: 'sim', nodes: 3, ops: 50 } as const;
   const infoOf = async (request: object, manner = {}) =>
-    shardInfo({ part: 2, of: 2 }, range(7), await prepareTest({ ...asked, ...request }), manner);
+    shardInfo(
+      { part: 2, of: 2 },
+      range(7),
+      await prepareTest({ ...requested, ...request }),
+      manner,
+    );
   const info = await infoOf({});
   expect(info).toMatchObject({ part: 2, of: 2, seeds: '5..11', count: 4 });
   expect(info.again).toBe('hermes fuzz --runtime sim --nodes 3 --ops 50 --seeds 5..11');

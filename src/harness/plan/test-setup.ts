@@ -119,7 +119,7 @@ async function buildContext(request: PlanRequest, resolved: Resolved): Promise<P
     modes,
     ...(modes.some(({ name }) => name === clusterFlags.mode) && { mode: clusterFlags.mode }),
     subject,
-    able: deployment.able,
+    capabilities: deployment.capabilities,
     workload: workload.value,
     nemeses,
     ...given({ hosts: request.hosts, target: subject.module, build: program, client }),

@@ -11,7 +11,7 @@ import { NodeProcess } from '../wire/node-protocol/node-process.ts';
 import { KEY_DOES_NOT_EXIST, RpcError } from '../wire/node-protocol/errors.ts';
 import { validateResponse } from '../wire/node-protocol/schema.ts';
 import { type Body, readMessage } from '../wire/node-protocol/message.ts';
-import type { Ask } from '../wire/node-protocol/requests.ts';
+import type { SendRequest } from '../wire/node-protocol/requests.ts';
 import type { Client, NodeInfo, Target } from '../target.ts';
 import {
   type MicroOperation,
@@ -141,7 +141,7 @@ class ProgramClient implements Client {
   }
 
   /** This has no timeout, because the session enforces one and then closes the client. */
-  readonly #request: Ask = async (type, fields, form) => {
+  readonly #request: SendRequest = async (type, fields, form) => {
     const request = { type, ...fields, msg_id: ++this.#lastId };
     const response = await new Promise<Body>((resolve) => {
       this.#onResponse = resolve;
@@ -165,7 +165,7 @@ class ProgramClient implements Client {
  */
 function addressVariables(node: NodeInfo): Readonly<Record<string, string>> {
   const { run, name, host, port, places } = node;
-  const all = places?.map((place) => `${place.name}=${place.outside}:${place.ports['client']}`);
+  const all = places?.map((node) => `${node.name}=${node.outside}:${node.ports['client']}`);
   return {
     HERMES_RUN: run,
     HERMES_NODE: name,

@@ -119,7 +119,7 @@ describe.concurrent('a defective client', () => {
   });
 
   test('that throws on every write gives unknown, and its password is stored nowhere', async () => {
-    const { results, history, directory: folder } = await run('throws');
+    const { results, history, directory } = await run('throws');
     const error = 'cannot log in at postgres://app:***@db/shop';
     expect(results).toMatchObject({ valid: 'unknown', reason: 'no-response' });
     expect(results.why).toMatch(
@@ -127,7 +127,7 @@ describe.concurrent('a defective client', () => {
     );
     expect(results.errors).toEqual([{ error, count: results.operations['write']?.info }]);
     expect(history.events.find(({ type }) => type === 'info')).toMatchObject({ error });
-    expect(filesIn(folder.dir)).not.toContain('hunter22');
+    expect(filesIn(directory.dir)).not.toContain('hunter22');
   });
 
   test('that cannot connect gives unknown with its error', async () => {
@@ -182,11 +182,11 @@ describe.concurrent('a defective server', () => {
   test('that panics on restart is invalid, with the panic', async () => {
     const clients = { count: 1, timeoutMs: 100, pacing: { opsPerSecond: 50 } };
     const request = { args: ['--password=letmein'] };
-    const { results, directory: folder } = await run('panics on restart', request, {
+    const { results, directory } = await run('panics on restart', request, {
       ...withKill,
       clients,
     });
-    expect(filesIn(folder.dir)).not.toContain('letmein');
+    expect(filesIn(directory.dir)).not.toContain('letmein');
     expect(results.anomalies).toMatchObject([
       {
         type: 'crash',
@@ -228,17 +228,15 @@ describe.concurrent('a defective server', () => {
 });
 
 test('a password in an argument reaches the server and no file of the run', async () => {
-  const {
-    results,
-    plan,
-    directory: folder,
-  } = await run('has a password', {
+  const { results, plan, directory } = await run('has a password', {
     args: ['--password=opensesame'],
   });
   expect(results.valid).toBe(true);
   expect(plan.args).toEqual(['--password=***']);
-  expect(readFileSync(join(folder.nodes, 'n1.log'), 'utf8')).toContain('listening --password=***');
-  expect(filesIn(folder.dir)).not.toContain('opensesame');
+  expect(readFileSync(join(directory.nodes, 'n1.log'), 'utf8')).toContain(
+    'listening --password=***',
+  );
+  expect(filesIn(directory.dir)).not.toContain('opensesame');
 });
 
 describe('on a server that hermes did not start', () => {
@@ -266,7 +264,7 @@ describe('on a server that hermes did not start', () => {
     const hooks = `ready: async () => {}, peek: undefined,
       connect: (node) => defectiveTarget('none').connect({ ...node, host: '127.0.0.1' }),
       teardown: async ([node]) => { throw new Error('denied for ' + node.host); }`;
-    const { results, directory: folder } = await run(
+    const { results, directory } = await run(
       'url',
       { address: `app:s3cr3t@${address}` },
       {},
@@ -274,7 +272,7 @@ describe('on a server that hermes did not start', () => {
     );
     expect(results.valid).toBe(true);
     expect(results.left).toEqual([expect.stringContaining('denied for app:***@127.0.0.1')]);
-    expect(filesIn(folder.dir)).not.toContain('s3cr3t');
+    expect(filesIn(directory.dir)).not.toContain('s3cr3t');
   });
 
   test('store-wide operations need the flag', async () => {

@@ -32,7 +32,9 @@ const CATALOGS: Readonly<Record<string, (node: NodeInfo) => Promise<unknown>>> =
   mongodb: (node) =>
     withConnection(MongoClient.open(node, signal), signal, async (client) => {
       const filter = { name: { $nin: ['admin', 'config', 'local'] } };
-      return (await client.ask({ listDatabases: 1, nameOnly: true, filter }, 'admin'))['databases'];
+      return (await client.runCommand({ listDatabases: 1, nameOnly: true, filter }, 'admin'))[
+        'databases'
+      ];
     }),
 };
 

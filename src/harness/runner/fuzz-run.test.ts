@@ -26,7 +26,7 @@ async function run(more: Partial<FuzzRunOptions>, onChecking?: (dir: string) => 
     ...more,
   };
   return fuzzRun(setup, 1, options, {
-    onPlan: (_, folder) => void (dir = folder.dir),
+    onPlan: (_, directory) => void (dir = directory.dir),
     onChecking: () => onChecking?.(dir),
   });
 }

@@ -140,7 +140,7 @@ interface Run {
 async function runOn(system: System, run: Run): Promise<FuzzResult> {
   const { plan, directory, options, observer } = run;
   const recorded = await record(system, run);
-  const { driven: runRecord, recorder, loopDelay, beganUs, attempts } = recorded;
+  const { runRecord, recorder, loopDelay, beganUs, attempts } = recorded;
   const { traceHash } = system;
   observer.onChecking?.();
   // The logs are read while the nodes still run, because hermes' own shutdown of the cluster is not under test.
@@ -176,7 +176,7 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
   const results = makeResults({
     plan,
     verdict,
-    driven: runRecord,
+    runRecord,
     events: history.events,
     // There is no event loop delay in virtual time.
     loopDelay: plan.sim === undefined ? loopDelay : { p50Ms: 0, p99Ms: 0, maxMs: 0 },
@@ -254,7 +254,7 @@ async function check(
 const IN_MEMORY: Limits = { steps: 5_000_000 };
 
 interface Recorded {
-  readonly driven: RunRecord;
+  readonly runRecord: RunRecord;
   readonly recorder: Recorder;
   readonly loopDelay: LoopDelay;
   /** The monotonic time at which the run started, in microseconds. */
@@ -301,7 +301,7 @@ async function record(system: System, run: Run): Promise<Recorded> {
     const whole = await attempts.succeeds('writing the history', () => recorder.close());
     await attempts.try('writing the node events', () => events.close());
     return {
-      driven: runRecord,
+      runRecord,
       recorder,
       loopDelay: summarizeDelay(delay),
       beganUs,

@@ -45,6 +45,6 @@ export async function fuzz(request: FuzzOptions = {}): Promise<{ verdict: Verdic
     interrupt: new AbortController().signal,
     abort: request.signal ?? new AbortController().signal,
   } as const;
-  const { verdict, directory: folder } = await fuzzRun(setup, seed, options, {});
-  return { verdict, dir: folder.dir };
+  const { verdict, directory } = await fuzzRun(setup, seed, options, {});
+  return { verdict, dir: directory.dir };
 }

@@ -83,10 +83,10 @@ test('reports a fault that cannot be healed, and finishes the run', () => {
 
 test('injects a triggered fault right after the next matching operation', () => {
   const waiting = { ...CUT, after: 'compact' };
-  const injected = (...told: readonly (readonly [ns: number, f: string])[]) => {
+  const injected = (...entries: readonly (readonly [ns: number, f: string])[]) => {
     const { run, system, untilIdle } = createFixture(0, waiting);
     run.start();
-    for (const [ns, f] of told) system.at(ns, () => run.after(f));
+    for (const [ns, f] of entries) system.at(ns, () => run.after(f));
     untilIdle();
     return [run.records[0]?.startNs, run.records[0]?.endNs];
   };

@@ -81,7 +81,7 @@ function buildParts(verdict: Verdict, faults: readonly FaultRecord[] = []): Resu
       skipped: [],
     } as unknown as Plan,
     verdict,
-    driven: {
+    runRecord: {
       faults,
       tally,
       notRecovered: [],

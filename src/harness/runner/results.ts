@@ -112,7 +112,7 @@ export type RunOutcome = Pick<
 export interface ResultParts {
   readonly plan: Plan;
   readonly verdict: Verdict;
-  readonly driven: RunRecord;
+  readonly runRecord: RunRecord;
   readonly events: readonly HistoryEvent[];
   readonly loopDelay: LoopDelay;
   readonly traceHash?: string | undefined;
@@ -123,7 +123,7 @@ export interface ResultParts {
 }
 
 export function makeResults(parts: ResultParts): Results {
-  const { plan, verdict, driven: runRecord, events, directory } = parts;
+  const { plan, verdict, runRecord, events, directory } = parts;
   const lost = runRecord.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
   const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
     !lost.includes(node);

@@ -38,7 +38,7 @@ function seen(key: number | undefined, index: number): OnlineViolation {
 const quiet = { crashes: [], notRecovered: [], notServed: [], faults: [], interrupted: false };
 const strict = { allowMissingFaults: false };
 
-function record(kind: FaultKind, bitten: boolean, begun = true): FaultRecord {
+function record(kind: FaultKind, tookEffect: boolean, begun = true): FaultRecord {
   const fault = { id: 1, kind, shape: 'one', atNs: 0, forNs: 1 } as Fault;
   return {
     fault,
@@ -48,7 +48,7 @@ function record(kind: FaultKind, bitten: boolean, begun = true): FaultRecord {
     endNs: 1,
     stopNs: 1,
     counters: {},
-    bitten,
+    bitten: tookEffect,
     error: undefined,
   };
 }

@@ -95,7 +95,7 @@ export class Runner {
   #finalWrite: FinalWrite | undefined;
   #clientBug: Error | undefined;
   #stopping = false;
-  #end: ((driven: RunRecord) => void) | undefined;
+  #end: ((runRecord: RunRecord) => void) | undefined;
 
   constructor(options: RunnerOptions) {
     this.#options = options;
@@ -112,7 +112,7 @@ export class Runner {
       workload,
       state: this.#state,
       keys: this.#keys,
-      places: keys,
+      slots: keys,
       clients: plan.clients.count,
       ops: plan.operations?.length ?? plan.ops,
       operations: plan.operations,
@@ -164,10 +164,10 @@ export class Runner {
       await Promise.race([this.#check(plan.initialCheck), ended]);
     if (plan.initialCheck === undefined || !this.#stopping) this.#start();
     const running = system.run();
-    const driven = await ended;
+    const runRecord = await ended;
     await running;
     if (this.#clientBug !== undefined) throw this.#clientBug;
-    return driven;
+    return runRecord;
   }
 
   async #check({ operations, timeoutMs }: NonNullable<Plan['initialCheck']>): Promise<void> {

@@ -21,12 +21,7 @@ test('ends as unknown with the reason as soon as the supervisor is killed', asyn
     process.kill(cluster.pid, 'SIGKILL');
     killedMs = performance.now();
   };
-  const {
-    verdict,
-    results,
-    directory: folder,
-    history,
-  } = await fuzzRun(
+  const { verdict, results, directory, history } = await fuzzRun(
     setup,
     1,
     {
@@ -49,7 +44,7 @@ test('ends as unknown with the reason as soon as the supervisor is killed', asyn
   // The time limit was 60 s.
   expect(results.durationMs).toBeLessThan(30_000);
   expect(history.final ?? []).toEqual([]);
-  expect(readFileSync(folder.events, 'utf8')).toContain('"type":"gone"');
+  expect(readFileSync(directory.events, 'utf8')).toContain('"type":"gone"');
   expect(await eventually(() => findClusterProcesses(state.root).length === 0, 20_000)).toBe(true);
   expect(await listClusters()).toEqual([]);
 });

@@ -155,10 +155,10 @@ function missingKinds({ faults, interrupted }: FaultEvents): FaultKind[] {
   return kinds.filter((kind) => !begun.some(({ fault, bitten }) => fault.kind === kind && bitten));
 }
 
-export function notApplied(driven: FaultEvents): UnknownReason | undefined {
-  const missing = missingKinds(driven);
+export function notApplied(runRecord: FaultEvents): UnknownReason | undefined {
+  const missing = missingKinds(runRecord);
   if (missing.length === 0) return undefined;
-  const error = driven.faults.find(
+  const error = runRecord.faults.find(
     (record) => missing.includes(record.fault.kind) && record.error !== undefined,
   )?.error;
   return {

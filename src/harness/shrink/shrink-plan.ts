@@ -230,9 +230,9 @@ function renumberClients(
   const numbers = new Map<number, number>();
   const taken = nodes.map(() => 0);
   for (const client of clientsOf(plan).filter(stays)) {
-    const place = nodes.indexOf(nodeOf(client));
-    numbers.set(client, place + nodes.length * (taken[place] as number));
-    taken[place] = (taken[place] as number) + 1;
+    const position = nodes.indexOf(nodeOf(client));
+    numbers.set(client, position + nodes.length * (taken[position] as number));
+    taken[position] = (taken[position] as number) + 1;
   }
   const operations = plan.operations.flatMap((op) => {
     const client = numbers.get(op.client);

@@ -31,12 +31,12 @@ function write(list: readonly { kind: number; payload: Uint8Array }[]): Buffer {
   return Buffer.from(w.view());
 }
 
-function read(pieces: readonly Buffer[], maxBytes?: number): { frames: Frame[]; sound: boolean } {
+function read(chunks: readonly Buffer[], maxBytes?: number): { frames: Frame[]; sound: boolean } {
   const got: Frame[] = [];
   const reader = new FrameReader((kind, bytes, start, end) => {
     got.push({ kind, payload: Buffer.from(bytes.subarray(start, end)).toString('hex') });
   }, maxBytes);
-  return { sound: pieces.every((piece) => reader.push(piece)), frames: got };
+  return { sound: chunks.every((piece) => reader.push(piece)), frames: got };
 }
 
 const shown = (list: readonly { kind: number; payload: Uint8Array }[]): Frame[] =>
@@ -48,8 +48,8 @@ describe('a frame stream', () => {
       fc.property(frames, fc.array(fc.nat(200)), (list, cuts) => {
         const bytes = write(list);
         const at = [...new Set(cuts.map((c) => c % (bytes.length + 1)))].toSorted((a, b) => a - b);
-        const pieces = [0, ...at].map((from, i) => bytes.subarray(from, at[i] ?? bytes.length));
-        expect(read(pieces)).toEqual({ sound: true, frames: shown(list) });
+        const chunks = [0, ...at].map((from, i) => bytes.subarray(from, at[i] ?? bytes.length));
+        expect(read(chunks)).toEqual({ sound: true, frames: shown(list) });
       }),
     );
   });
@@ -60,8 +60,8 @@ describe('a frame stream', () => {
       { kind: 16, payload: Buffer.alloc(0) },
       { kind: 200, payload: Buffer.alloc(300, 7) },
     ];
-    const pieces = Array.from(write(list), (byte) => Buffer.from([byte]));
-    expect(read(pieces)).toEqual({ sound: true, frames: shown(list) });
+    const chunks = Array.from(write(list), (byte) => Buffer.from([byte]));
+    expect(read(chunks)).toEqual({ sound: true, frames: shown(list) });
   });
 
   test("has the same boundaries under the link proxy's format", () => {

@@ -51,10 +51,10 @@ function write(list: readonly Reply[], version: 2 | 3): Buffer {
   return Buffer.from(w.view());
 }
 
-function read(pieces: readonly Buffer[]): Reply[] {
+function read(chunks: readonly Buffer[]): Reply[] {
   const parser = new ReplyParser();
   const got: Reply[] = [];
-  for (const piece of pieces) {
+  for (const piece of chunks) {
     parser.push(piece);
     for (let reply = parser.next(); reply !== undefined; reply = parser.next()) got.push(reply);
   }
@@ -67,8 +67,8 @@ describe('replies', () => {
       fc.property(fc.array(replies, { maxLength: 4 }), fc.array(fc.nat(100)), (list, cuts) => {
         const bytes = write(list, 3);
         const at = [...new Set(cuts.map((c) => c % (bytes.length + 1)))].toSorted((a, b) => a - b);
-        const pieces = [0, ...at].map((from, i) => bytes.subarray(from, at[i] ?? bytes.length));
-        expect(read(pieces)).toEqual(list);
+        const chunks = [0, ...at].map((from, i) => bytes.subarray(from, at[i] ?? bytes.length));
+        expect(read(chunks)).toEqual(list);
       }),
       { numRuns: 1000 },
     );
@@ -85,8 +85,8 @@ describe('replies', () => {
 
   test('are parsed the same one byte at a time', () => {
     const list = [toReply({ a: ['x', 1, null], b: 'long'.repeat(30) }), toReply('end')];
-    const pieces = Array.from(write(list, 3), (byte) => Buffer.from([byte]));
-    expect(read(pieces)).toEqual(list);
+    const chunks = Array.from(write(list, 3), (byte) => Buffer.from([byte]));
+    expect(read(chunks)).toEqual(list);
   });
 
   test('map types that RESP2 lacks to the closest RESP2 type', () => {
@@ -129,9 +129,9 @@ describe('replies', () => {
 
   test('throws only RespError on random input', () => {
     fc.assert(
-      fc.property(fc.array(fc.uint8Array()), (pieces) => {
+      fc.property(fc.array(fc.uint8Array()), (chunks) => {
         try {
-          read(pieces.map((p) => Buffer.from(p)));
+          read(chunks.map((p) => Buffer.from(p)));
         } catch (error) {
           expect(error).toBeInstanceOf(RespError);
         }

@@ -203,7 +203,7 @@ export class ColumnBuilder {
     const open = new Operations();
     const busy = this.#open.busy();
     let next = 0;
-    for (const [ops] of this.#operations.pieces(true))
+    for (const [ops] of this.#operations.chunks(true))
       for (let at = 0; at < ops.length; at += STRIDE)
         if (((ops[at + KIND] as number) & 3) !== OPEN) groups.put(ops, at);
         else this.#open.open(busy[next++] as number | string, open.copy(ops, at));
@@ -216,7 +216,7 @@ export class ColumnBuilder {
     const keys = this.#keys.names;
     return {
       header: this.header ?? { hermes: 1 },
-      headed: this.header !== undefined,
+      hasHeader: this.header !== undefined,
       external: this.foreign,
       stringsOnly: this.#forms.textsOnly,
       numbersAsText: this.#forms.numbersAsText,

@@ -10,7 +10,7 @@ import type { Values } from './values.ts';
 export interface ColumnarHistory {
   readonly header: HistoryHeader;
   /** Whether the file starts with a hermes header. In other files, numeric strings are converted to numbers. */
-  readonly headed: boolean;
+  readonly hasHeader: boolean;
   /** For files without a header, whether every value was a string, and how many events contained a numeric string. */
   readonly stringsOnly: boolean;
   readonly numbersAsText: number;

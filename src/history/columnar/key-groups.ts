@@ -13,7 +13,7 @@ const GROUPS_MAX = 1024;
 
 /** A group's chunks in the file, and its current chunk in memory. */
 interface Group {
-  readonly pieces: number[];
+  readonly chunks: number[];
   readonly last: Int32Array;
   /** The number of integers in `last`. */
   n: number;
@@ -29,7 +29,7 @@ export class KeyGroups {
 
   constructor(groups: number) {
     this.#groups = Array.from({ length: Math.min(GROUPS_MAX, Math.ceil(groups)) }, () => ({
-      pieces: [],
+      chunks: [],
       last: new Int32Array(CHUNK_SIZE),
       n: 0,
       event: -1,
@@ -53,7 +53,7 @@ export class KeyGroups {
     for (let each = 0; each < STRIDE; each++) last[n + each] = ops[at + each] as number;
     group.n = n + STRIDE;
     if (group.n < CHUNK_SIZE) return;
-    group.pieces.push(this.#file.add(last));
+    group.chunks.push(this.#file.add(last));
     group.n = 0;
   }
 
@@ -63,7 +63,7 @@ export class KeyGroups {
 
   /** Returns the history restricted to the keys of one group. Any operations still in memory are spilled first. */
   part(group: number, whole: ColumnarHistory): ColumnarHistory {
-    for (const [ops] of whole.operations.pieces(true))
+    for (const [ops] of whole.operations.chunks(true))
       for (let at = 0; at < ops.length; at += STRIDE) this.put(ops, at);
     const operations = this.#operations(group);
     const keys: (number | string)[] = [];
@@ -82,7 +82,7 @@ export class KeyGroups {
 
   /** Loads all operations of a group in invocation order. */
   #operations(group: number): Operations {
-    const { pieces, last, n, late } = this.#groups[group] as Group;
+    const { chunks, last, n, late } = this.#groups[group] as Group;
     const operations = new Operations();
     late.sort((x, y) => (x[EVENT] as number) - (y[EVENT] as number));
     let next = 0;
@@ -101,7 +101,7 @@ export class KeyGroups {
       }
     };
     const chunk = new Int32Array(CHUNK_SIZE);
-    for (const number of pieces) {
+    for (const number of chunks) {
       this.#file.read(number, chunk);
       add(chunk, CHUNK_SIZE);
     }

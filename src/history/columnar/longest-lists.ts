@@ -44,7 +44,7 @@ export class LongestLists {
   }
 
   /** Returns the lists in the layout of `Txns`. */
-  columns(keys: number): Pick<Txns, 'listStart' | 'listItems' | 'odd'> {
+  columns(keys: number): Pick<Txns, 'listStart' | 'listItems' | 'divergent'> {
     const listStart = new Int32Array(keys + 1);
     for (let k = 0; k < keys; k++)
       listStart[k + 1] = (listStart[k] as number) + (this.#length.a[k] as number);
@@ -54,7 +54,7 @@ export class LongestLists {
       const end = from + (this.#length.a[k] as number);
       for (let at = from; at < end; at++) listItems[to++] = this.#items.a[at] as number;
     }
-    return { listStart, listItems, odd: this.#divergent };
+    return { listStart, listItems, divergent: this.#divergent };
   }
 
   /**

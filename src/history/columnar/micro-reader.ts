@@ -193,8 +193,8 @@ export class MicroReader {
       const ends = c === CLOSE_LIST - ZERO;
       if (!isShort(b, from, p) || !(ends || c === this.#comma - ZERO)) {
         // A trailing comma is invalid in JSON, so leave it for the caller to reject.
-        const odd = b[from] === CLOSE_LIST && b[from - 1] === COMMA && !this.#edn;
-        this.#at = odd ? from - 1 : from;
+        const trailingComma = b[from] === CLOSE_LIST && b[from - 1] === COMMA && !this.#edn;
+        this.#at = trailingComma ? from - 1 : from;
         return n;
       }
       this.micros.put(n++, x);

@@ -59,9 +59,9 @@ describe.each([300, 3000, 30_000])('3,000 operations in %i ticks', (ticks) => {
       const known = all.filter(({ end }) => order === 'begin' || end < Infinity);
       const text = written(known.toSorted((x, y) => x[order] - y[order]));
       const whole = textToColumns(text);
-      const pieces = textToColumns(text, { rows: room });
-      expect(describeKeys(pieces)).toEqual(describeKeys(whole));
-      expect(pieces?.notes.toSorted()).toEqual(whole?.notes.toSorted());
+      const chunks = textToColumns(text, { rows: room });
+      expect(describeKeys(chunks)).toEqual(describeKeys(whole));
+      expect(chunks?.notes.toSorted()).toEqual(whole?.notes.toSorted());
     }
   });
 });

@@ -73,7 +73,7 @@ export class Operations {
    * Yields each chunk with the index of its first operation. If `consume` is set, each chunk is freed after it is
    * yielded.
    */
-  *pieces(consume = false): Iterable<readonly [Int32Array, number]> {
+  *chunks(consume = false): Iterable<readonly [Int32Array, number]> {
     for (let p = 0; p < this.#chunks.length; p++) {
       const length = STRIDE * Math.min(CHUNK_SIZE, this.n - p * CHUNK_SIZE);
       yield [(this.#chunks[p] as Int32Array).subarray(0, length), p * CHUNK_SIZE];

@@ -263,10 +263,10 @@ function txnsMixText(txns: Txns, isPlain: boolean): boolean {
 }
 
 /** Yields every string value and, only if there is one, every numeric value. Most histories contain only numbers. */
-function* valuesOf({ kind, f, v, listItems, odd, nameOf }: Txns): Iterable<Value> {
+function* valuesOf({ kind, f, v, listItems, divergent, nameOf }: Txns): Iterable<Value> {
   const texts = new Set<number>();
   const writes = v.filter((_, m) => kind === 'rw-register' || f[m] !== READ);
-  const all = [writes, listItems, ...odd];
+  const all = [writes, listItems, ...divergent];
   for (const values of all)
     for (const value of values) if (value < NIL && value !== UNKNOWN) texts.add(value);
   if (texts.size === 0) return;

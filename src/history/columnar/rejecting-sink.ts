@@ -9,10 +9,10 @@ class Rejected extends Error {}
 
 /** Returns a sink that accepts notes and throws on everything else. */
 export function rejectingSink(note: (action: string) => void = () => {}): RecordSink {
-  const refuse = (): never => {
+  const reject = (): never => {
     throw new Rejected();
   };
-  return { record: refuse, truncated: refuse, reject: refuse, note, markReadsHaveResults() {} };
+  return { record: reject, truncated: reject, reject, note, markReadsHaveResults() {} };
 }
 
 /** Runs `action`, and returns false if a rejecting sink threw. */

@@ -59,7 +59,7 @@ export interface Txns {
   readonly listStart: Int32Array;
   readonly listItems: Int32Array;
   /** The lists that are not a prefix of their key's longest list. */
-  readonly odd: readonly Int32Array[];
+  readonly divergent: readonly Int32Array[];
   /** The barrier that closed after each transaction committed, or −1. */
   readonly barrierOf: Int32Array;
   /** The first transaction invoked after each barrier closed. */
@@ -78,7 +78,7 @@ export function longestList({ listStart, listItems }: Txns, key: number): Int32A
 /** Returns the list that a read observed. */
 export function observedList(txns: Txns, m: number): Int32Array {
   const v = txns.v[m] as number;
-  if (v < 0) return txns.odd[-1 - v] as Int32Array;
+  if (v < 0) return txns.divergent[-1 - v] as Int32Array;
   const start = txns.listStart[txns.key[m] as number] as number;
   return txns.listItems.subarray(start, start + v);
 }

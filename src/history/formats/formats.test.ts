@@ -150,9 +150,9 @@ test('returns a history or throws a UserError for arbitrary input', () => {
     fc.string(),
   );
   fc.assert(
-    fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
+    fc.property(fc.array(piece, { maxLength: 12 }), (chunks) => {
       try {
-        parseHistory(pieces.join(' '));
+        parseHistory(chunks.join(' '));
       } catch (error) {
         expect(error).toBeInstanceOf(UserError);
       }

@@ -155,12 +155,12 @@ function fromDataFrame(json: Json): readonly Json[] | undefined {
   const inner = entries.map(([, x]) => x);
   if (inner.length < 2 || !inner.every((x) => typeof x === 'object' && x !== null))
     return undefined;
-  const places = Object.keys(inner[0] as object);
+  const keys = Object.keys(inner[0] as object);
   if (entries.every(([name, x]) => /^\d+$/.test(name) && isObject(x))) return inner as Json[];
-  const alike = inner.every((x) => Object.keys(x as object).length === places.length);
-  if (!alike || !places.every((at) => /^\d+$/.test(at)) || countKnownFields(Object.keys(json)) < 3)
+  const alike = inner.every((x) => Object.keys(x as object).length === keys.length);
+  if (!alike || !keys.every((at) => /^\d+$/.test(at)) || countKnownFields(Object.keys(json)) < 3)
     return undefined;
-  return places.map((at) =>
+  return keys.map((at) =>
     Object.fromEntries(entries.map(([name, column]) => [name, (column as Json)[at]])),
   );
 }

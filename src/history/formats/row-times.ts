@@ -29,7 +29,7 @@ export class RowTimes {
   /** The first time of day, the period after which that clock wraps, and whether any other time is far from it. */
   #firstTimeOfDay: Timestamp | undefined;
   #period = 0;
-  #isFar = false;
+  #isOutlier = false;
   /** The units of times and durations, if known. */
   #unit: string | undefined;
   #durationUnit: string | undefined;
@@ -65,20 +65,21 @@ export class RowTimes {
     const period = wrapPeriod(cell);
     if (period > 0) {
       this.#period = Math.max(period, this.#period);
-      this.#isFar ||= Math.abs(elapsedBetween((this.#firstTimeOfDay ??= at), at)) > 0.4 * period;
+      this.#isOutlier ||=
+        Math.abs(elapsedBetween((this.#firstTimeOfDay ??= at), at)) > 0.4 * period;
     }
     return at;
   }
 
   /** Whether the times of day are so far apart that all rows are needed to interpret them. */
   get isUnsure(): boolean {
-    return this.#isFar;
+    return this.#isOutlier;
   }
 
   /** Returns a function that corrects times for a clock wraparound, or undefined if there was none. */
   createUnwrapper(rows: readonly TimedRow[]): ((at: Timestamp) => Timestamp) | undefined {
     const period = this.#period;
-    const first = this.#isFar ? findRunStart(rows, period) : undefined;
+    const first = this.#isOutlier ? findRunStart(rows, period) : undefined;
     const next = period > 3600e9 ? 'day' : 'hour';
     if (typeof first === 'object')
       return this.#reject(

@@ -39,8 +39,8 @@ export function matchInvocation(f: string, invoked: Value, completed: Value): Va
   if (f !== 'txn') return invoked;
   const micros = invoked as readonly (readonly Value[])[];
   return (completed as readonly (readonly Value[])[]).map((micro, i) => {
-    const own = micros[i] as readonly Value[];
-    return own[0] === 'r' ? [own[0], own[1] as Value, micro[2] ?? null] : own;
+    const current = micros[i] as readonly Value[];
+    return current[0] === 'r' ? [current[0], current[1] as Value, micro[2] ?? null] : current;
   });
 }
 

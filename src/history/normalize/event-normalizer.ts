@@ -82,7 +82,7 @@ export class EventNormalizer {
   *deferredEvents(): Iterable<DeferredEvent> {
     for (const [process, { json, text, line }] of this.#deferred.entries())
       yield {
-        json: { type: 'invoke', f: 'txn', process, value: asked(json['value']) },
+        json: { type: 'invoke', f: 'txn', process, value: invoked(json['value']) },
         text,
         line,
       };
@@ -129,11 +129,11 @@ class ProcessAssigner {
   }
 }
 
-function matches(asked: Json | undefined, completion: Json): boolean {
-  if (asked === undefined || (completion['f'] ?? asked['f']) !== asked['f']) return false;
+function matches(invoked: Json | undefined, completion: Json): boolean {
+  if (invoked === undefined || (completion['f'] ?? invoked['f']) !== invoked['f']) return false;
   return !contradicts(
-    String(asked['f']),
-    (asked['value'] ?? null) as Value,
+    String(invoked['f']),
+    (invoked['value'] ?? null) as Value,
     (completion['value'] ?? null) as Value,
   );
 }
@@ -167,7 +167,7 @@ const MICROS: Readonly<Record<string, Value>> = {
 };
 
 /** Returns a transaction without the results of its reads. */
-function asked(value: unknown): Value {
+function invoked(value: unknown): Value {
   return (value as readonly (readonly Value[])[]).map((micro) =>
     micro[0] === 'r' ? [micro[0], micro[1] ?? null, null] : micro,
   );

@@ -42,30 +42,30 @@ interface StepResult {
 /** Normalizes a history. Throws a `UserError` if `independent` is `yes` and the values contain no keys. */
 export function normalizeHistory(
   read: ReadHistory,
-  { independent, model, initial, custom: own }: NormalizeOptions = {},
+  { independent, model, initial, custom }: NormalizeOptions = {},
 ): NormalizedHistory {
-  const { headed, external: foreign } = read;
+  const { hasHeader, external: foreign } = read;
   const notes: string[] = [];
   let { history, nilRead } = read;
   const apply = (changed: StepResult | undefined): void => {
     history = changed?.history ?? history;
     if (changed?.note !== undefined) notes.push(changed.note);
   };
-  const mayReinterpret = !headed && own === undefined;
+  const mayReinterpret = !hasHeader && custom === undefined;
   if (mayReinterpret) apply(withShortNames(history));
-  if (!headed && own !== 'model') apply(withReadResults(history));
+  if (!hasHeader && custom !== 'model') apply(withReadResults(history));
   if (mayReinterpret && independent !== 'no') apply(withKeyPairs(history));
   const mayBeTxns =
     mayReinterpret && (model === undefined || model === 'multi-register' || isTxnKind(model));
-  if (!headed) apply(withStatementsJoined(history, mayBeTxns));
+  if (!hasHeader) apply(withStatementsJoined(history, mayBeTxns));
   if (mayBeTxns) apply(withMapsAsTransactions(history) ?? withMicroNames(history));
   const outer =
     mayBeTxns && independent !== 'no'
       ? withoutOuterKeys(history, model === 'multi-register')
       : undefined;
   apply(outer);
-  const keyed = splitKeys(history, outer ? 'no' : (independent ?? (headed ? 'no' : 'auto')));
-  apply({ history: keyed.history, ...(keyed.inDoubt === true && { note: PAIRS_NOTE }) });
+  const keyed = splitKeys(history, outer ? 'no' : (independent ?? (hasHeader ? 'no' : 'auto')));
+  apply({ history: keyed.history, ...(keyed.isAmbiguous === true && { note: PAIRS_NOTE }) });
   if (mayReinterpret) rejectMapsOfSets(history);
   const plain = foreign ? withoutVersions(history) : undefined;
   apply(
@@ -76,7 +76,7 @@ export function normalizeHistory(
     : undefined;
   apply(absent);
   if (absent?.isOnlyWay === true) nilRead = 'unset';
-  const canonical = unifyForms(history, headed);
+  const canonical = unifyForms(history, hasHeader);
   return {
     history: canonical.history,
     split: keyed.split,

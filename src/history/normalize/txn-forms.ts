@@ -63,7 +63,7 @@ export function withoutOuterKeys(
     const micros = innerMicros(event) ?? microsOf(event.value);
     if (useKeyField) return { ...event, f: 'txn', key, value: micros ?? null };
     const value =
-      micros?.map(([f, own, argument]) => [f, `${key}/${asKey(own)}`, argument]) ?? null;
+      micros?.map(([f, microKey, argument]) => [f, `${key}/${asKey(microKey)}`, argument]) ?? null;
     return { ...event, f: 'txn', value };
   });
   return {
@@ -95,9 +95,9 @@ export function withMapsAsTransactions(
   const invoked = new Map<HistoryEvent['process'], readonly Pair[]>();
   const txns = events.map((event): HistoryEvent => {
     const { type, f, process, value } = event;
-    const own = fieldsOf(value) ?? [];
-    if (type === 'invoke') invoked.set(process, own);
-    const found = new Map(own);
+    const microKey = fieldsOf(value) ?? [];
+    if (type === 'invoke') invoked.set(process, microKey);
+    const found = new Map(microKey);
     const micros = (invoked.get(process) ?? []).map(([key, given]) =>
       f === 'read' ? ['r', key, found.get(key) ?? null] : ['w', key, given],
     );

@@ -147,8 +147,8 @@ function withFreeProcesses(events: readonly Joined[]): HistoryEvent[] {
   const processes = new Map<Joined['steps'], HistoryEvent['process']>();
   const busy = new Set<HistoryEvent['process']>();
   return events.map(({ steps: statements, event }) => {
-    const own = busy.has(event.process) ? `${event.process}/${event.index}` : event.process;
-    const process = processes.get(statements) ?? own;
+    const processId = busy.has(event.process) ? `${event.process}/${event.index}` : event.process;
+    const process = processes.get(statements) ?? processId;
     processes.set(statements, process);
     if (event.type === 'invoke') busy.add(process);
     else busy.delete(process);

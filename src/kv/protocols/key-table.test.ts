@@ -21,8 +21,10 @@ test('behaves like a Map, including insertion order', () => {
       const known = new Map([...new Set(keys)].map((one, at) => [one, at]));
       expect([...table.keys()]).toEqual([...known.keys()]);
       expect([...table.values()].map(({ at }) => at)).toEqual([...known.values()]);
-      const asked = [...keys, ...others];
-      expect(asked.map((one) => table.get(one)?.at)).toEqual(asked.map((one) => known.get(one)));
+      const requested = [...keys, ...others];
+      expect(requested.map((one) => table.get(one)?.at)).toEqual(
+        requested.map((one) => known.get(one)),
+      );
     }),
   );
 });

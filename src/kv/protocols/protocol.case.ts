@@ -26,7 +26,7 @@ export interface ConformanceOptions {
   /** The number of runs per mode. The default is 80, or `HERMES_SEEDS`. */
   readonly seeds?: number;
   /** The key states that count as quiescent. The default is `V`. */
-  readonly restful?: readonly string[];
+  readonly quiescentStates?: readonly string[];
   /** Whether to check that its injectable bugs are detected. Disable it if another test does so. */
   readonly bugs?: boolean;
 }
@@ -34,11 +34,7 @@ export interface ConformanceOptions {
 /** Defines the conformance tests for a protocol. */
 export function testConformance(
   protocol: Protocol,
-  {
-    seeds: defaultSeeds = 80,
-    restful: quiescentStates = ['V'],
-    bugs = true,
-  }: ConformanceOptions = {},
+  { seeds: defaultSeeds = 80, quiescentStates = ['V'], bugs = true }: ConformanceOptions = {},
 ): void {
   const seeds = Number(process.env['HERMES_SEEDS'] ?? defaultSeeds);
   describe.each([...protocol.modes])('in mode $name', ({ name, promises }) => {
@@ -49,7 +45,7 @@ export function testConformance(
         let completed = 0;
         for (let seed = 1; seed <= seeds; seed++) {
           const scenario = generateScenario(protocol, seed, name);
-          const options = { judge: checkerFor(promises), rejoins: true, restful: quiescentStates };
+          const options = { checkHistory: checkerFor(promises), rejoins: true, quiescentStates };
           const { world, failure } = simulate(protocol, scenario, options);
           expect(failure, `seed ${seed}`).toBeUndefined();
           completed += world.ledger.events.filter(({ type }) => type === 'ok').length;
@@ -95,14 +91,14 @@ export function testConformance(
     const driver = faultFreeDriver(world);
     driver.run(STARTUP_US, () => false);
     const written = world.hosts.map(({ disk }) => disk.lsn);
-    const said = new Set<string>();
+    const output = new Set<string>();
     const { sent } = driver;
     driver.sent = (envelope) => {
-      said.add(protocol.show(envelope.message).split(' ')[0] as string);
+      output.add(protocol.show(envelope.message).split(' ')[0] as string);
       sent.call(driver, envelope);
     };
     driver.run(STARTUP_US + 60_000_000, () => false);
-    expect([...said].filter((kind) => !protocol.script.quietMessages.includes(kind))).toEqual([]);
+    expect([...output].filter((kind) => !protocol.script.quietMessages.includes(kind))).toEqual([]);
     expect(world.hosts.map(({ disk }) => disk.lsn)).toEqual(written);
   });
 

@@ -61,7 +61,7 @@ export interface DataRules<C extends DataPath, M extends Tagged, G> {
   gone(core: C, id: number): void;
   /** Runs at the end of every step, including membership steps. */
   settle(core: C, input?: Input<unknown, unknown>): void;
-  placeOf(core: C): ViewPosition;
+  getPosition(core: C): ViewPosition;
   /** Installs a newer view that includes this node. */
   install(core: C, view: View): void;
   /** Fails all pending requests and discards all data after this node has been removed. */
@@ -160,11 +160,11 @@ function createHints<S, M, R, A>(
 /** Creates the port through which the membership service notifies the data path. */
 function createPort<C extends DataPath>(
   core: C,
-  data: Pick<DataRules<C, never, never>, 'placeOf' | 'install' | 'stop'>,
+  data: Pick<DataRules<C, never, never>, 'getPosition' | 'install' | 'stop'>,
 ): ViewPort {
   return {
     view(view) {
-      const before = data.placeOf(core);
+      const before = data.getPosition(core);
       const { self, out } = core;
       const isIn = isMember(view, self);
       if (before === undefined ? !isIn : view.epoch <= before.view.epoch) return;
@@ -186,12 +186,12 @@ function createPort<C extends DataPath>(
 
 function buildStatus<C extends DataPath>(
   core: C,
-  data: Pick<DataRules<C, never, never>, 'placeOf' | 'serves' | 'status'>,
+  data: Pick<DataRules<C, never, never>, 'getPosition' | 'serves' | 'status'>,
   nowUs: number,
   { left, ...standing }: MembershipStatus,
 ): MachineStatus {
   const { self, leaseUntilUs, lost } = core;
-  const position = data.placeOf(core);
+  const position = data.getPosition(core);
   const { full, shadow }: Pick<View, 'full' | 'shadow'> = position?.view ?? {
     full: [],
     shadow: [],

@@ -162,7 +162,7 @@ class Recorder implements ScriptWatcher {
     else if (input.kind === 'timer') tracer.timer(at, input.timer);
     else if (input.kind === 'request') {
       tracer.request(at, input.id, input.command, `c${nodeId(name) as NodeId}`);
-      this.#checker.asked(input.id, input.command);
+      this.#checker.invoke(input.id, input.command);
     } else if (input.kind === 'admin') this.#admin(name, input.command as AdminCommand);
   }
 
@@ -184,7 +184,7 @@ class Recorder implements ScriptWatcher {
     if (id <= 0) return;
     const name = node.name as NodeName;
     this.#tracer(name).reply(this.#at, id, result);
-    if (this.#checker.told(id, result)) return;
+    if (this.#checker.complete(id, result)) return;
     const message = `the last response to c${nodeId(name) as NodeId} is not consistent with any linearization`;
     this.broken.push({ invariant: 'linearizable', message });
     this.#notes.push({ type: 'note', at: this.#at, node: name, text: `linearizable: ${message}` });

@@ -65,15 +65,15 @@ test('a simulated run from another version is unknown if its replay diverges', a
   const setup = await prepareTest({ runtime: 'sim', nodes: 3, ops: 20, nemesis: ['none'] });
   const never = new AbortController().signal;
   const check = { timeLimitS: undefined, memoryMb: undefined };
-  const { directory: folder, results } = await fuzzRun(
+  const { directory, results } = await fuzzRun(
     setup,
     1,
     { store, keep: 'never', allowMissingFaults: true, check, interrupt: never, abort: never },
     {},
   );
-  rewrite(folder.results, results.traceHash as string, '0'.repeat(16));
-  rewrite(folder.plan, /"version": "[^"]*"/g, '"version": "0.0.1"');
-  const { status, stdout } = replay(folder.dir);
+  rewrite(directory.results, results.traceHash as string, '0'.repeat(16));
+  rewrite(directory.plan, /"version": "[^"]*"/g, '"version": "0.0.1"');
+  const { status, stdout } = replay(directory.dir);
   expect(stdout).toContain('another version');
   expect(status).toBe(2);
 }, 60_000);

@@ -38,7 +38,7 @@ export async function replayScene(text: string): Promise<ReplayedScene> {
   const shown = stage.frames.slice(0, anomaly === undefined ? STEPS_TO_DRAW : step + 1);
   const events = shown.flatMap((frame) => frame.events);
   const packed = await packScene(formatScene(scene));
-  const { told: recorded } = scene;
+  const { recorded } = scene;
   const notes = anomaly === undefined ? [] : [anomaly.why];
   const diagram = drawText(events, {
     title: recorded?.title ?? buildTitle(scene),

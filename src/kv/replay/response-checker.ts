@@ -10,7 +10,7 @@ export class ResponseChecker {
   /** The checker state, or undefined after a violation or an unsupported operation. */
   #state: PathState | undefined = PATH_START;
 
-  asked(id: number, command: Command): void {
+  invoke(id: number, command: Command): void {
     if (this.#state === undefined) return;
     this.#requests.set(id, command);
     const next = applyObservations(this.#state, [{ what: 'invoked', id }], this.#requests);
@@ -18,7 +18,7 @@ export class ResponseChecker {
   }
 
   /** Records a response. Returns false if it makes the history non-linearizable. */
-  told(id: number, result: Result): boolean {
+  complete(id: number, result: Result): boolean {
     if (this.#state === undefined) return true;
     const next = applyObservations(this.#state, [{ what: 'told', id, result }], this.#requests);
     this.#state = typeof next === 'string' ? undefined : next;

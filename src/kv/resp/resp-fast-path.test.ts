@@ -5,11 +5,11 @@ import { RequestParser } from './resp-request.ts';
 import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
 
 /** Returns the requests in a stream and how it ends. `plain` enables the fast path. */
-function parseStream(pieces: readonly Buffer[], plain: boolean): unknown[] {
+function parseStream(chunks: readonly Buffer[], plain: boolean): unknown[] {
   const parser = new RequestParser();
   const found: unknown[] = [];
   try {
-    for (const piece of pieces) {
+    for (const piece of chunks) {
       parser.push(piece);
       for (;;) {
         const command = plain ? parser.nextFast() : undefined;
@@ -31,7 +31,7 @@ function meaning(args: Buffer[]): unknown {
 }
 
 function cut(bytes: Buffer, cutPoints: readonly number[]): Buffer[] {
-  const ends = [...cutPoints.map((place) => place % (bytes.length + 1)), bytes.length];
+  const ends = [...cutPoints.map((position) => position % (bytes.length + 1)), bytes.length];
   let start = 0;
   return ends
     .toSorted((a, b) => a - b)

@@ -6,13 +6,13 @@ import { toRespArgs, parseResult } from './resp-command.ts';
 import { interpret } from './resp-interpret.ts';
 import { ReplyParser } from '../../harness/wire/resp.ts';
 
-const ask = (line: string): ReturnType<typeof interpret> =>
+const send = (line: string): ReturnType<typeof interpret> =>
   interpret(line.split(' ').map((word) => Buffer.from(word, 'latin1')));
 const bytes = (text: string): Buffer => Buffer.from(text);
 
 /** Returns the bytes that a client receives when the state machine produces these results. */
 function replyTo(line: string, results: readonly Result[], version: 2 | 3 = 2): string {
-  const interpreted = ask(line);
+  const interpreted = send(line);
   const w = new Writer();
   if (interpreted.kind === 'one') interpreted.write(w, results[0] as Result, version);
   else if (interpreted.kind === 'many') interpreted.write(w, results, version);
@@ -45,23 +45,23 @@ describe('translating requests into commands', () => {
     ['DECRBY k 5', { f: 'add', key: 'k', delta: -5n }],
     ['APPEND k v', { f: 'append', key: 'k', value: bytes('v') }],
   ])('%s', (line, command) => {
-    expect(ask(line)).toMatchObject({ kind: 'one', command });
+    expect(send(line)).toMatchObject({ kind: 'one', command });
   });
 
   test('splits a multi-key request into one command per key', () => {
-    expect(ask('MSET a 1 b 2')).toMatchObject({
+    expect(send('MSET a 1 b 2')).toMatchObject({
       commands: [
         { f: 'set', key: 'a', value: bytes('1') },
         { f: 'set', key: 'b', value: bytes('2') },
       ],
     });
-    expect(ask('DEL a b')).toMatchObject({
+    expect(send('DEL a b')).toMatchObject({
       commands: [
         { f: 'delete', key: 'a' },
         { f: 'delete', key: 'b' },
       ],
     });
-    expect(ask('EXISTS a a')).toMatchObject({
+    expect(send('EXISTS a a')).toMatchObject({
       commands: [
         { f: 'get', key: 'a' },
         { f: 'get', key: 'a' },
@@ -105,7 +105,7 @@ describe('translating requests into commands', () => {
     ['INCRBY k 01', 'ERR value is not an integer or out of range'],
     ['DECRBY k -9223372036854775808', 'ERR decrement would overflow'],
   ])('rejects %s', (line, message) => {
-    expect(ask(line)).toEqual({ kind: 'error', message });
+    expect(send(line)).toEqual({ kind: 'error', message });
   });
 
   test('never copies unescaped request bytes into an error line', () => {

@@ -3,9 +3,9 @@ import { describe, expect, test } from 'vitest';
 import { RequestParser, splitInline } from './resp-request.ts';
 import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
 
-function read(pieces: readonly Uint8Array[], parser = new RequestParser()): string[][] {
+function read(chunks: readonly Uint8Array[], parser = new RequestParser()): string[][] {
   const got: string[][] = [];
-  for (const piece of pieces) {
+  for (const piece of chunks) {
     parser.push(piece);
     for (let args = parser.next(); args !== undefined; args = parser.next())
       got.push(args.map((arg) => Buffer.from(arg).toString('hex')));
@@ -30,8 +30,8 @@ describe('pipelined requests', () => {
       fc.property(requests, fc.array(fc.nat(300)), (list, cuts) => {
         const bytes = Buffer.concat(list.map((args) => encodeRequest(args)));
         const at = [...new Set(cuts.map((c) => c % (bytes.length + 1)))].toSorted((a, b) => a - b);
-        const pieces = [0, ...at].map((from, i) => bytes.subarray(from, at[i] ?? bytes.length));
-        expect(read(pieces)).toEqual(hex(list));
+        const chunks = [0, ...at].map((from, i) => bytes.subarray(from, at[i] ?? bytes.length));
+        expect(read(chunks)).toEqual(hex(list));
       }),
     );
   });
@@ -52,9 +52,9 @@ describe('pipelined requests', () => {
   test('concatenates a long string from many pieces only once', () => {
     const value = Buffer.alloc(1_000_000, 'x');
     const bytes = encodeRequest(['SET', 'k', value]);
-    const pieces: Uint8Array[] = [];
-    for (let at = 0; at < bytes.length; at += 1000) pieces.push(bytes.subarray(at, at + 1000));
-    expect(read(pieces)).toEqual(hex([[Buffer.from('SET'), Buffer.from('k'), value]]));
+    const chunks: Uint8Array[] = [];
+    for (let at = 0; at < bytes.length; at += 1000) chunks.push(bytes.subarray(at, at + 1000));
+    expect(read(chunks)).toEqual(hex([[Buffer.from('SET'), Buffer.from('k'), value]]));
   });
 });
 
@@ -95,9 +95,9 @@ describe('protocol errors', () => {
 
   test('never cause any other exception', () => {
     fc.assert(
-      fc.property(fc.array(fc.uint8Array()), (pieces) => {
+      fc.property(fc.array(fc.uint8Array()), (chunks) => {
         try {
-          read(pieces.map((p) => Buffer.from(p)));
+          read(chunks.map((p) => Buffer.from(p)));
         } catch (error) {
           expect(error).toBeInstanceOf(RespError);
         }

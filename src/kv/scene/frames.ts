@@ -35,7 +35,7 @@ export interface NodeView {
   /** The node's role or current view. */
   readonly role?: string;
   /** The last client request to this node, and its response. */
-  readonly client?: { readonly asked: string; readonly told: string | undefined };
+  readonly client?: { readonly request: string; readonly response: string | undefined };
 }
 
 export interface Frame {
@@ -139,9 +139,9 @@ function nodeChange(event: ShownEvent, node: NodeView): Partial<NodeView> | unde
     case 'view':
       return { role: `view ${event.epoch}` };
     case 'request':
-      return { client: { asked: event.text, told: undefined } };
+      return { client: { request: event.text, response: undefined } };
     case 'reply':
-      return { client: { asked: node.client?.asked ?? '', told: event.text } };
+      return { client: { request: node.client?.request ?? '', response: event.text } };
     default:
       return undefined;
   }

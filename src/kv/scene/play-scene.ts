@@ -11,7 +11,7 @@ export function playScene(
   scene: Scene,
   before?: { readonly stage: Playback; readonly same: number },
 ): Playback {
-  return scene.told === undefined
+  return scene.recorded === undefined
     ? new Stage(scene, before)
-    : new RecordedStage(scene, getProtocol(scene.protocol), scene.told);
+    : new RecordedStage(scene, getProtocol(scene.protocol), scene.recorded);
 }

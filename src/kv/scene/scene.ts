@@ -45,7 +45,7 @@ export interface Scene {
   /** A schedule to play instead of random clients. Its configuration overrides the fields above. */
   readonly run?: RunText | undefined;
   /** A recorded trace to display instead of simulating the scene. */
-  readonly told?: RecordedTrace | undefined;
+  readonly recorded?: RecordedTrace | undefined;
 }
 
 export const MIN_SCENE_NODES = 2;
@@ -53,7 +53,7 @@ export const MAX_SCENE_NODES = 7;
 
 /** Formats a scene in the syntax that `parseScene` reads. */
 export function formatScene(scene: Scene): string {
-  const { protocol, nodes, seed, mode, bugs, acts, run, told: recorded } = scene;
+  const { protocol, nodes, seed, mode, bugs, acts, run, recorded } = scene;
   if (recorded !== undefined)
     return `told=${encodeURIComponent(JSON.stringify({ protocol, bugs, ...recorded }))}`;
   const parts = run
@@ -131,7 +131,7 @@ export function recordedScene(
   bugs: readonly string[],
   recorded: RecordedTrace,
 ): Scene {
-  return { protocol, bugs, nodes: 0, seed: 0, acts: [], told: recorded };
+  return { protocol, bugs, nodes: 0, seed: 0, acts: [], recorded };
 }
 
 /** Builds the scene for a schedule such as `hermes shrink` writes. */

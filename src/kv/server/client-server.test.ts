@@ -19,7 +19,7 @@ class Harness {
     const requests: [number, Command][] = [];
     const turn = (): void => {
       this.#waiting = false;
-      for (const [id, command] of requests.splice(0)) this.#answer(id, command);
+      for (const [id, command] of requests.splice(0)) this.#respond(id, command);
       this.turns.push(this.server.flush());
     };
     const wake = (): void => {
@@ -38,7 +38,7 @@ class Harness {
     });
   }
 
-  #answer(id: number, command: Command): void {
+  #respond(id: number, command: Command): void {
     const value = command.key === 'big' ? this.#value : Buffer.from(`of ${command.key}`);
     this.server.reply(id, { type: 'value', value } as never);
   }
@@ -126,9 +126,9 @@ test('serves a light client fairly between heavy ones', async () => {
   for (const socket of greedy) socket.write(gets(...Array.from({ length: 200 }, () => 'big')));
   for (let i = 0; i < 20; i++) {
     const before = lab.turns.length;
-    const answer = replies(lightClient, 1);
+    const response = replies(lightClient, 1);
     lightClient.write(gets(`small${i}`));
-    expect(text((await answer)[0])).toBe(`of small${i}`);
+    expect(text((await response)[0])).toBe(`of small${i}`);
     expect(lab.turns.slice(before).reduce((a, b) => a + b, 0)).toBeLessThan(20 * TURN_BYTES);
   }
   await Promise.all(much);
@@ -145,9 +145,9 @@ test('a client that does not read blocks only itself, and receives the rest when
   const stuckAt = lab.turns.reduce((a, b) => a + b, 0);
   // Only the kernel's buffers and the process's limit are filled, which is far less than the total.
   expect(stuckAt).toBeLessThan(150 * VALUE_BYTES);
-  const answer = replies(other, 1);
+  const response = replies(other, 1);
   other.write(gets('x'));
-  expect(text((await answer)[0])).toBe('of x');
+  expect(text((await response)[0])).toBe('of x');
   const all = replies(nonReader, 300);
   nonReader.resume();
   expect(await all).toHaveLength(300);

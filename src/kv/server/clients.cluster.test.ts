@@ -36,21 +36,21 @@ describe('the built-in RESP client', () => {
     await using a = await Connection.open(n1.port);
     await using b = await Connection.open(n2.socket);
     await using c = await Connection.open(n3.port);
-    expect(await c.say('HELLO 3')).toMatch(/^\{server=redis .*proto=:3 /);
-    expect(await a.say('SET one 1')).toBe('OK');
-    expect(await b.say('GET one')).toBe('1');
-    expect(await c.say('SET one 2 IFEQ 1 GET')).toBe('1');
-    expect(await a.say('SET one 3 IFEQ 1 GET')).toBe('2');
-    expect(await a.say('SET one 3 IFEQ 1')).toBe('nil');
-    expect(await b.say('INCRBY one 40')).toBe(':42');
-    expect(await c.say('APPEND one 0')).toBe(':3');
-    expect(await c.say('MGET one none')).toBe('[420 nil]');
-    expect(await a.say('SET one x NX')).toBe('nil');
-    expect(await b.say('DEL one none')).toBe(':1');
-    expect(await c.say('GET one')).toBe('nil');
-    expect(await c.say('INCR one')).toBe(':1');
-    expect(await a.say('SET one text')).toBe('OK');
-    expect(await b.say('INCR one')).toBe('-ERR value is not an integer or out of range');
+    expect(await c.command('HELLO 3')).toMatch(/^\{server=redis .*proto=:3 /);
+    expect(await a.command('SET one 1')).toBe('OK');
+    expect(await b.command('GET one')).toBe('1');
+    expect(await c.command('SET one 2 IFEQ 1 GET')).toBe('1');
+    expect(await a.command('SET one 3 IFEQ 1 GET')).toBe('2');
+    expect(await a.command('SET one 3 IFEQ 1')).toBe('nil');
+    expect(await b.command('INCRBY one 40')).toBe(':42');
+    expect(await c.command('APPEND one 0')).toBe(':3');
+    expect(await c.command('MGET one none')).toBe('[420 nil]');
+    expect(await a.command('SET one x NX')).toBe('nil');
+    expect(await b.command('DEL one none')).toBe(':1');
+    expect(await c.command('GET one')).toBe('nil');
+    expect(await c.command('INCR one')).toBe(':1');
+    expect(await a.command('SET one text')).toBe('OK');
+    expect(await b.command('INCR one')).toBe('-ERR value is not an integer or out of range');
   });
 
   test('gets the same replies as from Redis for connection and server commands', async () => {
@@ -93,12 +93,12 @@ describe('the built-in RESP client', () => {
       ['RESET', 'RESET'],
       ['CLIENT GETNAME', 'nil'],
     ];
-    for (const [line, answer] of output) {
-      const got = await a.say(line);
-      if (typeof answer === 'string') expect(got, line).toBe(answer);
-      else expect(got, line).toMatch(answer);
+    for (const [line, response] of output) {
+      const got = await a.command(line);
+      if (typeof response === 'string') expect(got, line).toBe(response);
+      else expect(got, line).toMatch(response);
     }
-    expect(await a.say('QUIT')).toBe('OK');
+    expect(await a.command('QUIT')).toBe('OK');
     await a.closed;
   });
 
@@ -106,19 +106,19 @@ describe('the built-in RESP client', () => {
     const clients = await Promise.all([n1, n2, n3].map((node) => Connection.open(node.port)));
     const [a] = clients as [Connection];
     const sizes = async (): Promise<number[]> =>
-      Promise.all(clients.map(async (c) => Number((await c.say('DBSIZE')).slice(1))));
+      Promise.all(clients.map(async (c) => Number((await c.command('DBSIZE')).slice(1))));
     const [before = 0] = await sizes();
-    await a.say('MSET size1 a size2 b size3 c');
+    await a.command('MSET size1 a size2 b size3 c');
     expect(await sizes()).toEqual([before + 3, before + 3, before + 3]);
-    await a.say('DEL size1 size2');
+    await a.command('DEL size1 size2');
     expect(await sizes()).toEqual([before + 1, before + 1, before + 1]);
-    expect(await a.say('INFO keyspace')).toContain(`db0:keys=${before + 1},`);
+    expect(await a.command('INFO keyspace')).toContain(`db0:keys=${before + 1},`);
     await Promise.all(clients.map((c) => c[Symbol.asyncDispose]()));
   });
 
   test('INFO has no duplicate field, because libraries read it as one table', async () => {
     await using a = await Connection.open(n1.port);
-    const info = await a.say('INFO');
+    const info = await a.command('INFO');
     const fields = [...info.matchAll(/^([^#:\r\n]+):/gm)].map(([, field]) => field);
     expect(fields.length).toBeGreaterThan(40);
     expect(fields).toEqual([...new Set(fields)]);
@@ -134,7 +134,7 @@ describe('the built-in RESP client', () => {
       `INCR counter`,
       'ECHO x',
     ]).flat();
-    const replies = await Promise.all(lines.map((line) => a.say(line)));
+    const replies = await Promise.all(lines.map((line) => a.command(line)));
     const counts = replies.filter((_r, i) => i % 5 === 3).map((r) => Number(r.slice(1)));
     expect(counts.toSorted((x, y) => x - y)).toEqual(counts.map((_c, i) => i + 1));
     expect(replies.filter((_r, i) => i % 5 === 0).every((r) => r === 'OK')).toBe(true);
@@ -145,12 +145,17 @@ describe('the built-in RESP client', () => {
   test('lets a pipelining client read its own writes despite concurrent updates', async () => {
     await using a = await Connection.open(n1.port);
     await using b = await Connection.open(n2.port);
-    const others = Promise.all(Array.from({ length: 300 }, () => b.say('INCRBY own 1000000')));
+    const others = Promise.all(Array.from({ length: 300 }, () => b.command('INCRBY own 1000000')));
     const output: Promise<string>[] = [];
     for (let i = 0; i < 100; i++) {
-      output.push(a.say('DEL own'), a.say('INCR own'), a.say('GET own'), a.say('MGET own none'));
-      output.push(a.say(`SET mine ${i}`), a.say('APPEND mine x'), a.say('STRLEN mine'));
-      output.push(a.say('GET mine'), a.say(`SET mine y${i}`), a.say('MGET mine'));
+      output.push(
+        a.command('DEL own'),
+        a.command('INCR own'),
+        a.command('GET own'),
+        a.command('MGET own none'),
+      );
+      output.push(a.command(`SET mine ${i}`), a.command('APPEND mine x'), a.command('STRLEN mine'));
+      output.push(a.command('GET mine'), a.command(`SET mine y${i}`), a.command('MGET mine'));
     }
     const got = await Promise.all(output);
     for (let i = 0; i < 100; i++) {
@@ -172,14 +177,14 @@ describe('the built-in RESP client', () => {
   test("applies backpressure instead of rejecting requests that exceed a key's queue", async () => {
     await using a = await Connection.open(n1.port);
     await using b = await Connection.open(n2.port);
-    await a.say('SET hot 0');
+    await a.command('SET hot 0');
     const one = encodeRequest(['INCR', 'hot']);
     const replies = await Promise.all(
       [a, b].flatMap((c) => Array.from({ length: 3000 }, () => c.raw(one))),
     );
     const errors = replies.filter((reply) => reply.type === 'error').map(show);
     expect(errors).toEqual([]);
-    expect(await a.say('GET hot')).toBe('6000');
+    expect(await a.command('GET hot')).toBe('6000');
   }, 120_000);
 
   test('stalls a client that does not read its replies while serving others', async () => {
@@ -191,9 +196,9 @@ describe('the built-in RESP client', () => {
       Buffer.concat(Array.from({ length: 5000 }, () => encodeRequest(['GET', 'big']))),
     );
     for (let i = 0; i < 50; i++) {
-      expect(await b.say('PING')).toBe('PONG');
+      expect(await b.command('PING')).toBe('PONG');
     }
-    const info = await b.say('INFO memory');
+    const info = await b.command('INFO memory');
     expect(Number(/used_memory:(\d+)/.exec(info)?.[1])).toBeLessThan(2_500_000_000);
     // Writing half a gigabyte in one turn could delay heartbeats beyond the suspicion timeout.
     a.socket.destroy();
@@ -207,7 +212,7 @@ describe('the built-in RESP client', () => {
       expect(show(await a.raw(garbage))).toMatch(/^-ERR Protocol error/);
       await a.closed;
       await using b = await Connection.open(n1.port);
-      expect(await b.say('PING')).toBe('PONG');
+      expect(await b.command('PING')).toBe('PONG');
     },
   );
 
@@ -218,7 +223,7 @@ describe('the built-in RESP client', () => {
       await a[Symbol.asyncDispose]();
     }
     await using b = await Connection.open(n2.port);
-    expect(await b.say('INCR left')).toMatch(/^:\d+$/);
+    expect(await b.command('INCR left')).toMatch(/^:\d+$/);
     await eventually(async () => (await status(n1)).state === 'serving');
   });
 });
@@ -238,7 +243,7 @@ describe.skipIf(!hasTools)('redis-tools', () => {
     for (const name of ['LPUSH', 'SPOP', 'HSET', 'ZPOPMIN', 'LRANGE_600', 'MSET'])
       expect(stdout).toContain(`\n"${name}`);
     await using other = await Connection.open(n3.port);
-    expect(await other.say('LLEN mylist')).toBe(':1000');
+    expect(await other.command('LLEN mylist')).toBe(':1000');
   }, 120_000);
 
   test('redis-benchmark runs with and without pipelining, on one key and on many', async () => {

@@ -63,7 +63,7 @@ async function startRedis(): Promise<AsyncDisposable & { port: number }> {
   const closed = once(server, 'close');
   await eventually(async () => {
     await using client = await Connection.open(port);
-    return (await client.say('PING')) === 'PONG';
+    return (await client.command('PING')) === 'PONG';
   });
   const stop = async (): Promise<void> => {
     server.kill('SIGKILL');
@@ -87,7 +87,7 @@ test.skipIf(!hasRedis).each([2, 3])(
     await using redis = await startRedis();
     await using ours = await Connection.open((cluster.nodes[1] as TestReplica).port);
     await using theirs = await Connection.open(redis.port);
-    for (const client of [ours, theirs]) await client.say(`HELLO ${version}`);
+    for (const client of [ours, theirs]) await client.command(`HELLO ${version}`);
     for (let seed = 0; seed < cases(40); seed++) {
       const sent = requests(random(`${version} ${seed}`), `k${seed}:`);
       const replies = (client: Connection): Promise<unknown[]> =>
@@ -109,18 +109,18 @@ describe.each(['hermes', 'raft', 'craq'])('with %s', (protocol) => {
     const clients = await Promise.all(cluster.nodes.map((node) => Connection.open(node.port)));
     const numbers = Array.from({ length: 1500 }, (_, i) => i);
     const fromAll = (line: (c: number, i: number) => string): Promise<string[][]> =>
-      Promise.all(clients.map((to, c) => Promise.all(numbers.map((i) => to.say(line(c, i))))));
+      Promise.all(clients.map((to, c) => Promise.all(numbers.map((i) => to.command(line(c, i))))));
     const lengths = await fromAll((c, i) => `RPUSH q ${c}:${i}`);
     const list: string[] = [];
     for (const [c, own] of lengths.entries()) {
-      const places = own.map((length) => Number(length.slice(1)) - 1);
-      expect(places).toEqual(places.toSorted((a, b) => a - b));
-      for (const [i, place] of places.entries()) list[place] = `${c}:${i}`;
+      const positions = own.map((length) => Number(length.slice(1)) - 1);
+      expect(positions).toEqual(positions.toSorted((a, b) => a - b));
+      for (const [i, position] of positions.entries()) list[position] = `${c}:${i}`;
     }
     for (const client of clients)
-      expect(await client.say('LRANGE q 0 -1')).toBe(`[${list.join(' ')}]`);
+      expect(await client.command('LRANGE q 0 -1')).toBe(`[${list.join(' ')}]`);
     expect((await fromAll(() => 'LPOP q')).flat().toSorted()).toEqual(list.toSorted());
-    expect(await clients[0]?.say('EXISTS q')).toBe(':0');
+    expect(await clients[0]?.command('EXISTS q')).toBe(':0');
     await Promise.all(clients.map((client) => client[Symbol.asyncDispose]()));
   }, 120_000);
 });

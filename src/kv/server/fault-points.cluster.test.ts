@@ -7,7 +7,7 @@ type Three = [TestReplica, TestReplica, TestReplica];
 test('rejects HERMES FAULT without --fault-points', async () => {
   await using cluster = await startReplicas(1);
   await using client = await Connection.open((cluster.nodes[0] as TestReplica).port);
-  expect(await client.say('HERMES FAULT DISK FULL')).toMatch(
+  expect(await client.command('HERMES FAULT DISK FULL')).toMatch(
     /start the replica with --fault-points/,
   );
 });
@@ -23,15 +23,15 @@ test.each([
     await using cluster = await startReplicas(3, ['--fault-points']);
     const [n1, n2] = cluster.nodes as Three;
     await using writer = await Connection.open(n2.port);
-    expect(await writer.say('SET kept 1')).toBe('OK');
+    expect(await writer.command('SET kept 1')).toBe('OK');
     {
       await using broken = await Connection.open(n1.port);
-      expect(await broken.say(`HERMES FAULT ${words}`)).toMatch(/"syncsFailed"/);
+      expect(await broken.command(`HERMES FAULT ${words}`)).toMatch(/"syncsFailed"/);
       expect(String(await n1.exited())).toMatch(end);
     }
     await n1.restart();
     await waitUntilServing(n1);
     await using reader = await Connection.open(n1.port);
-    expect(await reader.say('GET kept')).toBe('1');
+    expect(await reader.command('GET kept')).toBe('1');
   },
 );

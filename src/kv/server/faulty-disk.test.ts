@@ -38,7 +38,7 @@ class Incarnation {
     };
     this.disk = new FaultyDisk(open, () => {
       this.crashed = true;
-      this.#tell();
+      this.#report();
       return new Promise(() => {});
     });
   }
@@ -47,11 +47,11 @@ class Incarnation {
     const { storage, records } = await Storage.open(dir, {
       onDurable: (lsn) => {
         this.durable = lsn;
-        this.#tell();
+        this.#report();
       },
       onFailure: (error) => {
         this.failure = error;
-        this.#tell();
+        this.#report();
       },
       openFile: this.disk.open,
     });
@@ -85,7 +85,7 @@ class Incarnation {
     await Promise.all(this.#files.splice(0).map((file) => file.close().catch(() => {})));
   }
 
-  #tell(): void {
+  #report(): void {
     for (const wake of this.#changed.splice(0)) wake();
   }
 }

@@ -28,12 +28,12 @@ async function readAfterPause(flags: readonly string[]): Promise<string> {
   const [n1, , n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
   await using writer = await Connection.open(n1.port);
   await using reader = await Connection.open(n3.port);
-  await eventually(async () => (await writer.say('SET k old')) === 'OK');
-  await eventually(async () => (await reader.say('GET k')) === 'old');
+  await eventually(async () => (await writer.command('SET k old')) === 'OK');
+  await eventually(async () => (await reader.command('GET k')) === 'old');
   for (const pipe of pipes) pipe.hold();
   n3.kill('SIGSTOP');
-  await eventually(async () => (await writer.say('SET k new')) === 'OK');
-  const pending = reader.say('GET k');
+  await eventually(async () => (await writer.command('SET k new')) === 'OK');
+  const pending = reader.command('GET k');
   await pause(50);
   n3.kill('SIGCONT');
   const response = await pending;
@@ -42,7 +42,7 @@ async function readAfterPause(flags: readonly string[]): Promise<string> {
     pipe.letGo();
   }
   await waitUntilServing(n3);
-  expect(await reader.say('GET k')).toBe('new');
+  expect(await reader.command('GET k')).toBe('new');
   return response;
 }
 
@@ -64,26 +64,26 @@ test('an update that is in flight while its replica is removed gets one response
   const [n1, n2, n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
   await using client = await Connection.open(n3.port);
   await using other = await Connection.open(n1.port);
-  expect(await other.say('SET n 1')).toBe('OK');
+  expect(await other.command('SET n 1')).toBe('OK');
   // n2 does not acknowledge, so the update stays in flight until n3 is paused as well.
   n2.kill('SIGSTOP');
   const replies: string[] = [];
-  const pending = client.say('INCR n').then((reply) => replies.push(reply));
-  await eventually(async () => (await other.say('HERMES PEEK n')).includes('"state":"I"'));
+  const pending = client.command('INCR n').then((reply) => replies.push(reply));
+  await eventually(async () => (await other.command('HERMES PEEK n')).includes('"state":"I"'));
   n3.kill('SIGSTOP');
   n2.kill('SIGCONT');
   await eventually(async () => {
     const { members } = await status(n1);
     return members.length === 2 && members.every((ref) => ref.id !== 2);
   });
-  const seen = await other.say('INCR n');
+  const seen = await other.command('INCR n');
   n3.kill('SIGCONT');
   await pending;
   await waitUntilServing(n3);
-  expect(await client.say('PING')).toBe('PONG');
+  expect(await client.command('PING')).toBe('PONG');
   // It succeeds if n2's acknowledgement arrived before n3 resumed. Either way n1 received its INV, so it took effect
   // once.
   expect(replies).toEqual([expect.stringMatching(/^(-UNKNOWN |:2$)/)]);
   expect(seen).toBe(':3');
-  expect(await client.say('GET n')).toBe('3');
+  expect(await client.command('GET n')).toBe('3');
 }, 60_000);

@@ -62,8 +62,8 @@ class Load {
       const key = `${name}:${value}`;
       const startedAt = performance.now();
       const [set, added] = await Promise.all([
-        client.say(`SET ${key} ${value}`),
-        client.say(`INCR ${name}`),
+        client.command(`SET ${key} ${value}`),
+        client.command(`INCR ${name}`),
       ]);
       if (set === 'OK') this.written.set(key, value);
       if (added.startsWith(':')) this.ok++;
@@ -90,12 +90,12 @@ test('loses no acknowledged write when each node in turn is killed and restarted
     for (const [i, name] of ['a', 'b'].entries()) {
       const { written, ok, unknown } = loads[i] as Load;
       expect(ok).toBeGreaterThan(50);
-      const sum = Number(await client.say(`GET ${name}`));
+      const sum = Number(await client.command(`GET ${name}`));
       expect(sum).toBeGreaterThanOrEqual(ok);
       // A request on a lost connection is indeterminate.
       expect(sum).toBeLessThanOrEqual(ok + unknown + cluster.nodes.length);
       const keys = [...written.keys()];
-      const values = await Promise.all(keys.map((key) => client.say(`GET ${key}`)));
+      const values = await Promise.all(keys.map((key) => client.command(`GET ${key}`)));
       expect(values).toEqual([...written.values()]);
     }
   }
@@ -107,18 +107,18 @@ test('a new node joins, serves, leaves and rejoins without changing the acceptor
   await using cluster = await startReplicas(3);
   const [n1] = cluster.nodes as Three;
   await using old = await Connection.open(n1.port);
-  expect(await old.say('SET k v')).toBe('OK');
+  expect(await old.command('SET k v')).toBe('OK');
   const n4 = await cluster.add();
   await using admin = await Connection.open(n4.port);
   await using client = await Connection.open(n4.port);
-  expect(await admin.say('HERMES JOIN')).toBe('OK');
-  expect(await client.say('GET k')).toBe('v');
-  expect(await client.say('SET k w')).toBe('OK');
-  expect(await old.say('GET k')).toBe('w');
+  expect(await admin.command('HERMES JOIN')).toBe('OK');
+  expect(await client.command('GET k')).toBe('v');
+  expect(await client.command('SET k w')).toBe('OK');
+  expect(await old.command('GET k')).toBe('w');
   expect(await status(n4)).toMatchObject({ vote: 'none', acceptors: [0, 1, 2] });
-  expect(await admin.say('HERMES LEAVE')).toBe('OK');
+  expect(await admin.command('HERMES LEAVE')).toBe('OK');
   expect((await status(n4)).state).toBe('left');
-  expect(await client.say('GET k')).toMatch(/^-NOTMEMBER /);
+  expect(await client.command('GET k')).toMatch(/^-NOTMEMBER /);
   expect((await status(n1)).members.map(({ id }) => id)).toEqual([0, 1, 2]);
   // It stays out of the view even after a restart.
   await kill(n4);
@@ -126,24 +126,24 @@ test('a new node joins, serves, leaves and rejoins without changing the acceptor
   await pause(1500);
   expect((await status(n4)).state).toBe('left');
   await using rejoined = await Connection.open(n4.port);
-  expect(await rejoined.say('HERMES JOIN')).toBe('OK');
-  expect(await rejoined.say('GET k')).toBe('w');
+  expect(await rejoined.command('HERMES JOIN')).toBe('OK');
+  expect(await rejoined.command('GET k')).toBe('w');
 }, 60_000);
 
 test('rejects requests without a majority, and resumes with all data when the majority returns', async () => {
   await using cluster = await startReplicas(3);
   const [n1, n2, n3] = cluster.nodes as Three;
   await using client = await Connection.open(n1.port);
-  expect(await client.say('SET k v')).toBe('OK');
+  expect(await client.command('SET k v')).toBe('OK');
   await Promise.all([n2, n3].map(kill));
   await eventually(async () => (await status(n1)).state === 'no-lease');
-  expect(await client.say('GET k')).toMatch(/^-NOTSERVING /);
-  expect(await client.say('SET k w')).toMatch(/^-NOTSERVING /);
+  expect(await client.command('GET k')).toMatch(/^-NOTSERVING /);
+  expect(await client.command('SET k w')).toMatch(/^-NOTSERVING /);
   await Promise.all([n2, n3].map((node) => node.restart()));
   await Promise.all(cluster.nodes.map(waitUntilServing));
   await using other = await Connection.open(n3.port);
-  expect(await other.say('GET k')).toBe('v');
-  expect(await client.say('GET k')).toBe('v');
+  expect(await other.command('GET k')).toBe('v');
+  expect(await client.command('GET k')).toBe('v');
 }, 60_000);
 
 test('returns LOST for every operation after all members have lost their memory', async () => {
@@ -154,7 +154,7 @@ test('returns LOST for every operation after all members have lost their memory'
     await eventually(async () => (await status(node)).state === 'lost');
     await using client = await Connection.open(node.port);
     for (const line of ['GET k', 'SET k v', 'INCR k', 'DEL k', 'MGET a b', 'HERMES JOIN']) {
-      expect(await client.say(line), line).toMatch(/^-LOST .* hermes cluster reset /);
+      expect(await client.command(line), line).toMatch(/^-LOST .* hermes cluster reset /);
     }
     expect(node.log().some(({ event }) => event?.startsWith('LOST: '))).toBe(true);
   }
@@ -164,7 +164,7 @@ test('an acceptor that lost its disk serves data but does not vote until it is r
   await using cluster = await startReplicas(3);
   const [n1, n2, n3] = cluster.nodes as Three;
   await using client = await Connection.open(n1.port);
-  expect(await client.say('SET k v')).toBe('OK');
+  expect(await client.command('SET k v')).toBe('OK');
   await kill(n3);
   rmSync(n3.data, { recursive: true });
   await n3.restart();
@@ -176,10 +176,10 @@ test('an acceptor that lost its disk serves data but does not vote until it is r
   await n2.restart();
   await Promise.all(cluster.nodes.map(waitUntilServing));
   await using admin = await Connection.open(n3.port);
-  expect(await admin.say('HERMES MEND')).toBe('OK');
+  expect(await admin.command('HERMES MEND')).toBe('OK');
   expect((await status(n3)).vote).toBe('yes');
   await kill(n2);
   await eventually(async () => (await status(n1)).members.length === 2);
-  expect(await client.say('GET k')).toBe('v');
-  expect(await client.say('SET k w')).toBe('OK');
+  expect(await client.command('GET k')).toBe('v');
+  expect(await client.command('SET k w')).toBe('OK');
 }, 60_000);

@@ -13,10 +13,10 @@ export class Pipe implements AsyncDisposable {
     this.#server = server;
     this.#port = port;
     server.on('connection', (near: Socket) => {
-      const far = connect(this.#target, '127.0.0.1');
+      const outgoing = connect(this.#target, '127.0.0.1');
       for (const [from, into] of [
-        [near, far],
-        [far, near],
+        [near, outgoing],
+        [outgoing, near],
       ] as const) {
         this.#sockets.add(from);
         from.on('data', (piece) => {

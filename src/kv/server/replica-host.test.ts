@@ -144,7 +144,7 @@ describe('the durability contract', () => {
     const [one, two] = (await start(2)) as [LedgerState, LedgerState];
     await linked(0, 1);
     await using a = await client(0);
-    const output = [a.say('SET k 1'), a.say('HERMES tell first'), a.say('GET k')];
+    const output = [a.command('SET k 1'), a.command('HERMES tell first'), a.command('GET k')];
     expect(await Promise.all(output)).toEqual(['OK', 'first', '1']);
     await eventually(async () => two.heard.length === 2);
     expect(two.heard.map((h) => h.text)).toEqual(['first', 'k=1']);
@@ -156,9 +156,9 @@ describe('the durability contract', () => {
   test('recovers appended records after a restart, with a checkpoint replacing earlier ones', async () => {
     await start(1);
     await using a = await client(0);
-    await Promise.all(['SET a 1', 'SET b 2'].map((line) => a.say(line)));
-    expect(await a.say('HERMES forget')).toBe(':0');
-    expect(await a.say('SET c 3')).toBe('OK');
+    await Promise.all(['SET a 1', 'SET b 2'].map((line) => a.command(line)));
+    expect(await a.command('HERMES forget')).toBe(':0');
+    expect(await a.command('SET c 3')).toBe('OK');
     await hosts.pop()?.stop();
     const [again] = (await start(1)) as [LedgerState];
     expect([...again.values.keys()]).toEqual(['c']);
@@ -175,10 +175,10 @@ test('a removed node restarts with a higher incarnation, new links and its log',
   const [, two] = (await start(2)) as [LedgerState, LedgerState];
   await linked(0, 1);
   await using a = await client(0);
-  await a.say('SET k 1');
-  const pending = a.say('INCR k');
+  await a.command('SET k 1');
+  const pending = a.command('INCR k');
   await using other = await client(0);
-  expect(await other.say('HERMES reborn')).toBe('OK');
+  expect(await other.command('HERMES reborn')).toBe('OK');
   expect(await pending).toMatch(/^-UNKNOWN /);
   await eventually(async () => ledgers.length === 3);
   const reincarnated = ledgers[2] as LedgerState;
@@ -193,24 +193,24 @@ test('a removed node restarts with a higher incarnation, new links and its log',
   await eventually(
     async () => hosts[1]?.status().links[0]?.incarnation === reincarnated.incarnation,
   );
-  expect(await a.say('HERMES tell back')).toBe('back');
+  expect(await a.command('HERMES tell back')).toBe('back');
   await eventually(async () => two.heard.at(-1)?.from.inc === reincarnated.incarnation);
 });
 
 test('fires timers once in local time, and never fires cancelled ones', async () => {
   const [one] = (await start(1)) as [LedgerState];
   await using a = await client(0);
-  expect(await a.say('HERMES wait t1')).toBe('OK');
-  expect(await a.say('HERMES wait t1')).toBe('OK');
+  expect(await a.command('HERMES wait t1')).toBe('OK');
+  expect(await a.command('HERMES wait t1')).toBe('OK');
   expect(one.timers).toEqual(['t1', 't1']);
-  expect(await a.say('HERMES crash')).toBe('-ERR no');
+  expect(await a.command('HERMES crash')).toBe('-ERR no');
 });
 
 test('notifies the state machine when a client disconnects before its response', async () => {
   const [one] = (await start(1)) as [LedgerState];
   const a = await client(0);
-  void a.say('INCR k').catch(() => undefined);
-  void a.say('MSET b 1 k 2').catch(() => undefined);
+  void a.command('INCR k').catch(() => undefined);
+  void a.command('MSET b 1 k 2').catch(() => undefined);
   await eventually(async () => lines.some((line) => line.includes('"machine asked","key":"b"')));
   await a[Symbol.asyncDispose]();
   await eventually(async () => one.gone.length > 0);
@@ -257,14 +257,14 @@ test.each([
 test('messages for a peer without a link are dropped and counted', async () => {
   await start(2, [{}, { secret: 'other' }]);
   await using a = await client(0);
-  await a.say('HERMES tell nobody');
+  await a.command('HERMES tell nobody');
   expect(hosts[0]?.status().counters['dropsDown']).toBe(1);
 });
 
 test('status, info and verbosity', async () => {
   await start(1);
   await using a = await Connection.open(join(dir, 'n1.sock'));
-  const status = JSON.parse(await a.say('HERMES STATUS')) as Record<string, unknown>;
+  const status = JSON.parse(await a.command('HERMES STATUS')) as Record<string, unknown>;
   expect(status).toMatchObject({
     name: 'n1',
     protocol: 'ledger',
@@ -274,18 +274,18 @@ test('status, info and verbosity', async () => {
     version: expect.stringMatching(/^\d/) as string,
   });
   expect(status['memoryBytes']).toBeGreaterThan(1e6);
-  expect(await a.say('INFO server hermes')).toMatch(/server_name:hermes[^]*lease_left_us:5/);
-  expect(await a.say('INFO nothing')).toBe('');
-  await a.say('SET k v');
-  expect(await a.say('DBSIZE')).toBe(':1');
-  expect(await a.say('HERMES PEEK k')).toBe('{"value":{"utf8":"v"},"ts":"0","state":"here"}');
+  expect(await a.command('INFO server hermes')).toMatch(/server_name:hermes[^]*lease_left_us:5/);
+  expect(await a.command('INFO nothing')).toBe('');
+  await a.command('SET k v');
+  expect(await a.command('DBSIZE')).toBe(':1');
+  expect(await a.command('HERMES PEEK k')).toBe('{"value":{"utf8":"v"},"ts":"0","state":"here"}');
   expect(show(await a.raw(encodeRequest(['SET', 'bin', Buffer.from([0xff])])))).toBe('OK');
-  expect(await a.say('HERMES PEEK bin')).toContain('{"b64":"/w=="}');
+  expect(await a.command('HERMES PEEK bin')).toContain('{"b64":"/w=="}');
   const before = lines.length;
-  expect(await a.say('HERMES VERBOSE 0')).toBe('OK');
-  await a.say('SET k w');
+  expect(await a.command('HERMES VERBOSE 0')).toBe('OK');
+  await a.command('SET k w');
   expect(lines.length).toBe(before);
-  expect(await a.say('HERMES VERBOSE x')).toMatch(/^-ERR/);
+  expect(await a.command('HERMES VERBOSE x')).toMatch(/^-ERR/);
 });
 
 describe('connection and server commands', () => {
@@ -343,11 +343,11 @@ describe('connection and server commands', () => {
     ['QUIT', 'OK'],
     ['NOPE', /^-ERR unknown command/],
     ['MGET a b', '[nil nil]'],
-  ])('%s', async (line, answer) => {
+  ])('%s', async (line, response) => {
     await start(1);
     await using a = await client(0);
-    const got = await a.say(line);
-    if (typeof answer === 'string') expect(got).toBe(answer);
-    else expect(got).toMatch(answer);
+    const got = await a.command(line);
+    if (typeof response === 'string') expect(got).toBe(response);
+    else expect(got).toMatch(response);
   });
 });

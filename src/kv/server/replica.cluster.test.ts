@@ -43,10 +43,10 @@ describe('starting and stopping', () => {
         /^Uid:(\t65534){4}\nGid:(\t65534){4}$.*^Groups:\s*$.*^CapPrm:\t0+$/ms,
       );
       await using client = await Connection.open(n1.socket);
-      expect(await client.say('HERMES TRACE OFF')).toContain(trace);
+      expect(await client.command('HERMES TRACE OFF')).toContain(trace);
       const { size } = statSync(trace);
-      await client.say('HERMES TRACE ON');
-      await client.say('HERMES TRACE OFF');
+      await client.command('HERMES TRACE ON');
+      await client.command('HERMES TRACE OFF');
       expect(size).toBeGreaterThan(0);
       expect(statSync(trace).size).toBeGreaterThan(size);
     },
@@ -134,7 +134,7 @@ test('a restarted replica rejects all requests until it has rejoined with all da
   await using cluster = await startReplicas(3, ['--time-scale', '5']);
   const [n1, , n3] = three(cluster);
   await using before = await Connection.open(n1.port);
-  expect(await before.say('SET k old')).toBe('OK');
+  expect(await before.command('SET k old')).toBe('OK');
   n3.kill('SIGKILL');
   await n3.exited();
   await n3.restart();
@@ -160,15 +160,15 @@ test('a restarted replica rejects all requests until it has rejoined with all da
     'MSET a 1 b 2',
   ];
   for (const line of rejected) {
-    expect(await after.say(line), line).toMatch(/^-NOTMEMBER /);
+    expect(await after.command(line), line).toMatch(/^-NOTMEMBER /);
   }
-  expect(await after.say('PING')).toBe('PONG');
+  expect(await after.command('PING')).toBe('PONG');
   // The others continue without it as soon as they agree on its removal.
-  expect(await before.say('GET k')).toBe('old');
-  await eventually(async () => (await before.say('SET k newer')) === 'OK');
-  expect(await after.say('GET k')).toMatch(/^-(NOTMEMBER|NOTSERVING) /);
+  expect(await before.command('GET k')).toBe('old');
+  await eventually(async () => (await before.command('SET k newer')) === 'OK');
+  expect(await after.command('GET k')).toMatch(/^-(NOTMEMBER|NOTSERVING) /);
   await waitUntilServing(n3);
-  expect(await after.say('GET k')).toBe('newer');
+  expect(await after.command('GET k')).toBe('newer');
   const { members } = await status(n1);
   expect(members.map((ref) => ref.inc > 1)).toEqual([false, false, true]);
 }, 60_000);
@@ -179,11 +179,11 @@ test('an operation that cannot complete fails at its deadline', async () => {
   await using client = await Connection.open(n1.socket);
   n3.kill('SIGSTOP');
   const started = performance.now();
-  expect(await client.say('SET k 1')).toMatch(/^-UNKNOWN /);
-  expect(await client.say('GET k')).toMatch(/^-EXPIRED /);
+  expect(await client.command('SET k 1')).toMatch(/^-UNKNOWN /);
+  expect(await client.command('GET k')).toMatch(/^-EXPIRED /);
   expect(performance.now() - started).toBeGreaterThan(500);
   n3.kill('SIGCONT');
-  await eventually(async () => (await client.say('GET k')) === '1');
+  await eventually(async () => (await client.command('GET k')) === '1');
 });
 
 describe('links', () => {
@@ -208,7 +208,7 @@ describe('links', () => {
     );
     expect((await status(n1)).counters['linksMade']).toBe(2);
     await using client = await Connection.open(n1.port);
-    expect(await client.say('SET k 1')).toBe('OK');
+    expect(await client.command('SET k 1')).toBe('OK');
   });
 
   test('are not established with a different secret or cluster name', async () => {
@@ -247,19 +247,19 @@ describe('links', () => {
     await using client = await Connection.open(n2.port);
     for (let i = 0; i < 10; i++) {
       pipe.cut();
-      expect(await client.say(`SET k ${i}`)).toBe('OK');
+      expect(await client.command(`SET k ${i}`)).toBe('OK');
       // A link that has been up for a while is redialled immediately, before any suspicion arises.
       await pause(300);
     }
     pipe.hold();
-    const written = client.say('SET k held');
+    const written = client.command('SET k held');
     // The side that notices first closes the connection, and the other side sees it close.
     await eventually(async () => [n1, n2].some((n) => n.stderr().includes('"link silent"')));
     pipe.letGo();
     const response = await written;
     expect(response).toMatch(/^(OK|-UNKNOWN )/);
     await waitUntilServing(n2);
-    expect(await client.say('GET k')).toMatch(response === 'OK' ? /^held$/ : /^(held|9)$/);
+    expect(await client.command('GET k')).toMatch(response === 'OK' ? /^held$/ : /^(held|9)$/);
     await waitForLinks(n1, 2);
     expect((await status(n2)).counters['linksMade']).toBeGreaterThan(3);
   });
@@ -271,7 +271,7 @@ describe('links', () => {
     await pause(1200);
     n1.kill('SIGCONT');
     await using client = await Connection.open(n1.port);
-    expect(await client.say('SET k 1')).toBe('OK');
+    expect(await client.command('SET k 1')).toBe('OK');
     // The silence timeout is 2 s at this scale and the pause was shorter, so no link was closed.
     expect([n1, n2].flatMap((n) => n.log()).filter((line) => line.event === 'link silent')).toEqual(
       [],
@@ -283,10 +283,10 @@ test('logs every message at -vv, and after HERMES VERBOSE 2', async () => {
   await using cluster = await startReplicas(2);
   const [n1] = three(cluster);
   await using client = await Connection.open(n1.port);
-  await client.say('SET quiet 1');
+  await client.command('SET quiet 1');
   expect(n1.stderr()).not.toContain('quiet');
-  expect(await client.say('HERMES VERBOSE 2')).toBe('OK');
-  await client.say('SET loud 1');
+  expect(await client.command('HERMES VERBOSE 2')).toBe('OK');
+  await client.command('SET loud 1');
   await eventually(async () =>
     n1
       .log()
@@ -297,6 +297,6 @@ test('logs every message at -vv, and after HERMES VERBOSE 2', async () => {
       .log()
       .some((line) => line.event === 'send' && String(line['message']).startsWith('INV loud ')),
   ).toBe(true);
-  expect(await client.say('HERMES VERBOSE 3')).toMatch(/^-ERR/);
+  expect(await client.command('HERMES VERBOSE 3')).toMatch(/^-ERR/);
   expect(show(await client.call('HERMES', 'PEEK', 'loud'))).toMatch(/"value":\{"utf8":"1"\}/);
 });

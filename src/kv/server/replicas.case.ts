@@ -268,7 +268,7 @@ export class Connection implements AsyncDisposable {
   }
 
   /** Sends a command line and returns the formatted reply. */
-  async say(line: string): Promise<string> {
+  async command(line: string): Promise<string> {
     return show(await this.call(...line.split(' ')));
   }
 

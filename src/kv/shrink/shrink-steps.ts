@@ -71,8 +71,10 @@ function shrinkWith(
 export function failureOptions(
   kind: Failure['kind'],
   header: History['header'] = { hermes: 1 },
-): Pick<ReplayOptions, 'judge' | 'checkEvery'> {
-  return kind === 'history' ? { judge: historyChecker(header), checkEvery: 0 } : { checkEvery: 1 };
+): Pick<ReplayOptions, 'checkHistory' | 'checkEvery'> {
+  return kind === 'history'
+    ? { checkHistory: historyChecker(header), checkEvery: 0 }
+    : { checkEvery: 1 };
 }
 
 function historyChecker(header: History['header']): (history: History) => string | undefined {

@@ -62,7 +62,7 @@ function findAnomaly(history: History, kinds: readonly KeyKind[]): string | unde
   return undefined;
 }
 
-export const OPTIONS: RunOptions = { judge: checkBothWays };
+export const OPTIONS: RunOptions = { checkHistory: checkBothWays };
 
 /** The Hermes data path with a fixed view. */
 export const FIXED: Protocol = hermesDataPath;

@@ -23,7 +23,7 @@ export interface HostEnvironment {
   trueUs(node: NodeId, localUs: number): number;
   envelope(from: Host, to: NodeId, nth: number, message: unknown): Envelope;
   post(envelope: Envelope): void;
-  answer(id: number, result: Result): void;
+  respond(id: number, result: Result): void;
   onEvent(node: NodeId, event: ProtocolEvent): void;
 }
 
@@ -77,7 +77,7 @@ export class Host implements Effects<unknown, unknown> {
   }
 
   reply(id: number, result: Result, after: number = this.disk.lsn): void {
-    if (after <= this.disk.durableLsn) this.#world.answer(id, result);
+    if (after <= this.disk.durableLsn) this.#world.respond(id, result);
     else this.disk.releaseOrDefer(after, { id, result });
   }
 
@@ -120,7 +120,7 @@ export class Host implements Effects<unknown, unknown> {
   /** Performs the effects whose records have become durable. */
   release(): void {
     for (const effect of this.disk.release())
-      if ('result' in effect) this.#world.answer(effect.id, effect.result);
+      if ('result' in effect) this.#world.respond(effect.id, effect.result);
       else this.#world.post(effect);
   }
 

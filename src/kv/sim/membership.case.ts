@@ -221,5 +221,6 @@ function checkLossIsJustified(world: World): string | undefined {
 export const RELIABLE_OPTIONS: RunOptions = {
   rejoins: true,
   maxSettleSteps: 200_000,
-  judge: (history, world) => checkLossIsJustified(world) ?? OPTIONS.judge?.(history, world),
+  checkHistory: (history, world) =>
+    checkLossIsJustified(world) ?? OPTIONS.checkHistory?.(history, world),
 };

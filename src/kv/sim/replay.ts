@@ -10,7 +10,7 @@ import type { WorldConfig } from './world-config.ts';
 export type HistoryCheck = (history: History, world: World) => string | undefined;
 
 export interface ReplayOptions extends WorldOptions {
-  readonly judge?: HistoryCheck;
+  readonly checkHistory?: HistoryCheck;
   /** Heals all faults and checks liveness. It is used if `settle` is true. */
   readonly quiesce?: (world: World) => void;
   /** Whether to let the cluster quiesce before checking the history. The default is false. */
@@ -96,8 +96,11 @@ function executeStep(world: World, step: Step): boolean {
 }
 
 /** Checks the client history and records any anomaly as the world's failure. */
-export function checkWorldHistory(world: World, options: Pick<ReplayOptions, 'judge'>): void {
-  const message = world.failure ? undefined : options.judge?.(world.ledger.history(), world);
+export function checkWorldHistory(
+  world: World,
+  options: Pick<ReplayOptions, 'checkHistory'>,
+): void {
+  const message = world.failure ? undefined : options.checkHistory?.(world.ledger.history(), world);
   if (message !== undefined)
     world.failure = { kind: 'history', name: 'history', message, step: world.stepId };
 }

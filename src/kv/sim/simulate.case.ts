@@ -13,7 +13,7 @@ import type { Failure } from './watcher.ts';
 import { World, type WorldOptions } from './world.ts';
 
 export interface RunOptions extends WorldOptions {
-  readonly judge?: HistoryCheck;
+  readonly checkHistory?: HistoryCheck;
   /** The quiescent key states; see `settle`. */
   readonly quiescentStates?: readonly string[];
   /** Whether to heal and quiesce after the last request. The default is true. */

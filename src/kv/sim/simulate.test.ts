@@ -8,7 +8,7 @@ import { toReplayOptions, type Run, type RunOptions, simulate } from './simulate
 import { TINY, TINY_BUGS } from './tiny.case.ts';
 
 const LIMITS: ScenarioLimits = { nodes: [2, 3, 5], requests: [10, 40], crashes: true };
-const OPTIONS: RunOptions = { judge: findNonLinearizableKey, record: true };
+const OPTIONS: RunOptions = { checkHistory: findNonLinearizableKey, record: true };
 const REPLAY_OPTIONS = toReplayOptions(OPTIONS);
 
 function run(seed: number, limits: ScenarioLimits = LIMITS): Run {

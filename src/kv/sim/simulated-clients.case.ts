@@ -33,7 +33,7 @@ export class SimulatedClients {
     this.#random = rng.split('thinking');
     this.#left = scenario.requests;
     driver.responded = (request, outcome) => this.#onResponse(request, outcome);
-    for (let client = 0; client < scenario.clients; client++) this.#askLater(client);
+    for (let client = 0; client < scenario.clients; client++) this.#scheduleRequest(client);
   }
 
   /** Whether all requests have been issued and completed. */
@@ -41,7 +41,7 @@ export class SimulatedClients {
     return this.#left === 0 && this.#driver.world.ledger.open.size === 0;
   }
 
-  #askLater(client: number): void {
+  #scheduleRequest(client: number): void {
     const { thinkUs } = this.#scenario;
     const wait = thinkUs === 0 ? 0 : this.#random.below(thinkUs);
     this.#driver.at(this.#driver.world.atUs + wait, () => this.#sendRequest(client));
@@ -82,6 +82,6 @@ export class SimulatedClients {
     this.#requests.observe(pending.op, outcome);
     if (outcome.type === 'fail' && BACK_OFF.has(outcome.error.split(' ')[0] as string))
       this.#failOver(pending.client);
-    else this.#askLater(pending.client);
+    else this.#scheduleRequest(pending.client);
   }
 }

@@ -218,7 +218,7 @@ export class SimulatedNodes {
     return this.#getNode(name).diskCounters;
   }
 
-  mend(name: NodeName, fault: number, effect: ProgramEffect): void {
+  heal(name: NodeName, fault: number, effect: ProgramEffect): void {
     const node = this.#getNode(name);
     if ('clock' in effect) this.#healClockFault(node, fault, effect);
     else node.disks.delete(fault);

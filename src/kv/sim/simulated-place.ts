@@ -120,7 +120,7 @@ class SimulatedPrograms implements ProgramInjector {
     return isClock ? measure() : {};
   }
 
-  *mend(id: number, keeper: FaultCoordinator): Work<Counters> {
+  *heal(id: number, keeper: FaultCoordinator): Work<Counters> {
     const active = this.#active.get(id) as ActiveFault;
     const { effect, nodes, measure } = active;
     this.#active.delete(id);
@@ -131,7 +131,7 @@ class SimulatedPrograms implements ProgramInjector {
       );
       counters = measure();
     }
-    for (const node of nodes) this.#nodes.mend(node, id, effect);
+    for (const node of nodes) this.#nodes.heal(node, id, effect);
     if ('disk' in effect) yield* keeper.startAll(nodes.filter((node) => !this.#nodes.isUp(node)));
     return counters;
   }

@@ -88,7 +88,7 @@ function apply(s: State, name: string, command: Command, out: Out): Result {
   return result;
 }
 
-function ask(s: State, id: number, out: Out): void {
+function send(s: State, id: number, out: Out): void {
   const command = s.waiting.get(id);
   if (!command) return;
   out.send(0, { kind: 'ASK', id, command }, 0);
@@ -104,7 +104,7 @@ function request(s: State, id: number, command: Command, out: Out): void {
     out.reply(id, { type: 'value', value: s.cache.get(command.key) ?? null });
   } else {
     s.waiting.set(id, command);
-    ask(s, id, out);
+    send(s, id, out);
   }
 }
 
@@ -124,7 +124,7 @@ function receive(s: State, from: NodeRef, m: Message, out: Out): void {
 function step(s: State, input: Input<Message, never>, out: Out): void {
   if (input.kind === 'request') request(s, input.id, input.command, out);
   else if (input.kind === 'message') receive(s, input.from, input.message, out);
-  else if (input.kind === 'timer') ask(s, Number(input.timer.slice('again '.length)), out);
+  else if (input.kind === 'timer') send(s, Number(input.timer.slice('again '.length)), out);
   else if (input.kind === 'gone') s.waiting.delete(input.id);
   else if (input.kind === 'durable') out.event({ type: 'kept', detail: input.lsn });
 }

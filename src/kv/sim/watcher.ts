@@ -63,7 +63,7 @@ export interface TraceObserver {
   sent(envelope: Envelope): void;
   received(envelope: Envelope): void;
   lost(envelope: Envelope): void;
-  asked(node: NodeId, id: number, client: number, command: Command): void;
+  requested(node: NodeId, id: number, client: number, command: Command): void;
   replied(node: NodeId, id: number, result: Result): void;
   /** Called when a request ends without a response. */
   abandoned(node: NodeId, id: number, outcome: Outcome): void;

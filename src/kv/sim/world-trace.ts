@@ -44,7 +44,7 @@ export class WorldTrace implements TraceObserver {
     });
   }
 
-  asked(node: NodeId, id: number, client: number, command: Command): void {
+  requested(node: NodeId, id: number, client: number, command: Command): void {
     this.#getTracer(node).request(this.#nowUs(), id, command, `c${client}`);
   }
 

@@ -45,24 +45,24 @@ test('a crash loses unsynced records, closes connections and delivers nothing to
   w.durable(0);
   w.request(0, 0, write(2), NO_DEADLINE);
   w.request(1, 1, write(3), NO_DEADLINE);
-  const ask = only(w);
+  const send = only(w);
   expect(w.crash(0)).toBe(true);
   expect(w.ledger.events.at(-1)).toMatchObject({ type: 'info', error: 'connection lost' });
-  expect(w.deliver(ask, false)).toBe(false);
+  expect(w.deliver(send, false)).toBe(false);
   expect(w.request(0, 0, write(4), NO_DEADLINE)).toBe(false);
   expect(w.restart(0)).toBe(true);
-  expect(w.deliver(ask, false)).toBe(false);
+  expect(w.deliver(send, false)).toBe(false);
   expect(Buffer.from(TINY.peek(w.hosts[0]?.state as never, 'k0').value ?? []).toString()).toBe('1');
 });
 
 test('a duplicated message can be delivered again, but a dropped one cannot', () => {
   const w = world();
   w.request(1, 0, { f: 'add', key: 1, value: 1 }, NO_DEADLINE);
-  const ask = only(w);
-  expect(w.deliver(ask, true)).toBe(true);
-  expect(w.deliver(ask, false)).toBe(true);
-  expect(w.deliver(ask, false)).toBe(false);
-  expect(w.drop(ask)).toBe(false);
+  const send = only(w);
+  expect(w.deliver(send, true)).toBe(true);
+  expect(w.deliver(send, false)).toBe(true);
+  expect(w.deliver(send, false)).toBe(false);
+  expect(w.drop(send)).toBe(false);
   expect(w.steps.map((s) => s.do)).toEqual(['request', 'deliver', 'deliver']);
 });
 

@@ -121,7 +121,7 @@ export class World implements HostEnvironment {
     const id = this.#begin(host);
     const command: Command = timeCommand(op, encoding);
     this.ledger.invoke(id, client, node, op, this.atUs);
-    this.observer?.asked(node, id, client, command);
+    this.observer?.requested(node, id, client, command);
     this.#step(host, { kind: 'request', id, command, deadlineUs: this.nowUs(node) + withinUs });
     return true;
   }
@@ -274,7 +274,7 @@ export class World implements HostEnvironment {
     this.watcher.sent(envelope);
   }
 
-  answer(id: number, result: Result): void {
+  respond(id: number, result: Result): void {
     const op = this.ledger.getOp(id);
     const encoding = op && this.#getEncoding(op.key);
     if (op && encoding) {

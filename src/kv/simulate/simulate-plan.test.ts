@@ -119,8 +119,10 @@ describe('livelock detection', () => {
     '%s causes neither a livelock nor a crash',
     async (option) => {
       const nemesis = ['kill:one', 'messages:repeat'];
-      const { verdict, driven } = await run(1, { ...REQUEST, options: [option], nemesis });
-      expect(driven.faults.some(({ fault, bitten }) => fault.kind === 'kill' && bitten)).toBe(true);
+      const { verdict, runRecord } = await run(1, { ...REQUEST, options: [option], nemesis });
+      expect(runRecord.faults.some(({ fault, bitten }) => fault.kind === 'kill' && bitten)).toBe(
+        true,
+      );
       expect(verdict).toMatchObject({ valid: true });
     },
   );
@@ -137,10 +139,10 @@ test('an abort stops the simulation without waiting for virtual time', async () 
 });
 
 test('a run without faults completes every operation', async () => {
-  const { verdict, driven, history } = await run(1, { ...REQUEST, nemesis: ['none'] });
+  const { verdict, runRecord, history } = await run(1, { ...REQUEST, nemesis: ['none'] });
   expect(verdict).toMatchObject({ valid: true });
-  expect(driven).toMatchObject({ notRecovered: [], notServed: [], crashes: [] });
-  expect(driven.tally.outcomes).toMatchObject({ fail: 0, info: 0 });
+  expect(runRecord).toMatchObject({ notRecovered: [], notServed: [], crashes: [] });
+  expect(runRecord.tally.outcomes).toMatchObject({ fail: 0, info: 0 });
   expect(history.final?.length).toBeGreaterThan(0);
 });
 

@@ -43,7 +43,7 @@ export interface SimulateOptions {
 
 export interface SimulationResult {
   readonly plan: Plan;
-  readonly driven: RunRecord;
+  readonly runRecord: RunRecord;
   readonly history: History;
   readonly verdict: Verdict;
   /** The invariant violation or exception, and the step in which it occurred. */
@@ -84,33 +84,37 @@ export async function simulatePlan(
     nowNs: () => clock.nowNs(),
   });
   const drive = new Runner({ plan, system, workload, clock, recorder });
-  const driven = await runUntilAborted(drive, system, options.signal);
+  const runRecord = await runUntilAborted(drive, system, options.signal);
   const { history } = recorder;
   const { world, messages, traceHash } = system;
   const nodeLogs = system.allNodes.map((node) => ({ node, lines: system.getLog(node) }));
   const logs = logVerdicts(nodeLogs, compilePatterns(options.logPatterns));
   return {
     plan,
-    driven,
+    runRecord,
     history,
-    verdict: decideRunVerdict(joinVerdicts([checkIfEnabled(history, options), ...logs]), driven, {
-      allowMissingFaults: options.allowMissingFaults ?? true,
-      mustServe: true,
-    }),
+    verdict: decideRunVerdict(
+      joinVerdicts([checkIfEnabled(history, options), ...logs]),
+      runRecord,
+      {
+        allowMissingFaults: options.allowMissingFaults ?? true,
+        mustServe: true,
+      },
+    ),
     failure: world.failure,
     traceHash,
     figures: {
       messages,
       steps: world.stepId,
-      operations: driven.tally.invoked,
-      simulatedNs: driven.durationNs,
+      operations: runRecord.tally.invoked,
+      simulatedNs: runRecord.durationNs,
     },
     world: world.config,
     steps: world.steps,
   };
 }
 
-/** The system is stopped directly, because `Drive.interrupt` needs virtual time to pass. */
+/** The system is stopped directly, because `Runner.interrupt` needs virtual time to pass. */
 async function runUntilAborted(
   drive: Runner,
   system: System,

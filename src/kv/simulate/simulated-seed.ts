@@ -22,10 +22,10 @@ export function summarizeSeed(
   request: PlanRequest,
   runOptions: RunSettings,
 ): SimulatedSeed {
-  const { plan, verdict, driven, traceHash, figures } = simulated;
+  const { plan, verdict, runRecord, traceHash, figures } = simulated;
   const { valid, anomalies, reason, why } = verdictPart(verdict);
   const effective: Record<string, number> = {};
-  for (const { fault, bitten: tookEffect } of driven.faults)
+  for (const { fault, bitten: tookEffect } of runRecord.faults)
     effective[fault.kind] = (effective[fault.kind] ?? 0) + (tookEffect ? 1 : 0);
   return {
     seed: plan.seed,
@@ -36,7 +36,7 @@ export function summarizeSeed(
     workload: plan.workload.name,
     bugs: plan.bugs,
     durationMs: Math.round(figures.simulatedNs / 1e6),
-    outcomes: driven.tally.outcomes,
+    outcomes: runRecord.tally.outcomes,
     again: formatRepeatCommand(request, plan.seed, runOptions),
     traceHash,
     figures,

@@ -66,9 +66,10 @@ export class SimulatedSums {
     if (index < KEPT_SEEDS || keepsUnknown || seed.valid === false) this.kept.push(seed);
   }
 
-  #add(more: Readonly<Sums>, bitten: SimulatedSeed['bitten']): void {
+  #add(more: Readonly<Sums>, tookEffect: SimulatedSeed['bitten']): void {
     for (const name of TOTAL_FIELDS) this.#totals[name] += more[name];
-    for (const kind in bitten) this.bitten[kind] = (this.bitten[kind] ?? 0) + (bitten[kind] ?? 0);
+    for (const kind in tookEffect)
+      this.bitten[kind] = (this.bitten[kind] ?? 0) + (tookEffect[kind] ?? 0);
   }
 
   get totals(): Readonly<Sums> {

@@ -214,8 +214,8 @@ function findLaggingNodes(history: readonly TestEvent[], elements: readonly Elem
   });
   // Nodes on the same side of a partition are missing the same elements.
   return [...Map.groupBy(lacking, ({ what }) => what)].slice(0, 3).map(([what, nodes]) => {
-    const who = listBriefly(nodes.map(({ node }) => node));
-    return `${who} ${nodes.length === 1 ? 'is' : 'are'} missing ${what} at the end. Maelstrom accepts this because the deciding read was on another node.`;
+    const subject = listBriefly(nodes.map(({ node }) => node));
+    return `${subject} ${nodes.length === 1 ? 'is' : 'are'} missing ${what} at the end. Maelstrom accepts this because the deciding read was on another node.`;
   });
 }
 

@@ -86,11 +86,11 @@ export class Nodes {
   }
 
   #spawn(name: string): NodeProcess {
-    const { bin, args, logDir: logFolder, network, onLog, onExit } = this.#options;
+    const { bin, args, logDir, network, onLog, onExit } = this.#options;
     const process: NodeProcess = new NodeProcess({
       bin,
       args,
-      logFile: join(logFolder, `${name}.log`),
+      logFile: join(logDir, `${name}.log`),
       onLine: (line) => this.#handleLine(name, line),
       onError: (line) => onLog(name, line),
       onExit: (how) => {
@@ -159,9 +159,11 @@ export class InitFailed extends Error {
   constructor(
     node: string,
     why: string,
-    { stdoutTail: said, stderrTail: logged, unfinished }: NodeProcess,
+    { stdoutTail, stderrTail: logged, unfinished }: NodeProcess,
   ) {
-    const last = [...said, ...logged].slice(-8).map((line) => `  ${truncate(line, LINE_MAX)}`);
+    const last = [...stdoutTail, ...logged]
+      .slice(-8)
+      .map((line) => `  ${truncate(line, LINE_MAX)}`);
     const hint =
       unfinished === ''
         ? []

@@ -7,7 +7,7 @@ import { testDirectory } from '../../history/directory.case.ts';
 import { createServices } from '../network/services.ts';
 import { findResponseProblem } from '../../harness/wire/node-protocol/schema.ts';
 import type { WorkloadOptions } from '../workloads/workload.ts';
-import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
+import type { SendRequest } from '../../harness/wire/node-protocol/requests.ts';
 import { WORKLOADS } from '../workloads/workloads.ts';
 import { writePages } from './pages.ts';
 import { SERVICE_REFERENCE } from './service-exchanges.ts';
@@ -29,14 +29,14 @@ test.each(WORKLOADS.map((workload) => [workload.name, workload] as const))(
   async (name, workload) => {
     const { exchanges } = WORKLOAD_REFERENCE[name] ?? { exchanges: [] };
     const sent = new Set<unknown>();
-    const ask: Ask = (type, fields, form) => {
+    const send: SendRequest = (type, fields, form) => {
       const exchange = exchanges.find(({ request }) => request.type === type);
-      const { request = {}, response: answer = {} } = exchange ?? {};
+      const { request = {}, response = {} } = exchange ?? {};
       const same = Object.keys({ type, ...fields }).join() === Object.keys(request).join();
-      sent.add(same ? (findResponseProblem(answer, form) ?? type) : { type, ...fields });
-      return Promise.resolve(answer);
+      sent.add(same ? (findResponseProblem(response, form) ?? type) : { type, ...fields });
+      return Promise.resolve(response);
     };
-    const client = workload.connect(ask, 'n1', OPTIONS);
+    const client = workload.connect(send, 'n1', OPTIONS);
     await client.setup?.();
     const requests = workload.requests(OPTIONS);
     for (let i = 0; i < 300; i++) {
@@ -57,7 +57,7 @@ test.each(
     const service = createServices(random(`${seed}`)).get(name);
     return exchanges.map(({ request }) => service?.handle('n1', request));
   });
-  expect(responses).toContainEqual(exchanges.map(({ response: answer }) => answer));
+  expect(responses).toContainEqual(exchanges.map(({ response }) => response));
 });
 
 const dir = testDirectory();

@@ -18,7 +18,7 @@ import {
   checkTest,
   workloadOptions,
 } from '../store/stored-test.ts';
-import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
+import type { SendRequest } from '../../harness/wire/node-protocol/requests.ts';
 import { getWorkload } from '../workloads/workloads.ts';
 import { type ReplayedMessage, RecordedOrder, contentKey } from './recorded-order.ts';
 
@@ -56,7 +56,7 @@ export async function replayTest(
   bin: string | undefined,
   { signal, note, progress }: ReplayHooks,
 ): Promise<ReplayResult> {
-  const { test, folder: dir, history } = stored;
+  const { test, dir, history } = stored;
   const program = await resolveBin(bin ?? test.bin);
   const record = await readJournal(dir);
   const logDir = mkdtempSync(join(tmpdir(), 'hermes-replay-'));
@@ -101,8 +101,8 @@ export async function replayTest(
   }
   const replayedHistory = await rebuildHistory(stored, pairs, record);
   const different = pairs.filter(
-    ({ recorded, actual: said }) =>
-      said === undefined || contentKey(said) !== contentKey(recorded.body),
+    ({ recorded, actual }) =>
+      actual === undefined || contentKey(actual) !== contentKey(recorded.body),
   );
   const [first] = different;
   return {
@@ -146,8 +146,8 @@ async function rebuildHistory(
   record: readonly JournalEvent[],
 ): Promise<TestEvent[]> {
   const responses = new Map<string, Body | undefined>();
-  for (const { recorded, actual: said } of pairs)
-    responses.set(`${recorded.dest} ${String(recorded.body.in_reply_to)}`, said);
+  for (const { recorded, actual } of pairs)
+    responses.set(`${recorded.dest} ${String(recorded.body.in_reply_to)}`, actual);
   const requests = Map.groupBy(
     record.flatMap(({ message }) => message ?? []),
     ({ src }) => src,
@@ -158,14 +158,14 @@ async function rebuildHistory(
   const connect = (via: string, node: string): WorkloadClient => {
     let next = 0;
     const clientRequests = requests.get(via) ?? [];
-    const ask: Ask = async (type, _, schema) => {
+    const send: SendRequest = async (type, _, schema) => {
       while (clientRequests[next] !== undefined && clientRequests[next]?.body.type !== type) next++;
       const request = clientRequests[next++];
-      const said = responses.get(`${via} ${String(request?.body.msg_id)}`);
-      if (request === undefined || said === undefined) throw new ResponseTimeout('no response');
-      return validateResponse(node, request.body, said, schema);
+      const output = responses.get(`${via} ${String(request?.body.msg_id)}`);
+      if (request === undefined || output === undefined) throw new ResponseTimeout('no response');
+      return validateResponse(node, request.body, output, schema);
     };
-    return { workload, client: workload.connect(ask, node, options) };
+    return { workload, client: workload.connect(send, node, options) };
   };
   const completions = new Map(
     history.flatMap((event) => (event.of === undefined ? [] : [[event.of, event]])),
@@ -186,14 +186,14 @@ async function rebuildHistory(
 }
 
 function buildDifference(
-  { at, recorded, actual: said }: ReplayedMessage,
+  { at, recorded, actual }: ReplayedMessage,
   record: readonly JournalEvent[],
 ): Difference {
   const { src: node, dest: client, body } = recorded;
   const requestEvent = record.find(
     ({ message }) => message?.src === client && message.body.msg_id === body.in_reply_to,
   );
-  return { at, node, client, request: requestEvent?.message?.body, recorded: body, said };
+  return { at, node, client, request: requestEvent?.message?.body, recorded: body, said: actual };
 }
 
 /** Summarizes the replay and describes the first difference, if any. */

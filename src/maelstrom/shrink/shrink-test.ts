@@ -49,7 +49,7 @@ export async function shrinkTest(
   const [problem] = options.problems;
   if (problem === undefined)
     throw new UserError(
-      `The test in ${stored.folder} found no problem, so there is nothing to shrink.`,
+      `The test in ${stored.dir} found no problem, so there is nothing to shrink.`,
       'Choose an invalid test.',
     );
   const search = new Search(stored, options, hooks, problem.kind);
@@ -76,7 +76,7 @@ class Search {
     this.#options = options;
     this.#hooks = hooks;
     this.#kind = kind;
-    this.#quietMs = longestPause(stored.folder).then((ms) => Math.max(QUIET_MS, 1.5 * ms));
+    this.#quietMs = longestPause(stored.dir).then((ms) => Math.max(QUIET_MS, 1.5 * ms));
     this.#until = performance.now() + options.timeLimitS * 1000;
   }
 
@@ -85,7 +85,7 @@ class Search {
   }
 
   async run(problem: Problem): Promise<ShrinkResult | undefined> {
-    const { plan, history, folder, test } = this.#stored;
+    const { plan, history, dir, test } = this.#stored;
     const latency = test.latency.mean;
     const minimal = planForProblem(plan, history, problem, test.concurrency);
     const likely = [compressWaits(minimal, latency), minimal, compressWaits(plan, latency), plan];
@@ -101,9 +101,9 @@ class Search {
     );
     await this.#try(compressWaits(this.#smallest, latency));
     const best = this.#best as TestResult;
-    const smallest = { ...best, folder: join(folder, 'shrunk') };
-    rmSync(smallest.folder, { recursive: true, force: true });
-    cpSync(best.folder, smallest.folder, { recursive: true });
+    const smallest = { ...best, dir: join(dir, 'shrunk') };
+    rmSync(smallest.dir, { recursive: true, force: true });
+    cpSync(best.dir, smallest.dir, { recursive: true });
     return { before: plan, smallest, shows: await this.#repeat(best.plan), runs: this.#runs };
   }
 
@@ -172,7 +172,7 @@ class Search {
       {
         test: { ...test, bin: this.#options.bin ?? test.bin },
         plan,
-        folder: join(this.#scratchDir, String(this.#runs++)),
+        dir: join(this.#scratchDir, String(this.#runs++)),
         quietMs: await this.#quietMs,
       },
       { ...this.#hooks, note: () => {} },
@@ -181,8 +181,8 @@ class Search {
 }
 
 /** Returns the longest gap between two server messages, in ms. */
-async function longestPause(folder: string): Promise<number> {
-  const times = (await readJournal(folder)).flatMap(({ at, message }) =>
+async function longestPause(dir: string): Promise<number> {
+  const times = (await readJournal(dir)).flatMap(({ at, message }) =>
     message === undefined || involvesClient(message) ? [] : [at / 1000],
   );
   return Math.max(0, ...times.slice(1).map((at, i) => at - (times[i] as number)));

@@ -48,7 +48,7 @@ export function workloadOptions(test: TestOptions): WorkloadOptions {
 }
 
 export interface StoredTest {
-  readonly folder: string;
+  readonly dir: string;
   readonly test: TestOptions;
   readonly plan: TestPlan;
   readonly history: readonly TestEvent[];
@@ -139,7 +139,7 @@ export function readTest(dir: string): StoredTest {
     );
   const lines = read('events.jsonl').split('\n').filter(Boolean);
   return {
-    folder: dir,
+    dir,
     test,
     broken,
     plan: parseJson(read('plan.json')) as TestPlan,

@@ -16,7 +16,7 @@ function counter(
     summary,
     idempotent: new Set(),
     allErrorsIndeterminate: true,
-    connect: (ask) => addAndReadClient(ask, 'delta', ['value', integer]),
+    connect: (send) => addAndReadClient(send, 'delta', ['value', integer]),
     requests: () => ({
       next: (random) =>
         mix(

@@ -11,8 +11,8 @@ export const echo: MaelstromWorkload = {
   name: 'echo',
   summary: 'return the value that was sent',
   idempotent: new Set(),
-  connect: (ask) => ({
-    invoke: async ({ value }) => (await ask('echo', { echo: value }, RESPONSE))['echo'],
+  connect: (send) => ({
+    invoke: async ({ value }) => (await send('echo', { echo: value }, RESPONSE))['echo'],
   }),
   requests: () => ({
     next: (random) => ({ f: 'echo', value: `Please echo ${random.below(128)}` }),

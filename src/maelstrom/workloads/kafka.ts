@@ -19,13 +19,13 @@ import {
   type WorkloadOptions,
   keyGenerator,
 } from './workload.ts';
-import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
+import type { SendRequest } from '../../harness/wire/node-protocol/requests.ts';
 
 export const kafka: MaelstromWorkload = {
   name: 'kafka',
   summary: 'append-only logs with offsets',
   idempotent: new Set(['assign']),
-  connect: (ask) => new Consumer(ask),
+  connect: (send) => new Consumer(send),
   requests: (options) => new LogRequests(options),
   final: (_, requests) => new FinalPolls((requests as LogRequests).highest),
   check: checkLogs,
@@ -35,11 +35,11 @@ const ENTRIES = mapOf(listOf(tuple(integer, anything)));
 
 /** A client that tracks the offset at which the next poll of each key begins. */
 class Consumer implements Client {
-  readonly #ask: Ask;
+  readonly #ask: SendRequest;
   #next = new Map<string, number>();
 
-  constructor(ask: Ask) {
-    this.#ask = ask;
+  constructor(send: SendRequest) {
+    this.#ask = send;
   }
 
   async invoke({ f, value, seekToBeginning }: Invocation): Promise<unknown> {

@@ -15,10 +15,10 @@ export const linKv: MaelstromWorkload = {
   name: 'lin-kv',
   summary: 'registers: read, write, compare-and-set',
   idempotent: new Set(['read']),
-  connect: (ask, _, { latencyMs }) => ({
+  connect: (send, _, { latencyMs }) => ({
     async invoke({ f, value }) {
       const [key, of] = value as readonly [unknown, unknown];
-      return [key, await requestRegister(ask, [f, key, of], Math.max(10 * latencyMs, 1000))];
+      return [key, await requestRegister(send, [f, key, of], Math.max(10 * latencyMs, 1000))];
     },
   }),
   requests,

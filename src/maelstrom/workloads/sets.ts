@@ -35,9 +35,9 @@ export const broadcast: MaelstromWorkload = {
   name: 'broadcast',
   summary: 'deliver every message to all nodes',
   idempotent: new Set(['read']),
-  connect: (ask, _, { topology }) => ({
-    ...addAndReadClient(ask, 'message', ['messages', listOf(anything)]),
-    setup: async () => void (await ask('topology', { topology }, { type: 'topology_ok' })),
+  connect: (send, _, { topology }) => ({
+    ...addAndReadClient(send, 'message', ['messages', listOf(anything)]),
+    setup: async () => void (await send('topology', { topology }, { type: 'topology_ok' })),
   }),
   requests: () => adds('broadcast'),
   final: finalRead,
@@ -49,7 +49,7 @@ export const gSet: MaelstromWorkload = {
   summary: 'a grow-only set',
   idempotent: new Set(),
   allErrorsIndeterminate: true,
-  connect: (ask) => addAndReadClient(ask, 'element', ['value', listOf(anything)]),
+  connect: (send) => addAndReadClient(send, 'element', ['value', listOf(anything)]),
   requests: () => adds('add'),
   final: finalRead,
   check: (history) => checkSet(history, 'add', 'element'),

@@ -4,7 +4,12 @@ import { txnRwRegister } from './transactions.ts';
 import type { WorkloadOptions } from './workload.ts';
 
 const options = { consistencyModels: ['read-committed'] } as unknown as WorkloadOptions;
-const txn = (process: number, asked: unknown, ok: unknown): Op => [process, 'txn', asked, { ok }];
+const txn = (process: number, invoked: unknown, ok: unknown): Op => [
+  process,
+  'txn',
+  invoked,
+  { ok },
+];
 
 test('reports a value that was never written but accepts it, as Maelstrom does', () => {
   const history = sequential([

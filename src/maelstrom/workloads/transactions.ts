@@ -23,8 +23,8 @@ function transactions(name: string, summary: string, write: 'append' | 'w'): Mae
     name,
     summary,
     idempotent: new Set(),
-    connect: (ask) => ({
-      invoke: ({ value }) => requestTransaction(ask, value as readonly MicroOperation[], write),
+    connect: (send) => ({
+      invoke: ({ value }) => requestTransaction(send, value as readonly MicroOperation[], write),
     }),
     requests: (options) => txnRequests(options, write),
     check: (history, options) => checkTransactions(history, options, write),

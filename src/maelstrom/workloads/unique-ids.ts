@@ -13,7 +13,7 @@ export const uniqueIds: MaelstromWorkload = {
   name: 'unique-ids',
   summary: 'generate globally unique IDs',
   idempotent: new Set(),
-  connect: (ask) => ({ invoke: async () => (await ask('generate', {}, RESPONSE))['id'] }),
+  connect: (send) => ({ invoke: async () => (await send('generate', {}, RESPONSE))['id'] }),
   requests: () => ({ next: () => ({ f: 'generate', value: null }) }),
   check(history) {
     const given = new Map<string, TestEvent[]>();
@@ -44,11 +44,11 @@ export const uniqueIds: MaelstromWorkload = {
       },
       problems: twice.slice(0, 8).map((same) => {
         const [first, second] = same as [TestEvent, TestEvent];
-        const who =
+        const subject =
           first.node === second.node ? `${first.node} twice` : `${first.node} and ${second.node}`;
         return {
           kind: 'duplicate-id',
-          why: `The ID ${formatValue(first.value)} was returned by ${who}${same.length > 2 ? `, ${same.length} times in total` : ''}.`,
+          why: `The ID ${formatValue(first.value)} was returned by ${subject}${same.length > 2 ? `, ${same.length} times in total` : ''}.`,
           operations: [first.of as number, second.of as number],
         };
       }),

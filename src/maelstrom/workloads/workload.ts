@@ -5,7 +5,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Invocation, TestEvent } from '../history.ts';
 import type { Schema } from '../../harness/wire/node-protocol/schema.ts';
 import type { Body } from '../../harness/wire/node-protocol/message.ts';
-import type { Ask } from '../../harness/wire/node-protocol/requests.ts';
+import type { SendRequest } from '../../harness/wire/node-protocol/requests.ts';
 
 export interface WorkloadOptions {
   readonly nodes: readonly string[];
@@ -89,7 +89,7 @@ export interface Problem {
 export interface MaelstromWorkload {
   readonly name: string;
   readonly summary: string;
-  connect(ask: Ask, node: string, options: WorkloadOptions): Client;
+  connect(send: SendRequest, node: string, options: WorkloadOptions): Client;
   requests(options: WorkloadOptions): Requests;
   final?(options: WorkloadOptions, requests: Requests): FinalRequests;
   /** The operations without side effects, which can be recorded as failed after any error or timeout. */
@@ -109,15 +109,15 @@ export function mix(random: Random, ...generators: readonly (() => Invocation)[]
  * field and its schema.
  */
 export function addAndReadClient(
-  ask: Ask,
+  send: SendRequest,
   added: string,
   [read, form]: readonly [string, Schema],
 ): Client {
   return {
     async invoke({ f, value }) {
       if (f === 'read')
-        return (await ask('read', {}, { type: 'read_ok', fields: { [read]: form } }))[read];
-      await ask(f, { [added]: value }, { type: `${f}_ok` });
+        return (await send('read', {}, { type: 'read_ok', fields: { [read]: form } }))[read];
+      await send(f, { [added]: value }, { type: `${f}_ok` });
       return value;
     },
   };

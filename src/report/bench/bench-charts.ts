@@ -103,11 +103,13 @@ export function ratioCharts(rows: readonly Row[]): readonly Chart[] {
   return groups(closed, key).flatMap((group) => {
     const hermes = group.filter(({ store }) => store === 'hermes');
     const series = PAPER_RIVALS.flatMap((rival, i): Series[] => {
-      const pairs = hermes.flatMap((own) => {
-        const other = group.find((row) => row.store === rival && loadKey(row) === loadKey(own));
-        const ratio = other && throughputRatio(own, other);
-        const paper = paperRatio(rival, own);
-        return ratio === undefined || paper === undefined ? [] : [{ own, ratio, paper }];
+      const pairs = hermes.flatMap((hermesRow) => {
+        const other = group.find(
+          (row) => row.store === rival && loadKey(row) === loadKey(hermesRow),
+        );
+        const ratio = other && throughputRatio(hermesRow, other);
+        const paper = paperRatio(rival, hermesRow);
+        return ratio === undefined || paper === undefined ? [] : [{ own: hermesRow, ratio, paper }];
       });
       if (pairs.length < 2) return [];
       const measured = pairs.map(({ own: row, ratio }) => point(row.mix.writes, ratio));

@@ -15,7 +15,7 @@ const about = {
   equalCpu: true,
 } as const;
 
-function row(store: string, writes: number, answers: number, more: Partial<Row> = {}): Row {
+function row(store: string, writes: number, responses: number, more: Partial<Row> = {}): Row {
   return {
     session: 1,
     store,
@@ -27,7 +27,7 @@ function row(store: string, writes: number, answers: number, more: Partial<Row> 
     depth: 16,
     rate: null,
     cores: 0.2,
-    perSecond: computeSpread([answers, answers * 1.1, answers * 0.9]),
+    perSecond: computeSpread([responses, responses * 1.1, responses * 0.9]),
     p50Ms: computeSpread([1, 2, 3]),
     p99Ms: computeSpread([10]),
     latencyMs: { '99.9': 20 },

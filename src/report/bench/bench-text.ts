@@ -86,9 +86,9 @@ function crashText(crashes: readonly Crash[]): string[] {
   if (first === undefined) return [];
   const label = storeLabeler(crashes);
   const { victim, nodes } = first;
-  const who = victim === 'leader' ? 'the leader' : 'a follower';
+  const subject = victim === 'leader' ? 'the leader' : 'a follower';
   return [
-    `${plural(nodes, 'replica')}; ${who} is killed at ✘ and restarted at ↑`,
+    `${plural(nodes, 'replica')}; ${subject} is killed at ✘ and restarted at ↑`,
     ...crashes.flatMap((crash) => ['', ...formatCrash(crash, label(crash))]),
     '',
   ];

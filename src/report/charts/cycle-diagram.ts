@@ -19,7 +19,7 @@ export interface Box {
   /** The indices of the invocation and the completion. `to` is null if the transaction never completed. */
   readonly from: number;
   readonly to: number | null;
-  readonly fate: 'ok' | 'fail' | 'info';
+  readonly outcome: 'ok' | 'fail' | 'info';
 }
 
 /** An edge between two boxes, which are identified by index. */
@@ -65,7 +65,14 @@ function edgeLabel(kind: string, key: number | string | undefined): string {
 }
 
 function toBox({ name, micros, process, event, completed, end }: ShownTxn): Box {
-  return { name, lines: micros, row: `process ${process}`, from: event, to: completed, fate: end };
+  return {
+    name,
+    lines: micros,
+    row: `process ${process}`,
+    from: event,
+    to: completed,
+    outcome: end,
+  };
 }
 
 /** For anomalies that are not cycles, the edges from the first transaction to the last and back. */
@@ -102,7 +109,7 @@ function versionCycle(
       row: `key ${key}`,
       from: 2 * i,
       to: 2 * i + 1,
-      fate: 'ok',
+      outcome: 'ok',
     })),
     arrows: steps.map(({ by, why }, i) => ({
       from: i,

@@ -69,12 +69,12 @@ test('gives each transaction in a cycle an incoming and an outgoing arrow', () =
 test('produces a well-formed SVG file for any keys and values', () => {
   const [first] = DRAWN.filter(({ detail }) => detail?.['cycle'] !== undefined);
   const steps = first?.detail?.['cycle'] as readonly object[];
-  const odd = {
+  const unusual = {
     ...(first as Anomaly),
     key: '<script>"&',
     detail: { ...first?.detail, cycle: steps.map((step) => ({ ...step, key: '<b a="' })) },
   };
-  const text = cycleFile(odd) ?? '';
+  const text = cycleFile(unusual) ?? '';
   expect(text).toMatch(/^<svg [\s\S]*<\/svg>\n$/);
   expect(text).not.toContain('<script');
   expect(text).not.toContain('<b a');

@@ -80,16 +80,16 @@ function renderLayout({ rows, boxes, arrows, width }: Layout): string[] {
   ];
 }
 
-const OUTCOME_SUFFIX: Readonly<Record<Box['fate'], string>> = {
+const OUTCOME_SUFFIX: Readonly<Record<Box['outcome'], string>> = {
   ok: '',
   fail: ' · failed',
   info: ' · unknown',
 };
 
 function boxLines({ box, x, y, width, height }: PlacedBox): string[] {
-  const events = box.lines.length === 0 ? '' : ` · event ${box.from}${OUTCOME_SUFFIX[box.fate]}`;
+  const events = box.lines.length === 0 ? '' : ` · event ${box.from}${OUTCOME_SUFFIX[box.outcome]}`;
   return [
-    `<g class="txn ${box.fate}"><rect x="${round(x)}" y="${round(y)}" width="${round(width)}" height="${round(height)}" rx="5"/>`,
+    `<g class="txn ${box.outcome}"><rect x="${round(x)}" y="${round(y)}" width="${round(width)}" height="${round(height)}" rx="5"/>`,
     `<text x="${round(x + 9)}" y="${round(y + 17)}"><tspan class="who">${escapeXml(truncate(box.name, 24))}</tspan><tspan class="when">${escapeXml(events)}</tspan></text>`,
     ...box.lines.map(
       (line, i) =>

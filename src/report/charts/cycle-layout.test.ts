@@ -15,7 +15,7 @@ function boxesOf(seed: number): Box[] {
     const to = from + 1 + r.below(60) + i / 1000;
     ends[row] = to;
     const lines = Array.from({ length: 1 + r.below(4) }, () => 'append 1 '.repeat(1 + r.below(3)));
-    return { name: `T${i + 1}`, lines, row: `process ${row}`, from, to, fate: 'ok' };
+    return { name: `T${i + 1}`, lines, row: `process ${row}`, from, to, outcome: 'ok' };
   });
 }
 

@@ -283,8 +283,8 @@ class ArrowRouter {
     const ends = (this.#ends.get(`${box} ${side}`) ?? []).toSorted(
       (p, q) => p.other - q.other || p.arrow - q.arrow,
     );
-    const place = ends.findIndex((each) => each.arrow === arrow);
-    return x + (width * (place + 1)) / (ends.length + 1);
+    const position = ends.findIndex((each) => each.arrow === arrow);
+    return x + (width * (position + 1)) / (ends.length + 1);
   }
 
   /** Returns the first candidate position that does not overlap another label. */

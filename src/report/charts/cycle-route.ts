@@ -31,13 +31,13 @@ export function polylineRoute(points: readonly Point[]): Route {
   const last = points.length - 1;
   const [back, head] = headAt(points[last - 1] as Point, points[last] as Point);
   const stops = [...points.slice(0, last), back];
-  const pieces = stops.slice(1, last).map((corner, i) => {
+  const chunks = stops.slice(1, last).map((corner, i) => {
     const [before, after] = [stops[i] as Point, stops[i + 2] as Point];
     return `L${text(towards(corner, before))} Q${text(corner)} ${text(towards(corner, after))}`;
   });
   const [from, to] = longestVertical(points);
   return {
-    path: `M${text(points[0] as Point)} ${pieces.join(' ')} L${text(back)}`,
+    path: `M${text(points[0] as Point)} ${chunks.join(' ')} L${text(back)}`,
     head,
     labels: [0.5, 0.35, 0.65, 0.2, 0.8].map((t) => [from[0], from[1] + t * (to[1] - from[1])]),
   };

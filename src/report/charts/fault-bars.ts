@@ -36,10 +36,10 @@ export function faultBars({ faults, endNs }: RunSeries): Bar[] {
   const bars = faults
     .filter(({ fromNs }) => fromNs < endNs)
     .map((span) => {
-      const { kind, text, bitten, fromNs, toNs } = span;
+      const { kind, text, tookEffect, fromNs, toNs } = span;
       const fromX = x(fromNs);
       const toX = Math.max(x(toNs), fromX + 2);
-      return { kind, text, title: formatTooltip(span), missed: bitten === false, fromX, toX };
+      return { kind, text, title: formatTooltip(span), missed: tookEffect === false, fromX, toX };
     });
   const extents = bars.map(({ text, fromX, toX }) => {
     const width = truncateLabel(text).length * CHAR_WIDTH;
@@ -52,10 +52,10 @@ export function faultBars({ faults, endNs }: RunSeries): Bar[] {
 }
 
 /** Formats a tooltip such as `kill one {n2}, 1.20 s from 3.400 s: killed 1`. */
-function formatTooltip({ text, bitten, counters = {}, fromNs, toNs }: FaultSpan): string {
+function formatTooltip({ text, tookEffect, counters = {}, fromNs, toNs }: FaultSpan): string {
   const effects = Object.entries(counters).map(([name, n]) => `${name} ${count(n)}`);
   const effect =
-    bitten === false ? ': had no effect' : effects.length > 0 ? `: ${effects.join(', ')}` : '';
+    tookEffect === false ? ': had no effect' : effects.length > 0 ? `: ${effects.join(', ')}` : '';
   return `${text}, ${duration((toNs - fromNs) / 1e6)} from ${(fromNs / 1e9).toFixed(3)} s${effect}`;
 }
 

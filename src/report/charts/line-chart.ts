@@ -109,13 +109,13 @@ export function chart(of: Chart, style = ''): string {
       .toReversed()
       .toSorted((a, b) => b.points.length - a.points.length)
       .flatMap((one) => drawSeries(one, x, y, markerPath(one, few))),
-    ...legend.flatMap(({ of: own, at, row }) => [
+    ...legend.flatMap(({ of, at, row }) => [
       stroke(
-        own,
-        own.line === 'dashed' ? 'mark dashed' : 'mark',
-        `M${at} ${BASE + 54 + row * LEGEND_ROW}${markerPath(own, few)}`,
+        of,
+        of.line === 'dashed' ? 'mark dashed' : 'mark',
+        `M${at} ${BASE + 54 + row * LEGEND_ROW}${markerPath(of, few)}`,
       ),
-      `<text x="${at + 9}" y="${BASE + 58 + row * LEGEND_ROW}">${escapeXml(own.name)}</text>`,
+      `<text x="${at + 9}" y="${BASE + 58 + row * LEGEND_ROW}">${escapeXml(of.name)}</text>`,
     ]),
     '</svg>',
     '',
@@ -197,7 +197,7 @@ function stroke({ color }: Series, kind: string, path: string): string {
 function drawSeries(series: Series, x: Scale[0], y: Scale[0], mark: string): string[] {
   const { shape, line, points } = series;
   const all = points.map((point) => `${Math.round(x(point.x))} ${Math.round(y(point.y))}`);
-  const path = all.filter((place, i) => place !== all[i - 1]).join('L');
+  const path = all.filter((point, i) => point !== all[i - 1]).join('L');
   const spreads = points.flatMap(({ x: at, least, most }) =>
     least === undefined || most === undefined
       ? []
@@ -209,7 +209,7 @@ function drawSeries(series: Series, x: Scale[0], y: Scale[0], mark: string): str
     ...(spreads.length > 0 ? [stroke(series, 'spread', spreads.join(''))] : []),
     ...(shape === undefined
       ? []
-      : [stroke(series, 'mark', [...new Set(all)].map((place) => `M${place}${mark}`).join(''))]),
+      : [stroke(series, 'mark', [...new Set(all)].map((point) => `M${point}${mark}`).join(''))]),
   ];
 }
 

@@ -19,7 +19,7 @@ test('counts responses by interval and node until all faults are healed', () => 
 test('ends faults at their stop request, counts each view once and tracks outages per node', () => {
   const { faults, views, outages } = runSeries(history, samples);
   const times = { fromNs: 1e9, toNs: 1.8e9 };
-  const did = { counters: { killed: 1 }, bitten: undefined };
+  const did = { counters: { killed: 1 }, tookEffect: undefined };
   expect(faults).toEqual([{ id: 1, kind: 'kill', text: 'kill one {n2}', ...times, ...did }]);
   expect(views).toEqual([
     { atNs: 0, epoch: 1 },

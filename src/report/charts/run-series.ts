@@ -35,7 +35,7 @@ export interface FaultSpan {
   /** The counters of the fault's effects, or undefined if it never ended. */
   readonly counters: Readonly<Record<string, number>> | undefined;
   /** Whether the fault took effect, or undefined if the history does not record that. */
-  readonly bitten: boolean | undefined;
+  readonly tookEffect: boolean | undefined;
 }
 
 /** The time at which a view was first reported by any node. */
@@ -135,7 +135,7 @@ function faultSpans(
         fromNs: time,
         toNs: stopTime(stop) ?? endNs,
         counters: stop?.value.counters,
-        bitten: typeof stop?.value['bitten'] === 'boolean' ? stop.value['bitten'] : undefined,
+        tookEffect: typeof stop?.value['bitten'] === 'boolean' ? stop.value['bitten'] : undefined,
       },
     ];
   });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { figureInput } from './run.case.ts';
 import { throughputFigure } from './throughput-figure.ts';
 
-const figure = throughputFigure(figureInput());
+const chart = throughputFigure(figureInput());
 
 /** Returns the element names in document order. Throws on a mismatched tag. */
 function elements(xml: string): string[] {
@@ -22,30 +22,30 @@ function elements(xml: string): string[] {
 }
 
 test('is well-formed and deterministic, and has a text description', () => {
-  expect(throughputFigure(figureInput())).toBe(figure);
-  const names = elements(figure);
+  expect(throughputFigure(figureInput())).toBe(chart);
+  const names = elements(chart);
   expect(names[0]).toBe('svg');
-  expect(figure.match(/</g)).toHaveLength(figure.match(/>/g)?.length ?? 0);
-  expect(figure).toContain('hermes &lt;5 nodes&gt; &amp; &quot;more&quot; · seed 7');
-  expect(figure).toContain('2 nodes, 3.00 s.');
-  expect(figure).toContain('2 view changes. Faults: kill one {n2}.');
-  expect(figure).toContain('prefers-color-scheme:dark');
-  expect(figure).not.toMatch(/NaN|undefined|Infinity/);
+  expect(chart.match(/</g)).toHaveLength(chart.match(/>/g)?.length ?? 0);
+  expect(chart).toContain('hermes &lt;5 nodes&gt; &amp; &quot;more&quot; · seed 7');
+  expect(chart).toContain('2 nodes, 3.00 s.');
+  expect(chart).toContain('2 view changes. Faults: kill one {n2}.');
+  expect(chart).toContain('prefers-color-scheme:dark');
+  expect(chart).not.toMatch(/NaN|undefined|Infinity/);
 });
 
 test("shows the labelled fault, the numbered views and the node's outage", () => {
   const [, x = '', width = ''] =
-    /<rect class="bar kill" x="([\d.]+)" y="\d+" width="([\d.]+)"/.exec(figure) ?? [];
+    /<rect class="bar kill" x="([\d.]+)" y="\d+" width="([\d.]+)"/.exec(chart) ?? [];
   const plot = 960 - 68 - 20;
   expect(Number(x)).toBeCloseTo(68 + plot / 3, 0);
   expect(Number(width)).toBeCloseTo((0.8 * plot) / 3, 0);
-  expect(figure).toContain('>kill one {n2}</text>');
-  expect([...figure.matchAll(/class="epoch"[^>]*>(\w+)</g)].map(([, text]) => text)).toEqual([
+  expect(chart).toContain('>kill one {n2}</text>');
+  expect([...chart.matchAll(/class="epoch"[^>]*>(\w+)</g)].map(([, text]) => text)).toEqual([
     'view',
     '2',
     '3',
   ]);
-  expect(figure).toContain('<title>n2 silent</title>');
+  expect(chart).toContain('<title>n2 silent</title>');
 });
 
 test('keeps the labels of frequent faults from overlapping', () => {

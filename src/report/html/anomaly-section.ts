@@ -59,16 +59,16 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
   const together = walk !== undefined && named.includes(walk.stuck);
   const window = selectWindow(anomaly, operations, together ? walk.stuck : undefined);
   const of = detail['of'];
-  const figure = cycleFigure(anomaly);
+  const chart = cycleFigure(anomaly);
   const txns = transactionsIn(anomaly);
   return html`<section>
     <h2><span class="bad">✘</span> ${only ? 'Why' : headline(anomaly)}</h2>
-    <p>${figure === undefined ? anomaly.why : cycleIntroduction(anomaly)}</p>
+    <p>${chart === undefined ? anomaly.why : cycleIntroduction(anomaly)}</p>
     ${typeof of === 'number' && html`<p class="soft">${describeEvidenceSize(anomaly, of)}</p>`}
-    ${figure !== undefined && html`<figure><div class="wide" tabindex="0">${trusted(figure)}</div></figure>`}
-    ${figure === undefined && txns.map(({ name, text }) => html`<p><b>${name}</b> ${text}</p>`)}
+    ${chart !== undefined && html`<figure><div class="wide" tabindex="0">${trusted(chart)}</div></figure>`}
+    ${chart === undefined && txns.map(({ name, text }) => html`<p><b>${name}</b> ${text}</p>`)}
     ${steps(anomaly)}
-    ${window !== undefined && figure === undefined && renderTimeline(window, context, together ? walk : undefined)}
+    ${window !== undefined && chart === undefined && renderTimeline(window, context, together ? walk : undefined)}
     ${walk !== undefined && !together && prefixEnd(walk, context)}
     ${walk === undefined && states(detail)}
     ${window !== undefined && evidenceTable(window, context.timed, txns)} ${renderLog(detail)}

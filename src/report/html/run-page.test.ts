@@ -18,10 +18,10 @@ const VALID: VerdictDocument = {
 };
 
 function input(verdict: VerdictDocument, more: Partial<ReportInput> = {}): ReportInput {
-  const { history: answers, samples } = figureInput();
+  const { history: responses, samples } = figureInput();
   const history = {
-    ...answers,
-    events: answers.events.flatMap(withInvocation).toSorted((a, b) => a.time - b.time),
+    ...responses,
+    events: responses.events.flatMap(withInvocation).toSorted((a, b) => a.time - b.time),
   };
   return { name: 'a run', history, samples, verdict, again: 'hermes fuzz --seed 7', ...more };
 }

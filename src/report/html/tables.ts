@@ -16,7 +16,7 @@ const MAX_ROWS = 500;
 interface Column {
   readonly name: string;
   /** Whether the column is numeric and thus right-aligned. */
-  readonly figures?: boolean;
+  readonly numeric?: boolean;
 }
 
 export function table(
@@ -26,7 +26,7 @@ export function table(
 ): Html {
   const omitted = rows.length - maxRows;
   const cell = (name: 'td' | 'th', i: number, text: Part): Html => {
-    const right = columns[i]?.figures === true;
+    const right = columns[i]?.numeric === true;
     if (name === 'th')
       return right
         ? html`<th scope="col" class="n">${text}</th>`
@@ -56,10 +56,10 @@ export function table(
 /** Renders each property's result and counts. */
 export function propertiesTable(properties: readonly PropertyResult[] = []): Html | undefined {
   if (properties.length === 0) return undefined;
-  const rows = properties.map(({ name, valid, demands, figures: numericColumns }) => [
+  const rows = properties.map(({ name, valid, demands, figures: metrics }) => [
     `${verdictSign(valid).sign} ${name}`,
     demands,
-    formatMetrics(numericColumns).join(', '),
+    formatMetrics(metrics).join(', '),
   ]);
   return html`<section>
     <h2>Properties</h2>
@@ -89,7 +89,7 @@ export function faultsTable(faults: readonly FaultResult[]): Html | undefined {
   });
   return html`<section>
     <h2>Faults</h2>
-    ${table([{ name: '', figures: true }, { name: 'fault' }, { name: 'start (s)', figures: true }, { name: 'duration', figures: true }, { name: 'took effect' }, { name: 'effects' }, { name: 'outage', figures: true }, { name: 'recovery', figures: true }], rows)}
+    ${table([{ name: '', numeric: true }, { name: 'fault' }, { name: 'start (s)', numeric: true }, { name: 'duration', numeric: true }, { name: 'took effect' }, { name: 'effects' }, { name: 'outage', numeric: true }, { name: 'recovery', numeric: true }], rows)}
     <p class="soft">
       The outage is the longest time in which clients of running nodes got no response, during or
       because of the fault. Overlapping faults share their outages. Recovery is the time until all
@@ -123,7 +123,7 @@ export function operationsTable(operations: readonly Operation[], timed: boolean
   const numericColumns = ['ok', 'mismatch', 'fail', 'info', ...latencies];
   return html`<section>
     <h2>Operations</h2>
-    ${table([{ name: 'kind' }, ...numericColumns.map((name) => ({ name, figures: true }))], rows)}
+    ${table([{ name: 'kind' }, ...numericColumns.map((name) => ({ name, numeric: true }))], rows)}
     <p class="soft">
       An ok operation took effect, and a failed one did not. A mismatch is a compare-and-set that
       found a different value; it is checked as a read of that value. An info operation is
@@ -147,7 +147,7 @@ export function errorsTable(operations: readonly Operation[]): Html | undefined 
     .map(([text, { n, example }]) => [count(n), text, `event ${example}`]);
   return html`<section>
     <h2>Client errors</h2>
-    ${table([{ name: 'count', figures: true }, { name: 'error' }, { name: 'example' }], rows)}
+    ${table([{ name: 'count', numeric: true }, { name: 'error' }, { name: 'example' }], rows)}
   </section>`;
 }
 
@@ -174,6 +174,6 @@ export function nodesTable(series: RunSeries, samples: readonly Sample[]): Html 
   });
   return html`<section>
     <h2>Nodes</h2>
-    ${table([{ name: 'node' }, { name: 'responses', figures: true }, { name: 'unavailable', figures: true }, { name: 'last view', figures: true }, { name: 'process exits', figures: true }], rows)}
+    ${table([{ name: 'node' }, { name: 'responses', numeric: true }, { name: 'unavailable', numeric: true }, { name: 'last view', numeric: true }, { name: 'process exits', numeric: true }], rows)}
   </section>`;
 }

@@ -256,6 +256,6 @@ function formatTooltip(o: WindowOperation, timed: boolean, more?: string): strin
       ? `from ${at(invoke)}, no response`
       : `from ${at(invoke)} to ${at(end)}${lasted}`;
   const role = o.marked ? '. It cannot be linearized' : ROLES[o.role];
-  const who = `process ${invoke.process}${invoke.node === undefined ? '' : ` on ${invoke.node}`}`;
-  return `event ${invoke.index}, ${who}: ${formatInvocation(o)} → ${formatResult(o)}, ${took}${role}.${more === undefined ? '' : ` ${more}.`}`;
+  const subject = `process ${invoke.process}${invoke.node === undefined ? '' : ` on ${invoke.node}`}`;
+  return `event ${invoke.index}, ${subject}: ${formatInvocation(o)} → ${formatResult(o)}, ${took}${role}.${more === undefined ? '' : ` ${more}.`}`;
 }

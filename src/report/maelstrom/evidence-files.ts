@@ -40,7 +40,7 @@ export function linearFigure(
   const window = selectWindow(anomaly, pairOperations({ events }));
   if (window === undefined) return undefined;
   const spans = faults.map(({ kind, name, from, to }, id) => {
-    const unknownEffect = { counters: undefined, bitten: undefined };
+    const unknownEffect = { counters: undefined, tookEffect: undefined };
     return { id, kind, text: name, fromNs: from * 1000, toNs: to * 1000, ...unknownEffect };
   });
   const drawing = windowFigure(window, { faults: spans, timed: true }).text;

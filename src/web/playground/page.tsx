@@ -44,7 +44,7 @@ export function Page() {
           <CheckView input={given} onInput={take} />
         ) : (
           text !== undefined && (
-            <WatchView key={story?.told?.title ?? text} text={text} story={story} />
+            <WatchView key={story?.recorded?.title ?? text} text={text} story={story} />
           )
         )}
       </main>

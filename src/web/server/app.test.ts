@@ -60,10 +60,10 @@ function send(
   return new Promise((resolve, reject) => {
     const options = { port, path, agent: false, method: form === undefined ? 'GET' : 'POST' };
     request({ ...options, host: '127.0.0.1', headers: { ...type, ...headers } }, (response) => {
-      const pieces: Buffer[] = [];
-      response.on('data', (piece: Buffer) => pieces.push(piece));
+      const chunks: Buffer[] = [];
+      response.on('data', (piece: Buffer) => chunks.push(piece));
       response.on('end', () => {
-        const body = Buffer.concat(pieces);
+        const body = Buffer.concat(chunks);
         resolve({
           status: response.statusCode,
           headers: response.headers,

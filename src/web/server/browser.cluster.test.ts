@@ -29,13 +29,13 @@ async function record(seed: number, bugs: readonly string[]): Promise<string> {
   const never = new AbortController().signal;
   const check = { timeLimitS: undefined, memoryMb: undefined };
   const options = { store, keep: 'never', allowMissingFaults: true, check } as const;
-  const { directory: folder } = await fuzzRun(
+  const { directory } = await fuzzRun(
     await prepareTest(request),
     seed,
     { ...options, draw: runFigure, page: pageOfRun, interrupt: never, abort: never },
     {},
   );
-  return relative(store, folder.dir);
+  return relative(store, directory.dir);
 }
 
 /** Creates a minimal run that is older than the recorded ones. */

@@ -30,7 +30,7 @@ export interface FrontierOptions {
 export type TierName = 'depth' | 'widening' | 'exact' | 'when needed' | 'relaxed' | 'ranked';
 
 export interface FrontierResult {
-  readonly answer: SearchResult;
+  readonly result: SearchResult;
   /** The largest number of configurations that the deciding search kept at once. */
   readonly widest: number;
   /** Whether any tier ran out of memory, even if a later one reached a result. */
@@ -125,8 +125,8 @@ export function checkFrontier(
   for (const tier of selected) {
     if (only !== undefined && tier.name !== only) continue;
     const found = { ...runTier(task, tier, options), ...short };
-    if (found.answer.type !== 'undecided') return found;
-    if (found.answer.reason === 'memory') short = { short: true };
+    if (found.result.type !== 'undecided') return found;
+    if (found.result.reason === 'memory') short = { short: true };
     undecided = { ...found, ...short };
   }
   return undecided as FrontierResult;
@@ -146,9 +146,9 @@ function runTier(task: Task, tier: Tier, options: FrontierOptions): FrontierResu
       ? new DepthFirst(task, limited)
       : new Search(task, { ...limited, lost, beams, comparison });
   const outcome = search.run();
-  const answer = interpretOutcome(task, tier, outcome, wantOrder);
-  const states = answer.type === 'invalid' && outcome.type === 'died' && outcome.states;
-  return { answer, widest: search.widest, ...(states && { states }) };
+  const result = interpretOutcome(task, tier, outcome, wantOrder);
+  const states = result.type === 'invalid' && outcome.type === 'died' && outcome.states;
+  return { result, widest: search.widest, ...(states && { states }) };
 }
 
 /** Converts the outcome of a search into the result that the tier can prove. */

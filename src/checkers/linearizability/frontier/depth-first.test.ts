@@ -38,9 +38,9 @@ const FAMILIES: readonly (readonly [ObjectKind, Family])[] = [
   ['multi-register', multiRegisterFamily()],
 ];
 
-function check(calls: readonly Call[], model: Model, rung: TierName): FrontierResult {
+function check(calls: readonly Call[], model: Model, tier: TierName): FrontierResult {
   const late: Model = { ...model, observed: 'late' };
-  return checkFrontier(modelTask(calls, late), { wantOrder: true }, rung);
+  return checkFrontier(modelTask(calls, late), { wantOrder: true }, tier);
 }
 
 describe('any model marked as observed late', () => {
@@ -52,10 +52,10 @@ describe('any model marked as observed late', () => {
       const plain = builtInModel(kind, [], family.initial);
       const model = builtInModel(kind, calls, family.initial);
       const expected = bruteForce(calls, plain);
-      const { answer } = check(calls, model, 'depth');
-      expect(answer.type, `seed ${i}`).toBe(expected ? 'valid' : 'invalid');
-      if (answer.type === 'valid')
-        expect(verifyLinearization(calls, answer.order, plain), `seed ${i}`).toBeUndefined();
+      const { result } = check(calls, model, 'depth');
+      expect(result.type, `seed ${i}`).toBe(expected ? 'valid' : 'invalid');
+      if (result.type === 'valid')
+        expect(verifyLinearization(calls, result.order, plain), `seed ${i}`).toBeUndefined();
       counts[expected ? 'valid' : 'invalid']++;
     }
     expect(Math.min(counts.valid, counts.invalid)).toBeGreaterThan(100);
@@ -73,22 +73,22 @@ describe('a stack', () => {
     expect(longHistories.length).toBeGreaterThan(1);
     for (const calls of longHistories) {
       const model = builtInModel('stack', calls, null);
-      const { answer } = check(calls, model, 'depth');
-      expect(answer.type).toBe('valid');
-      if (answer.type === 'valid')
-        expect(verifyLinearization(calls, answer.order, model)).toBeUndefined();
+      const { result } = check(calls, model, 'depth');
+      expect(result.type).toBe('valid');
+      if (result.type === 'valid')
+        expect(verifyLinearization(calls, result.order, model)).toBeUndefined();
     }
   });
 
   test('limits the number of configurations and reports where the search stopped', () => {
     const calls = longHistories.find((each) => each.length > 500) as readonly Call[];
     const model = builtInModel('stack', calls, null);
-    const { answer } = checkFrontier(modelTask(calls, model), { limits: { steps: 200 } }, 'depth');
-    expect(answer).toMatchObject({ type: 'undecided', reason: 'budget' });
-    const { at, width } = answer as Extract<typeof answer, { type: 'undecided' }>;
+    const { result } = checkFrontier(modelTask(calls, model), { limits: { steps: 200 } }, 'depth');
+    expect(result).toMatchObject({ type: 'undecided', reason: 'budget' });
+    const { at, width } = result as Extract<typeof result, { type: 'undecided' }>;
     expect(at).toBeGreaterThan(0);
     expect(width).toBeGreaterThan(0);
     const memory = checkFrontier(modelTask(calls, model), { limits: { bytes: 2000 } }, 'depth');
-    expect(memory.answer).toMatchObject({ type: 'undecided', reason: 'memory' });
+    expect(memory.result).toMatchObject({ type: 'undecided', reason: 'memory' });
   });
 });

@@ -22,27 +22,27 @@ const TIERS: Readonly<Record<OfRegisters, { valid: boolean; invalid: boolean }>>
   ranked: { valid: true, invalid: false },
 };
 
-test.each(Object.keys(TIERS) as OfRegisters[])('%s', (rung) => {
+test.each(Object.keys(TIERS) as OfRegisters[])('%s', (tier) => {
   const counts = { valid: 0, invalid: 0, undecided: 0, 'not-applicable': 0 };
   for (const family of [registerFamily(2), registerFamily(4, 2)])
     for (let i = 0; i < 3000; i++) {
-      const { calls } = callsByKey(randomEvents(random(`rungs/${rung}/${i}`), family))[0] ?? {
+      const { calls } = callsByKey(randomEvents(random(`rungs/${tier}/${i}`), family))[0] ?? {
         calls: [],
       };
       const columns = registerColumns(calls, family.initial);
       if (isInapplicable(columns)) continue;
-      const found = checkFrontier(registerTask(columns), { wantOrder: true }, rung);
+      const found = checkFrontier(registerTask(columns), { wantOrder: true }, tier);
       if (found === undefined) continue;
-      const { answer } = found;
-      counts[answer.type]++;
+      const { result } = found;
+      counts[result.type]++;
       const model = registerModel({ initial: family.initial, nullIsZero: containsAdd(calls) });
-      if (answer.type === 'valid')
-        expect(verifyLinearization(calls, answer.order, model)).toBeUndefined();
-      if (answer.type !== 'undecided')
-        expect(bruteForce(calls, model), `seed ${i}`).toBe(answer.type === 'valid');
+      if (result.type === 'valid')
+        expect(verifyLinearization(calls, result.order, model)).toBeUndefined();
+      if (result.type !== 'undecided')
+        expect(bruteForce(calls, model), `seed ${i}`).toBe(result.type === 'valid');
     }
-  expect(counts.valid > 100).toBe(TIERS[rung].valid);
-  expect(counts.invalid > 100).toBe(TIERS[rung].invalid);
+  expect(counts.valid > 100).toBe(TIERS[tier].valid);
+  expect(counts.invalid > 100).toBe(TIERS[tier].invalid);
 });
 
 test('starts with one configuration and widens the beam near returns that cannot be passed', () => {

@@ -48,7 +48,7 @@ const { services, networks, volumes, secrets } = parse(readFileSync(FILE, 'utf8'
 test('the compose file uses only keys that this test covers, and no privileged options', () => {
   for (const service of Object.values(services)) {
     const { image, entrypoint, command, networks: nets, ports, ...rest } = service;
-    const { volumes: data, secrets: own, tmpfs, restart, ...rights } = rest;
+    const { volumes: data, secrets, tmpfs, restart, ...rights } = rest;
     expect([image, entrypoint.length, command.length, restart]).toEqual([
       'hermes:latest',
       2,
@@ -56,7 +56,12 @@ test('the compose file uses only keys that this test covers, and no privileged o
       'on-failure',
     ]);
     expect(Object.keys(nets)).toEqual(['replicas']);
-    expect([ports.length, data.length, own, tmpfs]).toEqual([1, 1, ['hermes'], ['/run', '/tmp']]);
+    expect([ports.length, data.length, secrets, tmpfs]).toEqual([
+      1,
+      1,
+      ['hermes'],
+      ['/run', '/tmp'],
+    ]);
     expect(rights).toEqual({
       cap_drop: ['ALL'],
       cap_add: ['NET_ADMIN'],
@@ -83,8 +88,8 @@ describe.skipIf(problem !== undefined)(`the compose file${skipNote}`, () => {
     ports = await freePorts('127.0.0.1', 3);
     const tag = await ensureImage(engine, () => {});
     const [{ subnet, gateway } = { subnet: '', gateway: '' }] = networks.replicas.ipam.config;
-    const place = ['--subnet', subnet, '--gateway', gateway, '--label', label];
-    await engine.call(['network', 'create', ...place, name]);
+    const networkArgs = ['--subnet', subnet, '--gateway', gateway, '--label', label];
+    await engine.call(['network', 'create', ...networkArgs, name]);
     await Promise.all(
       Object.entries(services).map(([node, service], i) =>
         engine.call(['run', '--detach', ...serviceFlags(node, service, ports[i] as number, tag)]),
@@ -123,7 +128,7 @@ describe.skipIf(problem !== undefined)(`the compose file${skipNote}`, () => {
   }
 
   /** Sends a command to a node and returns the reply as text, or undefined if the node is not up yet. */
-  async function ask(at: number, ...words: string[]): Promise<string | undefined> {
+  async function send(at: number, ...words: string[]): Promise<string | undefined> {
     const signal = AbortSignal.timeout(1_000);
     try {
       const client = await RespClient.open(
@@ -148,7 +153,7 @@ describe.skipIf(problem !== undefined)(`the compose file${skipNote}`, () => {
     let last: string | undefined;
     const end = performance.now() + 20_000;
     while (last !== output && performance.now() < end) {
-      last = await ask(at, ...words);
+      last = await send(at, ...words);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
     expect(last).toBe(output);

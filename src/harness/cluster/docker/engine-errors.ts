@@ -4,7 +4,7 @@ import { UserError } from '../../../base/user-error.ts';
 interface KnownError {
   readonly pattern: RegExp;
   readonly why: string;
-  readonly mend: string;
+  readonly fix: string;
 }
 
 /** The first matching pattern wins. */
@@ -12,33 +12,33 @@ const KNOWN_ERRORS: readonly KnownError[] = [
   {
     pattern: /permission denied.*(docker\.sock|docker daemon|docker API)/is,
     why: 'this user has no permission to access the Docker engine',
-    mend: 'Join the docker group (sudo usermod -aG docker $USER, then log in again), or run as root.',
+    fix: 'Join the docker group (sudo usermod -aG docker $USER, then log in again), or run as root.',
   },
   {
     pattern:
       /cannot connect to the docker daemon|is the docker daemon running|error during connect|connection refused|no such host|failed to connect to the docker API|dial unix .*no such file/i,
     why: 'the Docker engine is not responding',
-    mend: 'Start it (sudo systemctl start docker), or select another with --docker-host or DOCKER_HOST.',
+    fix: 'Start it (sudo systemctl start docker), or select another with --docker-host or DOCKER_HOST.',
   },
   {
     pattern: /no such host|context .* (does not exist|not found)|unable to parse docker host/i,
     why: 'the Docker engine does not exist',
-    mend: 'List the engines with docker context ls, or pass --docker-host URL.',
+    fix: 'List the engines with docker context ls, or pass --docker-host URL.',
   },
   {
     pattern: /no space left on device|disk quota exceeded/i,
     why: "the Docker host's disk is full",
-    mend: 'Free up space, for example with: docker system prune.',
+    fix: 'Free up space, for example with: docker system prune.',
   },
   {
     pattern: /address pools have been fully subnetted|could not find an available/i,
     why: 'the engine has no addresses left for another network',
-    mend: 'Remove unused networks with: docker network prune.',
+    fix: 'Remove unused networks with: docker network prune.',
   },
   {
     pattern: /cgroup|cpu cfs|NanoCPUs|minimum memory limit|range of cpus/i,
     why: 'the engine cannot enforce these limits',
-    mend: 'Choose other values for --cpus and --memory, or omit them.',
+    fix: 'Choose other values for --cpus and --memory, or omit them.',
   },
 ];
 
@@ -46,14 +46,14 @@ const KNOWN_ERRORS: readonly KnownError[] = [
 export function toEngineError(action: string, stderr: string, error: Error): UserError {
   if (error instanceof UserError) return error;
   const text = stderr.trim();
-  const known = KNOWN_ERRORS.find(({ pattern: says }) => says.test(text));
+  const known = KNOWN_ERRORS.find(({ pattern }) => pattern.test(text));
   const detail = lastLine(text) ?? error.message;
   if (known === undefined)
     return new UserError(
       `docker could not ${action}: ${detail}`,
       'Run hermes doctor to see what is missing.',
     );
-  return new UserError(`docker could not ${action}: ${known.why}.`, `${known.mend} (${detail})`);
+  return new UserError(`docker could not ${action}: ${known.why}.`, `${known.fix} (${detail})`);
 }
 
 function lastLine(text: string): string | undefined {

@@ -16,7 +16,7 @@ import { findClusters, type EngineCluster } from './resources.ts';
 
 export interface DockerProbe {
   /** The problem that prevents Docker clusters from running, if any. */
-  readonly trouble: Problem | undefined;
+  readonly problem: Problem | undefined;
   /**
    * A description such as `20.10.24, linux/amd64, at unix:///var/run/docker.sock`. It is empty if the engine is
    * unreachable.
@@ -56,16 +56,16 @@ export async function probeDocker({ measure = false } = {}): Promise<DockerProbe
         ? await probePacketFeatures(engine, tag, () => {}).catch(() => undefined)
         : undefined);
     const description = `${version}, at ${engine.address.url}`;
-    return { trouble: undefined, engine: description, imageReady, oldImages: old, packets, dead };
+    return { problem: undefined, engine: description, imageReady, oldImages: old, packets, dead };
   } catch (error) {
     const { message, hint } =
       error instanceof UserError ? error : new UserError((error as Error).message);
     const problem = { reason: message.replace(/\.$/, ''), fix: hint ?? '' };
-    return { ...EMPTY_PROBE, trouble: problem };
+    return { ...EMPTY_PROBE, problem };
   }
 }
 
-const EMPTY_PROBE: Omit<DockerProbe, 'trouble'> = {
+const EMPTY_PROBE: Omit<DockerProbe, 'problem'> = {
   engine: '',
   imageReady: false,
   oldImages: [],

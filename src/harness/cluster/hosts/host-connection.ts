@@ -43,7 +43,7 @@ export interface HostConnectionOptions {
 export class HostConnection {
   readonly host: RemoteHost;
   /** The cluster's directory on the host. */
-  readonly folder = `/tmp/hermes-host-${randomBytes(6).toString('hex')}`;
+  readonly directory = `/tmp/hermes-host-${randomBytes(6).toString('hex')}`;
   readonly #options: HostConnectionOptions;
   readonly #ssh: SshProcess;
   readonly #server: Server;
@@ -58,10 +58,10 @@ export class HostConnection {
     this.#server = createServer((incoming) => void this.#accept(incoming));
     this.#server.listen(this.#socket('up'));
     const tunnel = {
-      down: { here: this.#socket('in'), there: join(this.folder, 'in') },
-      up: { here: this.#socket('up'), there: `${this.folder}.up` },
+      down: { here: this.#socket('in'), there: join(this.directory, 'in') },
+      up: { here: this.#socket('up'), there: `${this.directory}.up` },
     };
-    const command = sshCommand(host.name, agentCommand(host, this.folder), tunnel);
+    const command = sshCommand(host.name, agentCommand(host, this.directory), tunnel);
     this.#ssh = new SshProcess(command, options.onGroup);
   }
 
@@ -111,7 +111,7 @@ export class HostConnection {
 
   /** The name is kept short because the length of a socket path is limited. */
   #socket(end: 'up' | 'in'): string {
-    return join(this.#options.dir, `${this.folder.slice(-4)}.${end}`);
+    return join(this.#options.dir, `${this.directory.slice(-4)}.${end}`);
   }
 
   async #open(): Promise<void> {

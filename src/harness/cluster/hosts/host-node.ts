@@ -11,7 +11,7 @@ export interface NodeLocation {
   /** Returns the connection to the node's host, once it is open. */
   line(): HostConnection;
   /** Returns the node's data directory on the host. */
-  folder(): string;
+  directory(): string;
 }
 
 export class HostNode implements NodeHandle {
@@ -50,7 +50,7 @@ export class HostNode implements NodeHandle {
     this.gone = new Promise((resolve) => (this.#resolveGone = resolve));
     this.state = 'running';
     try {
-      const request = { node: this.node, argv, program, folder: this.#location.folder() };
+      const request = { node: this.node, argv, program, directory: this.#location.directory() };
       this.pid = (await this.#location.line().call('start', request)) ?? undefined;
     } catch (error) {
       this.#markDown();

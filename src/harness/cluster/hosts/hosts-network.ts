@@ -78,7 +78,7 @@ export class HostsNetwork implements Network {
   }
 
   async empty(node: NodeName): Promise<void> {
-    await this.line(node).call('empty', { folder: this.folder(node) });
+    await this.line(node).call('empty', { directory: this.directory(node) });
   }
 
   host(node: NodeName): string {
@@ -101,7 +101,7 @@ export class HostsNetwork implements Network {
   }
 
   outside(node: NodeName): RemotePaths {
-    return { dataDir: this.folder(node) };
+    return { dataDir: this.directory(node) };
   }
 
   async peerPorts(nodes: readonly NodeName[]): Promise<readonly number[] | undefined> {
@@ -154,8 +154,8 @@ export class HostsNetwork implements Network {
   }
 
   /** Returns the node's data directory on its host. */
-  folder(node: NodeName): string {
-    return join(`${this.line(node).folder}.data`, node);
+  directory(node: NodeName): string {
+    return join(`${this.line(node).directory}.data`, node);
   }
 
   async #createNamespaces(nodes: readonly NodeName[]): Promise<void> {

@@ -38,7 +38,7 @@ test.each([
   ['line 0: Bad configuration option: x', /failed: line 0: Bad conf/, /ssh m1 true/],
   ['', /failed: exit 255/, /ssh m1 true/],
 ])('%s', (output, message, fix) => {
-  const { message: told, hint } = toSshError('m1', output, 'exit 255');
-  expect(told).toMatch(message);
+  const { message: reported, hint } = toSshError('m1', output, 'exit 255');
+  expect(reported).toMatch(message);
   expect(hint).toMatch(fix);
 });

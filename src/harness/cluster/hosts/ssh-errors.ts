@@ -1,7 +1,7 @@
 /** Translates the error messages of ssh into a one-sentence error and a suggested fix. */
 import { UserError } from '../../../base/user-error.ts';
 
-type Diagnosis = readonly [message: string, mend: string];
+type Diagnosis = readonly [message: string, fix: string];
 
 /** The first matching pattern wins. */
 const KNOWN_ERRORS: readonly (readonly [

@@ -187,17 +187,17 @@ describe('queues', () => {
   test.each([1, 2, 3, 4, 5, 6, 7, 8])(
     'applies exactly the active faults to each link under random changes and tc failures (%i)',
     async (seed) => {
-      const chance = random(seed);
+      const rng = random(seed);
       const tc = new FakeTc();
       const queues = new LinkQueues(tc);
       const on = new Map<number, { links: Link[]; shaping: LinkShaping }>();
       for (let id = 1; id <= 40; id++) {
-        const flaky = chance.chance(1, 4);
+        const flaky = rng.chance(1, 4);
         let calls = 0;
-        const from = chance.below(6);
+        const from = rng.below(6);
         tc.refuse = () => (flaky && ++calls === from ? 'interrupted' : undefined);
-        const work = Array.from({ length: chance.between(1, 3) }, (_, i) =>
-          step(chance, queues, on, id * 10 + i),
+        const work = Array.from({ length: rng.between(1, 3) }, (_, i) =>
+          step(rng, queues, on, id * 10 + i),
         );
         await Promise.all(work);
         tc.refuse = () => undefined;

@@ -95,12 +95,12 @@ class Lab {
     const addresses = targets.map((target) =>
       target === 'hub' ? NETNS.proxy('n2') : NETNS.node(target),
     );
-    const sent = ask(this.#sender, { type: 'send', to: addresses, burst });
+    const sent = send(this.#sender, { type: 'send', to: addresses, burst });
     await Promise.all([sent, meanwhile()]);
     await this.#quiet();
     const [n2, n3] = await Promise.all([
-      ask<Arrival[]>(this.#receivers.n2, { type: 'take' }),
-      ask<Arrival[]>(this.#receivers.n3, { type: 'take' }),
+      send<Arrival[]>(this.#receivers.n2, { type: 'take' }),
+      send<Arrival[]>(this.#receivers.n3, { type: 'take' }),
     ]);
     const received = (arrivals: readonly Arrival[]): Reception => ({ sent: burst.count, arrivals });
     return { n2: received(n2), n3: received(n3), hub: received(this.#hub.take()) };
@@ -112,8 +112,8 @@ class Lab {
     for (;;) {
       await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
       const counts = await Promise.all([
-        ask<number>(this.#receivers.n2, { type: 'count' }),
-        ask<number>(this.#receivers.n3, { type: 'count' }),
+        send<number>(this.#receivers.n2, { type: 'count' }),
+        send<number>(this.#receivers.n3, { type: 'count' }),
       ]);
       const now = counts.reduce((sum, count) => sum + count, this.#hub.count);
       if (now === last) return;
@@ -212,7 +212,7 @@ function startAgent(network: NetnsNetwork, node: string): Promise<ChildProcess> 
 }
 
 let requests = 0;
-function ask<T>(agent: ChildProcess, order: object): Promise<T> {
+function send<T>(agent: ChildProcess, order: object): Promise<T> {
   const number = ++requests;
   return new Promise((resolve) => {
     const hear = (output: { number: number; answer: T }): void => {

@@ -27,11 +27,11 @@ export interface Route {
 interface Connection {
   readonly from: NodeName;
   readonly to: NodeName;
-  readonly near: Socket;
-  readonly far: Socket;
+  readonly incoming: Socket;
+  readonly outgoing: Socket;
   readonly directions: readonly Direction[];
   /** Whether one side has closed during a partition and the other must not learn of it yet. */
-  halfGone: boolean;
+  halfClosed: boolean;
 }
 
 export class LinkProxy {
@@ -94,7 +94,7 @@ export class LinkProxy {
     this.#faults.delete(id);
     this.#refresh();
     for (const connection of this.#connections)
-      if (connection.halfGone && this.#cutBetween(connection.from, connection.to) === undefined)
+      if (connection.halfClosed && this.#cutBetween(connection.from, connection.to) === undefined)
         this.#destroy(connection);
     return { ...fault?.counters };
   }
@@ -153,7 +153,7 @@ export class LinkProxy {
       new Direction(incoming, outgoing, this.#effectsOn(from, to), this.#format),
       new Direction(outgoing, incoming, this.#effectsOn(to, from), this.#format),
     ];
-    const connection = { from, to, near: incoming, far: outgoing, directions, halfGone: false };
+    const connection = { from, to, incoming, outgoing, directions, halfClosed: false };
     this.#connections.add(connection);
     incoming.on('close', (broken) => this.#onClose(connection, outgoing, broken));
     outgoing.on('close', (broken) => this.#onClose(connection, incoming, broken));
@@ -163,14 +163,14 @@ export class LinkProxy {
   #onClose(connection: Connection, other: Socket, broken: boolean): void {
     const cut = this.#cutBetween(connection.from, connection.to) !== undefined;
     if (other.destroyed || (broken && !cut)) this.#destroy(connection);
-    else if (cut) connection.halfGone = true;
+    else if (cut) connection.halfClosed = true;
     else other.destroySoon();
   }
 
   #destroy(connection: Connection): void {
     this.#connections.delete(connection);
     for (const direction of connection.directions) direction.close();
-    for (const socket of [connection.near, connection.far]) reset(socket);
+    for (const socket of [connection.incoming, connection.outgoing]) reset(socket);
   }
 }
 

@@ -184,7 +184,7 @@ describe('streams through the proxy', () => {
   test.each([1, 2, 3, 4, 5, 6])(
     'keeps frames intact, and delivers, drops or duplicates each one as counted (%i)',
     async (seed) => {
-      const chance = random(`streams ${seed}`);
+      const rng = random(`streams ${seed}`);
       const dial = await open(FRAME_FORMAT);
       const client = await dial();
       const upstream = accepted[0] as Socket;
@@ -192,18 +192,18 @@ describe('streams through the proxy', () => {
         {
           from: client,
           to: upstream,
-          sender: new Sender(chance.split('near')),
+          sender: new Sender(rng.split('near')),
           got: new Receiver(),
         },
         {
           from: upstream,
           to: client,
-          sender: new Sender(chance.split('far')),
+          sender: new Sender(rng.split('far')),
           got: new Receiver(),
         },
       ];
       for (const { to, got } of ends) to.on('data', (chunk: Buffer) => got.push(chunk));
-      const counted = await disturb(chance, ALL, 120, () => {
+      const counted = await disturb(rng, ALL, 120, () => {
         for (const { from, sender } of ends) sender.write(from);
       });
       for (const { from, sender } of ends) sender.end(from);
@@ -236,13 +236,13 @@ describe('streams through the proxy', () => {
   );
 
   test.each([1, 2, 3])('delivers all frames in order if no fault drops any (%i)', async (seed) => {
-    const chance = random(`slow streams ${seed}`);
+    const rng = random(`slow streams ${seed}`);
     const dial = await open(FRAME_FORMAT);
     const client = await dial();
-    const sender = new Sender(chance.split('near'));
+    const sender = new Sender(rng.split('near'));
     const got = new Receiver();
     accepted[0]?.on('data', (chunk: Buffer) => got.push(chunk));
-    await disturb(chance, LINK, 80, () => sender.write(client));
+    await disturb(rng, LINK, 80, () => sender.write(client));
     sender.end(client);
     const arrived = (): number => {
       got.read(sender);
@@ -256,7 +256,7 @@ describe('streams through the proxy', () => {
   });
 
   test.each([1, 2, 3])('delivers unframed bytes unchanged (%i)', async (seed) => {
-    const chance = random(`bytes ${seed}`);
+    const rng = random(`bytes ${seed}`);
     const dial = await open(undefined);
     const client = await dial();
     const upstream = accepted[0] as Socket;
@@ -265,9 +265,9 @@ describe('streams through the proxy', () => {
       { from: upstream, to: client, sent: [] as Buffer[], got: [] as Buffer[] },
     ];
     for (const { to, got } of sides) to.on('data', (chunk: Buffer) => got.push(chunk));
-    await disturb(chance, [...LINK, 'partition:links'], 80, () => {
+    await disturb(rng, [...LINK, 'partition:links'], 80, () => {
       for (const { from, sent } of sides) {
-        const bytes = Buffer.alloc(chance.between(1, 600), chance.below(256));
+        const bytes = Buffer.alloc(rng.between(1, 600), rng.below(256));
         sent.push(bytes);
         from.write(bytes);
       }
@@ -286,19 +286,19 @@ describe('streams through the proxy', () => {
   test.each([1, 2, 3, 4])(
     'starts each new connection clean, with no data from earlier ones (%i)',
     async (seed) => {
-      const chance = random(`reconnects ${seed}`);
+      const rng = random(`reconnects ${seed}`);
       const dial = await open(FRAME_FORMAT);
       for (let round = 0; round < 8; round++) {
         const known = accepted.length;
         const client = await dial();
         expect(client.destroyed).toBe(false);
         const upstream = accepted[known] as Socket;
-        const sender = new Sender(chance.split(`round ${round}`));
+        const sender = new Sender(rng.split(`round ${round}`));
         const got = new Receiver();
         upstream.on('data', (chunk: Buffer) => got.push(chunk));
-        const last = chance.chance(1, 2) ? 10 : 1_000;
+        const last = rng.chance(1, 2) ? 10 : 1_000;
         let step = 0;
-        await disturb(chance, ALL, 25, () => {
+        await disturb(rng, ALL, 25, () => {
           if (!client.destroyed) sender.write(client);
           if (++step === last) proxy.disconnect([THERE]);
         });
@@ -315,7 +315,7 @@ describe('streams through the proxy', () => {
           client.destroy();
         }
         // Held frames are discarded with their connection, so nothing from this round may arrive in the next.
-        await wait(chance.below(20));
+        await wait(rng.below(20));
         expect(accepted.length).toBe(known + 1);
       }
     },

@@ -40,7 +40,7 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
     },
     programs: {
       inject: (fault, nodes) => fromPromise(() => programs.inject(fault as Fault, nodes)),
-      mend: (id) => fromPromise(() => programs.mend(id)),
+      heal: (id) => fromPromise(() => programs.heal(id)),
     },
   };
 }

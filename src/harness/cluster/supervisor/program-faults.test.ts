@@ -74,7 +74,7 @@ describe('an in-process fault', () => {
   test('is applied, measured and healed on each node, and reports the largest clock skew', async () => {
     const { program, log } = lab();
     expect(await injectFault(program, 1, 'clock', 'n1', 'n2')).toEqual({ clockMovedUs: 400 });
-    expect(await program.mend(1)).toEqual({ clockMovedUs: 700 });
+    expect(await program.heal(1)).toEqual({ clockMovedUs: 700 });
     expect(log.sort()).toEqual(['apply 1 n1', 'apply 1 n2', 'undo 1 n1', 'undo 1 n2']);
   });
 
@@ -89,7 +89,7 @@ describe('an in-process fault', () => {
     down.clear();
     await program.restarted('n1');
     expect(log).toContain('apply 1 n1');
-    await program.mend(1);
+    await program.heal(1);
   });
 
   test('is applied after the restart if the node dies during injection', async () => {
@@ -101,14 +101,14 @@ describe('an in-process fault', () => {
       Promise.resolve().then(() => unresponsive.clear()),
     ]);
     await until(() => log.includes('apply 1 n1'));
-    await program.mend(1);
+    await program.heal(1);
   });
 
   test('leaves another fault of its kind active when it is healed', async () => {
     const { program, log } = lab();
     await injectFault(program, 1, 'clock', 'n1');
     await injectFault(program, 2, 'clock', 'n1');
-    await program.mend(1);
+    await program.heal(1);
     expect(log).toEqual(['apply 1 n1', 'apply 2 n1', 'undo 1 n1', 'apply 2 n1']);
   });
 
@@ -126,7 +126,7 @@ describe('a node that crashed because of a disk fault', () => {
     await injectFault(program, 1, 'disk', 'n1');
     down.add('n1');
     program.exited('n1');
-    expect(await program.mend(1)).toEqual({ died: 1, restarted: 1, clockMovedUs: 400 });
+    expect(await program.heal(1)).toEqual({ died: 1, restarted: 1, clockMovedUs: 400 });
     expect(log.at(-1)).toBe('start n1');
   });
 
@@ -134,7 +134,7 @@ describe('a node that crashed because of a disk fault', () => {
     const { program, down, deaf: unresponsive, log } = lab();
     await injectFault(program, 1, 'disk', 'n1');
     unresponsive.add('n1');
-    const healed = program.mend(1);
+    const healed = program.heal(1);
     await new Promise((resolve) => setTimeout(resolve, 1500));
     program.exited('n1');
     down.add('n1');
@@ -148,7 +148,7 @@ describe('a node that crashed because of a disk fault', () => {
     down.add('n1');
     kept.add('n1');
     program.exited('n1');
-    expect(await program.mend(1)).toMatchObject({ died: 1 });
+    expect(await program.heal(1)).toMatchObject({ died: 1 });
     expect(log).not.toContain('start n1');
   });
 
@@ -156,7 +156,7 @@ describe('a node that crashed because of a disk fault', () => {
     const { program, down, log } = lab();
     await injectFault(program, 1, 'disk', 'n1');
     down.add('n1');
-    expect(await program.mend(1)).not.toHaveProperty('died');
+    expect(await program.heal(1)).not.toHaveProperty('died');
     expect(log).not.toContain('start n1');
   });
 });
@@ -188,6 +188,6 @@ test('does not reapply a fault to the node that is restarted when the fault is h
   await injectFault(program, 1, 'disk', 'n1');
   down.add('n1');
   program.exited('n1');
-  expect(await program.mend(1)).toEqual({ died: 1, restarted: 1 });
+  expect(await program.heal(1)).toEqual({ died: 1, restarted: 1 });
   expect(log).toEqual(['apply']);
 });

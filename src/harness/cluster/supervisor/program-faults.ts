@@ -74,7 +74,7 @@ export class ProgramFaults {
   }
 
   /** Heals a fault and returns its final counters. The fault is inactive afterwards even if this rejects. */
-  async mend(id: number): Promise<Counts> {
+  async heal(id: number): Promise<Counts> {
     const applied = this.#applied.get(id);
     if (applied === undefined) return {};
     // This is set first, so that the fault is not reapplied to a node that is restarted below.

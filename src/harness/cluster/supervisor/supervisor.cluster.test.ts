@@ -107,7 +107,7 @@ describe('supervisor', () => {
   test('closes a control connection that sends malformed input', async () => {
     const system = await open('garbage');
     const path = FILES.control(clusterDir('garbage'));
-    const say = (text: string): Promise<string> =>
+    const command = (text: string): Promise<string> =>
       new Promise((resolve) => {
         let response = '';
         const socket = connect(path, () => socket.write(text));
@@ -116,10 +116,10 @@ describe('supervisor', () => {
         socket.on('error', () => {});
         socket.on('close', () => resolve(response));
       });
-    expect(await say('GET / HTTP/1.1\r\n\r\n')).toMatch(/invalid JSON line/);
-    expect(await say('{"op":"down"}\n')).toMatch(/has no id/);
-    expect(await say('[]\n')).toMatch(/has no id/);
-    expect(await say('x'.repeat(5 * 1024 * 1024))).toBe('');
+    expect(await command('GET / HTTP/1.1\r\n\r\n')).toMatch(/invalid JSON line/);
+    expect(await command('{"op":"down"}\n')).toMatch(/has no id/);
+    expect(await command('[]\n')).toMatch(/has no id/);
+    expect(await command('x'.repeat(5 * 1024 * 1024))).toBe('');
     const supervisor = await requireSupervisor('garbage');
     const call = supervisor.call as (op: string, args: unknown) => Promise<unknown>;
     const bound = call.bind(supervisor);

@@ -46,7 +46,7 @@ function makeHostsTestbed(
 ): LocalTestbed {
   const network = new HostsNetwork({ hosts, dir: config.dir, onGroup });
   return new LocalTestbed(config, network, proxy, onGroup, (node, log, onExit) => {
-    const location = { line: () => network.line(node), folder: () => network.folder(node) };
+    const location = { line: () => network.line(node), directory: () => network.directory(node) };
     const handle = new HostNode(location, node, log, onExit);
     network.nodes.set(node, handle);
     return handle;

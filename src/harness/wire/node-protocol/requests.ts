@@ -5,7 +5,7 @@ import { jsonKey } from './json.ts';
 import { type Body, formatValue } from './message.ts';
 
 /** Sends a request and returns the validated response. Rejects on an error, a timeout or a malformed response. */
-export type Ask = (
+export type SendRequest = (
   type: string,
   fields: Readonly<Record<string, unknown>>,
   response: ResponseSchema,
@@ -16,30 +16,30 @@ export type MicroOperation = readonly [f: string, key: unknown, value: unknown];
 
 /** Returns the value that was read, or `value` for a write or a compare-and-set. */
 export async function requestRegister(
-  ask: Ask,
+  send: SendRequest,
   [f, key, value]: MicroOperation,
   timeoutMs?: number,
 ): Promise<unknown> {
   if (f === 'read') {
     const form = { type: 'read_ok', fields: { value: anything } };
-    return (await ask('read', { key }, form, timeoutMs))['value'];
+    return (await send('read', { key }, form, timeoutMs))['value'];
   }
-  if (f === 'write') await ask('write', { key, value }, { type: 'write_ok' }, timeoutMs);
+  if (f === 'write') await send('write', { key, value }, { type: 'write_ok' }, timeoutMs);
   else {
     const [from, to] = value as readonly [unknown, unknown];
-    await ask('cas', { key, from, to }, { type: 'cas_ok' }, timeoutMs);
+    await send('cas', { key, from, to }, { type: 'cas_ok' }, timeoutMs);
   }
   return value;
 }
 
 /** Returns the micro-operations with the values that were read. */
 export async function requestTransaction(
-  ask: Ask,
+  send: SendRequest,
   request: readonly MicroOperation[],
   write: 'append' | 'w',
 ): Promise<unknown> {
   const form = { type: 'txn_ok', fields: { txn: listOf(microOperationForm(write)) } };
-  const { txn } = await ask('txn', { txn: request }, form);
+  const { txn } = await send('txn', { txn: request }, form);
   const response = (txn ?? []) as readonly MicroOperation[];
   if (matchesRequest(request, response)) return txn;
   throw new MalformedResponse(

@@ -28,19 +28,19 @@ export const CRAQ_DATA: DataRules<Core, CraqMessage, CraqGhost> = {
     serveWaiting(core);
     armTimer(core, input?.kind === 'request' ? input.deadlineUs : Infinity);
   },
-  placeOf: ({ chain }) => chain,
+  getPosition: ({ chain }) => chain,
   install,
   stop,
   serves: isOperational,
   status({ self, chain, copying, store, dirty, counters }) {
-    const place = chain === undefined ? 'none' : describeRole(chain, self.id);
+    const role = chain === undefined ? 'none' : describeRole(chain, self.id);
     return {
-      role: place,
+      role,
       // The head is reported as the leader because writes stop when it fails.
       ...(chain && { leader: chain.head }),
       ...(copying && { transfer: { keys: copying.keys, of: copying.of } }),
       keys: { V: store.size, dirty: dirty.size, all: store.size },
-      facts: { place, ...(chain && { chain: chain.order.map(nodeName).join(' ') }) },
+      facts: { place: role, ...(chain && { chain: chain.order.map(nodeName).join(' ') }) },
       counters: { ...counters },
     };
   },

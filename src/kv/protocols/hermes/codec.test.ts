@@ -98,6 +98,6 @@ test('rejects unknown flags, unknown kinds and versions beyond the safe integer 
   inv.bytes[inv.bytes.length - 2] = 4;
   expect(hermesCodec.decode(inv.kind, new Reader(inv.bytes))).toBeUndefined();
   expect(hermesCodec.decode(15, new Reader(inv.bytes))).toBeUndefined();
-  const far = encode({ kind: 'VAL', key: 'k', epoch: 1, ts: { ...ts, v: 2 ** 52 + 2 } });
-  expect(hermesCodec.decode(far.kind, new Reader(far.bytes))).toBeUndefined();
+  const large = encode({ kind: 'VAL', key: 'k', epoch: 1, ts: { ...ts, v: 2 ** 52 + 2 } });
+  expect(hermesCodec.decode(large.kind, new Reader(large.bytes))).toBeUndefined();
 });

@@ -9,8 +9,8 @@ const { messages, records } = hermes;
 
 test('encodes data path and membership messages with one codec', () => {
   const inv = { kind: 'VAL', key: 'k', epoch: 3, ts: { v: 1, c: 2, g: 3 } } as const;
-  const ask = { kind: 'VIEW_REQ', epoch: 7 } as const;
-  for (const message of [inv, ask]) {
+  const request = { kind: 'VIEW_REQ', epoch: 7 } as const;
+  for (const message of [inv, request]) {
     const w = new Writer();
     const kind = messages.encode(message, w);
     expect(messages.kinds[kind - 16]).toBe(message.kind);

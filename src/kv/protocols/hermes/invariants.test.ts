@@ -186,7 +186,7 @@ describe('invalid events', () => {
     },
   });
   const invoke: ProtocolEvent = { type: 'invoke', key: 'k', op: 1 };
-  const answered = (outcome: string): ProtocolEvent => ({
+  const completed = (outcome: string): ProtocolEvent => ({
     type: 'reply',
     op: 1,
     detail: { outcome },
@@ -200,7 +200,7 @@ describe('invalid events', () => {
   });
 
   test('reports a duplicate response (I12)', () => {
-    const g = ghostAfter([0, invoke], [0, answered('ok')], [0, answered('ok')]);
+    const g = ghostAfter([0, invoke], [0, completed('ok')], [0, completed('ok')]);
     expect(g.broken.get('I12')).toBe('request 1 received two responses at 0');
   });
 
@@ -218,13 +218,13 @@ describe('invalid events', () => {
 
   test('reports a commit without acknowledgements (I13) and a commit of a failed update (I7)', () => {
     const commit: ProtocolEvent = { type: 'commit', key: 'k', ts: '2.0' };
-    const g = ghostAfter([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [0, commit]);
+    const g = ghostAfter([0, invoke], [0, issue('2.0', 2)], [0, completed('fail')], [0, commit]);
     expect([...g.broken.keys()].toSorted()).toEqual(['I13', 'I7']);
   });
 
   test('reports a failed update that becomes Valid (I7)', () => {
     const validate: ProtocolEvent = { type: 'validate', key: 'k', ts: '2.0' };
-    const g = ghostAfter([0, invoke], [0, issue('2.0', 2)], [0, answered('fail')], [1, validate]);
+    const g = ghostAfter([0, invoke], [0, issue('2.0', 2)], [0, completed('fail')], [1, validate]);
     expect(g.broken.get('I7')).toBe('k 2.0 was validated although it failed');
   });
 

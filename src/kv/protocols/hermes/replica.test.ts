@@ -348,7 +348,7 @@ test('never throws on arbitrary peer messages and never responds twice', () => {
         const loaded = hermes.machine.load(bytes, c.states[0]!.core.config);
         expect(Buffer.compare(hermes.machine.save(loaded), bytes)).toBe(0);
       }
-      for (const answers of c.answers.values()) expect(answers.length).toBe(1);
+      for (const responses of c.answers.values()) expect(responses.length).toBe(1);
     }),
     { numRuns: 200 },
   );

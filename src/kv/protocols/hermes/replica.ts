@@ -26,7 +26,7 @@ export const HERMES_DATA: DataRules<Core, HermesMessage, HermesGhost> = {
   timer: onTimer,
   gone: onGone,
   settle,
-  placeOf: ({ installed }) => installed,
+  getPosition: ({ installed }) => installed,
   install,
   stop,
   serves: isOperational,

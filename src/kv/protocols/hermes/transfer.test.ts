@@ -70,8 +70,8 @@ const request = (n: RecordingNode): ChunkRequest => n.sent.at(-1)?.message as Ch
 function copy(from: RecordingNode, to: RecordingNode): Chunk[] {
   const chunks: Chunk[] = [];
   while (to.caughtUp === 0 && chunks.length < 100) {
-    const [answer] = from.get(to, request(to));
-    const chunk = answer?.message as Chunk;
+    const [response] = from.get(to, request(to));
+    const chunk = response?.message as Chunk;
     chunks.push(chunk);
     to.get(from, chunk);
   }
@@ -177,9 +177,9 @@ describe('state transfer', () => {
     const first = s.get(x, request(x))[0]!.message as Chunk;
     x.get(s, { ...first, epoch: 1 });
     expect(x.core.keys.size).toBe(0);
-    const [ask] = x.get(s, first);
+    const [message] = x.get(s, first);
     expect(x.get(s, first)).toEqual([]);
-    const last = s.get(x, ask?.message as ChunkRequest)[0]!.message as Chunk;
+    const last = s.get(x, message?.message as ChunkRequest)[0]!.message as Chunk;
     x.get(s, last);
     expect(x.core.keys.size).toBe(600);
     expect(x.get(s, last)).toEqual([]);

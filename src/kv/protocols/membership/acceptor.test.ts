@@ -148,7 +148,7 @@ describe('grants and leases', () => {
   test('a lease starts at the heartbeat and needs grants from a majority, including the local acceptor', () => {
     const n = member();
     n.beat();
-    const asked = n.nowUs;
+    const requestedAtUs = n.nowUs;
     const seq = n.last('HB')?.seq ?? 0;
     expect(n.leaseUs).toBe(0);
     n.nowUs += 5000;
@@ -157,7 +157,7 @@ describe('grants and leases', () => {
     n.get(ref(1), { kind: 'HB_ACK', to: ref(1), seq, grant: true, leaseUs });
     expect(n.leaseUs).toBe(0);
     n.get(ref(1), { kind: 'HB_ACK', to: ref(0), seq, grant: true, leaseUs });
-    expect(n.leaseUs).toBe(asked + leaseUs);
+    expect(n.leaseUs).toBe(requestedAtUs + leaseUs);
   });
 
   test('a removed node loses its lease and starts a new incarnation (L-7)', () => {

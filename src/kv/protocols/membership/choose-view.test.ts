@@ -173,8 +173,14 @@ describe('indirect reachability', () => {
   test('a non-member that cannot reach a member does not remove it (N15)', () => {
     const view = nextView(three, refs(1, 2));
     const alive = [ref(0, 5), ref(1), ref(2)];
-    const says = { 0: { join: true } };
-    const situation = { chosen: view, alive, cut: [[1, 0]] as const, says, steady: [0] };
+    const heartbeats = { 0: { join: true } };
+    const situation = {
+      chosen: view,
+      alive,
+      cut: [[1, 0]] as const,
+      says: heartbeats,
+      steady: [0],
+    };
     expect(chosen(situation)).toBeUndefined();
   });
 });
@@ -205,9 +211,9 @@ describe('admitting members', () => {
 
   test('admits a node that has just booted although it has not reported its peers yet', () => {
     const alive = [ref(0), ref(1), ref(2, 7)];
-    const says = { 2: { ...join, hears: [2] } };
-    expect(chosen({ chosen: three, alive, says })).toBe('view 2 {n1 n2}');
-    expect(chosen({ chosen: three, alive, says, newborn: true })).toBe(
+    const heartbeats = { 2: { ...join, hears: [2] } };
+    expect(chosen({ chosen: three, alive, says: heartbeats })).toBe('view 2 {n1 n2}');
+    expect(chosen({ chosen: three, alive, says: heartbeats, newborn: true })).toBe(
       'view 2 {n1 n2 | shadow n3.7}',
     );
   });
@@ -259,17 +265,19 @@ describe('promotion', () => {
 
   test('replaces a shadow instead of promoting it when another incarnation reports', () => {
     const again = [ref(0), ref(1), ref(2, 3)];
-    const says = { 2: { caughtUp: true, join: true } };
-    expect(chosen({ chosen: view, alive: again, says })).toBe('view 3 {n1 n2 | shadow n3.3}');
+    const heartbeats = { 2: { caughtUp: true, join: true } };
+    expect(chosen({ chosen: view, alive: again, says: heartbeats })).toBe(
+      'view 3 {n1 n2 | shadow n3.3}',
+    );
   });
 
   test('combines a promotion, a removal and a join in one view', () => {
-    const says = { ...caughtUp, 3: { join: true } };
+    const heartbeats = { ...caughtUp, 3: { join: true } };
     const situation = {
       chosen: view,
       alive: [ref(0), ref(2, 2), ref(3)],
       acceptors: [0, 1, 2],
-      says,
+      says: heartbeats,
     };
     expect(chosen(situation)).toBe('view 3 {n1 n3.2 | shadow n4}');
   });
@@ -283,26 +291,26 @@ describe('leaving members', () => {
       'view 2 {n1 n3}',
     );
     const view = nextView(three, refs(0, 1), [ref(2, 2)]);
-    const says = { 2: { leaving: true, caughtUp: true } };
-    expect(chosen({ chosen: view, alive: [ref(0), ref(1), ref(2, 2)], says })).toBe(
+    const heartbeats = { 2: { leaving: true, caughtUp: true } };
+    expect(chosen({ chosen: view, alive: [ref(0), ref(1), ref(2, 2)], says: heartbeats })).toBe(
       'view 3 {n1 n2}',
     );
   });
 
   test('keeps one member to preserve the data when all ask to leave', () => {
-    const says = { 0: leaving, 1: leaving, 2: leaving };
-    expect(chosen({ chosen: three, alive: refs(0, 1, 2), says })).toBe('view 2 {n1}');
+    const heartbeats = { 0: leaving, 1: leaving, 2: leaving };
+    expect(chosen({ chosen: three, alive: refs(0, 1, 2), says: heartbeats })).toBe('view 2 {n1}');
     const alone = nextView(three, refs(0));
-    expect(chosen({ chosen: alone, alive: refs(0, 1, 2), says })).toBeUndefined();
+    expect(chosen({ chosen: alone, alive: refs(0, 1, 2), says: heartbeats })).toBeUndefined();
   });
 
   test('removes the last member once another node has caught up', () => {
     const view = nextView(nextView(three, refs(0)), refs(0), [ref(1, 2)]);
     const alive = [ref(0), ref(1, 2), ref(2)];
-    const says = { 0: leaving, 1: { caughtUp: true } };
-    expect(chosen({ chosen: view, alive, says })).toBe('view 4 {n1 n2.2}');
+    const heartbeats = { 0: leaving, 1: { caughtUp: true } };
+    expect(chosen({ chosen: view, alive, says: heartbeats })).toBe('view 4 {n1 n2.2}');
     const next = nextView(view, [ref(0), ref(1, 2)]);
-    expect(chosen({ chosen: next, alive, says })).toBe('view 5 {n2.2}');
+    expect(chosen({ chosen: next, alive, says: heartbeats })).toBe('view 5 {n2.2}');
   });
 });
 
@@ -340,8 +348,10 @@ test('proposes only valid views for any connectivity, and is stable once they ar
       const shadows = [0, 1, 2, 3, 4].filter((id) => !fulls.includes(id)).map((id) => ref(id, 2));
       const view = nextView(five, refs(...fulls.toSorted((a, b) => a - b)), shadows.slice(0, 1));
       const alive = nodes.flatMap((node, id) => (node ? [ref(id, node.inc)] : []));
-      const says = Object.fromEntries(nodes.flatMap((node, id) => (node ? [[id, node]] : [])));
-      const input = buildInput({ chosen: view, alive, cut, says, steady });
+      const heartbeats = Object.fromEntries(
+        nodes.flatMap((node, id) => (node ? [[id, node]] : [])),
+      );
+      const input = buildInput({ chosen: view, alive, cut, says: heartbeats, steady });
       const next = chooseView(input);
       if (next === undefined) return;
       expect(validateView(view, next)).toBeUndefined();

@@ -51,7 +51,7 @@ function machineWithLeader(
   const { machine } = protocol;
   const events: (readonly [NodeId, ProtocolEvent])[] = [];
   const world = new ScriptWorld(
-    { protocol, nodes, bugs: new Set(), options: {}, bearsAnew: true },
+    { protocol, nodes, bugs: new Set(), options: {}, autoReincarnate: true },
     false,
     { ...SILENT, emitted: (node, event) => events.push([Number(node.name.slice(1)) - 1, event]) },
   );

@@ -42,7 +42,7 @@ export interface ScriptConfig {
   readonly options: Config['options'];
   readonly mode?: string;
   /** Whether a node that asks to reincarnate is restarted automatically rather than by the script. */
-  readonly bearsAnew: boolean;
+  readonly autoReincarnate: boolean;
 }
 
 /** Observes a script's events in order. Everything between `began` and `ended` belongs to one step. */
@@ -220,7 +220,7 @@ export class ScriptWorld {
     machine.step(node.state, input, this.nowUs, this.#effects(node));
     this.#watcher?.ended(node);
     if (this.#reload) this.#saveAndLoad(node);
-    if (node.reborn && this.#scriptConfig.bearsAnew) this.#reincarnate(node);
+    if (node.reborn && this.#scriptConfig.autoReincarnate) this.#reincarnate(node);
     else this.write(node);
   }
 

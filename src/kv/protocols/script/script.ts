@@ -50,7 +50,7 @@ export class Script {
   /** @param reload Whether to save and reload the state after every step. */
   constructor(protocol: Protocol, reload = false, watcher?: ScriptWatcher) {
     this.#protocol = protocol;
-    const emptyConfig = { nodes: 0, bugs: new Set<string>(), options: {}, bearsAnew: true };
+    const emptyConfig = { nodes: 0, bugs: new Set<string>(), options: {}, autoReincarnate: true };
     this.#world = new ScriptWorld({ protocol, ...emptyConfig }, reload, watcher);
   }
 
@@ -130,7 +130,7 @@ export class Script {
       options: Object.fromEntries(
         options.map(([name, value]) => [name, JSON.parse(value) as boolean | number]),
       ),
-      bearsAnew: withMembership,
+      autoReincarnate: withMembership,
       ...(mode !== undefined && { mode }),
     });
   }

@@ -96,16 +96,16 @@ test('a value and the replies to its edits fit into one frame', () => {
 
 test('never mistakes a string for a collection', () => {
   const list = after([edit('rpush a')]).next as Bytes;
-  const ask = (...args: (string | Bytes)[]) =>
+  const send = (...args: (string | Bytes)[]) =>
     interpret(args.map((arg) => (typeof arg === 'string' ? utf8Bytes(arg) : arg)));
   const rejected = {
     kind: 'error',
     message: expect.stringMatching(/mark a collection$/) as string,
   };
   for (const name of ['set', 'setnx', 'getset', 'mset'])
-    expect(ask(name, 'k', list)).toEqual(rejected);
+    expect(send(name, 'k', list)).toEqual(rejected);
   expect(new FastPathReader().read(encodeRequest(['SET', 'k', list]), 0)).toBeUndefined();
-  const [get, w] = [ask('get', 'k'), new Writer()];
+  const [get, w] = [send('get', 'k'), new Writer()];
   if (get.kind === 'one') get.write(w, { type: 'value', value: list.subarray(0, 15) }, 2);
   expect(utf8Text(w.view())).toMatch(/^\$15\r\n/);
 });

@@ -58,7 +58,7 @@ export function CheckView({ input: given, onInput }: CheckProps) {
               onInput={({ currentTarget }) => setFlags(currentTarget.value)}
               onKeyDown={({ key }) => {
                 if (key === 'Enter' && state.is !== 'idle')
-                  startCheck(state.asked.name, state.asked.file);
+                  startCheck(state.request.name, state.request.file);
               }}
             />
           </label>
@@ -115,14 +115,14 @@ function Progress({ check: { state, stop } }: { readonly check: Check }) {
     case 'drawing':
       return (
         <p>
-          <b>{state.judged.summary}</b>. Rendering the report…
+          <b>{state.verdict.summary}</b>. Rendering the report…
         </p>
       );
     case 'busy': {
       const { text, part } = describeProgress(state);
       return (
         <p class="row">
-          <progress value={part} aria-label={`Checking ${state.asked.name}`} />
+          <progress value={part} aria-label={`Checking ${state.request.name}`} />
           <span>{text}</span>
           <button type="button" onClick={stop}>
             Stop
@@ -133,7 +133,7 @@ function Progress({ check: { state, stop } }: { readonly check: Check }) {
   }
 }
 
-function describeProgress({ asked: request, progress }: Extract<CheckState, { is: 'busy' }>): {
+function describeProgress({ request, progress }: Extract<CheckState, { is: 'busy' }>): {
   text: string;
   part?: number;
 } {
@@ -145,7 +145,7 @@ function describeProgress({ asked: request, progress }: Extract<CheckState, { is
 }
 
 function Report({ standing: state }: { readonly standing: Extract<CheckState, { is: 'done' }> }) {
-  const { html, took, asked: request } = state;
+  const { html, took, request } = state;
   return (
     <>
       <p class="soft row">

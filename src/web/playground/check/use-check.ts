@@ -7,17 +7,17 @@ import type { WorkerMessage } from './worker.ts';
 
 export type CheckState =
   | { readonly is: 'idle' }
-  | { readonly is: 'busy'; readonly asked: CheckRequest; readonly progress?: CheckProgress }
-  | { readonly is: 'drawing'; readonly asked: CheckRequest; readonly judged: VerdictSummary }
+  | { readonly is: 'busy'; readonly request: CheckRequest; readonly progress?: CheckProgress }
+  | { readonly is: 'drawing'; readonly request: CheckRequest; readonly verdict: VerdictSummary }
   | {
       readonly is: 'done';
-      readonly asked: CheckRequest;
+      readonly request: CheckRequest;
       readonly html: string;
       readonly took: string;
     }
   | {
       readonly is: 'refused';
-      readonly asked: CheckRequest;
+      readonly request: CheckRequest;
       readonly message: string;
       readonly hint: string | undefined;
     };
@@ -42,12 +42,12 @@ export function useCheck(): Check {
     const began = performance.now();
     const worker = startWorker();
     workerRef.current = worker;
-    setState({ is: 'busy', asked: request });
+    setState({ is: 'busy', request });
     worker.addEventListener('message', ({ data }: MessageEvent<WorkerMessage>) =>
       setState(nextState(data, request, began)),
     );
     worker.addEventListener('error', ({ message }) =>
-      setState({ is: 'refused', asked: request, message, hint: 'The check stopped unexpectedly.' }),
+      setState({ is: 'refused', request, message, hint: 'The check stopped unexpectedly.' }),
     );
     worker.postMessage(request);
   };
@@ -57,18 +57,18 @@ export function useCheck(): Check {
 function nextState(message: WorkerMessage, request: CheckRequest, began: number): CheckState {
   switch (message.type) {
     case 'progress':
-      return { is: 'busy', asked: request, progress: message.progress };
-    case 'judged':
-      return { is: 'drawing', asked: request, judged: message.judged };
+      return { is: 'busy', request, progress: message.progress };
+    case 'verdict':
+      return { is: 'drawing', request, verdict: message.verdict };
     case 'page':
       return {
         is: 'done',
-        asked: request,
+        request,
         html: message.html,
         took: duration(performance.now() - began),
       };
     case 'refused':
-      return { is: 'refused', asked: request, message: message.message, hint: message.hint };
+      return { is: 'refused', request, message: message.message, hint: message.hint };
   }
 }
 

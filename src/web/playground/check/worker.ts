@@ -5,7 +5,7 @@ import { type CheckRequest, type VerdictSummary, checkFile } from './check-file.
 
 export type WorkerMessage =
   | { readonly type: 'progress'; readonly progress: CheckProgress }
-  | { readonly type: 'judged'; readonly judged: VerdictSummary }
+  | { readonly type: 'verdict'; readonly verdict: VerdictSummary }
   | { readonly type: 'page'; readonly html: string }
   /** An error, with an optional hint on how to fix it. */
   | { readonly type: 'refused'; readonly message: string; readonly hint: string | undefined };
@@ -22,7 +22,7 @@ export function listen(): void {
     post({ type: 'progress', progress });
   };
   addEventListener('message', ({ data }: MessageEvent<CheckRequest>) => {
-    checkFile(data, onProgress, (judged) => post({ type: 'judged', judged })).then(
+    checkFile(data, onProgress, (verdict) => post({ type: 'verdict', verdict })).then(
       (html) => post({ type: 'page', html }),
       (error: unknown) => {
         const { message } = error as Error;

@@ -5,7 +5,7 @@ export function Controls({ play }: { readonly play: Play }) {
   const { stage, at, playing, speed } = play;
   const violationFrame = stage.anomaly?.frame;
   // A recording has a known length, whereas a simulation keeps growing.
-  const limit = stage.scene.told === undefined ? 40 : Infinity;
+  const limit = stage.scene.recorded === undefined ? 40 : Infinity;
   const end = Math.max(at, violationFrame ?? 0, Math.min(stage.frames.length - 1, limit));
   return (
     <div class="controls row" role="group" aria-label="Playback">

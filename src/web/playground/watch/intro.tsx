@@ -19,15 +19,15 @@ export function Intro({ play }: { readonly play: Play }) {
 }
 
 function sceneHeading({ stage: { scene } }: Play): string {
-  if (scene.told?.wrong !== undefined) return 'A bug, step by step';
-  if (scene.told !== undefined) return 'A recorded run, step by step';
+  if (scene.recorded?.wrong !== undefined) return 'A bug, step by step';
+  if (scene.recorded !== undefined) return 'A recorded run, step by step';
   return scene.bugs.length > 0 || scene.mode !== undefined
     ? 'Watch a database violate consistency'
     : 'Watch a database work, and break it';
 }
 
 function describeScene({ stage: { scene, protocol, frames } }: Play): string {
-  if (scene.told !== undefined) return scene.told.title;
+  if (scene.recorded !== undefined) return scene.recorded.title;
   const [bug] = protocol.bugs.filter(({ name }) => scene.bugs.includes(name));
   const servers = plural(frames[0]?.nodes.length ?? scene.nodes, 'server');
   const overview = `${servers} replicate one value. Clients read and write at any server while messages are in flight.`;

@@ -20,24 +20,24 @@ export function SceneDrawing({ play, chosen, onChoose }: DrawingProps) {
   const width = useWidth(boxRef);
   const frame = play.stage.frames[play.at] as Frame;
   const names = frame.nodes.map(({ name }) => name);
-  const places = layOutNodes(names, width);
+  const layout = layOutNodes(names, width);
   const node = chosen !== undefined && 'node' in chosen ? chosen.node : undefined;
   return (
     <div ref={boxRef} class="stage">
       <svg
-        width={places.width}
-        height={places.height}
+        width={layout.width}
+        height={layout.height}
         role="group"
         aria-label="The cluster. Select a node to act on it."
       >
-        <Links places={places} names={names} frame={frame} play={play} />
-        <Messages play={play} frame={frame} places={places} onChoose={onChoose} />
+        <Links places={layout} names={names} frame={frame} play={play} />
+        <Messages play={play} frame={frame} places={layout} onChoose={onChoose} />
         {frame.nodes.map((view) => (
           <Node
             key={view.name}
             view={view}
-            at={places.nodes.get(view.name) as Point}
-            radius={places.radius}
+            at={layout.nodes.get(view.name) as Point}
+            radius={layout.radius}
             isChosen={view.name === node}
             onChoose={() => onChoose(view.name === node ? undefined : { node: view.name })}
           />
@@ -188,7 +188,7 @@ function Node({ view, at, radius, isChosen, onChoose }: NodeProps) {
   const words = [name, up ? role : 'is down', key && `holds ${key.value ?? 'nothing'}`, state];
   const clientLabel =
     client &&
-    `${truncate(client.asked, MAX_LABEL_LENGTH)}${client.told === undefined ? ' …' : ` → ${truncate(client.told, MAX_LABEL_LENGTH)}`}`;
+    `${truncate(client.request, MAX_LABEL_LENGTH)}${client.response === undefined ? ' …' : ` → ${truncate(client.response, MAX_LABEL_LENGTH)}`}`;
   return (
     <g
       class={`node ${up ? '' : 'down'} ${isChosen ? 'chosen' : ''} state-${key?.state ?? 'none'}`}
@@ -216,7 +216,7 @@ function Node({ view, at, radius, isChosen, onChoose }: NodeProps) {
         {up ? state : 'down'}
       </text>
       <text
-        class={client?.told === undefined ? 'client open' : 'client'}
+        class={client?.response === undefined ? 'client open' : 'client'}
         y={-radius - 7}
         text-anchor="middle"
       >

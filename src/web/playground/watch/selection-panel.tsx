@@ -13,7 +13,7 @@ export function SelectionPanel({
 }) {
   const frame = play.stage.frames[play.at] as Frame;
   const inFlight = frame.flights.filter(({ ended }) => ended === undefined || ended > play.at);
-  if (play.stage.scene.told !== undefined)
+  if (play.stage.scene.recorded !== undefined)
     return (
       <p class="soft">
         This is a fixed recording. To inject your own faults, choose a protocol below.

@@ -93,7 +93,7 @@ export function usePlayback(first: Scene, autoplay: boolean): Play {
       setSpeed(SPEEDS[Math.max(0, Math.min(SPEEDS.length - 1, index))] as number);
     },
     perform: (action) => {
-      if (stage.scene.told !== undefined) return;
+      if (stage.scene.recorded !== undefined) return;
       const acts = [
         ...stage.scene.acts.filter((act) => act.at < at),
         { ...action, at } as Intervention,

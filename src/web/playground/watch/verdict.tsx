@@ -14,7 +14,7 @@ export function Verdict({ play }: { readonly play: Play }) {
       <div class="verdict bad-news" role="alert">
         <h2>
           <span class="bad">✘</span>{' '}
-          {stage.scene.told === undefined
+          {stage.scene.recorded === undefined
             ? 'A client observed a violation'
             : 'The violation occurs here'}
         </h2>
@@ -27,7 +27,7 @@ export function Verdict({ play }: { readonly play: Play }) {
         <Reproduce play={play} />
       </div>
     );
-  if (stage.scene.told !== undefined && wrong === undefined) return null;
+  if (stage.scene.recorded !== undefined && wrong === undefined) return null;
   const brokenInvariant = broken !== undefined && at >= broken.frame ? broken.text : undefined;
   return (
     <div class="verdict">
@@ -47,7 +47,7 @@ function Reproduce({ play }: { readonly play: Play }) {
   const [packed, setPacked] = useState('');
   const text = formatScene(play.stage.scene);
   useEffect(() => void packScene(text).then(setPacked), [text]);
-  const line = play.stage.scene.told?.again ?? `hermes replay '${packed}'`;
+  const line = play.stage.scene.recorded?.again ?? `hermes replay '${packed}'`;
   return (
     <>
       <p class="row">

@@ -21,14 +21,14 @@ export interface AgentCalls {
    */
   listen: { args: { host: string; port: number; way: string }; result: number };
   start: {
-    args: { node: NodeName; argv: readonly string[]; program: Command; folder: string };
+    args: { node: NodeName; argv: readonly string[]; program: Command; directory: string };
     result: number | null;
   };
   hold: { args: { node: NodeName; paused: boolean }; result: boolean };
   kill: { args: { node: NodeName }; result: boolean };
   stop: { args: { node: NodeName; graceMs: number }; result: void };
   /** Removes the data directory of a stopped node. */
-  empty: { args: { folder: string }; result: void };
+  empty: { args: { directory: string }; result: void };
 }
 
 export type AgentEvent =

@@ -46,7 +46,7 @@ const handle = createHandler<AgentCalls>('the agent', {
   hold: ({ node, paused }) => programs.hold(node, paused),
   kill: ({ node }) => programs.kill(node),
   stop: ({ node, graceMs }) => programs.stop(node, graceMs),
-  empty: (args) => removeTree(args.folder),
+  empty: (args) => removeTree(args.directory),
 });
 
 const connection = connect(upstreamSocket);

@@ -37,7 +37,7 @@ export class Programs {
     node,
     argv,
     program,
-    folder: directory,
+    directory,
   }: AgentCalls['start']['args']): Promise<number | null> {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
     const { process: child } = this.#getOrCreate(node);
