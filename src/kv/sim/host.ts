@@ -1,5 +1,4 @@
 /** One simulated node, which holds a state machine's state, timers and disk and receives its effects. */
-import { assert } from '../../base/assert.ts';
 import { MAX_NODES } from '../../base/node-name.ts';
 import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
 import { Disk } from '../protocols/disk.ts';
@@ -130,4 +129,14 @@ export class Host implements Effects<unknown, unknown> {
     this.disk.dropUnsynced();
     this.wantsReincarnation = false;
   }
+}
+
+/** Signals a bug in hermes. It must never be caught in order to continue. */
+class BrokenInvariant extends Error {
+  override name = 'BrokenInvariant';
+}
+
+/** Throws `BrokenInvariant` unless `condition` holds. `message` states the invariant. */
+function assert(condition: unknown, message: string): asserts condition {
+  if (!condition) throw new BrokenInvariant(message);
 }

@@ -1,7 +1,7 @@
 /** Adapts the CRAQ data path to the generic replica. */
 import { fromCanonical, toCanonical } from '../../codec/canonical.ts';
 import { nodeName } from '../../../base/node-name.ts';
-import type { NodeRef } from '../../../base/operation.ts';
+import { type NodeRef, type Key } from '../../../base/operation.ts';
 import { dropMessage } from '../in-view.ts';
 import type { DataRules } from '../replica.ts';
 import { type Chain, buildChain, describeRole } from './chain.ts';
@@ -9,11 +9,11 @@ import { COPY_TIMER, requestChunk, onCopy, onCopyRequest } from './copy.ts';
 import { install, stop } from './install.ts';
 import { CRAQ_GHOST, CRAQ_INVARIANTS, type CraqGhost } from './invariants.ts';
 import { type CraqMessage, craqMessages } from './messages.ts';
-import { onVersionQuery, onVersionResponse } from './reads.ts';
+import { onVersionQuery, onVersionResponse, completeRead, sendVersion } from './reads.ts';
 import { armTimer, onGone, onRequest, onTick } from './requests.ts';
-import { type Core, newCore, isOperational } from './state.ts';
-import { onClean, onForward, onPut, onForwardResult } from './updates.ts';
-import { serveWaiting } from './waiting.ts';
+import { type Core, newCore, isOperational, type Waiter, cleanVersion } from './state.ts';
+import { onClean, onForward, onPut, onForwardResult, sendResult } from './updates.ts';
+import { compareVersions } from './version.ts';
 
 const KINDS: ReadonlySet<string> = new Set(craqMessages.kinds);
 
@@ -84,4 +84,23 @@ function onMessage(s: Core, from: NodeRef, m: CraqMessage): void {
   if (chain?.view.epoch === m.epoch && chain.members[from.id]?.inc === from.inc)
     return (HANDLERS[m.kind] as (s: Core, from: NodeRef, m: CraqMessage) => void)(s, from, m);
   dropMessage(s, chain, from, m);
+}
+
+/** Runs the tasks that were waiting for a key to become clean, at the end of the step that made it clean. */
+function serveWaiting(s: Core): void {
+  for (let key = s.woken.pop(); key !== undefined; key = s.woken.pop()) {
+    const waiting = s.waiting.get(key) ?? [];
+    const { version } = cleanVersion(s, key);
+    const isReady = ({ upTo }: Waiter): boolean => compareVersions(upTo, version) <= 0;
+    const rest = waiting.filter((waiter) => !isReady(waiter));
+    if (rest.length === 0) s.waiting.delete(key);
+    else s.waiting.set(key, rest);
+    for (const waiter of waiting.filter(isReady)) runTask(s, key, waiter);
+  }
+}
+
+function runTask(s: Core, key: Key, { task }: Waiter): void {
+  if (task.kind === 'tell') sendResult(s, task.by, task.result);
+  else if (task.kind === 'ask') sendVersion(s, task.from, task.id, key);
+  else completeRead(s, task.id, cleanVersion(s, key));
 }

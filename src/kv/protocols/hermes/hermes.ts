@@ -17,9 +17,25 @@ import { PUBLISHED } from './findings.ts';
 import type { HermesGhost } from './ghost.ts';
 import { type HermesMessage, formatMessage } from './messages.ts';
 import { MEMBERSHIP_BUGS } from './membership-bugs.ts';
-import { HERMES_MODELS } from './models.ts';
+import type { Model, Models } from '../model/model.ts';
+import { hermesModel } from './model.ts';
+import { parseTlaBounds, tlaModel } from './tla/tla-model.ts';
 import { HERMES_SCRIPT } from './script-dialect.ts';
 import { type ReplicaState, HERMES_DATA } from './replica.ts';
+
+/** The explorer's models of Hermes: its data path and the published TLA+ specifications. */
+const HERMES_MODELS: Models = {
+  of: (bounds) => hermesModel(bounds) as Model,
+  named(name, bugs) {
+    const bounds = parseTlaBounds(name);
+    if (bounds === undefined) return undefined;
+    const suffix = bounds.rmws ? ', with read-modify-writes' : '';
+    return {
+      model: tlaModel({ ...bounds, bugs }) as Model,
+      about: `${name}: the published TLA+ specification${suffix}`,
+    };
+  },
+};
 
 export const hermes: Protocol<
   ReplicaState<MembershipState>,
