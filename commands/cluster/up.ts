@@ -92,11 +92,11 @@ export default class ClusterUpCommand extends ChangeCommand {
     const bugs = flags.bug?.split(',') ?? [];
     const target = await resolveClusterTarget({
       ...flags,
-      ...{ runtime, place: placement, bugs, args: flags.arg, timeScale: flags['time-scale'] },
+      ...{ runtime, placement, bugs, args: flags.arg, timeScale: flags['time-scale'] },
     });
     const nodes = flags.nodes ?? target.usualNodes ?? 3;
     const basePort = flags['base-port'];
-    const request = { name, nodes, runtime, basePort, links, target, place: placement };
+    const request = { name, nodes, runtime, basePort, links, target, placement };
     return this.show(`cluster ${name}`, async ({ onPhase, signal }) => {
       const up = await startCluster(request, onPhase, signal);
       return { ...up, lines: [formatStartedCluster(up)] };

@@ -52,7 +52,7 @@ export type PaperRival = (typeof PAPER_RIVALS)[number];
 
 /** Returns the paper's ratio of Hermes's throughput to a rival's, or undefined if the paper has no such measurement. */
 export function paperRatio(
-  rival: PaperRival,
+  competitor: PaperRival,
   { nodes, mix }: Pick<Row, 'nodes' | 'mix'>,
 ): number | undefined {
   if (mix.rmws > 0 || mix.chosen === 'latest') return undefined;
@@ -60,5 +60,5 @@ export function paperRatio(
   if (!skewed && mix.chosen !== 'uniform') return undefined;
   const sizes = skewed ? undefined : SIZES[nodes];
   const found = (nodes === 5 ? (skewed ? SKEWED : UNIFORM) : sizes)?.[mix.writes];
-  return found && found.hermes / found[rival];
+  return found && found.hermes / found[competitor];
 }

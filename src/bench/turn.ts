@@ -122,7 +122,7 @@ function coresBetween([from, to]: readonly CpuTime[]) {
 function mergeReports(reports: readonly LoadReport[], cpu: readonly CpuTime[], load: Load): Turn {
   const latency = new Histogram();
   for (const report of reports) latency.merge(report.latency);
-  const responses = reports.reduce((sum, each) => sum + each.answered, 0);
+  const responses = reports.reduce((sum, each) => sum + each.responses, 0);
   const perSecond = (responses * 1000) / load.measureMs;
   const cores = coresBetween(cpu);
   const us = (used: number): number => (used * 1e6) / Math.max(1, perSecond);

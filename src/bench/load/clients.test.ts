@@ -127,7 +127,7 @@ function slowShare(report: LoadReport): number {
 test('counts a request without a response at its latency so far', async () => {
   const report = await runClients(await startPausingServer(500), { rate: 100, depth: 1 });
   expect(report.latency.count).toBeGreaterThanOrEqual(99);
-  expect(report.answered).toBeLessThanOrEqual(100);
+  expect(report.responses).toBeLessThanOrEqual(100);
 });
 
 test('the response counts per interval add up to the total', async () => {
@@ -135,7 +135,7 @@ test('the response counts per interval add up to the total', async () => {
   const report = await runClients(server, {});
   const steps = [...report.steps];
   expect(steps).toHaveLength(100);
-  expect(steps.reduce((sum, each) => sum + each, 0)).toBe(report.answered);
+  expect(steps.reduce((sum, each) => sum + each, 0)).toBe(report.responses);
   // Exclude one interval at each end of the pause, plus a margin for a busy machine.
   const middle = Math.round(server.middleMs / STEP_MS);
   expect(

@@ -73,10 +73,10 @@ export class Clients implements Listener {
     for (const connection of this.#connections) connection.close();
   }
 
-  answered(connection: Connection, due: number, error: string | undefined): void {
+  onResponse(connection: Connection, due: number, error: string | undefined): void {
     const now = this.#time();
     if (error === undefined) {
-      this.#stats.answered(due, now);
+      this.#stats.recordResponse(due, now);
       this.#sendNext(connection, now);
       return;
     }

@@ -10,7 +10,7 @@ import type { Values } from './values.ts';
 /** Receives the events of a connection. */
 export interface Listener {
   /** Called for each response with the request's scheduled time and its error, if any. */
-  answered(connection: Connection, due: number, error: string | undefined): void;
+  onResponse(connection: Connection, due: number, error: string | undefined): void;
   /** Called after all responses in a chunk of input have been reported. */
   turned(connection: Connection): void;
   /** Called when the connection is lost, with the number of requests that were in flight. */

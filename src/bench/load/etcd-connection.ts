@@ -157,7 +157,7 @@ export class EtcdConnection extends Connection {
     if (Number.isNaN(due)) return;
     this.#due[stream] = Number.NaN;
     this.inFlight--;
-    this.listener.answered(this, due, error);
+    this.listener.onResponse(this, due, error);
   }
 
   *pendingTimes(): Generator<number> {

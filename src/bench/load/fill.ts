@@ -35,7 +35,7 @@ export function fill(order: LoadOrder, requests: Requests): Promise<void> {
     };
     const listener: Listener = {
       // The request's index is passed in place of its scheduled time.
-      answered(connection, i, error) {
+      onResponse(connection, i, error) {
         const now = performance.now();
         if (error !== undefined) {
           if (now - lastMs < GIVE_UP_MS) return void setTimeout(retry, BACKOFF_MS, connection, i);

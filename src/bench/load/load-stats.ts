@@ -22,7 +22,7 @@ export class LoadStats {
    * Records a response. Throughput counts responses that arrive within the period; latency counts requests that were
    * scheduled within it, however late they complete.
    */
-  answered(due: number, now: number): void {
+  recordResponse(due: number, now: number): void {
     if (this.#isInPeriod(due)) this.#latency.add(Math.max(0, Math.round((now - due) * 1e6)));
     if (!this.#isInPeriod(now)) return;
     this.#responses++;
@@ -44,7 +44,7 @@ export class LoadStats {
 
   report(busy: number): LoadReport {
     return {
-      answered: this.#responses,
+      responses: this.#responses,
       failed: this.#failed,
       error: this.#error,
       latency: this.#latency,

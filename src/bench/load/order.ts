@@ -38,7 +38,7 @@ export interface LoadOrder {
 
 export interface LoadReport {
   /** The number of responses in the measurement period. */
-  readonly answered: number;
+  readonly responses: number;
   /** The number of requests that were rejected or lost with a connection. */
   readonly failed: number;
   /** The first error. */

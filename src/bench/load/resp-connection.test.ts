@@ -39,7 +39,7 @@ async function connectToServer(
   const reported: (readonly [due: number, error: string | undefined])[] = [];
   const lost: string[] = [];
   const listener: Listener = {
-    answered: (_, due, error) => void reported.push([due, error]),
+    onResponse: (_, due, error) => void reported.push([due, error]),
     turned: () => {},
     lost: (_, why) => {
       lost.push(why);
@@ -56,7 +56,7 @@ async function connectToServer(
     () => connection.close(),
     () => server.close(),
   );
-  return { line: connection, told: reported, lost };
+  return { line: connection, reported, lost };
 }
 
 function sendAll(connection: Connection): void {
@@ -83,7 +83,7 @@ test('reports responses in order wherever the stream is split', async () => {
   const text = '$-1\r\n+OK\r\n$5\r\n\r\n$3\n\r\n-NOTSERVING it copies\r\n';
   for (let cut = 1; cut < text.length; cut++) {
     let requestCount = 0;
-    const { line: connection, told: reported } = await connectToServer((socket) => {
+    const { line: connection, reported } = await connectToServer((socket) => {
       if (++requestCount < 4) return;
       socket.setNoDelay(true);
       socket.write(text.slice(0, cut));

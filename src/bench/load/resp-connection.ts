@@ -117,7 +117,7 @@ export class RespConnection extends Connection {
 
   /** Reports a response. `number` is its value if it is an integer reply. */
   protected report(due: number, error: string | undefined, _number: number): void {
-    this.listener.answered(this, due, error);
+    this.listener.onResponse(this, due, error);
   }
 
   /** Tracks a request that has already been written to `out`. */

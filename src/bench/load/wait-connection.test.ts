@@ -36,7 +36,7 @@ test.each([
   await once(server, 'listening');
   const reported: (readonly [number, string | undefined])[] = [];
   const listener = {
-    answered: (_: unknown, due: number, wrong: string | undefined) =>
+    onResponse: (_: unknown, due: number, wrong: string | undefined) =>
       void reported.push([due, wrong]),
     turned: () => {},
     lost: () => {},

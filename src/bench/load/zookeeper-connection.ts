@@ -121,7 +121,7 @@ export class ZooKeeperConnection extends Connection {
     this.inFlight--;
     const code = this.#head.readInt32BE(HEADER_BYTES - 4);
     const ok = code === 0 || code === NODE_EXISTS;
-    this.listener.answered(this, due, ok ? undefined : `ZooKeeper error ${code}`);
+    this.listener.onResponse(this, due, ok ? undefined : `ZooKeeper error ${code}`);
   }
 
   *pendingTimes(): Generator<number> {

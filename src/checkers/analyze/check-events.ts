@@ -35,7 +35,7 @@ export async function checkEvents(
   const {
     history,
     notes,
-    judgement,
+    checkSettings,
     initials,
     queueModel: found,
   } = await prepareHistory(job, (read, of) => onProgress({ done: 0, of: 0, read: read / of }));
@@ -44,7 +44,7 @@ export async function checkEvents(
   const began = performance.now();
   const checkRequest: CheckRequest = {
     ...request,
-    ...judgement,
+    ...checkSettings,
     initials,
     verdictOnly,
     onProgress,
@@ -56,7 +56,8 @@ export async function checkEvents(
     ...logs,
   ]);
   const checkMs = performance.now() - began;
-  const verdict = verdictOnly === true ? combined : addPossibleStates(combined, history, judgement);
+  const verdict =
+    verdictOnly === true ? combined : addPossibleStates(combined, history, checkSettings);
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
     notes,
@@ -73,7 +74,7 @@ export async function prepareHistory(
   onRead?: ReadOptions['onRead'],
 ): Promise<
   Pick<CheckResult, 'notes' | 'queueModel'> &
-    Pick<CheckJob, 'initials'> & { history: History; judgement: CheckSettings }
+    Pick<CheckJob, 'initials'> & { history: History; checkSettings: CheckSettings }
 > {
   const { path, request, model, independent, map, timedOut } = job;
   const read = await readHistory(path, { map, timedOut, onRead });
@@ -118,7 +119,7 @@ export async function prepareHistory(
       ...interpretationNotes(split, nilRead, countNilReads(history.events), chosenNil),
       ...chosen.notes,
     ],
-    judgement: {
+    checkSettings: {
       nilRead,
       failedCas: request.failedCas,
       initial,

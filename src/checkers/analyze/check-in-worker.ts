@@ -101,8 +101,8 @@ export class FileChecker {
         } else if (message.type === 'help') {
           // Each part of a large history requests its own helpers.
           void this.#endHelpers();
-          this.#helpers = new KeyHelpers(message, this.#limits.memoryMb, (news) =>
-            send({ type: 'news', news }),
+          this.#helpers = new KeyHelpers(message, this.#limits.memoryMb, (message) =>
+            send({ type: 'news', news: message }),
           );
         } else {
           usable = true;

@@ -14,7 +14,7 @@ const PROGRESS_MS = 100;
 
 const post = (message: WorkerMessage): void => parentPort?.postMessage(message);
 /** The current handler for messages from helper threads. */
-let onHelperMessage: (news: HelperMessage) => void = () => {};
+let onHelperMessage: (message: HelperMessage) => void = () => {};
 parentPort?.on('message', (task: CheckTask) => {
   if (task.type === 'news') onHelperMessage(task.news);
   else void runJob(task.job, createHelpers(task.helpers));

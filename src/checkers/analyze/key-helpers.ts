@@ -14,7 +14,7 @@ export class KeyHelpers {
   constructor(
     { share, count }: { readonly share: KeyQueue; readonly count: number },
     memoryMb: number | undefined,
-    onMessage: (news: HelperMessage) => void,
+    onMessage: (message: HelperMessage) => void,
   ) {
     const entry = new URL(`./key-worker${extname(import.meta.url)}`, import.meta.url);
     this.#share = share;

@@ -12,7 +12,7 @@ export interface KeyWork {
   readonly thread: number;
 }
 
-const post = (news: HelperMessage): void => parentPort?.postMessage(news);
+const post = (message: HelperMessage): void => parentPort?.postMessage(message);
 
 parentPort?.on('message', ({ share, thread }: KeyWork) => {
   for (let tasks = takeBatch(share); tasks.length > 0; tasks = takeBatch(share)) {

@@ -183,15 +183,15 @@ function swapReads(calls: readonly Call[]): Call[] | undefined {
 /** Maps each element that was definitely added exactly once and never removed to its add. */
 function onlyAdded(calls: readonly Call[]): ReadonlyMap<Id, Call> {
   const adds = new Map<Id, Call>();
-  const unsure = new Set<Id>();
+  const uncertain = new Set<Id>();
   for (const call of calls) {
     const { f } = call.invoke;
     if (isFailed(call) || !['add', 'append', 'remove'].includes(f)) continue;
     const element = elementOf(call);
-    if (f === 'remove' || isIndeterminate(call) || adds.has(element)) unsure.add(element);
+    if (f === 'remove' || isIndeterminate(call) || adds.has(element)) uncertain.add(element);
     else adds.set(element, call);
   }
-  for (const element of unsure) adds.delete(element);
+  for (const element of uncertain) adds.delete(element);
   return adds;
 }
 

@@ -56,24 +56,24 @@ export interface MutationPlan {
 export function planMutations(sizes: readonly number[], share = 1): MutationPlan {
   const size = (key: number): number => sizes[key] as number;
   const order = [...sizes.keys()].sort((x, y) => size(y) - size(x));
-  const sure = new Set<number>();
+  const certain = new Set<number>();
   let rows = ROWS_MAX * share;
   for (const key of order) {
     if (rows < 0) break;
-    sure.add(key);
+    certain.add(key);
     rows -= MUTATIONS.length * Math.min(MAX_PREFIX, size(key));
   }
-  return { order, required: sure };
+  return { order, required: certain };
 }
 
 /** Applies `mutate` to the keys in order and sums the results. */
 export function mutateInOrder(
-  { order, required: sure }: MutationPlan,
+  { order, required }: MutationPlan,
   mutate: (key: number) => Power,
 ): Power {
   let [planted, found] = [0, 0];
   for (const key of order) {
-    if (planted > 0 && !sure.has(key)) break;
+    if (planted > 0 && !required.has(key)) break;
     const tried = mutate(key);
     planted += tried.planted;
     found += tried.found;

@@ -54,10 +54,10 @@ export const counter: Property = {
     for (const add of calls.all) {
       if (add.invoke.f !== 'add' || add.invoke.key !== call.invoke.key || isFailed(add)) continue;
       const delta = add.invoke.value as number;
-      const must = add === call || (isOk(add) && add.ret < call.call);
-      const can = must || add.call < call.ret;
-      if (must || (can && delta < 0)) lower += delta;
-      if (must || (can && delta > 0)) upper += delta;
+      const required = add === call || (isOk(add) && add.ret < call.call);
+      const can = required || add.call < call.ret;
+      if (required || (can && delta < 0)) lower += delta;
+      if (required || (can && delta > 0)) upper += delta;
     }
     return typeof saw === 'number' && saw >= lower && saw <= upper
       ? `${saw} lies between ${lower} and ${upper}`
@@ -126,15 +126,15 @@ class Sums {
   bounds(call: Call, initial: number): Bounds {
     // An add that returns the sum always includes itself, so remove it from `#canUp` or `#canDown`.
     const keyCalls = call.invoke.f === 'add' ? (call.invoke.value as number) : 0;
-    const must = initial + keyCalls;
+    const required = initial + keyCalls;
     return {
       lower:
-        must +
+        required +
         this.#mustUp.before(call.call) +
         this.#canDown.before(call.ret) -
         Math.min(keyCalls, 0),
       upper:
-        must +
+        required +
         this.#mustDown.before(call.call) +
         this.#canUp.before(call.ret) -
         Math.max(keyCalls, 0),

@@ -432,9 +432,9 @@ function outOfBounds({ all }: Calls): boolean {
         mayBe(a) &&
         a.call < call.ret,
     );
-    const must = others.filter((a) => ok(a) && a.ret < call.call);
-    const may = others.filter((a) => !must.includes(a)).map((a) => a.invoke.value as number);
-    const start = must.reduce(
+    const required = others.filter((a) => ok(a) && a.ret < call.call);
+    const may = others.filter((a) => !required.includes(a)).map((a) => a.invoke.value as number);
+    const start = required.reduce(
       (n, a) => n + (a.invoke.value as number),
       call.invoke.f === 'add' ? (call.invoke.value as number) : 0,
     );
@@ -491,7 +491,7 @@ function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean
       if (closed.get(a)?.has(k)) for (const b of closed.get(k) ?? []) closed.get(a)?.add(b);
   const before = (a: Call, b: Call): boolean => closed.get(a)?.has(b) === true;
   /** Returns whether `w` is in the past that the session of `r` must know. */
-  const must = (w: Call, r: Call): boolean => {
+  const required = (w: Call, r: Call): boolean => {
     if (how === 'own') return ok(w) && after(w, r);
     if (how === 'causal') return before(w, r);
     return (
@@ -510,7 +510,7 @@ function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean
         w.invoke.key === r.invoke.key &&
         mayBe(w) &&
         w !== writer(r) &&
-        must(w, r) &&
+        required(w, r) &&
         older(writer(r), w),
     ),
   );

@@ -15,7 +15,7 @@ export interface ClusterTargetOptions {
   readonly name: string;
   readonly mode: string | undefined;
   readonly runtime: string;
-  readonly place: PlacementSettings;
+  readonly placement: PlacementSettings;
   /** The name or path of an external target. The fields from `protocol` onward apply only to the built-in store. */
   readonly target: string | undefined;
   readonly bin: string | undefined;
@@ -38,10 +38,10 @@ async function resolveExternalTarget(
   nameOrPath: string,
   options: ClusterTargetOptions,
 ): Promise<Target> {
-  const { bin, place, runtime } = options;
+  const { bin, placement, runtime } = options;
   const { value } = await loadTarget(nameOrPath);
   const { mode } = planMode(options.mode, { modes: value.modes ?? [], system: value.name });
-  const build = await buildFor(runtime, value, { ...place, bin });
+  const build = await buildFor(runtime, value, { ...placement, bin });
   return configureForRuntime(runtime, value, { mode: mode?.name, build, args: options.args });
 }
 

@@ -18,7 +18,7 @@ export interface UpRequest {
   readonly basePort: number | undefined;
   readonly links: 'proxy' | 'direct';
   readonly target: Target;
-  readonly place?: PlacementSettings;
+  readonly placement?: PlacementSettings;
 }
 
 export interface UpResult extends ClusterReport {
@@ -37,7 +37,7 @@ export async function startCluster(
   signal: AbortSignal,
 ): Promise<UpResult> {
   const startedAt = performance.now();
-  const { runtime, why } = await resolveRuntime(request.runtime, request.place);
+  const { runtime, why } = await resolveRuntime(request.runtime, request.placement);
   const { name, basePort, links, target } = request;
   const nodes = Array.from({ length: request.nodes }, (_, id) => nodeName(id));
   const options = { name, nodes, basePort, links, detached: true };

@@ -11,20 +11,24 @@ export function throughLinks(onLink: OnLink): Pick<FaultKindSpec, 'begin' | 'onL
     *begin(active, { links }) {
       yield* links.inject(active.fault);
       active.undo = function* () {
-        const { counters, sure } = yield* links.calm(active.fault.id);
+        const { counters, certain } = yield* links.heal(active.fault.id);
         Object.assign(active.counters, counters);
-        if (sure === true) active.bitten = true;
+        if (certain === true) active.bitten = true;
       };
     },
   };
 }
 
 /** Implements a fault inside the processes of its nodes. */
-export const insidePrograms: FaultKindSpec['begin'] = function* (active, { programs }, keeper) {
+export const insidePrograms: FaultKindSpec['begin'] = function* (
+  active,
+  { programs },
+  coordinator,
+) {
   Object.assign(active.counters, yield* programs.inject(active.fault, active.nodes));
   active.undo = function* () {
     try {
-      Object.assign(active.counters, yield* programs.heal(active.fault.id, keeper));
+      Object.assign(active.counters, yield* programs.heal(active.fault.id, coordinator));
     } catch (error) {
       // The fault is healed regardless, because an unresponsive node clears it as soon as it responds.
       active.error = (error as Error).message;

@@ -31,7 +31,7 @@ const fault = (over: Partial<Fault> & Pick<Fault, 'kind' | 'shape'>): Fault => (
 
 describe('generated schedules', () => {
   test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])('satisfy the constraints with %i nodes', (n) => {
-    let deadly = 0;
+    let killing = 0;
     for (let seed = 0; seed < 250; seed++) {
       const nemesis = MIXES[seed % MIXES.length] as string;
       const requested = parseNemesis([nemesis]).map((choice) => ({ ...choice, asked: false }));
@@ -39,10 +39,10 @@ describe('generated schedules', () => {
       const options = { durationNs, intervalNs: undefined };
       const { faults } = buildSchedule(random(seed), requested, names(n), support, options);
       expect(findViolation(faults, names(n)), `seed ${seed} ${nemesis}`).toBeUndefined();
-      deadly += faults.filter(killsNodes).length;
+      killing += faults.filter(killsNodes).length;
     }
-    if (n === 1) expect(deadly).toBe(0);
-    else expect(deadly).toBeGreaterThan(250);
+    if (n === 1) expect(killing).toBe(0);
+    else expect(killing).toBeGreaterThan(250);
   });
 
   test('include every requested kind', () => {

@@ -1,7 +1,7 @@
 /**
  * Adjusts a generated schedule so that it satisfies the constraints in `constraints.ts`. If a fault would kill the last
  * node that has the data, other nodes are chosen, and if no choice works, the fault is dropped. Faults that kill no
- * node are unchanged. One fault of each kind is guaranteed to take effect (`sure`), so kills must leave some of its
+ * node are unchanged. One fault of each kind is guaranteed to take effect (`certain`), so kills must leave some of its
  * nodes alive.
  */
 import type { NodeName } from '../../base/operation.ts';
@@ -21,7 +21,7 @@ export interface EnforceOptions {
   /** Whether the schedule has no fixed end. */
   readonly open: boolean;
   /** The faults that must take effect. */
-  readonly sure: ReadonlySet<Fault>;
+  readonly certain: ReadonlySet<Fault>;
   /** A fault that starts this long before its nodes go down is assumed to have taken effect. */
   readonly headNs: number;
 }
@@ -38,11 +38,11 @@ export function enforceConstraints(
   random: Random,
   generated: readonly Fault[],
   nodes: readonly NodeName[],
-  { slots, open, sure, headNs }: EnforceOptions,
+  { slots, open, certain, headNs }: EnforceOptions,
 ): Fault[] {
   const order = [...generated].sort((a, b) => a.atNs - b.atNs);
   const settled = order.filter((fault) => !killsNodes(fault));
-  const plan: Plan = { nodes, settled, sure, headNs };
+  const plan: Plan = { nodes, settled, certain, headNs };
   const dropped: Fault[] = [];
   for (const [i, fault] of order.filter(killsNodes).entries()) {
     const fitting = fit(random.split(`${fault.kind} victims ${i}`), fault, plan);
@@ -54,13 +54,13 @@ export function enforceConstraints(
   for (const kind of new Set(dropped.map((fault) => fault.kind))) {
     const unplaced = dropped
       .filter((fault) => fault.kind === kind)
-      .sort((a, b) => Number(sure.has(b)) - Number(sure.has(a)));
+      .sort((a, b) => Number(certain.has(b)) - Number(certain.has(a)));
     const left = settled.some((fault) => fault.kind === kind && killsNodes(fault));
-    if (left && !unplaced.some((fault) => sure.has(fault))) continue;
+    if (left && !unplaced.some((fault) => certain.has(fault))) continue;
     const rng = random.split(`${kind} elsewhere`);
     const placed =
       relocate(rng, unplaced, candidateSlots, plan) ??
-      relocate(rng, unplaced, candidateSlots, { ...plan, sure: NONE });
+      relocate(rng, unplaced, candidateSlots, { ...plan, certain: NONE });
     if (placed !== undefined) settled.push(placed);
     else if (!left) displaceOthers(rng, unplaced, candidateSlots, plan);
   }
@@ -71,7 +71,7 @@ export function enforceConstraints(
 interface Plan {
   readonly nodes: readonly NodeName[];
   readonly settled: Fault[];
-  readonly sure: ReadonlySet<Fault>;
+  readonly certain: ReadonlySet<Fault>;
   readonly headNs: number;
 }
 
@@ -85,12 +85,14 @@ function displaceOthers(
   candidateSlots: readonly Slot[],
   { settled, ...plan }: Plan,
 ): void {
-  const { nodes, sure } = plan;
-  const fixed = settled.filter((fault) => sure.has(fault) || isLastOfKind(fault, settled, sure));
+  const { nodes, certain } = plan;
+  const fixed = settled.filter(
+    (fault) => certain.has(fault) || isLastOfKind(fault, settled, certain),
+  );
   const placed = relocate(random, unplaced, candidateSlots, {
     ...plan,
     settled: fixed,
-    sure: NONE,
+    certain: NONE,
   });
   if (placed === undefined) return;
   const all = [...fixed, placed];
@@ -104,9 +106,13 @@ function displaceOthers(
 }
 
 /** Returns whether this is the first fault of a kind that has no guaranteed one, so that the kind depends on it. */
-function isLastOfKind(fault: Fault, settled: readonly Fault[], sure: ReadonlySet<Fault>): boolean {
+function isLastOfKind(
+  fault: Fault,
+  settled: readonly Fault[],
+  certain: ReadonlySet<Fault>,
+): boolean {
   const sameKind = settled.filter(({ kind }) => kind === fault.kind);
-  return sameKind[0] === fault && !sameKind.some((each) => sure.has(each));
+  return sameKind[0] === fault && !sameKind.some((each) => certain.has(each));
 }
 
 const NONE: ReadonlySet<Fault> = new Set();
@@ -116,7 +122,7 @@ const NONE: ReadonlySet<Fault> = new Set();
  * works.
  */
 function fit(random: Random, fault: Fault, plan: Plan): Fault | undefined {
-  const { nodes, settled, sure, headNs } = plan;
+  const { nodes, settled, certain, headNs } = plan;
   const nearby = settled.filter(
     (other) =>
       killsNodes(other) && other.atNs < recoveryEndNs(fault) && recoveryEndNs(other) > fault.atNs,
@@ -124,7 +130,7 @@ function fit(random: Random, fault: Fault, plan: Plan): Fault | undefined {
   return candidates(random, fault, nodes).find(
     (candidate) =>
       !settled.some(
-        (other) => sure.has(other) && isMasked(other, [...settled, candidate], headNs),
+        (other) => certain.has(other) && isMasked(other, [...settled, candidate], headNs),
       ) &&
       [candidate, ...nearby].every(
         (each) => findViolationBy(each, [...settled, candidate], nodes) === undefined,

@@ -104,8 +104,8 @@ export class FaultEngine implements FaultCoordinator {
     this.#claiming = true;
     try {
       const statuses = yield* this.#site.statuses();
-      const deadly = [...this.#active.values()].filter(({ fault }) => killsNodes(fault));
-      const doomed = deadly.flatMap((each) => each.nodes);
+      const killing = [...this.#active.values()].filter(({ fault }) => killsNodes(fault));
+      const doomed = killing.flatMap((each) => each.nodes);
       active.nodes =
         statuses === undefined ? nodes : selectVictims(nodes, survivors, statuses, doomed);
       return active.nodes;

@@ -70,7 +70,7 @@ export function buildSchedule(
   const long = (options.failoverNs ?? 0) > 0;
   const generated = usable.length === 0 ? [] : assign(random, usable, nodes, slots, long);
   const drawn = generated.map(({ fault }) => truncateFault(fault, options.durationNs));
-  const sure = new Set(drawn.filter((_, i) => generated[i]?.sure));
+  const certain = new Set(drawn.filter((_, i) => generated[i]?.certain));
   const explicit = drawn.filter((fault) => getShapeSpec(fault)?.onlyByName);
   const kept = drawn.filter((fault) => !explicit.includes(fault));
   const faults = [
@@ -78,7 +78,7 @@ export function buildSchedule(
     ...enforceConstraints(random.split('promises'), kept, nodes, {
       slots,
       open: options.durationNs === undefined,
-      sure,
+      certain,
       headNs: long ? EFFECT_DELAY_NS : Infinity,
     }),
   ]
@@ -210,7 +210,9 @@ const PROBE: Random = {
 };
 
 function supportedKindsHint(support: FaultSupport): string {
-  const kinds = Object.entries(support).flatMap(([kind, can]) => (can === true ? [kind] : []));
+  const kinds = Object.entries(support).flatMap(([kind, supported]) =>
+    supported === true ? [kind] : [],
+  );
   return `Supported faults: ${kinds.length === 0 ? 'none' : kinds.join(', ')}.`;
 }
 
@@ -249,7 +251,7 @@ function assign(
   nodes: readonly NodeName[],
   slots: readonly Slot[],
   long: boolean,
-): { readonly fault: Fault; readonly sure: boolean }[] {
+): { readonly fault: Fault; readonly certain: boolean }[] {
   const priorities = mix.map((choice) =>
     slots.map((_, i) => random.split(`${choice.kind} wish ${i}`).next()),
   );
@@ -271,10 +273,10 @@ function assign(
       const rng = random.split(`${choice.kind} ${i}`);
       const shared = long && chosen.length > 1 && KINDS[choice.kind].exclusive;
       const times = shared ? delayedSlot(slot) : slot;
-      const generated = generateFaults(rng, isGuaranteed ? sure(choice) : choice, nodes, times);
+      const generated = generateFaults(rng, isGuaranteed ? certain(choice) : choice, nodes, times);
       return generated.map((fault) => ({
         fault: isGuaranteed ? forceEffect(fault) : fault,
-        sure: isGuaranteed,
+        certain: isGuaranteed,
       }));
     });
   });
@@ -298,7 +300,7 @@ function guaranteedSlots(mix: readonly FaultChoice[], priorities: readonly numbe
 }
 
 /** Omits the shapes that may have no effect, unless there are no others. */
-function sure(choice: FaultChoice): FaultChoice {
+function certain(choice: FaultChoice): FaultChoice {
   const all = KINDS[choice.kind].shapes;
   const shapes = choice.shapes.filter((shape) => !all[shape]?.mayBeIneffective);
   return shapes.length === 0 ? choice : { ...choice, shapes };

@@ -101,7 +101,7 @@ export class Lab implements FaultSite {
 
   readonly links: FaultSite['links'] = {
     inject: (fault) => this.#note(`disturb ${fault.id}`, undefined),
-    calm: () =>
+    heal: () =>
       fromSync(() => {
         if (this.stuck-- > 0) throw new Error('n2: iptables: resource temporarily unavailable');
         return { counters: { packets: 7 } };

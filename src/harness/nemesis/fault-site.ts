@@ -42,10 +42,10 @@ export interface LinkInjector {
   /** Applies the fault's `onLink` effect to each of its links. */
   inject(fault: FaultFields): Work<void>;
   /**
-   * Heals the fault. `sure` is set if the affected packets are not counted, but there was enough traffic that some were
+   * Heals the fault. `certain` is set if the affected packets are not counted, but there was enough traffic that some were
    * almost certainly affected.
    */
-  calm(id: number): Work<{ readonly counters: Counters; readonly sure?: boolean }>;
+  heal(id: number): Work<{ readonly counters: Counters; readonly certain?: boolean }>;
   /** Resets the connections between the ends of the links and yields their number. */
   reset(links: readonly Link[]): Work<number>;
 }

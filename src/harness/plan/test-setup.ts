@@ -56,8 +56,8 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
     build,
     workload,
     subject,
-    place: deployment,
-    made: clusterFlags,
+    deployment,
+    clusterFlags,
     program,
     client,
   };
@@ -92,22 +92,14 @@ interface Resolved {
   readonly build: BuildInfo;
   readonly workload: Loaded<Workload>;
   readonly subject: Subject;
-  readonly place: Deployment;
-  readonly made: ClusterFlags;
+  readonly deployment: Deployment;
+  readonly clusterFlags: ClusterFlags;
   readonly program: Build | undefined;
   readonly client: string | undefined;
 }
 
 async function buildContext(request: PlanRequest, resolved: Resolved): Promise<PlanContext> {
-  const {
-    build,
-    workload,
-    subject,
-    place: deployment,
-    made: clusterFlags,
-    program,
-    client,
-  } = resolved;
+  const { build, workload, subject, deployment, clusterFlags, program, client } = resolved;
   const nemeses = await loadNemeses(request.nemesis ?? []);
   const { modes, target } = subject;
   const { name: system, operations, usualNodes, failoverMs, storeWide, panicPatterns } = target;

@@ -152,7 +152,7 @@ export function makeResults(parts: ResultParts): Results {
     outcomes: tally.outcomes,
     finalReads: events.filter(({ type }) => type === 'invoke').length - tally.invoked,
     ...given({ finalWrite: runRecord.finalWrite }),
-    operations: tally.figures(),
+    operations: tally.metrics(),
     errors: [...tally.errors]
       .map(([error, count]) => ({ error, count }))
       .sort((a, b) => b.count - a.count),

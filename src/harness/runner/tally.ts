@@ -85,7 +85,7 @@ export class Tally {
   }
 
   /** Returns the metrics by operation, in order of first appearance. */
-  figures(): Record<string, OperationMetrics> {
+  metrics(): Record<string, OperationMetrics> {
     return Object.fromEntries(
       [...this.byOperation].map(([f, { ok, mismatch, fail, info, latency }]) => {
         const ms = (ns: number): number | null =>

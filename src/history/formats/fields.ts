@@ -99,7 +99,7 @@ export function mappedOperations(map: ColumnMap): ReadonlyMap<unknown, string> {
 /** The zero-based column index of each field. */
 export type FieldColumns = Readonly<Partial<Record<Field, number>>> & {
   /** The fields that were matched by an ambiguous name. */
-  readonly unsure?: ReadonlySet<Field>;
+  readonly uncertain?: ReadonlySet<Field>;
   /** Whether these are Jepsen's field names, in which case reads of nil are ignored as in its other formats. */
   readonly isJepsens?: boolean;
 };
@@ -133,7 +133,7 @@ export function resolveColumns(
   { values, isLater = false }: ColumnHints = {},
 ): FieldColumns | string {
   const columns: Partial<Record<Field, number>> = {};
-  const unsure = new Set<Field>();
+  const uncertain = new Set<Field>();
   for (const [field, specified] of mappedColumns(map)) {
     const at = findColumn(specified, names);
     if (at === -1)
@@ -156,7 +156,7 @@ export function resolveColumns(
       return `the columns ${candidates.map((at) => names[at]).join(' and ')} could both be "${field}": choose one with --map ${field}=COLUMN.`;
     const [at = 0] = candidates;
     columns[field] = at;
-    if (AMBIGUOUS_NAMES[field]?.test(normalizeName(names[at] ?? '')) === true) unsure.add(field);
+    if (AMBIGUOUS_NAMES[field]?.test(normalizeName(names[at] ?? '')) === true) uncertain.add(field);
   }
   // An event is instantaneous, so a row with a duration is a whole operation.
   const { type, duration, start, time } = columns;
@@ -172,9 +172,11 @@ export function resolveColumns(
   if (columns.type === undefined && columns.outcome !== undefined) {
     columns.type = columns.outcome;
     delete columns.outcome;
-    if (unsure.has('outcome')) unsure.add('type');
+    if (uncertain.has('outcome')) uncertain.add('type');
   }
-  return findMissingField(columns, names, isLater) ?? { ...columns, unsure, isJepsens: isJepsen };
+  return (
+    findMissingField(columns, names, isLater) ?? { ...columns, uncertain, isJepsens: isJepsen }
+  );
 }
 
 function findMissingField(
@@ -211,7 +213,7 @@ export function countKnownFields(names: readonly string[]): number {
 
 /** Formats the column assignments in `--map` syntax. */
 export function formatColumnMap(
-  { unsure: _, isJepsens: __, ...columns }: FieldColumns,
+  { uncertain: _, isJepsens: __, ...columns }: FieldColumns,
   names: readonly string[],
 ): string[] {
   return Object.entries(columns).map(([field, at]) => `${field}=${names[at]}`);

@@ -89,7 +89,7 @@ export function rowArgument({ of, columns }: ParsedRow): unknown {
 export function setResult(record: Json, row: ParsedRow, isCompletion: boolean): void {
   const { of, isAbsent, columns } = row;
   // A result column with an ambiguous name may hold something else.
-  const isUnsure = columns.unsure?.has('result') === true;
+  const isUnsure = columns.uncertain?.has('result') === true;
   const result = of('result');
   const isRead = READ_OPERATIONS.has(String(record['f']));
   const argument = rowArgument(row);

@@ -27,9 +27,10 @@ export class RowRuns {
   /** The run column, if it contains several runs. */
   several: RunColumn | undefined;
 
-  named(names: readonly string[], { run = -1, unsure }: FieldColumns): void {
+  named(names: readonly string[], { run = -1, uncertain }: FieldColumns): void {
     const name = names[run];
-    this.#column = name === undefined ? undefined : { name, isSure: unsure?.has('run') !== true };
+    this.#column =
+      name === undefined ? undefined : { name, isSure: uncertain?.has('run') !== true };
   }
 
   /** Observes a row's run, which is null if it has none. */

@@ -200,7 +200,7 @@ export class Rows {
 
   #observe(record: Json, row: SourceRow): void {
     const { of, isAbsent, columns } = row;
-    if (columns.unsure?.has('key') === true) this.#conventions.observeKey(record);
+    if (columns.uncertain?.has('key') === true) this.#conventions.observeKey(record);
     const hasResult = columns.result !== undefined && !isOutcome(of('result'), of('value'));
     this.#conventions.observe(record, row, hasResult || isAbsent);
   }
@@ -208,7 +208,7 @@ export class Rows {
   /** Marks the operation as indeterminate if an unmapped field indicates a failure. */
   #checkUnmappedFields(end: Json, { cells, columns, line }: SourceRow): void {
     const taken = Object.entries(columns).flatMap(([field, at]) =>
-      field !== 'key' && columns.unsure?.has(field as Field) === true ? [] : [at],
+      field !== 'key' && columns.uncertain?.has(field as Field) === true ? [] : [at],
     );
     const word = cells.find(
       (cell, i) => typeof cell === 'string' && FAILURE.test(cell) && !taken.includes(i),
@@ -229,7 +229,7 @@ export class Rows {
     if (cell === null) return undefined;
     return (
       parseOutcome(cell, this.#hasSuccessColumn) ??
-      (row.columns.unsure?.has(field) === true
+      (row.columns.uncertain?.has(field) === true
         ? undefined
         : this.#reject(
             row,
@@ -278,7 +278,7 @@ export class Rows {
       this.#conventions.observeMessage(end);
       if (!isReadWithResult(end)) this.#checkUnmappedFields(end, row);
     }
-    const code = (['type', 'outcome'] as const).find((field) => columns.unsure?.has(field));
+    const code = (['type', 'outcome'] as const).find((field) => columns.uncertain?.has(field));
     if (code !== undefined) this.#conventions.observeCode(end, of(code));
     this.#order.operations.push({ begins, ends, run: of('run'), invoke, end, text, line });
   }
@@ -287,7 +287,7 @@ export class Rows {
 /** Returns whether the row has an error. An error without an explicit status makes the operation indeterminate. */
 function hasError({ of, columns }: SourceRow): boolean {
   const error = of('error');
-  const isRemark = columns.unsure?.has('error') === true && !ERROR.test(cellText(error));
+  const isRemark = columns.uncertain?.has('error') === true && !ERROR.test(cellText(error));
   return error !== null && !isRemark;
 }
 

@@ -181,7 +181,7 @@ export class Machines {
     before: LocalState,
   ): Input<unknown, unknown> {
     if (input.kind === 'timer') sink.timers.delete(input.timer);
-    if (input.kind === 'request') sink.ask(input.id);
+    if (input.kind === 'request') sink.invoke(input.id);
     if (input.kind === 'durable') return { kind: 'durable', lsn: sink.sync() };
     if (input.kind !== 'message') return input;
     const arrive = this.model.abstraction.arrive;
@@ -194,7 +194,7 @@ export class Machines {
       const id = FIRST_PROBE + i;
       if (sink.open.has(id)) continue;
       const before = sink.observed.splice(0);
-      sink.ask(id);
+      sink.invoke(id);
       const request = { kind: 'request', id, command, deadlineUs: Infinity } as const;
       protocol.machine.step(state, request, 0, sink);
       const observed = sink.observed.splice(0, Infinity, ...before);

@@ -62,7 +62,7 @@ export class StepEffects implements Effects<unknown, unknown> {
     return model.protocol.machine.init(model.configs[this.node]!, boot, 0, this);
   }
 
-  ask(id: number): void {
+  invoke(id: number): void {
     this.open.add(id);
     if (id < FIRST_PROBE) this.observed.push({ what: 'invoked', id });
   }

@@ -33,7 +33,7 @@ export class Clients {
   }
 
   /** Issues a request on behalf of the user. */
-  ask(node: NodeId, f: 'read' | 'write'): boolean {
+  issueManual(node: NodeId, f: 'read' | 'write'): boolean {
     return this.#driver.world.request(node, this.#nextManualClient++, this.#op(f), TIMEOUT_US);
   }
 

@@ -158,7 +158,7 @@ export class Stage implements Playback {
         return void world.restart(intervention.node);
       case 'write':
       case 'read':
-        return void this.#clients?.ask(intervention.node, intervention.do);
+        return void this.#clients?.issueManual(intervention.node, intervention.do);
       case 'cut':
       case 'heal':
         return this.#link(intervention.do, intervention.node, intervention.other);

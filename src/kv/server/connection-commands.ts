@@ -105,8 +105,8 @@ function onOrOff({ words }: HostRequest): Reply {
 }
 
 /** Creates a handler that accepts only this argument. */
-function acceptOnly(word: string, otherwise: string): (request: HostRequest) => Reply {
-  return ({ words }) => (words[1]?.toLowerCase() === word ? OK : error(otherwise));
+function acceptOnly(word: string, errorMessage: string): (request: HostRequest) => Reply {
+  return ({ words }) => (words[1]?.toLowerCase() === word ? OK : error(errorMessage));
 }
 
 function getName({ session }: HostRequest): Reply {

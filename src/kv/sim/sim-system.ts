@@ -21,7 +21,7 @@ import { FaultyNetwork } from './faulty-network.ts';
 import { LivelockDetector } from './livelock.ts';
 import { SimulatedMembers } from './simulated-members.ts';
 import { SimulatedNodes } from './simulated-nodes.ts';
-import { SimulatedPlace } from './simulated-place.ts';
+import { SimulatedFaultSite } from './simulated-fault-site.ts';
 import { type SessionTransport, SimulatedSession } from './simulated-session.ts';
 import type { Failure } from './watcher.ts';
 import { World } from './world.ts';
@@ -149,7 +149,7 @@ export class SimSystem implements System {
       onDown: (node) => this.#disconnectSessions(node),
     });
     const members = new SimulatedMembers(this.#driver, this.#nodes);
-    this.#faults = new FaultEngine(new SimulatedPlace(this.#driver, this.#nodes, members));
+    this.#faults = new FaultEngine(new SimulatedFaultSite(this.#driver, this.#nodes, members));
   }
 
   get nodes(): readonly NodeName[] {

@@ -22,7 +22,7 @@ export interface Results extends Pick<WorkloadResult, 'evidence' | 'documents'> 
 export interface ResultsInput {
   readonly history: readonly TestEvent[];
   readonly traffic: Traffic;
-  readonly judgement: WorkloadResult;
+  readonly workloadResult: WorkloadResult;
   readonly availability: number | undefined;
   /** The protocol violations of nodes that wrote invalid messages. */
   readonly broken: readonly string[];
@@ -31,7 +31,7 @@ export interface ResultsInput {
 export function buildResults({
   history,
   traffic,
-  judgement: workloadResult,
+  workloadResult,
   availability,
   broken,
 }: ResultsInput): Results {

@@ -40,8 +40,8 @@ test.each(WORKLOADS.map((workload) => [workload.name, workload] as const))(
     await client.setup?.();
     const requests = workload.requests(OPTIONS);
     for (let i = 0; i < 300; i++) {
-      const asker = { client: i % 4, process: i % 4, atMs: i };
-      const op = requests.next(random(`${name} ${i}`), asker);
+      const requester = { client: i % 4, process: i % 4, atMs: i };
+      const op = requests.next(random(`${name} ${i}`), requester);
       // Errors are expected: the example response is for another transaction, and a crashed client throws.
       await client.invoke(op).catch(() => {});
     }

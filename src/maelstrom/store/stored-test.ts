@@ -37,7 +37,7 @@ export function checkTest({ test, history, broken, traffic }: CheckInput): Analy
   const workloadResult = getWorkload(test.workload).check(history, workloadOptions(test));
   const { availability } = test;
   return {
-    ...buildResults({ history, traffic, judgement: workloadResult, availability, broken }),
+    ...buildResults({ history, traffic, workloadResult, availability, broken }),
     history,
   };
 }

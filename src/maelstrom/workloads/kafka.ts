@@ -35,11 +35,11 @@ const ENTRIES = mapOf(listOf(tuple(integer, anything)));
 
 /** A client that tracks the offset at which the next poll of each key begins. */
 class Consumer implements Client {
-  readonly #ask: SendRequest;
+  readonly #sendRequest: SendRequest;
   #next = new Map<string, number>();
 
   constructor(send: SendRequest) {
-    this.#ask = send;
+    this.#sendRequest = send;
   }
 
   async invoke({ f, value, seekToBeginning }: Invocation): Promise<unknown> {
@@ -56,7 +56,7 @@ class Consumer implements Client {
       return keys;
     }
     const schema = { type: 'list_committed_offsets_ok', fields: { offsets: mapOf(integer) } };
-    const { offsets } = await this.#ask('list_committed_offsets', { keys }, schema);
+    const { offsets } = await this.#sendRequest('list_committed_offsets', { keys }, schema);
     const committed = (offsets ?? {}) as Readonly<Record<string, number>>;
     this.#next = new Map(keys.map((key) => [key, this.#next.get(key) ?? committed[key] ?? 0]));
     return keys;
@@ -64,13 +64,13 @@ class Consumer implements Client {
 
   async #send(key: string, msg: unknown): Promise<unknown> {
     const schema = { type: 'send_ok', fields: { offset: integer } };
-    return ['send', key, [(await this.#ask('send', { key, msg }, schema))['offset'], msg]];
+    return ['send', key, [(await this.#sendRequest('send', { key, msg }, schema))['offset'], msg]];
   }
 
   async #poll(): Promise<Readonly<Record<string, Entries>>> {
     const schema = { type: 'poll_ok', fields: { msgs: ENTRIES } };
     const request = { offsets: Object.fromEntries(this.#next) };
-    const msgs = ((await this.#ask('poll', request, schema))['msgs'] ?? {}) as Record<
+    const msgs = ((await this.#sendRequest('poll', request, schema))['msgs'] ?? {}) as Record<
       string,
       Entries
     >;
@@ -81,7 +81,11 @@ class Consumer implements Client {
       if (last >= 0) highest[key] = last;
     }
     if (Object.keys(highest).length > 0)
-      await this.#ask('commit_offsets', { offsets: highest }, { type: 'commit_offsets_ok' });
+      await this.#sendRequest(
+        'commit_offsets',
+        { offsets: highest },
+        { type: 'commit_offsets_ok' },
+      );
     return msgs;
   }
 }

@@ -20,7 +20,7 @@ function adds(f: string): Requests {
 }
 
 /** Generates one final read per client, to run after the network has healed. */
-export function finalRead(): { next(asker: { client: number }): Invocation | undefined } {
+export function finalRead(): { next(requester: { client: number }): Invocation | undefined } {
   const done = new Set<number>();
   return {
     next({ client }) {

@@ -102,13 +102,13 @@ export function ratioCharts(rows: readonly Row[]): readonly Chart[] {
   const key = (row: Row): string => `${row.session} ${loadKey(OVER_WRITES.without(row))}`;
   return groups(closed, key).flatMap((group) => {
     const hermes = group.filter(({ store }) => store === 'hermes');
-    const series = PAPER_RIVALS.flatMap((rival, i): Series[] => {
+    const series = PAPER_RIVALS.flatMap((competitor, i): Series[] => {
       const pairs = hermes.flatMap((hermesRow) => {
         const other = group.find(
-          (row) => row.store === rival && loadKey(row) === loadKey(hermesRow),
+          (row) => row.store === competitor && loadKey(row) === loadKey(hermesRow),
         );
         const ratio = other && throughputRatio(hermesRow, other);
-        const paper = paperRatio(rival, hermesRow);
+        const paper = paperRatio(competitor, hermesRow);
         return ratio === undefined || paper === undefined ? [] : [{ own: hermesRow, ratio, paper }];
       });
       if (pairs.length < 2) return [];
@@ -116,8 +116,8 @@ export function ratioCharts(rows: readonly Row[]): readonly Chart[] {
       const published = pairs.map(({ own: row, paper }) => ({ x: row.mix.writes, y: paper }));
       const color = seriesColor(i + 1);
       return [
-        { name: rival, color, shape: i + 1, line: 'plain', points: sorted(measured) },
-        { name: `${rival}, paper`, color, line: 'dashed', points: sorted(published) },
+        { name: competitor, color, shape: i + 1, line: 'plain', points: sorted(measured) },
+        { name: `${competitor}, paper`, color, line: 'dashed', points: sorted(published) },
       ];
     });
     if (series.length === 0) return [];

@@ -66,7 +66,7 @@ function comparable(hermes: Row, other: Row): boolean {
 }
 
 function paperText(hermes: Row, { store }: Row): string {
-  const rival = PAPER_RIVALS.find((name) => name === store);
-  const paper = rival && paperRatio(rival, hermes);
+  const competitor = PAPER_RIVALS.find((name) => name === store);
+  const paper = competitor && paperRatio(competitor, hermes);
   return paper === undefined ? '' : ` (${paper.toFixed(1)})`;
 }

@@ -25,7 +25,7 @@ const MAX_LISTED = 200;
 export interface AnomalyContext extends Pick<WindowContext, 'faults' | 'timed'> {
   readonly operations: readonly Call[];
   /** The checker settings, or undefined if `operations` is incomplete and cannot be stepped through. */
-  readonly judgement: CheckSettings | undefined;
+  readonly checkSettings: CheckSettings | undefined;
 }
 
 /** Renders the anomalies, or returns undefined if there are none. */
@@ -53,7 +53,7 @@ export function anomaliesSection(
 /** Renders one anomaly. If it is the `only` one, the page heading already names it. */
 function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean): Html {
   const { detail = {} } = anomaly;
-  const { operations, judgement } = context;
+  const { operations, checkSettings: judgement } = context;
   const walk = judgement && walkAnomaly(anomaly, operations, judgement);
   const named = [...anomaly.operations, ...(anomaly.optional ?? [])];
   const together = walk !== undefined && named.includes(walk.stuck);
@@ -136,11 +136,11 @@ function evidenceTable(
   const rows = operations.filter(({ role }) => role !== 'near');
   const unit = timed ? ', ms' : ' event';
   const columns = [
-    { name: 'event', figures: true },
+    { name: 'event', numeric: true },
     { name: 'operation' },
     { name: 'process' },
-    { name: `from${unit}`, figures: true },
-    { name: `to${unit}`, figures: true },
+    { name: `from${unit}`, numeric: true },
+    { name: `to${unit}`, numeric: true },
     { name: '' },
   ];
   const cells = rows.map((operation): Part[] => {

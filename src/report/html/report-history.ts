@@ -13,10 +13,10 @@ const LIMITS = { operations: 200_000, bytes: 100e6 };
 export async function loadReportHistory(
   { job, checked }: Pick<FileReport, 'job' | 'checked'>,
   bytes: number,
-): Promise<Pick<ReportInput, 'history' | 'judgement' | 'evidenceOnly'>> {
+): Promise<Pick<ReportInput, 'history' | 'checkSettings' | 'evidenceOnly'>> {
   const { verdict, queueModel = job.model, shown } = checked;
   if (verdict.operations > LIMITS.operations || bytes > LIMITS.bytes)
     return { history: shown, evidenceOnly: true };
-  const { history, judgement } = await prepareHistory({ ...job, model: queueModel });
-  return { history, judgement };
+  const { history, checkSettings } = await prepareHistory({ ...job, model: queueModel });
+  return { history, checkSettings };
 }

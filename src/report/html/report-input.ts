@@ -17,7 +17,7 @@ export interface ReportInput {
   readonly samples: readonly Sample[];
   readonly verdict: VerdictDocument;
   /** The checker settings, if they differ from the history's header. */
-  readonly judgement?: CheckSettings | undefined;
+  readonly checkSettings?: CheckSettings | undefined;
   /** The run's existing files, and which of them this page is. */
   readonly links?: { readonly there: readonly string[]; readonly here: RunFile } | undefined;
   /** The run's results. They are missing for an unfinished run or a standalone history. */

@@ -38,7 +38,7 @@ export function runPage(input: ReportInput): string {
   return page(
     `${formatVerdictLine(verdict)} · ${describeRun(input)}`,
     html`${verdictSection(input)}
-      ${anomaliesSection(verdict.anomalies, { operations, faults, timed, judgement: settings })}
+      ${anomaliesSection(verdict.anomalies, { operations, faults, timed, checkSettings: settings })}
       ${propertiesTable(verdict.properties)}
       ${isComplete && timed && axisSection(series, operations, input)}
       ${faultsTable(results?.faults ?? [])} ${isComplete && operationsTable(operations, timed)}
@@ -53,7 +53,7 @@ export function runPage(input: ReportInput): string {
   );
 }
 
-function resolveCheckSettings({ history, judgement: settings }: ReportInput): CheckSettings {
+function resolveCheckSettings({ history, checkSettings: settings }: ReportInput): CheckSettings {
   const { model, initial } = history.header;
   return {
     ...settings,

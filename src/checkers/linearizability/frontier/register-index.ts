@@ -53,14 +53,15 @@ export class RegisterIndex implements OperationIndex {
     const word = (slot[op] as number) >> 5;
     const bit = 1 << ((slot[op] as number) & 31);
     const needs = this.#facts.needs[k] as number;
-    const makes = this.#facts.writes[k] as number;
+    const written = this.#facts.writes[k] as number;
     const refuses = this.#facts.refuses[k] as number;
-    if (needs >= this.#size || makes >= this.#size || refuses >= this.#size)
-      this.#grow(Math.max(needs, makes, refuses));
-    if (needs !== -1) flip(makes === -1 ? this.#same : this.#from, needs * this.#words + word, bit);
-    if (makes !== -1) flip(this.#to, makes * this.#words + word, bit);
-    if (needs === -1 && makes !== -1) {
-      flip(this.#same, makes * this.#words + word, bit);
+    if (needs >= this.#size || written >= this.#size || refuses >= this.#size)
+      this.#grow(Math.max(needs, written, refuses));
+    if (needs !== -1)
+      flip(written === -1 ? this.#same : this.#from, needs * this.#words + word, bit);
+    if (written !== -1) flip(this.#to, written * this.#words + word, bit);
+    if (needs === -1 && written !== -1) {
+      flip(this.#same, written * this.#words + word, bit);
       flip(this.total, word, bit);
     }
     if (refuses !== -1) {
@@ -110,9 +111,9 @@ export class RegisterIndex implements OperationIndex {
   }
 
   makesDead(k: number, now: number): boolean {
-    const { dead, writes: makes, lastUse } = this.#facts;
+    const { dead, writes, lastUse } = this.#facts;
     if (dead === -1) return false;
-    const value = makes[k] as number;
+    const value = writes[k] as number;
     if (value === -1 || (lastUse[value] as number) > now) return false;
     for (let w = 0; w < this.#words; w++) {
       const at = value * this.#words + w;

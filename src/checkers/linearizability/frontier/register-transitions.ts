@@ -19,9 +19,9 @@ export class RegisterTransitions implements Transitions {
     this.reset = new Uint8Array(kinds);
     this.total = this.reset;
     const needs = new Int32Array(kinds);
-    const makes = new Int32Array(kinds);
+    const written = new Int32Array(kinds);
     const refuses = new Int32Array(kinds);
-    this.register = { needs, writes: makes, refuses, lastUse, dead };
+    this.register = { needs, writes: written, refuses, lastUse, dead };
   }
 
   set(k: number, f: number, a: number, b: number): void {
@@ -33,10 +33,10 @@ export class RegisterTransitions implements Transitions {
   }
 
   step(state: number, k: number): number {
-    const { needs, writes: makes, refuses } = this.register;
+    const { needs, writes, refuses } = this.register;
     const need = needs[k] as number;
     if (need !== -1 && need !== state) return -1;
-    const written = makes[k] as number;
+    const written = writes[k] as number;
     if (written !== -1) return written;
     return refuses[k] === state ? -1 : state;
   }

@@ -86,7 +86,7 @@ function commonPacketSupport(hosts: readonly ProbedHost[]): PacketSupport {
     packets === undefined ? [] : [{ name, packets: getPacketSupport(packets) }],
   );
   return fromKeys(PACKET_FEATURES, (feature) => {
-    const lacks = perHost.find(({ packets }) => packets[feature] !== true);
-    return lacks === undefined || `${lacks.name}: ${lacks.packets[feature]}`;
+    const unsupported = perHost.find(({ packets }) => packets[feature] !== true);
+    return unsupported === undefined || `${unsupported.name}: ${unsupported.packets[feature]}`;
   });
 }

@@ -37,8 +37,8 @@ async function buildOn(
 ): Promise<Build | undefined> {
   const output = await runSsh(host.name, buildInfoCommand(host, { name, needs, bin }));
   const found = JSON.parse(/^hermes-build (.+)$/m.exec(output)?.[1] ?? '{}') as BuildResponse;
-  if (!('trouble' in found)) return found.build;
-  const [message, hint] = found.trouble;
+  if (!('problem' in found)) return found.build;
+  const [message, hint] = found.problem;
   throw new UserError(`${host.name}: ${message}`, hint && `On ${host.name}: ${hint}`);
 }
 

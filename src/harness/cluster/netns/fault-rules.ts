@@ -46,9 +46,9 @@ export class FaultRules {
    * Installs a fault's rules on all nodes, or on none if it throws. Throws `ToolError`, or a `RangeError` if the fault
    * is already installed.
    */
-  async apply(id: number, links: readonly Link[], treatment: RuleEffect): Promise<void> {
+  async apply(id: number, links: readonly Link[], effect: RuleEffect): Promise<void> {
     if (this.#applied.has(id)) throw new RangeError(`fault ${id} is already active`);
-    const rules = buildRules(id, links, treatment, (node) => this.#site.addresses(node));
+    const rules = buildRules(id, links, effect, (node) => this.#site.addresses(node));
     this.#applied.set(id, rules);
     const failed = new Map<NodeName, Error>();
     const done = [...rules].map(([node, lines]) =>

@@ -35,7 +35,7 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
     start: (node) => fromPromise(() => testbed().restart(node)),
     links: {
       inject: (fault) => fromPromise(() => testbed().injectLinkFault(fault as Fault)),
-      calm: (id) => fromPromise(() => testbed().healLinkFault(id)),
+      heal: (id) => fromPromise(() => testbed().healLinkFault(id)),
       reset: (links) => fromPromise(() => testbed().reset(links)),
     },
     programs: {

@@ -106,10 +106,10 @@ describe('a link fault', () => {
     [50, 0, false],
   ])(
     'with an uncounted rate of %i percent has certainly taken effect after %i packets: %s',
-    async (percent, packetsExposed, sure) => {
+    async (percent, packetsExposed, certain) => {
       const faults = hand(fakePackets(['corrupt'], { packetsExposed }).packets);
       await faults.inject(link('corrupt', { percent }));
-      expect((await faults.heal(1)).sure).toBe(sure);
+      expect((await faults.heal(1)).certain).toBe(certain);
     },
   );
 });

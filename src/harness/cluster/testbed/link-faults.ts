@@ -12,12 +12,12 @@ const NO_PROXY = 'the link proxy is disabled';
 type Undo = () => Promise<HealResult>;
 
 /**
- * The result of healing a link fault. `sure` is set if the affected packets are not counted, but there was enough
+ * The result of healing a link fault. `certain` is set if the affected packets are not counted, but there was enough
  * traffic that some were almost certainly affected.
  */
 export interface HealResult {
   readonly counters: Counters;
-  readonly sure?: boolean;
+  readonly certain?: boolean;
 }
 
 export class LinkFaults {
@@ -85,7 +85,7 @@ export class LinkFaults {
     await packets.apply(id, links, effect);
     return async () => {
       const counters = { ...(await packets.undo(id)) };
-      return { counters, sure: almostCertainlyAffected(effect, counters) };
+      return { counters, certain: almostCertainlyAffected(effect, counters) };
     };
   }
 }

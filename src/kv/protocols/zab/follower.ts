@@ -9,9 +9,15 @@ import { startElection } from './election.ts';
 import type { NewEpoch, NewLeader, Propose, Session } from './messages.ts';
 import type { ZabState } from './state.ts';
 
-export function startFollowing(s: ZabState, chief: NodeId): void {
+export function startFollowing(s: ZabState, leaderId: NodeId): void {
   s.follows++;
-  Object.assign(s, { role: 'following', chief, heardUs: s.nowUs, agreed: 0, arriving: null });
+  Object.assign(s, {
+    role: 'following',
+    chief: leaderId,
+    heardUs: s.nowUs,
+    agreed: 0,
+    arriving: null,
+  });
   sendFollow(s);
 }
 

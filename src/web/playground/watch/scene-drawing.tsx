@@ -30,8 +30,8 @@ export function SceneDrawing({ play, chosen, onChoose }: DrawingProps) {
         role="group"
         aria-label="The cluster. Select a node to act on it."
       >
-        <Links places={layout} names={names} frame={frame} play={play} />
-        <Messages play={play} frame={frame} places={layout} onChoose={onChoose} />
+        <Links layout={layout} names={names} frame={frame} play={play} />
+        <Messages play={play} frame={frame} layout={layout} onChoose={onChoose} />
         {frame.nodes.map((view) => (
           <Node
             key={view.name}
@@ -61,19 +61,19 @@ function useWidth(boxRef: { readonly current: HTMLDivElement | null }): number {
 }
 
 interface LinksProps {
-  readonly places: Layout;
+  readonly layout: Layout;
   readonly names: readonly NodeName[];
   readonly frame: Frame;
   readonly play: Play;
 }
 
 /** Draws the links. Clicking one cuts or heals it; keyboard users do that from a node's panel. */
-function Links({ places, names, frame, play }: LinksProps) {
+function Links({ layout, names, frame, play }: LinksProps) {
   const pairs = names.flatMap((a, i) => names.slice(i + 1).map((b) => [a, b] as const));
   return (
     <g aria-hidden="true">
       {pairs.map(([a, b]) => {
-        const [from, to] = [places.nodes.get(a) as Point, places.nodes.get(b) as Point];
+        const [from, to] = [layout.nodes.get(a) as Point, layout.nodes.get(b) as Point];
         const line = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };
         const isCut = frame.cuts.has(`${a} ${b}`);
         const [node, other] = [names.indexOf(a), names.indexOf(b)];
@@ -96,14 +96,14 @@ function Links({ places, names, frame, play }: LinksProps) {
 interface MessagesProps {
   readonly play: Play;
   readonly frame: Frame;
-  readonly places: Layout;
+  readonly layout: Layout;
   onChoose(chosen: SceneSelection): void;
 }
 
-function Messages({ play, frame, places, onChoose }: MessagesProps) {
+function Messages({ play, frame, layout, onChoose }: MessagesProps) {
   const groupRef = useRef<SVGGElement>(null);
   const inFlight = frame.flights.filter(({ ended }) => ended === undefined || ended > play.at);
-  const now = { play, flying: inFlight, places };
+  const now = { play, flying: inFlight, layout };
   const nowRef = useRef(now);
   useLayoutEffect(() => {
     nowRef.current = now;
@@ -140,13 +140,13 @@ function Messages({ play, frame, places, onChoose }: MessagesProps) {
 /** Moves the message elements to their current positions. */
 function positionMessages(
   group: SVGGElement | null,
-  { flying: inFlight, places }: { readonly flying: readonly Flight[]; readonly places: Layout },
+  { flying: inFlight, layout }: { readonly flying: readonly Flight[]; readonly layout: Layout },
   position: number,
 ): void {
   for (const [i, element] of [...(group?.children ?? [])].entries()) {
     const flight = inFlight[i];
     if (flight === undefined) continue;
-    const { x, y } = messagePosition(flight, places, position);
+    const { x, y } = messagePosition(flight, layout, position);
     element.setAttribute('transform', `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
   }
 }

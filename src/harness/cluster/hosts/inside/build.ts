@@ -9,10 +9,10 @@ export interface BuildRequest extends Pick<Target, 'name' | 'needs'> {
   readonly bin?: string;
 }
 
-/** The response. `trouble` holds an error message and an optional hint. */
+/** The response. `problem` holds an error message and an optional hint. */
 export type BuildResponse =
   | { readonly build?: Build }
-  | { readonly trouble: readonly [string, string?] };
+  | { readonly problem: readonly [string, string?] };
 
 async function findBuild(): Promise<BuildResponse> {
   const { bin, ...target } = JSON.parse(process.argv[2] as string) as BuildRequest;
@@ -22,7 +22,7 @@ async function findBuild(): Promise<BuildResponse> {
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     const { message, hint } = error;
-    return { trouble: hint === undefined ? [message] : [message, hint] };
+    return { problem: hint === undefined ? [message] : [message, hint] };
   }
 }
 

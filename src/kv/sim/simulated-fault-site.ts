@@ -18,7 +18,7 @@ import type { FaultyNetwork } from './faulty-network.ts';
 import type { SimulatedMembers } from './simulated-members.ts';
 import type { SimulatedNodes } from './simulated-nodes.ts';
 
-export class SimulatedPlace implements FaultSite {
+export class SimulatedFaultSite implements FaultSite {
   readonly keepsDeadNodesDown = false;
   readonly members: SimulatedMembers;
   readonly links: LinkInjector;
@@ -79,7 +79,7 @@ function createLinks(network: FaultyNetwork): LinkInjector {
         if (!network.apply(fault as Fault) && links.length > 0)
           throw new Error(`The simulator does not support the fault "${kind}:${shape}"`);
       }),
-    calm: (id) => fromSync(() => ({ counters: network.undo(id) })),
+    heal: (id) => fromSync(() => ({ counters: network.undo(id) })),
     reset: (links) => fromSync(() => network.disconnect(links)),
   };
 }
@@ -120,7 +120,7 @@ class SimulatedPrograms implements ProgramInjector {
     return isClock ? measure() : {};
   }
 
-  *heal(id: number, keeper: FaultCoordinator): Work<Counters> {
+  *heal(id: number, coordinator: FaultCoordinator): Work<Counters> {
     const active = this.#active.get(id) as ActiveFault;
     const { effect, nodes, measure } = active;
     this.#active.delete(id);
@@ -132,7 +132,8 @@ class SimulatedPrograms implements ProgramInjector {
       counters = measure();
     }
     for (const node of nodes) this.#nodes.heal(node, id, effect);
-    if ('disk' in effect) yield* keeper.startAll(nodes.filter((node) => !this.#nodes.isUp(node)));
+    if ('disk' in effect)
+      yield* coordinator.startAll(nodes.filter((node) => !this.#nodes.isUp(node)));
     return counters;
   }
 
