@@ -96,7 +96,7 @@ function crashTable({ crashes }: BenchDocument): Html | undefined {
     count(crash.after),
   ]);
   return table(
-    columns.map((name, i) => ({ name, figures: i > 1 })),
+    columns.map((name, i) => ({ name, numeric: i > 1 })),
     rows,
   );
 }
@@ -108,7 +108,7 @@ function rowTable(rows: readonly Row[]): Html | undefined {
     ...LOAD_COLUMNS,
     ...['target/s', 'ops/s', '±', 'p50', 'p99', 'p99.9', 'CPU µs', 'busiest'].map((name) => ({
       name,
-      figures: true,
+      numeric: true,
     })),
     ...['limit', 'durability', 'read guarantee'].map((name) => ({ name })),
   ];

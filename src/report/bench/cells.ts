@@ -4,10 +4,10 @@ import { formatDistribution } from '../../bench/mix.ts';
 import type { Row, Spread } from '../../bench/row.ts';
 
 export const LOAD_COLUMNS = [
-  { name: 'replicas', figures: true },
-  { name: 'writes', figures: true },
+  { name: 'replicas', numeric: true },
+  { name: 'writes', numeric: true },
   { name: 'keys' },
-  { name: 'in flight', figures: true },
+  { name: 'in flight', numeric: true },
 ];
 
 export function loadCells({ nodes, mix, clients, depth }: Row): string[] {

@@ -56,7 +56,7 @@ function ratioTable(
   });
   if (lines.length === 0) return undefined;
   return table(
-    [...LOAD_COLUMNS, ...names.map((name) => ({ name: `vs. ${name}`, figures: true }))],
+    [...LOAD_COLUMNS, ...names.map((name) => ({ name: `vs. ${name}`, numeric: true }))],
     lines,
   );
 }
