@@ -1,4 +1,4 @@
-import type { OxlintOverride } from 'oxlint';
+import { defineConfig, type OxlintOverride } from 'oxlint';
 
 /** The import order of `src/README.md`. A part may import only from earlier entries, and not from its siblings. */
 const ORDER = [
