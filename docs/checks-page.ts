@@ -21,10 +21,10 @@ export function withTables(page: string, workloads: readonly Workload[]): string
     consistency: [`${CONSISTENCY_MODELS.map((name) => `\`${name}\``).join(', ')}.`],
     properties: table(
       ['Checker', 'Requirement', 'Required input'],
-      PROPERTIES.map(({ name, demands, requires: wants }) => [
+      PROPERTIES.map(({ name, demands, requires }) => [
         `\`${name}\``,
         demands,
-        wants.replace(/^It requires (.*)\.$/, '$1'),
+        requires.replace(/^It requires (.*)\.$/, '$1'),
       ]),
     ),
     workloads: table(

@@ -33,7 +33,7 @@ export default class MaelstromReplayCommand extends HermesCommand {
       });
       line.close();
       const { valid, problems, answers, different, first, missing, surplus, crashed } = replayed;
-      this.log(maelstrom.replayText(replayed));
+      this.log(maelstrom.formatReplay(replayed));
       const [problem] = problems;
       if (problem !== undefined) this.log(`\nStill invalid: ${problem.why}`);
       this.log(`\n${maelstrom.closingLine(valid)}`);

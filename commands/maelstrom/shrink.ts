@@ -53,7 +53,7 @@ export default class MaelstromShrinkCommand extends HermesCommand {
     const { writeReports } = await import('../../src/cli/maelstrom/write-reports.ts');
     await writeReports(dir, stored.test, smallest);
     this.log(await maelstrom.formatResults(smallest, { dir }));
-    this.log(`From  ${maelstrom.sizeText(before)}\nto    ${maelstrom.sizeText(plan)}`);
+    this.log(`From  ${maelstrom.formatPlanSize(before)}\nto    ${maelstrom.formatPlanSize(plan)}`);
     this.log(`Reproduced in ${shows.failures} of ${shows.runs} runs.`);
     return { folder: dir, plan, shows };
   }

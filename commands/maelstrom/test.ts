@@ -60,7 +60,7 @@ export default class MaelstromTestCommand extends HermesCommand {
         this.log(await maelstrom.formatResults(result, { dir, facts, again }));
         if (challenge !== undefined)
           this.log(
-            maelstrom.challengeText(
+            maelstrom.formatChallenge(
               `${flags.challenge} ${challenge.title}`,
               valid,
               maelstrom.measured(challenge, document),

@@ -31,7 +31,7 @@ const TURN_OVERHEAD_MS = 150;
 
 /** Estimates the time to start and warm up the stores, in ms. */
 export function estimateSetupMs(subjects: readonly Subject[]): number {
-  return subjects.reduce((sum, { warmUpMs: getsFastMs }) => sum + OPEN_MS + getsFastMs, 0);
+  return subjects.reduce((sum, { warmUpMs }) => sum + OPEN_MS + warmUpMs, 0);
 }
 export function estimateTurnMs({ warmMs, measureMs }: Pick<Load, 'warmMs' | 'measureMs'>): number {
   return warmMs + measureMs + TURN_OVERHEAD_MS;

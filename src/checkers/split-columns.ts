@@ -83,19 +83,19 @@ class Splitter {
   readonly #word: Uint8Array;
 
   constructor(history: ColumnarHistory, reading: Interpretation) {
-    const { n, operationNames: words } = history;
+    const { n, operationNames } = history;
     this.#history = history;
     this.#reading = reading;
-    this.#code = Uint8Array.from(words, (word) => REGISTER_OPERATIONS.indexOf(word));
+    this.#code = Uint8Array.from(operationNames, (word) => REGISTER_OPERATIONS.indexOf(word));
     this.#all = allocateColumns(n);
     this.#event = new Int32Array(n);
     this.#word = new Uint8Array(n);
   }
 
   split(initial: Value, consume: boolean): ColumnarKey[] | undefined {
-    const { keys, perKey, values, operationNames: words } = this.#history;
+    const { keys, perKey, values, operationNames } = this.#history;
     const [event, word] = [this.#event, this.#word];
-    const nameOf = (row: number): string => words[word[row] as number] as string;
+    const nameOf = (row: number): string => operationNames[word[row] as number] as string;
     const starts = new Int32Array(perKey.length);
     for (let k = 1; k < starts.length; k++)
       starts[k] = (starts[k - 1] as number) + (perKey[k - 1] as number);
@@ -208,13 +208,9 @@ class Splitter {
 const TYPES = ['info', 'ok', 'fail', 'info'] as const;
 
 /** Converts an operation to the general checker's representation. */
-function toCall(
-  ops: Int32Array,
-  at: number,
-  { operationNames: words, values }: ColumnarHistory,
-): Call {
+function toCall(ops: Int32Array, at: number, { operationNames, values }: ColumnarHistory): Call {
   const kind = ops[at + KIND] as number;
-  const f = words[kind >> 2] as string;
+  const f = operationNames[kind >> 2] as string;
   const type = TYPES[kind & 3] as 'ok' | 'fail' | 'info';
   const [first, second, result] = [VALUE, SECOND, RESULT].map((each) => ops[at + each] as number);
   const argument = values.of(first as number);

@@ -1,5 +1,5 @@
 /** Maps errors to exit codes and messages. The exit codes of verdicts (1 and 2) never come from here. */
-import { hintForErrno as mendErrno } from '../base/file-error.ts';
+import { hintForErrno } from '../base/file-error.ts';
 import { printable } from '../base/printable.ts';
 import { redact } from '../base/secrets.ts';
 import { UserError } from '../base/user-error.ts';
@@ -70,7 +70,7 @@ function findRemedy(errno: string | undefined, syscall: string): string | undefi
   if (errno === 'ENOENT' && syscall.startsWith('spawn')) {
     return 'That program is not installed; hermes doctor lists the requirements.';
   }
-  return mendErrno(errno);
+  return hintForErrno(errno);
 }
 
 function internalError(message: string): ExitStatus {

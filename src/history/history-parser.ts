@@ -74,11 +74,11 @@ export class HistoryParser implements RecordSink {
   #time = 0;
   #first: bigint | undefined;
 
-  constructor({ name, external: foreign = false, timedOut = 'failed' }: ParserOptions) {
+  constructor({ name, external = false, timedOut = 'failed' }: ParserOptions) {
     this.#conventions = new EventNormalizer(timedOut);
     this.#name = name;
-    this.#external = foreign;
-    this.#readsHaveResults = !foreign;
+    this.#external = external;
+    this.#readsHaveResults = !external;
   }
 
   /** Consumes an event from another format's reader. */

@@ -46,12 +46,12 @@ test.skipIf(process.platform !== 'linux')(
     await writeFile(file, HISTORY);
     const module = (name: string): string =>
       JSON.stringify(new URL(`${name}.ts`, import.meta.url).href);
-    const script = `const { isFileWaiting } = await import(${module('spool')});
+    const script = `const { isUnreadFileOnStdin } = await import(${module('spool')});
     const { locate } = await import(${module('store')});
-    const fresh = isFileWaiting();
-    const elsewhere = isFileWaiting('/no/such/fdinfo');
+    const fresh = isUnreadFileOnStdin();
+    const elsewhere = isUnreadFileOnStdin('/no/such/fdinfo');
     const { history, pipe } = await locate('-', '.');
-    console.log(JSON.stringify([fresh, elsewhere, isFileWaiting(), pipe, history.startsWith('/dev')]));`;
+    console.log(JSON.stringify([fresh, elsewhere, isUnreadFileOnStdin(), pipe, history.startsWith('/dev')]));`;
     const stdin = openSync(file, 'r');
     const output = execFileSync(process.execPath, ['--input-type=module', '-e', script], {
       stdio: [stdin, 'pipe', 'inherit'],

@@ -11,11 +11,11 @@ export {
   challengeArguments as flagsBeside,
   checkLimits as measured,
 } from './challenges.ts';
-export { formatChallenge as challengeText, closingLine } from './explain/summary.ts';
+export { formatChallenge, closingLine } from './explain/summary.ts';
 export { InitFailed } from './nodes/nodes.ts';
-export { replayTest, formatReplay as replayText } from './replay/replay-test.ts';
+export { replayTest, formatReplay } from './replay/replay-test.ts';
 export { QUIET_MS, runTest } from './run-test.ts';
-export { shrinkTest, formatPlanSize as sizeText } from './shrink/shrink-test.ts';
+export { shrinkTest, formatPlanSize } from './shrink/shrink-test.ts';
 export { findTest } from './store/find-test.ts';
 export { readTest, writeResults } from './store/stored-test.ts';
 export { testOptions } from './test-flags.ts';

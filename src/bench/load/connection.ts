@@ -14,7 +14,7 @@ export interface Listener {
   /** Called after all responses in a chunk of input have been reported. */
   turned(connection: Connection): void;
   /** Called when the connection is lost, with the number of requests that were in flight. */
-  lost(connection: Connection, reason: string, open: number): void;
+  lost(connection: Connection, reason: string, inFlight: number): void;
 }
 
 /** The protocol-independent options of a connection. */
@@ -82,10 +82,10 @@ export abstract class Connection {
       if (this.#socket !== socket) return;
       this.#socket = undefined;
       this.up = false;
-      const { inFlight: open } = this;
+      const { inFlight } = this;
       this.inFlight = this.end = 0;
       this.reset();
-      this.listener.lost(this, reason, open);
+      this.listener.lost(this, reason, inFlight);
     });
   }
 

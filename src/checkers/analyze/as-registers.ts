@@ -18,11 +18,14 @@ export function isRegisterOperation(f: string): boolean {
  * in which an absent value is the empty string.
  */
 export function isStringKv(
-  { hasHeader, stringsOnly: textsOnly, operationNames: words }: ColumnarHistory,
+  { hasHeader, stringsOnly, operationNames }: ColumnarHistory,
   model?: string,
 ): boolean {
   return (
-    !hasHeader && model === undefined && textsOnly && words.every((f) => f === 'get' || f === 'put')
+    !hasHeader &&
+    model === undefined &&
+    stringsOnly &&
+    operationNames.every((f) => f === 'get' || f === 'put')
   );
 }
 
@@ -51,8 +54,8 @@ export function inferRegisterModel(history: ColumnarHistory): string {
 
 /** Returns notes about the operations that were renamed. */
 export function renameNotes(history: ColumnarHistory, model?: string): string[] {
-  const { operationNames: words } = history;
-  return isStringKv(history, model) || words.every((f) => canonicalName(f) === f)
+  const { operationNames } = history;
+  return isStringKv(history, model) || operationNames.every((f) => canonicalName(f) === f)
     ? []
-    : [namesNote(words)];
+    : [namesNote(operationNames)];
 }

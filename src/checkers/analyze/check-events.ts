@@ -78,7 +78,7 @@ export async function prepareHistory(
 > {
   const { path, request, model, independent, map, timedOut } = job;
   const read = await readHistory(path, { map, timedOut, onRead });
-  const { hasHeader, external: foreign } = read;
+  const { hasHeader, external } = read;
   const isCustomModel = model !== undefined && isPath(model);
   const custom = isCustomModel ? 'model' : job.customCheckers?.length ? 'checker' : undefined;
   const normalized = normalizeHistory(read, {
@@ -103,7 +103,7 @@ export async function prepareHistory(
   const named = hasHeader || isCustomModel ? undefined : normalizeOperations(selected, model);
   const history = named?.history ?? selected;
   const nilRead = request.nilRead ?? normalized.nilRead;
-  const chosenNil = foreign && request.nilRead === undefined;
+  const chosenNil = external && request.nilRead === undefined;
   const checkers = request.checkers ?? requestedCheckers(history.header);
   const queue = queueModel(history, request, model ?? history.header.model, checkers);
   const chosen = queue ?? (await chooseModel(history, model, checkers));

@@ -82,19 +82,11 @@ export class RegisterCheck implements PartConsumer {
 
   #notes(history: ColumnarHistory): string[] {
     const { path, model, request } = this.#job;
-    const {
-      header,
-      notes,
-      split,
-      nils,
-      external: foreign,
-      stringsOnly: textsOnly,
-      numbersAsText,
-    } = history;
-    const chosenNil = foreign && request.nilRead === undefined && !isStringKv(history, model);
+    const { header, notes, split, nils, external, stringsOnly, numbersAsText } = history;
+    const chosenNil = external && request.nilRead === undefined && !isStringKv(history, model);
     return [
       ...notes.map((note) => `${basename(path)}: ${note}`),
-      ...(numbersAsText > 0 && !textsOnly ? [numbersNote(numbersAsText)] : []),
+      ...(numbersAsText > 0 && !stringsOnly ? [numbersNote(numbersAsText)] : []),
       ...renameNotes(history, model),
       ...interpretationNotes(split, this.#buildRequest(history).nilRead, nils, chosenNil),
       ...((model ?? header.model) === undefined ? [modelNote(inferRegisterModel(history))] : []),

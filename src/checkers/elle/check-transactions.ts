@@ -7,7 +7,7 @@ import type { Value } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
 import { NIL, OK, type TxnKind, type Txns, WRITE } from '../../history/columnar/txns.ts';
 import { unknownVerdict } from '../undecided.ts';
-import type { VerdictBase as JudgedPart, Verdict } from '../verdict.ts';
+import type { VerdictBase, Verdict } from '../verdict.ts';
 import { type TxnAnalysis, anomaliesAgainst, analyzeTxns } from './analyze.ts';
 import {
   DEFAULT_MODEL,
@@ -80,19 +80,19 @@ export function checkTxnColumns(recorded: Txns, request: TransactionsRequest = {
     request.verdictOnly !== true || isStrict(requested),
   );
   const { inference, found } = analysis;
-  const part: JudgedPart = {
+  const part: VerdictBase = {
     checker: `${txns.kind}: ${plural(txns.n, 'transaction')}, ${plural(inference.edges.n, 'edge')}`,
     operations: txns.n,
     keys: txns.keyNames.length,
     consistency: summarizeConsistency(requested, Object.fromEntries(found), keyAssumptions),
   };
-  const { duplicate: twice } = inference.writers;
-  if (twice !== undefined)
+  const { duplicate } = inference.writers;
+  if (duplicate !== undefined)
     return {
       ...part,
       valid: 'unknown',
       reason: 'not-applicable',
-      why: explainDuplicateWrite(txns, twice),
+      why: explainDuplicateWrite(txns, duplicate),
     };
   const anomalies = anomaliesAgainst(requested, analysis);
   if (anomalies.length > 0) {

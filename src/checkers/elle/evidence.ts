@@ -116,7 +116,7 @@ function describeMicro(txns: Txns, m: number): string {
 
 /** Builds the anomaly for a cycle in a key's version order, with the transactions that establish each step. */
 function versionsAnomaly(
-  { txns, committed: happened, versions: order }: Inference,
+  { txns, committed, versions: order }: Inference,
   { type, key: k, versions = [] }: Finding,
 ): Anomaly {
   const key = txns.keyNames[k] as number | string;
@@ -131,7 +131,7 @@ function versionsAnomaly(
         ...ends,
         why: `Nothing was ${lists ? 'appended' : 'written'} before ${versionName(txns, v)}.`,
       };
-    const shown = findWitnesses(txns, happened, order?.assumed ?? [], { key: k, u, v });
+    const shown = findWitnesses(txns, committed, order?.assumed ?? [], { key: k, u, v });
     // For a list, the first step comes from the list itself, and the other step contradicts it.
     if (shown === undefined || (lists && i === 0))
       return {

@@ -189,12 +189,12 @@ function areRealtimeOrdered({ txns, versions }: Inference, from: number, to: num
 
 /** Returns whether the append committed but was never observed. */
 function isUnread(
-  { txns: { of, key }, position, committed: happened, contradicted }: Inference,
+  { txns: { of, key }, position, committed, contradicted }: Inference,
   append: number,
 ): boolean {
   return (
     position[append] === 0 &&
-    happened[of[append] as number] === 1 &&
+    committed[of[append] as number] === 1 &&
     contradicted[key[append] as number] === 0
   );
 }

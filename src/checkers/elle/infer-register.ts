@@ -52,15 +52,7 @@ class RegisterReads {
   }
 
   #read(t: number, m: number): void {
-    const {
-      txns,
-      before,
-      writers,
-      source,
-      committed: happened,
-      intermediate,
-      edges,
-    } = this.#inference;
+    const { txns, before, writers, source, committed, intermediate, edges } = this.#inference;
     const { key, v, of, type } = txns;
     const value = v[m] as number;
     const k = key[m] as number;
@@ -85,7 +77,7 @@ class RegisterReads {
     }
     if (type[writer] === FAIL)
       return addFinding(this.#inference, 'G1a', k, [writer, t], [m, w, value]);
-    happened[writer] = 1;
+    committed[writer] = 1;
     if (intermediate[w] === 1) addFinding(this.#inference, 'G1b', k, [writer, t], [m, w, value]);
     edges.add(writer, t, WR);
   }
@@ -110,11 +102,11 @@ class RegisterReads {
   /** Adds edges from transactions that read nil to all other writers of the key that are known to have committed. */
   #orderNilReads(): void {
     if (!this.#isNil.includes(1)) return;
-    const { txns, committed: happened, edges } = this.#inference;
+    const { txns, committed, edges } = this.#inference;
     const { n, first, end, f, key, keyNames } = txns;
     const written = new KeyPairs();
     for (let t = 0; t < n; t++) {
-      if (happened[t] === 0) continue;
+      if (committed[t] === 0) continue;
       for (let m = first[t] as number; m < (end[t] as number); m++)
         if (f[m] === WRITE && this.#isNil[key[m] as number] === 1) written.add(key[m] as number, t);
     }

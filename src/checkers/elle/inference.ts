@@ -43,15 +43,15 @@ export interface Inference {
 /** Computes everything that does not depend on the results of reads. */
 export function beginInference(txns: Txns): Inference {
   const { n, f, type } = txns;
-  const happened = new Uint8Array(n);
-  for (let t = 0; t < n; t++) if (type[t] === OK) happened[t] = 1;
+  const committed = new Uint8Array(n);
+  for (let t = 0; t < n; t++) if (type[t] === OK) committed[t] = 1;
   return {
     txns,
     writers: new Writers(txns),
     edges: new Edges(n, 2 * f.length + 1024),
     findings: new Findings(),
     ...linkMicros(txns),
-    committed: happened,
+    committed,
     source: minusOnes(txns.kind === 'rw-register' ? f.length : 0),
     position: new Int32Array(txns.kind === 'list-append' ? f.length : 0),
     contradicted: new Uint8Array(txns.keyNames.length),

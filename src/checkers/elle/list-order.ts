@@ -37,7 +37,7 @@ function orderList(
   { chain, firstFailed, suspicious }: Pick<ListOrder, 'chain' | 'firstFailed' | 'suspicious'>,
   k: number,
 ): void {
-  const { writers, edges, committed: happened, position } = inference;
+  const { writers, edges, committed, position } = inference;
   const { listStart, listItems, of, type } = inference.txns;
   const begin = listStart[k] as number;
   const end = listStart[k + 1] as number;
@@ -60,7 +60,7 @@ function orderList(
       }
       continue;
     }
-    happened[t] = 1;
+    committed[t] = 1;
     if (failed >= 0 && !dirty && type[t] === OK) {
       dirty = true;
       const txns = [of[failed] as number, t];
@@ -75,7 +75,7 @@ function orderList(
  * Reads that are not a prefix of the longest list say nothing about the order, but still show which transactions
  * committed.
  */
-function markDivergentReads({ txns, writers, committed: happened, contradicted }: Inference): void {
+function markDivergentReads({ txns, writers, committed, contradicted }: Inference): void {
   const { f, key, v, of, type, divergent } = txns;
   for (let m = 0; divergent.length > 0 && m < f.length; m++) {
     if (f[m] !== READ || (v[m] as number) >= 0 || v[m] === UNKNOWN) continue;
@@ -83,19 +83,19 @@ function markDivergentReads({ txns, writers, committed: happened, contradicted }
     if (type[of[m] as number] !== OK) continue;
     for (const value of observedList(txns, m)) {
       const w = writers.of(key[m] as number, value);
-      if (w >= 0 && type[of[w] as number] !== FAIL) happened[of[w] as number] = 1;
+      if (w >= 0 && type[of[w] as number] !== FAIL) committed[of[w] as number] = 1;
     }
   }
 }
 
 /** Collects the late appends of committed transactions, and checks that their other appends appear in program order. */
 function lateAppends(inference: Inference): Pick<ListOrder, 'isLate' | 'late'> {
-  const { txns, committed: happened, position, contradicted } = inference;
+  const { txns, committed, position, contradicted } = inference;
   const { n, first, end, f, key, v, keyNames } = txns;
   const isLate = new Uint8Array(keyNames.length);
   const late = new KeyPairs();
   for (let t = 0; t < n; t++) {
-    if (happened[t] === 0) continue;
+    if (committed[t] === 0) continue;
     for (let m = first[t] as number; m < (end[t] as number); m++) {
       if (f[m] !== WRITE) continue;
       const k = key[m] as number;

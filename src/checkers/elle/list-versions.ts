@@ -26,10 +26,10 @@ export function addListVersions(
   { isLate, late }: Pick<ListOrder, 'isLate' | 'late'>,
   assumed: readonly KeyAssumption[],
 ): void {
-  const { txns, committed: happened, contradicted } = inference;
+  const { txns, committed, contradicted } = inference;
   const linearizable = assumed.includes('linearizable-keys');
   const cyclic: { key: number; cycle: Regression }[] = [];
-  for (const [key, touches] of accessesByKey(txns, happened)) {
+  for (const [key, touches] of accessesByKey(txns, committed)) {
     // The key's reads contradict each other, which has already been reported.
     if (contradicted[key] === 1) continue;
     const positionOf = positionLookup(inference, key);

@@ -3,7 +3,7 @@
  * model, and a register history without one is not strictly serializable. The self-check must also pass.
  */
 import type { Txns } from '../../history/columnar/txns.ts';
-import type { VerdictBase as JudgedPart, Verdict } from '../verdict.ts';
+import type { VerdictBase, Verdict } from '../verdict.ts';
 import { type TxnAnalysis, analyzeTxns } from './analyze.ts';
 import { summarizeConsistency, canonicalName, refutedModels } from './models.ts';
 import { NO_SERIAL_ORDER, noSerialOrder } from './no-serial-order.ts';
@@ -33,7 +33,7 @@ export function provePass(
     readonly keyAssumptions?: readonly KeyAssumption[] | undefined;
     readonly verdictOnly?: boolean | undefined;
   },
-  part: JudgedPart,
+  part: VerdictBase,
 ): Verdict {
   const { txns } = analysis.inference;
   // For lists, the absence of anomalies proves strict serializability. For registers, only a serial order does.
@@ -92,7 +92,7 @@ function noSerialOrderVerdict(
   txns: Txns,
   requested: readonly string[],
   near: number,
-  part: JudgedPart,
+  part: VerdictBase,
 ): Verdict {
   const anomaly = noSerialOrder(txns, near);
   const { length } = anomaly.operations;
@@ -112,7 +112,7 @@ function noSerialOrderVerdict(
 }
 
 /** Builds the unknown verdict for evidence that fails verification, which indicates a bug in the checker. */
-export function checkerBugVerdict(part: JudgedPart, why: string): Verdict {
+export function checkerBugVerdict(part: VerdictBase, why: string): Verdict {
   return {
     ...part,
     valid: 'unknown',

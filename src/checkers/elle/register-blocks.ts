@@ -54,9 +54,9 @@ export class RegisterBlocks {
   }
 
   #versionAt(m: number): number {
-    const { txns, source, intermediate, committed: happened } = this.#inference;
+    const { txns, source, intermediate, committed } = this.#inference;
     if (txns.f[m] === READ) return source[m] as number;
-    return intermediate[m] === 0 && happened[txns.of[m] as number] === 1 ? m : -1;
+    return intermediate[m] === 0 && committed[txns.of[m] as number] === 1 ? m : -1;
   }
 
   writer(version: number): number {

@@ -28,7 +28,7 @@ export function chooseOrder(
   order: RegisterOrder,
   blocks: RegisterBlocks,
   key: Int32Array,
-  { propagateAfter: closer, radius, maxBacktracks: givesUp }: SearchLimits,
+  { propagateAfter, radius, maxBacktracks }: SearchLimits,
 ): 'found' | 'none' | 'unknown' {
   order.arrange();
   const { versions, start, position: positionOf } = blocks;
@@ -37,7 +37,7 @@ export function chooseOrder(
   let [turn, position] = [0, positionOf[turns[0] as number] as number];
   /** The furthest step at which the search backtracked, and the number of backtracks since then. */
   let [stuck, backtracks] = [-1, 0];
-  let left = givesUp + turns.length;
+  let left = maxBacktracks + turns.length;
   /** Full propagation stays enabled up to this step. */
   let propagateUntil = -1;
   const put = (turned: boolean): boolean => {
@@ -75,8 +75,8 @@ export function chooseOrder(
     }
     while (!put(true)) {
       if (turn > stuck) [stuck, backtracks] = [turn, 0];
-      if (++backtracks > givesUp || --left < 0) return 'unknown';
-      if (backtracks === closer) {
+      if (++backtracks > maxBacktracks || --left < 0) return 'unknown';
+      if (backtracks === propagateAfter) {
         if (!restartWithPropagation()) return 'none';
         break;
       }

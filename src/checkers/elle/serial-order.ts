@@ -38,12 +38,12 @@ export function serialOrder(
 }
 
 /** Filters an order of nodes down to the committed transactions. */
-function committedOnly({ txns, committed: happened }: Inference, order: Int32Array): Int32Array {
+function committedOnly({ txns, committed }: Inference, order: Int32Array): Int32Array {
   const found = new Int32Array(txns.n);
   let n = 0;
   for (let i = 0; i < order.length; i++) {
     const x = order[i] as number;
-    if (x < txns.n && happened[x] === 1) found[n++] = x;
+    if (x < txns.n && committed[x] === 1) found[n++] = x;
   }
   return found.subarray(0, n);
 }

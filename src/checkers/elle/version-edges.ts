@@ -7,9 +7,9 @@ import { type KeyAssumption, orderVersions } from './version-order.ts';
 
 /** Adds ww and rw edges, and an anomaly for each version cycle. */
 export function addVersionOrder(inference: Inference, assume: readonly KeyAssumption[]): void {
-  const { txns, committed: happened, writers, edges } = inference;
+  const { txns, committed, writers, edges } = inference;
   const { of, type } = txns;
-  const order = orderVersions(txns, happened, assume);
+  const order = orderVersions(txns, committed, assume);
   setVersionOrder(inference, order);
   const readers = readersByVersion(inference);
   for (const { key, from, to } of order.edges) {

@@ -59,11 +59,11 @@ const MAX_SHRINK_OPERATIONS = 200_000;
 /** Finds a window of the history that is not linearizable from any initial state, if there is one. */
 export function evidenceFromAnyState(task: KeyTask, culprit: number): Evidence | undefined {
   const { calls, model, kind } = task;
-  for (const { rows, window: stretch, whole } of windowsBefore(calls, culprit)) {
-    const starts = whole ? [model.init] : possibleInitialStates(kind, stretch);
+  for (const { rows, window, whole } of windowsBefore(calls, culprit)) {
+    const starts = whole ? [model.init] : possibleInitialStates(kind, window);
     if (starts === undefined) continue;
     const models = starts.map((init) => ({ ...model, init }));
-    const limits = { steps: 2000 + 20 * stretch.length };
+    const limits = { steps: 2000 + 20 * window.length };
     const check = (some: readonly Call[]): SearchResult =>
       checkFromAllStates(
         models,
@@ -71,9 +71,9 @@ export function evidenceFromAnyState(task: KeyTask, culprit: number): Evidence |
       );
     const trials = Math.min(
       200,
-      Math.ceil(MAX_WINDOW_OPERATIONS / (models.length * stretch.length)),
+      Math.ceil(MAX_WINDOW_OPERATIONS / (models.length * window.length)),
     );
-    const small = shrink(stretch, [...stretch.keys()], check, trials, weakeningRules(task));
+    const small = shrink(window, [...window.keys()], check, trials, weakeningRules(task));
     if (small === undefined) continue;
     const confirmed = confirmInvalid(small.calls, models, false, CONFIRM_STEPS);
     return standaloneEvidence(task, { ...translateRows(rows, small), models }, confirmed);

@@ -101,15 +101,15 @@ export function* windowsBefore(calls: readonly Call[], culprit: number): Iterabl
     const whole = rets.length <= returns;
     const cut = whole ? -1 : (rets[returns] as number);
     const rows: number[] = [];
-    const stretch: Call[] = [];
+    const window: Call[] = [];
     for (const [row, call] of calls.entries()) {
       if (call.call > end || call.ret <= cut) continue;
       const crossesBoundary = call.call < cut || call.ret > end;
       if (crossesBoundary && weakest(call) === 'out') continue;
       rows.push(row);
-      stretch.push(crossesBoundary ? makeOptional(call) : call);
+      window.push(crossesBoundary ? makeOptional(call) : call);
     }
-    yield { rows, window: stretch, whole };
+    yield { rows, window, whole };
     if (whole) return;
   }
 }

@@ -88,25 +88,25 @@ const WINDOW_TRIALS = 200;
 export function evidenceFromWindow(task: KeyTask, culprit: number): Evidence | undefined {
   const { calls, initial, model } = task;
   const hasAdd = containsAdd(calls);
-  for (const { rows, window: stretch, whole } of windowsBefore(calls, culprit)) {
-    const starts = whole ? [initial] : possibleInitialValues(stretch, initial);
+  for (const { rows, window, whole } of windowsBefore(calls, culprit)) {
+    const starts = whole ? [initial] : possibleInitialValues(window, initial);
     const check = (some: readonly Call[]): SearchResult =>
       checkFromAllStates(starts, (start) => refute(some, start, hasAdd, WINDOW_STEPS));
-    if (check(stretch).type !== 'invalid') continue;
-    const small = shrink(stretch, [...stretch.keys()], check, WINDOW_TRIALS);
+    if (check(window).type !== 'invalid') continue;
+    const small = shrink(window, [...window.keys()], check, WINDOW_TRIALS);
     if (small === undefined) return undefined;
     const models = starts.map((start) =>
-      start === initial ? model : builtInModel('register', stretch, start),
+      start === initial ? model : builtInModel('register', window, start),
     );
-    const confirmed = confirmReason(stretch, small, models);
+    const confirmed = confirmReason(window, small, models);
     return standaloneEvidence(task, { ...translateRows(rows, small), models }, confirmed);
   }
   return undefined;
 }
 
 /** Returns the possible initial values of a window: every value that occurs in it, plus one that does not. */
-function possibleInitialValues(stretch: readonly Call[], initial: Value): Value[] {
-  const columns = registerColumns(stretch, initial);
+function possibleInitialValues(window: readonly Call[], initial: Value): Value[] {
+  const columns = registerColumns(window, initial);
   return isInapplicable(columns) ? [] : [...columns.values, [['any other']]];
 }
 

@@ -189,7 +189,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
     );
     lost.available.set(this.#indeterminate.map(({ count }) => count));
     lost.usable = this.#indeterminate.length > 0;
-    const data = known.flatMap(({ state, uses, pending: owing, done }) => {
+    const data = known.flatMap(({ state, uses, pending, done }) => {
       let used = 0;
       for (const [c, count] of uses.entries())
         for (let i = 0; i < count; i++) used = lost.plus(used, c);
@@ -197,7 +197,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
       fields[STATE] = vocabulary.number(state);
       fields[USED] = used;
       fields[TRAIL] = -1;
-      fields.set(owing, SETS);
+      fields.set(pending, SETS);
       fields.set(done, SETS + open.words);
       return [...fields];
     });

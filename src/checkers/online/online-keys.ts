@@ -62,8 +62,8 @@ export class OnlineKeys implements OnlineCheck {
   }
 
   #cleanUp(): void {
-    this.#buffering = this.#buffering.filter(({ bufferedCount: keeps }) => keeps > 0);
-    let kept = this.#buffering.reduce((sum, { bufferedCount: keeps }) => sum + keeps, 0);
+    this.#buffering = this.#buffering.filter(({ bufferedCount }) => bufferedCount > 0);
+    let kept = this.#buffering.reduce((sum, { bufferedCount }) => sum + bufferedCount, 0);
     for (const oldest of this.#buffering) {
       if (kept <= MAX_BUFFERED) break;
       kept -= oldest.bufferedCount;
@@ -76,18 +76,18 @@ export class OnlineKeys implements OnlineCheck {
 
   #key(name: KeyName): Key {
     const key = getOrCreate(this.#keys, name, () => {
-      const following = new OnlineKey(this.#kind, this.#initial);
-      this.#buffering.push(following);
-      return { name, checker: following, settled: new SettledEvents(following) };
+      const checker = new OnlineKey(this.#kind, this.#initial);
+      this.#buffering.push(checker);
+      return { name, checker, settled: new SettledEvents(checker) };
     });
     this.#busy.add(key);
     return key;
   }
 
-  #runStep({ name, checker: following }: Key, step: () => void): void {
-    if (following.over) return step();
+  #runStep({ name, checker }: Key, step: () => void): void {
+    if (checker.over) return step();
     step();
-    const { left, culprit } = following;
+    const { left, culprit } = checker;
     if (left !== undefined) this.left.push({ what: 'key', why: left });
     if (culprit !== undefined) this.violation ??= { key: name, invoke: culprit.invoke };
   }

@@ -60,11 +60,11 @@ function watchBank(header: HistoryHeader): Watch {
   let first: Call | undefined;
   return (call) => {
     if (call.invoke.f !== 'read' || call.end?.type !== 'ok') return false;
-    const { anomalies, inapplicable: unfit } = bank.check({
+    const { anomalies, inapplicable } = bank.check({
       header,
       all: [(first ??= call), call],
     });
-    return unfit ?? anomalies.length > 0;
+    return inapplicable ?? anomalies.length > 0;
   };
 }
 

@@ -31,7 +31,7 @@ export class CausalChains {
 
   /** Searches backward, exhausting session order before following each level of reads-from edges. */
   #search(from: Call, to: Call, within: (call: Call) => boolean): readonly Call[] | undefined {
-    const { previous, readFrom: saw } = this.#links as Links;
+    const { previous, readFrom } = this.#links as Links;
     const successor = new Map<Call, Call | undefined>();
     for (let level: [Call, Call | undefined][] = [[to, undefined]]; level.length > 0;) {
       const next: [Call, Call][] = [];
@@ -41,7 +41,7 @@ export class CausalChains {
         if (call === from) return tracePath(from, successor);
         const before = previous.get(call);
         if (before !== undefined && within(before)) level.push([before, call]);
-        for (const write of saw.get(call) ?? []) if (within(write)) next.push([write, call]);
+        for (const write of readFrom.get(call) ?? []) if (within(write)) next.push([write, call]);
       }
       level = next;
     }
@@ -72,7 +72,7 @@ interface Links {
 
 function buildLinks(steps: readonly SessionStep[]): Links {
   const previous = new Map<Call, Call>();
-  const saw = new Map<Call, readonly Call[]>();
+  const readFrom = new Map<Call, readonly Call[]>();
   const last = new Map<number, Call>();
   for (const step of steps) {
     const { call, session } = step;
@@ -80,7 +80,7 @@ function buildLinks(steps: readonly SessionStep[]): Links {
     if (before !== undefined && before !== call) previous.set(call, before);
     last.set(session, call);
     const seen = isSessionRead(step) ? step.saw.map((write) => write.call) : undefined;
-    if (seen !== undefined) saw.set(call, seen);
+    if (seen !== undefined) readFrom.set(call, seen);
   }
-  return { previous, readFrom: saw };
+  return { previous, readFrom };
 }

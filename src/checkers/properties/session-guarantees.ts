@@ -113,13 +113,13 @@ function checkSessions(calls: Calls, included: readonly Guarantee[]): PropertyOu
 }
 
 /** Counts all reads, and those that could have missed a write. */
-function countReads({ steps: moments }: Sessions): {
+function countReads({ steps }: Sessions): {
   readonly looked: number;
   readonly demanding: number;
 } {
   let [reads, constrained] = [0, 0];
   const known = new Map<KeyName, Set<number>>();
-  for (const step of moments) {
+  for (const step of steps) {
     const { key, session } = step;
     const sessions = getOrCreate(known, key, () => new Set<number>());
     if (isSessionRead(step)) {

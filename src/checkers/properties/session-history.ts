@@ -156,8 +156,8 @@ class SessionBuilder {
       const step = rank === call.ret ? this.#read(call) : this.#write(call);
       if (step !== undefined) moments.push(step);
     }
-    const [count, writes, strangers] = [this.#count, this.#written, this.#unexpectedReads];
-    return { steps: moments, count, writes, unexpectedReads: strangers };
+    const [count, writes, unexpectedReads] = [this.#count, this.#written, this.#unexpectedReads];
+    return { steps: moments, count, writes, unexpectedReads };
   }
 
   #nextPosition(call: Call): { readonly session: number; readonly seq: number } {

@@ -23,13 +23,13 @@ export class Knowledge {
   /** The result of each session's last read of each list. */
   readonly #lists = new Map<number, Map<KeyName, readonly Write[]>>();
 
-  constructor({ steps: moments, count, writes }: Sessions, suspects: ReadonlySet<KeyName>) {
+  constructor({ steps, count, writes }: Sessions, suspects: ReadonlySet<KeyName>) {
     this.#pasts = new Pasts(count);
     this.#suspects = suspects;
     this.#remainingSteps = new Int32Array(count);
     this.#remainingReads = new Int32Array(writes);
     const add = (to: Int32Array, at: number): number => (to[at] = (to[at] as number) + 1);
-    for (const step of moments) {
+    for (const step of steps) {
       add(this.#remainingSteps, step.session);
       if (isSessionRead(step)) for (const { id } of step.saw) add(this.#remainingReads, id);
     }

@@ -45,7 +45,7 @@ export function mutateSessions(calls: Calls, included: readonly Guarantee[]): re
  * Finds, for each source of knowledge, the first non-empty read of a key that its session knows of from that source.
  */
 function firstEligibleReads(
-  { steps: moments }: Sessions,
+  { steps }: Sessions,
   sources: readonly KnowledgeSource[],
 ): ReadonlyMap<KnowledgeSource, SessionRead> {
   const found = new Map<KnowledgeSource, SessionRead>();
@@ -54,7 +54,7 @@ function firstEligibleReads(
     seen: new Map(),
     indirect: new Map(),
   };
-  for (const step of moments) {
+  for (const step of steps) {
     if (found.size === sources.length) break;
     const { session, key, call } = step;
     if (!isSessionRead(step)) {

@@ -2,7 +2,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { parseConfiguration } from '../../kv/explore/configurations.ts';
 import type { ExploreOptions } from '../../kv/explore/explore.ts';
-import { buildModel as modelOfProtocol } from '../../kv/explore/build-model.ts';
+import { buildModel } from '../../kv/explore/build-model.ts';
 import type { BugInfo } from '../../kv/protocols/bug-info.ts';
 import { type Bounds, LINEARIZABILITY, DEFAULT_BOUNDS } from '../../kv/protocols/model/bounds.ts';
 import type { Model } from '../../kv/protocols/model/model.ts';
@@ -28,7 +28,7 @@ export function resolveModel(flags: ExploreFlags): {
         );
   if (named !== undefined) return named;
   const bounds = resolveBounds(flags, protocol);
-  return { model: modelOfProtocol(protocol, bounds), about: formatBounds(bounds) };
+  return { model: buildModel(protocol, bounds), about: formatBounds(bounds) };
 }
 
 /** Returns the bounds of the exploration. Flags override the named configuration. */

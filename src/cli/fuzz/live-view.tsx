@@ -76,9 +76,9 @@ export function liveView(): View {
       endStep();
       state.steps = [...state.steps, { text, beganMs: performance.now(), endedMs: undefined }];
     },
-    onRunning(look) {
+    onRunning(getProgress) {
       endStep();
-      state.getProgress = look;
+      state.getProgress = getProgress;
     },
     say: (line) => void (state.message = line),
     onChecking: () => void (state.checking = true),
@@ -92,10 +92,10 @@ export function Live({ state }: { readonly state: LiveState }) {
     const timer = setInterval(() => setTurn((turn) => turn + 1), REDRAW_MS);
     return () => clearInterval(timer);
   }, []);
-  const { plan, steps, getProgress: look, checking, message, rates } = state;
+  const { plan, steps, getProgress, checking, message, rates } = state;
   if (plan === undefined) return null;
   const done = steps.filter(({ endedMs }) => endedMs !== undefined);
-  const progress = look?.();
+  const progress = getProgress?.();
   if (progress !== undefined) rates.sample(progress);
   return (
     <Box flexDirection="column">

@@ -346,8 +346,8 @@ function generateFault(
   nodes: readonly NodeName[],
   times: Pick<Fault, 'atNs' | 'forNs'>,
 ): Fault {
-  const { shapes, usesRandomness: draws } = KINDS[kind];
+  const { shapes, usesRandomness } = KINDS[kind];
   const generated = shapes[shape]?.draw(random, nodes) as Selection;
-  const params = draws ? { ...generated.params, seed: random.next() } : generated.params;
+  const params = usesRandomness ? { ...generated.params, seed: random.next() } : generated.params;
   return { id: 0, kind, shape, ...times, ...generated, params };
 }

@@ -227,8 +227,8 @@ async function writeRun(
   });
   const write = async (name: 'throughput' | 'report' | 'results', text: () => string) => {
     files[name] = directory[name];
-    const whole = async (): Promise<void> => writeAtomically(directory[name], [text()]);
-    if (!(await attempts.succeeds(`writing ${directory[name]}`, whole))) delete files[name];
+    const complete = async (): Promise<void> => writeAtomically(directory[name], [text()]);
+    if (!(await attempts.succeeds(`writing ${directory[name]}`, complete))) delete files[name];
   };
   if (draw !== undefined) await write('throughput', () => draw(chartInput));
   if (page !== undefined) await write('report', () => page({ ...chartInput, results: results() }));
@@ -237,12 +237,9 @@ async function writeRun(
 }
 
 /** Checks the history on disk, or the one in memory if the file is incomplete. */
-async function check(
-  { recorder, complete: whole, attempts }: Recorded,
-  run: Run,
-): Promise<Verdict> {
+async function check({ recorder, complete, attempts }: Recorded, run: Run): Promise<Verdict> {
   const { directory, options } = run;
-  const result = whole
+  const result = complete
     ? await attempts.try('reading the history back', () =>
         checkFile({ path: directory.history, request: {} }, options.check),
       )
@@ -298,14 +295,14 @@ async function record(system: System, run: Run): Promise<Recorded> {
     const runRecord = await Promise.race([runner.run(), aborted(options.abort)]);
     const beganUs = Number(process.hrtime.bigint() / 1000n) - Math.round(clock.nowNs() / 1000);
     const attempts = new BestEffort();
-    const whole = await attempts.succeeds('writing the history', () => recorder.close());
+    const complete = await attempts.succeeds('writing the history', () => recorder.close());
     await attempts.try('writing the node events', () => events.close());
     return {
       runRecord,
       recorder,
       loopDelay: summarizeDelay(delay),
       beganUs,
-      complete: whole,
+      complete,
       attempts,
     };
   } finally {

@@ -75,10 +75,10 @@ describe('from a file', () => {
     await writeFile(path, written(table));
     const parts: ColumnarHistory[] = [];
     const take = async (part: ColumnarHistory): Promise<void> => void parts.push(part);
-    const knows = (): boolean => true;
+    const supports = (): boolean => true;
     const rest = await readColumnar(path, {
       rows: 5000,
-      parts: { supports: knows, take, capacity: 20_000 },
+      parts: { supports, take, capacity: 20_000 },
     });
     return rest === undefined ? [] : [...parts, rest];
   }

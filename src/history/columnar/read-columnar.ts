@@ -179,8 +179,8 @@ export class ColumnarRead {
     const { parts } = this.#options;
     const builder = this.#reader?.packer;
     if (parts === undefined || builder === undefined) return;
-    const { capacity = DEFAULT_CAPACITY, supports: knows } = parts;
-    this.#declined = this.#reader?.txns === undefined && !builder.words.every(knows);
+    const { capacity = DEFAULT_CAPACITY, supports } = parts;
+    this.#declined = this.#reader?.txns === undefined && !builder.words.every(supports);
     if (this.#declined) return this.#giveUp('not all operations are register operations');
     const load = builder.size + KEY_WEIGHT * builder.keys.length;
     if (

@@ -86,8 +86,8 @@ export class CsvEvents {
   finish(): void {
     if (this.#open !== '') this.#sink.truncated(this.#line);
     if (this.#header === undefined) this.#rejectHeader();
-    const { ambiguity: unclear } = this.#numerals;
-    if (unclear !== undefined) this.#sink.reject(unclear.why, '', unclear.at);
+    const { ambiguity } = this.#numerals;
+    if (ambiguity !== undefined) this.#sink.reject(ambiguity.why, '', ambiguity.at);
     this.rows.finish();
   }
 

@@ -174,9 +174,12 @@ export class Rows {
   finish(): void {
     for (const note of this.#conventions.resolve()) this.#sink.note(note);
     if (this.readsHaveResults) this.#sink.markReadsHaveResults();
-    const { valuelessWrite: idle } = this.#conventions;
-    if (idle !== undefined)
-      this.#reject(idle, 'no write has a value: specify the field with --map value=FIELD.');
+    const { valuelessWrite } = this.#conventions;
+    if (valuelessWrite !== undefined)
+      this.#reject(
+        valuelessWrite,
+        'no write has a value: specify the field with --map value=FIELD.',
+      );
     for (const note of [this.#call, this.#failed]) if (note !== undefined) this.#sink.note(note);
     if (this.#withoutClient > 0)
       this.#sink.note('no client is specified, so each operation is assigned to its own client');

@@ -44,7 +44,7 @@ export function normalizeHistory(
   read: ReadHistory,
   { independent, model, initial, custom }: NormalizeOptions = {},
 ): NormalizedHistory {
-  const { hasHeader, external: foreign } = read;
+  const { hasHeader, external } = read;
   const notes: string[] = [];
   let { history, nilRead } = read;
   const apply = (changed: StepResult | undefined): void => {
@@ -67,7 +67,7 @@ export function normalizeHistory(
   const keyed = splitKeys(history, outer ? 'no' : (independent ?? (hasHeader ? 'no' : 'auto')));
   apply({ history: keyed.history, ...(keyed.isAmbiguous === true && { note: PAIRS_NOTE }) });
   if (mayReinterpret) rejectMapsOfSets(history);
-  const plain = foreign ? withoutVersions(history) : undefined;
+  const plain = external ? withoutVersions(history) : undefined;
   apply(
     plain && { history: plain, note: 'values are [version value]: the versions are not checked' },
   );

@@ -92,8 +92,8 @@ function byTransaction(all: readonly Statement[]): Statement[][] {
   return txns;
 }
 
-function typeOf({ completion: ended }: Statement): EventType {
-  return ended?.type ?? 'info';
+function typeOf({ completion }: Statement): EventType {
+  return completion?.type ?? 'info';
 }
 
 /** Returns the outcome of a transaction. If the history records commits, a transaction without one is indeterminate. */
@@ -128,14 +128,14 @@ function eventsOf(statements: readonly Statement[], hasCommits: boolean): Joined
     return { steps: statements, event: { index, time, process, type: as, f: 'txn', value } };
   };
   const events = statements
-    .flatMap(({ asked, completion: ended }) => (ended === undefined ? [asked] : [asked, ended]))
+    .flatMap(({ asked, completion }) => (completion === undefined ? [asked] : [asked, completion]))
     .toSorted((a, b) => a.index - b.index);
   const begun = joined(events[0] as HistoryEvent, 'invoke');
   return events.length === 1 ? [begun] : [begun, joined(events.at(-1) as HistoryEvent, type)];
 }
 
-function microOf({ f, asked, completion: ended }: Statement, hasResult: boolean): Value {
-  const found = hasResult ? (ended?.value ?? null) : null;
+function microOf({ f, asked, completion }: Statement, hasResult: boolean): Value {
+  const found = hasResult ? (completion?.value ?? null) : null;
   return [MICROS.get(f) as string, asked.key ?? 0, f === 'read' ? found : asked.value];
 }
 

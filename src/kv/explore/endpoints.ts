@@ -56,13 +56,13 @@ export class Endpoints {
   }
 
   #dropObsolete(local: number, messageIds: readonly number[]): readonly number[] {
-    const { isObsolete: dead, subsumedBy: stronger } = this.#machines.model.abstraction;
+    const { isObsolete, subsumedBy } = this.#machines.model.abstraction;
     const all = this.#machines.envelopes;
     const { state, crash } = this.#machines.locals[local]!;
     if (crash !== undefined) return [];
     let alive = messageIds;
-    if (dead) alive = alive.filter((id) => !dead(all[id]!.message, state));
-    if (!stronger || this.#network === 'bag') return alive;
+    if (isObsolete) alive = alive.filter((id) => !isObsolete(all[id]!.message, state));
+    if (!subsumedBy || this.#network === 'bag') return alive;
     const names = new Set(alive.map((id) => all[id]!.name));
     return alive.filter((id) => !names.has(all[id]!.stronger ?? ''));
   }

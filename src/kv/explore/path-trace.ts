@@ -51,17 +51,17 @@ class PathTrace {
 
   #move(at: number, node: number, move: Move, before: Uint32Array): void {
     const tracer = this.#tracers[node]!;
-    const { machines, endpoints: posts } = this.#space;
+    const { machines, endpoints } = this.#space;
     const envelope = machines.envelopes[move.messageId];
     if (envelope !== undefined && move.charge === 'loss')
       return this.#traceLoss(at, envelope, move.messageId);
     if (envelope !== undefined)
       tracer.receive(at, envelope.from.id, envelope.message, this.#deliver(move));
     else this.#traceInput(at, node, move);
-    const local = posts.locals[before[node] as number] as number;
+    const local = endpoints.locals[before[node] as number] as number;
     const transition = machines.transitions[machines.step(local, move.input)];
     if (transition !== undefined) this.#effects(at, tracer, transition);
-    const { state, crash } = machines.locals[posts.locals[move.next] as number]!;
+    const { state, crash } = machines.locals[endpoints.locals[move.next] as number]!;
     if (crash === undefined) tracer.end(at, state);
   }
 

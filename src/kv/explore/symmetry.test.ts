@@ -12,8 +12,8 @@ const parseBounds = (name: string): Bounds => parseConfiguration(name, hermes) a
 
 test('merges the states in which exactly one of two symmetric receivers has the message', async () => {
   const counts = await Promise.all(
-    [[], [[1, 2]]].map(async (alike) => {
-      const { search } = await explore(tinyModel([1, 0, 0], { symmetricGroups: alike }));
+    [[], [[1, 2]]].map(async (symmetricGroups) => {
+      const { search } = await explore(tinyModel([1, 0, 0], { symmetricGroups }));
       return search.distinct;
     }),
   );

@@ -16,9 +16,9 @@ const describeFrames = ({ frames }: Stage): string[] =>
   frames.map(({ events }) => describeStep(events));
 
 test('reports a premature response at its step, with the steps involved', () => {
-  const { anomaly: wrong } = played(SCENE, 20);
-  expect(wrong).toMatchObject({ frame: 8, why: expect.stringContaining('returned nil') });
-  expect([...(wrong?.frames ?? [])]).toEqual([2, 6, 8]);
+  const { anomaly } = played(SCENE, 20);
+  expect(anomaly).toMatchObject({ frame: 8, why: expect.stringContaining('returned nil') });
+  expect([...(anomaly?.frames ?? [])]).toEqual([2, 6, 8]);
   expect(played(SCENE.replace(/&bug.*/, ''), 200).anomaly).toBeUndefined();
 });
 

@@ -46,12 +46,12 @@ export class FileLog implements ReplicaLog {
     const path = join(this.#dir, LOG);
     await rm(join(this.#dir, NEW_LOG), { force: true });
     const { content, bytes } = await readLogFile(path);
-    const { records, last, validBytes: soundBytes } = content;
+    const { records, last, validBytes } = content;
     this.#file ??= await this.#openFile(path, false);
-    const cutBytes = bytes - soundBytes;
-    if (cutBytes > 0) await changeFile(path, 'r+', (file) => file.truncate(soundBytes));
+    const cutBytes = bytes - validBytes;
+    if (cutBytes > 0) await changeFile(path, 'r+', (file) => file.truncate(validBytes));
     await syncDirectory(this.#dir);
-    this.#end = soundBytes;
+    this.#end = validBytes;
     return { records, last, cutBytes };
   }
 

@@ -20,10 +20,10 @@ function compare(
 ): number {
   let failed = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const runChecked = (looksAtAll: boolean): unknown => {
+    const runChecked = (checkAll: boolean): unknown => {
       const { failure, world } = simulate(protocol, draw(seed), {
         ...options,
-        checkAll: looksAtAll,
+        checkAll,
       });
       const { kind, name, step } = failure ?? {};
       return { kind, name, step, steps: world.stepId, hash: world.fingerprint.text };

@@ -101,9 +101,9 @@ function findPendingRequest(world: World): string | undefined {
 function findBusyKey(world: World, quiescentStates: ReadonlySet<string>): string | undefined {
   for (const host of world.hosts) {
     if (!host.up) continue;
-    const { keys, state: standing } = nodeStatusOf(world, host);
+    const { keys, state } = nodeStatusOf(world, host);
     // Leftover state on a node that will never serve again is irrelevant.
-    if (standing === 'lost' || standing === 'left') continue;
+    if (state === 'lost' || state === 'left') continue;
     for (const [state, count] of Object.entries(keys))
       if (count > 0 && !TOTAL_COUNTS.has(state) && !quiescentStates.has(state))
         return `${nodeName(host.id)} has ${count} key(s) in state ${state} after all faults were healed`;

@@ -27,16 +27,16 @@ export async function performOperation(
 }
 
 function classifyError(
-  { allErrorsIndeterminate: allErrorsOpen, idempotent }: MaelstromWorkload,
+  { allErrorsIndeterminate, idempotent }: MaelstromWorkload,
   { f }: Invocation,
   error: unknown,
 ): Completion {
-  const isSafeToFail = allErrorsOpen !== true && idempotent.has(f);
+  const isSafeToFail = allErrorsIndeterminate !== true && idempotent.has(f);
   if (error instanceof ResponseTimeout)
     return { type: isSafeToFail ? 'fail' : 'info', error: 'net-timeout' };
   if (error instanceof RpcError) {
     const { kind, text = null } = error;
-    const definite = isSafeToFail || (allErrorsOpen !== true && kind.definite);
+    const definite = isSafeToFail || (allErrorsIndeterminate !== true && kind.definite);
     return { type: definite ? 'fail' : 'info', error: [kind.name, text] };
   }
   const { message } = error as Error;

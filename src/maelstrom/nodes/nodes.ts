@@ -34,8 +34,8 @@ export interface NodeExit {
 }
 
 /** Describes how a node exited, with its last lines of output. */
-export function describeExit({ node, how, logged, said }: NodeExit): string {
-  const last = [...logged, ...said].slice(-8).map((line) => `\n  ${truncate(line, LINE_MAX)}`);
+export function describeExit({ node, how, logged: stderrTail, said }: NodeExit): string {
+  const last = [...stderrTail, ...said].slice(-8).map((line) => `\n  ${truncate(line, LINE_MAX)}`);
   return `Node ${node} terminated ${how}.${last.length > 0 ? ` Its last output was:${last.join('')}` : ''}`;
 }
 
@@ -156,12 +156,8 @@ export class InitFailed extends Error {
   /** Maelstrom uses the same exit code. */
   readonly exitCode = 255;
 
-  constructor(
-    node: string,
-    why: string,
-    { stdoutTail, stderrTail: logged, unfinished }: NodeProcess,
-  ) {
-    const last = [...stdoutTail, ...logged]
+  constructor(node: string, why: string, { stdoutTail, stderrTail, unfinished }: NodeProcess) {
+    const last = [...stdoutTail, ...stderrTail]
       .slice(-8)
       .map((line) => `  ${truncate(line, LINE_MAX)}`);
     const hint =

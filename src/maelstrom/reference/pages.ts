@@ -62,8 +62,8 @@ function formatExchange({ description, request, response }: Exchange): string {
 
 function protocolPage(): string {
   const errors = ERROR_KINDS.map(
-    ([code, { name, definite, description: means }]) =>
-      `| ${code} | ${name} | ${definite ? 'yes' : 'no'} | ${means} |`,
+    ([code, { name, definite, description }]) =>
+      `| ${code} | ${name} | ${definite ? 'yes' : 'no'} | ${description} |`,
   );
   const services = SERVICE_REFERENCE.flatMap(({ names, about, exchanges }) => [
     `### ${names.join(', ')}\n\n${about}\n`,

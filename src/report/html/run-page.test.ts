@@ -304,7 +304,7 @@ test('bounds the page size of an invalid history with many processes, operations
   const operations = [14, 16, 20_000];
   const anomalies = [{ type: 'nonlinearizable', key: 3, why: 'stale', operations }];
   const page = runPage(input({ ...INVALID, anomalies }, { history, samples: [] }));
-  expect(page).toContain('cannot be linearized: every order');
+  expect(page).toMatch(/cannot be linearized:\s+every\s+order/);
   expect(page.length).toBeLessThan(1e6);
 });
 

@@ -187,11 +187,11 @@ function parseRunPath(url: string): string {
 
 async function readRun(run: StoredRun): Promise<LoadedRun> {
   const files = runDirectory(run.dir);
-  const drawn = (await resolveEntry(run.dir, 'throughput.svg')) !== undefined;
+  const hasChart = (await resolveEntry(run.dir, 'throughput.svg')) !== undefined;
   return {
     run,
     plan: await readDocument(files.plan),
     results: await readDocument(files.results),
-    hasChart: drawn,
+    hasChart,
   };
 }

@@ -242,11 +242,11 @@ export class DockerNode implements NodeHandle {
 
   /** Makes up to three attempts, because freezing can fail while a process is starting in the container. */
   async #freeze(paused: boolean): Promise<boolean> {
-    const { mutex: turns } = this.#network.engine;
+    const { mutex } = this.#network.engine;
     const command = paused ? 'pause' : 'unpause';
     for (let tries = 1; ; tries += 1) {
       try {
-        return await turns.run(this.#network.program(this.node), () => this.#sendCommand(command));
+        return await mutex.run(this.#network.program(this.node), () => this.#sendCommand(command));
       } catch (error) {
         if (tries === 3 || !/unable to (un)?freeze|unable to thaw/i.test((error as Error).message))
           throw error;

@@ -47,6 +47,6 @@ function checkMajorityHolds(world: AbdWorld): string | undefined {
   return undefined;
 }
 
-function keysToCheck({ changes: lately, nodes }: AbdWorld): Iterable<Key> {
-  return lately?.keys ?? new Set(nodes.flatMap((s) => [...s.store.keys()]));
+function keysToCheck({ changes, nodes }: AbdWorld): Iterable<Key> {
+  return changes?.keys ?? new Set(nodes.flatMap((s) => [...s.store.keys()]));
 }

@@ -231,12 +231,12 @@ function findRecord(
 
 /** Returns the first violation among the keys that may have changed at a node or in the ghost state. */
 function findKey(
-  { changes: lately, ghost }: HermesGlobalState,
+  { changes, ghost }: HermesGlobalState,
   holders: readonly CoreHolder[],
   check: (key: Key, known: GhostKey, core: Core) => string | undefined,
 ): string | undefined {
   for (const { core } of holders)
-    for (const key of lately?.keys ?? ghost.keys.keys()) {
+    for (const key of changes?.keys ?? ghost.keys.keys()) {
       const known = ghost.keys.get(key);
       const violation = known && check(key, known, core);
       if (violation !== undefined) return violation;

@@ -57,8 +57,8 @@ describe('dropping obsolete messages does not change any verdict', () => {
   /** Builds the model in which every message stays in its inbox forever. */
   const unreducedModel = (bounds: Bounds): Model => {
     const model = hermesModel({ ...bounds, reduce: false });
-    const { normalize: forget } = model.abstraction;
-    return { ...model, abstraction: { ...(forget && { normalize: forget }) } } as Model;
+    const { normalize } = model.abstraction;
+    return { ...model, abstraction: { ...(normalize && { normalize }) } } as Model;
   };
 
   test.each([

@@ -110,14 +110,14 @@ function installs<S>(
   );
 }
 
-function install<S>(node: NodeId, view: View, { inspect: look }: ViewsOptions<S>): NodeStep {
+function install<S>(node: NodeId, view: View, { inspect }: ViewsOptions<S>): NodeStep {
   const localRef = findRef(view, node);
   return {
     node,
     name: `${localRef === undefined ? 'is removed by' : 'installs'} ${printView(view, true)}`,
     input: { kind: 'admin', id: 0, command: { f: 'view', view } },
     when(state) {
-      const { self, epoch } = look(state as S);
+      const { self, epoch } = inspect(state as S);
       return localRef === undefined
         ? epoch > 0 && epoch < view.epoch
         : self.inc === localRef.inc && epoch < view.epoch;
@@ -177,10 +177,7 @@ function joins(e: ViewsState, bounds: Bounds, members: readonly NodeId[]): Views
 }
 
 /** A shadow that has copied all data becomes a full member and gets a lease. */
-function promotions<S>(
-  e: ViewsState,
-  { inspect: look, promoteEarly: early }: ViewsOptions<S>,
-): ViewsChoice[] {
+function promotions<S>(e: ViewsState, { inspect, promoteEarly }: ViewsOptions<S>): ViewsChoice[] {
   const last = latest(e);
   return last.shadow
     .filter((ref) => e.lives[ref.id] === ref.inc)
@@ -188,8 +185,8 @@ function promotions<S>(
       const shadow = last.shadow.filter((other) => other !== ref);
       const view = nextView(last, sorted([...last.full, ref]), shadow);
       const original = lease(ref.id, true);
-      const copied = (state: unknown): boolean => look(state as S).copied;
-      const step = early
+      const copied = (state: unknown): boolean => inspect(state as S).copied;
+      const step = promoteEarly
         ? original
         : { ...original, name: `copied, ${original.name}`, when: copied };
       return choose(e, view, step);

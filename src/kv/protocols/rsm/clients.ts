@@ -152,8 +152,8 @@ export class ClientHandler<S extends ClientFacingState> {
   /** Requests the read index for the current batch, or for a new batch of all waiting reads. */
   #requestReadIndex(s: S): void {
     const { clients, config, incarnation, leader } = s;
-    const { quorumRead: survey } = this.#hooks;
-    if (leader === null && survey === undefined) return;
+    const { quorumRead } = this.#hooks;
+    if (leader === null && quorumRead === undefined) return;
     if (clients.batch === null && clients.reads.length === 0) return;
     if (clients.batch === null) {
       const { reads } = clients;
@@ -162,7 +162,7 @@ export class ClientHandler<S extends ClientFacingState> {
     }
     clients.batch.sentUs = s.nowUs;
     const readRequest: ReadIndexRequest = { kind: 'READ', life: incarnation, id: clients.batch.id };
-    if (survey?.(s, readRequest) === true || leader === null) return;
+    if (quorumRead?.(s, readRequest) === true || leader === null) return;
     if (leader === config.self) this.#hooks.confirmRead(s, config.self, readRequest);
     else s.out.send(leader, readRequest, 0);
   }

@@ -121,8 +121,8 @@ function Messages({ play, frame, layout, onChoose }: MessagesProps) {
     request = requestAnimationFrame(draw);
     return () => cancelAnimationFrame(request);
   }, []);
-  const { anomaly: wrong } = play.stage;
-  const blamed = wrong !== undefined && play.at >= wrong.frame ? wrong.frames : undefined;
+  const { anomaly } = play.stage;
+  const blamed = anomaly !== undefined && play.at >= anomaly.frame ? anomaly.frames : undefined;
   return (
     <g ref={groupRef} class={inFlight.length > MAX_LABELLED ? 'many' : ''} aria-hidden="true">
       {inFlight.map((flight) => (

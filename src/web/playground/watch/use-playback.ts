@@ -62,8 +62,8 @@ export function usePlayback(first: Scene, autoplay: boolean): Play {
       positionRef.current += Math.sign(left) * Math.min(Math.abs(left), seconds * 4);
       return positionRef.current;
     }
-    const { anomaly: wrong } = stage;
-    const stop = wrong !== undefined && at < wrong.frame ? wrong.frame : last;
+    const { anomaly } = stage;
+    const stop = anomaly !== undefined && at < anomaly.frame ? anomaly.frame : last;
     positionRef.current = Math.min(stop, positionRef.current + seconds * speed);
     const now = Math.floor(positionRef.current);
     if (now !== at) {

@@ -7,9 +7,9 @@ import type { Play } from './use-playback.ts';
 
 export function Verdict({ play }: { readonly play: Play }) {
   const { stage, at } = play;
-  const { anomaly: wrong, violation: broken } = stage;
+  const { anomaly, violation } = stage;
   const mode = stage.protocol.modes.find(({ name }) => name === stage.scene.mode);
-  if (wrong !== undefined && at >= wrong.frame)
+  if (anomaly !== undefined && at >= anomaly.frame)
     return (
       <div class="verdict bad-news" role="alert">
         <h2>
@@ -18,7 +18,7 @@ export function Verdict({ play }: { readonly play: Play }) {
             ? 'A client observed a violation'
             : 'The violation occurs here'}
         </h2>
-        <p>{capitalize(wrong.why)}</p>
+        <p>{capitalize(anomaly.why)}</p>
         {mode !== undefined && !mode.promises.includes('linearizable') && (
           <p class="soft">
             These reads guarantee only {mode.promises.join(', ').replaceAll('-', ' ')}.
@@ -27,8 +27,9 @@ export function Verdict({ play }: { readonly play: Play }) {
         <Reproduce play={play} />
       </div>
     );
-  if (stage.scene.recorded !== undefined && wrong === undefined) return null;
-  const brokenInvariant = broken !== undefined && at >= broken.frame ? broken.text : undefined;
+  if (stage.scene.recorded !== undefined && anomaly === undefined) return null;
+  const brokenInvariant =
+    violation !== undefined && at >= violation.frame ? violation.text : undefined;
   return (
     <div class="verdict">
       <h2>

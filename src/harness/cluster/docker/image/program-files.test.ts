@@ -21,17 +21,21 @@ test('includes only what containers run, without tests, commands or checkers', (
   expect(paths).toContain('opt/hermes/src/kv/server/main.js');
   expect(paths).toContain('opt/hermes/src/harness/cluster/proxy/link-proxy.js');
   expect(paths).toContain('opt/hermes/src/kv/protocols/protocols.js');
-  expect(paths.filter((path) => /\.(test|case|ts)\b|checkers|\/run\/|tui/.test(path))).toEqual([]);
+  expect(
+    paths.filter((path) => /\.(test|case|ts)\b|checkers|\/runner\/|\/cli\//.test(path)),
+  ).toEqual([]);
 });
 
 test('produces files that run unmodified', async () => {
   const chunks: Uint8Array[] = [];
   for await (const chunk of createArchive(programFiles().entries())) chunks.push(chunk);
   execFileSync('tar', ['-xf', '-', '-C', directory], { input: Buffer.concat(chunks) });
-  const entry = join(directory, 'opt/hermes/src/kv/server/main.js');
-  const run = (): string =>
-    execFileSync(process.execPath, [entry, '--nonsense'], { encoding: 'utf8', stdio: 'pipe' });
-  expect(run).toThrow(/Unknown option '--nonsense'/);
+  for (const path of ['kv/server/main.js', 'cluster/docker/inside/by-hand.js']) {
+    const entry = join(directory, 'opt/hermes/src', path);
+    const run = (): string =>
+      execFileSync(process.execPath, [entry, '--nonsense'], { encoding: 'utf8', stdio: 'pipe' });
+    expect(run).toThrow(/Unknown option '--nonsense'/);
+  }
 });
 
 test('changes the hash only when the code changes', () => {

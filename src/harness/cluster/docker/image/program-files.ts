@@ -23,6 +23,12 @@ const ENTRIES = [
   'harness/cluster/docker/inside/by-hand',
 ] as const;
 
+/** Users' copies of an earlier `docker/compose.yaml` name the entry point by this path. */
+const FORMER_ENTRY: [path: string, text: string] = [
+  '/opt/hermes/src/cluster/docker/inside/by-hand.js',
+  "import '../../../harness/cluster/docker/inside/by-hand.js';\n",
+];
+
 /** The entry points that run on remote hosts. */
 export const HOST_ENTRIES = [
   'kv/server/main',
@@ -59,6 +65,7 @@ export function programFiles(
     return [inside, text];
   });
   named.push(['/opt/hermes/package.json', packageText(source)]);
+  if (entryPoints === ENTRIES) named.push(FORMER_ENTRY);
   named.sort(([a], [b]) => (a < b ? -1 : 1));
   const hash = createHash('sha256').update(JSON.stringify([RECIPE, extension, named]));
   return {

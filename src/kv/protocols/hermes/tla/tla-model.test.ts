@@ -65,12 +65,12 @@ describe('distinguishing states by all saved bytes yields more states but the sa
 
 /** Projects each state onto the variables of the specification. */
 function projections(search: Search): string[] {
-  const { endpoints: posts, machines, environments, width } = search.space;
+  const { endpoints, machines, environments, width } = search.space;
   return Array.from({ length: search.distinct }, (_, at) => {
     const state = search.path(at).at(-1) as Uint32Array;
     const nodes = Array.from(state.subarray(0, width - 2), (post) => {
-      const { state: node } = machines.locals[posts.locals[post] as number]!;
-      return `${project(node as never)} / ${posts.inbox(post).join()}`;
+      const { state: node } = machines.locals[endpoints.locals[post] as number]!;
+      return `${project(node as never)} / ${endpoints.inbox(post).join()}`;
     });
     return `${nodes.join('; ')} ${JSON.stringify(environments[state[width - 1] as number])}`;
   });
