@@ -40,7 +40,7 @@ test('exits with 254 for a user error, and prints the cause and the fix', async 
   const { code, stdout, stderr } = await check('no-such-history');
   expect(code).toBe(254);
   expect(stdout).toBe('');
-  expect(stderr).toMatch(/^Error: no history is called no-such-history.*\n {2}\S/);
+  expect(stderr).toMatch(/^Error: cannot find the history no-such-history.*\n {2}\S/);
 });
 
 test('prints a line for each history and exits with the worst verdict', async () => {

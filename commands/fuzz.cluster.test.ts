@@ -147,7 +147,7 @@ describe('a run', () => {
       ...['--seed', '6', '--no-figure', '--no-report'],
     );
     expect(run).toMatchObject({ code: 2, valid: 'unknown', reason: 'lost', anomalies: [] });
-    expect(run.why).toMatch(/^n1, n2 and n3 say that the data is lost/);
+    expect(run.why).toMatch(/^n1, n2 and n3 report that the data is lost/);
     expect(run.files).not.toHaveProperty('throughput');
     const records = (file: string): { type?: string; time: number }[] =>
       readFileSync(run.files[file] as string, 'utf8')
@@ -206,7 +206,7 @@ describe('injected bugs are detected on real processes', () => {
       const { code, stdout } = await fuzz('--bug', bug, '--seeds', '1..5').ended;
       expect(code).toBe(1);
       expect(stdout).toMatch(/✘ invalid/);
-      expect(stdout).toMatch(/again +.* fuzz .*--bug/);
+      expect(stdout).toMatch(/repeat +.* fuzz .*--bug/);
     },
     120_000,
   );
@@ -214,7 +214,7 @@ describe('injected bugs are detected on real processes', () => {
 
 test.each([
   [['--nemesis', 'loss'], /--runtime netns/],
-  [['--workload', 'nothing'], /no workload "nothing"/],
+  [['--workload', 'nothing'], /unknown workload "nothing"/],
   [['--bug', 'M99'], /no bug "M99"/],
   [['--cluster', 'nobody'], /--runtime=process cannot .* --cluster/],
   [['--system', './no-such-target.ts'], /no-such-target.ts cannot be read/],

@@ -68,7 +68,7 @@ test('partitions and heals the cluster with cluster commands', async () => {
   expect(stderr).toBe('');
   expect(stdout).toMatch(
     // The view at this point depends on timing, so only the messages about the partition are checked.
-    /^OK\n.*\{n1 \| n2 n3\}[\s\S]*\(error\) (UNKNOWN|NOTSERVING|EXPIRED) [\s\S]*healed[\s\S]*\nPONG\n[\s\S]*view \d+ \{[\s\S]*n3 +\w/,
+    /^OK\n.*\{n1 \| n2 n3\}[\s\S]*\(error\) (UNKNOWN|NOTSERVING|EXPIRED) [\s\S]*healed[\s\S]*\nPONG\n[\s\S]*members .* epoch \d+[\s\S]*n3 +\w/,
   );
   expect(code).toBe(0);
 });

@@ -23,7 +23,7 @@ test('a run with the default faults is valid and prints a short summary', async 
   expect(code).toBe(0);
 });
 
-test('a run of another target loads none of the built-in store', async () => {
+test('fuzz --target etcd loads none of the built-in store', async () => {
   const [hook, log] = [join(directory, 'hook.mjs'), join(directory, 'modules')];
   writeFileSync(
     hook,
@@ -33,8 +33,9 @@ test('a run of another target loads none of the built-in store', async () => {
       load: (url, context, next) => (appendFileSync(${JSON.stringify(log)}, url + '\\n'), next(url, context)),
     });`,
   );
-  const flags = '--target examples/counter/target.ts --workload counter --ops 20 --nemesis none';
-  await fuzz(flags.split(' '), { NODE_OPTIONS: `--import ${hook}` });
+  // These flags load everything that a run does, but need no etcd and make no connection.
+  const flags = ['--target', 'etcd', '--address', '127.0.0.1:1', '--print-plan'];
+  expect((await fuzz(flags, { NODE_OPTIONS: `--import ${hook}` })).code).toBe(0);
   const loaded = readFileSync(log, 'utf8').split('\n');
   expect(loaded).toContainEqual(expect.stringContaining('/src/harness/runner/'));
   expect(loaded.filter((url) => url.includes('/src/kv/'))).toEqual([]);

@@ -25,7 +25,7 @@ function listLoadedFiles(...argv: string[]): string[] {
 
 test('checking a small history loads fewer than 90 files, with oclif bundled into one', () => {
   const loaded = listLoadedFiles('check', 'histories/examples/valid.jsonl', '--verdict-only');
-  expect(loaded.filter((url) => url.endsWith('/tui/oclif.js'))).toHaveLength(1);
+  expect(loaded.filter((url) => url.endsWith('/cli/oclif.js'))).toHaveLength(1);
   expect(loaded.filter((url) => url.includes('/@oclif/'))).toEqual([]);
   expect(loaded.filter((url) => url.endsWith('/base/user-error.js'))).toHaveLength(1);
   expect(loaded.length).toBeLessThan(90); // The unbundled build loads about 300.

@@ -89,7 +89,7 @@ describe('a failure', () => {
         read by process 3 returned 1. However, read by process 2, which returned 2,
         completed 0.001 ms before it began, and write 1 by process 0 completed before
         that read began, so the older value should no longer have been visible.
-        3 of 4 operations on this key suffice to show it, with 1 indeterminate (a
+        3 of 4 operations on this key suffice to show it, with 1 more for context (a
         second checker agrees).
 
         help         hermes help linearizable"

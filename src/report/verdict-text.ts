@@ -196,7 +196,7 @@ export function describeEvidenceSize(
 ): string {
   const n = operations.length;
   const agrees = detail?.['confirmed'] === true ? ' (a second checker agrees)' : '';
-  const open = optional.length === 0 ? '' : `, with ${count(optional.length)} indeterminate`;
+  const open = optional.length === 0 ? '' : `, with ${count(optional.length)} more for context`;
   return `${count(n)} of ${plural(of, 'operation')} on this key ${n === 1 ? 'suffices' : 'suffice'} to show it${open}${agrees}.`;
 }
 
