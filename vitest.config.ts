@@ -1,5 +1,6 @@
 import { globSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { BUNDLED } from './scripts/bundled.js';
 
 if (!process.features.typescript) {
@@ -12,27 +13,34 @@ if (!process.features.typescript) {
 const SLOW = [
   'commands/findings.test.ts',
   'docs/findings.test.ts',
-  'src/checkers/analyze/external-formats.test.ts',
+  'src/api.test.ts',
   'src/checkers/analyze/check-in-worker.test.ts',
   'src/checkers/analyze/check-registers.test.ts',
+  'src/checkers/analyze/external-formats.test.ts',
   'src/checkers/analyze/parallel-keys.test.ts',
   'src/checkers/check-columnar.test.ts',
   'src/checkers/corpus.test.ts',
   'src/checkers/elle/garbage.test.ts',
+  'src/checkers/elle/serial-order.test.ts',
+  'src/checkers/linearizability/brute-force.test.ts',
+  'src/checkers/linearizability/evidence.test.ts',
   'src/checkers/linearizability/frontier/depth-first.test.ts',
   'src/checkers/linearizability/frontier/tiers.test.ts',
   'src/checkers/models/in-place.test.ts',
-  'src/checkers/online/online-checker.test.ts',
   'src/checkers/online/memory.test.ts',
-  'src/checkers/suspect-rows.test.ts',
+  'src/checkers/online/online-checker.test.ts',
   'src/checkers/properties/properties.test.ts',
+  'src/checkers/suspect-rows.test.ts',
+  'src/cli/new-file.test.ts',
   'src/harness/cluster/proxy/streams.test.ts',
   'src/harness/nemesis/constraints.test.ts',
   'src/history/columnar/operation-rows.test.ts',
   'src/history/columnar/read-columnar.test.ts',
   'src/history/encodings.test.ts',
   'src/kv/bugs/detect-bug.test.ts',
+  'src/kv/protocols/craq/craq.test.ts',
   'src/kv/protocols/hermes/model.test.ts',
+  'src/kv/protocols/hermes/scripts.test.ts',
   'src/kv/protocols/hermes/survivor.test.ts',
   'src/kv/protocols/hermes/tla/tla-model.test.ts',
   'src/kv/sim/hermes-bugs.test.ts',
@@ -97,6 +105,17 @@ function selectTests(mode: string): Record<'isolated' | 'shared' | 'cluster', st
   };
 }
 
+/** These take minutes. Starting them first keeps one of them from running alone at the end. */
+const LONGEST = ['docs/guides', 'commands/targets'].map((name) => `${name}.cluster.test.ts`);
+
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number =>
+      LONGEST.some((name) => moduleId.endsWith(name)) ? 0 : 1;
+    return (await super.sort(files)).toSorted((a, b) => rank(a) - rank(b));
+  }
+}
+
 function isCluster(file: string): boolean {
   return file.endsWith('.cluster.test.ts');
 }
@@ -107,6 +126,7 @@ export default defineConfig(({ mode }) => {
   return {
     test: {
       disableConsoleIntercept: true,
+      sequence: { sequencer: LongestFirst },
       globalSetup: 'scripts/quick-starts.js',
       // Child processes count too. They run either the sources or the build; the build is mapped back only for modules
       // that run solely in such processes, because two mappings of one file would count some branches twice. Threads,
@@ -144,9 +164,9 @@ export default defineConfig(({ mode }) => {
             name: 'cluster',
             include: cluster,
             pool: 'forks',
-            // Real processes depend on real time, so they run last and only two files at a time.
+            // Real processes depend on real time, so they run last and only three files at a time.
             sequence: { groupOrder: 1 },
-            maxWorkers: 2,
+            maxWorkers: 3,
             testTimeout: 120_000,
             hookTimeout: 60_000,
           },

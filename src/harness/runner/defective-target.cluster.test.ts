@@ -209,7 +209,12 @@ describe.concurrent('a defective server', () => {
 
   test('that never accepts a write again did not recover, and its log is shown', async () => {
     const faults = [{ ...KILL, after: 'write', atNs: 0, forNs: 10e9 }];
-    const { results } = await run('never recovers', {}, { faults, timeLimitMs: 1500 });
+    // The kill may precede the first read, and reads that never succeed would give another reason.
+    const { results } = await run(
+      'never recovers',
+      { mix: 'write=1' },
+      { faults, timeLimitMs: 1500 },
+    );
     expect(results).toMatchObject({ valid: 'unknown', reason: 'not-recovered' });
     expect(results.why).toMatch(/did not recover: no node accepted a write .*\(n1: read-only\)/);
     expect(results.logs?.['n1']).toContain('entering read-only mode');
