@@ -18,7 +18,9 @@ test('a run with the default faults is valid and prints a short summary', async 
   expect(stdout).toMatch(/^✔ valid {3}[\d,]+ operations on 10 keys are linearizable\n/);
   expect(stdout).toMatch(/\n {2}tested +hermes, 5 nodes, rmw workload, 5 clients/);
   expect(stdout).toMatch(/\n {2}faults +[1-9]\d* of \d+ took effect: .*kill/);
-  expect(stdout).toMatch(/\n {2}report +\S+report\.html\n {2}repeat +.*fuzz --seed 1\n/);
+  expect(stdout).toMatch(
+    /\n {2}report +\S+report\.html\n {2}repeat +node bin\/run\.js fuzz --seed 1\n/,
+  );
   expect(stdout).not.toMatch(/zones|self-check/);
   expect(code).toBe(0);
 });

@@ -52,7 +52,7 @@ function findSource(file) {
  */
 function isExternal(id) {
   if (!externalCache.has(id)) {
-    const byIdentity = /\/base\/(user-error|pasteable)\.ts$/.test(id);
+    const byIdentity = /\/base\/(user-error|invocation)\.ts$/.test(id);
     externalCache.set(id, byIdentity || readFileSync(id, 'utf8').includes('import.meta'));
   }
   return externalCache.get(id);
