@@ -30,8 +30,7 @@ export default class RunsCommand extends HermesCommand {
     const { flags } = await this.parse(RunsCommand);
     const { listStoredRuns } = await import('../src/kv/replay/stored-runs.ts');
     const { formatRunRows } = await import('../src/report/run-list-text.ts');
-    const { store, limit, workload } = flags;
-    const verdict = flags.verdict === 'unchecked' ? 'unjudged' : flags.verdict;
+    const { store, limit, verdict, workload } = flags;
     const { runs, more } = await listStoredRuns(store, { limit, verdict, workload });
     for (const row of formatRunRows(runs, process.stdout.columns)) this.log(row);
     if (runs.length === 0) this.note(`no matching runs in ${store}; hermes fuzz records one`);

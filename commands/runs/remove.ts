@@ -29,8 +29,7 @@ export default class RunsRemoveCommand extends HermesCommand {
     const { args, flags } = await this.parse(RunsRemoveCommand);
     const { selectRunsToRemove, removeRuns } = await import('../../src/kv/replay/stored-runs.ts');
     const { formatRunRows, formatRunTotal } = await import('../../src/report/run-list-text.ts');
-    const { store, keep, workload } = flags;
-    const verdict = flags.verdict === 'unchecked' ? 'unjudged' : flags.verdict;
+    const { store, keep, verdict, workload } = flags;
     const runs = await selectRunsToRemove(store, args.run ?? [], {
       verdict,
       workload,

@@ -72,9 +72,9 @@ export async function resolveBuild(
     );
   }
   // The companion programs of a user's build are expected in the same directory.
-  const beside = bin === undefined ? [] : [dirname(resolve(bin))];
+  const binDirectories = bin === undefined ? [] : [dirname(resolve(bin))];
   const found = needs.map((need) =>
-    findProgram({ ...need, folders: [...beside, ...(need.folders ?? [])] }),
+    findProgram({ ...need, folders: [...binDirectories, ...(need.folders ?? [])] }),
   );
   const missing = needs.filter((_, i) => found[i] === undefined && !(i === 0 && bin !== undefined));
   if (missing.length > 0)

@@ -28,7 +28,8 @@ export interface StoredRunSummary {
 }
 
 export interface RunFilter {
-  readonly verdict?: 'valid' | 'invalid' | 'unknown' | 'unjudged' | undefined;
+  /** `unjudged` is a deprecated name for `unchecked`. */
+  readonly verdict?: 'valid' | 'invalid' | 'unknown' | 'unchecked' | 'unjudged' | undefined;
   readonly workload?: string | undefined;
 }
 
@@ -113,9 +114,10 @@ function parseAgeMs(text: string): number {
 }
 
 function matchesFilter({ valid, workload }: StoredRunSummary, filter: RunFilter): boolean {
-  const verdict = { true: 'valid', false: 'invalid', unknown: 'unknown', null: 'unjudged' };
+  const verdict = { true: 'valid', false: 'invalid', unknown: 'unknown', null: 'unchecked' };
+  const wanted = filter.verdict === 'unjudged' ? 'unchecked' : filter.verdict;
   return (
-    (filter.verdict ?? verdict[`${valid}`]) === verdict[`${valid}`] &&
+    (wanted ?? verdict[`${valid}`]) === verdict[`${valid}`] &&
     (filter.workload ?? workload) === workload
   );
 }
