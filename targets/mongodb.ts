@@ -118,7 +118,8 @@ async function peek(
 async function teardown(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void> {
   const { run } = nodes[0] as NodeInfo;
   const sessions = externalSessions.get(run);
-  // Without a client there is no database either. An empty list would kill the sessions of other applications.
+  // If no client connected, the run created no database. `killSessions` must not be sent with an empty list, because
+  // it would kill the sessions of other applications.
   if (sessions === undefined) return;
   await onAnyNode(nodes, (node) =>
     withConnection(MongoClient.open(node, signal), signal, (local) =>

@@ -116,7 +116,7 @@ function walkEvidence(
   return undefined;
 }
 
-/** Returns the calls that the anomaly refers to, or undefined if the others cannot be omitted soundly. */
+/** Returns the calls that the anomaly refers to, or undefined if omitting the other calls would be unsound. */
 function evidenceCalls(
   anomaly: Anomaly,
   calls: readonly Call[],

@@ -48,7 +48,9 @@ export class WaitConnection extends RespConnection {
   protected override report(due: number, error: string | undefined, number: number): void {
     if (due >= 0) return super.report(due, error, number);
     if (due < 0 && error !== undefined) return super.report(-1 - due, error, number);
-    this.inFlight++; // A write stays in flight until WAIT confirms it, and WAIT itself was never counted.
+    // This response must not reduce `inFlight`: a write stays in flight until WAIT confirms it, and a WAIT is not
+    // counted as a request.
+    this.inFlight++;
     if (due < 0) return void this.#unconfirmed.push(-1 - due);
     const unconfirmed = this.#unconfirmed;
     this.#unconfirmed = [];

@@ -64,7 +64,8 @@ class ParallelKeyCheck {
   readonly #thresholdMs: number;
   readonly #began = performance.now();
   /**
-   * The number of keys started before sharing, followed by the operation counts of the started and the remaining keys.
+   * The number of keys started before the work was shared with other threads. The next two fields count the operations
+   * of the started and the remaining keys.
    */
   #startedKeys = 0;
   #startedOperations = 0;

@@ -42,8 +42,8 @@ function restoreOutcomes(
   const weak = small.flatMap((call, i) =>
     !isDefinite(call) && isDefinite(known[i] as Call) ? [i] : [],
   );
-  // An operation is shown as completed only if the culprit stays the same. If its own cause is missing from the
-  // evidence, it would become the culprit itself.
+  // An operation is shown as completed only if the check still fails at the same operation. If its own cause is
+  // missing from the evidence, the check would fail at it instead.
   for (const some of [weak, ...weak.map((i) => [i])]) {
     const more = shown.map((call, i) => (some.includes(i) ? (known[i] as Call) : call));
     if (lastFailure(more, models) === at) shown = more;

@@ -213,7 +213,7 @@ export class OnlineFrontier<T> implements ObjectChecker<TrackedOp<T>> {
   }
 }
 
-/** The components of a search. */
+/** The state of one frontier search. */
 interface Search<T> {
   readonly vocabulary: Vocabulary<T>;
   readonly open: OpenOperations;

@@ -20,7 +20,7 @@ import type { Guarantee } from './session-violation.ts';
  */
 type KnowledgeSource = 'own' | 'seen' | 'indirect';
 
-/** The guarantees that depend on each source of knowledge. */
+/** The guarantees that require a session to observe a write, for each way in which it can learn of that write. */
 const GUARANTEES_BY_SOURCE: Readonly<Record<KnowledgeSource, readonly Guarantee[]>> = {
   own: ['read-your-writes', 'pram', 'causal'],
   seen: ['monotonic-reads', 'pram', 'causal'],

@@ -114,7 +114,7 @@ function buildTemplate(
     }
   const [scanned1, scanned2] = records.map((record) => scanned(record, numbering));
   if (scanned1 === undefined || scanned2 === undefined) return undefined;
-  // Whether a string hole indicates a timeout is determined for each event.
+  // A variable string field may indicate a timeout, so `timedOut` is determined for each event.
   const fixed = { ...event, timedOut: scanned1.timedOut };
   const held = new Set<Field>();
   const steps: TemplatePart[] = [];

@@ -90,7 +90,7 @@ function assignLanes(
 ): Omit<EventOrder, 'events'> & { places: Uint8Array } {
   const tickOrder = new Uint8Array(2 * sorted.length);
   const lanes = new Int32Array(sorted.length);
-  /** The last operation in each lane of each process. */
+  /** The last operation of each virtual client, indexed by process and then by lane. */
   const last: (number | undefined)[][] = [];
   /** For each process, the number of leading lanes that are blocked forever by an indeterminate operation. */
   const blockedLanes: number[] = [];

@@ -37,7 +37,7 @@ export class RowConventions {
   readonly #ambiguousReads: (readonly [end: Json, other: unknown])[] = [];
   /** Whether the result and the value were ever equal, which confirms that the result field holds the response. */
   #resultConfirmed = false;
-  /** The events with a possible key. */
+  /** The events whose key field may hold either a key or a URL. */
   readonly #keyed: Json[] = [];
   /** The completions with a non-HTTP status code, and whether any has an HTTP success code. */
   readonly #coded: (readonly [end: Json, code: unknown])[] = [];

@@ -21,7 +21,7 @@ type ProtocolFacts = Pick<NodeStatus, 'role' | 'leader' | 'facts'>;
  */
 export function formatFacts({ role, leader, facts = {} }: ProtocolFacts, width = Infinity): string {
   const words = Object.entries(facts).map(([name, value]) => `${name} ${value}`);
-  // The role is redundant if the protocol has no leader or a fact already states it.
+  // The role is redundant if the protocol has no leader or if a value in `facts` already names the role.
   const showsRole = leader !== undefined && !Object.values(facts).includes(role);
   const parts = showsRole ? [role, ...words] : words;
   while (parts.length > 1 && parts.join(', ').length > width) parts.pop();

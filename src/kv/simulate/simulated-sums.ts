@@ -1,6 +1,6 @@
 /**
- * Accumulates totals over many simulated seeds and keeps only a few of them, so that a hundred thousand seeds need no
- * more memory than a thousand.
+ * Accumulates totals over many simulated seeds in little memory. Individual results are kept only for the first few
+ * seeds, the first few unknown seeds and all invalid seeds.
  */
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { SimulatedSeed } from './simulated-seed.ts';

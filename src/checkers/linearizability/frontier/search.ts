@@ -147,7 +147,8 @@ export class Search {
   #checkpoint(rank: number): void {
     const latest = this.#checkpoints.at(-1)?.number ?? -CHECKPOINT_EVERY;
     if (this.#returns < latest + CHECKPOINT_EVERY) return;
-    // A single configuration is never dropped, so a checkpoint here is useless if backtracking only widens the beam.
+    // Backtracking to retry with a wider beam cannot help here, because the beam drops nothing from a frontier that
+    // has a single configuration.
     const narrow = this.#frontier.now.width === 1 && this.#options.lost !== 'when needed';
     if (narrow && latest >= 0) return;
     const data = this.#frontier.now.copy();

@@ -167,7 +167,7 @@ export function onVal(s: Core, m: Val, rec: KeyRecord): void {
     if (rec.state !== 'V') markValid(s, rec, pending);
     return;
   }
-  // X3 requires this, because a Valid peer always responds with VAL instead of ACK.
+  // A VAL for the pending local write completes it, because under rule X3 a Valid peer responds with VAL, not ACK.
   const isLocal = pending?.kind === 'write' && s.compare(m.ts, pending.ts) === 0;
   if (!isLocal || s.bugs['val-own-ignored']) return;
   setState(s, rec, rec.state, undefined);
