@@ -46,6 +46,8 @@ export {
   RespClient,
   type RespReply,
   type StartOptions,
+  type Knobs,
+  type KnobValue,
   type TlsSettings,
   type UrlClient,
   type UrlSettings,

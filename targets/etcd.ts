@@ -1,6 +1,7 @@
 /** The target for etcd 3.4 and later, accessed through its JSON gateway. */
 import {
   Definite,
+  type Knobs,
   type Mode,
   type NodeInfo,
   type NodePlace,
@@ -62,6 +63,7 @@ function etcd(mode: string): Target {
     dataFiles: ['etcd/member/wal/*.wal', 'etcd/member/snap/*'],
     ports: ['peer'],
     monotonicJumps: true,
+    knobs,
     program,
     async settled(nodes) {
       if ((await leader(nodes, {})) === undefined) throw new Error('there is no leader');
@@ -80,6 +82,7 @@ export function etcdClient(mode: string, access: Access): Target {
     storeWide: ['compact'],
     modes: MODES,
     failoverMs: 3_000,
+    survives: { data: 'disk' },
     ready: async (node, signal) =>
       void (await call(node, 'kv/range', { key: keyName(node, 0) }, signal, access)),
     teardown: (nodes, signal) =>
@@ -114,6 +117,15 @@ export function etcdClient(mode: string, access: Access): Target {
         },
       };
     },
+  };
+}
+
+function knobs(version: string | undefined): Knobs {
+  const batchLimit = etcdSetting('--experimental-compaction-batch-limit', version);
+  return {
+    snapshots: [1, 100].map((count) => ({ args: [`--snapshot-count=${count}`] })),
+    compaction: [1, 10].map((count) => ({ args: [`${batchLimit}=${count}`] })),
+    elections: [{ args: ['--election-timeout=500', '--heartbeat-interval=50'], failoverMs: 1_500 }],
   };
 }
 

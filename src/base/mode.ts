@@ -19,6 +19,19 @@ export interface Mode {
   readonly caveat?: string;
   /** Caveats that apply to a single workload, keyed by workload name. */
   readonly workloadCaveats?: Readonly<Record<string, string>>;
+  /**
+   * Caveats that apply only under a fault, keyed by kind (`power`) or by shape (`kill:all`). `hermes hunt` avoids every
+   * mode, workload and fault that has a caveat.
+   */
+  readonly faultCaveats?: Readonly<Record<string, string>>;
+}
+
+/** Returns the mode's caveat for a shape of a fault, or else the one for its whole kind. */
+export function findFaultCaveat(
+  { faultCaveats }: Mode,
+  { kind, shape }: { readonly kind: string; readonly shape: string },
+): string | undefined {
+  return faultCaveats?.[`${kind}:${shape}`] ?? faultCaveats?.[kind];
 }
 
 /** The mode of most systems, and the default for the built-in store. */

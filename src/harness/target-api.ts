@@ -11,6 +11,7 @@ export { UserError } from '../base/user-error.ts';
 export type {
   Client,
   Endpoint,
+  Knobs,
   NodeInfo,
   NodePlace,
   Program,

@@ -242,6 +242,26 @@ export interface Target {
   readonly frames?: FrameFormat;
   /** The kinds of faults that the target does not support, each with the reason to show to the user. */
   readonly unable?: Readonly<Partial<Record<FaultKind, string>>>;
+  /**
+   * Where acknowledged data is kept. With `disk`, `hermes hunt` and `--nemesis fitted` also kill all nodes at once and
+   * cut their power. The default is `memory`, with which they always spare a node that has the data.
+   */
+  readonly survives?: { readonly data: 'memory' | 'disk' };
+  /**
+   * Returns the settings that `hermes hunt` varies, for the version that the server reports. A knob may change how often
+   * rare code runs, such as snapshots or elections, but never what the system promises.
+   */
+  knobs?(version: string | undefined): Knobs;
+}
+
+/** The values of each knob other than the system's default, with the most extreme one first. */
+export type Knobs = Readonly<Record<string, readonly KnobValue[]>>;
+
+export interface KnobValue {
+  /** Additional arguments of the server, as with `--arg`. */
+  readonly args: readonly string[];
+  /** Replaces the target's `failoverMs`, if the arguments change it. */
+  readonly failoverMs?: number;
 }
 
 /** The membership operations of a target. On failure, each should reject with the system's own error. */

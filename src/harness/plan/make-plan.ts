@@ -3,6 +3,7 @@
  * are rejected here.
  */
 import { resolve } from 'node:path';
+import { findFaultCaveat } from '../../base/mode.ts';
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { didYouMean } from '../../base/nearest.ts';
@@ -81,7 +82,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     protocol: subject.protocol ?? '',
     ...planMode(request.mode ?? context.mode, context),
     ...planExpect(request.expect),
-    ...given({ caveat: planCaveat(request, context) }),
+    ...given({ caveat: planCaveat(request, context, faults) }),
     bugs: bugs.map(({ name }) => name),
     system: context.system,
     ...given({ target, build, args: request.args, client }),
@@ -205,7 +206,11 @@ export function planMode(
  * Returns a caveat if the check demands more than the system promises, so that documented behaviour is not mistaken for
  * a bug.
  */
-function planCaveat(request: PlanRequest, context: PlanContext): string | undefined {
+function planCaveat(
+  request: PlanRequest,
+  context: PlanContext,
+  faults: Plan['faults'],
+): string | undefined {
   const name = request.mode ?? context.mode;
   const mode = context.modes.find((candidate) => candidate.name === name) ?? context.modes[0];
   if (mode === undefined) return undefined;
@@ -214,8 +219,13 @@ function planCaveat(request: PlanRequest, context: PlanContext): string | undefi
   const expectCaveat =
     extraChecks.length > 0 &&
     `--expect asks for ${extraChecks.join(', ')}; in ${mode.name} mode, ${context.system} is expected to provide only ${promises.join(', ')}.`;
-  const sentences = [expectCaveat, mode.caveat, mode.workloadCaveats?.[context.workload.name]];
-  return sentences.filter(Boolean).join(' ') || undefined;
+  const sentences = new Set([
+    expectCaveat,
+    mode.caveat,
+    mode.workloadCaveats?.[context.workload.name],
+    ...faults.map((fault) => findFaultCaveat(mode, fault)),
+  ]);
+  return [...sentences].filter(Boolean).join(' ') || undefined;
 }
 
 /**
