@@ -12,6 +12,7 @@ export type {
   Client,
   Endpoint,
   Knobs,
+  KnobValue,
   NodeInfo,
   NodePlace,
   Program,
