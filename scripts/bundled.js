@@ -5,6 +5,7 @@ export const BUNDLED = [
   'src/cli/completion',
   'src/cli/open-page',
   'src/cli/fuzz/live-view',
+  'src/cli/hunt/live-view',
   'src/web/server/listen',
   'src/web/server/archive',
   'src/cli/cluster/steps',

@@ -2,40 +2,82 @@
 import type { RunOutcome } from '../harness/runner/results.ts';
 import { escapeXml } from '../base/escape-xml.ts';
 
+export interface TestCase {
+  readonly classname: string;
+  readonly name: string;
+  readonly durationMs: number;
+  /** It is undefined if the test passed. */
+  readonly outcome: TestOutcome | undefined;
+}
+
+export interface TestOutcome {
+  readonly element: 'failure' | 'error' | 'skipped';
+  readonly type: string;
+  readonly message: string;
+  readonly text: string;
+}
+
 /**
  * Formats runs as JUnit XML, with a test case per run. An invalid verdict is a failure, and an unknown one is an error.
  */
 export function junitXml(runs: readonly RunOutcome[]): string {
-  const count = (valid: RunOutcome['valid']): number =>
-    runs.filter((run) => run.valid === valid).length;
-  const seconds = runs.reduce((sum, run) => sum + run.durationMs / 1000, 0);
-  const totals = `tests="${runs.length}" failures="${count(false)}" errors="${count('unknown')}" time="${seconds.toFixed(3)}"`;
+  return junitSuite(
+    'hermes fuzz',
+    runs.map((run) => ({
+      classname: `${run.system}.${run.workload}`,
+      name: `seed ${run.seed}`,
+      durationMs: run.durationMs,
+      outcome: runOutcome(run),
+    })),
+  );
+}
+
+/** Formats a JUnit document with one test suite. */
+export function junitSuite(name: string, cases: readonly TestCase[]): string {
+  const count = (element: TestOutcome['element']): number =>
+    cases.filter(({ outcome }) => outcome?.element === element).length;
+  const seconds = cases.reduce((sum, { durationMs }) => sum + durationMs / 1000, 0);
+  const totals = `name="${escapeXml(name)}" tests="${cases.length}" failures="${count('failure')}" errors="${count('error')}" time="${seconds.toFixed(3)}"`;
+  const skipped = count('skipped') > 0 ? ` skipped="${count('skipped')}"` : '';
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites name="hermes fuzz" ${totals}>`,
-    `  <testsuite name="hermes fuzz" ${totals}>`,
-    ...runs.flatMap(testCase),
+    `<testsuites ${totals}>`,
+    `  <testsuite ${totals}${skipped}>`,
+    ...cases.flatMap(testCase),
     '  </testsuite>',
     '</testsuites>',
     '',
   ].join('\n');
 }
 
-function testCase(run: RunOutcome): string[] {
-  const openingTag = `    <testcase classname="${escapeXml(`${run.system}.${run.workload}`)}" name="${escapeXml(`seed ${run.seed}`)}" time="${(run.durationMs / 1000).toFixed(3)}"`;
-  const body = outcomeElement(run);
-  return body === undefined ? [`${openingTag}/>`] : [`${openingTag}>`, body, '    </testcase>'];
+function testCase({ classname, name, durationMs, outcome }: TestCase): string[] {
+  const openingTag = `    <testcase classname="${escapeXml(classname)}" name="${escapeXml(name)}" time="${(durationMs / 1000).toFixed(3)}"`;
+  if (outcome === undefined) return [`${openingTag}/>`];
+  const { element, type, message, text } = outcome;
+  // JUnit's schema has no type attribute for a skipped test.
+  const typeAttribute = element === 'skipped' ? '' : ` type="${escapeXml(type)}"`;
+  return [
+    `${openingTag}>`,
+    `      <${element}${typeAttribute} message="${escapeXml(message)}">${escapeXml(text)}</${element}>`,
+    '    </testcase>',
+  ];
 }
 
-function outcomeElement(run: RunOutcome): string | undefined {
+function runOutcome(run: RunOutcome): TestOutcome | undefined {
   if (run.valid === true) return undefined;
   const repeatLine = `repeat: ${run.again}`;
   if (run.valid === 'unknown') {
-    return `      <error type="${escapeXml(run.reason ?? 'unknown')}" message="${escapeXml(run.why ?? '')}">${escapeXml(repeatLine)}</error>`;
+    const type = run.reason ?? 'unknown';
+    return { element: 'error', type, message: run.why ?? '', text: repeatLine };
   }
   const [first] = run.anomalies;
   const anomalyLines = run.anomalies.map(
     ({ type, key, why }) => `${type}${key === undefined ? '' : ` (key ${key})`}: ${why}`,
   );
-  return `      <failure type="${escapeXml(first?.type ?? 'invalid')}" message="${escapeXml(first?.why ?? '')}">${escapeXml([...anomalyLines, repeatLine].join('\n'))}</failure>`;
+  return {
+    element: 'failure',
+    type: first?.type ?? 'invalid',
+    message: first?.why ?? '',
+    text: [...anomalyLines, repeatLine].join('\n'),
+  };
 }

@@ -37,7 +37,7 @@ export function formatRun(
 
 /** Returns the labelled lines of a run's summary, which are printed below the verdict. */
 export function runLines(results: Results, { verbose, suggestion }: SummaryOptions = {}): Line[] {
-  const directory = runDirectory(results);
+  const directory = formatDirectory(results.files['dir'] ?? '');
   const hasReport = results.files['report'] !== undefined;
   return withText([
     ['caveat', results.caveat],
@@ -64,13 +64,13 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
   ]);
 }
 
-function labelRows(label: string, rows: readonly string[]): Line[] {
+/** Labels the first of several rows. */
+export function labelRows(label: string, rows: readonly string[]): Line[] {
   return rows.map((row, i) => [i === 0 ? label : '', row]);
 }
 
-/** Returns the run's directory, as a relative path if it is below the working directory. */
-function runDirectory({ files }: Results): string {
-  const dir = files['dir'] ?? '';
+/** Returns a directory with a trailing slash, as a relative path if it is below the working directory. */
+export function formatDirectory(dir: string): string {
   const path = relative('.', dir);
   return `${path.startsWith('..') ? dir : path || '.'}/`;
 }

@@ -1,0 +1,43 @@
+/** The live terminal view of a hunt. It reads no input, so the terminal turns Ctrl-C into SIGINT. */
+import { Box, render, Static, Text } from 'ink';
+import type { ReactElement } from 'react';
+import { fold } from '../../base/fold.ts';
+import { rewriteCommands } from '../../base/invocation.ts';
+import { printable } from '../../base/printable.ts';
+import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
+import type { HuntView } from './hunt-view.ts';
+import { liveLines } from './live-lines.ts';
+
+/** Creates the live view. It renders to stderr, so that stdout carries only the result. */
+export function liveHuntView(): HuntView {
+  const { stderr } = process;
+  let messages: string[] = [];
+  let latest: HuntProgress | undefined;
+  const frame = (): ReactElement => (
+    <Box flexDirection="column">
+      <Static items={messages}>{(message, i) => <Text key={i}>{message}</Text>}</Static>
+      {latest !== undefined &&
+        liveLines(latest, stderr.columns || 80, stderr.rows || 24).map((line, i) => (
+          <Text key={i} wrap="truncate">
+            {line}
+          </Text>
+        ))}
+    </Box>
+  );
+  const ink = render(frame(), { stdout: stderr, exitOnCtrlC: false, patchConsole: false });
+  return {
+    update(progress) {
+      latest = progress;
+      ink.rerender(frame());
+    },
+    say(line) {
+      messages = [...messages, fold(rewriteCommands(printable(line)), stderr.columns)];
+      ink.rerender(frame());
+    },
+    close() {
+      latest = undefined;
+      ink.rerender(frame());
+      ink.unmount();
+    },
+  };
+}

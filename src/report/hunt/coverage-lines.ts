@@ -1,0 +1,61 @@
+/** Describes what a hunt tested and what it did not. */
+import { count, plural } from '../../base/format.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { FeatureKind, HuntResult, Skipped } from '../../harness/hunt/hunt-result.ts';
+import { labelRows } from '../run-text.ts';
+import { type Line, withText } from '../text.ts';
+import { describeRuns, describeTime } from './hunt-summary.ts';
+
+/** The number of entries of a list that are shown without `--verbose`. */
+const MAX_ENTRIES = 6;
+
+export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
+  const { features, operations, faults, leaderChanges, wasted, skipped } = result.coverage;
+  const abbreviate = (entries: readonly string[]): readonly string[] =>
+    verbose || entries.length <= MAX_ENTRIES + 1
+      ? entries
+      : [...entries.slice(0, MAX_ENTRIES), `and ${count(entries.length - MAX_ENTRIES)} more`];
+  const featureLine = (label: string, kind: FeatureKind): [string, string | undefined] => {
+    const entries = mostFrequentFirst(features[kind] ?? {}).map(
+      ([name, n], i) => `${name} (${i === 0 ? plural(n, 'run') : count(n)})`,
+    );
+    return [label, abbreviate(entries).join(', ') || undefined];
+  };
+  const wastedRows = mostFrequentFirst(wasted).map(([cause, n]) => `${plural(n, 'run')}: ${cause}`);
+  const skippedRows = [...groupByReason(skipped)].map(
+    ([reason, names]) => `${abbreviate(names).join(', ')}: ${reason}`,
+  );
+  return withText([
+    ['tested', `${result.system}, ${result.runtime} runtime, ${describeTime(result)}`],
+    ['runs', describeRuns(result)],
+    ...labelRows('wasted', abbreviate(wastedRows)),
+    featureLine('workloads', 'workload'),
+    featureLine('modes', 'mode'),
+    ...(verbose ? [featureLine('nodes', 'nodes'), featureLine('settings', 'knob')] : []),
+    ['operations', `${count(operations)} succeeded`],
+    ...(verbose ? [featureLine('', 'operation')] : []),
+    [
+      'faults',
+      faults.injected === 0
+        ? 'none'
+        : `${count(faults.effective)} of ${count(faults.injected)} took effect`,
+    ],
+    featureLine('', 'fault'),
+    ...(verbose ? [featureLine('triggered by', 'trigger')] : []),
+    [
+      'leaders',
+      leaderChanges === null ? undefined : plural(leaderChanges, 'leader or view change'),
+    ],
+    ...labelRows('skipped', abbreviate(skippedRows)),
+  ]);
+}
+
+function mostFrequentFirst(counts: Readonly<Record<string, number>>): [string, number][] {
+  return Object.entries(counts).toSorted(([, a], [, b]) => b - a);
+}
+
+function groupByReason(skipped: readonly Skipped[]): Map<string, string[]> {
+  const names = new Map<string, string[]>();
+  for (const { what, reason } of skipped) getOrCreate(names, reason, () => []).push(what);
+  return names;
+}

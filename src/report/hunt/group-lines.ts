@@ -1,0 +1,88 @@
+/** Describes a group of failed runs. */
+import { count, plural } from '../../base/format.ts';
+import type { FailureGroup, GroupStatus, Shrunk } from '../../harness/hunt/hunt-result.ts';
+import type { PlanSize } from '../../harness/shrink/shrink-plan.ts';
+import { type Line, withText } from '../text.ts';
+import { formatElapsed } from './elapsed.ts';
+
+interface StatusText {
+  readonly label: string;
+  readonly tone: 'bad' | 'doubt' | 'soft';
+  readonly noun: string;
+  readonly meaning: string;
+}
+
+export const STATUSES: Readonly<Record<GroupStatus, StatusText>> = {
+  new: {
+    label: '✘ new',
+    tone: 'bad',
+    noun: 'new failure',
+    meaning: 'The system violated a guarantee or crashed.',
+  },
+  unpromised: {
+    label: '? unpromised',
+    tone: 'doubt',
+    noun: 'unpromised failure',
+    meaning:
+      'The system does not promise the violated guarantee, so this is not counted as a bug. Pass --expect MODEL to make it count.',
+  },
+  suspect: {
+    label: '? suspect',
+    tone: 'doubt',
+    noun: 'suspected failure',
+    meaning:
+      "The cluster did not recover after its faults were healed. This may be a bug or only a slow recovery; check the nodes' logs in the report.",
+  },
+  known: {
+    label: '– known',
+    tone: 'soft',
+    noun: 'known failure',
+    meaning: 'The file given to --known lists this signature.',
+  },
+};
+
+/** Formats how often and how early a failure occurred, such as `22 runs, first after 49 s`. */
+export function describeOccurrence(group: FailureGroup): string {
+  return `${plural(group.count, 'run')}, first after ${formatElapsed(group.firstMs)}`;
+}
+
+/** Returns a group's facts, without its commands and files, which each format presents differently. */
+export function groupLines(group: FailureGroup): Line[] {
+  const { examples, caveat, common, shrunk } = group;
+  const [example] = examples;
+  const isShrunk = shrunk !== undefined && 'dir' in shrunk;
+  return withText([
+    ['occurred in', describeOccurrence(group)],
+    ['example', example?.why],
+    ['caveat', caveat],
+    ['in common', common.join(', ') || undefined],
+    ['smallest run', isShrunk ? describeShrunk(shrunk) : example && describeSize(example.size)],
+    ['not shrunk', isShrunk ? undefined : shrunk?.error],
+  ]);
+}
+
+export function describeShrunk(shrunk: Shrunk): string {
+  if ('error' in shrunk) return shrunk.error;
+  const { failures, tries } = shrunk.reproduction;
+  return `${describeSize(shrunk.size)}; failed in ${count(failures)} of ${plural(tries, 'replay')}`;
+}
+
+export function describeSize({ faults, operations, keys, clients, nodes }: PlanSize): string {
+  return Object.entries({
+    fault: faults,
+    operation: operations,
+    key: keys,
+    client: clients,
+    node: nodes,
+  })
+    .map(([noun, n]) => plural(n, noun))
+    .join(', ');
+}
+
+/** Returns the commands that replay the smallest run and repeat the recorded run. */
+export function commandLines({ shrunk, examples }: FailureGroup): Line[] {
+  return withText([
+    ['replay', shrunk !== undefined && 'dir' in shrunk ? shrunk.again : undefined],
+    ['repeat', examples[0]?.again],
+  ]);
+}

@@ -1,0 +1,58 @@
+/** Formats a hunt as JUnit XML for CI systems. */
+import type { FailureGroup, HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { junitSuite, type TestOutcome } from '../junit.ts';
+import type { Line } from '../text.ts';
+import { coverageLines } from './coverage-lines.ts';
+import { commandLines, groupLines, STATUSES } from './group-lines.ts';
+import { huntCommand, huntHeadline } from './hunt-summary.ts';
+
+const ELEMENTS = {
+  new: 'failure',
+  unpromised: 'error',
+  suspect: 'error',
+  known: 'skipped',
+} as const;
+
+/** Returns a test case per group, and one with the verdict of the hunt. Their names are the same in every hunt. */
+export function huntJunitXml(result: HuntResult): string {
+  const classname = `${result.system}.hunt`;
+  return junitSuite('hermes hunt', [
+    ...result.groups.map((group) => ({
+      classname,
+      name: group.signature,
+      durationMs: 0,
+      outcome: groupOutcome(group),
+    })),
+    { classname, name: 'hunt', durationMs: result.durationMs, outcome: huntOutcome(result) },
+  ]);
+}
+
+function groupOutcome(group: FailureGroup): TestOutcome {
+  const { status, examples, signature } = group;
+  return {
+    element: ELEMENTS[status],
+    type: status,
+    message: examples[0]?.why ?? signature,
+    text: format([
+      [status, STATUSES[status].meaning],
+      ...groupLines(group),
+      ...commandLines(group),
+    ]),
+  };
+}
+
+function huntOutcome(result: HuntResult): TestOutcome | undefined {
+  if (result.valid === true) return undefined;
+  return {
+    element: result.valid === false ? 'failure' : 'error',
+    type: result.valid === false ? 'invalid' : 'unknown',
+    message: result.why ?? huntHeadline(result),
+    text: format([...coverageLines(result, false), ['repeat', huntCommand(result)]]),
+  };
+}
+
+function format(lines: readonly Line[]): string {
+  return lines
+    .map(([label, text]) => (label === '' ? `  ${text}` : `${label}: ${text}`))
+    .join('\n');
+}

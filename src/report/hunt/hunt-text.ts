@@ -1,0 +1,89 @@
+/** Formats the final summary of a hunt for the terminal. */
+import { plural } from '../../base/format.ts';
+import { printable } from '../../base/printable.ts';
+import { truncate } from '../../base/truncate.ts';
+import { wrap } from '../../base/wrap.ts';
+import { type FailureGroup, HUNT_FILES, type HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { formatDirectory, labelRows } from '../run-text.ts';
+import { COLUMNS, labelled, type Line, painter, wantsColor, withText } from '../text.ts';
+import { verdictSign } from '../verdict-sign.ts';
+import { coverageLines } from './coverage-lines.ts';
+import { commandLines, describeOccurrence, groupLines, STATUSES } from './group-lines.ts';
+import { adviceLines, huntCommand, huntHeadline } from './hunt-summary.ts';
+
+/** Without `--verbose`, further groups get only their signature and count. */
+const MAX_DETAILED_GROUPS = 5;
+/** An explanation may quote a whole stack trace, which belongs in the run's report. */
+const MAX_FACT_LENGTH = 500;
+
+export const TONE_STYLES = { good: 'green', bad: 'red', doubt: 'yellow', soft: 'dim' } as const;
+
+/** Returns several lines without a trailing line break. */
+export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: boolean }): string {
+  const paint = painter(wantsColor(process.stdout, process.env));
+  const { word, tone } = verdictSign(result.valid);
+  const { groups, files, why, interrupted } = result;
+  const detailed = verbose
+    ? groups
+    : groups.filter(({ status }) => status !== 'known').slice(0, MAX_DETAILED_GROUPS);
+  const brief = groups.filter((group) => !detailed.includes(group));
+  // The signature is not wrapped, so that it can be copied into the file for `--known`.
+  const heading = ({ status, signature }: FailureGroup): string =>
+    `${paint(TONE_STYLES[STATUSES[status].tone], STATUSES[status].label.padEnd(14))} ${singleLine(signature)}`;
+  const verdict = [
+    ...wrap(`${huntHeadline(result)}${interrupted ? ' (interrupted)' : ''}`, COLUMNS - 12),
+    ...(why === undefined ? [] : wrap(singleLine(why), COLUMNS - 12)),
+  ];
+  const dir = files['dir'];
+  const sections = [
+    verdict.map(
+      (line, i) =>
+        `${i === 0 ? paint(TONE_STYLES[tone], word.padEnd(11)) : ' '.repeat(11)} ${line}`,
+    ),
+    ...detailed.map((group) => [heading(group), ...format(detailLines(group, verbose))]),
+    brief.flatMap((group) => [heading(group), ...format([['', describeOccurrence(group)]])]),
+    format([
+      ...withText([['details', brief.length > 0 ? detailsHint(brief.length, dir) : undefined]]),
+      ...adviceLines(result),
+    ]),
+    format(
+      withText([
+        ...coverageLines(result, verbose),
+        ...labelRows('notes', result.notes),
+        ['report', dir && `${formatDirectory(dir)}${HUNT_FILES.report}`],
+        ['repeat', huntCommand(result)],
+      ]),
+    ),
+  ];
+  return sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n');
+}
+
+function detailsHint(groups: number, dir: string | undefined): string {
+  return `${dir === undefined ? '--verbose shows' : 'The report and --verbose show'} the last ${plural(groups, 'failure')} in full.`;
+}
+
+function detailLines(group: FailureGroup, verbose: boolean): Line[] {
+  const { shrunk, examples } = group;
+  const limit = verbose ? Infinity : MAX_FACT_LENGTH;
+  const reports = examples
+    .slice(0, verbose ? undefined : 1)
+    .map(({ dir }) => `${formatDirectory(dir)}report.html`);
+  return withText([
+    ...groupLines(group).map(([label, text]): Line => [label, truncate(text, limit)]),
+    [
+      'diagram',
+      shrunk && 'dir' in shrunk ? `${formatDirectory(shrunk.dir)}diagram.txt` : undefined,
+    ],
+    ...commandLines(group),
+    ...labelRows('report', reports),
+  ]);
+}
+
+function format(lines: readonly Line[]): string[] {
+  return lines.flatMap(([label, text]) => labelled([label, singleLine(text)]));
+}
+
+/** Neutralizes control characters and line breaks, with which a log message could imitate a line of hermes. */
+export function singleLine(text: string): string {
+  return printable(text.replaceAll(/\r?\n|\t/g, ' '));
+}
