@@ -1,5 +1,5 @@
 /** The routes of `hermes serve`, which present a store's runs as pages and files. */
-import { relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { type Context, Hono } from 'hono';
 import { UserError } from '../../base/user-error.ts';
 import { runDirectory } from '../../history/store.ts';
@@ -20,6 +20,7 @@ import {
   downloadHeaders,
 } from './run-files.ts';
 import { runPage } from './run-page.ts';
+import { huntList, listHunts } from './stored-hunts.ts';
 import { type StoredRun, StoredRuns } from './stored-runs.ts';
 
 export interface AppOptions {
@@ -53,7 +54,8 @@ export function createApp({ store, checkerPage, readOnly, onError }: AppOptions)
 
   app.get('/', async (c) => {
     const query = parseQuery(new URL(c.req.url).searchParams);
-    return c.html(listPage(store, await runs.all(), query, await hasChecker));
+    const [all, hunts] = await Promise.all([runs.all(), huntList(runs.store)]);
+    return c.html(listPage(store, all, hunts, query, await hasChecker));
   });
 
   // Browsers request the favicon automatically, so an empty response avoids a 404.
@@ -108,7 +110,7 @@ export function createApp({ store, checkerPage, readOnly, onError }: AppOptions)
   app.get('/runs/*', async (c) => {
     const path = parseRunPath(c.req.url);
     const run = await runs.at(path);
-    if (run === undefined) return notFound(c);
+    if (run === undefined) return (await huntFile(runs.store, path)) ?? notFound(c);
     const inner = path.slice(run.id.length + 1);
     const entry = await resolveEntry(run.dir, inner);
     if (entry === undefined && inner === 'report.html') {
@@ -156,6 +158,14 @@ export function createApp({ store, checkerPage, readOnly, onError }: AppOptions)
     live.set(run.id, liveRun);
     return liveRun.poll();
   }
+}
+
+/** Serves a file of a hunt. Its URL is below `/runs/`, so that the relative links of the hunt's page reach its runs. */
+async function huntFile(store: string, path: string): Promise<Response | undefined> {
+  const [id = '', ...inner] = path.split('/');
+  if (!(await listHunts(store)).includes(id)) return undefined;
+  const entry = await resolveEntry(join(store, id), inner.join('/'));
+  return entry === undefined || entry.isDirectory ? undefined : fileResponse(entry, undefined);
 }
 
 function notFound(c: Context): Response | Promise<Response> {

@@ -1,4 +1,4 @@
-/** Renders the page that lists the store's runs. */
+/** Renders the page that lists the store's hunts and runs. */
 import { count, plural } from '../../base/format.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { formatBytes } from '../../report/run-list-text.ts';
@@ -54,6 +54,7 @@ const PAGE_SIZE = 100;
 export function listPage(
   store: string,
   runs: readonly StoredRun[],
+  hunts: Html | undefined,
   query: RunQuery,
   hasChecker: boolean,
 ): string {
@@ -69,6 +70,14 @@ export function listPage(
           ${formatBytes(bytes)}${hasChecker && html` · <a href="/page#check">check a history in the browser</a>`}
         </p>
       </header>
+      <div id="hunts" data-live>
+        ${
+          hunts !== undefined &&
+          html`<h2>Hunts</h2>
+            ${hunts}
+            <h2>Recorded runs</h2>`
+        }
+      </div>
       <form role="search" class="bar" action="/">
         <input
           type="search"

@@ -16,6 +16,7 @@ const STYLE = [
   ':focus-visible{outline:2px solid var(--line);outline-offset:2px}',
   'table.runs{width:100%;font-size:14px}table.runs td,table.runs th{padding:7px 14px 7px 0;max-width:26em}table.runs tbody tr:hover{background:var(--panel)}',
   '.run input{width:17px;height:17px;margin:2px 0 0 4px;accent-color:var(--line)}a.verdict{font-weight:600;white-space:nowrap}.run .began{white-space:nowrap}a.verdict.soft{font-size:inherit}.going{color:var(--line)}',
+  '#hunts h2{margin-top:20px}#hunts table{width:100%;min-width:720px;font-size:14px}#hunts td{padding-block:7px}#hunts .wide{max-height:40vh}#hunts a{text-decoration:none}',
   'td.differs{font-weight:600}td.same{color:var(--soft)}.pair{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,440px),1fr));gap:16px}.pair img{width:100%;height:auto}',
   'progress{width:100%;height:10px;accent-color:var(--line)}.live svg{width:100%;height:90px;min-width:0}.said{min-height:1.5em}',
   // On narrow screens, each run is shown as a card instead of a table row.
