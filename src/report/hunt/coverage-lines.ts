@@ -1,7 +1,6 @@
 /** Describes what a hunt tested and what it did not. */
 import { count, plural } from '../../base/format.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
-import type { FeatureKind, HuntResult, Skipped } from '../../harness/hunt/hunt-result.ts';
+import type { FeatureKind, HuntResult } from '../../harness/hunt/hunt-result.ts';
 import { labelRows } from '../run-text.ts';
 import { type Line, withText } from '../text.ts';
 import { describeRuns, describeTime } from './hunt-summary.ts';
@@ -22,8 +21,8 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     return [label, abbreviate(entries).join(', ') || undefined];
   };
   const wastedRows = mostFrequentFirst(wasted).map(([cause, n]) => `${plural(n, 'run')}: ${cause}`);
-  const skippedRows = [...groupByReason(skipped)].map(
-    ([reason, names]) => `${abbreviate(names).join(', ')}: ${reason}`,
+  const skippedRows = [...Map.groupBy(skipped, ({ reason }) => reason)].map(
+    ([reason, entries]) => `${abbreviate(entries.map(({ what }) => what)).join(', ')}: ${reason}`,
   );
   return withText([
     ['tested', `${result.system}, ${result.runtime} runtime, ${describeTime(result)}`],
@@ -52,10 +51,4 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
 
 function mostFrequentFirst(counts: Readonly<Record<string, number>>): [string, number][] {
   return Object.entries(counts).toSorted(([, a], [, b]) => b - a);
-}
-
-function groupByReason(skipped: readonly Skipped[]): Map<string, string[]> {
-  const names = new Map<string, string[]>();
-  for (const { what, reason } of skipped) getOrCreate(names, reason, () => []).push(what);
-  return names;
 }

@@ -8,7 +8,6 @@ import { formatElapsed } from './elapsed.ts';
 interface StatusText {
   readonly label: string;
   readonly tone: 'bad' | 'doubt' | 'soft';
-  readonly noun: string;
   readonly meaning: string;
 }
 
@@ -16,27 +15,23 @@ export const STATUSES: Readonly<Record<GroupStatus, StatusText>> = {
   new: {
     label: '✘ new',
     tone: 'bad',
-    noun: 'new failure',
     meaning: 'The system violated a guarantee or crashed.',
   },
   unpromised: {
     label: '? unpromised',
     tone: 'doubt',
-    noun: 'unpromised failure',
     meaning:
       'The system does not promise the violated guarantee, so this is not counted as a bug. Pass --expect MODEL to make it count.',
   },
   suspect: {
     label: '? suspect',
     tone: 'doubt',
-    noun: 'suspected failure',
     meaning:
       "The cluster did not recover after its faults were healed. This may be a bug or only a slow recovery; check the nodes' logs in the report.",
   },
   known: {
     label: '– known',
     tone: 'soft',
-    noun: 'known failure',
     meaning: 'The file given to --known lists this signature.',
   },
 };

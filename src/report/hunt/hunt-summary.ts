@@ -5,13 +5,16 @@ import { type Line, withText } from '../text.ts';
 import { STATUSES } from './group-lines.ts';
 import { formatElapsed } from './elapsed.ts';
 
-/** Summarizes the outcome, such as `2 new failures and 1 known failure in 96 runs`. */
+/** Summarizes the outcome, such as `3 distinct failures (2 new, 1 known) in 96 runs`. */
 export function huntHeadline(result: HuntResult): string {
-  const found = Object.entries(STATUSES).flatMap(([status, { noun }]) => {
-    const n = result.groups.filter((group) => group.status === status).length;
-    return n === 0 ? [] : [plural(n, noun)];
-  });
-  return `${found.join(', ') || 'no failures'} in ${plural(totalRuns(result), 'run')}`;
+  const { groups } = result;
+  const runs = plural(totalRuns(result), 'run');
+  if (groups.length === 0) return `no failures in ${runs}`;
+  const statuses = [...Map.groupBy(groups, ({ status }) => status)];
+  const counts = statuses.map(([status, { length }]) => `${count(length)} ${status}`);
+  return statuses.length === 1
+    ? `${counts[0]} ${groups.length === 1 ? 'failure' : 'failures'} in ${runs}`
+    : `${count(groups.length)} distinct failures (${counts.join(', ')}) in ${runs}`;
 }
 
 function totalRuns({ runs }: HuntResult): number {

@@ -1,5 +1,4 @@
 /** Formats the final summary of a hunt for the terminal. */
-import { plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { truncate } from '../../base/truncate.ts';
 import { wrap } from '../../base/wrap.ts';
@@ -35,6 +34,7 @@ export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: 
     ...(why === undefined ? [] : wrap(singleLine(why), COLUMNS - 12)),
   ];
   const dir = files['dir'];
+  const sources = dir === undefined ? '--verbose shows' : 'The report and --verbose show';
   const sections = [
     verdict.map(
       (line, i) =>
@@ -43,7 +43,9 @@ export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: 
     ...detailed.map((group) => [heading(group), ...format(detailLines(group, verbose))]),
     brief.flatMap((group) => [heading(group), ...format([['', describeOccurrence(group)]])]),
     format([
-      ...withText([['details', brief.length > 0 ? detailsHint(brief.length, dir) : undefined]]),
+      ...withText([
+        ['details', brief.length > 0 ? `${sources} every failure in full.` : undefined],
+      ]),
       ...adviceLines(result),
     ]),
     format(
@@ -56,10 +58,6 @@ export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: 
     ),
   ];
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [lines.join('\n')])).join('\n\n');
-}
-
-function detailsHint(groups: number, dir: string | undefined): string {
-  return `${dir === undefined ? '--verbose shows' : 'The report and --verbose show'} the last ${plural(groups, 'failure')} in full.`;
 }
 
 function detailLines(group: FailureGroup, verbose: boolean): Line[] {

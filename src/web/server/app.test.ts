@@ -6,6 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
+import { huntPage } from '../../report/hunt/hunt-page.ts';
+import { hunt, HUNT_ID, RUN_ID } from '../../report/hunt/hunt.case.ts';
 import { unpackRuns } from './archive.ts';
 import { type RunningServer, listen } from './listen.ts';
 import { StoredRuns } from './stored-runs.ts';
@@ -304,4 +306,43 @@ test('is read-only when it listens on the network', async () => {
     open.server.close();
   }
   expect(await readdir(join(store, 'rmw'))).toHaveLength(2);
+});
+
+test('lists a hunt, and serves its page and every file that the page links to', async () => {
+  const result = hunt();
+  await write(`histories/${HUNT_ID}/hunt.json`, JSON.stringify(result));
+  await write(`histories/${HUNT_ID}/report.html`, huntPage(result));
+  await add(`${HUNT_ID}/${RUN_ID}`, { valid: false });
+  for (const file of ['report.html', 'shrunk/report.html', 'shrunk/diagram.txt'])
+    await write(`histories/${HUNT_ID}/${RUN_ID}/${file}`, file);
+  const list = await send('/');
+  expect(list.text).toContain(`href="/runs/${HUNT_ID}/report.html"`);
+  expect(list.text).toContain('4 distinct failures');
+  const page = await send(`/runs/${HUNT_ID}/report.html`);
+  expect(page.headers['content-security-policy']).toContain('sandbox');
+  const links = [...page.text.matchAll(/href="(?:\.\/)?([^#"]+)"/g)];
+  expect(links.length).toBeGreaterThan(3);
+  for (const [, link] of links) expect((await send(`/runs/${HUNT_ID}/${link}`)).status).toBe(200);
+});
+
+test('lists a hunt with an unreadable result as broken', async () => {
+  const texts = [
+    '{"format":"hermes-h',
+    'null',
+    '[]',
+    '{"format":"other"}',
+    '{"format":"hermes-hunt/1"}',
+  ];
+  for (const [i, text] of texts.entries()) await write(`histories/${HUNT_ID}${i}/hunt.json`, text);
+  const list = await send('/');
+  expect(list.text.match(/! broken/g)).toHaveLength(texts.length);
+  expect(list.text).toContain('rmw/20261202T120000Z-2');
+});
+
+test("serves no file outside a hunt's directory", async () => {
+  await write(`histories/${HUNT_ID}/hunt.json`, '{}');
+  await symlink(join(dir, 'secret.txt'), join(store, HUNT_ID, 'link.txt'));
+  await symlink(dir, join(store, `${HUNT_ID}0`));
+  for (const path of ['/link.txt', '/..%2F..%2Fsecret.txt', '0/secret.txt'])
+    expect((await send(`/runs/${HUNT_ID}${path}`)).status).toBe(404);
 });

@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import type { HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { huntPage } from './hunt-page.ts';
+import { group, hunt, manyGroups, RUN_ID, SHRUNK, unsafeHunt } from './hunt.case.ts';
+
+function links(result: HuntResult): (string | undefined)[] {
+  return [...huntPage(result).matchAll(/href="(.*?)"/g)].map(([, href]) => href);
+}
+
+test('links to the files of its runs with relative paths', () => {
+  const groups = [group({ shrunk: SHRUNK })];
+  const common = ['hunt.json', `./${RUN_ID}/report.html`, `./${RUN_ID}/shrunk/diagram.txt`];
+  expect(links(hunt({ groups }))).toEqual([...common, `./${RUN_ID}/shrunk/report.html`]);
+  expect(links(hunt({ groups, runtime: 'sim' }))).toEqual(common);
+  expect(links(hunt({ groups, files: {} }))).toEqual([]);
+});
+
+test('has an overview that links to every group', () => {
+  const result = hunt({ groups: manyGroups(30) });
+  const ids = [...huntPage(result).matchAll(/<section id="(.*?)"/g)].map(([, id]) => `#${id}`);
+  expect(ids).toHaveLength(30);
+  expect(links(result).filter((href) => href?.startsWith('#'))).toEqual(ids);
+});
+
+test('says whether the result is partial', () => {
+  expect(huntPage(hunt())).not.toContain('reload');
+  expect(huntPage(hunt({ durationMs: 60_000 }))).toMatch(/1 min of 10 min[^<]*reload/);
+  const interrupted = huntPage(hunt({ durationMs: 60_000, interrupted: true }));
+  expect(interrupted).toContain('(interrupted)');
+  expect(interrupted).not.toContain('reload');
+});
+
+test('escapes text from logs', () => {
+  const page = huntPage(unsafeHunt());
+  expect(page).toContain('&lt;img src=x&gt;');
+  expect(page).not.toMatch(/<img|\p{Bidi_Control}/u);
+});
