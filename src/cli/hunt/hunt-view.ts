@@ -1,13 +1,7 @@
 /** Shows the progress of a hunt, either in a live view or as plain lines. */
-import type { HuntProgress } from '../../harness/hunt/hunt-result.ts';
-import { plainHuntView } from './plain-view.ts';
+import { type HuntView, plainHuntView } from './plain-view.ts';
 
-export interface HuntView {
-  update(progress: HuntProgress): void;
-  /** Prints a line that remains after the view is closed. */
-  say(line: string): void;
-  close(): void;
-}
+export type { HuntView };
 
 export interface HuntViewOptions {
   /** Whether to use the live view, which needs a terminal and a build. */

@@ -6,7 +6,13 @@ import { formatElapsed } from '../../report/hunt/elapsed.ts';
 import { describeShrunk, STATUSES } from '../../report/hunt/group-lines.ts';
 import { describeRuns, huntHeadline } from '../../report/hunt/hunt-summary.ts';
 import { singleLine } from '../../report/hunt/hunt-text.ts';
-import type { HuntView } from './hunt-view.ts';
+
+export interface HuntView {
+  update(progress: HuntProgress): void;
+  /** Prints a line that remains after the view is closed. */
+  say(line: string): void;
+  close(): void;
+}
 
 const FIRST_STATUS_MS = 10_000;
 const MAX_STATUS_INTERVAL_MS = 300_000;
