@@ -9,9 +9,14 @@ function links(result: HuntResult): (string | undefined)[] {
 
 test('links to the files of its runs with relative paths', () => {
   const groups = [group({ shrunk: SHRUNK })];
-  const common = ['hunt.json', `./${RUN_ID}/report.html`, `./${RUN_ID}/shrunk/diagram.txt`];
-  expect(links(hunt({ groups }))).toEqual([...common, `./${RUN_ID}/shrunk/report.html`]);
-  expect(links(hunt({ groups, runtime: 'sim' }))).toEqual(common);
+  const common = ['hunt.json', `./${RUN_ID}/report.html`];
+  const shrunk = `./${RUN_ID}/shrunk`;
+  expect(links(hunt({ groups }))).toEqual([
+    ...common,
+    `${shrunk}/diagram.txt`,
+    `${shrunk}/report.html`,
+  ]);
+  expect(links(hunt({ groups, runtime: 'sim' }))).toEqual([...common, `${shrunk}/diagram.svg`]);
   expect(links(hunt({ groups, files: {} }))).toEqual([]);
 });
 

@@ -109,8 +109,14 @@ function fileRows({ examples, shrunk }: FailureGroup, { files, runtime }: HuntRe
   ]);
   if (shrunk === undefined || 'error' in shrunk) return reports;
   const run = dirname(shrunk.dir);
-  const diagram = link('diagram of the smallest run', run, 'shrunk/diagram.txt');
-  const report = runtime !== 'sim' && html` · ${link('its report', run, 'shrunk/report.html')}`;
+  // A shrunk simulation always has an SVG diagram, but it has no report.
+  const isSimulated = runtime === 'sim';
+  const diagram = link(
+    'diagram of the smallest run',
+    run,
+    `shrunk/diagram.${isSimulated ? 'svg' : 'txt'}`,
+  );
+  const report = !isSimulated && html` · ${link('its report', run, 'shrunk/report.html')}`;
   return [...reports, ['', [diagram, report]]];
 }
 
