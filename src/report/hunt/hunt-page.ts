@@ -16,8 +16,8 @@ import { commandLines, describeSize, groupLines, STATUSES } from './group-lines.
 import { adviceLines, describeTime, huntCommand, huntHeadline } from './hunt-summary.ts';
 
 const STYLE = [
-  'h2,td a{overflow-wrap:anywhere}.status{white-space:nowrap;font-size:inherit}',
-  'dl{grid-template-columns:7em minmax(0,1fr)}dd pre{margin:2px 0}.log{white-space:pre-wrap;max-height:20em;overflow:auto}',
+  'h2 code{font-size:16px;font-weight:600;margin-left:8px}section p{max-width:none}h2,td a{overflow-wrap:anywhere}.status{white-space:nowrap;font-size:inherit}',
+  'dl{grid-template-columns:7em minmax(0,1fr);align-items:baseline}dd pre{margin:2px 0}.log{white-space:pre-wrap;max-height:20em;overflow:auto}',
   '@media (max-width:600px){dl{display:block}dt:not(:empty){margin-top:6px}}',
 ].join('\n');
 
@@ -81,7 +81,7 @@ function overview(groups: readonly FailureGroup[]): Html {
 
 function groupSection(group: FailureGroup, index: number, result: HuntResult): Html {
   return html`<section id="failure-${index + 1}">
-    <h2>${statusLabel(group)} ${group.signature}</h2>
+    <h2>${statusLabel(group)} <code>${group.signature}</code></h2>
     <p class="soft">${STATUSES[group.status].meaning}</p>
     ${definitions([
       ...groupLines(group).map(([label, text]): Row => [
