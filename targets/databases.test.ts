@@ -140,13 +140,15 @@ test.each([postgres, mariadb, galera, mongodb])('$name does not run as root', (t
 
 test.each([
   [postgres, ['read-committed', 'standby', 'synchronous']],
-  [mariadb, ['read-committed']],
-  [galera, ['local']],
+  [mariadb, ['serializable', 'repeatable-read', 'read-committed']],
+  [galera, ['sync', 'local']],
   [mongodb, ['local', 'w1']],
 ])(
   "has a caveat for each mode that exceeds the vendor's guarantees (%#)",
   ({ modes = [] }, names) => {
-    const exceeding = modes.filter((mode) => (mode.caveat ?? mode.workloadCaveats) !== undefined);
+    const exceeding = modes.filter(
+      (mode) => (mode.caveat ?? mode.workloadCaveats ?? mode.faultCaveats) !== undefined,
+    );
     expect(exceeding.map(({ name }) => name)).toEqual(names);
   },
 );

@@ -1,5 +1,6 @@
 /** The target for MariaDB with Galera, in which every node accepts writes and certifies every commit. */
 import { awaitReplication } from './shared/await-replication.ts';
+import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { withConnection } from './shared/message-client.ts';
 import { MysqlClient } from './mysql/client.ts';
 import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
@@ -10,7 +11,7 @@ import type {
   StartOptions,
   Target,
 } from '../src/harness/target-api.ts';
-import { mariadbProgram } from './mariadb.ts';
+import { INNODB_KNOBS, mariadbProgram } from './mariadb.ts';
 
 const LIBRARY = 'libgalera_smm.so';
 /** Debian's package, RHEL's, and those of MariaDB's own repositories install the library in these directories. */
@@ -26,19 +27,33 @@ for dir in $PATH ${LIBRARY_DIRECTORIES.join(' ')}; do
   if [ -r "$dir/${LIBRARY}" ]; then exec ln -s "$dir/${LIBRARY}" ${LIBRARY}; fi
 done`;
 
+const QUORUM_CAVEATS = underFaults(
+  [
+    'kill:majority',
+    'kill:all',
+    'power:majority',
+    'power:all',
+    'power:entries',
+    'partition:restart',
+  ],
+  'After most of its nodes crash, a Galera cluster may stay unavailable until an operator bootstraps it; this is documented behaviour.',
+);
+
 const MODES = [
   {
     name: 'sync',
     promises: ['linearizable', 'read-committed'],
     about: 'each statement waits until the node has applied all earlier commits (wsrep_sync_wait)',
+    faultCaveats: QUORUM_CAVEATS,
   },
   {
     name: 'local',
     promises: ['monotonic-reads', 'read-committed'],
     about: "reads are served from the node's own copy and may be stale (Galera's default)",
-    caveat:
-      'MariaDB documents causality only within a session, whereas hermes also expects monotonic reads ' +
-      'after a client reconnects to a restarted node.',
+    faultCaveats: underFaults(
+      CRASHES,
+      'MariaDB documents causality only within a session, whereas hermes also expects monotonic reads after a client reconnects to a restarted node.',
+    ),
   },
 ] as const;
 
@@ -73,6 +88,12 @@ function galera(mode: string): Target {
     ports: ['group', 'changes', 'copy'],
     dataFiles: ['db/test/*.ibd', 'db/ib_logfile0'],
     failoverMs: 5_000,
+    // `survives` is omitted, because overlapping crashes can lose the quorum, which only an operator restores.
+    // A small gcache is not a knob, because a running node exits if it needs a full state transfer by rsync.
+    knobs: () => ({
+      ...INNODB_KNOBS,
+      appliers: [8, 2].map((count) => ({ args: [`--wsrep-slave-threads=${count}`] })),
+    }),
     program,
     ready: assertSynced,
     async setup(nodes, signal) {

@@ -1,31 +1,57 @@
 /** The target for a single MariaDB server. See `galera.ts` for a replicated cluster. */
-import type { NodeInfo, Program, Target } from '../src/harness/target-api.ts';
+import type { Knobs, NodeInfo, Program, Target } from '../src/harness/target-api.ts';
 import { MysqlClient } from './mysql/client.ts';
 import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
+import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { LONG_FORK_CAVEAT } from './sql/operations.ts';
+
+const faultCaveats = underFaults(
+  CRASHES,
+  'InnoDB makes a commit visible before it is durable, so a crash may undo an unacknowledged write that clients have read. This is by design; --mode binlog avoids it.',
+);
 
 const MODES = [
   {
     name: 'serializable',
     promises: ['linearizable', 'serializable'],
     about: 'SERIALIZABLE transactions',
+    faultCaveats,
   },
   {
     name: 'repeatable-read',
     promises: ['linearizable', 'read-committed'],
     about: "REPEATABLE READ, MariaDB's default",
+    faultCaveats,
   },
   {
     name: 'read-committed',
     promises: ['linearizable', 'read-committed'],
     about: 'READ COMMITTED',
     workloadCaveats: { 'long-fork': LONG_FORK_CAVEAT },
+    faultCaveats,
+  },
+  {
+    name: 'binlog',
+    promises: ['linearizable', 'serializable'],
+    about: 'like serializable, but a commit is synced to the binary log before it becomes visible',
   },
 ] as const;
+
+const BINLOG_OPTIONS = { 'log-bin': 'binlog', 'sync-binlog': 1 };
+
+export const INNODB_KNOBS: Knobs = {
+  redoLog: [{ args: ['--innodb-log-file-size=4M'] }],
+  flushing: [
+    { args: ['--innodb-max-dirty-pages-pct=0.001', '--innodb-max-dirty-pages-pct-lwm=0.001'] },
+  ],
+  purge: [{ args: ['--innodb-purge-batch-size=1'] }],
+};
 
 export default mariadb('serializable');
 
 function mariadb(mode: string): Target {
+  const hasBinlog = mode === 'binlog';
+  const level = hasBinlog ? 'serializable' : mode.replace('-', ' ');
   return {
     name: 'mariadb',
     needs: [
@@ -38,12 +64,15 @@ function mariadb(mode: string): Target {
     usualNodes: 1,
     ports: [],
     failoverMs: 2_000, // There is no failover: the server is restarted.
-    program: (node) => mariadbProgram(node),
+    survives: { data: 'disk' },
+    // The size of the binary log has no effect in the modes without one.
+    knobs: () => ({ ...INNODB_KNOBS, binlogRotation: [{ args: ['--max-binlog-size=16K'] }] }),
+    program: (node) => mariadbProgram(node, hasBinlog ? BINLOG_OPTIONS : {}),
     ready: async (node, signal) => (await MysqlClient.open(node, signal)).close(),
     setup: createTable,
     teardown: dropDatabase,
     peek: peekMysql,
-    connect: (node, signal) => connectMysql(node, mode.replace('-', ' '), signal),
+    connect: (node, signal) => connectMysql(node, level, signal),
   };
 }
 

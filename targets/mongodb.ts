@@ -2,6 +2,7 @@
 import {
   closeOnFailure,
   type Endpoint,
+  type Knobs,
   type NodeInfo,
   type NodePlace,
   type Program,
@@ -32,6 +33,17 @@ const MAX_VOTING_MEMBERS = 7;
 const ELECTION_TIMEOUT_MS = 2_000;
 const QUERY_TIMEOUT_MS = 300;
 
+const KNOBS: Knobs = {
+  checkpoints: [1, 5].map((seconds) => ({ args: [`--syncdelay=${seconds}`] })),
+  batches: [1, 10].map((size) => ({
+    args: ['replBatchLimitOperations', 'bgSyncOplogFetcherBatchSize'].map(
+      (name) => `--setParameter=${name}=${size}`,
+    ),
+  })),
+  history: [{ args: ['--setParameter=minSnapshotHistoryWindowInSeconds=0'] }],
+  yields: [{ args: ['--setParameter=internalQueryExecYieldIterations=1'] }],
+};
+
 export default mongodb('linearizable');
 
 function mongodb(mode: string): Target {
@@ -46,6 +58,8 @@ function mongodb(mode: string): Target {
     ports: [],
     dataFiles: ['collection-*.wt', 'index-*.wt', 'journal/WiredTigerLog.*'],
     failoverMs: 3_000,
+    survives: { data: 'disk' },
+    knobs: () => KNOBS,
     program,
     ready,
     leader,

@@ -13,6 +13,18 @@ test('the mode sync sets sync_interval, and rejects a version that lacks it', ()
   expect(() => program('2.9.10')).toThrow('needs NATS 2.10 or later');
 });
 
+test.each(['2.9.10', '2.15.1'])(
+  'the knob of %s selects files that keep the mode sync',
+  (version) => {
+    const { files } =
+      nats.inMode?.('sync').program?.(node, { bootstrap: true, founders: ['n1'] }) ?? {};
+    for (const { args } of Object.values(nats.knobs?.(version) ?? {}).flat())
+      expect(files?.[String(args[0]).replace('--config=', '')]).toContain(
+        '"sync_interval": "always"',
+      );
+  },
+);
+
 test.each([
   ['nats://token@127.0.0.1', 'a user but no password'],
   ['nats://127.0.0.1/stream', 'no path'],

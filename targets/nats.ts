@@ -1,5 +1,6 @@
 /** The target for NATS JetStream. Every stream is stored in files and replicated on up to five nodes. */
 import {
+  type Knobs,
   type Mode,
   type NodeInfo,
   type NodePlace,
@@ -28,6 +29,7 @@ function nats(mode: string): Target {
     ports: ['route'],
     dataFiles: ['jetstream/*/streams/*/msgs/*.blk'],
     monotonicJumps: true,
+    knobs,
     program(node, { version }) {
       if (mode === 'sync') requireSyncInterval(version);
       return program(node, mode === 'sync');
@@ -35,9 +37,22 @@ function nats(mode: string): Target {
   };
 }
 
-function requireSyncInterval(version = ''): void {
+/**
+ * JetStream's settings have no flags, so the only knob selects another of the files that `program` writes. The last
+ * `--config` takes precedence.
+ */
+function knobs(version: string | undefined): Knobs {
+  const files = [...(hasSyncInterval(version) ? ['compaction.conf'] : []), 'catch-up.conf'];
+  return { config: files.map((file) => ({ args: [`--config=${file}`] })) };
+}
+
+function hasSyncInterval(version = ''): boolean {
   const [, minor] = /\b2\.(\d+)\.\d+/.exec(version) ?? [];
-  if (minor === undefined || Number(minor) >= 10) return;
+  return minor === undefined || Number(minor) >= 10;
+}
+
+function requireSyncInterval(version: string | undefined): void {
+  if (hasSyncInterval(version)) return;
   throw new UserError(
     `--mode sync needs NATS 2.10 or later for sync_interval, but the server's version is ${version}.`,
     'Give a newer nats-server with --bin.',
@@ -53,13 +68,25 @@ function program({ name, dataDir, places = [] }: NodeInfo, sync: boolean): Progr
     routes: places.map((node) => `nats://${address(node, 'route')}`),
     no_advertise: true,
   };
-  const config = {
-    server_name: name,
-    listen: address(self, 'client'),
-    jetstream: { store_dir: dataDir, ...(sync && { sync_interval: 'always' }) },
-    // A clustered server never elects a leader on its own.
-    ...(places.length > 1 && { cluster }),
+  const format = (jetstream: object, server: object = {}): string => {
+    const config = {
+      server_name: name,
+      listen: address(self, 'client'),
+      ...server,
+      jetstream: { store_dir: dataDir, ...jetstream, ...(sync && { sync_interval: 'always' }) },
+      // A clustered server never elects a leader on its own.
+      ...(places.length > 1 && { cluster }),
+    };
+    return JSON.stringify(config, null, 2);
   };
-  const files = { 'nats.conf': JSON.stringify(config, null, 2) };
+  // Routes close within seconds of a partition, and a lagging replica catches up in small batches.
+  const pings = { ping_interval: '2s' };
+  const catchUp = { max_outstanding_catchup: 1024 };
+  const files = {
+    'nats.conf': format({}),
+    'catch-up.conf': format(catchUp, pings),
+    // The periodic sync also compacts message blocks.
+    'compaction.conf': format({ ...catchUp, sync_interval: '1s' }, pings),
+  };
   return { command: 'nats-server', args: ['--config', 'nats.conf'], files, notAsRoot: true };
 }

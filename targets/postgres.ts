@@ -3,12 +3,14 @@ import {
   type Client,
   closeOnFailure,
   type Endpoint,
+  type Knobs,
   type NodeInfo,
   type NodePlace,
   type Program,
   type Target,
 } from '../src/harness/target-api.ts';
 import { awaitReplication } from './shared/await-replication.ts';
+import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { withConnection } from './shared/message-client.ts';
 import { PostgresClient, POSTGRES_UPSERT } from './postgres/client.ts';
 import { isExternal, runNamespace } from './shared/run-namespace.ts';
@@ -30,9 +32,16 @@ const BIN_DIRECTORIES = [
   '/home/linuxbrew/.linuxbrew/opt/postgresql@*/bin',
 ];
 
-const STANDBY_CAVEAT =
-  'PostgreSQL documents standbys only as eventually consistent: after a crash a standby may serve an older state ' +
-  'than before, and it may show concurrent commits in a different order than the primary (long fork).';
+const STANDBY_CAVEATS = {
+  workloadCaveats: {
+    'long-fork':
+      'PostgreSQL documents standbys only as eventually consistent: a standby may show concurrent commits in a different order than the primary.',
+  },
+  faultCaveats: underFaults(
+    CRASHES,
+    'PostgreSQL documents standbys only as eventually consistent: after a crash, a standby may serve an older state than before.',
+  ),
+};
 
 const MODES = [
   {
@@ -55,15 +64,30 @@ const MODES = [
     name: 'standby',
     promises: ['monotonic-reads', 'parallel-snapshot-isolation'],
     about: "REPEATABLE READ; read-only transactions go to the client's own node, which may lag",
-    caveat: STANDBY_CAVEAT,
+    ...STANDBY_CAVEATS,
   },
   {
     name: 'synchronous',
     promises: ['monotonic-reads', 'parallel-snapshot-isolation'],
     about: 'like standby, but a commit waits until all standbys have applied it (remote_apply)',
-    caveat: STANDBY_CAVEAT,
+    ...STANDBY_CAVEATS,
   },
 ] as const;
+
+const KNOBS: Knobs = {
+  // Each forced switch to a new WAL segment triggers a checkpoint. A lagging standby still needs the old segments.
+  checkpoints: [2, 5].map((seconds) => ({
+    args: [
+      `--archive_timeout=${seconds}`,
+      '--max_wal_size=32MB',
+      '--min_wal_size=32MB',
+      '--wal_keep_size=1GB',
+    ],
+  })),
+  buffers: [{ args: ['--shared_buffers=1MB', '--wal_buffers=32kB', '--bgwriter_delay=10'] }],
+  vacuum: [{ args: ['--autovacuum_naptime=1', '--autovacuum_vacuum_threshold=1'] }],
+  groupCommit: [{ args: ['--commit_delay=2000', '--commit_siblings=0'] }],
+};
 
 export default postgres('serializable');
 
@@ -92,6 +116,8 @@ function postgres(mode: string): Target {
     // The files of user tables are numbered from 16384.
     dataFiles: ['data/base/*/16[3-9][0-9][0-9]', 'data/pg_wal/0*'],
     failoverMs: 1_000, // There is no failover: the primary is restarted.
+    survives: { data: 'disk' },
+    knobs: () => KNOBS,
     program: (node) => program(node, mode === 'synchronous'),
     ready: async (node, signal) => (await PostgresClient.open(node, signal)).close(),
     async setup(nodes, signal) {

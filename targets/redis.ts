@@ -7,6 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import {
   type Client,
   closeOnFailure,
+  type Knobs,
   type NodeInfo,
   type NodePlace,
   type Program,
@@ -17,7 +18,7 @@ import {
 import type { Address } from './shared/message-client.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { isLockOperation, RedisLocks } from './redis/locks.ts';
-import { MODES, OPERATIONS } from './redis/modes.ts';
+import { MODES, NO_FAILOVER, OPERATIONS } from './redis/modes.ts';
 import {
   awaitReplica,
   deleteMatching,
@@ -31,6 +32,18 @@ const QUERY_TIMEOUT_MS = 300;
 /** Sentinel's `down-after-milliseconds`. */
 const DOWN_AFTER_MS = 1_000;
 
+const KNOBS: Knobs = {
+  rewrites: ['1kb', '64kb'].map((size) => ({
+    args: ['--auto-aof-rewrite-min-size', size, '--auto-aof-rewrite-percentage', '10'],
+  })),
+  backlog: [{ args: ['--repl-backlog-size', '16kb'] }],
+  fullSync: [
+    { args: ['--repl-diskless-load', 'swapdb'] },
+    { args: ['--repl-diskless-sync', 'no'] },
+  ],
+  listNodes: [{ args: ['--list-max-ziplist-size', '1', '--list-compress-depth', '1'] }],
+};
+
 export default withSentinel('redis');
 
 /** Returns the target for Redis or a compatible system, whose program `NAME-server` also runs as the sentinel. */
@@ -40,16 +53,18 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     name,
     needs: [{ program: server, package: server, version: ['--version'] }],
     operations: OPERATIONS,
-    modes: MODES,
+    modes: [...MODES, NO_FAILOVER],
     inMode: (other) => withSentinel(name, other),
     usualNodes: 3,
     ports: ['sentinel'],
     dataFiles: ['appendonlydir/*.aof', 'appendonlydir/*.rdb'],
     failoverMs: 3_000,
+    survives: { data: 'disk' },
+    knobs: () => KNOBS,
     program: (node) => ({
       command: server,
       args: ['server.conf'],
-      files: configFiles(node),
+      files: configFiles(node, mode !== NO_FAILOVER.name),
       beside: [[server, 'sentinel.conf', '--sentinel']],
       notAsRoot: true,
     }),
@@ -90,7 +105,10 @@ export function withSentinel(name: string, mode = 'primary'): Target {
   };
 }
 
-function configFiles({ name, places = [] }: NodeInfo): NonNullable<Program['files']> {
+function configFiles(
+  { name, places = [] }: NodeInfo,
+  failover: boolean,
+): NonNullable<Program['files']> {
   const self = places.find((node) => node.name === name) as NodePlace;
   const [first, ...others] = places as readonly [NodePlace, ...NodePlace[]];
   const formatAddress = ({ host, ports }: NodePlace, port = 'client'): string =>
@@ -108,6 +126,7 @@ function configFiles({ name, places = [] }: NodeInfo): NonNullable<Program['file
     'appendfsync always',
     'repl-diskless-sync-delay 0',
     'repl-timeout 5',
+    ...(failover ? [] : ['replica-priority 0']),
     ...(self === first ? [] : [`replicaof ${formatAddress(first)}`]),
   ];
   const sentinel = [

@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import {
   closeOnFailure,
   Definite,
+  type Knobs,
   type Mode,
   type NodeInfo,
   type NodePlace,
@@ -51,6 +52,17 @@ const LOGGING_FLAGS = [
  */
 const FORWARD_ARGS = 'JVMFLAGS="$JVMFLAGS ${*:3}"\n';
 
+/** Every snapshot starts a new transaction log, for which ZooKeeper would otherwise preallocate 64 MB. */
+const SMALL_LOGS = '-Dzookeeper.preAllocSize=16';
+
+const KNOBS: Knobs = {
+  snapshots: [10, 200].map((count) => ({ args: [`-Dzookeeper.snapCount=${count}`, SMALL_LOGS] })),
+  logRotation: [{ args: ['-Dzookeeper.txnLogSizeLimitInKb=4', SMALL_LOGS] }],
+  // A large factor makes a follower catch up from the transaction log, and a negative one from a snapshot.
+  catchUp: [1000, -1].map((factor) => ({ args: [`-Dzookeeper.snapshotSizeFactor=${factor}`] })),
+  groupCommit: [{ args: ['-Dzookeeper.flushDelay=5'] }],
+};
+
 export default zookeeper('linearizable');
 
 function zookeeper(mode: string): Target {
@@ -72,6 +84,8 @@ function zookeeper(mode: string): Target {
     ports: ['peer', 'election'],
     dataFiles: ['version-2/log.*', 'version-2/snapshot.*'],
     failoverMs: 3_000,
+    survives: { data: 'disk' },
+    knobs: () => KNOBS,
     program,
     async ready(node, signal) {
       // A standalone server may neither serve nor close a connection that it accepted while it was starting.

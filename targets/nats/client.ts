@@ -2,6 +2,7 @@
 import type { NatsConnection } from '@nats-io/transport-node';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LoginError, type Mode, type NodeInfo, type Target } from '../../src/harness/target-api.ts';
+import { POWER_LOSSES, underFaults } from '../shared/fault-caveats.ts';
 import type { Login } from '../shared/login.ts';
 import { onAnyNode } from '../shared/run-namespace.ts';
 import { openConnection, requestJson, withConnection } from './connection.ts';
@@ -18,22 +19,24 @@ import {
 /** NATS promises monotonic reads, but not that a client reads its own writes. */
 export const PROMISES: readonly string[] = ['monotonic-reads'];
 
-/** The caveat of the modes that keep NATS's default `sync_interval`. */
-const LAZY_SYNC =
-  'By default, NATS syncs its files only every two minutes, so a power loss may lose acknowledged messages; this is documented behaviour.';
+/** The caveats of the modes that keep NATS's default `sync_interval`. */
+const LAZY_SYNC = underFaults(
+  POWER_LOSSES,
+  'By default, NATS syncs its files only every two minutes, so a power loss may lose acknowledged messages; this is documented behaviour.',
+);
 
 export const MODES: readonly Mode[] = [
   {
     name: 'leader',
     promises: PROMISES,
     about: "reads go to the stream's leader, and may be stale during a failover",
-    caveat: LAZY_SYNC,
+    faultCaveats: LAZY_SYNC,
   },
   {
     name: 'direct',
     promises: PROMISES,
     about: 'reads are direct gets, which any replica may serve',
-    caveat: LAZY_SYNC,
+    faultCaveats: LAZY_SYNC,
   },
 ];
 
@@ -56,6 +59,7 @@ export function natsClient(mode: string, login: Login, replicas?: number): Targe
     modes: MODES,
     // An election starts 4 to 9 s after the last heartbeat.
     failoverMs: 9_000,
+    survives: { data: 'disk' },
     ready: (node, signal) => withStreams(node, signal, requireJetStream),
     async setup(nodes, signal) {
       const factor = replicas ?? Math.min(nodes.length, MAX_REPLICAS);

@@ -1,9 +1,13 @@
 /** The modes and operations that the Redis target and the client for Redis URLs share. */
 import type { Mode } from '../../src/harness/target-api.ts';
+import { OUTAGES, underFaults } from '../shared/fault-caveats.ts';
 
 const promises = ['linearizable'];
-const caveat =
-  'hermes checks the behaviour of a single server. Replication is asynchronous, so a failover may lose acknowledged writes, even with WAIT; this is documented behaviour.';
+// Sentinel's timeout may be as short as a second, so a slow node can cause a failover too.
+const faultCaveats = underFaults(
+  [...OUTAGES, 'link', 'throttle', 'disk'],
+  'hermes checks the behaviour of a single server. Replication is asynchronous, so a failover may lose acknowledged writes, even with WAIT; this is documented behaviour.',
+);
 const workloadCaveats = {
   lock: 'The lock workload checks mutual exclusion, which Redis does not promise: keys expire by the wall clock, so a clock jump can release a lock that is still in use, and a failover can lose it.',
 };
@@ -11,17 +15,25 @@ export const MODES: readonly Mode[] = [
   {
     name: 'primary',
     promises,
-    caveat,
+    faultCaveats,
     workloadCaveats,
     about: 'a write is complete when the primary responds',
   },
   {
     name: 'wait',
     promises,
-    caveat,
+    faultCaveats,
     workloadCaveats,
     about: 'a write also waits for one replica (WAIT 1)',
   },
 ];
+
+/** This mode needs control of the servers' configuration, so a URL does not have it. */
+export const NO_FAILOVER: Mode = {
+  name: 'no-failover',
+  promises,
+  workloadCaveats,
+  about: 'like primary, but no replica is ever promoted (replica-priority 0)',
+};
 
 export const OPERATIONS = ['read', 'write', 'cas', 'getset', 'add', 'append', 'acquire', 'release'];

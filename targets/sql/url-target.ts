@@ -11,6 +11,7 @@ import {
   UserError,
 } from '../../src/harness/target-api.ts';
 import { awaitReplication } from '../shared/await-replication.ts';
+import { OUTAGES, underFaults } from '../shared/fault-caveats.ts';
 import { asLoginError, type Tls } from '../shared/login.ts';
 import { withConnection } from '../shared/message-client.ts';
 import { runNamespace } from '../shared/run-namespace.ts';
@@ -47,7 +48,7 @@ export function isolationMode(name: string, model: string): Mode {
     name,
     promises: ['linearizable', model],
     about: `${name.replace('-', ' ').toUpperCase()} transactions on a writable node`,
-    caveat: FAILOVER_CAVEAT,
+    faultCaveats: underFaults(OUTAGES, FAILOVER_CAVEAT),
     ...(name === 'read-committed' && { workloadCaveats: { 'long-fork': LONG_FORK_CAVEAT } }),
   };
 }
@@ -97,6 +98,7 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
     modes: system.modes,
     inMode: (name) => sqlUrlTarget(system, name),
     ...(system.failoverMs !== undefined && { failoverMs: system.failoverMs }),
+    survives: { data: 'disk' },
     ready: async (node, signal) => (await logIn(system, node, signal)).close(),
     async setup(nodes, signal) {
       const node = nodes[0] as NodeInfo;

@@ -107,6 +107,7 @@ function createTarget(deployment: Deployment, mode: string): Target {
     modes: MODES,
     inMode: (name) => createTarget(deployment, name),
     failoverMs: 12_000, // The default `electionTimeoutMillis` is 10 s, and the election follows it.
+    survives: { data: 'disk' },
     ready: (node, signal) => ready(deployment, node, signal),
     async setup(nodes, signal) {
       const node = nodes[0] as NodeInfo;

@@ -21,6 +21,9 @@ const FIXES: Readonly<Record<number, string>> = {
   3159: 'Connect with TLS: remove ssl-mode from the URL, or give --ca.',
 };
 
+const MULTI_PRIMARY_CAVEAT =
+  'Neither Galera nor Group Replication provides serializability across writable nodes.';
+
 export default function mysql({ user, password, path, parameters, tls }: UrlSettings): Target {
   const given = parseParameters(parameters, { 'ssl-mode': SSL_MODES, sslMode: SSL_MODES });
   if (path === '') throw new UserError('the URL names no database.', DATABASE_HINT);
@@ -35,7 +38,13 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
     // SERIALIZABLE is not the default, because neither Galera nor Group Replication provides it across writable nodes.
     modes: [
       isolationMode('repeatable-read', 'read-committed'),
-      isolationMode('serializable', 'serializable'),
+      {
+        ...isolationMode('serializable', 'serializable'),
+        workloadCaveats: {
+          'list-append': MULTI_PRIMARY_CAVEAT,
+          'rw-register': MULTI_PRIMARY_CAVEAT,
+        },
+      },
       isolationMode('read-committed', 'read-committed'),
       replicaMode('read-committed'),
     ],

@@ -1,0 +1,44 @@
+/** Checks the caveats and knobs of all built-in targets. A misspelled key would silently disable a caveat. */
+import { describe, expect, test } from 'vitest';
+import { FAULT_KINDS, shapeNames } from '../src/harness/nemesis/kinds.ts';
+import { loadTarget, TARGETS, WORKLOADS } from '../src/harness/plan/user-modules.ts';
+import { loadUrlTarget } from '../src/harness/target/url-target.ts';
+
+const FAULTS = FAULT_KINDS.flatMap((kind) => [
+  kind,
+  ...shapeNames(kind).map((shape) => `${kind}:${shape}`),
+]);
+const URLS = [
+  'postgres://db/app',
+  'mysql://db/app',
+  'mongodb://db',
+  'redis://db',
+  'etcd://db',
+  'nats://db',
+];
+
+describe.each([...TARGETS, ...URLS])('%s', (name) => {
+  const load = async () =>
+    URLS.includes(name) ? loadUrlTarget({ address: name }) : (await loadTarget(name)).value;
+
+  test('has caveats only for known workloads and faults', async () => {
+    const { modes = [] } = await load();
+    expect(modes).not.toEqual([]);
+    for (const { workloadCaveats = {}, faultCaveats = {} } of modes) {
+      expect(WORKLOADS).toEqual(expect.arrayContaining(Object.keys(workloadCaveats)));
+      expect(FAULTS).toEqual(expect.arrayContaining(Object.keys(faultCaveats)));
+    }
+  });
+
+  test('has knobs with arguments if hermes starts its nodes', async () => {
+    const target = await load();
+    for (const version of [undefined, '2.9.10', '18.6']) {
+      const knobs = Object.values(target.knobs?.(version) ?? {});
+      expect(knobs.length > 0).toBe(target.program !== undefined);
+      for (const values of knobs) {
+        expect(values).not.toEqual([]);
+        for (const { args } of values) expect(args).not.toEqual([]);
+      }
+    }
+  });
+});
