@@ -8,11 +8,11 @@ import {
   type Target,
   UserError,
 } from '../src/harness/target-api.ts';
-import { MODES, natsClient, PROMISES } from './nats/client.ts';
+import { GUARANTEES, MODES, natsClient } from './nats/client.ts';
 
 const SYNC_MODE: Mode = {
   name: 'sync',
-  promises: PROMISES,
+  ...GUARANTEES,
   about:
     'like leader, but every write is synced to disk (sync_interval: always; NATS 2.10 or later)',
 };

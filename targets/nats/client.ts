@@ -17,7 +17,13 @@ import {
 } from './streams.ts';
 
 /** NATS promises monotonic reads, but not that a client reads its own writes. */
-export const PROMISES: readonly string[] = ['monotonic-reads'];
+export const GUARANTEES: Pick<Mode, 'promises' | 'workloadCaveats'> = {
+  promises: ['monotonic-reads'],
+  workloadCaveats: {
+    'rw-register':
+      'The rw-register workload checks strict serializability, whereas NATS allows stale reads.',
+  },
+};
 
 /** The caveats of the modes that keep NATS's default `sync_interval`. */
 const LAZY_SYNC = underFaults(
@@ -28,13 +34,13 @@ const LAZY_SYNC = underFaults(
 export const MODES: readonly Mode[] = [
   {
     name: 'leader',
-    promises: PROMISES,
+    ...GUARANTEES,
     about: "reads go to the stream's leader, and may be stale during a failover",
     faultCaveats: LAZY_SYNC,
   },
   {
     name: 'direct',
-    promises: PROMISES,
+    ...GUARANTEES,
     about: 'reads are direct gets, which any replica may serve',
     faultCaveats: LAZY_SYNC,
   },
