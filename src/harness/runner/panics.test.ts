@@ -43,3 +43,11 @@ test('an injected disk error explains only the panic that names it', async () =>
   expect(await find(full, true)).toBeUndefined();
   expect(await find(`${full}panic: nil map`, true)).toMatchObject({ line: 6 });
 });
+
+test('an injected disk error explains a panic that follows it closely', async () => {
+  const cause = '{"level":"panic","error":"sync 6-e9.snap: input/output error"}\n';
+  const panic = 'panic: failed to save snapshot';
+  expect(await find(cause + panic, true)).toBeUndefined();
+  expect(await find(cause + panic)).toMatchObject({ line: 2 });
+  expect(await find(cause + 'serving\n'.repeat(30) + panic, true)).toMatchObject({ line: 32 });
+});

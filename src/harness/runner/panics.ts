@@ -38,12 +38,14 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
 ];
 
 const EXCERPT_LINES = 5;
+/** A server may log a disk error this many lines before it panics because of it. */
+const CAUSE_LINES = 20;
 const MAX_LINE_LENGTH = 400;
 const DISK_ERROR = /ENOSPC|\bEIO\b|no space left|input\/output error|i\/o error/i;
 
 /**
- * Returns the first panic in the lines. If hermes injected a disk error into the node, panics that name a disk error
- * are skipped: stopping is a correct reaction to one.
+ * Returns the first panic in the lines. If hermes injected a disk error into the node, panics that name or follow a disk
+ * error are skipped: stopping is a correct reaction to one.
  */
 export async function findPanic(
   node: NodeName,
@@ -51,12 +53,14 @@ export async function findPanic(
   patterns: readonly RegExp[],
   hadDiskError: boolean,
 ): Promise<Panic | undefined> {
+  let diskErrorLine = -Infinity;
   const isUnexpected = (panic: Panic | undefined): boolean =>
-    panic !== undefined && !(hadDiskError && panic.excerpt.some((text) => DISK_ERROR.test(text)));
+    panic !== undefined && diskErrorLine < panic.line - CAUSE_LINES;
   let currentPanic: (Panic & { readonly excerpt: string[] }) | undefined;
   let line = 0;
   for await (const text of lines) {
     line += 1;
+    if (hadDiskError && DISK_ERROR.test(text)) diskErrorLine = line;
     if (currentPanic === undefined && patterns.some((pattern) => text.search(pattern) >= 0))
       currentPanic = { node, line, excerpt: [] };
     if (
@@ -66,6 +70,7 @@ export async function findPanic(
       continue;
     if (isUnexpected(currentPanic)) return currentPanic;
     currentPanic = undefined;
+    diskErrorLine = -Infinity;
   }
   return isUnexpected(currentPanic) ? currentPanic : undefined;
 }
