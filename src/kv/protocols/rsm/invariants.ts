@@ -114,8 +114,9 @@ function checkMajorityHolds<S extends ReplicatedLog>(
     : `entry ${index} is committed but missing at ${[...ids].map(nodeName).join(', ')}`;
 }
 
-function isWritten({ written }: ReplicatedLog, index: number): boolean {
-  return written >= index;
+/** While a node persists a received snapshot, `written` ignores its previous log, which may hold the entry. */
+function isWritten({ written, base }: ReplicatedLog, index: number): boolean {
+  return written >= index || written < base.index;
 }
 
 function hasEntry(
