@@ -22,6 +22,7 @@ const PURE = [
   'src/base/**',
   'src/checkers/**',
   'src/harness/{clients,nemesis,wire}/**',
+  'src/harness/hunt/{classify-run,draw-request,hunt-tally,hunt-verdict}.ts',
   'src/kv/{codec,protocols,resp,scene,sim,trace}/**',
   'workloads/**',
 ];

@@ -43,7 +43,8 @@ export default class ShrinkCommand extends HermesCommand {
       const json = this.jsonEnabled() ? ['--json'] : [];
       return this.config.runCommand('maelstrom:shrink', [args.run, ...json]);
     }
-    const { shrinkRun, sizeText } = await import('../src/cli/shrink/shrink-run.ts');
+    const { shrinkRun } = await import('../src/cli/shrink/shrink-run.ts');
+    const { describeSize } = await import('../src/harness/shrink/shrink-plan.ts');
     const { listenToSignals } = await import('../src/cli/fuzz/signals.ts');
     using signals = listenToSignals(() => this.note('stopping: keeping the smallest plan so far'));
     const result = await shrinkRun({
@@ -63,7 +64,7 @@ export default class ShrinkCommand extends HermesCommand {
     const stepText = steps === null ? '' : `; ${steps.after} of its ${steps.before} steps suffice`;
     this.log(result.diagram);
     this.log(
-      `✔ from  ${sizeText(before)}\n  to    ${sizeText(after)}${stepText}   (${tries} tries)`,
+      `✔ from  ${describeSize(before)}\n  to    ${describeSize(after)}${stepText}   (${tries} tries)`,
     );
     this.log(`  fails in ${reproduction.failures} of ${reproduction.tries} runs`);
     this.log(`  files ${Object.values(files).join('\n        ')}`);

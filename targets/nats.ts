@@ -12,6 +12,7 @@ import { GUARANTEES, MODES, natsClient } from './nats/client.ts';
 
 const SYNC_MODE: Mode = {
   name: 'sync',
+  minVersion: '2.10',
   ...GUARANTEES,
   about:
     'like leader, but every write is synced to disk (sync_interval: always; NATS 2.10 or later)',

@@ -12,6 +12,8 @@ export interface Mode {
   readonly promises: readonly string[];
   /** A one-line description for `--help` and tables. */
   readonly about: string;
+  /** The first version of the system that has this mode. */
+  readonly minVersion?: string;
   /**
    * A sentence that says where `promises` exceeds the vendor's documented guarantees. It is printed with the verdict,
    * so that documented behavior is not reported as a bug.

@@ -199,6 +199,10 @@ kill
 A fault that terminates processes with SIGKILL and later restarts them. A killed node loses its memory but keeps its disk. A Hermes replica then rejoins with a new incarnation and copies the data from its peers.
 hermes fuzz --nemesis kill:one
 
+knob, knobs
+A setting of a system that changes how often rare code runs, such as a snapshot interval or an election timeout, but not what the system promises. Targets declare their knobs, and hermes hunt varies them.
+--arg=--snapshot-count=1
+
 latency, median, p50, p99
 The time from a client's request to its response. Half of the operations are faster than the median (p50), and 99% are faster than p99. Failed and indeterminate operations are excluded.
 operation   ok  fail  info   median     p99
@@ -407,6 +411,10 @@ A part of a range of seeds that one machine runs. The command hermes merge combi
 hermes fuzz --runtime sim --seeds 1..600 --shard 2/6 --json > shard-2.json
 hermes merge shard-1.json shard-2.json
 
+signature, signatures, known
+The name under which hermes hunt groups failures: the type of the anomaly, and sometimes a few words about its form. A signature contains no keys, nodes or times, so the runs of one bug usually share it. A hunt does not fail on the signatures that the file in --known lists.
+lost-event: at the start of a watch
+
 snapshot-isolation, parallel-snapshot-isolation, prefix, causal-cerone, update-atomic
 A consistency model in which each transaction reads from one consistent snapshot, and two concurrent transactions cannot both write the same key. It allows write skew. Parallel snapshot isolation is weaker, because transactions may observe independent writes in different orders.
 hermes check txns.edn --consistency-models snapshot-isolation
@@ -462,6 +470,10 @@ hermes fuzz --target etcd --workload watch
 watch-log
 The checker for the watch workload of Jepsen's etcd test. All watchers of a key must receive the same values in the same order, and that order must match the writes.
 hermes check --checker watch-log history.edn
+
+wasted
+A run of hermes hunt that tested nothing, because its cluster did not start, almost no operation succeeded or its history could not be checked. Wasted runs never count as passes. If there are many, lower --jobs, or run with --verbose to see the causes.
+hermes hunt --target etcd --jobs 2 --verbose
 
 weak
 A qualifier of a valid verdict, which means that the check could have missed a violation. The output states the reason. Usually the history had too few observations for the self-check to inject a violation, so run more operations on fewer keys. A pass is also weak if more than 1% of the reads returned nil and were ignored.

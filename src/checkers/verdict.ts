@@ -8,6 +8,8 @@ import type { Value } from '../base/operation.ts';
 export interface Anomaly {
   /** The anomaly type, such as `nonlinearizable`, `divergent`, `crash` or one of Elle's names. */
   readonly type: string;
+  /** A few words that tell different causes of the same type apart. They contain no keys, nodes or times. */
+  readonly form?: string;
   readonly key?: number | string;
   /** A one-paragraph explanation. */
   readonly why: string;

@@ -65,14 +65,14 @@ class ExamplesFirst extends CommandHelp {
 /** The examples at the top of `hermes --help`. */
 export const ROOT_EXAMPLES = [
   'hermes fuzz',
-  'hermes fuzz --target etcd',
+  'hermes hunt --target etcd --for 10m',
   'hermes cluster up',
   'hermes help linearizable',
 ] as const;
 
 /** The sections of `hermes --help`. Any other command or topic is listed last. */
 const COMMAND_GROUPS: Readonly<Record<string, readonly string[]>> = {
-  'MAIN COMMANDS': ['cluster', 'fuzz', 'check'],
+  'MAIN COMMANDS': ['cluster', 'fuzz', 'hunt', 'check'],
   'SET UP A TEST': ['doctor', 'targets', 'new'],
   'INSPECT RESULTS': ['runs', 'report', 'serve', 'replay', 'shrink', 'diagram', 'merge', 'convert'],
   'BUILT-IN STORE': ['replica', 'repl', 'explore', 'bugs', 'page'],

@@ -9,7 +9,7 @@ import type { RunDirectory } from '../history/store.ts';
 import type { Workload } from './clients/workload.ts';
 import type { Plan } from './plan/plan.ts';
 import type { SimConditions } from './plan/sim-conditions.ts';
-import type { Capabilities, System, Target } from './target.ts';
+import type { Capabilities, KnobValue, System, Target } from './target.ts';
 import type { Build } from './target/find-program.ts';
 
 export interface Subject {
@@ -23,6 +23,8 @@ export interface Subject {
   readonly module?: Plan['target'];
   /** The names that `--option` accepts. */
   readonly options?: readonly string[];
+  /** The settings that `hermes hunt` varies. They replace the target's knobs. */
+  readonly knobs?: Readonly<Record<string, readonly KnobSetting[]>>;
   /** Whether a node loses its data when it is killed. */
   readonly volatile?: boolean;
   /** Whether the client has its own conformance tests, so that a run needs no initial check. */
@@ -41,6 +43,11 @@ export interface Subject {
   warnings?(plan: Plan): string[];
   /** Merges the nodes' traces into the run's `trace.jsonl`. */
   gatherTrace?(directory: RunDirectory, run: TracedRun): Promise<void>;
+}
+
+/** The value of a knob, which may also set protocol options, as with `--option`. */
+export interface KnobSetting extends Partial<KnobValue> {
+  readonly options?: readonly string[];
 }
 
 export interface RunContext {

@@ -399,6 +399,8 @@ export interface System {
   inject(fault: Fault, done: (report: FaultReport) => void): void;
   undo(id: number, done: (report: FaultReport) => void): void;
   status(node: NodeName, done: (status: NodeStatus | undefined) => void): void;
+  /** Resolves with the current leader. It is present only if the target has `leader` but no `status`. */
+  leader?(): Promise<NodeName | undefined>;
   /** Reads a replica's local copy of a key. It is present only if the target has `peek`. */
   peek?(node: NodeName, key: number, done: (peek: Peek | { readonly error: string }) => void): void;
   /**

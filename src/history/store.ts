@@ -68,17 +68,34 @@ export interface NewRun {
 /** Creates the directory of a new run and points the `latest` links to it. Throws a `UserError` on failure. */
 export async function createRun(run: NewRun): Promise<RunDirectory> {
   const parent = join(run.store, basename(run.workload).replace(/\.[cm]?[jt]s$/, ''));
-  const timestamp = run.startedAt.toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '');
   try {
     makeDirectory(parent);
-    const dir = await createUniqueDirectory(parent, `${timestamp}-${run.seed}`);
-    await mkdir(join(dir, 'nodes'));
-    await updateLatestLink(parent, dir);
-    await updateLatestLink(run.store, dir);
-    return runDirectory(dir);
+    const directory = await createRunIn(parent, run);
+    await updateLatestLink(parent, directory.dir);
+    await updateLatestLink(run.store, directory.dir);
+    return directory;
   } catch (error) {
     throw storeError(run.store, error);
   }
+}
+
+type Naming = Pick<NewRun, 'seed' | 'startedAt'>;
+
+/** Creates the directory of a new run in an existing directory, without touching any `latest` link. */
+export async function createRunIn(parent: string, run: Naming): Promise<RunDirectory> {
+  const dir = await createUniqueDirectory(parent, formatName(run));
+  await mkdir(join(dir, 'nodes'));
+  return runDirectory(dir);
+}
+
+/** Creates the directory of a hunt, which holds its failed runs as a workload's directory does. */
+export async function createHuntDirectory(store: string, hunt: Naming): Promise<string> {
+  makeDirectory(store);
+  return createUniqueDirectory(store, `hunt-${formatName(hunt)}`);
+}
+
+function formatName({ seed, startedAt }: Naming): string {
+  return `${startedAt.toISOString().replace(/\.\d+/, '').replaceAll(/[-:]/g, '')}-${seed}`;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** The built-in store as a system under test. This is the only module of `kv` that the harness loads. */
-import { findViolation } from '../harness/nemesis/constraints.ts';
+import { findViolation, killsNodes } from '../harness/nemesis/constraints.ts';
 import type { Plan } from '../harness/plan/plan.ts';
 import type { RunContext, Subject } from '../harness/subject.ts';
 import type { Target } from '../harness/target.ts';
@@ -26,6 +26,7 @@ export default {
       protocol: protocol.name,
       modes: protocol.modes ?? [],
       options: Object.keys(protocol.options),
+      knobs: listKnobs(protocol),
       volatile: true,
       trustedClient: true,
       strictWorkloads: true,
@@ -33,7 +34,10 @@ export default {
       simulator: { capabilities: simCapabilities(protocol), drawConditions, open: openSimulated },
       createTarget,
       findBug: (name) => getBug(protocol, name),
-      warnings: (plan) => [...scheduleWarnings(plan), ...hiddenBugWarnings(plan, protocol)],
+      warnings: (plan) => [
+        ...scheduleWarnings(plan, protocol),
+        ...hiddenBugWarnings(plan, protocol),
+      ],
       gatherTrace: ({ nodes, trace }, { name, ...run }) =>
         gatherTrace(nodes, trace, { ...run, keyPrefix: keyPrefix(name) }),
     };
@@ -63,8 +67,18 @@ function createTarget(plan: Plan, { name, workload, traceDir }: RunContext): Tar
   });
 }
 
-function scheduleWarnings({ faults, nodes }: Plan): string[] {
-  const violation = findViolation(faults, nodes);
+/** Every Boolean option is a knob, and so is every limit that lists other values. */
+function listKnobs({ options }: Protocol): NonNullable<Subject['knobs']> {
+  const knobs = Object.entries(options).map(([name, option]) => {
+    const values = typeof option.default === 'boolean' ? [!option.default] : (option.others ?? []);
+    return [name, values.map((value) => ({ options: [`${name}=${value}`] }))] as const;
+  });
+  return Object.fromEntries(knobs);
+}
+
+function scheduleWarnings({ faults, nodes }: Plan, { survives }: Protocol): string[] {
+  const relevant = survives.data === 'disk' ? faults.filter((fault) => !killsNodes(fault)) : faults;
+  const violation = findViolation(relevant, nodes);
   return violation === undefined
     ? []
     : [`the schedule violates the protocol's assumptions: ${violation}`];

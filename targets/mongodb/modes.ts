@@ -18,10 +18,6 @@ export const MODES = [
     name: 'majority',
     promises: ['session-guarantees', 'snapshot-isolation'],
     about: "majority reads from the client's own node, in causally consistent sessions",
-    workloadCaveats: {
-      counter:
-        'Session guarantees cannot be checked on a counter that also decreases, so the verdict is unknown.',
-    },
   },
   {
     name: 'local',

@@ -60,7 +60,12 @@ export class WatchChecker {
   check(call: Call): void {
     const { revisions, findings } = this;
     const at = firstOutOfOrder(call);
-    if (at !== -1) findings.add('disordered-event', call, () => outOfOrderAnomaly(call, at));
+    if (at !== -1) {
+      const form = isChange(eventsOf(call)[at] as WatchEvent)
+        ? 'a change'
+        : 'a progress notification';
+      findings.add('disordered-event', call, () => outOfOrderAnomaly(call, at), form);
+    }
     this.#watch++;
     const [first, last] = [startRevision(call), lastRevision(call)];
     let [complete, isWrong] = [0, false];
@@ -80,8 +85,16 @@ export class WatchChecker {
       );
     }
     const expected = revisions.between(first, last);
-    if (complete < expected.length)
-      findings.add('lost-event', call, () => this.#skippedAnomaly(call, expected, complete));
+    if (complete >= expected.length) return;
+    const skipped = this.#findSkipped(expected);
+    const explain = (): Anomaly =>
+      this.#skippedAnomaly(call, skipped, expected.length - complete - 1);
+    findings.add(
+      'lost-event',
+      call,
+      explain,
+      skipped === first ? 'at the start of a watch' : 'during a watch',
+    );
   }
 
   /**
@@ -108,15 +121,16 @@ export class WatchChecker {
     });
   }
 
-  /** Names the first revision that the watch skipped, wholly or partly, although another operation reported it. */
-  #skippedAnomaly(call: Call, expected: Float64Array, complete: number): Anomaly {
-    const { index } = this.revisions;
-    const first = expected.find((revision) => {
-      const id = index.find(revision);
+  /** Returns the first revision that the watch skipped, wholly or partly, although another operation reported it. */
+  #findSkipped(expected: Float64Array): number | undefined {
+    return expected.find((revision) => {
+      const id = this.revisions.index.find(revision);
       return this.#receivedBy[id] !== this.#watch || this.#outstanding[id] !== 0;
     });
-    const other = this.revisions.sourceOf(index.find(first));
-    const others = expected.length - complete - 1;
+  }
+
+  #skippedAnomaly(call: Call, first: number | undefined, others: number): Anomaly {
+    const other = this.revisions.sourceOf(this.revisions.index.find(first));
     const more = others === 0 ? '' : `, and ${others} more`;
     const why = `${describeInvocation(call)} reached revision ${lastRevision(call)} but skipped revision ${first}, which ${describeInvocation(other)} reported${more}.`;
     return createAnomaly('lost-event', why, [call, other]);

@@ -9,8 +9,10 @@ import { parseShard } from '../../harness/plan/shard.ts';
 import type { FuzzFlags } from './flags.ts';
 import type { SessionOptions } from './fuzz-session.ts';
 
+type RequestFlags = Pick<FuzzFlags, (typeof FLAGS)[keyof typeof FLAGS] | 'node'>;
+
 /** Converts the flags to a plan request. Throws a `UserError` if a numeric flag is not a number. */
-export function toPlanRequest(flags: FuzzFlags): PlanRequest {
+export function toPlanRequest(flags: RequestFlags): PlanRequest {
   const entries = Object.entries(FLAGS).map(([field, flag]) => [field, flags[flag]]);
   return {
     ...(Object.fromEntries(entries) as PlanRequest),
@@ -49,7 +51,7 @@ export function toSessionOptions(flags: FuzzFlags) {
   } satisfies Partial<SessionOptions>;
 }
 
-function parseNodes({ nodes, node }: FuzzFlags): PlanRequest['nodes'] {
+function parseNodes({ nodes, node }: RequestFlags): PlanRequest['nodes'] {
   if (node !== undefined && node.length > 0) return node.flatMap((names) => names.split(','));
   if (nodes === undefined) return undefined;
   return /^\d+$/.test(nodes) ? Number(nodes) : nodes.split(',');

@@ -26,6 +26,7 @@ import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { isSimulated } from '../../harness/plan/deployment.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { canShowLiveView } from '../terminal.ts';
 import { formatIneffective, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';
 import { describeUserCluster, headline } from './headline.ts';
@@ -214,14 +215,7 @@ function isSilent({ quiet, verbosity, shard }: SessionOptions): boolean {
 async function chooseView(options: SessionOptions): Promise<() => View> {
   if (isSilent(options)) return () => ({ close: () => undefined });
   if (options.verbosity === 'verbose') return () => plainView(options.note, trackChanges);
-  const terminal =
-    !options.quiet &&
-    process.stdout.isTTY &&
-    process.stdin.isTTY &&
-    !process.env['CI'] &&
-    process.env['TERM'] !== 'dumb';
-  // The live view needs a terminal and a build, because Node cannot load JSX when hermes runs from source.
-  if (!terminal || import.meta.url.endsWith('.ts')) return () => plainView(options.note);
+  if (options.quiet || !canShowLiveView()) return () => plainView(options.note);
   const { liveView } = await import('./live-view.tsx');
   return liveView;
 }

@@ -7,7 +7,8 @@ import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mapConcurrently } from '../../base/in-order.ts';
 import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
-import type { Verdict } from '../../checkers/verdict.ts';
+import { getSignature } from '../../checkers/signature.ts';
+import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { diagramRun } from '../../kv/replay/diagram-run.ts';
@@ -23,6 +24,8 @@ import { writeReport } from '../../report/html/read-report.ts';
 
 export interface RealTrialOptions {
   readonly setup: TestSetup;
+  /** If set, only an anomaly with this signature counts as the same failure. */
+  readonly signature?: string | undefined;
   /** The directory in which the candidates' runs are recorded. */
   readonly store: string;
   /** The number of runs before a plan counts as passing, while its failure rate is still unknown. */
@@ -97,7 +100,11 @@ export class RealTrial implements Trial {
     this.#failures++;
     this.#runs += failed.tries;
     const { plan, history, results } = failed.result;
-    return { plan: plan as ExplicitPlan, events: history.events, anomalies: results.anomalies };
+    return {
+      plan: plan as ExplicitPlan,
+      events: history.events,
+      anomalies: this.#select(results.anomalies),
+    };
   }
 
   async present(
@@ -122,8 +129,8 @@ export class RealTrial implements Trial {
       }),
     );
     if (!existsSync(into.trace)) await writeClientTrace(history, into.trace);
-    const [first] = sortByTime(results.anomalies, history.events);
-    const { why = '', key } = first?.anomaly ?? results.anomalies[0] ?? {};
+    const [first] = sortByTime(this.#select(results.anomalies), history.events);
+    const { why = '', key } = first?.anomaly ?? this.#select(results.anomalies)[0] ?? {};
     const svg = join(into.dir, 'diagram.svg');
     const range = { key: key?.toString(), from: 0, to: first && Math.ceil(first.endNs / 1e6) };
     const diagram = await attempts.try('drawing the diagram', () =>
@@ -139,6 +146,11 @@ export class RealTrial implements Trial {
       diagram: diagram?.text ?? '',
       files: { plan: into.plan, history: into.history, text, ...(diagram && { svg }), report },
     };
+  }
+
+  #select(anomalies: readonly Anomaly[]): readonly Anomaly[] {
+    const { signature } = this.#options;
+    return anomalies.filter((each) => signature === undefined || getSignature(each) === signature);
   }
 
   /** Runs each plan up to `maxTries` times, in rounds, and aborts the other runs as soon as one fails. */
@@ -173,7 +185,9 @@ export class RealTrial implements Trial {
       if (signal.aborted) return;
       const result = await runCandidate(setup, plan, store, signal);
       this.tries++;
-      const failed = failsAlike(result.verdict, this.#anomaly);
+      const failed =
+        failsAlike(result.verdict, this.#anomaly) &&
+        this.#select(result.results.anomalies).length > 0;
       onResult(result, failed);
       if (!failed) await rm(result.directory.dir, { recursive: true, force: true });
     };

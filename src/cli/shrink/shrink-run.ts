@@ -7,6 +7,8 @@ import { rm } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
+import { getSignature } from '../../checkers/signature.ts';
+import type { TestSetup } from '../../harness/plan/test-setup.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { makeDirectory } from '../../history/make-directory.ts';
 import { readHistory } from '../../history/read.ts';
@@ -25,7 +27,7 @@ import {
   type ExplicitPlan,
   makeExplicit,
   onlyKeys,
-  type PlanSize,
+  describeSize,
   shrinkPlan,
   sizeOf,
   until,
@@ -46,6 +48,10 @@ export interface ShrinkRequest extends StopSignals {
   /** On real clusters, the number of candidates that run at the same time. The default depends on the processor count. */
   readonly jobs?: number | undefined;
   readonly timeLimitS: number;
+  /** The signature of the anomaly to preserve, if the run has several. */
+  readonly signature?: string;
+  /** The setup that the run used. By default, it is restored from the plan, which lacks secrets. */
+  readonly setup?: TestSetup;
   /** Prints a line of progress. */
   readonly note: (line: string) => void;
 }
@@ -77,7 +83,9 @@ interface Found {
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
   const { directory, plan, results } = await readRun(request.run, request.store);
-  const anomalies = results?.valid === false ? results.anomalies : [];
+  const anomalies = (results?.valid === false ? results.anomalies : []).filter(
+    (anomaly) => request.signature === undefined || getSignature(anomaly) === request.signature,
+  );
   const anomalyType = mainAnomaly(anomalies);
   if (anomalyType === undefined)
     throw new UserError(
@@ -141,7 +149,8 @@ async function searchReal(
   if (!isParallel && (request.jobs ?? 1) > 1)
     request.note('  --jobs is ignored, because all candidates use the same nodes or hosts');
   const trial = new RealTrial(anomaly, {
-    setup: await restoreSetup(recorded.plan, request.system),
+    setup: request.setup ?? (await restoreSetup(recorded.plan, request.system)),
+    signature: request.signature,
     store: join(output.dir, 'tries'),
     tries,
     jobs: isParallel ? jobs : 1,
@@ -252,18 +261,11 @@ function reportProgress(
 ): (best: ExplicitPlan, smaller: boolean) => void {
   let last = '';
   return (best, smaller) => {
-    const text = sizeText(sizeOf(best));
+    const text = describeSize(sizeOf(best));
     const improved = smaller && text !== last;
     last = text;
     // Simulated runs are fast, so only improvements are printed.
     if (improved || best.sim === undefined)
       note(`  after ${trial.tries} tries: ${improved ? '' : 'still '}${text}`);
   };
-}
-
-/** Formats a size such as `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. */
-export function sizeText(size: PlanSize): string {
-  return Object.entries(size)
-    .map(([names, n]: [string, number]) => `${n} ${n === 1 ? names.slice(0, -1) : names}`)
-    .join(', ');
 }

@@ -54,6 +54,7 @@ export class ClusterSystem implements System {
   readonly capabilities: Capabilities;
   readonly peek?: NonNullable<System['peek']>;
   readonly settled?: NonNullable<System['settled']>;
+  readonly leader?: NonNullable<System['leader']>;
   readonly #options: ClusterSystemOptions;
   readonly #sessions: ClusterSession[] = [];
   readonly #timers = new Set<() => void>();
@@ -80,6 +81,10 @@ export class ClusterSystem implements System {
     void options.client.closed.then(() => this.#onSupervisorExit());
     if (options.target.peek !== undefined) this.peek = this.#peek;
     if (options.target.settled !== undefined) this.settled = this.#settled;
+    const { target } = options;
+    if (target.leader !== undefined && target.status === undefined)
+      this.leader = async () =>
+        this.#stopped === undefined ? target.leader?.(this.infos) : undefined;
   }
 
   nowNs(): number {

@@ -25,6 +25,8 @@ export interface HuntResult {
   readonly startedAt: string;
   readonly budgetMs: number;
   readonly durationMs: number;
+  /** It is false in the results that are saved while the hunt runs. */
+  readonly finished: boolean;
   readonly interrupted: boolean;
   readonly runs: Readonly<Record<RunClass, number>>;
   /** The groups by status, in the order of `GroupStatus`, and then by the time of their first run. */
@@ -54,7 +56,7 @@ export type GroupStatus = 'new' | 'unpromised' | 'suspect' | 'known';
 
 /** The runs that failed with the same signature. */
 export interface FailureGroup {
-  /** One line without run-specific numbers, such as `lost-event: the first change`. `--known` matches it. */
+  /** One line without run-specific numbers, such as `lost-event: during a watch`. `--known` matches it. */
   readonly signature: string;
   readonly status: GroupStatus;
   /** The number of runs. A run with several signatures counts in each of their groups. */

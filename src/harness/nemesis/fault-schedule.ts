@@ -141,12 +141,13 @@ export function scheduleEndNs(faults: readonly Fault[]): number {
   return Math.max(0, ...faults.map((fault) => fault.atNs + fault.forNs));
 }
 
-function partitionBySupport(
+/** Separates the shapes that are possible from the others. Throws a `UserError` if the user named an impossible one. */
+export function partitionBySupport(
   mix: readonly FaultChoice[],
   nodes: readonly NodeName[],
   support: FaultSupport,
-  { external }: ScheduleOptions,
-) {
+  { external }: Pick<ScheduleOptions, 'external'>,
+): { usable: FaultChoice[]; skipped: Schedule['skipped'] } {
   const usable: FaultChoice[] = [];
   const skipped: { kind: FaultKind; reason: string }[] = [];
   for (const choice of mix) {

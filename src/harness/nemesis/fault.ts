@@ -12,6 +12,13 @@ export interface Fault extends FaultFields {
   readonly kind: FaultKind;
   /** If set, the fault is injected only after an operation with this name succeeds at or after `atNs`. */
   readonly after?: OpName;
+  /** How long the fault waits for that operation before it is injected anyway. The default is `forNs`. */
+  readonly waitNs?: number;
+  /**
+   * Faults with the same sequence number never overlap. If one is healed late, for example because its node restarts
+   * slowly, the later ones are delayed too and keep their gaps.
+   */
+  readonly sequence?: number;
 }
 
 export interface Schedule {

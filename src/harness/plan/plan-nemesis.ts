@@ -1,15 +1,18 @@
 /** Plans the fault schedule from `--nemesis`, from the injected bugs' needs, or from the defaults. */
-import type { NodeName } from '../../base/operation.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FaultKind, Nemesis, Schedule } from '../nemesis/fault.ts';
 import { customSchedule, buildSchedule } from '../nemesis/fault-schedule.ts';
+import { buildFittedSchedule } from '../nemesis/fitted-schedule.ts';
 import { aimAtGroups, placeholderNodes } from '../nemesis/groups.ts';
 import { KINDS } from '../nemesis/kinds.ts';
 import { type FaultChoice, formatNemesis, parseNemesis } from '../nemesis/nemesis.ts';
 import type { PlanContext } from './plan-context.ts';
 import { requirePositive } from './plan-numbers.ts';
-import { usesTransactions } from './plan-workload.ts';
+import { FITTED, selectFittedFaults } from './fitted-faults.ts';
+import type { Plan } from './plan.ts';
+import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { InjectableBug } from '../subject.ts';
 import type { Capabilities } from '../target.ts';
@@ -38,6 +41,10 @@ export function estimateWorkloadNs(
   return seconds * 1e9 <= DEFAULT_SCHEDULE_NS ? undefined : Math.round(seconds * 1e9);
 }
 
+/** The failover time that a fitted schedule assumes if the target states none, and its default length in that unit. */
+const DEFAULT_FAILOVER_MS = 1_000;
+const DEFAULT_FAILOVERS = 8;
+
 /** The failover time that is assumed for a Compose project if neither the user nor the client states one. */
 const COMPOSE_FAILOVER_MS = 3_000;
 
@@ -48,6 +55,11 @@ export function planFailover(
 ): number | undefined {
   if (failoverS !== undefined) return requirePositive('--failover', failoverS) * 1000;
   return failoverMs ?? (services === undefined ? undefined : COMPOSE_FAILOVER_MS);
+}
+
+/** Returns the unit of time of a fitted schedule, in milliseconds. */
+export function planFittedFailover(request: PlanRequest, context: PlanContext): number {
+  return planFailover(request, context) || DEFAULT_FAILOVER_MS * (request.timeScale ?? 1);
 }
 
 /** Returns the schedule, and the `--nemesis` arguments that reproduce it. */
@@ -62,36 +74,23 @@ export function planNemesis(
   const { services } = context;
   const nodes = services === undefined ? clientNodes : placeholderNodes(services);
   const words = request.nemesis?.flatMap((text) =>
-    context.nemeses.has(text) ? [text] : text.split(/,(?![^[]*\])/),
+    context.nemeses.has(text) ? [text] : splitNemesis(text),
   );
   const customNames = (words ?? []).filter((word) => context.nemeses.has(word));
   const builtInNames = words?.filter((word) => !context.nemeses.has(word));
   const durationNs = estimateWorkloadNs(request, clients);
-  const failoverMs = planFailover(request, context);
-  const mix =
-    builtInNames === undefined
-      ? fitToDuration(defaultMix(bugs, context, nodes), durationNs, failoverMs, source)
-      : customNames.length > 0 && builtInNames.length === 0
-        ? []
-        : parseNemesis(builtInNames).map((choice) => adaptToSingleNode(choice, context, nodes));
   const intervalNs =
     request.nemesisIntervalS === undefined
       ? undefined
       : requirePositive('--nemesis-interval', request.nemesisIntervalS) * 1e9;
-  const external = context.subject.target.faults === undefined;
-  const builtInSchedule = buildSchedule(
-    source.split('faults'),
-    services === undefined ? mix : mix.map(forServices),
-    nodes,
-    external ? onlyNamed(context.capabilities, mix) : context.capabilities,
-    {
-      durationNs,
-      intervalNs,
-      unknownSystem: services !== undefined,
-      external,
-      ...(failoverMs !== undefined && { failoverNs: failoverMs * 1e6 }),
-    },
-  );
+  const draw = { request, context, nodes, durationNs, intervalNs, source };
+  const { schedule: builtInSchedule, words: builtInWords } =
+    builtInNames?.includes(FITTED) === true
+      ? drawFitted(
+          builtInNames.filter((word) => word !== FITTED),
+          draw,
+        )
+      : drawClassic(builtInNames, bugs, draw);
   const custom = customNames.flatMap((word) =>
     customSchedule(
       context.nemeses.get(word) as Nemesis,
@@ -115,13 +114,82 @@ export function planNemesis(
     ),
     skipped: builtInSchedule.skipped,
   };
-  return {
-    words:
-      mix.length > 0 || customNames.length === 0
-        ? [...formatNemesis(mix).split(/,(?![^[]*\])/), ...customNames]
-        : customNames,
-    schedule,
-  };
+  const isOnlyCustom = customNames.length > 0 && builtInWords[0] === 'none';
+  return { words: [...(isOnlyCustom ? [] : builtInWords), ...customNames], schedule };
+}
+
+/** The inputs of a built-in schedule. */
+interface Draw {
+  readonly request: PlanRequest;
+  readonly context: PlanContext;
+  readonly nodes: readonly NodeName[];
+  readonly durationNs: number | undefined;
+  readonly intervalNs: number | undefined;
+  readonly source: Random;
+}
+
+interface BuiltInNemesis {
+  readonly schedule: Schedule;
+  readonly words: readonly string[];
+}
+
+function drawClassic(
+  names: readonly string[] | undefined,
+  bugs: readonly InjectableBug[],
+  { request, context, nodes, durationNs, intervalNs, source }: Draw,
+): BuiltInNemesis {
+  const { services } = context;
+  const failoverMs = planFailover(request, context);
+  const mix =
+    names === undefined
+      ? fitToDuration(defaultMix(bugs, context, nodes), durationNs, failoverMs, source)
+      : parseNemesis(names).map((choice) => adaptToSingleNode(choice, context, nodes));
+  const external = context.subject.target.faults === undefined;
+  const schedule = buildSchedule(
+    source.split('faults'),
+    services === undefined ? mix : mix.map(forServices),
+    nodes,
+    external ? onlyNamed(context.capabilities, mix) : context.capabilities,
+    {
+      durationNs,
+      intervalNs,
+      unknownSystem: services !== undefined,
+      external,
+      ...(failoverMs !== undefined && { failoverNs: failoverMs * 1e6 }),
+    },
+  );
+  return { schedule, words: splitNemesis(formatNemesis(mix)) };
+}
+
+function drawFitted(
+  names: readonly string[],
+  { request, context, nodes, durationNs, intervalNs, source }: Draw,
+): BuiltInNemesis {
+  if (names.includes('none')) parseNemesis([...names, FITTED]);
+  const { workload, subject } = context;
+  const { usable, skipped } = selectFittedFaults(parseNemesis(names), request, nodes, context);
+  const failoverNs = planFittedFailover(request, context) * 1e6;
+  const mix = planMix(request.mix, workload, context);
+  const faults = buildFittedSchedule(source.split('faults'), usable, nodes, {
+    durationNs: durationNs ?? Math.max(DEFAULT_SCHEDULE_NS, DEFAULT_FAILOVERS * failoverNs),
+    failoverNs,
+    intervalNs,
+    durable: subject.target.survives?.data === 'disk',
+    external: subject.target.faults === undefined,
+    triggers: listTriggers(usedOperations(workload, mix, usesTransactions(workload, context)), mix),
+  });
+  return { schedule: { faults, skipped }, words: [FITTED, ...names] };
+}
+
+/** Returns the least frequent updates, because a fault follows a frequent operation closely without waiting for it. */
+function listTriggers(operations: readonly OpName[], mix: Plan['workload']['mix']): OpName[] {
+  const updates = operations.filter((f) => f !== 'read');
+  const least = Math.min(...updates.map((f) => mix[f] ?? Infinity));
+  return updates.filter((f) => (mix[f] ?? Infinity) === least);
+}
+
+function splitNemesis(text: string): string[] {
+  return text.split(/,(?![^[]*\])/);
 }
 
 /**

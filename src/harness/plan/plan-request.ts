@@ -160,14 +160,28 @@ export interface RunSettings {
   };
 }
 
-/** Builds the command that repeats a run or a batch (`1..20`). Paths are kept as given, and secrets are masked. */
+/** Builds the command that repeats a run or a batch (`1..20`). */
 export function formatRepeatCommand(
-  rawRequest: PlanRequest,
+  request: PlanRequest,
   seed: number | string,
-  { allowMissingFaults, stopOnViolation, logPatterns = [], check }: RunSettings = {},
+  settings: RunSettings = {},
 ): string {
+  const seedFlag = typeof seed === 'number' ? '--seed' : '--seeds';
+  return [
+    'hermes fuzz',
+    ...formatFlags(request, settings),
+    seedFlag,
+    shellQuote(String(seed)),
+  ].join(' ');
+}
+
+/** Returns the flags as words for a shell. Paths are kept as given, and secrets are masked. */
+export function formatFlags(
+  rawRequest: PlanRequest,
+  { allowMissingFaults, stopOnViolation, logPatterns = [], check }: RunSettings,
+): string[] {
   const request = withoutSecrets(rawRequest);
-  const args: string[] = ['hermes', 'fuzz'];
+  const args: string[] = [];
   const add = (flag: string, value: string | number | undefined): void => {
     if (value !== undefined) args.push(flag, shellQuote(String(value)));
   };
@@ -186,6 +200,5 @@ export function formatRepeatCommand(
   if (allowMissingFaults === true) args.push('--allow-missing-faults');
   for (const pattern of logPatterns) add('--log-pattern', pattern);
   if (stopOnViolation === true) args.push('--stop-on-violation');
-  add(typeof seed === 'number' ? '--seed' : '--seeds', seed);
-  return args.join(' ');
+  return args;
 }

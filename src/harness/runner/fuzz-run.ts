@@ -40,6 +40,8 @@ import { listWarnings } from '../plan/plan-warnings.ts';
 
 export interface FuzzRunOptions extends StopSignals {
   readonly store: string;
+  /** The directory to record into. By default, a new one is created in the store. */
+  readonly directory?: RunDirectory | undefined;
   /** When to leave the cluster running. `on-failure` means whenever the run is not valid. */
   readonly keep: 'never' | 'on-failure' | 'always';
   readonly allowMissingFaults: boolean;
@@ -108,12 +110,9 @@ export async function fuzzRun(
 ): Promise<FuzzResult> {
   const plan = options.plan ?? makePlan(setup.request, seed, setup.context);
   const { store } = options;
-  const directory = await createRun({
-    store,
-    workload: plan.workload.name,
-    seed,
-    startedAt: new Date(),
-  });
+  const directory =
+    options.directory ??
+    (await createRun({ store, workload: plan.workload.name, seed, startedAt: new Date() }));
   await writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
   const warnings = listWarnings(plan, setup.context.subject);
   observer.onPlan?.(plan, directory, warnings);

@@ -17,7 +17,7 @@ const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
  * consistency models for transactions, and checkers for single operations.
  */
 function selectChecks(
-  { mode, expect }: Plan,
+  { mode, expect }: Pick<Plan, 'mode' | 'expect'>,
   { checks, needs }: Workload,
 ): Pick<HistoryHeader, 'checks' | 'consistencyModels'> {
   const expected = expect ?? mode?.promises;
@@ -34,6 +34,20 @@ function selectChecks(
   return {
     checks: [...new Set([...promisedChecks, ...remaining])],
   };
+}
+
+/** Whether the workload checks something under these guarantees, and nothing beyond them. */
+export function canCheck(workload: Workload, promises: readonly string[]): boolean {
+  if (promises.includes('linearizable')) return true;
+  const { checks = [], consistencyModels } = selectChecks(
+    { mode: { name: '', promises } },
+    workload,
+  );
+  // Without a model, transactions are checked for strict serializability.
+  if (checks.includes('elle')) return consistencyModels !== undefined;
+  // The checkers of weak guarantees cannot tell which additions a read of a counter has observed.
+  if (workload.needs.includes('add') && workload.needs.includes('read')) return false;
+  return checks.some((name) => name !== 'stats') && !checks.includes('linearizable');
 }
 
 /** The weakest consistency models in which a read cannot observe part of a transfer. */

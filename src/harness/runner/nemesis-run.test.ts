@@ -124,3 +124,26 @@ test('neither injects nor heals anything after the system is gone', () => {
     expect(events).toEqual([]);
   }
 });
+
+test('a fault that is healed late delays the rest of its sequence, but no other', () => {
+  const first = { ...CUT, sequence: 1 };
+  const second = { ...first, id: 2, atNs: 2.5e9 };
+  const { run, untilIdle } = createFixture(2, first, second, { ...second, id: 3, sequence: 2 });
+  run.start();
+  untilIdle();
+  expect(run.records.map(({ startNs, stopNs }) => [startNs, stopNs])).toEqual([
+    [1e9, 3e9],
+    [3.5e9, 4.5e9],
+    [2.5e9, 3.5e9],
+  ]);
+});
+
+test('a triggered fault of a sequence may overlap another, and waits no longer than waitNs', () => {
+  const triggered = { ...CUT, id: 2, sequence: 2, after: 'compact', waitNs: 3e9 };
+  const faults = [{ ...CUT, forNs: 9e9 }, triggered, { ...triggered, id: 3, atNs: 2e9 }];
+  const { run, system, untilIdle } = createFixture(0, ...faults);
+  run.start();
+  system.at(1.5e9, () => run.after('compact'));
+  untilIdle();
+  expect(run.records.map(({ startNs }) => startNs)).toEqual([1e9, 1.5e9, 5.5e9]);
+});

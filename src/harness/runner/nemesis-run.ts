@@ -123,7 +123,13 @@ export class NemesisRun {
   /** Starts the schedule, taking the system's current time as time 0. */
   start(): void {
     this.#startNs = this.#options.system.nowNs();
-    for (const entry of this.#entries) this.#at(entry.fault.atNs, () => this.#awaitTrigger(entry));
+    const started = new Set<number>();
+    for (const entry of this.#entries) {
+      const { atNs, sequence } = entry.fault;
+      if (sequence !== undefined && started.has(sequence)) continue;
+      if (sequence !== undefined) started.add(sequence);
+      this.#scheduleAt(atNs, entry);
+    }
     this.#checkDone();
   }
 
@@ -152,28 +158,40 @@ export class NemesisRun {
     for (const cancel of this.#cancels.splice(0)) cancel();
   }
 
+  /** Schedules the next fault in the sequence of one that has just been healed. */
+  #continueSequence({ sequence, atNs, forNs }: Fault): void {
+    if (sequence === undefined) return;
+    const next = this.#entries.find(
+      ({ fault, state }) => fault.sequence === sequence && state === 'planned',
+    );
+    if (next !== undefined)
+      this.#scheduleAt(this.#now() + Math.max(0, next.fault.atNs - atNs - forNs), next);
+  }
+
   /**
-   * Waits for the fault's triggering operation, if it has one. The fault is injected anyway if the operation does not
-   * occur within the fault's duration.
+   * From `dueNs` on, waits for the fault's triggering operation, if it has one. The fault is injected anyway if the
+   * operation does not occur in time.
    */
-  #awaitTrigger(entry: FaultState): void {
-    const { after, atNs, forNs } = entry.fault;
-    if (after === undefined) return this.#begin(entry);
-    entry.waits = 'operation';
-    this.#at(atNs + forNs, () => {
-      if (entry.waits === undefined) return;
-      entry.waits = 'idle';
-      this.#beginIfIdle(entry);
+  #scheduleAt(dueNs: number, entry: FaultState): void {
+    const { after, forNs, waitNs = forNs } = entry.fault;
+    this.#at(dueNs, () => {
+      if (after === undefined) return this.#begin(entry);
+      entry.waits = 'operation';
+      this.#at(dueNs + waitNs, () => {
+        if (entry.waits === undefined) return;
+        entry.waits = 'idle';
+        this.#beginIfIdle(entry);
+      });
     });
   }
 
   /**
    * Injects a triggered fault if no other fault is active. It starts off schedule, so an overlap could destroy all
-   * data, which the schedule was built to prevent.
+   * data, which the schedule was built to prevent. Sequences are meant to overlap.
    */
   #beginIfIdle(entry: FaultState): void {
-    if (this.#entries.every(({ state }) => state === 'planned' || state === 'off'))
-      this.#begin(entry);
+    const isIdle = this.#entries.every(({ state }) => state === 'planned' || state === 'off');
+    if (isIdle || entry.fault.sequence !== undefined) this.#begin(entry);
   }
 
   #begin(entry: FaultState): void {
@@ -187,11 +205,10 @@ export class NemesisRun {
       entry.state = 'on';
       this.#applyReport(entry, report);
       this.#options.onChange?.(entry, 'start');
+      const { after, sequence, atNs, forNs } = entry.fault;
+      const fromNs = (after ?? sequence) === undefined ? atNs : startNs;
       if (entry.cutShort) this.#end(entry);
-      else
-        this.#at((entry.fault.after ? startNs : entry.fault.atNs) + entry.fault.forNs, () =>
-          this.#end(entry),
-        );
+      else this.#at(fromNs + forNs, () => this.#end(entry));
     });
   }
 
@@ -215,6 +232,7 @@ export class NemesisRun {
       this.#applyReport(entry, report);
       this.#record('stop', entry);
       this.#options.onChange?.(entry, 'stop');
+      this.#continueSequence(entry.fault);
       const next = this.#entries.find(({ waits }) => waits === 'idle');
       if (next !== undefined && !this.#stopped) this.#beginIfIdle(next);
       this.#checkDone();

@@ -160,8 +160,7 @@ export function makeResults(parts: ResultParts): Results {
     faultKinds: availabilityByKind(runRecord.faults, service),
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode ?? null },
-    epochs: epochRange(runRecord),
-    ...listLeaders(runRecord),
+    ...listViewChanges(runRecord),
     recorder: { loopDelay: parts.loopDelay },
     ...(parts.traceHash !== undefined && { traceHash: parts.traceHash }),
     seen: describeViolation(runRecord),
@@ -188,6 +187,10 @@ function describeViolation({
   if (violation === undefined) return null;
   const { key = null, invoke, timeNs, stopped } = violation;
   return { atMs: Math.round(timeNs / 1e6), f: invoke.f, key, event: invoke.index, stopped };
+}
+
+export function listViewChanges(runRecord: RunRecord): Pick<Results, 'epochs' | 'leaders'> {
+  return { epochs: epochRange(runRecord), ...listLeaders(runRecord) };
 }
 
 function listLeaders({ changes }: RunRecord): Pick<Results, 'leaders'> {

@@ -5,6 +5,7 @@
  * cluster's supervisor exited during the run, the verdict is unknown whatever was seen.
  */
 import { capitalize } from '../../base/format.ts';
+import { toForm } from '../../checkers/signature.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { InternalViolation, Crash } from './run-record.ts';
 import {
@@ -110,6 +111,7 @@ function crashAnomaly(
     panic === undefined ? last && ` The last line of its log: ${last}` : ` ${panicText(panic)}`;
   return {
     type: 'crash',
+    form: panic === undefined ? `exited ${exitStatus}` : toForm(panic.excerpt[0] ?? ''),
     why: `${node} exited unexpectedly ${exitStatus}, ${(timeNs / 1e9).toFixed(1)} s into the run.${evidence}`,
     operations: [],
     detail: { node, code, signal, log: lines },
@@ -120,6 +122,7 @@ function panicAnomaly(panic: Panic): Anomaly {
   const { node, line, excerpt } = panic;
   return {
     type: 'panic',
+    form: toForm(excerpt[0] ?? ''),
     why: `${panicText(panic)} (If such lines are expected, replace the patterns with --panic-pattern.)`,
     operations: [],
     detail: { node, line, log: excerpt },
@@ -135,6 +138,7 @@ function internalAnomaly({ kind, name, text, means, timeNs }: InternalViolation)
   const consequence = means === undefined ? '' : `${capitalize(means)}. `;
   return {
     type: kind === 'invariant' ? 'invariant' : 'crash',
+    form: kind === 'invariant' ? name : toForm(text),
     why:
       kind === 'invariant'
         ? `${consequence}The invariant ${name} does not hold, ${timeText}: ${text}.`

@@ -45,7 +45,7 @@ export function canRemoveNodes({ runtime, hosts }: Plan): boolean {
 }
 
 /** Whether every run of a plan gets its own nodes and network, so that concurrent runs cannot inject each other's faults. */
-export function canRunInParallel({ runtime, hosts }: Plan): boolean {
+export function canRunInParallel({ runtime, hosts }: Pick<Plan, 'runtime' | 'hosts'>): boolean {
   return hosts === undefined && !/^(?:address|cluster)\b/.test(runtime);
 }
 

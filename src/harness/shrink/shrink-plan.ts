@@ -3,6 +3,7 @@
  * fails. The search in this file tries one candidate at a time until none is left, which suits simulated runs. Real
  * clusters use the same reductions through `shrink-parallel.ts`.
  */
+import { plural } from '../../base/format.ts';
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { PlannedOperation } from '../clients/client-pool.ts';
@@ -19,6 +20,13 @@ export interface PlanSize {
   readonly keys: number;
   readonly clients: number;
   readonly nodes: number;
+}
+
+/** Formats a size such as `2 faults, 5 operations, 1 key, 2 clients, 3 nodes`. */
+export function describeSize(size: PlanSize): string {
+  return Object.entries(size)
+    .map(([names, n]: [string, number]) => plural(n, names.slice(0, -1)))
+    .join(', ');
 }
 
 export interface ShrinkPlanOptions {

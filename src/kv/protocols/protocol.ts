@@ -38,6 +38,14 @@ export interface TimingParameter {
   readonly about: string;
 }
 
+export interface ProtocolOption {
+  readonly default: boolean | number;
+  /** For a number, the other values that `hermes hunt` tries, with the most extreme one first. */
+  readonly others?: readonly number[];
+  /** A one-line description. */
+  readonly about: string;
+}
+
 /** The fault model: the limits that a fault schedule must respect for the protocol's guarantees to hold. */
 export interface FaultModel {
   /**
@@ -87,10 +95,7 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
 
   /** The timing parameters that the state machine receives in `Config.timing`. */
   readonly timing: Readonly<Record<string, TimingParameter>>;
-  /** The options, each with its default and a one-line description. */
-  readonly options: Readonly<
-    Record<string, { readonly default: boolean | number; readonly about: string }>
-  >;
+  readonly options: Readonly<Record<string, ProtocolOption>>;
   /** The workload operations that the protocol supports. All others are rejected with a definite error. */
   readonly operations: readonly OpName[];
   /** The modes and their consistency guarantees. The first is the default. */

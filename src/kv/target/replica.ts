@@ -82,6 +82,7 @@ export function replicaTarget(
     status: fetchStatus,
     ...(protocol?.hasLeader === true && { leader: findLeader }),
     ...(protocol?.members !== undefined && { members: MEMBERS }),
+    ...(protocol !== undefined && { survives: protocol.survives }),
     dataFiles: ['log'],
     faults: FAULTS,
     // The divergence check is available only for protocols whose replicas must converge.

@@ -1,7 +1,7 @@
 /** Describes a group of failed runs. */
 import { count, plural } from '../../base/format.ts';
 import type { FailureGroup, GroupStatus, Shrunk } from '../../harness/hunt/hunt-result.ts';
-import type { PlanSize } from '../../harness/shrink/shrink-plan.ts';
+import { describeSize } from '../../harness/shrink/shrink-plan.ts';
 import { type Line, withText } from '../text.ts';
 import { formatElapsed } from './elapsed.ts';
 
@@ -60,18 +60,6 @@ export function describeShrunk(shrunk: Shrunk): string {
   if ('error' in shrunk) return shrunk.error;
   const { failures, tries } = shrunk.reproduction;
   return `${describeSize(shrunk.size)}; failed in ${count(failures)} of ${plural(tries, 'replay')}`;
-}
-
-export function describeSize({ faults, operations, keys, clients, nodes }: PlanSize): string {
-  return Object.entries({
-    fault: faults,
-    operation: operations,
-    key: keys,
-    client: clients,
-    node: nodes,
-  })
-    .map(([noun, n]) => plural(n, noun))
-    .join(', ');
 }
 
 /** Returns the commands that replay the smallest run and repeat the recorded run. */

@@ -29,7 +29,9 @@ test('has an overview that links to every group', () => {
 
 test('says whether the result is partial', () => {
   expect(huntPage(hunt())).not.toContain('reload');
-  expect(huntPage(hunt({ durationMs: 60_000 }))).toMatch(/1 min of 10 min[^<]*reload/);
+  expect(huntPage(hunt({ durationMs: 60_000, finished: false }))).toMatch(
+    /1 min of 10 min[^<]*reload/,
+  );
   const interrupted = huntPage(hunt({ durationMs: 60_000, interrupted: true }));
   expect(interrupted).toContain('(interrupted)');
   expect(interrupted).not.toContain('reload');

@@ -12,7 +12,8 @@ import { labelRows } from '../run-text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { coverageLines } from './coverage-lines.ts';
 import { formatElapsed } from './elapsed.ts';
-import { commandLines, describeSize, groupLines, STATUSES } from './group-lines.ts';
+import { describeSize } from '../../harness/shrink/shrink-plan.ts';
+import { commandLines, groupLines, STATUSES } from './group-lines.ts';
 import { adviceLines, describeTime, huntCommand, huntHeadline } from './hunt-summary.ts';
 
 const STYLE = [
@@ -26,7 +27,6 @@ export function huntPage(result: HuntResult): string {
   const { word, tone } = verdictSign(result.valid);
   const date = formatRunDate(result.startedAt.replaceAll(/[-:]|\.\d+/g, ''));
   const subject = [`hunt of ${system}`, `seed ${seed}`, date].filter(Boolean).join(' · ');
-  const isPartial = !result.interrupted && result.durationMs < result.budgetMs;
   const advice = adviceLines(result).filter(([label]) => !(label in STATUSES));
   const body = html`<header>
       ${files['dir'] !== undefined && html`<nav><a href="${HUNT_FILES.result}">result as JSON</a></nav>`}
@@ -34,7 +34,7 @@ export function huntPage(result: HuntResult): string {
       <h1><span class="${tone}">${word}</span>: ${huntHeadline(result)}</h1>
       ${why !== undefined && html`<p>${why}</p>`}
       ${result.interrupted && html`<p>This is the result after ${describeTime(result)}.</p>`}
-      ${isPartial && html`<p>This is the result after ${describeTime(result)}. If the hunt is still running, reload the page to update it.</p>`}
+      ${!result.finished && html`<p>This is the result after ${describeTime(result)}. If the hunt is still running, reload the page to update it.</p>`}
       <p>
         A hunt tests a system in many short runs with random workloads, settings and faults. Runs
         that fail in the same way have the same signature and count as one failure. A wasted run

@@ -63,6 +63,7 @@ export function hunt(overrides: Partial<HuntResult> = {}): HuntResult {
     command: 'hermes hunt --target etcd --for 10m',
     startedAt: '2026-12-26T08:11:16.000Z',
     budgetMs: 600_000,
+    finished: true,
     durationMs: 600_000,
     interrupted: false,
     runs: { passed: 68, failed: 23, suspect: 1, wasted: 4 },

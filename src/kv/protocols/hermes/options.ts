@@ -17,15 +17,28 @@ export const HERMES_OPTIONS = {
     about: 'coalesce adjacent queued writes into one update',
   },
   retry: { default: true, about: 'retry an aborted read-modify-write inside the replica' },
-  maxAttempts: { default: 32, about: 'maximum number of attempts for a read-modify-write' },
-  virtualIds: { default: 20, about: 'number of virtual ids per node (o2); at least 1' },
+  maxAttempts: {
+    default: 32,
+    others: [2],
+    about: 'maximum number of attempts for a read-modify-write',
+  },
+  virtualIds: {
+    default: 20,
+    others: [1],
+    about: 'number of virtual ids per node (o2); at least 1',
+  },
   keyQueue: { default: 1024, about: 'maximum number of queued requests per key' },
   nodeQueue: { default: 65_536, about: 'maximum number of queued requests per node' },
   eagerReplays: {
     default: 64,
+    others: [0, 1],
     about: 'maximum number of concurrent replays after a view change; 0 disables them',
   },
-  chunkKeys: { default: 512, about: 'number of keys per state transfer chunk; at least 1' },
+  chunkKeys: {
+    default: 512,
+    others: [1],
+    about: 'number of keys per state transfer chunk; at least 1',
+  },
   suspectAfter: {
     default: 5,
     about: 'number of unacknowledged retransmissions before a peer is suspected',

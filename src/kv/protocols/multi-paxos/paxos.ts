@@ -46,6 +46,7 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
     },
     window: {
       default: WINDOW,
+      others: [4, 32],
       about:
         'maximum number of slots in flight, and the delay before a membership change takes effect',
     },

@@ -1,0 +1,118 @@
+/** Runs hunts with real worker processes. Each is stopped at an event, so that the machine's speed does not matter. */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { WorkerPool } from '../src/cli/hunt/worker-pool.ts';
+import { start } from '../src/cli/start.case.ts';
+import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+
+const dir = testDirectory();
+const store = join(dir, 'histories');
+const env = { CI: '1', HERMES_STATE: join(dir, 'state') };
+const hermes = (...argv: string[]) => start(argv, env).ended;
+const BUGGY =
+  '--runtime sim --protocol abd --bug blind-timestamp --workload register --nodes 3 --ops 150 --time-limit 3 --jobs 1'.split(
+    ' ',
+  );
+
+/** Presses Ctrl-C after this many runs of one class. */
+async function huntUntil(runClass: string, count: number, ...flags: string[]) {
+  const { child, ended } = start(
+    ['hunt', '--seed', '1', '--store', store, '--json', '-v', ...flags],
+    env,
+  );
+  let progress = '';
+  child.stderr.on('data', (text: string) => {
+    progress += text;
+    if (!child.killed && progress.split(new RegExp(`^${runClass}`, 'm')).length > count)
+      child.kill('SIGINT');
+  });
+  const { code, stdout } = await ended;
+  return { code, stdout, result: JSON.parse(stdout) as HuntResult };
+}
+
+test('finds a bug, keeps three runs of it, and prints commands that repeat it', async () => {
+  const junit = join(dir, 'hunt.xml');
+  const { code, result } = await huntUntil('failed', 5, ...BUGGY, '--junit', junit);
+  expect([code, result.valid, result.interrupted]).toEqual([1, false, true]);
+  expect(result.groups.map(({ signature }) => signature)).toEqual(['nonlinearizable']);
+  expect(JSON.parse(readFileSync(result.files['result'] as string, 'utf8'))).toEqual(result);
+  expect(readdirSync(result.files['dir'] as string)).toHaveLength(5);
+  expect(readFileSync(junit, 'utf8')).toContain('<failure');
+  const [example] = result.groups[0]?.examples ?? [];
+  const repeated = await hermes(
+    ...(example?.again.split(' ').slice(1) ?? []),
+    '--store',
+    store,
+    '--json',
+  );
+  expect([repeated.code, JSON.parse(repeated.stdout).anomalies[0].why]).toEqual([1, example?.why]);
+
+  await using pool = new WorkerPool();
+  const request = { runtime: 'sim', protocol: 'abd' };
+  const task = {
+    kind: 'shrink',
+    request,
+    dir: example?.dir ?? '',
+    signature: 'nonlinearizable',
+    timeLimitS: 60,
+  } as const;
+  const shrunk = await pool.perform(task, new AbortController().signal);
+  expect(shrunk).toMatchObject({ size: { operations: expect.toSatisfy((count) => count < 10) } });
+  expect((await hermes('replay', join(task.dir, 'shrunk'), '--store', store)).code).toBe(1);
+});
+
+test('known signatures pass, and shards merge', async () => {
+  writeFileSync(join(dir, 'known'), 'nonlinearizable\nfixed long ago\n');
+  const flags = [...BUGGY, '--known', join(dir, 'known')];
+  const shards = await Promise.all(
+    [1, 2].map((part) => huntUntil('failed', 5, ...flags, '--shard', `${part}/2`)),
+  );
+  const files = shards.map(
+    ({ stdout }, i) => (writeFileSync(join(dir, `${i}.json`), stdout), join(dir, `${i}.json`)),
+  );
+  const [a, b] = shards.map(({ result }) => result.groups[0]);
+  expect(a?.examples[0]?.seed).not.toBe(b?.examples[0]?.seed);
+  const merged = await hermes('merge', ...files, '--json');
+  expect([merged.code, JSON.parse(merged.stdout)]).toMatchObject([
+    0,
+    {
+      groups: [{ status: 'known', count: (a?.count ?? 0) + (b?.count ?? 0) }],
+      knownNotSeen: ['fixed long ago'],
+    },
+  ]);
+});
+
+test("finds the panic of a user's durable system, and Ctrl-C leaves no cluster", async () => {
+  const target = join(dir, 'target.ts');
+  const source = JSON.stringify(
+    new URL('../src/harness/runner/defective-target.case.ts', import.meta.url).pathname,
+  );
+  writeFileSync(
+    target,
+    `import { defectiveTarget } from ${source};
+    export default { ...defectiveTarget('panics on restart'), survives: { data: 'disk' }, failoverMs: 300 };`,
+  );
+  const flags = [
+    '--target',
+    target,
+    '--runtime',
+    'process',
+    '--workload',
+    'register',
+    '--nemesis',
+    'fitted,kill',
+  ];
+  const { code, result } = await huntUntil('failed', 1, ...flags, '--jobs', '2');
+  expect([code, result.groups[0]?.signature]).toEqual([1, 'crash: panic: corrupt WAL']);
+  expect(existsSync(join(result.groups[0]?.examples[0]?.dir ?? '', 'report.html'))).toBe(true);
+  expect(readdirSync(result.files['dir'] as string)).toHaveLength(
+    2 + (result.groups[0]?.examples.length ?? 0),
+  );
+  expect(
+    readdirSync(env.HERMES_STATE, { recursive: true, encoding: 'utf8' }).filter((name) =>
+      name.includes('fuzz-'),
+    ),
+  ).toEqual([]);
+});

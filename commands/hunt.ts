@@ -1,0 +1,36 @@
+import { HermesCommand } from '../src/cli/hermes-command.ts';
+import { HUNT_FLAGS } from '../src/cli/hunt/flags.ts';
+import type { HuntResult } from '../src/harness/hunt/hunt-result.ts';
+
+export default class HuntCommand extends HermesCommand {
+  static override summary = 'search for bugs with varied runs, within a time budget';
+  static override description =
+    'Each run is a hermes fuzz command whose workload, mode, server settings and faults are drawn from a seed. The flags that you give stay fixed. Failures are grouped by signature and shrunk, and passing runs are discarded. Ctrl-C prints the results so far.';
+  static override examples = [
+    '<%= config.bin %> hunt --target etcd --for 10m',
+    "<%= config.bin %> hunt --compose compose.yaml --address 'postgres://app@db*/shop' --for 8h",
+    '<%= config.bin %> hunt --runtime sim --protocol raft --for 1m',
+    '<%= config.bin %> hunt --target etcd --for 1h --known known.txt --junit hermes.xml',
+  ];
+  static override flags = HUNT_FLAGS;
+
+  async run(): Promise<HuntResult> {
+    const { flags } = await this.parse(HuntCommand);
+    const { toHuntOptions } = await import('../src/cli/hunt/hunt-flags.ts');
+    const { runHunt } = await import('../src/cli/hunt/hunt-session.ts');
+    const { formatHunt } = await import('../src/report/hunt/hunt-text.ts');
+    const { huntJunitXml } = await import('../src/report/hunt/hunt-junit.ts');
+    const { writeAtomically } = await import('../src/history/write-atomically.ts');
+    const options = await toHuntOptions(flags, {
+      json: this.jsonEnabled(),
+      verbosity: this.verbosity,
+      note: (line) => this.note(line),
+    });
+    const result = await runHunt(options);
+    this.log(formatHunt(result, options));
+    this.exitWith(result.valid === 'unknown' && flags['unknown-ok'] ? true : result.valid);
+    if (flags.junit !== undefined) await writeAtomically(flags.junit, [huntJunitXml(result)]);
+    if (flags.open) await this.browse(result.files['report'] ?? '');
+    return result;
+  }
+}

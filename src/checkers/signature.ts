@@ -1,0 +1,16 @@
+/** Names an anomaly so that the runs of one bug get the same name, whatever their keys, nodes and times. */
+import { truncate } from '../base/truncate.ts';
+import type { Anomaly } from './verdict.ts';
+
+const MAX_FORM_LENGTH = 120;
+
+/** Returns one line, such as `lost-event: during a watch`. */
+export function getSignature({ type, form }: Pick<Anomaly, 'type' | 'form'>): string {
+  return form === undefined || form === '' ? type : `${type}: ${form}`;
+}
+
+/** Turns a log line or an error message into a form, by replacing every word that contains a digit with `N`. */
+export function toForm(text: string): string {
+  const words = text.replaceAll(/[\w.:+-]+/g, (word) => (/\d/.test(word) ? 'N' : word));
+  return truncate(words.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim(), MAX_FORM_LENGTH);
+}

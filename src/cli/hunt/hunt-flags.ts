@@ -1,0 +1,105 @@
+/** Converts the flags of `hermes hunt` to its options. */
+import { readFile } from 'node:fs/promises';
+import { fileError } from '../../base/file-error.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { UserError } from '../../base/user-error.ts';
+import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
+import { formatFlags } from '../../harness/plan/plan-request.ts';
+import { parseShard } from '../../harness/plan/shard.ts';
+import { expectWritable } from '../../history/write-atomically.ts';
+import { toPlanRequest } from '../fuzz/fuzz-flags.ts';
+import { canShowLiveView } from '../terminal.ts';
+import type { HuntFlags } from './flags.ts';
+import type { HuntOptions } from './hunt-session.ts';
+import { type HuntView, openHuntView } from './hunt-view.ts';
+
+interface Output {
+  readonly json: boolean;
+  readonly verbosity: 'quiet' | 'normal' | 'verbose';
+  /** Prints a line of progress on stderr. */
+  readonly note: (line: string) => void;
+}
+
+const NO_VIEW: HuntView = { update: () => {}, say: () => {}, close: () => {} };
+
+/** Throws a `UserError` for an invalid value or a file that cannot be used. */
+export async function toHuntOptions(
+  flags: HuntFlags,
+  { json, verbosity, note }: Output,
+): Promise<HuntOptions> {
+  compilePatterns(flags['log-pattern']);
+  await expectWritable(flags.junit);
+  const request = toPlanRequest(flags);
+  const settings = {
+    check: { timeLimitS: flags['check-time-limit'], memoryMb: flags['check-memory'] },
+    logPatterns: flags['log-pattern'],
+  };
+  const ownFlags = [
+    `--for ${shellQuote(flags.for)}`,
+    flags.jobs !== undefined && `--jobs ${flags.jobs}`,
+    flags.known !== undefined && `--known ${shellQuote(flags.known)}`,
+    !flags.shrink && '--no-shrink',
+  ];
+  // A shard shows its progress even with --json, because it runs for a long time and its output goes to a file.
+  const isSilent =
+    verbosity === 'quiet' || (json && flags.shard === undefined && verbosity !== 'verbose');
+  const live = !json && verbosity === 'normal' && canShowLiveView();
+  return {
+    request,
+    settings,
+    command: ['hermes hunt', ...formatFlags(request, settings), ...ownFlags.filter(Boolean)].join(
+      ' ',
+    ),
+    budgetMs: parseBudget(flags.for),
+    known: await readKnown(flags.known),
+    shard: flags.shard === undefined ? undefined : parseShard(flags.shard),
+    ...{ seed: flags.seed, jobs: flags.jobs, shrink: flags.shrink, store: flags.store },
+    verbose: verbosity === 'verbose',
+    openView: async () => (isSilent ? NO_VIEW : openHuntView({ live, note })),
+  };
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  s: 1000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+/** A longer delay would overflow a timer. */
+const MAX_BUDGET_DAYS = 21;
+
+/** Parses a duration such as `90s`, `10m`, `1.5h` or `1h30m` into milliseconds. */
+export function parseBudget(text: string): number {
+  const parts = [
+    ...text
+      .toLowerCase()
+      .matchAll(
+        /\s*(\d+(?:\.\d+)?)\s*(s(?:ec(?:ond)?s?)?|m(?:in(?:ute)?s?)?|h(?:ours?)?|d(?:ays?)?)\s*/gy,
+      ),
+  ];
+  const isComplete = parts.reduce((length, [part]) => length + part.length, 0) === text.length;
+  const ms = parts.reduce(
+    (sum, [, number, unit = '']) => sum + Number(number) * (UNIT_MS[unit.charAt(0)] ?? 0),
+    0,
+  );
+  if (isComplete && ms >= 1000 && ms <= MAX_BUDGET_DAYS * 86_400_000) return Math.round(ms);
+  throw new UserError(
+    `Invalid --for "${text}": expected a duration with a unit, from 1s to ${MAX_BUDGET_DAYS}d.`,
+    'For example: --for 90s, --for 10m or --for 8h.',
+  );
+}
+
+/** Reads the signatures of `--known`. Blank lines and lines that start with `#` are ignored. */
+export async function readKnown(file: string | undefined): Promise<Set<string>> {
+  if (file === undefined) return new Set();
+  const bytes = await readFile(file).catch((error: unknown) => {
+    throw fileError(file, 'read', error);
+  });
+  // PowerShell and Notepad may write UTF-16, which starts with a byte order mark.
+  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8';
+  const lines = new TextDecoder(encoding)
+    .decode(bytes)
+    .split(/[\r\n]/)
+    .map((line) => line.trim());
+  return new Set(lines.filter((line) => line !== '' && !line.startsWith('#')));
+}

@@ -1,0 +1,51 @@
+/** The entry point of a hunt's worker process. It cleans up and exits when its parent does. */
+import { join } from 'node:path';
+import { shellQuote } from '../../base/shell-quote.ts';
+import type { Shrunk } from '../../harness/hunt/hunt-result.ts';
+import { prepareTest } from '../../harness/plan/test-setup.ts';
+import type { ShrinkTask, Task, WorkerMessage } from './hunt-task.ts';
+import { performRun } from './run-task.ts';
+
+let stop = new AbortController();
+let current: Promise<void> = Promise.resolve();
+
+process.on('message', (message: WorkerMessage) => {
+  if (message.kind === 'abort') return stop.abort();
+  stop = new AbortController();
+  current = perform(message, stop.signal);
+});
+for (const event of ['disconnect', 'SIGTERM'])
+  process.on(event, () => {
+    stop.abort();
+    void current.finally(() => process.exit());
+  });
+
+async function perform(task: Task, signal: AbortSignal): Promise<void> {
+  const work = task.kind === 'run' ? performRun(task, signal) : performShrink(task, signal);
+  const outcome = await work.catch(() => null);
+  if (process.connected) process.send?.({ outcome });
+}
+
+/** Stopping the task keeps the smallest plan so far. */
+async function performShrink(task: ShrinkTask, stopped: AbortSignal): Promise<Shrunk> {
+  const { shrinkRun } = await import('../shrink/shrink-run.ts');
+  try {
+    const { after, reproduction } = await shrinkRun({
+      ...task,
+      run: task.dir,
+      store: task.dir,
+      system: task.request.system,
+      setup: await prepareTest(task.request),
+      tries: 2,
+      jobs: 1,
+      note: () => {},
+      interrupt: stopped,
+      abort: new AbortController().signal,
+    });
+    const dir = join(task.dir, 'shrunk');
+    return { dir, again: `hermes replay ${shellQuote(dir)}`, size: after, reproduction };
+  } catch (error) {
+    stopped.throwIfAborted();
+    return { error: (error as Error).message };
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * Runs the tasks of a hunt in child processes, so that clusters do not delay each other's clients, and a crash in a
+ * target's client costs only one run.
+ */
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { extname } from 'node:path';
+import type { Outcomes, Task, WorkerMessage } from './hunt-task.ts';
+
+/** How long a worker may take to remove its cluster. After it is killed, the cluster's supervisor does that. */
+const ABORT_GRACE_MS = 60_000;
+const STDERR_TAIL_CHARS = 2000;
+
+export class WorkerPool implements AsyncDisposable {
+  readonly #idle: Worker[] = [];
+
+  /** Resolves with null if `stop` aborted the task, and rejects if its process exited. */
+  async perform<T extends Task>(task: T, stop: AbortSignal): Promise<Outcomes[T['kind']] | null> {
+    const worker = this.#idle.pop() ?? new Worker();
+    const outcome = await worker.perform(task, stop);
+    this.#idle.push(worker);
+    return outcome as Outcomes[T['kind']] | null;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#idle.splice(0).map((worker) => worker.close()));
+  }
+}
+
+class Worker {
+  readonly #child: ChildProcess;
+
+  readonly #exited: Promise<unknown>;
+  #onExit: (error: Error) => void = () => {};
+  #exitError: Error | undefined;
+  #stderr = '';
+
+  constructor() {
+    const entry = new URL(`./main${extname(import.meta.url)}`, import.meta.url);
+    // The process has its own group, so that Ctrl-C reaches only the parent, which then aborts the tasks.
+    this.#child = fork(entry, {
+      detached: process.platform !== 'win32',
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    });
+    this.#child.stderr?.on('data', (chunk: Buffer) => {
+      this.#stderr = (this.#stderr + chunk.toString()).slice(-STDERR_TAIL_CHARS);
+    });
+    this.#exited = once(this.#child, 'exit')
+      .then(([code, signal]) => signal ?? `code ${code}`, String)
+      .then((status) => {
+        this.#exitError = new Error(`the worker process exited (${status})\n${this.#stderr}`);
+        this.#onExit(this.#exitError);
+      });
+  }
+
+  async perform(task: Task, stop: AbortSignal): Promise<unknown> {
+    if (this.#exitError !== undefined) throw this.#exitError;
+    const { promise, resolve, reject } = Promise.withResolvers<{ readonly outcome: unknown }>();
+    let timer: NodeJS.Timeout | undefined;
+    const abort = (): void => {
+      this.#send({ kind: 'abort' });
+      timer = setTimeout(() => this.#child.kill('SIGKILL'), ABORT_GRACE_MS);
+    };
+    this.#onExit = reject;
+    this.#child.once('message', resolve);
+    this.#send(task);
+    stop.addEventListener('abort', abort);
+    try {
+      return (await promise).outcome;
+    } finally {
+      clearTimeout(timer);
+      stop.removeEventListener('abort', abort);
+    }
+  }
+
+  async close(): Promise<void> {
+    if (this.#child.connected) this.#child.disconnect();
+    await this.#exited;
+    this.#child.stderr?.destroy();
+  }
+
+  #send(message: WorkerMessage): void {
+    // If the channel has closed, the exit of the process reports the problem.
+    this.#child.send(message, () => {});
+  }
+}

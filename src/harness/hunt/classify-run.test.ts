@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest';
+import { toForm } from '../../checkers/signature.ts';
+import { classifyRun, type FinishedRun } from './classify-run.ts';
+
+const PLAN = { workload: { name: 'register' }, nodes: ['n1'], ops: 200, faults: [] };
+const invalid = (...types: string[]) => ({
+  valid: false,
+  anomalies: types.map((type) => ({ type, why: '' })),
+});
+
+/** Classifies a run whose faults are active from time 100 to 200, with 20 successes from `firstOkAt` on. */
+function classify(verdict: object, plan: object = {}, firstOkAt = 100, known: string[] = []) {
+  const events = Array.from({ length: 20 }, (_, i) => ({
+    type: 'ok',
+    f: 'read',
+    time: firstOkAt + i,
+  }));
+  const nemesis = [
+    { f: 'start kill', time: 100 },
+    { f: 'stop kill', time: 200 },
+  ];
+  const run = {
+    plan: { ...PLAN, ...plan },
+    verdict,
+    history: { events, nemesis },
+    faults: [],
+    leaderChanges: 0,
+  };
+  const result = classifyRun(run as unknown as FinishedRun, { knobs: [], known });
+  return result.class === 'wasted'
+    ? result.cause
+    : [result.class, ...result.failures.map(({ status, signature }) => `${status} ${signature}`)];
+}
+
+test('a run passes only if operations succeeded while it had faults', () => {
+  expect(classify({ valid: true })).toEqual(['passed']);
+  for (const at of [0, 300])
+    expect(classify({ valid: true }, {}, at)).toBe('almost no operation succeeded');
+  expect(classify(invalid('lost'), {}, 0)).toEqual(['failed', 'new lost']);
+});
+
+test('an unknown verdict is suspect if the cluster did not recover, and otherwise wasted', () => {
+  expect(classify({ valid: 'unknown', reason: 'not-served' })).toEqual([
+    'suspect',
+    'suspect not-served',
+  ]);
+  expect(classify({ valid: 'unknown', reason: 'budget' })).toBe('unknown verdict (budget)');
+});
+
+test('a caveat excuses an anomaly unless the user expects a guarantee, but never a crash', () => {
+  const verdict = invalid('lost', 'lost', 'crash');
+  expect(classify(verdict, { caveat: 'It may.' })).toEqual([
+    'failed',
+    'unpromised lost',
+    'new crash',
+  ]);
+  expect(classify(verdict, { caveat: 'It may.', expect: ['set'] })).toEqual([
+    'failed',
+    'new lost',
+    'new crash',
+  ]);
+  expect(classify(verdict, {}, 100, ['crash'])).toEqual(['failed', 'new lost', 'known crash']);
+});
+
+test('the cycles of a transactional run count as one failure', () => {
+  expect(classify({ ...invalid('G0', 'G1c', 'panic'), consistency: {} })).toEqual([
+    'failed',
+    'new G0',
+    'new panic',
+  ]);
+});
+
+test('a form does not depend on numbers, addresses or times', () => {
+  const forms = [
+    '2026-01-01T10:00:00Z panic: index 7\tat 0xc0ffee',
+    '2027-02-03T11:12:13Z panic: index 1234 at 0x1a',
+  ];
+  expect(forms.map(toForm)).toEqual(['N panic: index N at N', 'N panic: index N at N']);
+});

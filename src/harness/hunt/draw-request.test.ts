@@ -1,0 +1,145 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
+import { fromKeys } from '../../base/from-keys.ts';
+import { listBugs } from '../../kv/bugs/bug-list.ts';
+import { FINDINGS } from '../../kv/bugs/findings.ts';
+import { FAULT_KINDS } from '../nemesis/kinds.ts';
+import { makePlan } from '../plan/make-plan.ts';
+import type { PlanContext } from '../plan/plan-context.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
+import { resolveSubject } from '../plan/resolve-subject.ts';
+import type { TestSetup } from '../plan/test-setup.ts';
+import { loadWorkload, TARGETS } from '../plan/user-modules.ts';
+import { drawRequest } from './draw-request.ts';
+import { surveySystem } from './search-space.ts';
+
+/** Draws and plans runs for a machine that supports every fault, without needing the system's server. */
+async function draw(request: PlanRequest, count: number, more: Partial<PlanContext> = {}) {
+  const subject = await resolveSubject(request);
+  const { name: system, operations, usualNodes, failoverMs } = subject.target;
+  const capabilities = fromKeys(FAULT_KINDS, () => true);
+  const base = { system, operations, usualNodes, failoverMs, subject, capabilities, ...more };
+  const context = {
+    runtime: 'netns',
+    modes: subject.modes,
+    nemeses: new Map(),
+    ...base,
+  } as PlanContext;
+  const { space, skipped } = await surveySystem({ request, context } as TestSetup);
+  const runs = Array.from({ length: count }, async (_, seed) => {
+    const drawn = drawRequest(seed, space);
+    const { value: workload } = await loadWorkload(drawn.workload as string);
+    return { drawn, plan: makePlan(drawn, seed, { ...context, workload }) };
+  });
+  return { space, skipped, runs: await Promise.all(runs) };
+}
+
+const shapesOf = (runs: Awaited<ReturnType<typeof draw>>['runs']) =>
+  new Set(runs.flatMap(({ plan }) => plan.faults.map(({ kind, shape }) => `${kind}:${shape}`)));
+
+describe.each([
+  ...TARGETS.map((system) => ({ system })),
+  ...['hermes', 'abd', 'craq', 'raft', 'paxos', 'zab'].map((protocol) => ({ protocol })),
+])('%j', (request) => {
+  test('every drawn run can be planned, has no caveat, and depends only on its seed', async () => {
+    const { space, runs } = await draw(request, cases(100));
+    for (const [seed, { drawn, plan }] of runs.entries()) {
+      expect(plan.caveat).toBeUndefined();
+      expect(drawRequest(seed, structuredClone(space))).toEqual(drawn);
+    }
+    expect(runs.filter(({ plan }) => plan.faults.length > 0).length).toBeGreaterThan(
+      runs.length * 0.8,
+    );
+  });
+});
+
+test("the user's flags stay fixed, and replace the knobs that they set", async () => {
+  const fixed = {
+    system: 'etcd',
+    workload: 'watch',
+    nodes: 3,
+    keys: 7,
+    timeLimitS: 9,
+    nemesis: ['pause'],
+  };
+  const { runs } = await draw({ ...fixed, args: ['--snapshot-count=77'] }, 50);
+  for (const { drawn } of runs) {
+    expect(drawn).toMatchObject(fixed);
+    expect(drawn.args?.filter((arg) => arg.includes('snapshot'))).toEqual(['--snapshot-count=77']);
+  }
+  expect(new Set(runs.map(({ drawn }) => drawn.args?.length)).size).toBeGreaterThan(1);
+});
+
+test('--mix selects the workloads that have its operations', async () => {
+  const { space } = await draw({ system: 'etcd', mix: 'read=1,cas=3' }, 10);
+  expect(space.workloads.map(({ name }) => name)).toEqual(['rmw']);
+});
+
+test('some runs leave out an operation, and what is skipped has a reason', async () => {
+  const { runs, skipped } = await draw({ system: 'etcd' }, 200);
+  const watches = runs.filter(({ plan }) => plan.workload.name === 'watch');
+  expect(new Set(watches.map(({ plan }) => plan.workload.mix['compact'] === 0))).toEqual(
+    new Set([true, false]),
+  );
+  expect(skipped).toContainEqual({
+    what: 'workload lock',
+    reason: expect.stringContaining('does not promise'),
+  });
+  expect(skipped.map(({ what }) => what)).toEqual(
+    expect.arrayContaining(['mode serializable', 'fault corrupt']),
+  );
+});
+
+test('an operation that affects the whole store is withheld from a running cluster', async () => {
+  const request = { system: 'etcd', address: 'a:1', workload: 'watch' };
+  const { runs, skipped } = await draw(request, 30, { storeWide: ['compact'] });
+  expect(runs.filter(({ plan }) => plan.workload.mix['compact'] !== 0)).toEqual([]);
+  expect(runs.flatMap(({ drawn }) => drawn.args ?? [])).toEqual([]);
+  expect(skipped.map(({ what }) => what)).toContain('operation compact');
+});
+
+test('a mode that the installed version lacks is skipped', async () => {
+  const modes = async (version: string) =>
+    (await draw({ system: 'nats' }, 30, { build: { version } as never })).runs.map(
+      ({ drawn }) => drawn.mode,
+    );
+  expect(await modes('2.9.10')).not.toContain('sync');
+  expect(await modes('2.10.1')).toContain('sync');
+});
+
+test('only a durable system loses all nodes at once', async () => {
+  const total = ['kill:all', 'partition:restart', 'power:all'];
+  const durable = shapesOf((await draw({ system: 'etcd' }, 200)).runs);
+  const volatile = shapesOf((await draw({ protocol: 'hermes' }, 200)).runs);
+  expect(total.filter((shape) => durable.has(shape))).toEqual(total);
+  expect(total.filter((shape) => volatile.has(shape))).toEqual([]);
+  expect(durable).not.toContain('power:entries');
+});
+
+test('a fault with a caveat is drawn only if the user names it or a guarantee', async () => {
+  const nats = { system: 'nats', mode: 'leader' };
+  expect(shapesOf((await draw(nats, 100)).runs)).not.toContain('power:all');
+  expect(shapesOf((await draw({ ...nats, expect: ['linearizable'] }, 100)).runs)).toContain(
+    'power:all',
+  );
+  const { runs } = await draw({ ...nats, nemesis: ['fitted,power'] }, 3);
+  for (const { plan } of runs) expect(plan.caveat).toContain('power loss');
+});
+
+test.each([
+  'hunt/draw-request',
+  'hunt/search-space',
+  'nemesis/fitted-schedule',
+  'plan/fitted-faults',
+])('%s names no bug, finding or target', (file) => {
+  const source = readFileSync(new URL(`../${file}.ts`, import.meta.url), 'utf8');
+  const names = [
+    ...[...listBugs(), ...FINDINGS].map(({ name }) => name),
+    ...TARGETS,
+    '/kv/',
+    '.bugs',
+  ];
+  expect(names.length).toBeGreaterThan(100);
+  expect(names.filter((name) => source.includes(name))).toEqual([]);
+});

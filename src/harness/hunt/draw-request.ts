@@ -1,0 +1,137 @@
+/**
+ * Draws the flags of one run of a hunt from its seed. The draw knows nothing about particular bugs. It relies on swarm
+ * testing (Groce et al., ISSTA 2012): each run leaves out some operations and faults and exaggerates others, because a
+ * run that has everything rarely repeats any one combination often enough.
+ */
+import { given } from '../../base/given.ts';
+import { type Random, random } from '../../base/random.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
+import type { KnobSetting } from '../subject.ts';
+
+/** Everything that a hunt may vary, as plain data. */
+export interface SearchSpace {
+  /** The user's flags, which every run keeps. */
+  readonly fixed: PlanRequest;
+  readonly simulated: boolean;
+  readonly failoverMs: number;
+  /** The cluster sizes to draw from, with repetitions for weight. It is empty if hermes does not choose the size. */
+  readonly nodeCounts: readonly number[];
+  readonly workloads: readonly WorkloadChoice[];
+  readonly knobs: Readonly<Record<string, readonly KnobSetting[]>>;
+}
+
+export interface WorkloadChoice {
+  /** The argument of `--workload`. */
+  readonly name: string;
+  /** The operations of the system that the workload invokes. */
+  readonly operations: readonly string[];
+  /** The default weights of the operations that may be used. */
+  readonly mix: Readonly<Record<string, number>>;
+  readonly transactional: boolean;
+  /** The modes whose guarantees the workload can check. A mode without a name needs no `--mode`. */
+  readonly modes: readonly { readonly name?: string; readonly hasFaults: boolean }[];
+}
+
+/** The ranges of a run's duration in failovers, and its rates in operations per second. */
+const LOADS = {
+  // A simulated run costs in proportion to its operations and its duration, so many short ones find more.
+  simulated: { failovers: [4, 8], rates: [20, 50, 100] },
+  real: { failovers: [6, 10], rates: [20, 40, 80] },
+} as const;
+
+/** Returns the flags of the run with this seed. It is a pure function. */
+export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
+  const source = random(seed).split('hunt');
+  const { fixed } = space;
+  const workload = drawWorkload(source.split('workload'), space.workloads);
+  const mode = source.split('mode').pick(workload.modes);
+  const knobs = drawKnobs(source.split('knobs'), space);
+  const failoverMs = knobs.find((knob) => knob.failoverMs !== undefined)?.failoverMs;
+  // Some bugs need contention rather than faults, and a run without faults is short.
+  const hasFaults =
+    fixed.nemesis === undefined
+      ? mode.hasFaults && source.split('faults').chance(15, 16)
+      : !fixed.nemesis.includes('none');
+  const sizes = source.split('sizes');
+  const drawn: PlanRequest = {
+    mode: mode.name,
+    nodes: space.nodeCounts.length === 0 ? undefined : sizes.pick(space.nodeCounts),
+    workload: workload.name,
+    mix: drawMix(source.split('mix'), workload.mix),
+    keys: sizes.pick([1, 1, 2, 4, 10, 30]),
+    // A key that is retired early keeps a lost write visible until the final reads.
+    opsPerKey: sizes.pick([10, 50, 200]),
+    maxTxnLength: workload.transactional ? sizes.pick([2, 4, 8]) : undefined,
+    concurrency: `${sizes.pick([1, 2, 4, 8])}n`,
+    ...drawLoad(source.split('load'), space, hasFaults, failoverMs),
+    nemesis: [hasFaults ? 'fitted' : 'none'],
+    failoverS: failoverMs === undefined ? undefined : failoverMs / 1000,
+  };
+  return given({
+    ...drawn,
+    ...given(fixed),
+    args: concat(
+      knobs.flatMap(({ args = [] }) => args),
+      fixed.args,
+    ),
+    options: concat(
+      knobs.flatMap(({ options = [] }) => options),
+      fixed.options,
+    ),
+  });
+}
+
+/** Draws an operation first, so that one which only a single workload invokes is tested as often as the others. */
+function drawWorkload(source: Random, workloads: readonly WorkloadChoice[]): WorkloadChoice {
+  const operation = source.pick([...new Set(workloads.flatMap(({ operations }) => operations))]);
+  const users = workloads.filter(({ operations }) => operations.includes(operation));
+  return source.pick(users.length > 0 ? users : workloads);
+}
+
+/** Scales each weight or sets it to 0. The most frequent operation always stays, and so does at least one update. */
+function drawMix(source: Random, mix: WorkloadChoice['mix']): string | undefined {
+  const entries = Object.entries(mix);
+  if (entries.length < 2) return undefined;
+  const max = Math.max(...Object.values(mix));
+  for (;;) {
+    const scaled = entries
+      .map(
+        ([f, weight]) =>
+          [f, weight * source.pick(weight === max ? [1, 4] : [0, 0, 1, 4, 16])] as const,
+      )
+      .filter(([, weight]) => weight > 0);
+    if (scaled.some(([f]) => f !== 'read')) return scaled.map((entry) => entry.join('=')).join(',');
+  }
+}
+
+/** Sets few, half or all of the knobs, and prefers the most extreme value of each. */
+function drawKnobs(source: Random, { knobs }: SearchSpace): KnobSetting[] {
+  const quarters = source.pick([1, 2, 4, 4]);
+  return Object.values(knobs)
+    .filter(() => source.chance(quarters, 4))
+    .map((values) => (source.chance(1, 2) ? (values[0] as KnobSetting) : source.pick(values)));
+}
+
+/** Draws the duration and the rate. Without `--rate`, the operations of a run with faults come in bursts. */
+function drawLoad(
+  source: Random,
+  { fixed, simulated, failoverMs }: SearchSpace,
+  hasFaults: boolean,
+  knobFailoverMs: number | undefined,
+): Pick<PlanRequest, 'timeLimitS' | 'ops' | 'rate'> {
+  if (!hasFaults) return { timeLimitS: 5, ops: simulated ? 500 : 5000 };
+  const { failovers, rates } = simulated ? LOADS.simulated : LOADS.real;
+  const failoverS = fixed.failoverS ?? (knobFailoverMs ?? failoverMs) / 1000;
+  const timeLimitS =
+    fixed.timeLimitS ?? Math.ceil(failoverS * source.between(failovers[0], failovers[1]));
+  const rate = source.pick(rates);
+  if (fixed.rate !== undefined || fixed.ops !== undefined) return { timeLimitS };
+  return source.chance(2, 3)
+    ? { timeLimitS, ops: rate * timeLimitS }
+    : { timeLimitS, rate: String(rate) };
+}
+
+/** The user's values come last, so that they override the drawn ones. */
+function concat(drawn: readonly string[], fixed: readonly string[] = []): string[] | undefined {
+  return drawn.length + fixed.length === 0 ? undefined : [...drawn, ...fixed];
+}

@@ -1,0 +1,119 @@
+import { describe, expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
+import { type Random, random } from '../../base/random.ts';
+import { hunt } from '../../report/hunt/hunt.case.ts';
+import type { ClassifiedRun, CountedRun } from './classify-run.ts';
+import type { GroupStatus } from './hunt-result.ts';
+import { addTallies, EMPTY_TALLY, tallyRun } from './hunt-tally.ts';
+import { conclude } from './hunt-verdict.ts';
+import { mergeHunts } from './merge-hunts.ts';
+
+const PASSED: CountedRun = {
+  class: 'passed',
+  failures: [],
+  features: { workload: ['register'], nodes: ['3'] },
+  operations: 100,
+  faults: { injected: 2, effective: 1 },
+  leaderChanges: null,
+};
+const WASTED: ClassifiedRun = { class: 'wasted', cause: 'it did not start', why: '' };
+
+const failed = (signature: string, status: GroupStatus = 'new', more = {}): CountedRun => ({
+  ...PASSED,
+  class: 'failed',
+  failures: [{ signature, status, why: '' }],
+  ...more,
+});
+const times = (count: number, run: ClassifiedRun) => Array<ClassifiedRun>(count).fill(run);
+const sum = (runs: readonly ClassifiedRun[], firstMs = 0) =>
+  runs.map((run, i) => tallyRun(run, firstMs + i)).reduce(addTallies, EMPTY_TALLY);
+
+function drawRun(r: Random): ClassifiedRun {
+  const features = { fault: ['kill', 'pause', 'constructor'].filter(() => r.chance(4, 5)) };
+  return r.pick([
+    WASTED,
+    { ...PASSED, features },
+    failed(r.pick(['a', 'b', 'c']), 'new', { features }),
+  ]);
+}
+
+test('groups agree with a direct count, however the runs are split into shards', () => {
+  for (let seed = 0; seed < cases(100); seed++) {
+    const r = random(seed);
+    const runs = Array.from({ length: r.between(1, 30) }, () => drawRun(r));
+    const at = r.below(runs.length);
+    const tally = addTallies(sum(runs.slice(0, at)), sum(runs.slice(at), at));
+    expect(tally).toEqual(sum(runs));
+    const counted = runs.filter((run) => run.class !== 'wasted');
+    expect(tally.coverage.operations).toBe(100 * counted.length);
+    expect(tally.groups.reduce((total, { count }) => total + count, 0)).toBe(tally.runs.failed);
+    for (const { signature, count, firstMs, shared } of tally.groups) {
+      const members = counted.filter(({ failures }) => failures[0]?.signature === signature);
+      const inAll = members[0]?.features.fault?.filter((name) =>
+        members.every(({ features }) => features.fault?.includes(name)),
+      );
+      expect([count, firstMs, shared.fault]).toEqual([
+        members.length,
+        runs.indexOf(members[0] as CountedRun),
+        inAll,
+      ]);
+    }
+  }
+});
+
+test('a shared feature is reported only if chance does not explain it', () => {
+  const rare = failed('a', 'new', { features: { workload: ['watch'], nodes: ['3'] } });
+  const common = (count: number) =>
+    conclude(sum([...times(30, PASSED), ...times(count, rare)])).groups[0]?.common;
+  expect([common(1), common(3)]).toEqual([[], ['workload watch']]);
+});
+
+test.each([
+  ['passes', times(10, PASSED), true, undefined],
+  ['known failures', times(10, failed('a', 'known')), true, undefined],
+  ['one new failure', [...times(9, WASTED), failed('a')], false, undefined],
+  ['no runs', [], 'unknown', '0 runs finished'],
+  ['few runs', times(9, PASSED), 'unknown', '9 runs finished'],
+  [
+    'mostly wasted runs',
+    [...times(10, PASSED), ...times(11, WASTED)],
+    'unknown',
+    'it did not start',
+  ],
+  [
+    'ineffective faults',
+    times(10, { ...PASSED, faults: { injected: 1, effective: 0 } }),
+    'unknown',
+    'No fault',
+  ],
+  ['documented behaviour', times(10, failed('a', 'unpromised')), 'unknown', 'does not promise'],
+  ['a suspicion', times(10, failed('a', 'suspect')), 'unknown', 'did not recover'],
+])('the verdict of a hunt with %s', (_, runs, valid, why) => {
+  const conclusion = conclude(sum(runs));
+  expect([conclusion.valid, conclusion.why]).toEqual([valid, why && expect.stringContaining(why)]);
+});
+
+describe('merging shards', () => {
+  const shard = (part: number, runs: readonly ClassifiedRun[], more = {}) =>
+    hunt({ ...conclude(sum(runs)), shard: { part, of: 2 }, ...more });
+
+  test('recomputes the verdict from the sums', () => {
+    const [a, b] = [shard(1, times(5, PASSED)), shard(2, times(5, PASSED))];
+    expect([a.valid, b.valid, mergeHunts([a, b], []).valid]).toEqual(['unknown', 'unknown', true]);
+  });
+
+  test('a missing shard hides no bug, but prevents a pass', () => {
+    expect(mergeHunts([shard(1, [failed('a')])], []).valid).toBe(false);
+    expect(mergeHunts([shard(1, times(10, PASSED))], [])).toMatchObject({
+      valid: 'unknown',
+      notes: ['1 of 2 shards is missing'],
+    });
+  });
+
+  test('rejects a duplicate and the shard of another system', () => {
+    expect(() => mergeHunts([shard(1, []), shard(1, [])], [])).toThrow('given twice');
+    expect(() => mergeHunts([shard(1, []), shard(2, [], { system: 'redis' })], [])).toThrow(
+      'not the shards of one hunt',
+    );
+  });
+});

@@ -1,0 +1,58 @@
+/** Draws the conclusions from a tally: the verdict of the hunt, and what the runs of each group have in common. */
+import { plural } from '../../base/format.ts';
+import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
+import { listKinds, type Tally } from './hunt-tally.ts';
+
+export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why'>;
+
+const STATUS_ORDER: readonly GroupStatus[] = ['new', 'unpromised', 'suspect', 'known'];
+
+/** Fewer runs than this cover too few workloads and faults to say anything. */
+const MIN_RUNS = 10;
+
+/**
+ * A shared feature is reported if random runs would all have it with less than this probability. It is low because
+ * a group is tested for dozens of features.
+ */
+const SIGNIFICANCE = 0.01;
+
+export function conclude(tally: Tally): Conclusion {
+  const rank = ({ status }: FailureGroup): number => STATUS_ORDER.indexOf(status);
+  const groups = tally.groups
+    .map((group) => ({ ...group, common: findCommon(group, tally) }))
+    .sort((a, b) => rank(a) - rank(b) || a.firstMs - b.firstMs);
+  if (groups.some(({ status }) => status === 'new')) return { valid: false, ...tally, groups };
+  const why = explainUnknown(tally);
+  return { ...(why === undefined ? { valid: true } : { valid: 'unknown', why }), ...tally, groups };
+}
+
+function findCommon({ shared, count }: FailureGroup, { runs, coverage }: Tally): string[] {
+  const total = runs.passed + runs.failed + runs.suspect;
+  return listKinds(shared)
+    .flatMap((kind) =>
+      (shared[kind] ?? []).map((name) => ({
+        text: `${kind} ${name}`,
+        share: (coverage.features[kind]?.[name] ?? total) / total,
+      })),
+    )
+    .filter(({ share }) => count > 1 && share ** count < SIGNIFICANCE)
+    .sort((a, b) => a.share - b.share)
+    .map(({ text }) => text);
+}
+
+function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
+  const counted = runs.passed + runs.failed + runs.suspect;
+  if (runs.wasted > counted) {
+    const [[cause] = []] = Object.entries(coverage.wasted).sort(([, a], [, b]) => b - a);
+    return `${runs.wasted} of ${plural(runs.wasted + counted, 'run')} tested nothing. The most frequent cause was: ${cause}.`;
+  }
+  if (coverage.faults.injected > 0 && coverage.faults.effective === 0)
+    return 'No fault took effect. hermes doctor lists the faults that this machine supports.';
+  if (groups.some(({ status }) => status === 'unpromised'))
+    return 'Some runs violated a guarantee that the system does not promise. Require it with --expect, or accept the signatures with --known.';
+  if (groups.some(({ status }) => status === 'suspect'))
+    return "In some runs, the cluster did not recover after the faults were healed. Read the nodes' logs, or accept the signatures with --known.";
+  return counted < MIN_RUNS
+    ? `${plural(counted, 'run')} finished, but a hunt needs ${MIN_RUNS} to pass. Allow more time with --for.`
+    : undefined;
+}

@@ -1,0 +1,224 @@
+/** Determines what a hunt may vary for a system, and why it leaves out the rest. */
+import type { Mode } from '../../base/mode.ts';
+import { nodeName } from '../../base/node-name.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Workload } from '../clients/workload.ts';
+import { placeholderNodes } from '../nemesis/groups.ts';
+import { selectFittedFaults } from '../plan/fitted-faults.ts';
+import { planMode } from '../plan/make-plan.ts';
+import type { PlanContext } from '../plan/plan-context.ts';
+import { planFittedFailover } from '../plan/plan-nemesis.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
+import {
+  planMix,
+  supportsWorkload,
+  usedOperations,
+  usesTransactions,
+} from '../plan/plan-workload.ts';
+import type { TestSetup } from '../plan/test-setup.ts';
+import { loadWorkload, WORKLOADS } from '../plan/user-modules.ts';
+import { canCheck } from '../runner/history-header.ts';
+import type { SearchSpace, WorkloadChoice } from './draw-request.ts';
+import type { Skipped } from './hunt-result.ts';
+
+export interface Survey {
+  readonly space: SearchSpace;
+  readonly skipped: readonly Skipped[];
+}
+
+/** A system without modes has the single mode `undefined`. */
+type ModeChoice = WorkloadChoice['modes'][number] & {
+  readonly mode: Mode | undefined;
+  readonly skipped: readonly Skipped[];
+};
+
+/** Throws a `UserError` if no workload can check the system. */
+export async function surveySystem({ request, context }: TestSetup): Promise<Survey> {
+  const skipped: Skipped[] = [];
+  const isConfigurable = (request.address ?? request.cluster ?? request.compose) === undefined;
+  const candidates = selectModes(request, context, isConfigurable, skipped).map((mode) =>
+    surveyFaults(mode, request, context),
+  );
+  const tolerant = candidates.filter(({ hasFaults }) => hasFaults);
+  const modes = tolerant.length > 0 ? tolerant : candidates;
+  for (const choice of candidates)
+    if (!modes.includes(choice))
+      skipped.push({ what: `mode ${choice.name}`, reason: 'it promises nothing under faults' });
+    else if (request.nemesis === undefined) skipped.push(...choice.skipped);
+  const workloads: WorkloadChoice[] = [];
+  for (const name of request.workload === undefined ? WORKLOADS : [request.workload]) {
+    const { value: workload } = await loadWorkload(name);
+    const choice = surveyWorkload(name, modes, request, { ...context, workload }, skipped);
+    if (choice !== undefined) workloads.push(choice);
+  }
+  if (workloads.length === 0)
+    throw new UserError(
+      `no workload can check ${context.system} with these flags.`,
+      'Name one with --workload, or remove --mix and --expect.',
+    );
+  return {
+    space: {
+      fixed: request,
+      simulated: context.runtime === 'sim',
+      failoverMs: planFittedFailover(request, context),
+      nodeCounts: isConfigurable ? listNodeCounts(context) : [],
+      workloads,
+      knobs: isConfigurable ? selectKnobs(request, context) : {},
+    },
+    skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
+  };
+}
+
+/** Larger clusters cost more, and few bugs need them. Third-party systems may require an odd size. */
+function listNodeCounts({ usualNodes = 3, subject }: PlanContext): number[] {
+  if (subject.protocol !== undefined) return [2, 3, 3, 3, 4, 4, 5];
+  return usualNodes === 3 ? [3, 3, 3, 3, 5] : [usualNodes];
+}
+
+function selectModes(
+  request: PlanRequest,
+  context: PlanContext,
+  isConfigurable: boolean,
+  skipped: Skipped[],
+): (Mode | undefined)[] {
+  const { modes } = context;
+  const named = request.mode ?? context.mode;
+  planMode(named, context);
+  if (named !== undefined) return modes.filter(({ name }) => name === named);
+  const explain = (mode: Mode): string | undefined => {
+    if (mode !== modes[0] && request.expect !== undefined)
+      return '--expect applies to the default mode';
+    if (mode !== modes[0] && !isConfigurable)
+      return 'it may depend on the configuration of your cluster; select it with --mode';
+    const { minVersion = '' } = mode;
+    const isTooOld =
+      context.build?.version?.localeCompare(minVersion, 'en', { numeric: true }) === -1;
+    return isTooOld ? `it needs version ${minVersion} or later` : mode.caveat;
+  };
+  const promised = modes.filter((mode) => explain(mode) === undefined);
+  const selected = promised.length > 0 ? promised : [modes[0]];
+  for (const mode of modes.filter((each) => !selected.includes(each)))
+    skipped.push({ what: `mode ${mode.name}`, reason: explain(mode) ?? '' });
+  return selected;
+}
+
+function surveyFaults(
+  mode: Mode | undefined,
+  request: PlanRequest,
+  context: PlanContext,
+): ModeChoice {
+  const { nodes: requested = context.usualNodes ?? 3 } = request;
+  const nodes =
+    (context.services && placeholderNodes(context.services)) ??
+    context.nodes ??
+    (typeof requested === 'number'
+      ? Array.from({ length: requested }, (_, id) => nodeName(id))
+      : requested);
+  const faults = selectFittedFaults([], { ...request, mode: mode?.name }, nodes, context);
+  const isNamed = context.modes.length > 1 && request.cluster === undefined;
+  return {
+    mode,
+    ...(isNamed && mode && { name: mode.name }),
+    hasFaults: faults.usable.length > 0,
+    skipped: faults.skipped.map(({ kind, reason }) => ({ what: `fault ${kind}`, reason })),
+  };
+}
+
+/** Returns undefined for a workload that the hunt does not use. One that the user named is always used. */
+function surveyWorkload(
+  name: string,
+  allModes: readonly ModeChoice[],
+  request: PlanRequest,
+  context: PlanContext,
+  skipped: Skipped[],
+): WorkloadChoice | undefined {
+  const { workload, operations, storeWide = [] } = context;
+  const isNamed = request.workload !== undefined;
+  if (
+    !isNamed &&
+    !(
+      supportsWorkload(workload, { name: context.system, operations }) &&
+      fitsFlags(request, context)
+    )
+  )
+    return undefined;
+  const modes = allModes.filter(({ mode }) => {
+    const reason = explainUnchecked(workload, mode, request);
+    if (reason !== undefined && !isNamed) skipped.push({ what: `workload ${name}`, reason });
+    return reason === undefined;
+  });
+  if (modes.length === 0 && !isNamed) return undefined;
+  const withheld = request.allowStoreWide === true ? [] : storeWide;
+  const weights = Object.entries(planMix(request.mix, workload, context));
+  for (const [f] of weights.filter(([each]) => withheld.includes(each)))
+    skipped.push({
+      what: `operation ${f}`,
+      reason: 'it affects the whole store; pass --allow-store-wide to allow it',
+    });
+  const mix = Object.fromEntries(
+    weights.filter(([f, weight]) => weight > 0 && !withheld.includes(f)),
+  );
+  const transactional = usesTransactions(workload, context);
+  return {
+    name,
+    operations: usedOperations(workload, mix, transactional).filter((f) => operations.includes(f)),
+    mix,
+    transactional,
+    modes: (modes.length > 0 ? modes : allModes).map(
+      ({ mode: _, skipped: __, ...choice }) => choice,
+    ),
+  };
+}
+
+/** Whether the workload accepts the user's flags that refer to operations. */
+function fitsFlags(
+  { mix, maxTxnLength = 1, nemesisAfter }: PlanRequest,
+  context: PlanContext,
+): boolean {
+  const { workload, subject, operations } = context;
+  if (subject.strictWorkloads === true && !workload.needs.every((f) => operations.includes(f)))
+    return false;
+  const transactional = usesTransactions(workload, context);
+  const names = mix?.split(',').map((part) => part.split('=')[0]?.trim() ?? '') ?? [];
+  return (
+    names.every((f) => f in workload.mix) &&
+    (maxTxnLength === 1 || transactional) &&
+    (nemesisAfter === undefined ||
+      usedOperations(workload, {}, transactional).includes(nemesisAfter))
+  );
+}
+
+function explainUnchecked(
+  workload: Workload,
+  mode: Mode | undefined,
+  { expect }: PlanRequest,
+): string | undefined {
+  const promises = expect ?? mode?.promises;
+  if (promises !== undefined && !canCheck(workload, promises))
+    return `it cannot check ${promises.join(', ')}${expect === undefined ? ` (mode ${mode?.name})` : ''}`;
+  return mode?.workloadCaveats?.[workload.name];
+}
+
+/** Leaves out the knobs that the user has set. */
+function selectKnobs(
+  { args = [], options = [] }: PlanRequest,
+  { subject, build }: PlanContext,
+): SearchSpace['knobs'] {
+  // A setting may be one argument (`--name=value`) or two (`--name`, `value` or `-c`, `name=value`).
+  const namesIn = (words: readonly string[]): string[] =>
+    words.flatMap((word) => /^(?:--[^=]+|[^=]+(?==))/.exec(word) ?? []);
+  const fixed = new Set([
+    ...namesIn(args),
+    ...options.flatMap((text) => text.split(',')).map((text) => text.split('=')[0]),
+  ]);
+  const knobs: SearchSpace['knobs'] = subject.knobs ?? subject.target.knobs?.(build?.version) ?? {};
+  return Object.fromEntries(
+    Object.entries(knobs).filter(
+      ([, values]) =>
+        values.length > 0 &&
+        !values.some((value) =>
+          namesIn(value.args ?? value.options ?? []).some((name) => fixed.has(name)),
+        ),
+    ),
+  );
+}

@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
+import { random } from '../../base/random.ts';
+import type { Fault } from './fault.ts';
+import { buildFittedSchedule, type FittedOptions } from './fitted-schedule.ts';
+import { parseNemesis } from './nemesis.ts';
+
+const CHOICES = parseNemesis(['partition:[one,restart],pause:one,kill:[one,all],disk,power:all']);
+const OPTIONS = { durationNs: 30e9, failoverNs: 3e9, intervalNs: undefined, triggers: ['compact'] };
+
+function schedules(options: Pick<FittedOptions, 'durable' | 'external'>): Fault[][] {
+  return Array.from({ length: cases(200) }, (_, seed) =>
+    buildFittedSchedule(random(seed), CHOICES, ['n1', 'n2', 'n3'], { ...OPTIONS, ...options }),
+  );
+}
+
+const endNs = ({ atNs, forNs }: Fault) => atNs + forNs;
+const overlaps = (faults: readonly Fault[]) =>
+  faults.flatMap((a) =>
+    faults.filter((b) => a.id < b.id && b.atNs < endNs(a)).map((b) => [a, b] as const),
+  );
+
+test('faults end within the run, and overlap only across sequences', () => {
+  const all = schedules({ durable: true, external: false });
+  expect(all.flat().filter((fault) => fault.forNs <= 0 || endNs(fault) > 30e9)).toEqual([]);
+  expect(all.flatMap(overlaps).filter(([a, b]) => a.sequence === b.sequence)).toEqual([]);
+  expect(all.flatMap(overlaps).length).toBeGreaterThan(all.length);
+  expect(new Set(all.flat().map(({ after }) => after))).toEqual(new Set([undefined, 'compact']));
+});
+
+test("a third-party system's pauses and partitions outlast its failover", () => {
+  const faults = schedules({ durable: true, external: true })
+    .flat()
+    .filter((fault) => ['pause', 'partition'].includes(fault.kind) && endNs(fault) < 30e9);
+  expect(faults.length).toBeGreaterThan(100);
+  expect(faults.filter(({ forNs }) => forNs < 3e9)).toEqual([]);
+});
+
+test("faults never overlap on a third-party system's disks, or at all if it is not durable", () => {
+  const usesDisk = ({ kind }: Fault) => kind === 'disk' || kind === 'power';
+  const pairs = schedules({ durable: true, external: true }).flatMap(overlaps);
+  expect(pairs.length).toBeGreaterThan(100);
+  expect(pairs.filter((pair) => pair.every(usesDisk))).toEqual([]);
+  expect(schedules({ durable: false, external: true }).flatMap(overlaps)).toEqual([]);
+});
+
+test('kills spare a copy of the data only if it is in memory', () => {
+  const survivors = (durable: boolean) =>
+    new Set(
+      schedules({ durable, external: false })
+        .flat()
+        .flatMap(({ kind, shape, params }) =>
+          kind === 'kill' && shape === 'one' ? params['survivors'] : [],
+        ),
+    );
+  expect([survivors(true), survivors(false)]).toEqual([new Set([0]), new Set([1])]);
+});

@@ -1,0 +1,143 @@
+/**
+ * Builds the schedules of `--nemesis fitted`, which measure time in units of the system's failover.
+ *
+ * A schedule consists of a few independent sequences of faults. Each has its own shapes, pace and trigger, so that one
+ * run repeats a combination many times and another run leaves it out. The faults of different sequences overlap.
+ */
+import type { NodeName, OpName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { killsNodes } from './constraints.ts';
+import type { Fault } from './fault.ts';
+import { type FaultKind, KINDS, getSelector, getShapeSpec } from './kinds.ts';
+import type { FaultChoice } from './nemesis.ts';
+import type { Selection } from './selection.ts';
+import { withStrength } from './swarm.ts';
+
+export interface FittedOptions {
+  readonly durationNs: number;
+  readonly failoverNs: number;
+  /** The mean gap between the faults of a sequence. By default, each sequence draws its own. */
+  readonly intervalNs: number | undefined;
+  /** Whether the data survives the loss of all nodes at once. Otherwise, kills spare a node that has it. */
+  readonly durable: boolean;
+  /** Whether the system has no fault injection points and does not report which nodes have the data. */
+  readonly external: boolean;
+  /** The operations that faults may wait for. */
+  readonly triggers: readonly OpName[];
+}
+
+type Shape = Pick<Fault, 'kind' | 'shape'>;
+
+/** The values to draw from, with repetitions for weight. Times are in failovers. */
+interface Intensity {
+  readonly sequences: readonly number[];
+  readonly gaps: readonly number[];
+  readonly lengths: readonly number[];
+}
+
+/**
+ * A node that is cut off or paused matters mostly if the others replace it, so the faults of a third-party system outlast
+ * its failover. The built-in store also has much shorter timeouts, and recovers quickly enough for denser faults.
+ */
+const EXTERNAL: Intensity = { sequences: [1, 2, 2], gaps: [0.3, 0.6, 1], lengths: [1.3] };
+const BUILT_IN: Intensity = {
+  sequences: [1, 2, 3, 4],
+  gaps: [0.1, 0.3, 0.6],
+  lengths: [0.2, 0.5, 1, 1.5],
+};
+
+/** Most published failures need a partition or a crash. TCP hides most packet faults from a system. */
+const KIND_WEIGHTS: Readonly<Record<FaultKind, number>> = {
+  partition: 10,
+  kill: 8,
+  pause: 4,
+  power: 4,
+  disk: 4,
+  messages: 8,
+  member: 5,
+  clock: 2,
+  corrupt: 2,
+  disconnect: 1,
+  loss: 1,
+  link: 1,
+  throttle: 1,
+};
+/** The weight, within its kind, of a shape that makes a whole quorum recover from its disks. */
+const RECOVERY_WEIGHT = 4;
+
+/** How long a fault waits for its trigger. The cluster may first have to recover from the previous fault. */
+const WAIT_FAILOVERS = 3;
+
+/** Returns the faults in time order. Every shape in `choices` must be possible on these nodes. */
+export function buildFittedSchedule(
+  random: Random,
+  choices: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  options: FittedOptions,
+): Fault[] {
+  const { durable, external } = options;
+  // Without knowing which nodes have the data, only faults that never overlap are certain to spare a copy.
+  const count = external && !durable ? 1 : random.pick((external ? EXTERNAL : BUILT_IN).sequences);
+  const faults: Fault[] = [];
+  for (let sequence = 1; sequence <= count; sequence++) {
+    const free = choices.filter(
+      ({ kind }) => !external || !faults.some((fault) => shareState(fault.kind, kind)),
+    );
+    if (free.length === 0) break;
+    const drawn = drawSequence(random.split(`sequence ${sequence}`), free, nodes, options);
+    faults.push(...drawn.map((fault) => ({ ...fault, sequence })));
+  }
+  return faults.sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
+}
+
+/** From outside, a node's disk has one setting at a time, which overlapping faults would overwrite. */
+function shareState(...kinds: readonly FaultKind[]): boolean {
+  return kinds.every((kind) => kind === 'disk' || kind === 'power' || kind === 'corrupt');
+}
+
+function drawSequence(
+  random: Random,
+  choices: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  { durationNs, failoverNs, intervalNs, durable, external, triggers }: FittedOptions,
+): Fault[] {
+  const { gaps, lengths } = external ? EXTERNAL : BUILT_IN;
+  const shapes = Array.from({ length: random.pick([1, 2, 4]) }, () => drawShape(random, choices));
+  const meanGapNs = intervalNs ?? failoverNs * random.pick(gaps);
+  const meanLengthNs = failoverNs * random.pick(lengths);
+  const strength = random.pick([0.4, 1, 1.5]);
+  const trigger = triggers.length > 0 &&
+    random.chance(1, 2) && { after: random.pick(triggers), waitNs: WAIT_FAILOVERS * failoverNs };
+  const faults: Fault[] = [];
+  for (let atNs = 0; ;) {
+    atNs += Math.round((meanGapNs * random.between(50, 150)) / 100);
+    const shape = random.pick(shapes);
+    const drawn = getSelector(shape, external)?.(random, nodes) as Selection;
+    // A crash matters most if the node returns before the others have noticed, so most crashes are brief.
+    const isBrief =
+      killsNodes(shape) && getShapeSpec(shape)?.rolling !== true && random.chance(2, 3);
+    const percent = isBrief ? random.between(1, 15) : random.between(77, 130);
+    const forNs = Math.min(Math.round((meanLengthNs * percent) / 100), durationNs - atNs);
+    if (forNs <= 0) return faults;
+    const params = {
+      ...drawn.params,
+      ...(KINDS[shape.kind].usesRandomness && { seed: random.next() }),
+      ...(durable && 'survivors' in drawn.params && { survivors: 0 }),
+    };
+    faults.push(
+      withStrength({ ...shape, ...drawn, id: 0, atNs, forNs, params, ...trigger }, strength),
+    );
+    atNs += forNs;
+  }
+}
+
+function drawShape(random: Random, choices: readonly FaultChoice[]): Shape {
+  const { kind, shapes } = pickWeighted(random, choices, (choice) => KIND_WEIGHTS[choice.kind]);
+  const weigh = (shape: string): number =>
+    getShapeSpec({ kind, shape })?.onlyByName ? RECOVERY_WEIGHT : 1;
+  return { kind, shape: pickWeighted(random, shapes, weigh) };
+}
+
+function pickWeighted<T>(random: Random, items: readonly T[], weigh: (item: T) => number): T {
+  return random.pick(items.flatMap((item) => Array<T>(weigh(item)).fill(item)));
+}

@@ -1,0 +1,88 @@
+/** Selects the faults of `--nemesis fitted`: those that can be injected, and that the system promises to tolerate. */
+import { findFaultCaveat, type Mode } from '../../base/mode.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { Fault, Schedule } from '../nemesis/fault.ts';
+import { partitionBySupport } from '../nemesis/fault-schedule.ts';
+import { FAULT_KINDS, shapeNames } from '../nemesis/kinds.ts';
+import type { FaultChoice } from '../nemesis/nemesis.ts';
+import type { PlanContext } from './plan-context.ts';
+import type { PlanRequest } from './plan-request.ts';
+
+/** The word in `--nemesis` that selects fitted schedules. */
+export const FITTED = 'fitted';
+
+export interface FittedFaults {
+  readonly usable: readonly FaultChoice[];
+  readonly skipped: Schedule['skipped'];
+}
+
+/** The faults that lose data unless it is on disk, by kind or shape. */
+const NEEDS_DURABILITY: ReadonlySet<string> = new Set(['kill:all', 'partition:restart', 'power']);
+
+/**
+ * Returns the faults to draw from. The kinds in `named` replace the default of all kinds, and a shape that the user
+ * named is kept even if the system does not promise to tolerate it.
+ */
+export function selectFittedFaults(
+  named: readonly FaultChoice[],
+  request: Pick<PlanRequest, 'mode' | 'expect'>,
+  nodes: readonly NodeName[],
+  context: PlanContext,
+): FittedFaults {
+  const { modes, services } = context;
+  // With --expect, the user names the guarantee. What a Compose project promises depends on its configuration.
+  const mode =
+    (request.expect ?? services) === undefined
+      ? (modes.find(({ name }) => name === (request.mode ?? context.mode)) ?? modes[0])
+      : undefined;
+  const skipped: Schedule['skipped'][number][] = [];
+  const all = FAULT_KINDS.map((kind) => ({ kind, shapes: [], shapesNamed: false, asked: false }));
+  const choices = (named.length > 0 ? named : all).flatMap((choice): FaultChoice[] => {
+    const { kind, shapesNamed, asked } = choice;
+    if (shapesNamed) return [choice];
+    const shapes = shapeNames(kind).filter((shape) => isCandidate({ kind, shape }, context));
+    const byReason = Map.groupBy(shapes, (shape) =>
+      explainExclusion({ kind, shape }, mode, context),
+    );
+    const tolerated = byReason.get(undefined);
+    if (tolerated === undefined && asked) return [choice];
+    for (const [reason, list] of byReason)
+      if (reason !== undefined && context.capabilities[kind] === true)
+        skipped.push({
+          kind,
+          reason: list.length < shapes.length ? `${list.join(', ')}: ${reason}` : reason,
+        });
+    if (tolerated === undefined && context.capabilities[kind] === true) return [];
+    return [{ ...choice, shapes: tolerated ?? shapes }];
+  });
+  const external = context.subject.target.faults === undefined;
+  const supported = partitionBySupport(choices, nodes, context.capabilities, { external });
+  return { usable: supported.usable, skipped: [...supported.skipped, ...skipped] };
+}
+
+/** Leaves out the shapes that are never drawn, so that they are not reported as skipped in every run. */
+function isCandidate(
+  { kind, shape }: Pick<Fault, 'kind' | 'shape'>,
+  { services }: PlanContext,
+): boolean {
+  // Few systems claim to survive the loss of directory entries, because common file systems keep them.
+  if (kind === 'power' && shape === 'entries') return false;
+  return services === undefined || !['leader', 'rolling', 'restart'].includes(shape);
+}
+
+function explainExclusion(
+  fault: Pick<Fault, 'kind' | 'shape'>,
+  mode: Mode | undefined,
+  { subject: { target } }: PlanContext,
+): string | undefined {
+  const { kind, shape } = fault;
+  if (kind === 'corrupt' && target.detectsCorruption !== true)
+    return `${target.name} does not promise to detect damaged files`;
+  const needsDurability =
+    NEEDS_DURABILITY.has(kind) ||
+    NEEDS_DURABILITY.has(`${kind}:${shape}`) ||
+    (kind === 'disk' && target.faults === undefined && shape !== 'slow');
+  if (needsDurability && target.survives?.data !== 'disk')
+    return `${target.name} does not declare that its data survives on disk`;
+  return mode && findFaultCaveat(mode, fault);
+}
