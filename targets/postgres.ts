@@ -79,8 +79,8 @@ const KNOBS: Knobs = {
   checkpoints: [2, 5].map((seconds) => ({
     args: [
       `--archive_timeout=${seconds}`,
-      '--max_wal_size=32MB',
-      '--min_wal_size=32MB',
+      '--max_wal_size=2MB',
+      '--min_wal_size=2MB',
       '--wal_keep_size=1GB',
     ],
   })),
@@ -159,8 +159,9 @@ function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program
   const source = places[0] as NodePlace;
   const conninfo = `host=${source.host} port=${source.ports['client']} user=postgres`;
   const isPrimary = self === source;
+  // Small WAL segments are quicker to create and to copy, especially on the file system that injects disk faults.
   const initdbScript =
-    'initdb -D data -A trust -U postgres --no-sync && ' +
+    'initdb -D data -A trust -U postgres --no-sync --wal-segsize=1 && ' +
     "echo 'host all,replication all all trust' >> data/pg_hba.conf";
   const baseBackup = `pg_basebackup -D data -R -c fast --no-sync -d '${conninfo}'`;
   const baseBackupScript = `until ${baseBackup}; do rm -rf data; sleep 0.2; done`;
