@@ -1,5 +1,6 @@
 /** The entry point of a hunt's worker process. It cleans up and exits when its parent does. */
 import { join } from 'node:path';
+import { redact } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import type { Shrunk } from '../../harness/hunt/hunt-result.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
@@ -46,6 +47,6 @@ async function performShrink(task: ShrinkTask, stopped: AbortSignal): Promise<Sh
     return { dir, again: `hermes replay ${shellQuote(dir)}`, size: after, reproduction };
   } catch (error) {
     stopped.throwIfAborted();
-    return { error: (error as Error).message };
+    return { error: `${redact((error as Error).message)} hermes shrink can try for longer.` };
   }
 }

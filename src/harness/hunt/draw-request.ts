@@ -32,11 +32,12 @@ export interface WorkloadChoice {
   readonly modes: readonly { readonly name?: string; readonly hasFaults: boolean }[];
 }
 
-/** The ranges of a run's duration in failovers, and its rates in operations per second. */
+/** The range of a run's duration in failovers, its rates in operations per second, and its clients per node. */
 const LOADS = {
   // A simulated run costs in proportion to its operations and its duration, so many short ones find more.
-  simulated: { failovers: [4, 8], rates: [20, 50, 100] },
-  real: { failovers: [6, 10], rates: [20, 40, 80] },
+  simulated: { failovers: [4, 8], rates: [20, 50, 100], clients: [1, 2, 4, 8] },
+  // Clients of one node may have different roles, and idle ones cost a real system nothing.
+  real: { failovers: [6, 10], rates: [20, 40, 80], clients: [2, 4, 8] },
 } as const;
 
 /** Returns the flags of the run with this seed. It is a pure function. */
@@ -62,7 +63,7 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
     // A key that is retired early keeps a lost write visible until the final reads.
     opsPerKey: sizes.pick([10, 50, 200]),
     maxTxnLength: workload.transactional ? sizes.pick([2, 4, 8]) : undefined,
-    concurrency: `${sizes.pick([1, 2, 4, 8])}n`,
+    concurrency: `${sizes.pick<number>(LOADS[space.simulated ? 'simulated' : 'real'].clients)}n`,
     ...drawLoad(source.split('load'), space, hasFaults, failoverMs),
     nemesis: [hasFaults ? 'fitted' : 'none'],
     failoverS: failoverMs === undefined ? undefined : failoverMs / 1000,

@@ -104,7 +104,7 @@ function addGroups(a: FailureGroup, b: FailureGroup): FailureGroup {
 
 export function betterShrunk(a: Shrunk | undefined, b: Shrunk | undefined): Shrunk | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  if ('error' in a || 'error' in b) return 'error' in a ? b : a;
+  if ('error' in a || 'error' in b) return 'error' in b ? a : b;
   return weigh(b.size) < weigh(a.size) ? b : a;
 }
 

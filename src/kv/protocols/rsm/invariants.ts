@@ -107,8 +107,14 @@ function checkMajorityHolds<S extends ReplicatedLog>(
   );
   const ids = new Set(nodesWithoutEntry.map((s) => s.config.self));
   // Nodes that are down are not inspected, so they are assumed to have the entry.
+  // They may also be the only ones that know the configuration under which it was committed.
+  const isUndecidable =
+    nodes.every((s) => !hasEntry(s, index, ghost, nameOf)) &&
+    nodes.some((s) => s.config.members.some((id) => !ids.has(id)));
   const isOnMajority =
-    ids.size === 0 || nodes.some((s) => isMajority(s, (id) => !ids.has(id), index));
+    ids.size === 0 ||
+    isUndecidable ||
+    nodes.some((s) => isMajority(s, (id) => !ids.has(id), index));
   return isOnMajority
     ? undefined
     : `entry ${index} is committed but missing at ${[...ids].map(nodeName).join(', ')}`;
