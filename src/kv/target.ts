@@ -77,7 +77,12 @@ function listKnobs({ options }: Protocol): NonNullable<Subject['knobs']> {
 }
 
 function scheduleWarnings({ faults, nodes }: Plan, { survives }: Protocol): string[] {
-  const relevant = survives.data === 'disk' ? faults.filter((fault) => !killsNodes(fault)) : faults;
+  // The kills in a sequence check at run time that another node has the data.
+  const relevant = faults.filter(
+    (fault) =>
+      !killsNodes(fault) ||
+      (survives.data === 'memory' && !(fault.sequence && fault.params['survivors'])),
+  );
   const violation = findViolation(relevant, nodes);
   return violation === undefined
     ? []

@@ -1,5 +1,6 @@
 /** Performs one run of a hunt in a worker process, and keeps it on disk only if it is needed as an example. */
 import { rm } from 'node:fs/promises';
+import { redact } from '../../base/secrets.ts';
 import { toForm } from '../../checkers/signature.ts';
 import { classifyRun, type ClassifiedRun, NO_PROGRESS } from '../../harness/hunt/classify-run.ts';
 import { countLeaderChanges, LeaderPoll } from '../../harness/hunt/leader-changes.ts';
@@ -37,7 +38,8 @@ export async function performRun(task: RunTask, stop: AbortSignal): Promise<RunO
       : { run, overloaded: false, left: [] };
   } catch (error) {
     stop.throwIfAborted();
-    const why = timeout?.aborted === true ? 'the run took too long' : (error as Error).message;
+    const why =
+      timeout?.aborted === true ? 'the run took too long' : redact((error as Error).message);
     const cause = toForm(why.split('\n', 1)[0] ?? '');
     return { run: { class: 'wasted', cause, why }, overloaded: true, left: [] };
   }

@@ -84,9 +84,9 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
 
 /** Draws an operation first, so that one which only a single workload invokes is tested as often as the others. */
 function drawWorkload(source: Random, workloads: readonly WorkloadChoice[]): WorkloadChoice {
+  if (workloads.length === 1) return workloads[0] as WorkloadChoice;
   const operation = source.pick([...new Set(workloads.flatMap(({ operations }) => operations))]);
-  const users = workloads.filter(({ operations }) => operations.includes(operation));
-  return source.pick(users.length > 0 ? users : workloads);
+  return source.pick(workloads.filter(({ operations }) => operations.includes(operation)));
 }
 
 /** Scales each weight or sets it to 0. The most frequent operation always stays, and so does at least one update. */

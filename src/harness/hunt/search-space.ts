@@ -61,7 +61,7 @@ export async function surveySystem({ request, context }: TestSetup): Promise<Sur
       fixed: request,
       simulated: context.runtime === 'sim',
       failoverMs: planFittedFailover(request, context),
-      nodeCounts: isConfigurable ? listNodeCounts(context) : [],
+      nodeCounts: isConfigurable ? listNodeCounts(request, context) : [],
       workloads,
       knobs: isConfigurable ? selectKnobs(request, context) : {},
     },
@@ -70,8 +70,12 @@ export async function surveySystem({ request, context }: TestSetup): Promise<Sur
 }
 
 /** Larger clusters cost more, and few bugs need them. Third-party systems may require an odd size. */
-function listNodeCounts({ usualNodes = 3, subject }: PlanContext): number[] {
-  if (subject.protocol !== undefined) return [2, 3, 3, 3, 4, 4, 5];
+function listNodeCounts(
+  { nemesis }: PlanRequest,
+  { usualNodes = 3, subject }: PlanContext,
+): number[] {
+  // Many of the faults that a user may name are impossible with two nodes.
+  if (subject.protocol !== undefined) return [...(nemesis ? [] : [2]), 3, 3, 3, 4, 4, 5];
   return usualNodes === 3 ? [3, 3, 3, 3, 5] : [usualNodes];
 }
 

@@ -6,7 +6,7 @@
  */
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { killsNodes } from './constraints.ts';
+import { killsNodes, REJOIN_NS } from './constraints.ts';
 import type { Fault } from './fault.ts';
 import { type FaultKind, KINDS, getSelector, getShapeSpec } from './kinds.ts';
 import type { FaultChoice } from './nemesis.ts';
@@ -110,8 +110,11 @@ function drawSequence(
     random.chance(1, 2) && { after: random.pick(triggers), waitNs: WAIT_FAILOVERS * failoverNs };
   const faults: Fault[] = [];
   for (let atNs = 0; ;) {
-    atNs += Math.round((meanGapNs * random.between(50, 150)) / 100);
+    const gapNs = Math.round((meanGapNs * random.between(50, 150)) / 100);
     const shape = random.pick(shapes);
+    // A node that has lost its memory or its membership needs time to copy the data before another one may be killed.
+    const recoveryNs = external && !durable && killsNodes(shape) ? REJOIN_NS : 0;
+    atNs += faults.length === 0 ? Math.min(gapNs, durationNs / 4) : gapNs + recoveryNs;
     const drawn = getSelector(shape, external)?.(random, nodes) as Selection;
     // A crash matters most if the node returns before the others have noticed, so most crashes are brief.
     const isBrief =

@@ -151,11 +151,14 @@ export function notServed({ notServed: missing }: RecoveryEvents): UnknownReason
   };
 }
 
-/** Returns the kinds of faults that never took effect. In an interrupted run, only faults that started count. */
+/**
+ * Returns the kinds of faults that never took effect. Only the faults that started count in an interrupted run, and in a
+ * sequence, whose last faults may be delayed beyond the time limit.
+ */
 function missingKinds({ faults, interrupted }: FaultEvents): FaultKind[] {
-  const startedFaults = interrupted
-    ? faults.filter(({ startNs }) => startNs !== undefined)
-    : faults;
+  const startedFaults = faults.filter(
+    ({ startNs, fault }) => startNs !== undefined || (!interrupted && fault.sequence === undefined),
+  );
   const kinds = [...new Set(startedFaults.map(({ fault }) => fault.kind))];
   return kinds.filter(
     (kind) => !startedFaults.some(({ fault, bitten }) => fault.kind === kind && bitten),
