@@ -117,6 +117,11 @@ test('only a durable system loses all nodes at once', async () => {
   expect(durable).not.toContain('power:entries');
 });
 
+test('clocks move only in systems whose timed waits tolerate it', async () => {
+  expect(shapesOf((await draw({ system: 'etcd' }, 200)).runs)).toContain('clock:skew');
+  expect(shapesOf((await draw({ system: 'mariadb' }, 200)).runs)).not.toContain('clock:skew');
+});
+
 test('a fault with a caveat is drawn only if the user names it or a guarantee', async () => {
   const nats = { system: 'nats', mode: 'leader' };
   expect(shapesOf((await draw(nats, 100)).runs)).not.toContain('power:all');

@@ -78,6 +78,9 @@ function explainExclusion(
   const { kind, shape } = fault;
   if (kind === 'corrupt' && target.detectsCorruption !== true)
     return `${target.name} does not promise to detect damaged files`;
+  // A deadline that a process computes from its moved clock is wrong for the kernel, which no real clock error causes.
+  if (kind === 'clock' && target.faults === undefined && target.monotonicJumps !== true)
+    return `moving its clock may distort the timed waits of ${target.name}; name the fault to inject it anyway`;
   const needsDurability =
     NEEDS_DURABILITY.has(kind) ||
     NEEDS_DURABILITY.has(`${kind}:${shape}`) ||
