@@ -5,6 +5,7 @@ import type { Fault, Schedule } from '../nemesis/fault.ts';
 import { partitionBySupport } from '../nemesis/fault-schedule.ts';
 import { FAULT_KINDS, shapeNames } from '../nemesis/kinds.ts';
 import type { FaultChoice } from '../nemesis/nemesis.ts';
+import type { Target } from '../target.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 
@@ -70,6 +71,14 @@ function isCandidate(
   return services === undefined || !['leader', 'rolling', 'restart'].includes(shape);
 }
 
+/** A deadline that a process computes from its moved clock is wrong for the kernel, which no real clock error causes. */
+export function distortsWaits({
+  faults,
+  monotonicJumps,
+}: Pick<Target, 'faults' | 'monotonicJumps'>): boolean {
+  return faults === undefined && monotonicJumps !== true;
+}
+
 function explainExclusion(
   fault: Pick<Fault, 'kind' | 'shape'>,
   mode: Mode | undefined,
@@ -78,8 +87,7 @@ function explainExclusion(
   const { kind, shape } = fault;
   if (kind === 'corrupt' && target.detectsCorruption !== true)
     return `${target.name} does not promise to detect damaged files`;
-  // A deadline that a process computes from its moved clock is wrong for the kernel, which no real clock error causes.
-  if (kind === 'clock' && target.faults === undefined && target.monotonicJumps !== true)
+  if (kind === 'clock' && distortsWaits(target))
     return `moving its clock may distort the timed waits of ${target.name}; name the fault to inject it anyway`;
   const needsDurability =
     NEEDS_DURABILITY.has(kind) ||

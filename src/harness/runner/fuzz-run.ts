@@ -19,6 +19,7 @@ import { Runner } from './runner.ts';
 import type { RunRecord, Progress, OnlineViolation } from './run-record.ts';
 import { buildHeader } from './history-header.ts';
 import { beyondPromise, damagedNodes } from './damaged-nodes.ts';
+import { excuseDistortedWaits } from './distorted-waits.ts';
 import { decideRunVerdict } from './run-verdict.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { DEFAULT_PANIC_PATTERNS, type Panic } from './panics.ts';
@@ -187,7 +188,11 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     context.subject.target.detectsCorruption === true || plan.expect !== undefined
       ? runVerdict
       : beyondPromise(runVerdict, runRecord);
-  const verdict = explainVerdict(promised, plan, context);
+  const verdict = explainVerdict(
+    excuseDistortedWaits(promised, runRecord, context.subject.target),
+    plan,
+    context,
+  );
   if (options.keep === 'always' || (options.keep === 'on-failure' && verdict.valid !== true))
     await attempts.try('keeping the cluster', () => keep(system));
   const stopResult = await (earlyStop ?? stop());
