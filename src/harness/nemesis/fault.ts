@@ -19,6 +19,8 @@ export interface Fault extends FaultFields {
    * slowly, the later ones are delayed too and keep their gaps.
    */
   readonly sequence?: number;
+  /** If set, the gap before the fault begins only when an operation has succeeded again, or after this long. */
+  readonly recoveryNs?: number;
 }
 
 export interface Schedule {

@@ -6,7 +6,13 @@ import { buildFittedSchedule, type FittedOptions } from './fitted-schedule.ts';
 import { parseNemesis } from './nemesis.ts';
 
 const CHOICES = parseNemesis(['partition:[one,restart],pause:one,kill:[one,all],disk,power:all']);
-const OPTIONS = { durationNs: 30e9, failoverNs: 3e9, intervalNs: undefined, triggers: ['compact'] };
+const OPTIONS = {
+  durationNs: 30e9,
+  failoverNs: 3e9,
+  intervalNs: undefined,
+  real: true,
+  triggers: ['compact'],
+};
 
 function schedules(options: Pick<FittedOptions, 'durable' | 'external'>): Fault[][] {
   return Array.from({ length: cases(200) }, (_, seed) =>

@@ -22,6 +22,8 @@ export interface FittedOptions {
   readonly durable: boolean;
   /** Whether the system has no fault injection points and does not report which nodes have the data. */
   readonly external: boolean;
+  /** Whether the nodes are real, so that the time they need to recover depends on the machine. */
+  readonly real: boolean;
   /** The operations that faults may wait for. */
   readonly triggers: readonly OpName[];
 }
@@ -65,7 +67,7 @@ const KIND_WEIGHTS: Readonly<Record<FaultKind, number>> = {
 /** The weight, within its kind, of a shape that makes a whole quorum recover from its disks. */
 const RECOVERY_WEIGHT = 4;
 
-/** How long a fault waits for its trigger. The cluster may first have to recover from the previous fault. */
+/** How long a fault waits for the cluster to recover from the previous one, and then for its trigger. */
 const WAIT_FAILOVERS = 3;
 
 /** Returns the faults in time order. Every shape in `choices` must be possible on these nodes. */
@@ -85,7 +87,8 @@ export function buildFittedSchedule(
     );
     if (free.length === 0) break;
     const drawn = drawSequence(random.split(`sequence ${sequence}`), free, nodes, options);
-    faults.push(...drawn.map((fault) => ({ ...fault, sequence })));
+    const recovery = options.real && { recoveryNs: WAIT_FAILOVERS * options.failoverNs };
+    faults.push(...drawn.map((fault) => ({ ...fault, sequence, ...recovery })));
   }
   return faults.sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
 }
@@ -113,8 +116,8 @@ function drawSequence(
     const gapNs = Math.round((meanGapNs * random.between(50, 150)) / 100);
     const shape = random.pick(shapes);
     // A node that has lost its memory or its membership needs time to copy the data before another one may be killed.
-    const recoveryNs = external && !durable && killsNodes(shape) ? REJOIN_NS : 0;
-    atNs += faults.length === 0 ? Math.min(gapNs, durationNs / 4) : gapNs + recoveryNs;
+    const rejoinNs = external && !durable && killsNodes(shape) ? REJOIN_NS : 0;
+    atNs += faults.length === 0 ? Math.min(gapNs, durationNs / 4) : gapNs + rejoinNs;
     const drawn = getSelector(shape, external)?.(random, nodes) as Selection;
     // A crash matters most if the node returns before the others have noticed, so most crashes are brief.
     const isBrief =

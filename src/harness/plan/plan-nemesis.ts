@@ -176,6 +176,7 @@ function drawFitted(
     intervalNs,
     durable: subject.target.survives?.data === 'disk',
     external: subject.target.faults === undefined,
+    real: context.runtime !== 'sim',
     triggers: listTriggers(usedOperations(workload, mix, usesTransactions(workload, context)), mix),
   });
   return { schedule: { faults, skipped }, words: [FITTED, ...names] };

@@ -147,3 +147,18 @@ test('a triggered fault of a sequence may overlap another, and waits no longer t
   untilIdle();
   expect(run.records.map(({ startNs }) => startNs)).toEqual([1e9, 1.5e9, 5.5e9]);
 });
+
+test('the gap in a sequence begins at the next success, or when recoveryNs has passed', () => {
+  const faults = [1, 2, 3].map((id) => ({
+    ...CUT,
+    id,
+    atNs: id * 1.5e9,
+    sequence: 1,
+    recoveryNs: 4e9,
+  }));
+  const { run, system, untilIdle } = createFixture(0, ...faults);
+  run.start();
+  system.at(3e9, () => run.after('read'));
+  untilIdle();
+  expect(run.records.map(({ startNs }) => startNs)).toEqual([1.5e9, 3.5e9, 9e9]);
+});

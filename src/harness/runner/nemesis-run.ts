@@ -86,6 +86,8 @@ export class NemesisRun {
   #done = false;
   /** Whether the ineffective kinds have already been retried. */
   #retried = false;
+  /** The functions that resume the sequences which wait for a successful operation. */
+  readonly #recovering = new Set<() => void>();
   readonly #cancels: (() => void)[] = [];
 
   constructor(options: NemesisRunOptions) {
@@ -136,6 +138,7 @@ export class NemesisRun {
   /** Reports a successful operation, which triggers the faults that wait for it. */
   after(f: OpName): void {
     if (this.#stopped) return;
+    for (const resume of this.#recovering) resume();
     for (const entry of this.#entries)
       if (entry.waits !== undefined && entry.fault.after === f) this.#beginIfIdle(entry);
   }
@@ -160,12 +163,18 @@ export class NemesisRun {
 
   /** Schedules the next fault in the sequence of one that has just been healed. */
   #continueSequence({ sequence, atNs, forNs }: Fault): void {
-    if (sequence === undefined) return;
     const next = this.#entries.find(
       ({ fault, state }) => fault.sequence === sequence && state === 'planned',
     );
-    if (next !== undefined)
-      this.#scheduleAt(this.#now() + Math.max(0, next.fault.atNs - atNs - forNs), next);
+    if (sequence === undefined || next === undefined) return;
+    const { recoveryNs } = next.fault;
+    const resume = (): void => {
+      if (this.#recovering.delete(resume))
+        this.#scheduleAt(this.#now() + Math.max(0, next.fault.atNs - atNs - forNs), next);
+    };
+    this.#recovering.add(resume);
+    if (recoveryNs === undefined) resume();
+    else this.#at(this.#now() + recoveryNs, resume);
   }
 
   /**
