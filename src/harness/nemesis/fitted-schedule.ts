@@ -120,8 +120,8 @@ function drawSequence(
     atNs += faults.length === 0 ? Math.min(gapNs, durationNs / 4) : gapNs + rejoinNs;
     const drawn = getSelector(shape, external)?.(random, nodes) as Selection;
     // A crash matters most if the node returns before the others have noticed, so most crashes are brief.
-    const isBrief =
-      killsNodes(shape) && getShapeSpec(shape)?.rolling !== true && random.chance(2, 3);
+    const needsTime = getShapeSpec(shape)?.rolling ?? (external && shape.kind === 'partition');
+    const isBrief = killsNodes(shape) && !needsTime && random.chance(2, 3);
     const percent = isBrief ? random.between(1, 15) : random.between(77, 130);
     const forNs = Math.min(Math.round((meanLengthNs * percent) / 100), durationNs - atNs);
     if (forNs <= 0) return faults;
