@@ -13,6 +13,7 @@
 import { parseArgs } from 'node:util';
 import { quantile } from '../src/base/quantile.ts';
 import { random } from '../src/base/random.ts';
+import { SIMULATION_CHECK } from '../src/cli/hunt/run-task.ts';
 import { classifyRun } from '../src/harness/hunt/classify-run.ts';
 import { drawRequest, type SearchSpace } from '../src/harness/hunt/draw-request.ts';
 import { surveySystem } from '../src/harness/hunt/search-space.ts';
@@ -53,7 +54,7 @@ async function search(
     const seed = seeds.next();
     const request = drawRequest(seed, space);
     const plan = makePlan(request, seed, (await prepareTest(request)).context);
-    const result = await simulatePlan({ ...plan, bugs });
+    const result = await simulatePlan({ ...plan, bugs }, { limits: SIMULATION_CHECK });
     const isInTime = cpuSeconds() <= end;
     const run = classifyRun(
       { ...result, faults: [], leaderChanges: null },
@@ -62,7 +63,7 @@ async function search(
     totals.runs++;
     if (run.class === 'wasted') totals.wasted++;
     if (run.class !== 'failed') continue;
-    const { verdict } = await simulatePlan(plan);
+    const { verdict } = await simulatePlan(plan, { limits: SIMULATION_CHECK });
     if (verdict.valid !== false) return isInTime;
     totals.falseAlarms++;
     console.log(

@@ -62,7 +62,8 @@ test('the page describes exactly the fields that hermes check prints', async () 
   // None of the examples is a weak pass.
   expect(new Set([...seen, 'weak', 'weakReason'])).toEqual(new Set(described));
   const anomalies = documents.flatMap((document) => document.anomalies);
-  expect(new Set(anomalies.flatMap((anomaly) => Object.keys(anomaly)))).toEqual(
+  // None of the examples has a watch or a crash.
+  expect(new Set([...anomalies.flatMap((anomaly) => Object.keys(anomaly)), 'form'])).toEqual(
     new Set(await fieldsAfter('Each anomaly has these fields:')),
   );
   const consistency = documents.flatMap((document) => Object.keys(document.consistency ?? {}));

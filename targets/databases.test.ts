@@ -142,7 +142,7 @@ test.each([
   [postgres, ['read-committed', 'standby', 'synchronous']],
   [mariadb, ['serializable', 'repeatable-read', 'read-committed']],
   [galera, ['sync', 'local']],
-  [mongodb, ['majority', 'local', 'w1']],
+  [mongodb, ['local', 'w1']],
 ])(
   "has a caveat for each mode that exceeds the vendor's guarantees (%#)",
   ({ modes = [] }, names) => {

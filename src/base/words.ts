@@ -463,6 +463,10 @@ view, membership
 The current list of a cluster's members, numbered by an epoch. In the Hermes protocol, a write needs an ACK from every member, so an unresponsive member blocks writes until a new view removes it. A returning replica joins through another view change and then copies the data.
 hermes cluster status
 
+wasted
+A run of hermes hunt that tested nothing, because its cluster did not start, almost no operation succeeded or its history could not be checked. Wasted runs never count as passes. If there are many, lower --jobs, or run with --verbose to see the causes.
+hermes hunt --target etcd --jobs 2 --verbose
+
 watch, lost-event, disordered-event, different-event
 A subscription to the changes of some keys. A watcher must receive every change exactly once and in revision order, and the changes of one revision must arrive together. All watchers must see the same changes. A watcher that resumes after a progress notification must not miss any.
 hermes fuzz --target etcd --workload watch
@@ -470,10 +474,6 @@ hermes fuzz --target etcd --workload watch
 watch-log
 The checker for the watch workload of Jepsen's etcd test. All watchers of a key must receive the same values in the same order, and that order must match the writes.
 hermes check --checker watch-log history.edn
-
-wasted
-A run of hermes hunt that tested nothing, because its cluster did not start, almost no operation succeeded or its history could not be checked. Wasted runs never count as passes. If there are many, lower --jobs, or run with --verbose to see the causes.
-hermes hunt --target etcd --jobs 2 --verbose
 
 weak
 A qualifier of a valid verdict, which means that the check could have missed a violation. The output states the reason. Usually the history had too few observations for the self-check to inject a violation, so run more operations on fewer keys. A pass is also weak if more than 1% of the reads returned nil and were ignored.

@@ -2,6 +2,7 @@
 import { rm } from 'node:fs/promises';
 import { redact } from '../../base/secrets.ts';
 import { toForm } from '../../checkers/signature.ts';
+import type { Limits } from '../../checkers/verdict.ts';
 import { classifyRun, type ClassifiedRun, NO_PROGRESS } from '../../harness/hunt/classify-run.ts';
 import { countLeaderChanges, LeaderPoll } from '../../harness/hunt/leader-changes.ts';
 import { getGroupKey } from '../../harness/hunt/hunt-tally.ts';
@@ -18,6 +19,9 @@ import type { RunOutcome, RunTask } from './hunt-task.ts';
 /** How long a simulated run may take, and how much longer than its workload a real run may take. */
 const SIMULATION_LIMIT_MS = 10_000;
 const OVERTIME_LIMIT_MS = 300_000;
+/** A key with many indeterminate operations can take minutes to check, in which time thousands of other runs finish. */
+export const SIMULATION_CHECK: Limits = { steps: 100_000 };
+const CHECK_LIMIT_S = 60;
 /** The machine counts as overloaded if the 99th percentile of the event loop's delay exceeds this. */
 const MAX_LOOP_DELAY_MS = 100;
 
@@ -56,6 +60,7 @@ async function simulate(
   const { verdict, history, runRecord } = await simulatePlan(plan, {
     workload: context.workload,
     logPatterns,
+    limits: SIMULATION_CHECK,
     signal,
   });
   const faults = runRecord.faults.map(({ fault, bitten }) => ({ ...fault, bitten }));
@@ -95,6 +100,7 @@ function runRecorded(
 ): Promise<FuzzResult> {
   const options = {
     ...task.settings,
+    check: { ...task.settings.check, timeLimitS: task.settings.check.timeLimitS ?? CHECK_LIMIT_S },
     store: task.dir,
     directory,
     keep: 'never',
