@@ -6,6 +6,9 @@ import type { TraceEvent } from '../../base/trace-event.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { replay } from '../sim/replay.ts';
+import { cases } from '../../base/cases.case.ts';
+import { drawRequest } from '../../harness/hunt/draw-request.ts';
+import { surveySystem } from '../../harness/hunt/search-space.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
@@ -158,4 +161,34 @@ test.each([
     if (verdict.valid === false) found.push(...verdict.anomalies.map((anomaly) => anomaly.type));
   }
   expect(found).toContain(type);
+});
+
+describe('the runs of a hunt raise no false alarm', () => {
+  test.each(['hermes', 'abd', 'craq', 'raft', 'paxos', 'zab'])('on %s', async (protocol) => {
+    const { space } = await surveySystem(await prepareTest({ runtime: 'sim', protocol }));
+    for (let seed = 1; seed <= cases(6); seed++) {
+      const { verdict } = await run(seed, drawRequest(seed, space));
+      expect(verdict.valid, `seed ${seed}`).not.toBe(false);
+    }
+  });
+
+  test('when only a node with a stale configuration is up', async () => {
+    const load = {
+      workload: 'mutex',
+      keys: 2,
+      opsPerKey: 200,
+      concurrency: '1n',
+      timeLimitS: 8,
+      rate: '50',
+    };
+    const raft = { protocol: 'raft', mode: 'lease', options: ['prevote=false,compact=5'] };
+    const { verdict } = await run(2_848_752_509, {
+      ...raft,
+      ...load,
+      runtime: 'sim',
+      nodes: 3,
+      nemesis: ['fitted'],
+    });
+    expect(verdict.valid).toBe(true);
+  });
 });
