@@ -91,6 +91,17 @@ test('some runs leave out an operation, and what is skipped has a reason', async
   );
 });
 
+test('a mode with stale reads gets only the workloads that tolerate them', async () => {
+  const { space } = await draw({ protocol: 'raft', mode: 'local' }, 0);
+  expect(space.workloads.map(({ name }) => name)).toEqual([
+    'register',
+    'append',
+    'unique-ids',
+    'mutex',
+    'session',
+  ]);
+});
+
 test('an operation that affects the whole store is withheld from a running cluster', async () => {
   const request = { system: 'etcd', address: 'a:1', workload: 'watch' };
   const { runs, skipped } = await draw(request, 30, { storeWide: ['compact'] });
