@@ -82,13 +82,15 @@ export class HuntLoop {
     const stop = AbortSignal.any([this.#options.stop, AbortSignal.timeout(this.#options.budgetMs)]);
     setMaxListeners(0, stop);
     const tasks = new Set<Promise<void>>();
-    do {
+    for (;;) {
       while (!stop.aborted && tasks.size < this.jobs.limit) {
         const task = this.#startNext(stop)?.finally(() => tasks.delete(task as Promise<void>));
         if (task === undefined) break;
         tasks.add(task);
       }
-    } while (tasks.size > 0 && (await Promise.race(tasks).then(() => true)));
+      if (tasks.size === 0) return;
+      await Promise.race(tasks);
+    }
   }
 
   #startNext(stop: AbortSignal): Promise<void> | undefined {
@@ -114,17 +116,22 @@ export class HuntLoop {
     return groups.length >= MAX_GROUPS || isHopeless;
   }
 
-  /** Returns the groups that still need a smaller run, each with an example that has not been tried. */
+  /**
+   * Returns the groups that still need a smaller run, each with an example that has not been tried. A run can be shrunk
+   * for only one of its groups, so the rarest group comes first.
+   */
   #listUnshrunk(): [FailureGroup, Example][] {
-    return this.tally.groups.flatMap((group): [FailureGroup, Example][] => {
-      const { status, signature, shrunk, examples } = group;
-      const isDone = shrunk !== undefined && !('error' in shrunk);
-      const isActive = [...this.#active].some(({ text }) => text === signature);
-      const example = examples.find(({ dir }) => !this.#shrunkDirs.has(dir));
-      return this.#options.shrink && status === 'new' && !isDone && !isActive && example
-        ? [[group, example]]
-        : [];
-    });
+    return this.tally.groups
+      .toSorted((a, b) => a.count - b.count)
+      .flatMap((group): [FailureGroup, Example][] => {
+        const { status, signature, shrunk, examples } = group;
+        const isDone = shrunk !== undefined && !('error' in shrunk);
+        const isActive = [...this.#active].some(({ text }) => text === signature);
+        const example = examples.find(({ dir }) => !this.#shrunkDirs.has(dir));
+        return this.#options.shrink && status === 'new' && !isDone && !isActive && example
+          ? [[group, example]]
+          : [];
+      });
   }
 
   async #search(stop: AbortSignal): Promise<void> {
@@ -205,7 +212,7 @@ export class HuntLoop {
   }
 }
 
-/** Returns the drawn settings, which precede the user's own. */
+/** Returns the values of the knobs that the request has set. */
 function listKnobs(request: PlanRequest, { knobs }: SearchSpace): string[] {
   const words = ` ${[...(request.args ?? []), ...(request.options ?? [])].join(' ')} `;
   const settings = Object.values(knobs)
