@@ -107,10 +107,11 @@ function checkMajorityHolds<S extends ReplicatedLog>(
   );
   const ids = new Set(nodesWithoutEntry.map((s) => s.config.self));
   // Nodes that are down are not inspected, so they are assumed to have the entry.
-  // They may also be the only ones that know the configuration under which it was committed.
-  const isUndecidable =
-    nodes.every((s) => !hasEntry(s, index, ghost, nameOf)) &&
-    nodes.some((s) => s.config.members.some((id) => !ids.has(id)));
+  // They may also be the only ones that know the configuration under which it was committed. This exception needs the
+  // running nodes to be a minority of the initial members, so it changes nothing while the membership is fixed.
+  const isUndecidable = nodes.every(
+    (s) => 2 * nodes.length < s.config.members.length && !hasEntry(s, index, ghost, nameOf),
+  );
   const isOnMajority =
     ids.size === 0 ||
     isUndecidable ||
