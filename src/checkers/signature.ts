@@ -9,6 +9,14 @@ export function getSignature({ type, form }: Pick<Anomaly, 'type' | 'form'>): st
   return form === undefined || form === '' ? type : `${type}: ${form}`;
 }
 
+/** Returns the anomalies with this signature, or all of them if none is given. */
+export function selectBySignature(
+  anomalies: readonly Anomaly[],
+  signature: string | undefined,
+): readonly Anomaly[] {
+  return anomalies.filter((each) => signature === undefined || getSignature(each) === signature);
+}
+
 /** Turns a log line or an error message into a form, by replacing every word that contains a digit with `N`. */
 export function toForm(text: string): string {
   const words = text.replaceAll(/[\w.:+-]+/g, (word) => (/\d/.test(word) ? 'N' : word));

@@ -1,5 +1,4 @@
 /** Runs `hermes fuzz` with parsed flags: prepares the runs, shows their progress and prints the results. */
-import { randomInt } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { formatSchedule } from '../../harness/nemesis/fault-text.ts';
@@ -10,6 +9,7 @@ import { formatRun, formatRunLine } from '../../report/run-text.ts';
 import { BestEffort } from '../../harness/runner/best-effort.ts';
 import {
   type Batch as RecordedBatch,
+  freshSeed,
   fuzzBatch,
   parseSeeds,
 } from '../../harness/runner/fuzz-batch.ts';
@@ -218,11 +218,6 @@ async function chooseView(options: SessionOptions): Promise<() => View> {
   if (options.quiet || !canShowLiveView()) return () => plainView(options.note);
   const { liveView } = await import('./live-view.tsx');
   return liveView;
-}
-
-/** Returns a random seed that is short enough to type. */
-function freshSeed(): number {
-  return randomInt(1, 10_000_000);
 }
 
 /** An injectable bug that almost every run exposes. */

@@ -6,6 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { formatFlags } from '../../harness/plan/plan-request.ts';
 import { parseShard } from '../../harness/plan/shard.ts';
+import { detectEncoding } from '../../history/encodings.ts';
 import { expectWritable } from '../../history/write-atomically.ts';
 import { toPlanRequest } from '../fuzz/fuzz-flags.ts';
 import { canShowLiveView } from '../terminal.ts';
@@ -95,8 +96,7 @@ export async function readKnown(file: string | undefined): Promise<Set<string>> 
   const bytes = await readFile(file).catch((error: unknown) => {
     throw fileError(file, 'read', error);
   });
-  // PowerShell and Notepad may write UTF-16, which starts with a byte order mark.
-  const encoding = { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[bytes[0] ?? 0] ?? 'utf-8';
+  const encoding = detectEncoding(bytes, false)?.name ?? 'utf-8';
   const lines = new TextDecoder(encoding)
     .decode(bytes)
     .split(/[\r\n]/)

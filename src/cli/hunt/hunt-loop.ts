@@ -5,13 +5,13 @@ import { availableParallelism } from 'node:os';
 import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import { redact } from '../../base/secrets.ts';
-import { toForm } from '../../checkers/signature.ts';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
 import { drawRequest, type SearchSpace } from '../../harness/hunt/draw-request.ts';
 import type { ActiveTask, Example, FailureGroup } from '../../harness/hunt/hunt-result.ts';
 import {
   addTallies,
   betterShrunk,
+  countUseful,
   EMPTY_TALLY,
   getGroupKey,
   MAX_EXAMPLES,
@@ -20,7 +20,7 @@ import {
 } from '../../harness/hunt/hunt-tally.ts';
 import { JobLimit } from '../../harness/hunt/job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../harness/plan/plan-request.ts';
-import type { RunOutcome, RunTask } from './hunt-task.ts';
+import { type RunTask, toWasted } from './hunt-task.ts';
 import type { WorkerPool } from './worker-pool.ts';
 
 export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
@@ -111,8 +111,7 @@ export class HuntLoop {
     const { runs, groups } = this.tally;
     if (groups.length >= MAX_GROUPS)
       this.notes.add(`the hunt ended early, at ${MAX_GROUPS} signatures`);
-    const isHopeless =
-      runs.wasted >= MAX_WASTED_AT_START && runs.passed + runs.failed + runs.suspect === 0;
+    const isHopeless = runs.wasted >= MAX_WASTED_AT_START && countUseful(runs) === 0;
     return groups.length >= MAX_GROUPS || isHopeless;
   }
 
@@ -219,13 +218,4 @@ function listKnobs(request: PlanRequest, { knobs }: SearchSpace): string[] {
     .flat()
     .map(({ args = [], options = [] }) => [...args, ...options].join(' '));
   return settings.filter((setting) => words.includes(` ${setting} `));
-}
-
-function toWasted({ message }: Error): RunOutcome {
-  const why = redact(message);
-  return {
-    run: { class: 'wasted', cause: toForm(why.split('\n', 1)[0] ?? ''), why },
-    overloaded: true,
-    left: [],
-  };
 }

@@ -1,5 +1,4 @@
 /** Runs `hermes hunt` with parsed flags: prepares the search, shows its progress and writes its result. */
-import { randomInt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { given } from '../../base/given.ts';
@@ -7,6 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
 import { drawRequest } from '../../harness/hunt/draw-request.ts';
 import { HUNT_FILES, HUNT_FORMAT, type HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { countUseful } from '../../harness/hunt/hunt-tally.ts';
 import { conclude } from '../../harness/hunt/hunt-verdict.ts';
 import { surveySystem } from '../../harness/hunt/search-space.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
@@ -15,6 +15,7 @@ import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import type { Shard } from '../../harness/plan/shard.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
 import { BestEffort } from '../../harness/runner/best-effort.ts';
+import { freshSeed } from '../../harness/runner/fuzz-batch.ts';
 import { canRunInParallel } from '../../harness/shrink/shrink-parallel.ts';
 import { checkStoreWritable, createHuntDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
@@ -46,7 +47,7 @@ const MAX_DEFAULT_JOBS = 16;
 
 /** Returns the result so far after Ctrl-C or SIGTERM. Throws a `UserError` if the flags allow no run. */
 export async function runHunt(options: HuntOptions): Promise<HuntResult> {
-  const { request, store, shard, known, seed = randomInt(1, 10_000_000) } = options;
+  const { request, store, shard, known, seed = freshSeed() } = options;
   checkStoreWritable(store);
   const setup = await prepareTest(request);
   const { space, skipped } = await surveySystem(setup);
@@ -73,23 +74,19 @@ export async function runHunt(options: HuntOptions): Promise<HuntResult> {
   const snapshot = (finished = false): HuntResult => {
     const conclusion = conclude({ ...loop.tally, coverage: { ...loop.tally.coverage, skipped } });
     const { groups, runs } = conclusion;
-    const isMostlyWasted = runs.wasted > runs.passed + runs.failed + runs.suspect;
+    const isMostlyWasted = runs.wasted > countUseful(runs);
     return {
       format: HUNT_FORMAT,
       system: describeSystem(request, setup.context),
       runtime: setup.context.runtime,
-      ...{
-        seed,
-        command: options.command,
-        ...given({ shard }),
-        startedAt: startedAt.toISOString(),
-      },
-      ...{
-        budgetMs: options.budgetMs,
-        durationMs: loop.elapsedMs,
-        finished,
-        interrupted: stop.aborted,
-      },
+      seed,
+      command: options.command,
+      ...given({ shard }),
+      startedAt: startedAt.toISOString(),
+      budgetMs: options.budgetMs,
+      durationMs: loop.elapsedMs,
+      finished,
+      interrupted: stop.aborted,
       ...conclusion,
       knownNotSeen: [...known].filter(
         (signature) => !groups.some((group) => group.signature === signature),

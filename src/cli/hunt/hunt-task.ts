@@ -1,4 +1,6 @@
 /** The tasks that a hunt hands to its worker processes, and their outcomes. */
+import { redact } from '../../base/secrets.ts';
+import { toForm } from '../../checkers/signature.ts';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
 import type { Example, Shrunk } from '../../harness/hunt/hunt-result.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
@@ -27,6 +29,13 @@ export interface RunOutcome {
   readonly overloaded: boolean;
   /** The resources that could not be removed. */
   readonly left: readonly string[];
+}
+
+/** Returns the outcome of a run that ended with an error instead of a verdict. */
+export function toWasted({ message }: Pick<Error, 'message'>): RunOutcome {
+  const why = redact(message);
+  const cause = toForm(why.split('\n', 1)[0] ?? '');
+  return { run: { class: 'wasted', cause, why }, overloaded: true, left: [] };
 }
 
 export interface ShrinkTask {

@@ -1,7 +1,5 @@
 /** Performs one run of a hunt in a worker process, and keeps it on disk only if it is needed as an example. */
 import { rm } from 'node:fs/promises';
-import { redact } from '../../base/secrets.ts';
-import { toForm } from '../../checkers/signature.ts';
 import type { Limits } from '../../checkers/verdict.ts';
 import { classifyRun, type ClassifiedRun, NO_PROGRESS } from '../../harness/hunt/classify-run.ts';
 import { countLeaderChanges, LeaderPoll } from '../../harness/hunt/leader-changes.ts';
@@ -14,7 +12,7 @@ import { listViewChanges } from '../../harness/runner/results.ts';
 import { makeExplicit, sizeOf } from '../../harness/shrink/shrink-plan.ts';
 import { createRunIn, type RunDirectory } from '../../history/store.ts';
 import { writeReport } from '../../report/html/read-report.ts';
-import type { RunOutcome, RunTask } from './hunt-task.ts';
+import { type RunOutcome, type RunTask, toWasted } from './hunt-task.ts';
 
 /** How long a simulated run may take, and how much longer than its workload a real run may take. */
 const SIMULATION_LIMIT_MS = 10_000;
@@ -42,10 +40,9 @@ export async function performRun(task: RunTask, stop: AbortSignal): Promise<RunO
       : { run, overloaded: false, left: [] };
   } catch (error) {
     stop.throwIfAborted();
-    const why =
-      timeout?.aborted === true ? 'the run took too long' : redact((error as Error).message);
-    const cause = toForm(why.split('\n', 1)[0] ?? '');
-    return { run: { class: 'wasted', cause, why }, overloaded: true, left: [] };
+    return toWasted(
+      timeout?.aborted === true ? { message: 'the run took too long' } : (error as Error),
+    );
   }
 }
 

@@ -7,7 +7,7 @@ import { cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mapConcurrently } from '../../base/in-order.ts';
 import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
-import { getSignature } from '../../checkers/signature.ts';
+import { selectBySignature } from '../../checkers/signature.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
@@ -129,8 +129,9 @@ export class RealTrial implements Trial {
       }),
     );
     if (!existsSync(into.trace)) await writeClientTrace(history, into.trace);
-    const [first] = sortByTime(this.#select(results.anomalies), history.events);
-    const { why = '', key } = first?.anomaly ?? this.#select(results.anomalies)[0] ?? {};
+    const anomalies = this.#select(results.anomalies);
+    const [first] = sortByTime(anomalies, history.events);
+    const { why = '', key } = first?.anomaly ?? anomalies[0] ?? {};
     const svg = join(into.dir, 'diagram.svg');
     const range = { key: key?.toString(), from: 0, to: first && Math.ceil(first.endNs / 1e6) };
     const diagram = await attempts.try('drawing the diagram', () =>
@@ -149,8 +150,7 @@ export class RealTrial implements Trial {
   }
 
   #select(anomalies: readonly Anomaly[]): readonly Anomaly[] {
-    const { signature } = this.#options;
-    return anomalies.filter((each) => signature === undefined || getSignature(each) === signature);
+    return selectBySignature(anomalies, this.#options.signature);
   }
 
   /** Runs each plan up to `maxTries` times, in rounds, and aborts the other runs as soon as one fails. */

@@ -7,7 +7,7 @@ import { rm } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { getSignature } from '../../checkers/signature.ts';
+import { selectBySignature } from '../../checkers/signature.ts';
 import type { TestSetup } from '../../harness/plan/test-setup.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { makeDirectory } from '../../history/make-directory.ts';
@@ -83,9 +83,8 @@ interface Found {
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
   const { directory, plan, results } = await readRun(request.run, request.store);
-  const anomalies = (results?.valid === false ? results.anomalies : []).filter(
-    (anomaly) => request.signature === undefined || getSignature(anomaly) === request.signature,
-  );
+  const anomalies =
+    results?.valid === false ? selectBySignature(results.anomalies, request.signature) : [];
   const anomalyType = mainAnomaly(anomalies);
   if (anomalyType === undefined)
     throw new UserError(

@@ -81,6 +81,11 @@ export function getGroupKey({
   return `${status} ${signature}`;
 }
 
+/** Returns the number of runs that were not wasted. */
+export function countUseful({ passed, failed, suspect }: Tally['runs']): number {
+  return passed + failed + suspect;
+}
+
 export function listKinds(features: Features | Coverage['features']): FeatureKind[] {
   return Object.keys(features) as FeatureKind[];
 }

@@ -1,7 +1,7 @@
 /** Draws the conclusions from a tally: the verdict of the hunt, and what the runs of each group have in common. */
 import { plural } from '../../base/format.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
-import { listKinds, type Tally } from './hunt-tally.ts';
+import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
 
 export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why'>;
 
@@ -27,7 +27,7 @@ export function conclude(tally: Tally): Conclusion {
 }
 
 function findCommon({ shared, count }: FailureGroup, { runs, coverage }: Tally): string[] {
-  const total = runs.passed + runs.failed + runs.suspect;
+  const total = countUseful(runs);
   return listKinds(shared)
     .flatMap((kind) =>
       (shared[kind] ?? []).map((name) => ({
@@ -41,7 +41,7 @@ function findCommon({ shared, count }: FailureGroup, { runs, coverage }: Tally):
 }
 
 function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
-  const counted = runs.passed + runs.failed + runs.suspect;
+  const counted = countUseful(runs);
   if (runs.wasted > counted) {
     const [[cause] = []] = Object.entries(coverage.wasted).sort(([, a], [, b]) => b - a);
     return `${runs.wasted} of ${plural(runs.wasted + counted, 'run')} tested nothing. The most frequent cause was: ${cause}.`;

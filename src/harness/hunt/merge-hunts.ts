@@ -13,12 +13,12 @@ export function mergeHunts(
   problems: readonly string[],
 ): HuntResult {
   const { shard, why: _, ...first } = results[0] as HuntResult;
-  const stranger = results.find(
+  const mismatch = results.find(
     (each) => each.system !== first.system || each.shard?.of !== shard?.of,
   );
-  if (stranger !== undefined)
+  if (mismatch !== undefined)
     throw new UserError(
-      `these are not the shards of one hunt: ${describe(results[0] as HuntResult)} and ${describe(stranger)}.`,
+      `these are not the shards of one hunt: ${describe(results[0] as HuntResult)} and ${describe(mismatch)}.`,
       'Run the same command on each machine, and change only the first number of --shard.',
     );
   const [twice] =

@@ -1,11 +1,10 @@
 /** Determines what a hunt may vary for a system, and why it leaves out the rest. */
 import type { Mode } from '../../base/mode.ts';
-import { nodeName } from '../../base/node-name.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import { placeholderNodes } from '../nemesis/groups.ts';
 import { selectFittedFaults } from '../plan/fitted-faults.ts';
-import { planMode } from '../plan/make-plan.ts';
+import { planMode, planNodes } from '../plan/make-plan.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import { planFittedFailover } from '../plan/plan-nemesis.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
@@ -87,6 +86,7 @@ function selectModes(
 ): (Mode | undefined)[] {
   const { modes } = context;
   const named = request.mode ?? context.mode;
+  // Planning the mode rejects an unknown name.
   planMode(named, context);
   if (named !== undefined) return modes.filter(({ name }) => name === named);
   const explain = (mode: Mode): string | undefined => {
@@ -111,13 +111,10 @@ function surveyFaults(
   request: PlanRequest,
   context: PlanContext,
 ): ModeChoice {
-  const { nodes: requested = context.usualNodes ?? 3 } = request;
   const nodes =
     (context.services && placeholderNodes(context.services)) ??
     context.nodes ??
-    (typeof requested === 'number'
-      ? Array.from({ length: requested }, (_, id) => nodeName(id))
-      : requested);
+    planNodes(request.nodes ?? context.usualNodes ?? 3);
   const faults = selectFittedFaults([], { ...request, mode: mode?.name }, nodes, context);
   const isNamed = context.modes.length > 1 && request.cluster === undefined;
   return {

@@ -6,7 +6,7 @@ import { partitionBySupport } from '../nemesis/fault-schedule.ts';
 import { FAULT_KINDS, shapeNames } from '../nemesis/kinds.ts';
 import type { FaultChoice } from '../nemesis/nemesis.ts';
 import type { Target } from '../target.ts';
-import type { PlanContext } from './plan-context.ts';
+import { findMode, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 /** The word in `--nemesis` that selects fitted schedules. */
@@ -30,11 +30,10 @@ export function selectFittedFaults(
   nodes: readonly NodeName[],
   context: PlanContext,
 ): FittedFaults {
-  const { modes, services } = context;
   // With --expect, the user names the guarantee. What a Compose project promises depends on its configuration.
   const mode =
-    (request.expect ?? services) === undefined
-      ? (modes.find(({ name }) => name === (request.mode ?? context.mode)) ?? modes[0])
+    (request.expect ?? context.services) === undefined
+      ? findMode(request.mode, context)
       : undefined;
   const skipped: Schedule['skipped'][number][] = [];
   const all = FAULT_KINDS.map((kind) => ({ kind, shapes: [], shapesNamed: false, asked: false }));

@@ -15,7 +15,7 @@ import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { given } from '../../base/given.ts';
 import type { Plan } from './plan.ts';
-import type { PlanContext } from './plan-context.ts';
+import { findMode, type PlanContext } from './plan-context.ts';
 import { planFailover, planNemesis } from './plan-nemesis.ts';
 import { requirePositive, requireInteger } from './plan-numbers.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
@@ -211,8 +211,7 @@ function planCaveat(
   context: PlanContext,
   faults: Plan['faults'],
 ): string | undefined {
-  const name = request.mode ?? context.mode;
-  const mode = context.modes.find((candidate) => candidate.name === name) ?? context.modes[0];
+  const mode = findMode(request.mode, context);
   if (mode === undefined) return undefined;
   const { promises } = mode;
   const extraChecks = request.expect?.filter((check) => !promises.includes(check)) ?? [];
@@ -294,7 +293,7 @@ function withBugDefaults(request: PlanRequest, bugs: readonly InjectableBug[]): 
   };
 }
 
-function planNodes(requested: PlanRequest['nodes']): readonly NodeName[] {
+export function planNodes(requested: PlanRequest['nodes']): readonly NodeName[] {
   if (requested === undefined || typeof requested === 'number') {
     const count = requireInteger('--nodes', requested ?? DEFAULT_NODES, 1, MAX_NODES);
     return Array.from({ length: count }, (_, id) => nodeName(id));

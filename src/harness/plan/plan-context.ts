@@ -47,3 +47,11 @@ export interface PlanContext {
   /** The nodes of an existing cluster. */
   readonly nodes?: readonly NodeName[];
 }
+
+/** Returns the requested mode, or else the default one. It is undefined for a system without modes. */
+export function findMode(
+  requested: string | undefined,
+  { modes, mode }: PlanContext,
+): Mode | undefined {
+  return modes.find(({ name }) => name === (requested ?? mode)) ?? modes[0];
+}

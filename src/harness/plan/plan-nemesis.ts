@@ -165,6 +165,7 @@ function drawFitted(
   names: readonly string[],
   { request, context, nodes, durationNs, intervalNs, source }: Draw,
 ): BuiltInNemesis {
+  // The parser rejects `none` only if it also sees another word.
   if (names.includes('none')) parseNemesis([...names, FITTED]);
   const { workload, subject } = context;
   const { usable, skipped } = selectFittedFaults(parseNemesis(names), request, nodes, context);

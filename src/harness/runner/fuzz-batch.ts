@@ -1,4 +1,5 @@
 /** Runs several seeds in sequence on one setup, stopping at the first run that is not valid. */
+import { randomInt } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';
 import { type Verdict, worst } from '../../checkers/verdict.ts';
 import { type FuzzObserver, type FuzzRunOptions, type FuzzResult, fuzzRun } from './fuzz-run.ts';
@@ -63,6 +64,11 @@ export function combineRuns(
     valid: valid === true && ineffective.length > 0 ? 'unknown' : valid,
     toothless: ineffective,
   };
+}
+
+/** Returns a random seed that is short enough to type. */
+export function freshSeed(): number {
+  return randomInt(1, 10_000_000);
 }
 
 const MAX_SEEDS = 1_000_000;

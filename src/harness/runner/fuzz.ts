@@ -1,7 +1,7 @@
 /** The library form of `hermes fuzz`. */
-import { randomInt } from 'node:crypto';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { DEFAULT_STORE, checkStoreWritable } from '../../history/store.ts';
+import { freshSeed } from './fuzz-batch.ts';
 import { fuzzRun } from './fuzz-run.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
@@ -34,7 +34,7 @@ export async function fuzz(request: FuzzOptions = {}): Promise<{ verdict: Verdic
   const store = request.store ?? DEFAULT_STORE;
   checkStoreWritable(store);
   const setup = await prepareTest(request);
-  const seed = request.seed ?? randomInt(1, 10_000_000);
+  const seed = request.seed ?? freshSeed();
   const options = {
     store,
     keep: 'never',

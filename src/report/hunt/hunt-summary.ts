@@ -1,6 +1,7 @@
 /** Describes a hunt as a whole, in the words that the terminal, the HTML page and the JUnit file share. */
 import { count, plural } from '../../base/format.ts';
 import type { GroupStatus, HuntResult } from '../../harness/hunt/hunt-result.ts';
+import { countUseful } from '../../harness/hunt/hunt-tally.ts';
 import { type Line, withText } from '../text.ts';
 import { STATUSES } from './group-lines.ts';
 import { formatElapsed } from './elapsed.ts';
@@ -18,7 +19,7 @@ export function huntHeadline(result: HuntResult): string {
 }
 
 function totalRuns({ runs }: HuntResult): number {
-  return runs.passed + runs.failed + runs.suspect + runs.wasted;
+  return countUseful(runs) + runs.wasted;
 }
 
 /** Lists the number of runs in each class. Empty classes other than `passed` are omitted. */
