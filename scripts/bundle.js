@@ -41,7 +41,12 @@ const { output } = await build({
     rolldownOptions: {
       checks: { pluginTimings: false },
       input: Object.fromEntries(BUNDLED.map((file) => [file, findSource(file)])),
-      output: { entryFileNames: '[name].js', chunkFileNames: 'shared/[name].js' },
+      // V8 inlines a top-level `const` into optimized code, but must load a `var` at every use.
+      output: {
+        entryFileNames: '[name].js',
+        chunkFileNames: 'shared/[name].js',
+        topLevelVar: false,
+      },
     },
   },
 });

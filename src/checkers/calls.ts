@@ -6,6 +6,7 @@
  */
 import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
+import { ProcessMap } from '../history/process-map.ts';
 import { contradicts } from '../history/written.ts';
 
 /** The return rank of an operation that never returned. It may take effect at any later time, or never. */
@@ -51,22 +52,21 @@ export function pairCalls(
   events: readonly HistoryEvent[],
   partitionOf: (invoke: HistoryEvent) => KeyName,
 ): KeyCalls[] {
-  const keys = new Map<KeyName, { calls: RecordedCall[]; events: number }>();
+  const keys = new Map<KeyName, KeyEntry>();
   /**
    * The open operation of each process and the record of its key. Entries are reused, and `call` is undefined between
    * operations.
    */
-  const clients = new Map<
-    number | string,
-    { of: { events: number }; call: RecordedCall | undefined }
-  >();
-  for (const event of events) {
+  const clients = new ProcessMap<{ of: KeyEntry; call: RecordedCall | undefined }>();
+  let keyEntry: KeyEntry | undefined;
+  for (let i = 0; i < events.length; i++) {
+    const event = events[i] as HistoryEvent;
     const client = clients.get(event.process);
     if (event.type === 'invoke') {
       if (client?.call !== undefined) throw malformed(event, 'already has an open operation');
       const key = partitionOf(event);
-      let keyEntry = keys.get(key);
-      if (keyEntry === undefined) keys.set(key, (keyEntry = { calls: [], events: 0 }));
+      if (keyEntry === undefined || keyEntry.key !== key) keyEntry = keys.get(key);
+      if (keyEntry === undefined) keys.set(key, (keyEntry = { key, calls: [], events: 0 }));
       const call: RecordedCall = {
         invoke: event,
         end: undefined,
@@ -75,7 +75,10 @@ export function pairCalls(
       };
       keyEntry.calls.push(call);
       if (client === undefined) clients.set(event.process, { of: keyEntry, call });
-      else [client.of, client.call] = [keyEntry, call];
+      else {
+        client.of = keyEntry;
+        client.call = call;
+      }
     } else {
       const call = client?.call;
       if (client === undefined || call === undefined)
@@ -92,6 +95,13 @@ export function pairCalls(
     }
   }
   return [...keys].map(([key, { calls }]) => ({ key, calls }));
+}
+
+/** The operations on a key so far, and the number of its events that have a rank. */
+interface KeyEntry {
+  readonly key: KeyName;
+  readonly calls: RecordedCall[];
+  events: number;
 }
 
 /** A mutable `Call`, used while invocations are being paired with their completions. */

@@ -18,6 +18,7 @@ import { isObject } from './formats/flatten.ts';
 import { isOperation } from './formats/vocabulary.ts';
 import { withDefaultChecker } from './normalize/default-checkers.ts';
 import { matchInvocation } from './normalize/canonical-text.ts';
+import { ProcessMap } from './process-map.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
 import { addsVersion, contradicts, outcomeIn } from './written.ts';
 
@@ -40,9 +41,10 @@ export interface ReadHistory {
 }
 
 type Json = Record<string, unknown>;
+/** The open invocation of a process, if it has one, and the line of that invocation. */
 interface OpenOperation {
-  readonly event: HistoryEvent;
-  readonly line: number;
+  event: HistoryEvent | undefined;
+  line: number;
 }
 
 /** The options of `HistoryParser`, which depend on the input format. */
@@ -65,8 +67,7 @@ export class HistoryParser implements RecordSink {
   readonly #events: HistoryEvent[] = [];
   readonly #nemesis: NemesisEvent[] = [];
   readonly #final: FinalSample[] = [];
-  /** The open operation of each process. Entries are overwritten, because deleting them makes V8 rebuild the table. */
-  readonly #open = new Map<number | string, OpenOperation | undefined>();
+  readonly #open = new ProcessMap<OpenOperation>();
   readonly #notes: string[] = [];
   readonly #external: boolean;
   #readsHaveResults: boolean;
@@ -101,6 +102,33 @@ export class HistoryParser implements RecordSink {
   record(record: Json, text: string, line: number): void {
     this.#setLocation(text, line);
     this.#object(record);
+  }
+
+  /** Accepts an event of a known process that needs no normalization, repair or error message. */
+  recordIfRegular(record: Json, line: number): boolean {
+    const event = record as unknown as HistoryEvent;
+    const { index = this.#index + 1, time = this.#time, process, type, f, value } = event;
+    const open = this.#open.get(process);
+    if (open === undefined || value === undefined || this.#draining.size > 0) return false;
+    if (!Number.isSafeInteger(index) || index <= this.#index) return false;
+    if (!Number.isFinite(time) || time < this.#time) return false;
+    const invocation = open.event;
+    if (type === 'invoke') {
+      if (invocation !== undefined || !this.#normalizer.isNormal(record)) return false;
+      open.event = event;
+      open.line = line;
+    } else {
+      if ((type !== 'ok' && type !== 'fail') || invocation === undefined) return false;
+      if (f !== invocation.f || invocation.key !== undefined) return false;
+      if (!this.#normalizer.isNormal(record) || contradicts(f, invocation.value, value))
+        return false;
+      open.event = undefined;
+    }
+    record['index'] = this.#index = index;
+    record['time'] = this.#time = time;
+    this.count++;
+    this.#events.push(event);
+    return true;
   }
 
   truncated(line: number): void {
@@ -298,7 +326,8 @@ export class HistoryParser implements RecordSink {
   /** Returns whether the event is just a log message that an external client emitted between operations. */
   #isLogMessage(json: Json): boolean {
     const { process, f } = json;
-    if (!this.#external || this.#open.get(process as number | string) !== undefined) return false;
+    if (!this.#external || this.#open.get(process as number | string)?.event !== undefined)
+      return false;
     if (typeof f !== 'string' || isOperation(f)) return false;
     if (!this.#logMessages.has(f))
       this.#logMessages.set(f, { record: json, text: this.#text, line: this.#lineNumber });
@@ -335,10 +364,10 @@ export class HistoryParser implements RecordSink {
 
   #invoke(json: Json, process: number | string): void {
     const open = this.#open.get(process);
-    if (open?.event.f === 'drain' && json['f'] === 'dequeue') {
+    if (open?.event?.f === 'drain' && json['f'] === 'dequeue') {
       this.#drains.add(open.event);
       this.#draining.add(process);
-    } else if (open !== undefined)
+    } else if (open?.event !== undefined)
       this.#reject(
         `an "invoke" for process ${process}, whose "${open.event.f}" on line ${open.line} is still open.`,
       );
@@ -379,7 +408,7 @@ export class HistoryParser implements RecordSink {
         );
       json['value'] = resolvedValue;
     }
-    this.#open.set(process, undefined);
+    this.#open.set(process, { event: undefined, line: 0 });
   }
 
   #sample(json: Json): FinalSample {

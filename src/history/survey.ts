@@ -33,10 +33,17 @@ export function surveyEvents(events: readonly HistoryEvent[]): Survey {
     mayContainString: false,
     hasRareField: false,
   };
+  let lastName: string | null = null;
+  let nameBefore: string | null = null;
   for (let i = 0; i < events.length; i++) {
     const event = events[i] as HistoryEvent & { readonly txn?: unknown };
     const { type, f, key, value, result, observed } = event;
-    survey.names.add(f);
+    // Most events have one of the last two names, and comparing is much faster than hashing.
+    if (f !== lastName && f !== nameBefore) {
+      survey.names.add(f);
+      nameBefore = lastName;
+      lastName = f;
+    }
     if (value === null && type === 'ok' && f === 'read') survey.nilReads++;
     survey.hasStringValue ||= typeof value === 'string';
     survey.mayContainString ||= !(

@@ -28,7 +28,7 @@ export function isWriting(f: string): boolean {
  * never does.
  */
 export function contradicts(f: string, invoked: Value, completed: Value): boolean {
-  if (completed === null || completed === invoked) return false;
+  if (completed === null || completed === invoked || f === 'read') return false;
   if (f === 'txn')
     return invoked !== null && !sameMicros(microOperations(invoked), microOperations(completed));
   return isWriting(f) && !agrees(invoked, completed);
@@ -74,27 +74,26 @@ function agrees(invoked: Value, completed: Value): boolean {
 
 /** Returns whether both lists have the same micro-operations, keys and written values. */
 function sameMicros(invoked: readonly Value[], completed: readonly Value[]): boolean {
-  return (
-    invoked.length === completed.length &&
-    invoked.every((each, i) => {
-      const [f, key, value] = splitMicro(each);
-      const [otherF, otherKey, other] = splitMicro(completed[i] as Value);
-      // A Kafka poll completes with its messages in place of a key, and a send with `[offset message]`.
-      if (f === 'poll') return f === otherF;
-      if (f !== otherF || !agrees(key, otherKey)) return false;
-      const isSent = f === 'send' && agrees(value, itemsOf(other)[1] ?? null);
-      return isSent || value === other || isRead(f) || agrees(value, other);
-    })
-  );
+  if (invoked.length !== completed.length) return false;
+  for (let i = 0; i < invoked.length; i++)
+    if (!sameMicro(itemsOf(invoked[i]), itemsOf(completed[i]))) return false;
+  return true;
+}
+
+function sameMicro(invoked: readonly Value[], completed: readonly Value[]): boolean {
+  const f = invoked[0] ?? null;
+  if (f !== (completed[0] ?? null)) return false;
+  // A Kafka poll completes with its messages in place of a key, and a send with `[offset message]`.
+  if (f === 'poll') return true;
+  if (!agrees(invoked[1] ?? null, completed[1] ?? null)) return false;
+  const value = invoked[2] ?? null;
+  const other = completed[2] ?? null;
+  if (value === other || isRead(f)) return true;
+  return (f === 'send' && agrees(value, itemsOf(other)[1] ?? null)) || agrees(value, other);
 }
 
 function isRead(f: Value): boolean {
   return f === 'r' || (typeof f === 'string' && /^(?:r|read|get)$/i.test(f));
-}
-
-function splitMicro(micro: Value): readonly [Value, Value, Value] {
-  const items = itemsOf(micro);
-  return [items[0] ?? null, items[1] ?? null, items[2] ?? null];
 }
 
 /** Returns the micro-operations of a transaction, which may be wrapped in a `[key transaction]` tuple. */

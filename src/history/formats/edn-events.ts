@@ -55,10 +55,10 @@ export class EdnEvents {
       const c = reader.peek();
       if (c === '') break;
       countLinesTo(reader.at);
-      const plain = this.#fields.isStandard ? this.#plain.read(reader.at) : undefined;
-      if (plain !== undefined) {
-        this.#event(plain, buffered.slice(reader.at, this.#plain.at));
-        reader.at = this.#plain.at;
+      const start = reader.at;
+      if (this.#fields.isStandard) reader.at = this.#readPlain(buffered, start);
+      if (reader.at > start) {
+        if (nextBreak >= 0 && nextBreak < reader.at) nextBreak = buffered.indexOf('\n', reader.at);
         continue;
       }
       // The brackets that enclose all events are skipped, so that each event can be parsed by itself.
@@ -72,7 +72,6 @@ export class EdnEvents {
         reader.at++;
         continue;
       }
-      const start = reader.at;
       const form = this.#next(reader, buffered);
       if (form === undefined) break;
       this.#event(ednRecord(form), buffered.slice(start, reader.at));
@@ -81,6 +80,20 @@ export class EdnEvents {
     this.#rest = buffered.slice(reader.at);
     this.#brackets =
       this.#rest.length > LONG_FORM_LENGTH ? new BracketScanner().scan(this.#rest) : undefined;
+  }
+
+  /** Consumes the events from an offset that the shortcut can read, and returns the offset after them. */
+  #readPlain(buffered: string, from: number): number {
+    const plain = this.#plain;
+    for (let at = from; ; this.#line += plain.lines) {
+      plain.lines = 0;
+      const record = plain.read(at);
+      if (record === undefined) return at;
+      if (plain.hasOnlyCoreFields && this.#fields.sink.recordIfRegular?.(record, this.#line))
+        this.#fields.count++;
+      else this.#event(record, buffered.slice(at, plain.at));
+      at = plain.skipSeparators(plain.at);
+    }
   }
 
   /**

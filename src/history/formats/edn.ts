@@ -314,15 +314,20 @@ function sortMembers(members: readonly Edn[]): readonly Edn[] {
 /** Sorts the entries of a map by key in place, so that equal maps have equal values. */
 export function sortPairs<Pair extends readonly [unknown, unknown]>(
   pairs: Pair[],
+  from = 0,
+  to = pairs.length,
 ): readonly Pair[] {
-  if (pairs.length > INSERTION_SORT_MAX)
-    return pairs.sort((a, b) => (isBefore(a[0], b[0]) ? -1 : 1));
-  for (let i = 1; i < pairs.length; i++) {
+  if (to - from > INSERTION_SORT_MAX) {
+    const sorted = pairs.slice(from, to).sort((a, b) => (isBefore(a[0], b[0]) ? -1 : 1));
+    for (let i = from; i < to; i++) pairs[i] = sorted[i - from] as Pair;
+    return pairs;
+  }
+  for (let i = from + 1; i < to; i++) {
     const pair = pairs[i] as Pair;
     let at = i;
-    for (; at > 0 && isBefore(pair[0], (pairs[at - 1] as Pair)[0]); at--)
+    for (; at > from && isBefore(pair[0], (pairs[at - 1] as Pair)[0]); at--)
       pairs[at] = pairs[at - 1] as Pair;
-    pairs[at] = pair;
+    if (at < i) pairs[at] = pair;
   }
   return pairs;
 }

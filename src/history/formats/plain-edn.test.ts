@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
+import { parseHistory } from '../read.ts';
 import { ednRecord } from './edn-events.ts';
 import { parseFormAt } from './edn.ts';
 import { PlainEdn } from './plain-edn.ts';
@@ -88,4 +89,52 @@ test('reads random events like the full parser, or declines them', () => {
     }
   }
   expect(accepted).toBeGreaterThan(cases(200) * 4);
+});
+
+const REGULAR_VALUES = ['nil', '1', '2', '[1 2]', '{:from 1, :to 2}', '[[:r 1 nil]]', '"a\nb"'];
+const RARE_FIELDS = [
+  ...[':f :READ', ':f :drain', ':f :dequeue', ':f nil', ':f ""', ':process 70000', ':process -1'],
+  ...[':type :info', ':type :fail', ':type :ok', ':type :invoke', ':type :log', ':key 1'],
+  ...[':index 3', ':index nil', ':index 1.5', ':time 2', ':time "9"', ':time 1e300'],
+  ...[':value 3', ':value 1e300', ':value [[:read 1 nil]]', ':error :timeout', '\n:node "n1"'],
+];
+
+/** Generates the fields of a history in which few events need normalization or are malformed. */
+function nearlyRegularHistory(r: Random): string[][] {
+  const open = new Map<number, string[]>();
+  return Array.from({ length: 30 }, (_, i) => {
+    const process = r.below(3);
+    const invoked = open.get(process);
+    const operation = invoked ?? [
+      `:f :${r.pick(['read', 'write', 'cas', 'txn', 'drain'])}`,
+      `:value ${r.pick(REGULAR_VALUES)}`,
+    ];
+    if (!open.delete(process)) open.set(process, operation);
+    return [
+      `:process ${process}`,
+      `:type ${invoked === undefined ? ':invoke' : ':ok'}`,
+      ...operation,
+      ...(r.below(4) === 0 ? [] : [`:index ${2 * i}`, `:time ${10 * i}`]),
+      ...(r.below(15) === 0 ? [r.pick(RARE_FIELDS)] : []),
+    ];
+  });
+}
+
+test('yields the same history or error as the full parser and the normalizer', () => {
+  const outcome = (events: string[][], separator: string): unknown => {
+    try {
+      return parseHistory(events.map((each) => `{${each.join(separator)}}\n`).join(''), 'h.edn');
+    } catch (error) {
+      return (error as Error).message;
+    }
+  };
+  let accepted = 0;
+  for (let i = 0; i < cases(250); i++) {
+    const events = nearlyRegularHistory(random(`regular-events/${i}`));
+    // The shortcut declines every event that contains a tab.
+    const expected = outcome(events, '\t');
+    expect(outcome(events, ' '), `seed ${i}`).toEqual(expected);
+    if (typeof expected !== 'string') accepted++;
+  }
+  expect(accepted).toBeGreaterThan(cases(250) / 5);
 });

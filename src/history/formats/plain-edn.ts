@@ -4,6 +4,7 @@
  * errors: `edn.ts` parses whatever it declines, and defines what every form means.
  */
 import type { Value } from '../../base/operation.ts';
+import { isValue } from '../history-parser.ts';
 import { DELIMITER, EXACT_DIGITS, EdnReader, sortPairs } from './edn.ts';
 
 const [SPACE, NEWLINE, COMMA, COLON, QUOTE, HASH, BACKSLASH] = [
@@ -22,31 +23,38 @@ const TAG = /#[a-z][\w.-]*(?=\{)/y;
 /** Matches the first character of a keyword, a symbol or a number. */
 const ATOM_START = /[\w:+-]/;
 const SLOT_BITS = 12;
-/** The change in nesting depth that each byte causes. */
-const NESTING = new Int8Array(256);
-NESTING[OPEN_VECTOR] = NESTING[OPEN_MAP] = 1;
-NESTING[CLOSE_VECTOR] = NESTING[CLOSE_MAP] = -1;
-/** Longer collections are unlikely to repeat. */
-const RECENT_LENGTH_MAX = 256;
+const SLOTS = 1 << SLOT_BITS;
+/** The number of 32-bit words that describe a cached token: its length, its last four bytes, and then its text. */
+const TOKEN_WORDS = 8;
+const TOKEN_BYTES_MAX = 4 * (TOKEN_WORDS - 2);
+/** The number of fields of an event whose names are predicted from the previous event. */
+const PREDICTED_FIELDS = 32;
 
 type Pair = readonly [Value, Value];
 
 export class PlainEdn {
   /** The offset after the last event that was read. */
   at = 0;
+  /** The number of line breaks that have been passed. The caller may reset it. */
+  lines = 0;
+  /** Whether the last event has no fields other than the index, process, type, operation, value and time. */
+  hasOnlyCoreFields = true;
   #text = '';
-  #isAscii = true;
   #bytes = new Uint8Array(PADDING);
   #words = new DataView(this.#bytes.buffer);
-  /** Recent atoms and collections by hash, each with the range of one occurrence. A repetition needs no parsing. */
-  readonly #recent = Array.from({ length: 1 << SLOT_BITS }, (): Value => null);
-  readonly #recentStart = new Int32Array(1 << SLOT_BITS);
-  readonly #recentLength = new Int32Array(1 << SLOT_BITS);
-  /** The elements of the collections that are being read. Slicing it yields arrays without spare capacity. */
-  readonly #stack: Value[] = [];
-  #top = 0;
-  /** Recent pairs by hash. Maps and `[key value]` tuples repeat a few pairs, and sharing them saves most of the memory. */
-  readonly #pairs = Array.from({ length: 4096 }, (): Pair => [null, null]);
+  /**
+   * The text and the value of recent tokens, which need no parsing if they recur. Atoms are stored by hash. The slots
+   * after them hold the field names of the previous event by position, with the separators that precede them.
+   */
+  readonly #tokens = new Int32Array(TOKEN_WORDS * (SLOTS + PREDICTED_FIELDS));
+  readonly #tokenValues = Array.from({ length: SLOTS + PREDICTED_FIELDS }, (): Value => null);
+  /** The elements of the collections that are being read. */
+  readonly #stack: Value[] = [null];
+  /** Recent lists by hash. Histories repeat many values and parts of values, and sharing them saves most of the memory. */
+  readonly #lists = Array.from({ length: SLOTS }, (): readonly Value[] => []);
+  readonly #listHashes = new Int32Array(SLOTS);
+  /** The hash of the value that was read last. */
+  #hash = 0;
 
   /** Sets the text that `read` refers to. */
   load(text: string): void {
@@ -56,25 +64,39 @@ export class PlainEdn {
     }
     const encoder = new TextEncoder();
     const { read, written } = encoder.encodeInto(text, this.#bytes);
-    this.#isAscii = read === text.length && written === read;
-    if (!this.#isAscii) encoder.encodeInto(text.replaceAll(/[\x80-\uffff]/g, '\x7f'), this.#bytes);
+    if (read !== text.length || written !== read)
+      encoder.encodeInto(text.replaceAll(/[\x80-\uffff]/g, '\x7f'), this.#bytes);
     this.#bytes.fill(0, text.length, text.length + PADDING);
-    this.#recentLength.fill(0);
     this.#text = text;
   }
 
   /** Returns the record of the client event at an offset, or undefined if the full parser must read it. */
   read(from: number): Record<string, unknown> | undefined {
-    this.#top = 0;
-    this.at = TAG.lastIndex = from;
-    if (this.#bytes[from] === HASH && TAG.test(this.#text)) this.at = TAG.lastIndex;
-    if (this.#bytes[this.at++] !== OPEN_MAP) return undefined;
+    const bytes = this.#bytes;
+    let at = from;
+    if (bytes[at] === HASH) {
+      TAG.lastIndex = at;
+      if (TAG.test(this.#text)) at = TAG.lastIndex;
+    }
+    if (bytes[at++] !== OPEN_MAP) return undefined;
     let index, process, type, f, value, time;
     let others: Record<string, Value> | undefined;
-    while (this.#peek() === COLON) {
-      const name = this.#atom() as string | undefined;
-      const found = this.#value(0);
+    for (let slot = SLOTS; bytes[at] !== CLOSE_MAP; slot++) {
+      if (slot === SLOTS + PREDICTED_FIELDS) return undefined;
+      let name: Value | undefined = this.#tokenValues[slot];
+      const length = this.#matchToken(slot, at);
+      if (length > 0) at += length;
+      else {
+        const start = at;
+        at = this.skipSeparators(at);
+        if (bytes[at] !== COLON) break;
+        name = this.#value(at, 0, 0);
+        at = this.at;
+        if (name !== undefined) this.#remember(slot, start, name);
+      }
+      const found = this.#value(this.skipSeparators(at), 0, 0);
       if (name === undefined || found === undefined) return undefined;
+      at = this.at;
       if (name === 'process') process = found;
       else if (name === 'type') type = found;
       else if (name === 'f') f = found;
@@ -82,138 +104,168 @@ export class PlainEdn {
       else if (name === 'time') time = found;
       else if (name === 'index') index = found;
       else
-        (others ??= {})[name] =
+        (others ??= {})[name as string] =
           name === 'error' && typeof found !== 'string' ? JSON.stringify(found) : found;
     }
-    if (this.#bytes[this.at++] !== CLOSE_MAP || typeof process !== 'number') return undefined;
+    if (bytes[at] !== CLOSE_MAP || typeof process !== 'number') return undefined;
+    this.at = at + 1;
+    this.hasOnlyCoreFields = others === undefined;
     const record = { index, process, type, f, value, time };
     return others === undefined ? record : Object.assign(record, others);
   }
 
-  /** Skips separators and returns the next byte. */
-  #peek(): number {
+  /** Returns the offset of the first character from an offset that is not a separator. */
+  skipSeparators(from: number): number {
     const bytes = this.#bytes;
-    let at = this.at;
-    let c = bytes[at] as number;
-    while (c === SPACE || c === COMMA || c === NEWLINE) c = bytes[++at] as number;
-    this.at = at;
-    return c;
+    let at = from;
+    for (let c = bytes[at]; c === SPACE || c === COMMA || c === NEWLINE; c = bytes[++at])
+      if (c === NEWLINE) this.lines++;
+    return at;
   }
 
-  #value(depth: number): Value | undefined {
+  /** Reads the value that starts at an offset. `top` is the first unused position of the stack. */
+  #value(start: number, depth: number, top: number): Value | undefined {
     const bytes = this.#bytes;
-    let c = this.#peek();
-    let at = this.at;
+    let at = start;
+    let c = bytes[at] as number;
     if (c >= ZERO && c <= NINE) {
       let number = 0;
       do number = number * 10 + (c - ZERO);
       while ((c = bytes[++at] as number) >= ZERO && c <= NINE);
-      if (DELIMITER[c] !== 1 || at - this.at > EXACT_DIGITS) return this.#atom();
-      this.at = at;
-      return number;
-    }
-    if (depth === 0 && NESTING[c] === 1) return this.#outerCollection(c);
-    if (c === OPEN_VECTOR || c === OPEN_MAP || (c === HASH && bytes[++this.at] === OPEN_MAP))
-      return depth < DEPTH_MAX ? this.#collection(c, depth) : undefined;
-    if (c !== QUOTE) return c === HASH ? undefined : this.#atom();
-    const start = at + 1;
-    while ((c = bytes[++at] as number) !== QUOTE) if (c === BACKSLASH || c === 0) return undefined;
+      if (DELIMITER[c] === 1 && at - start <= EXACT_DIGITS) {
+        this.at = at;
+        this.#hash = number | 0;
+        return number;
+      }
+    } else if (c === OPEN_VECTOR || c === OPEN_MAP || c === HASH)
+      return this.#collection(at, depth, top);
+    else if (c === QUOTE) return this.#string(at + 1);
+    const slot = toSlot(this.#words.getInt32(start, true));
+    const length = this.#matchToken(slot, start);
+    if (length === 0) return this.#parseAtom(slot, start);
+    this.at = start + length;
+    this.#hash = atomHash(bytes, start + length, length);
+    return this.#tokenValues[slot];
+  }
+
+  #string(start: number): string | undefined {
+    const bytes = this.#bytes;
+    let at = start;
+    for (let c; (c = bytes[at]) !== QUOTE; at++)
+      if (c === BACKSLASH || c === 0) return undefined;
+      else if (c === NEWLINE) this.lines++;
     this.at = at + 1;
+    this.#hash = atomHash(bytes, at, at - start);
     return this.#text.slice(start, at);
   }
 
-  /** Reads a keyword, a symbol or an unusual number. */
-  #atom(): Value | undefined {
-    const { at } = this;
-    const slot = toSlot(this.#words.getInt32(at, true));
-    const length = this.#repeatedLength(slot);
-    if (length > 0 && DELIMITER[this.#bytes[at + length] as number] === 1) {
-      this.at = at + length;
-      return this.#recent[slot];
-    }
+  /** Returns the length of the token in a slot if that token occurs at an offset, and otherwise 0. */
+  #matchToken(slot: number, at: number): number {
+    const words = this.#words;
+    const tokens = this.#tokens;
+    const entry = slot * TOKEN_WORDS;
+    const length = tokens[entry] as number;
+    if (words.getInt32(at, true) !== tokens[entry + 2]) return 0;
+    if (length > 4 && words.getInt32(at + length - 4, true) !== tokens[entry + 1]) return 0;
+    for (let i = 4; i < length - 4; i += 4)
+      if (words.getInt32(at + i, true) !== tokens[entry + 2 + (i >> 2)]) return 0;
+    return DELIMITER[this.#bytes[at + length] as number] === 1 ? length : 0;
+  }
+
+  /** Parses the keyword, symbol or unusual number at an offset. It declines numbers that no event may have. */
+  #parseAtom(slot: number, at: number): Value | undefined {
     if (!ATOM_START.test(this.#text[at] ?? '')) return undefined;
     const reader = new EdnReader(this.#text, at);
     const atom = reader.next() as Value;
+    if (!isValue(atom)) return undefined;
     this.at = reader.at;
-    return this.#remember(slot, at, atom);
+    this.#hash = atomHash(this.#bytes, this.at, this.at - at);
+    this.#remember(slot, at, atom);
+    return atom;
   }
 
-  /** Reads the vector or map that is the value of a field. A completion often repeats that of its invocation. */
-  #outerCollection(opening: number): Value | undefined {
-    const { at } = this;
+  /** Caches the token that was just read from `start`, unless its bytes do not identify it or contain a line break. */
+  #remember(slot: number, start: number, value: Value): void {
+    const length = this.at - start;
+    if (length > TOKEN_BYTES_MAX) return;
+    for (let i = start; i < this.at; i++)
+      if (this.#bytes[i] === NON_ASCII || this.#bytes[i] === NEWLINE) return;
+    const entry = slot * TOKEN_WORDS;
+    this.#tokens[entry] = length;
+    this.#tokens[entry + 1] = this.#words.getInt32(start + Math.max(0, length - 4), true);
+    for (let i = 0; i < length; i += 4)
+      this.#tokens[entry + 2 + (i >> 2)] = this.#words.getInt32(start + i, true);
+    this.#tokenValues[slot] = value;
+  }
+
+  /** Reads a vector, a map or a set of numbers, and keeps its elements on the stack from position `base`. */
+  #collection(start: number, depth: number, base: number): Value | undefined {
     const bytes = this.#bytes;
-    let hash = opening;
-    for (let i = at + 1, depth = 1; depth > 0 && i < at + RECENT_LENGTH_MAX; i++) {
-      const c = bytes[i] as number;
-      hash = (hash * 31 + c) | 0;
-      depth += NESTING[c] as number;
-    }
-    const slot = toSlot(hash);
-    const length = this.#repeatedLength(slot);
-    this.at += length;
-    if (length > 0) return this.#recent[slot];
-    const value = this.#collection(opening, 0);
-    return value && this.#remember(slot, at, value);
-  }
-
-  /** Returns the length of the text in a slot if that text occurs at the current offset, and otherwise 0. */
-  #repeatedLength(slot: number): number {
-    const { at } = this;
-    const words = this.#words;
-    const [start, length] = [this.#recentStart[slot] as number, this.#recentLength[slot] as number];
-    let i = 0;
-    while (i + 4 <= length && words.getInt32(at + i, true) === words.getInt32(start + i, true))
-      i += 4;
-    while (i < length && this.#bytes[at + i] === this.#bytes[start + i]) i++;
-    return i === length ? length : 0;
-  }
-
-  /** Records the value that was just read from `start`, unless its bytes do not identify its text. */
-  #remember(slot: number, start: number, value: Value): Value {
-    for (let i = start; !this.#isAscii && i < this.at; i++)
-      if (this.#bytes[i] === NON_ASCII) return value;
-    this.#recentStart[slot] = start;
-    this.#recentLength[slot] = this.at - start;
-    return (this.#recent[slot] = value);
-  }
-
-  /** Reads a vector, a map or a set of numbers. `opening` is its first character. */
-  #collection(opening: number, depth: number): Value | undefined {
     const stack = this.#stack;
-    const base = this.#top;
+    const opening = bytes[start];
     const closing = opening === OPEN_VECTOR ? CLOSE_VECTOR : CLOSE_MAP;
-    for (this.at++; this.#peek() !== closing;) {
-      const item = this.#value(depth + 1);
-      const second = opening === OPEN_MAP && item !== undefined ? this.#value(depth + 1) : null;
-      if (
-        item === undefined ||
-        second === undefined ||
-        (opening === HASH && typeof item !== 'number')
-      )
-        return undefined;
-      stack[this.#top++] = opening === OPEN_MAP ? this.#pair(item, second) : item;
+    let at = start + 1;
+    if (depth >= DEPTH_MAX || (opening === HASH && bytes[at++] !== OPEN_MAP)) return undefined;
+    let top = base;
+    let hash = 0;
+    for (; bytes[(at = this.skipSeparators(at))] !== closing; at = this.at) {
+      const item = this.#value(at, depth + 1, top);
+      if (item === undefined || (opening === HASH && typeof item !== 'number')) return undefined;
+      stack[top] = item;
+      if (opening === OPEN_MAP) {
+        const keyHash = mix(0, this.#hash);
+        const second = this.#value(this.skipSeparators(this.at), depth + 1, top + 1);
+        if (second === undefined) return undefined;
+        stack[top + 1] = second;
+        stack[top] = this.#list(top, top + 2, mix(keyHash, this.#hash));
+      }
+      top++;
+      hash = mix(hash, this.#hash);
     }
-    this.at++;
-    const top = this.#top;
-    this.#top = base;
-    if (opening === OPEN_VECTOR && top === base + 2)
-      return this.#pair(stack[base] as Value, stack[base + 1] as Value);
-    const items = stack.slice(base, top);
-    if (opening === HASH) return Array.from(Float64Array.from(items as number[]).sort());
-    return opening === OPEN_MAP ? sortPairs(items as Pair[]) : items;
+    this.at = at + 1;
+    if (opening === HASH)
+      return Array.from(Float64Array.from(stack.slice(base, top) as number[]).sort());
+    if (opening === OPEN_MAP) sortPairs(stack as Pair[], base, top);
+    return this.#list(base, top, hash);
   }
 
-  #pair(first: Value, second: Value): Pair {
-    if (typeof first === 'object' || (second !== null && typeof second !== 'number'))
-      return [first, second];
-    const slot =
-      ((typeof first === 'number' ? first : first.length) * 509 + (second ?? -1)) &
-      (this.#pairs.length - 1);
-    const cached = this.#pairs[slot] as Pair;
-    return Object.is(cached[0], first) && Object.is(cached[1], second)
-      ? cached
-      : (this.#pairs[slot] = [first, second]);
+  /** Returns a range of the stack as a list, which is a recent list if that has the same elements. */
+  #list(from: number, to: number, hash: number): readonly Value[] {
+    const stack = this.#stack;
+    const slot = hash >>> (32 - SLOT_BITS);
+    this.#hash = hash;
+    if (this.#listHashes[slot] === hash) {
+      const recent = this.#lists[slot] as readonly Value[];
+      let i = recent.length === to - from ? 0 : -1;
+      while (i >= 0 && i < recent.length && Object.is(recent[i], stack[from + i])) i++;
+      if (i === recent.length) return recent;
+    }
+    this.#listHashes[slot] = hash;
+    return (this.#lists[slot] = copyRange(stack, from, to));
   }
+}
+
+/**
+ * Copies part of an array. V8 learns that the arrays of a literal are long-lived and allocates them in the old
+ * generation, whereas its garbage collector must copy the result of `slice` twice.
+ */
+function copyRange(items: readonly Value[], from: number, to: number): readonly Value[] {
+  const length = to - from;
+  if (length === 1) return [items[from]] as Value[];
+  if (length === 2) return [items[from], items[from + 1]] as Value[];
+  if (length === 3) return [items[from], items[from + 1], items[from + 2]] as Value[];
+  if (length === 4)
+    return [items[from], items[from + 1], items[from + 2], items[from + 3]] as Value[];
+  return items.slice(from, to);
+}
+
+/** Hashes an atom by its length and last character, which is enough to distinguish the few keywords of a history. */
+function atomHash(bytes: Uint8Array, end: number, length: number): number {
+  return ~((length << 8) | (bytes[end - 1] as number));
+}
+
+function mix(hash: number, item: number): number {
+  return Math.imul((hash ^ (hash >>> 15)) + item + 1, 0x9e37_79b1);
 }
 
 function toSlot(hash: number): number {

@@ -26,6 +26,8 @@ export class EventNormalizer {
   #hasInvocations = false;
   /** The normalized form of each operation name that has occurred. */
   readonly #names = new Map<string, string>();
+  /** Two recent names that need no normalization, which saves most lookups. NaN matches no name. */
+  readonly #normalNames: unknown[] = [Number.NaN, Number.NaN];
 
   /**
    * Creates a normalizer. `timedOut` specifies whether a failure that reports a timeout is definite or indeterminate.
@@ -74,6 +76,26 @@ export class EventNormalizer {
     }
     if (process === undefined || process === null) json['process'] = this.#processAssigner.of(json);
     return true;
+  }
+
+  /**
+   * Returns true only if `normalize` would leave the operation name and the value of an event unchanged, and has
+   * already seen an invocation.
+   */
+  isNormal(json: Json): boolean {
+    const { f, value } = json;
+    if (f !== this.#normalNames[0] && f !== this.#normalNames[1]) {
+      if (!f || this.#names.get(f as string) !== f || !this.#hasInvocations) return false;
+      this.#normalNames[1] = this.#normalNames[0];
+      this.#normalNames[0] = f;
+    }
+    if (!Array.isArray(value)) return true;
+    if (f === 'read' || f === 'write') return !isMicros(value);
+    for (let i = 0; i < value.length; i++) {
+      const name: unknown = Array.isArray(value[i]) ? value[i][0] : undefined;
+      if (name === 'read' || name === 'write') return false;
+    }
+    return withCasPair(json) === json;
   }
 
   /**
@@ -146,13 +168,12 @@ function matches(invoked: Json | undefined, completion: Json): boolean {
 
 /** Returns whether the value is a list of micro-operations: `[["append", key, element], ["r", key, null], …]`. */
 export function isMicros(value: unknown): value is readonly (readonly Value[])[] {
-  return (
-    Array.isArray(value) &&
-    value.length > 0 &&
-    value.every(
-      (micro) => Array.isArray(micro) && MICRO_OPERATION_NAMES.has(micro[0]) && micro.length > 1,
-    )
-  );
+  return Array.isArray(value) && value.length > 0 && value.every(isMicro);
+}
+
+function isMicro(micro: unknown): boolean {
+  if (!Array.isArray(micro) || micro.length < 2) return false;
+  return typeof micro[0] === 'string' && MICRO_OPERATION_NAMES.has(micro[0]);
 }
 
 /** Returns whether the value may be a list of micro-operations with unrecognized names. */
