@@ -107,7 +107,8 @@ export class HistoryParser implements RecordSink {
   /** Accepts an event of a known process that needs no normalization, repair or error message. */
   recordIfRegular(record: Json, line: number): boolean {
     const event = record as unknown as HistoryEvent;
-    const { index = this.#index + 1, time = this.#time, process, type, f, value } = event;
+    const { process, type, f, value } = event;
+    const { index = this.#index + 1, time = this.#time } = record as Partial<HistoryEvent>;
     const open = this.#open.get(process);
     if (open === undefined || value === undefined || this.#draining.size > 0) return false;
     if (!Number.isSafeInteger(index) || index <= this.#index) return false;

@@ -5,6 +5,7 @@
 import type { Value } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
 import type { History, HistoryEvent } from './event.ts';
+import { ProcessMap } from './process-map.ts';
 
 /** Whether a history's values are `[key value]` tuples. With `auto`, they are if every operation has that form. */
 export type Independent = 'auto' | 'yes' | 'no';
@@ -28,7 +29,7 @@ export function splitKeys(history: History, independent: Independent): SplitResu
   const detected = independent === 'auto' ? detectKeys(history.events) : independent;
   if (detected !== 'yes') return { history, split: false, isAmbiguous: detected === 'ambiguous' };
   if (independent === 'yes') rejectUnpaired(history.events);
-  const keys = new Map<number | string, HistoryEvent['key']>();
+  const keys = new ProcessMap<number | string>();
   const events = withReadKeys(history.events).map((event): HistoryEvent => {
     const pair = keyAndValue(event);
     if (event.type === 'invoke') {

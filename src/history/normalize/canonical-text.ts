@@ -122,10 +122,24 @@ function hasAmbiguousString({ key, value, result, observed }: HistoryEvent): boo
 
 /** Returns whether a value contains a string that may spell a number or has characters outside ASCII. */
 function isAmbiguous(value: Value | undefined): boolean {
-  if (typeof value !== 'string') return Array.isArray(value) && value.some(isAmbiguous);
-  for (let i = 0; i < value.length; i++) if (value.charCodeAt(i) > 0x7f) return true;
-  return value.charCodeAt(0) <= 0x39 && /^-?\d[\d.e+-]*$/.test(value);
+  if (!Array.isArray(value)) return typeof value === 'string' && isAmbiguousText(value);
+  for (let i = 0; i < value.length; i++) {
+    const item = value[i] as Value;
+    if (typeof item === 'string' ? isAmbiguousText(item) : Array.isArray(item) && isAmbiguous(item))
+      return true;
+  }
+  return false;
 }
+
+function isAmbiguousText(text: string): boolean {
+  if (text.charCodeAt(0) <= 0x39 && /^-?\d[\d.e+-]*$/.test(text)) return true;
+  if (text.length > SHORT_TEXT_MAX) return /[\x80-\uffff]/.test(text);
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return true;
+  return false;
+}
+
+/** Up to this many characters, a loop is faster than a regular expression. */
+const SHORT_TEXT_MAX = 16;
 
 /** Returns the note that tells the user in how many events numbers were written as strings. */
 export function numbersNote(events: number): string {
