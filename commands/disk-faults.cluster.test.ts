@@ -17,7 +17,7 @@ const REDIS =
 async function fuzz(line: string): Promise<Results> {
   const argv = ['fuzz', ...line.split(' '), '--seed', '1', '--json', '--store', dir];
   const { stdout, stderr } = await start(argv, { HERMES_STATE: join(dir, 'state') }).ended;
-  expect(stdout, stderr).not.toBe('');
+  expect(stdout, stderr).toContain('"valid"');
   expect(readFileSync('/proc/self/mounts', 'utf8')).not.toMatch(/^hermes \S*\.hermes-data/m);
   return JSON.parse(stdout) as Results;
 }

@@ -16,6 +16,7 @@ import { requireSupervisor, startSupervisor } from './supervisor/supervisor-clie
 import { withTimeout } from './with-timeout.ts';
 import { clusterDir, FILES } from './state/state-directory.ts';
 import { buildNodeCommands } from '../target/node-commands.ts';
+import { reportsPortInUse } from './port-in-use.ts';
 import { getFramesSpec, getSecret, getSpec } from '../target/target-spec.ts';
 import type { Programs } from './testbed/testbed.ts';
 import { clientNodes } from './find-node.ts';
@@ -48,9 +49,6 @@ const LOCATIONS = {
   netns: 'in namespaces',
   docker: 'in containers',
 } as const;
-
-/** Matches how Node and the built-in replica report that a port is in use. */
-const PORT_TAKEN = /EADDRINUSE|port \d+ on \S+ is taken/;
 
 /** Thrown when a port was free when it was chosen but in use when it was bound. */
 class PortTakenError extends Error {}
@@ -212,7 +210,7 @@ async function open(
       await supervisor.gone;
     } else await system.stop();
     // Another process may take a port while the network is being prepared.
-    if (options.basePort === undefined && PORT_TAKEN.test((error as Error).message))
+    if (options.basePort === undefined && reportsPortInUse((error as Error).message))
       throw new PortTakenError((error as Error).message);
     throw error;
   }
@@ -277,7 +275,7 @@ function rejectOnExit(system: ClusterSystem): Promise<never> {
       const status = event.signal === null ? `code ${event.code}` : event.signal;
       const log = event.log.join('\n  ');
       const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
-      reject(PORT_TAKEN.test(log) ? new PortTakenError(text) : new UserError(text, log));
+      reject(reportsPortInUse(log) ? new PortTakenError(text) : new UserError(text, log));
     });
   });
 }

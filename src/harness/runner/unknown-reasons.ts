@@ -1,6 +1,7 @@
 /** Explains why a run without an anomaly has the verdict `unknown`. Each function returns one reason if it applies. */
 import { count } from '../../base/format.ts';
 import type { Unknown } from '../../checkers/verdict.ts';
+import { reportsPortInUse } from '../cluster/port-in-use.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
 import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-record.ts';
 
@@ -29,9 +30,7 @@ export function checkersDisagree({ violation }: RunEvents): UnknownReason {
  * system.
  */
 export function lostItsPort({ log }: Crash): boolean {
-  return log.some((line) =>
-    /EADDRINUSE|address already in use|port \d+ on \S+ is taken/i.test(line),
-  );
+  return log.some(reportsPortInUse);
 }
 
 export function portTaken({ crashes }: RunEvents): UnknownReason | undefined {
