@@ -72,7 +72,10 @@ export class SimulatedMembers implements Members {
     return fromSync(() => this.#nodes.remove(node));
   }
 
-  /** Sends a command until it has taken effect, repeating it after a rejection or a restart of the node. */
+  /**
+   * Sends a command until it has succeeded and taken effect, repeating it after a rejection or a restart of the node. The
+   * status alone is not enough, because a restarted node may report that it serves until it learns of its removal.
+   */
   #change(
     name: NodeName,
     command: string,
@@ -84,12 +87,14 @@ export class SimulatedMembers implements Members {
     const id = nodeId(name) as NodeId;
     let sentUs = -Infinity;
     let incarnation = -1;
+    let hasSucceeded = false;
     const send = (): void => {
       const number = world.stepId + 1;
       sentUs = world.atUs;
       incarnation = world.hosts[id]?.incarnation ?? 0;
       this.#responseHandlers.set(number, (result) => {
         if (result.type === 'error') sentUs = Math.min(sentUs, world.atUs - RESEND_US + 100_000);
+        else hasSucceeded = true;
       });
       world.admin(id, [command]);
     };
@@ -98,7 +103,7 @@ export class SimulatedMembers implements Members {
       () => {
         const status = this.#nodes.status(name);
         if (status === undefined) return false;
-        if (sentUs > -Infinity && isDone(status)) return true;
+        if (hasSucceeded && isDone(status)) return true;
         if (world.atUs - sentUs >= RESEND_US || incarnation !== status.incarnation) send();
         return false;
       },
