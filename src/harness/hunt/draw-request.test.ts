@@ -96,6 +96,7 @@ test('a mode with stale reads gets only the workloads that tolerate them', async
   expect(space.workloads.map(({ name }) => name)).toEqual([
     'register',
     'append',
+    'set',
     'unique-ids',
     'mutex',
     'session',

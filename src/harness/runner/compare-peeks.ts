@@ -17,28 +17,44 @@ export interface ComparePeeksOptions {
 }
 
 type Reading = Peek | { readonly error: string };
+type Readings = ReadonlyMap<number, ReadonlyMap<NodeName, Reading>>;
+type PeekOptions = Omit<ComparePeeksOptions, 'recorder'>;
 
 const RETRY_NS = 100e6;
+const REPLICATION_DELAY_NS = 3e9;
 
 /** Reads each node's local copy of every key, and calls `done` once all of them are recorded. */
 export function comparePeeks(options: ComparePeeksOptions, done: () => void): void {
-  if (options.system.peek === undefined || options.nodes.length === 0) return done();
+  awaitAgreement(options, (readings) => {
+    record(options, readings);
+    done();
+  });
+}
+
+/**
+ * Waits until the replicas have caught up, for checks that need current results from a system that may serve stale ones.
+ * A replica may store a value before it serves it, and some systems cannot be inspected, so a fixed delay follows.
+ */
+export function awaitReplication(options: PeekOptions, done: () => void): void {
+  const { system } = options;
+  awaitAgreement(options, () => system.at(system.nowNs() + REPLICATION_DELAY_NS, done));
+}
+
+function awaitAgreement(options: PeekOptions, done: (readings: Readings) => void): void {
+  if (options.system.peek === undefined || options.nodes.length === 0) return done(new Map());
   peekAll(options, options.keys, (differing, readings) =>
     retryDiffering({ ...options, untilNs: options.deadline() }, differing, readings, done),
   );
 }
 
 function retryDiffering(
-  options: ComparePeeksOptions & { readonly untilNs: number },
+  options: PeekOptions & { readonly untilNs: number },
   keys: readonly number[],
-  readings: ReadonlyMap<number, ReadonlyMap<NodeName, Reading>>,
-  done: () => void,
+  readings: Readings,
+  done: (readings: Readings) => void,
 ): void {
   const { system } = options;
-  if (keys.length === 0 || system.nowNs() > options.untilNs) {
-    record(options, readings);
-    return done();
-  }
+  if (keys.length === 0 || system.nowNs() > options.untilNs) return done(readings);
   system.at(system.nowNs() + RETRY_NS, () => {
     peekAll(options, keys, (differing, newer) =>
       retryDiffering(options, differing, new Map([...readings, ...newer]), done),
@@ -48,7 +64,7 @@ function retryDiffering(
 
 /** Reads the local copies of the keys from all nodes in parallel, one key at a time on each node. */
 function peekAll(
-  { system, nodes }: ComparePeeksOptions,
+  { system, nodes }: PeekOptions,
   keys: readonly number[],
   done: (differing: number[], readings: Map<number, Map<NodeName, Reading>>) => void,
 ): void {
@@ -81,10 +97,7 @@ function differ(readings: readonly Reading[]): boolean {
   return values.some((text) => text === undefined || text !== values[0]);
 }
 
-function record(
-  { recorder, keys, nodes }: ComparePeeksOptions,
-  readings: ReadonlyMap<number, ReadonlyMap<NodeName, Reading>>,
-): void {
+function record({ recorder, keys, nodes }: ComparePeeksOptions, readings: Readings): void {
   for (const key of keys) {
     for (const node of nodes) {
       const reading = readings.get(key)?.get(node);

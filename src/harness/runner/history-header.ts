@@ -45,11 +45,14 @@ export function canCheck(workload: Workload, promises: readonly string[]): boole
   );
   // Without a model, transactions are checked for strict serializability.
   if (checks.includes('elle')) return consistencyModels !== undefined;
-  // The set checker expects every final read to be current, which session guarantees do not promise.
-  if (checks.includes('set') && !promises.every(isConsistencyModel)) return false;
   // The checkers of weak guarantees cannot tell which additions a read of a counter has observed.
   if (workload.needs.includes('add') && workload.needs.includes('read')) return false;
   return checks.some((name) => name !== 'stats') && !checks.includes('linearizable');
+}
+
+/** Whether the `set` checker runs in a mode that allows stale reads. It takes a stale final read for a lost element. */
+export function needsReplicationWait({ checks }: HistoryHeader): boolean {
+  return Array.isArray(checks) && checks.includes('set') && !checks.includes('linearizable');
 }
 
 /** The weakest consistency models in which a read cannot observe part of a transfer. */

@@ -18,9 +18,10 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { System, SystemEvent } from '../target.ts';
 import { awaitServing, type NotRecovered } from './await-serving.ts';
-import { comparePeeks } from './compare-peeks.ts';
+import { awaitReplication, comparePeeks } from './compare-peeks.ts';
 import { excuseDamagedNodes } from './damaged-nodes.ts';
 import { type FinalWrite, finalWrite, type WriteTemplate, writeTemplate } from './final-write.ts';
+import { needsReplicationWait } from './history-header.ts';
 import { initialCheck, type WrongResponse } from './initial-check.ts';
 import { LostHosts, lostText } from './lost-hosts.ts';
 import { NemesisRun } from './nemesis-run.ts';
@@ -309,13 +310,21 @@ export class Runner {
    */
   #awaitSettled(untilNs: number): void {
     const { system } = this.#options;
-    if (system.settled === undefined) return this.#readAll();
+    if (system.settled === undefined) return this.#awaitReplication();
     const leftMs = Math.max(1, Math.round((untilNs - system.nowNs()) / MS));
     const limitMs = this.#stoppedByDamage.length > 0 ? DEGRADED_SETTLE_MS : Infinity;
     system.settled(Math.min(leftMs, limitMs), (why) => {
       if (why !== undefined) this.#notes.push(`before the final reads: ${why}`);
-      this.#readAll();
+      this.#awaitReplication();
     });
+  }
+
+  #awaitReplication(): void {
+    const { system, recorder, plan } = this.#options;
+    if (!needsReplicationWait(recorder.history.header)) return this.#readAll();
+    const deadline = (): number => system.nowNs() + plan.final.timeoutMs * MS;
+    const options = { system, nodes: this.#alive(), keys: this.#keys.used, deadline };
+    awaitReplication(options, () => this.#readAll());
   }
 
   #readAll(): void {

@@ -172,6 +172,24 @@ describe('the runs of a hunt raise no false alarm', () => {
     }
   });
 
+  test('when a restarted node does not yet know that it was removed', async () => {
+    const { verdict } = await run(1_577_806_165, {
+      ...{ protocol: 'raft', mode: 'local', runtime: 'sim', nodes: 5, nemesis: ['fitted'] },
+      ...{ workload: 'append', mix: 'append=240', keys: 2, opsPerKey: 200 },
+      ...{ concurrency: '2n', ops: 80, timeLimitS: 4 },
+    });
+    expect(verdict.valid).toBe(true);
+  });
+
+  test('when a replica that may serve stale reads lags at the end', async () => {
+    const { verdict } = await run(1_155_916_656, {
+      ...{ protocol: 'craq', mode: 'local', runtime: 'sim', nodes: 4, nemesis: ['none'] },
+      ...{ workload: 'set', mix: 'append=70', keys: 4, opsPerKey: 10 },
+      ...{ concurrency: '2n', ops: 500, timeLimitS: 5 },
+    });
+    expect(verdict.valid).toBe(true);
+  });
+
   test('when only a node with a stale configuration is up', async () => {
     const load = {
       workload: 'mutex',
