@@ -4,6 +4,7 @@
  * Linearizability is local (Herlihy and Wing 1990), so a history is linearizable if and only if the history of each key
  * is. The events of a key are numbered by rank, which replaces time and rules out ties.
  */
+import { getOrCreate } from '../base/get-or-create.ts';
 import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { ProcessMap } from '../history/process-map.ts';
@@ -115,7 +116,17 @@ export function malformed(event: HistoryEvent, why: string): MalformedHistory {
 
 /** Groups calls by key, in order of first appearance. A history without keys counts as one key. */
 export function groupByKey(calls: readonly Call[]): Map<KeyName, Call[]> {
-  return Map.groupBy(calls, ({ invoke }) => invoke.key);
+  // `Map.groupBy` takes several times as long.
+  const groups = new Map<KeyName, Call[]>();
+  let group: Call[] | undefined;
+  let lastKey: KeyName;
+  calls.forEach((call) => {
+    const { key } = call.invoke;
+    if (group === undefined || key !== lastKey) group = getOrCreate(groups, key, () => []);
+    lastKey = key;
+    group.push(call);
+  });
+  return groups;
 }
 
 export function isOk({ end }: Call): boolean {

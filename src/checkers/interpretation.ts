@@ -23,7 +23,8 @@ export function interpretCalls(
   calls: readonly Call[],
   { nilRead = 'unset', failedCas = 'ignore' }: Interpretation,
 ): { readonly calls: readonly Call[]; readonly silent: number } {
-  if (nilRead === 'unset' && failedCas === 'ignore') return { calls, silent: 0 };
+  if (failedCas === 'ignore' && (nilRead === 'unset' || !calls.some(isNilRead)))
+    return { calls, silent: 0 };
   let silent = 0;
   const read = calls.map((call) => {
     if (nilRead === 'any' && isNilRead(call)) {

@@ -49,11 +49,15 @@ export class KeyHelpers {
   }
 }
 
+/**
+ * The size of a worker's young generation, which is three times that of a semi-space. Most objects that a check
+ * allocates live until it ends, so a larger one would only increase memory use.
+ */
+export const YOUNG_GENERATION_MB = 24;
+
 /** Returns worker options with the given heap limit. */
 export function withHeap(memoryMb: number | undefined): WorkerOptions {
-  // Most objects that a check allocates live until it ends, so a larger young generation in V8 would only increase
-  // memory use.
-  const youngGenerationLimit = { maxYoungGenerationSizeMb: 24 };
+  const youngGenerationLimit = { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB };
   return {
     resourceLimits:
       memoryMb === undefined
