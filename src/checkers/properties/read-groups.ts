@@ -1,6 +1,7 @@
 /** Groups the reads of a `long-fork` history by their keys, and compares the writes that the reads of a group observed. */
 import { indices, sortByKey } from '../../base/sort-indices.ts';
 import { IntList } from '../../base/int-list.ts';
+import { sortRange } from '../sort-range.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
 
 export class ReadGroups {
@@ -73,17 +74,5 @@ export class ReadGroups {
     for (let i = start[a] as number, j = start[b] as number; i < (start[a + 1] as number); i++, j++)
       if ((entries[i] as number) > (entries[j] as number)) return true;
     return false;
-  }
-}
-
-/** Sorts part of an array. Short ranges use insertion sort, because creating a view costs more than sorting them. */
-function sortRange(array: Int32Array, start: number, end: number): void {
-  if (end - start > 16) return void array.subarray(start, end).sort();
-  for (let i = start + 1; i < end; i++) {
-    const item = array[i] as number;
-    let at = i;
-    for (; at > start && (array[at - 1] as number) > item; at--)
-      array[at] = array[at - 1] as number;
-    array[at] = item;
   }
 }
