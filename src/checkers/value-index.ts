@@ -66,7 +66,9 @@ export class ValueIndex {
   }
 
   values(): Value[] {
-    return Array.from({ length: this.size }, (_, id) => this.valueAt(id));
+    const values: Value[] = [];
+    for (let id = 0; id < this.size; id++) values.push(this.valueAt(id));
+    return values;
   }
 
   scopeAt(id: number): number {
@@ -159,9 +161,23 @@ export function hasDistinctKeys<T>(
   items: readonly T[],
   keyOf: (item: T, position: number) => Value,
 ): boolean {
+  if (hasAscendingKeys(items, keyOf)) return true;
   scratch.clear();
   for (let i = 0; i < items.length; i++)
     if (scratch.add(keyOf(items[i] as T, i)) !== i) return false;
+  return true;
+}
+
+/** Most maps are recorded in the order of their numeric keys, which proves them distinct without hashing. */
+function hasAscendingKeys<T>(
+  items: readonly T[],
+  keyOf: (item: T, position: number) => Value,
+): boolean {
+  for (let i = 0, previous = -Infinity; i < items.length; i++) {
+    const key = keyOf(items[i] as T, i);
+    if (typeof key !== 'number' || !(key > previous && key < Infinity)) return false;
+    previous = key;
+  }
   return true;
 }
 

@@ -10,12 +10,12 @@ import type { Value } from '../../base/operation.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import { given } from '../../base/given.ts';
 import { itemsOf } from '../../history/written.ts';
-import { type Call, groupByKey, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
+import { type Call, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
 import { listUnreadable, unreadableResult } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
 import { findFinalReads } from './final-reads.ts';
 import { Findings } from './findings.ts';
-import { type Property, keyAnomaly, withResult } from './property.ts';
+import { type Property, countKeys, keyAnomaly, withResult } from './property.ts';
 import { ValueIndex, hasDistinctKeys } from '../value-index.ts';
 
 export const bank: Property = {
@@ -54,7 +54,7 @@ export const bank: Property = {
     };
     // Without any transfer, even a broken system would return equal reads.
     const observed = transfers === 0 && anomalies.length === 0 ? 0 : reads;
-    const keys = Math.max(1, groupByKey(calls.all).size);
+    const keys = Math.max(1, countKeys(calls));
     return { observed, keys, anomalies, figures: metrics, ...given({ inapplicable: incomplete }) };
   },
 

@@ -9,16 +9,18 @@ import { indices, sortByKey } from '../../base/sort-indices.ts';
 import { IntList, minusOnes } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Call, type Id, isOk, valueId } from '../calls.ts';
-import {
-  type Unreadable,
-  listUnreadable,
-  unreadableResult,
-  unreadableWrite,
-} from '../unreadable.ts';
+import { type Unreadable, unreadableResult, unreadableWrite } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
 import { Findings } from './findings.ts';
 import { OrderGraph, cycleEdges } from './order-graph.ts';
-import { type Calls, type Property, createAnomaly, nameOperation, withResult } from './property.ts';
+import {
+  type Calls,
+  type Property,
+  createAnomaly,
+  nameOperation,
+  oncePerHistory,
+  withResult,
+} from './property.ts';
 import { NONE, ValueIndex, hasDistinctKeys } from '../value-index.ts';
 
 type Observation = readonly [key: Value, value: number | null];
@@ -34,7 +36,12 @@ interface Versions {
   readonly ends: Int32Array;
   /** The number of successful increments. */
   readonly increments: number;
+  readonly lostUpdates: readonly LostUpdate[];
+  readonly unreadable: readonly Unreadable[];
 }
+
+/** Two increments that returned the same version. */
+type LostUpdate = readonly [earlier: Call, later: Call, observation: Observation];
 
 /** The number that represents an absent key, which is lower than every value of a counter. */
 const ABSENT = -Number.MAX_VALUE;
@@ -45,12 +52,13 @@ export const monotonic: Property = {
   requires: 'It requires increments (inc) and reads that return maps of keys to values.',
   rawValues: true,
 
-  findUnreadable: ({ all }) => listUnreadable(all, findProblem),
+  findUnreadable: (calls) => collectVersions(calls).unreadable,
 
   check(calls) {
     const { all } = calls;
     const findings = new Findings(calls);
-    const versions = collectVersions(all, findings);
+    const versions = collectVersions(calls);
+    for (const update of versions.lostUpdates) reportLostUpdate(update, findings);
     const cycle = buildGraph(all, versions).findCycle();
     const { increments } = versions;
     const [observations, keys] = [versions.observed.length, versions.keys.size];
@@ -131,13 +139,17 @@ function observationsOf({ end }: Call): readonly Observation[] {
   return end?.type === 'ok' ? (end.value as readonly Observation[]) : [];
 }
 
-/** Collects the versions, and reports the increments that returned the same one as an earlier increment. */
-function collectVersions(all: Calls['all'], findings: Findings): Versions {
+/** Parses a history once for `findUnreadable` and the checker. */
+const collectVersions = oncePerHistory(({ all }): Versions => {
   const [keys, index] = [new ValueIndex(), new ValueIndex(all.length)];
   const [observed, ends] = [new IntList(3 * all.length), new Int32Array(all.length)];
   const lastIncrement = new IntList(all.length);
   let increments = 0;
+  const lostUpdates: LostUpdate[] = [];
+  const unreadable: Unreadable[] = [];
   all.forEach((call, operation) => {
+    const problem = findProblem(call);
+    if (problem !== undefined) return void unreadable.push(problem);
     const isSuccessfulIncrement = isIncrement(call) && isOk(call);
     if (isSuccessfulIncrement) increments++;
     for (const entry of observationsOf(call)) {
@@ -146,13 +158,13 @@ function collectVersions(all: Calls['all'], findings: Findings): Versions {
       observed.push(version);
       if (!isSuccessfulIncrement || entry[1] === null) continue;
       const previous = lastIncrement.a[version] as number;
-      if (previous !== NONE) reportLostUpdate([all[previous] as Call, call], entry, findings);
+      if (previous !== NONE) lostUpdates.push([all[previous] as Call, call, entry]);
       lastIncrement.a[version] = operation;
     }
     ends[operation] = observed.n;
   });
-  return { keys, index, observed: observed.view(), ends, increments };
-}
+  return { keys, index, observed: observed.view(), ends, increments, lostUpdates, unreadable };
+});
 
 /** Returns the next lower version of the same key for each version, or `NONE` for the lowest. */
 function findPredecessors({ index }: Versions): Int32Array {
@@ -163,7 +175,8 @@ function findPredecessors({ index }: Versions): Int32Array {
   const predecessors = minusOnes(index.size);
   for (let start = 0, end = 0; start < byKey.length; start = end) {
     while (end < byKey.length && keys[byKey[end] as number] === keys[byKey[start] as number]) end++;
-    const sorted = byKey.subarray(start, end).sort((a, b) => valueOf(a) - valueOf(b));
+    // The versions are nearly sorted, which only the sort of an ordinary array exploits.
+    const sorted = Array.from(byKey.subarray(start, end)).sort((a, b) => valueOf(a) - valueOf(b));
     for (let i = 1; i < sorted.length; i++)
       predecessors[sorted[i] as number] = sorted[i - 1] as number;
   }
@@ -190,12 +203,9 @@ function buildGraph(all: Calls['all'], versions: Versions): OrderGraph {
   return graph;
 }
 
-function reportLostUpdate(
-  pair: readonly [Call, Call],
-  [key, value]: Observation,
-  findings: Findings,
-): void {
-  findings.add('lost-update', pair[1], () => {
+function reportLostUpdate([earlier, later, [key, value]]: LostUpdate, findings: Findings): void {
+  findings.add('lost-update', later, () => {
+    const pair = [earlier, later];
     const why = `${pair.map(nameOperation).join(' and ')} both raised key ${valueId(key)} to ${value}, so one increment was lost.`;
     return createAnomaly('lost-update', why, pair);
   });

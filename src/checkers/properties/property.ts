@@ -123,6 +123,16 @@ export function withResult(
   return { ...calls, all: calls.all.with(calls.all.indexOf(target), changed) };
 }
 
+/** Returns the number of distinct keys. A history without keys has one, unless it is empty. */
+export function countKeys({ all }: Pick<Calls, 'all'>): number {
+  const keys = new Set<KeyName>();
+  let last: KeyName | null = null;
+  all.forEach(({ invoke: { key } }) => {
+    if (key !== last) keys.add((last = key));
+  });
+  return keys.size;
+}
+
 /** Caches the result of a function for each list of calls. The function must not depend on the header. */
 export function oncePerHistory<T extends object>(
   compute: (calls: Calls) => T,

@@ -46,7 +46,7 @@ function isLinearizable(
       checkChain(positions).type === 'valid'
     );
   }
-  const columns = registerColumns(calls, initial);
+  const columns = registerColumns(calls, initial, false);
   return !isInapplicable(columns) && checkZones(columns).type === 'valid';
 }
 

@@ -12,6 +12,7 @@ import { type Past, Pasts } from './session-pasts.ts';
 
 export class Knowledge {
   readonly #pasts: Pasts;
+  /** The direct clocks are never joined or stored, so they are updated in place. */
   readonly #direct: Past[] = [];
   readonly #causal: Past[] = [];
   /** For each write, what its session knew when it was invoked, including the write itself. */
@@ -26,13 +27,14 @@ export class Knowledge {
   constructor({ steps, count, writes }: Sessions, suspects: ReadonlySet<KeyName>) {
     this.#pasts = new Pasts(count);
     this.#suspects = suspects;
+    this.#pastOfWrite.length = writes;
     this.#remainingSteps = new Int32Array(count);
     this.#remainingReads = new Int32Array(writes);
     const add = (to: Int32Array, at: number): number => (to[at] = (to[at] as number) + 1);
-    for (const step of steps) {
+    steps.forEach((step) => {
       add(this.#remainingSteps, step.session);
       if (isSessionRead(step)) for (const { id } of step.saw) add(this.#remainingReads, id);
-    }
+    });
   }
 
   /** The number of vector clock nodes visited so far, which is used to limit the cost of the check. */
@@ -41,7 +43,7 @@ export class Knowledge {
   }
 
   recordWrite({ id, key, session, seq }: Write): void {
-    this.#direct[session] = this.#pasts.with(this.#direct[session], session, seq);
+    this.#direct[session] = this.#pasts.with(this.#direct[session], session, seq, true);
     const past = this.#pasts.with(this.#causal[session], session, seq);
     this.#causal[session] = past;
     if ((this.#remainingReads[id] as number) > 0 || this.#suspects.has(key))
@@ -78,7 +80,7 @@ export class Knowledge {
   }
 
   #learn(session: number, write: Write): void {
-    this.#direct[session] = this.#pasts.with(this.#direct[session], write.session, write.seq);
+    this.#direct[session] = this.#pasts.with(this.#direct[session], write.session, write.seq, true);
     // Knowing a write implies knowing everything that its session knew.
     if (!this.knows('causal', session, write))
       this.#causal[session] = this.#pasts.join(this.#causal[session], this.#pastOfWrite[write.id]);

@@ -49,15 +49,12 @@ export class SessionPass {
   }
 
   run(): void {
-    let steps = 0;
-    for (const step of this.#sessions.steps) {
-      if ((steps++ & 1023) === 0 && this.#work() > WORK_MAX) {
-        this.gaveUp = true;
-        return;
-      }
+    this.gaveUp = this.#sessions.steps.some((step, i) => {
+      if ((i & 1023) === 0 && this.#work() > WORK_MAX) return true;
       if (isSessionRead(step)) this.#read(step);
       else this.#write(step);
-    }
+      return false;
+    });
   }
 
   #write(write: Write): void {

@@ -17,7 +17,7 @@ const BITS = 4;
 const WIDTH = 1 << BITS;
 
 /**
- * Reads and combines vector clocks for a fixed number of sessions. The clocks are immutable and share their subtrees.
+ * Reads and combines vector clocks for a fixed number of sessions. The clocks share their subtrees.
  */
 export class Pasts {
   /** The number of nodes visited or created, which is used to limit the cost of a check. */
@@ -39,11 +39,14 @@ export class Pasts {
     return (node as Leaf | undefined)?.[session & (WIDTH - 1)] ?? 0;
   }
 
-  /** Returns the vector clock with the session's count raised to at least `count`. */
-  with(past: Past, session: number, count: number): Past {
+  /**
+   * Returns the vector clock with the session's count raised to at least `count`. `inPlace` saves the copy, and requires
+   * that the clock shares no node with another.
+   */
+  with(past: Past, session: number, count: number, inPlace = false): Past {
     return this.count(past, session) >= count
       ? past
-      : this.#with(past, this.#levels, session, count);
+      : this.#with(past, this.#levels, session, count, inPlace);
   }
 
   /**
@@ -53,18 +56,14 @@ export class Pasts {
     return this.#join(a, b, this.#levels);
   }
 
-  #with(node: Past, level: number, session: number, count: number): Past {
+  #with(node: Past, level: number, session: number, count: number, inPlace: boolean): Past {
     this.work++;
-    if (level === 0) {
-      const leaf = ((node as Leaf | undefined) ?? this.#emptyLeaf).slice();
-      leaf[session & (WIDTH - 1)] = count;
-      return leaf;
-    }
-    const children =
-      node === undefined ? EMPTY_CHILDREN.slice() : (node as readonly Past[]).slice();
+    const source = node ?? (level === 0 ? this.#emptyLeaf : EMPTY_CHILDREN);
+    const entries = (inPlace && node !== undefined ? node : source.slice()) as (Past | number)[];
     const at = (session >> (BITS * level)) & (WIDTH - 1);
-    children[at] = this.#with(children[at], level - 1, session, count);
-    return children;
+    entries[at] =
+      level === 0 ? count : this.#with(entries[at] as Past, level - 1, session, count, inPlace);
+    return entries as Past;
   }
 
   #join(a: Past, b: Past, level: number): Past {
@@ -94,7 +93,8 @@ export class Pasts {
 const EMPTY_CHILDREN: readonly Past[] = Array.from({ length: WIDTH }, () => undefined);
 
 function joinLeaves(a: Leaf, b: Leaf): Leaf {
-  let [hasLower, hasHigher] = [false, false];
+  let hasLower = false;
+  let hasHigher = false;
   for (let i = 0; i < a.length; i++) {
     const x = a[i] as number;
     const y = b[i] as number;
@@ -102,5 +102,8 @@ function joinLeaves(a: Leaf, b: Leaf): Leaf {
     else if (x > y) hasHigher = true;
   }
   if (!hasHigher) return b;
-  return hasLower ? a.map((x, i) => Math.max(x, b[i] as number)) : a;
+  if (!hasLower) return a;
+  const joined = a.slice();
+  for (let i = 0; i < a.length; i++) joined[i] = Math.max(a[i] as number, b[i] as number);
+  return joined;
 }

@@ -1,5 +1,6 @@
 /** Finds the weakest session guarantee that a read of a register violates. */
 import { getOrCreate } from '../../base/get-or-create.ts';
+import { NONE, ValueIndex } from '../value-index.ts';
 import type { SessionRead, Write } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
 import type { Guarantee, SessionViolation } from './session-violation.ts';
@@ -13,11 +14,11 @@ export class RegisterChecker {
   /** The acknowledged writes in invocation order, overall and per session. */
   readonly #acknowledged: Write[] = [];
   readonly #writesBySession = new Map<number, Write[]>();
-  /** For each session, its latest read of the register, and its latest read that returned each write, by write ID. */
-  readonly #reads = new Map<
-    number,
-    { last: SessionRead; readonly seen: Map<number, SessionRead> }
-  >();
+  /** For each session, its latest read of the register. */
+  readonly #lastRead = new Map<number, SessionRead>();
+  /** The IDs of the writes that each session has read, in the scope of that session, and the latest such reads. */
+  readonly #seen = new ValueIndex();
+  readonly #seenBy: SessionRead[] = [];
 
   constructor(knowledge: Knowledge, isIncluded: (type: Guarantee) => boolean) {
     this.#knowledge = knowledge;
@@ -31,11 +32,9 @@ export class RegisterChecker {
 
   checkRead(read: SessionRead): SessionViolation | undefined {
     const missed = this.#findViolation(read);
-    let reads = this.#reads.get(read.session);
-    if (reads === undefined)
-      this.#reads.set(read.session, (reads = { last: read, seen: new Map() }));
-    reads.last = read;
-    if (read.saw[0] !== undefined) reads.seen.set(read.saw[0].id, read);
+    this.#lastRead.set(read.session, read);
+    const observed = read.saw[0];
+    if (observed !== undefined) this.#seenBy[this.#seen.add(observed.id, read.session)] = read;
     return missed;
   }
 
@@ -49,19 +48,19 @@ export class RegisterChecker {
       isOlder(observed, ownWrite)
     )
       return { type: 'read-your-writes', write: ownWrite, instead: observed, rule: 'missing' };
-    const reads = this.#reads.get(read.session);
-    const before = reads?.last.saw[0] === observed ? undefined : reads?.last.saw[0];
-    if (this.#isIncluded('monotonic-reads') && before !== undefined && reads !== undefined) {
+    const last = this.#lastRead.get(read.session);
+    const before = last?.saw[0] === observed ? undefined : last?.saw[0];
+    if (this.#isIncluded('monotonic-reads') && before !== undefined && last !== undefined) {
       const type = 'monotonic-reads';
       if (observed === undefined) return { type, write: before, rule: 'missing' };
-      const again = reads.seen.get(observed.id);
-      if (again !== undefined)
+      const again = this.#seen.find(observed.id, read.session);
+      if (again !== NONE)
         return {
           type,
           write: before,
           instead: observed,
           rule: 'again',
-          through: [again, reads.last],
+          through: [this.#seenBy[again] as SessionRead, last],
         };
     }
     return this.#findMissed(read, 'pram', before) ?? this.#findMissed(read, 'causal', before);

@@ -4,7 +4,7 @@
  */
 import { isFailed, isOk } from '../calls.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
-import type { Property } from './property.ts';
+import { type Property, countKeys } from './property.ts';
 
 export const stats: Property = {
   name: 'stats',
@@ -13,10 +13,10 @@ export const stats: Property = {
 
   check({ all }) {
     const kinds = new Map<string, { ok: number; fail: number; info: number }>();
-    for (const call of all) {
+    all.forEach((call) => {
       const kind = getOrCreate(kinds, call.invoke.f, () => ({ ok: 0, fail: 0, info: 0 }));
       kind[isOk(call) ? 'ok' : isFailed(call) ? 'fail' : 'info']++;
-    }
+    });
     const metrics = Object.fromEntries(
       [...kinds].flatMap(([f, kind]) =>
         Object.entries(kind).map(([type, n]) => [`${f} ${type}`, n]),
@@ -31,7 +31,7 @@ export const stats: Property = {
       .join('; ');
     return {
       observed: all.length,
-      keys: new Set(all.map(({ invoke }) => invoke.key)).size,
+      keys: countKeys({ all }),
       anomalies: [],
       figures: metrics,
       ...(untested.length > 0 && { inapplicable: `${explanation}, so they were not tested.` }),

@@ -6,28 +6,30 @@ import { type Calls, createAnomaly } from './property.ts';
 import { ValueIndex, isSameValue } from '../value-index.ts';
 import {
   type Change,
-  Revisions,
+  type Revisions,
   type WatchEvent,
   eventsOf,
   isChange,
   lastRevision,
+  readRevisions,
   startRevision,
 } from './watch-revisions.ts';
 
 /** Returns the index of the first event that a watch received out of order, or −1 if there is none. */
 export function firstOutOfOrder(call: Call): number {
   const received = eventsOf(call);
-  const inRevision = new ValueIndex();
-  return received.findIndex((each, i) => {
-    const before: WatchEvent =
-      i === 0 ? [startRevision(call) - 1] : (received[i - 1] as WatchEvent);
-    if (!follows(before, each)) return true;
-    if (each[0] !== before[0]) inRevision.clear();
-    if (each[0] !== before[0] || !isChange(each)) return false;
+  let before: WatchEvent = [startRevision(call) - 1];
+  let inRevision: ValueIndex | undefined;
+  for (let i = 0; i < received.length; before = received[i++] as WatchEvent) {
+    const each = received[i] as WatchEvent;
+    if (!follows(before, each)) return i;
+    if (each[0] !== before[0]) inRevision?.clear();
+    if (each[0] !== before[0] || !isChange(each)) continue;
     // Other changes of the same revision may separate a change from its duplicate.
-    inRevision.add(before);
-    return inRevision.has(each);
-  });
+    (inRevision ??= new ValueIndex()).add(before);
+    if (inRevision.has(each)) return i;
+  }
+  return -1;
 }
 
 /**
@@ -51,7 +53,7 @@ export class WatchChecker {
   #watch = 0;
 
   constructor(calls: Calls) {
-    this.revisions = new Revisions(calls.all);
+    this.revisions = readRevisions(calls);
     this.findings = new Findings(calls);
     this.#receivedBy = new Int32Array(this.revisions.index.size);
     this.#outstanding = new Int32Array(this.revisions.index.size);
@@ -84,6 +86,8 @@ export class WatchChecker {
         revisions.wasWritten(write) ? revisions.sourceOf(id) : undefined,
       );
     }
+    // Revisions are mostly consecutive integers, in which case a complete watch needs no search.
+    if (revisions.areIntegers && complete > last - first) return;
     const expected = revisions.between(first, last);
     if (complete >= expected.length) return;
     const skipped = this.#findSkipped(expected);

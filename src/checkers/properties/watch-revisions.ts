@@ -4,6 +4,8 @@ import { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
+import { type Unreadable, unreadableResult } from '../unreadable.ts';
+import { type Calls, oncePerHistory } from './property.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
 
 export type Change = readonly [revision: number, key: Value, value: Value];
@@ -20,6 +22,18 @@ export function isSuccessfulWatch(call: Call): boolean {
 /** Returns the events that a watch received. Its result must be well formed. */
 export function eventsOf(call: Call): readonly WatchEvent[] {
   return isSuccessfulWatch(call) ? (itemsOf(call.end?.result) as readonly WatchEvent[]) : [];
+}
+
+function isEventList(result: Value | undefined): boolean {
+  return Array.isArray(result) && result.every(isEvent);
+}
+
+function isEvent(value: Value): boolean {
+  return (
+    Array.isArray(value) &&
+    (value.length === 1 || value.length === 3) &&
+    typeof value[0] === 'number'
+  );
 }
 
 export function startRevision({ invoke }: Call): number {
@@ -48,11 +62,20 @@ export function revisionOf(put: Call): number | undefined {
   return isOk(put) && typeof revision === 'number' ? revision : undefined;
 }
 
+/** Parses a history once for `findUnreadable` and the checker. */
+export const readRevisions: (calls: Calls) => Revisions = oncePerHistory(
+  ({ all }) => new Revisions(all),
+);
+
 /** The changes of each revision according to its *source*: the put that created it, or else the first watch with it. */
 export class Revisions {
   readonly index: ValueIndex;
   /** The number of keys that were written. */
   readonly keys: number;
+  /** The successful watches, divided by whether their results are well formed. */
+  readonly watches: Call[] = [];
+  readonly unreadable: Unreadable[] = [];
+  readonly areIntegers: boolean;
   readonly #calls: readonly Call[];
   readonly #keys = new ValueIndex();
   /** The values, in the scope of their key. The IDs below `#written` are those that a put may have written. */
@@ -73,7 +96,9 @@ export class Revisions {
     this.#source = new IntList(calls.length);
     this.#changes = new IntList(calls.length);
     this.#firstWrite = new IntList(calls.length);
+    const watches = new IntList(calls.length);
     calls.forEach((call, position) => {
+      if (isSuccessfulWatch(call)) watches.push(position);
       if (!isPut(call)) return;
       const revision = revisionOf(call);
       for (const pair of writesOf(call)) {
@@ -82,15 +107,11 @@ export class Revisions {
       }
     });
     [this.keys, this.#written] = [this.#keys.size, this.#writes.size];
-    calls.forEach((call, position) => {
-      for (const event of eventsOf(call))
-        if (isChange(event) && !this.#hasOtherSource(event[0], position))
-          this.#addChange(position, event[0], this.#addWrite(event[1], event[2]));
-    });
+    for (let i = 0; i < watches.n; i++) this.#addWatch(watches.a[i] as number);
     this.#sorted = new Float64Array(this.index.size);
     for (let id = 0; id < this.index.size; id++)
       this.#sorted[id] = this.index.valueAt(id) as number;
-    this.#sorted.sort();
+    this.areIntegers = this.#sorted.sort().every(Number.isInteger);
   }
 
   sourceOf(id: number): Call {
@@ -123,6 +144,18 @@ export class Revisions {
       firstWhere(sorted.length, (i) => (sorted[i] as number) >= first),
       firstWhere(sorted.length, (i) => (sorted[i] as number) > last),
     );
+  }
+
+  #addWatch(position: number): void {
+    const call = this.#calls[position] as Call;
+    if (!isEventList(call.end?.result)) {
+      this.unreadable.push(unreadableResult(call, 'did not return a list of changes'));
+      return;
+    }
+    this.watches.push(call);
+    for (const event of eventsOf(call))
+      if (isChange(event) && !this.#hasOtherSource(event[0], position))
+        this.#addChange(position, event[0], this.#addWrite(event[1], event[2]));
   }
 
   #hasOtherSource(revision: number, position: number): boolean {

@@ -9,18 +9,17 @@
  */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
-import { listUnreadable, unreadableResult } from '../unreadable.ts';
 import { type Property, withResult } from './property.ts';
 import { ValueIndex } from '../value-index.ts';
 import { WatchChecker, firstOutOfOrder } from './watch-checker.ts';
 import {
   type Change,
-  Revisions,
   eventsOf,
   isChange,
   isPut,
   isSuccessfulWatch,
   lastRevision,
+  readRevisions,
   revisionOf,
   startRevision,
   writesOf,
@@ -31,18 +30,14 @@ export const watch: Property = {
   demands: 'watchers receive every change exactly once and in order',
   requires: 'It requires put and watch operations that return revisions.',
 
-  findUnreadable: ({ all }) =>
-    listUnreadable(all, (call) =>
-      isSuccessfulWatch(call) && !isEventList(call.end?.result)
-        ? unreadableResult(call, 'did not return a list of changes')
-        : undefined,
-    ),
+  findUnreadable: (calls) => readRevisions(calls).unreadable,
 
   check(calls) {
     const checker = new WatchChecker(calls);
-    const watches = calls.all.filter(isSuccessfulWatch);
-    for (const call of watches) checker.check(call);
-    const { revisions, findings, events } = checker;
+    const { revisions, findings } = checker;
+    const { watches } = revisions;
+    watches.forEach((call) => checker.check(call));
+    const { events } = checker;
     const lost = findings.count('lost-event');
     const metrics = { changes: revisions.index.size, watches: watches.length, events, lost };
     const { anomalies } = findings;
@@ -51,6 +46,7 @@ export const watch: Property = {
 
   selectRelevant({ all }, evidence) {
     const suspects = evidence.filter(({ anomaly }) => anomaly.type === 'unexpected');
+    if (suspects.length === 0) return [];
     const values = ValueIndex.of(
       suspects.flatMap(({ first }) => changesOf(first).map((c) => c[2])),
     );
@@ -83,7 +79,7 @@ export const watch: Property = {
   },
 
   mutations(calls) {
-    const known = new Revisions(calls.all);
+    const known = readRevisions(calls);
     for (const call of calls.all) {
       const received = eventsOf(call);
       // Omitting a change is detectable only if another operation also reports that change.
@@ -102,18 +98,6 @@ export const watch: Property = {
     return [];
   },
 };
-
-function isEventList(result: Value | undefined): boolean {
-  return Array.isArray(result) && result.every(isEvent);
-}
-
-function isEvent(value: Value): boolean {
-  return (
-    Array.isArray(value) &&
-    (value.length === 1 || value.length === 3) &&
-    typeof value[0] === 'number'
-  );
-}
 
 /** Returns the changes that a put made or that a watch received. */
 function changesOf(call: Call): readonly Change[] {
