@@ -129,17 +129,17 @@ export function registerColumns(
   calls: readonly Call[],
   initial: Value,
   nullIsZero: boolean = containsAdd(calls),
-  translate: typeof registerOp = registerOp,
+  translate: (call: Call, row: number) => ReturnType<typeof registerOp> = registerOp,
 ): Columns | Inapplicable {
   const columns = allocateColumns(calls.length);
   const { f, a, b, call: called, ret, row: rows } = columns;
-  const ids = new ValueIndex();
+  const ids = new ValueIndex(calls.length);
   const idOf = (value: Value): number => ids.add(value === null && nullIsZero ? 0 : value);
   idOf(initial);
   let n = 0;
   for (let row = 0; row < calls.length; row++) {
     const call = calls[row] as Call;
-    const op = translate(call);
+    const op = translate(call, row);
     if (op === undefined) continue;
     if (isInapplicable(op)) return op;
     f[n] = op.f;

@@ -179,11 +179,15 @@ class LinearizabilityCheck {
   }
 
   #checkKey(key: KeyName, recorded: readonly Call[], done: number, names: readonly string[]): void {
-    const { calls, silent } = interpretCalls(recorded, this.#request);
+    const { calls, silent } =
+      names.includes('read') || names.includes('cas')
+        ? interpretCalls(recorded, this.#request)
+        : { calls: recorded, silent: 0 };
     this.#ignoredReads += silent;
-    if (this.#request.nilRead === 'any')
-      for (const { invoke, end } of recorded)
-        if (invoke.f === 'read' && end?.type === 'ok') this.#reads++;
+    if (this.#request.nilRead === 'any' && names.includes('read'))
+      recorded.forEach((call) => {
+        if (call.invoke.f === 'read' && isOk(call)) this.#reads++;
+      });
     const task = this.#buildTask(key, calls, done, names.includes('add') && containsAdd(calls));
     if (typeof task === 'string') {
       this.#unknown(key, 'not-applicable', task);

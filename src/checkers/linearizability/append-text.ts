@@ -27,7 +27,8 @@ export function textPositions(calls: readonly Call[], initial: Value): Positions
   const ids = new ValueIndex(calls.length);
   const lengths: number[] = [];
   let longest = '';
-  for (const call of calls) {
+  for (let row = 0; row < calls.length; row++) {
+    const call = calls[row] as Call;
     const { f, value } = call.invoke;
     if (isFailed(call) && call.end?.observed === undefined) continue;
     if (f === 'put' || isFailed(call)) return NOT_A_LIST;
@@ -50,7 +51,8 @@ interface Split {
 
 /** Splits a text greedily into distinct appended strings, or returns undefined if that fails. */
 function splitText(text: string, ids: ValueIndex, lengths: readonly number[]): Split | undefined {
-  const position = ids.values().map(() => 0);
+  const position: number[] = [];
+  while (position.length < ids.size) position.push(0);
   const ends = [0];
   for (let at = 0; at < text.length;) {
     let id = -1;
@@ -80,7 +82,7 @@ function assignPositions(
     } else if (isOk(call)) {
       const text = asString(call.end?.value ?? null);
       const at = firstWhere(ends.length, (i) => (ends[i] as number) >= text.length);
-      if (ends[at] !== text.length || !longest.startsWith(text)) return undefined;
+      if (ends[at] !== text.length || longest.slice(0, text.length) !== text) return undefined;
       pushPosition(positions, call, row, OBSERVED, at);
     }
   }

@@ -237,14 +237,14 @@ function checkParts(task: KeyTask): KeyResult | undefined {
 
 function checkPart(
   task: KeyTask,
-  { initial, asRegister }: ObjectPart,
+  { initial, asRegister, asNumbered }: ObjectPart,
   calls: readonly Call[],
 ): Pick<KeyResult, 'result' | 'widest' | 'columns'> {
   if (asRegister === undefined) {
     const model = builtInModel('multi-register', calls, initial);
     return checkKey({ ...task, calls, initial, model, onReached: undefined });
   }
-  const columns = registerColumns(calls, initial, false, asRegister) as Columns;
+  const columns = registerColumns(calls, initial, false, asNumbered ?? asRegister) as Columns;
   const options = { limits: task.limits, wantOrder: task.verdictOnly !== true };
   const result = checkZones(columns, options.wantOrder);
   if (result.type === 'not-applicable' && task.algorithm === 'auto')

@@ -56,7 +56,8 @@ export function observedSum({ invoke, end }: Call): Value | undefined {
 /** Returns the increment shared by all adds that may have taken effect. */
 function commonIncrement(calls: readonly Call[]): number | Inapplicable {
   let increment: number | undefined;
-  for (const { invoke, end } of calls) {
+  for (let row = 0; row < calls.length; row++) {
+    const { invoke, end } = calls[row] as Call;
     if (invoke.f === 'read' || end?.type === 'fail') continue;
     if (invoke.f !== 'add')
       return { unfit: `"${invoke.f}" is used on a key that also receives adds` };

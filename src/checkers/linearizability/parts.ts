@@ -31,7 +31,7 @@ export function partsTouched(kind: ObjectKind | undefined, call: Call): Id[] | u
 export function projectCall(
   kind: ObjectKind | undefined,
   call: Call,
-  parts: ReadonlySet<Id>,
+  parts: Pick<ReadonlySet<Id>, 'has'>,
 ): Call | undefined {
   const { invoke, end } = call;
   const isKept = (value: Value): boolean => parts.has(valueId(value));
@@ -51,7 +51,7 @@ export function projectCall(
     return Array.isArray(end?.value)
       ? { ...call, end: { ...end, value: (end.value as readonly Value[]).filter(isKept) } }
       : call;
-  const [element] = accessedElements(call);
+  const element = accessedElements(call)[0];
   if (element !== undefined && !isKept(element)) return undefined;
   if (invoke.f !== 'append' || end?.result === undefined) return call;
   // Drop the returned position, because it does not apply to a subset of the elements.

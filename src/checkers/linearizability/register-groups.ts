@@ -1,7 +1,9 @@
 /** Finds the groups of registers that the transactions of a multi-register access together, by union-find. */
+import { IntList } from '../../base/int-list.ts';
 import { indices } from '../../base/sort-indices.ts';
 import { type Micro, isRead } from '../models/multi-register.ts';
-import { ValueIndex } from '../value-index.ts';
+import { sortRange } from '../sort-range.ts';
+import { NONE, ValueIndex } from '../value-index.ts';
 
 export class RegisterGroups {
   readonly ids = new ValueIndex();
@@ -10,17 +12,29 @@ export class RegisterGroups {
   readonly #lastAccess: number[] = [];
   #transactions = 0;
   #hasRepeat = false;
+  /** The registers of the transaction that was joined last, and the index of the micro-operation on each register. */
+  readonly #accessed = new IntList();
+  readonly #lastMicro: number[] = [];
+  /** A trie of lists of values. The scope of a node is its parent plus 1. */
+  readonly #values: ValueIndex;
+
+  /** `capacity` is the expected number of transactions. */
+  constructor(capacity: number) {
+    this.#values = new ValueIndex(capacity);
+  }
 
   /** Merges the groups of the registers that a transaction accesses, and returns one of these registers. */
   join(micros: readonly Micro[]): number {
     let first = -1;
     this.#transactions++;
     this.#hasRepeat = false;
+    this.#accessed.n = 0;
     for (const micro of micros) {
       const id = this.ids.add(micro[1] ?? null);
       if (id === this.#parent.length) this.#parent.push(id);
       this.#hasRepeat ||= this.#lastAccess[id] === this.#transactions;
       this.#lastAccess[id] = this.#transactions;
+      this.#lastMicro[id] = this.#accessed.push(id);
       if (first === -1) first = this.root(id);
       else this.#parent[this.root(id)] = first;
     }
@@ -37,6 +51,18 @@ export class RegisterGroups {
       (micro) => isRead(micro[0]) === reads && (micro[2] ?? null) !== null,
     );
     return isUniform && !this.#hasRepeat ? micros.length : 0;
+  }
+
+  /** Returns an ID for the values of the last transaction, which must be uniform, in the order of their registers. */
+  numberValues(micros: readonly Micro[]): number {
+    const { a: registers, n } = this.#accessed;
+    sortRange(registers, 0, n);
+    let node = NONE;
+    for (let i = 0; i < n; i++) {
+      const micro = micros[this.#lastMicro[registers[i] as number] as number] as Micro;
+      node = this.#values.add(micro[2], node + 1);
+    }
+    return node;
   }
 
   root(id: number): number {

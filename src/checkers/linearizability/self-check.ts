@@ -6,6 +6,7 @@
 import { type Call, asIndeterminate } from '../calls.ts';
 import { type Columns, prefixColumns } from '../columns.ts';
 import type { ObjectKind } from '../models/models.ts';
+import { ValueIndex } from '../value-index.ts';
 import { type Positions, checkChain } from './chain.ts';
 import { checkFrontier } from './frontier/check-frontier.ts';
 import { registerTask } from './frontier/register-task.ts';
@@ -166,13 +167,13 @@ function projectOntoPrefix(
   kind: ObjectKind,
   prefix: readonly Call[],
 ): Call[] | undefined {
-  const parts = new Set(prefix.flatMap((call) => partsTouched(kind, call) ?? []));
+  const parts = ValueIndex.of(prefix.flatMap((call) => partsTouched(kind, call) ?? []));
   if (parts.size === 0) return undefined;
   const projection: Call[] = [];
-  for (const call of calls) {
+  calls.forEach((call) => {
     const projected = projectCall(kind, call, parts);
     if (projected !== undefined) projection.push(projected);
-  }
+  });
   return projection;
 }
 

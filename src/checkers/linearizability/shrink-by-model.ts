@@ -15,6 +15,7 @@ import {
 } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import type { ObjectKind } from '../models/models.ts';
+import { ValueIndex } from '../value-index.ts';
 import { MAX_RECHECK_OPERATIONS } from './check-key.ts';
 import { type Conflict, type SearchResult, conflictRows } from './conflict.ts';
 import { partsTouched, projectCall } from './parts.ts';
@@ -102,8 +103,7 @@ class Shrinker {
   /** Keeps only the given elements or registers, if the history then remains invalid. */
   keepParts(parts: readonly Id[]): void {
     const { kind, always } = this.#options;
-    if (partsTouched(kind, this.#calls[0] as Call) !== undefined)
-      this.#keep(new Set([...parts, ...always]));
+    if (partsTouched(kind, this.#calls[0] as Call) !== undefined) this.#keep([...parts, ...always]);
   }
 
   /** Tries to drop elements or registers from the history, in chunks whose size halves each round. */
@@ -114,7 +114,7 @@ class Shrinker {
       for (let at = 0; at < parts.length && this.#trials > 0;) {
         const chunk = new Set(parts.slice(at, at + size));
         const rest = parts.filter((part) => !chunk.has(part) || always.includes(part));
-        if (rest.length < parts.length && this.#keep(new Set(rest))) parts = rest;
+        if (rest.length < parts.length && this.#keep(rest)) parts = rest;
         else at += size;
       }
   }
@@ -123,8 +123,9 @@ class Shrinker {
     return new Set(this.#calls.flatMap((call) => partsTouched(this.#options.kind, call) ?? []));
   }
 
-  #keep(parts: ReadonlySet<Id>): boolean {
-    return this.#accept((call) => projectCall(this.#options.kind, call, parts));
+  #keep(parts: readonly Id[]): boolean {
+    const kept = ValueIndex.of(parts);
+    return this.#accept((call) => projectCall(this.#options.kind, call, kept));
   }
 
   weaken(culprits: ReadonlySet<number>): ShrunkHistory | undefined {

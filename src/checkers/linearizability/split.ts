@@ -23,6 +23,8 @@ export interface ObjectPart {
   readonly initial: Value;
   /** Translates an operation, if the part behaves like one register. Any other part is a smaller multi-register. */
   readonly asRegister?: ((call: Call) => RegisterOp | undefined) | undefined;
+  /** A cheaper translation, by index into `rows`, in which numbers stand for the values. */
+  readonly asNumbered?: (call: Call, index: number) => RegisterOp | undefined;
 }
 
 /** Returns the parts of an object if they are simpler to check than the whole. */
@@ -43,7 +45,8 @@ export function splitObject(
 /** Returns the operations of a part. */
 export function selectCalls(calls: readonly Call[], rows: ArrayLike<number>): Call[] {
   const selected: Call[] = [];
-  for (let i = 0; i < rows.length; i++) selected.push(calls[rows[i] as number] as Call);
+  selected.length = rows.length;
+  for (let i = 0; i < rows.length; i++) selected[i] = calls[rows[i] as number] as Call;
   return selected;
 }
 
@@ -94,14 +97,18 @@ function asMembershipOp(call: Call): RegisterOp | undefined {
  * becomes a single register.
  */
 function splitRegisters(calls: readonly Call[]): readonly ObjectPart[] | undefined {
-  const groups = new RegisterGroups();
+  const groups = new RegisterGroups(calls.length);
   const [group, width] = [new Int32Array(calls.length), new Int32Array(calls.length)];
+  // This is twice the ID of the values of a uniform transaction, plus 1 if it reads them.
+  const access = new Int32Array(calls.length);
   for (let row = 0; row < calls.length; row++) {
     const call = calls[row] as Call;
     const micros = txnMicroOps(call);
     if (micros.length === 0) return undefined;
     group[row] = groups.join(micros);
     width[row] = isUnconstrained(call, micros) ? ANY_WIDTH : groups.uniformWidth(micros);
+    if ((width[row] as number) > 0)
+      access[row] = 2 * groups.numberValues(micros) + Number(isRead((micros[0] as Micro)[0]));
   }
   for (let row = 0; row < calls.length; row++) group[row] = groups.root(group[row] as number);
   const [slots, sizes] = groups.numberMembers();
@@ -116,8 +123,14 @@ function splitRegisters(calls: readonly Call[]): readonly ObjectPart[] | undefin
         values[slots[groups.ids.find(micro[1] ?? null)] as number] = micro[2];
       return { f: isRead((micros[0] as Micro)[0]) ? READ : WRITE, a: values, b: null };
     };
+    const asNumbered = (_: Call, index: number): RegisterOp | undefined => {
+      const row = rows[index] as number;
+      if (width[row] === ANY_WIDTH) return undefined;
+      const code = access[row] as number;
+      return { f: (code & 1) === 1 ? READ : WRITE, a: code >> 1, b: null };
+    };
     const isSingle = rows.every((row) => width[row] === size || width[row] === ANY_WIDTH);
-    parts.push(isSingle ? { rows, initial: [], asRegister } : { rows, initial: null });
+    parts.push(isSingle ? { rows, initial: [], asRegister, asNumbered } : { rows, initial: null });
   }
   return parts.length > 1 || parts[0]?.asRegister !== undefined ? parts : undefined;
 }

@@ -66,7 +66,13 @@ export function objectKind(
 /** Returns the distinct names of the operations. */
 export function operationNames(calls: readonly Call[]): readonly string[] {
   const names = new Set<string>();
-  for (let row = 0; row < calls.length; row++) names.add((calls[row] as Call).invoke.f);
+  // A history mostly alternates between two names, and comparing is cheaper than a lookup.
+  let [last, previous]: (string | undefined)[] = [];
+  calls.forEach(({ invoke: { f } }) => {
+    if (f === last || f === previous) return;
+    names.add(f);
+    [last, previous] = [f, last];
+  });
   return [...names];
 }
 
@@ -80,8 +86,8 @@ export function findUnsupported(
   const supported = OPERATIONS[kind];
   const hasArguments = kind === 'register' && (names.includes('cas') || names.includes('add'));
   if (!hasArguments && names.every((f) => supported.includes(f))) return [];
-  const found = [];
-  for (const call of calls) {
+  const found: { call: Call; unfit: string }[] = [];
+  calls.forEach((call) => {
     const { f, index } = call.invoke;
     const unfit = !supported.includes(f)
       ? `the ${name ?? kind} model does not support the operation "${f}" (event ${index}); it supports ${supported.join(', ')}`
@@ -89,7 +95,7 @@ export function findUnsupported(
         ? validateRegisterArgument(call.invoke)
         : undefined;
     if (unfit !== undefined) found.push({ call, unfit });
-  }
+  });
   return found;
 }
 

@@ -73,7 +73,7 @@ function registerName(key: Value): string {
 export function microOps(value: Value | undefined): readonly Micro[] {
   if (!Array.isArray(value)) return [];
   // A well-formed value is not copied. The cast is unchecked: a list that is too short has undefined fields.
-  return (value.every(Array.isArray)
+  return (value.every((item) => Array.isArray(item))
     ? value
     : value.filter(Array.isArray)) as unknown as readonly Micro[];
 }

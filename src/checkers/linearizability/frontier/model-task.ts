@@ -35,10 +35,10 @@ export function modelTask<S>(calls: readonly Call[], model: Model<S>): Task {
   const { call, ret } = collectRanks(selected);
   return {
     n: rows.length,
-    kind: Int32Array.from(kind),
+    kind: new Int32Array(kind),
     call,
     ret,
-    row: Int32Array.from(rows),
+    row: new Int32Array(rows),
     moves: new ModelTransitions(model, all, all.length, tableMax, foresight),
     late: isObservedLate,
   };
