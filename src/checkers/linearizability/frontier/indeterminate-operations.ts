@@ -2,6 +2,7 @@
  * Tracks indeterminate operations by kind. Each stays open from its invocation to the end and may be applied once.
  * Operations of the same kind are interchangeable, so they are only counted.
  */
+import { getOrCreate } from '../../../base/get-or-create.ts';
 import { NEVER } from '../../calls.ts';
 import type { Multisets } from './multisets.ts';
 import { type Task, hasIndeterminate } from './task.ts';
@@ -20,6 +21,7 @@ export class IndeterminateOperations {
   readonly multisets: Multisets | undefined;
   /** Whether indeterminate operations may be applied at the current return. */
   usable = false;
+  readonly #indexes = new Map<Int32Array | undefined, Map<number, number[]>>();
 
   constructor(kinds: Int32Array, multisets: Multisets | undefined) {
     this.kinds = kinds;
@@ -44,10 +46,22 @@ export class IndeterminateOperations {
    * `value`.
    */
   some(used: number, table: Int32Array, value: number): boolean {
-    for (let kindNumber = 0; kindNumber < this.kinds.length; kindNumber++)
-      if (table[this.kinds[kindNumber] as number] === value && this.has(kindNumber, used))
-        return true;
+    for (const kindNumber of this.select(table, value)) {
+      if (this.available[kindNumber] === 0) break;
+      if (this.has(kindNumber, used)) return true;
+    }
     return false;
+  }
+
+  /**
+   * Returns the numbers of the kinds that `table` maps to `value`, in ascending order. A missing table maps every kind
+   * to -1. Kinds are numbered by their first invocation, so those that have been invoked come first.
+   */
+  select(table: Int32Array | undefined, value: number): readonly number[] {
+    const index = getOrCreate(this.#indexes, table, () =>
+      Map.groupBy(this.kinds.keys(), (number) => table?.[this.kinds[number] as number] ?? -1),
+    );
+    return index.get(value) ?? NO_KINDS;
   }
 
   /** Returns the ID of the multiset `used` extended by one operation of the given kind. */
@@ -76,4 +90,5 @@ export function numberIndeterminateKinds(task: Task): { numberOf: Int32Array; ki
   return { numberOf, kinds: Int32Array.from(number.keys()) };
 }
 
+const NO_KINDS: readonly number[] = [];
 const EMPTY_ARRAY = new Int32Array(0);

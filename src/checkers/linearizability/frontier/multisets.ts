@@ -1,8 +1,13 @@
 /**
  * Interns the multisets of indeterminate operations that configurations have used. Operations of the same kind are
- * interchangeable, so a multiset is a vector of counts by kind.
+ * interchangeable, so a multiset is a vector of counts by kind. The vector is divided into pages, which multisets
+ * share, so that extending one does not copy thousands of counts.
  */
 import { getOrCreate } from '../../../base/get-or-create.ts';
+import { IntList } from '../../../base/int-list.ts';
+
+const PAGE_BITS = 6;
+const PAGE_SIZE = 1 << PAGE_BITS;
 
 /** Whether multisets are compared by content or only by size. Comparing by size drops more configurations. */
 export type Comparison = 'exact' | 'size';
@@ -11,7 +16,12 @@ export class Multisets {
   /** The number of distinct kinds of indeterminate operations, which is the length of each vector of counts. */
   readonly kinds: number;
   comparison: Comparison;
-  #counts: Int32Array;
+  /** The number of pages of a multiset, and the number of counts in a page. */
+  readonly #width: number;
+  readonly #pageSize: number;
+  /** For each page of each multiset, its offset in `#counts`. The page at offset 0 holds zeros. */
+  #pages = new IntList();
+  #counts = new IntList();
   #size: number[] = [0];
   #hash: number[] = [0];
   readonly #weight: Int32Array;
@@ -21,7 +31,10 @@ export class Multisets {
   constructor(kinds: number, comparison: Comparison) {
     this.kinds = kinds;
     this.comparison = comparison;
-    this.#counts = new Int32Array(64 * kinds);
+    this.#width = Math.ceil(kinds / PAGE_SIZE);
+    this.#pageSize = Math.min(kinds, PAGE_SIZE);
+    this.#pages.grow(this.#width);
+    this.#counts.grow(this.#pageSize);
     this.#weight = new Int32Array(kinds);
     // Choose hash weights whose small sums rarely collide. A collision only costs an extra comparison.
     for (let kindIndex = 0; kindIndex < kinds; kindIndex++)
@@ -38,11 +51,12 @@ export class Multisets {
   }
 
   get bytes(): number {
-    return this.#counts.byteLength + 80 * this.stored;
+    return this.#pages.a.byteLength + this.#counts.a.byteLength + 80 * this.stored;
   }
 
   count(id: number, kind: number): number {
-    return this.#counts[id * this.kinds + kind] as number;
+    const page = this.#pages.a[id * this.#width + (kind >> PAGE_BITS)] as number;
+    return this.#counts.a[page + (kind & (PAGE_SIZE - 1))] as number;
   }
 
   size(id: number): number {
@@ -66,30 +80,40 @@ export class Multisets {
   within(x: number, y: number): boolean {
     if (this.size(x) > this.size(y)) return false;
     if (this.comparison === 'size' || x === y) return true;
-    const { kinds } = this;
-    for (let kindIndex = 0; kindIndex < kinds; kindIndex++)
-      if (
-        (this.#counts[x * kinds + kindIndex] as number) >
-        (this.#counts[y * kinds + kindIndex] as number)
-      )
-        return false;
+    return this.#isSubset(x, y);
+  }
+
+  #isSubset(x: number, y: number): boolean {
+    const counts = this.#counts.a;
+    for (let page = 0; page < this.#width; page++) {
+      const a = this.#pages.a[x * this.#width + page] as number;
+      const b = this.#pages.a[y * this.#width + page] as number;
+      for (let i = 0; a !== b && i < this.#pageSize; i++)
+        if ((counts[a + i] as number) > (counts[b + i] as number)) return false;
+    }
     return true;
   }
 
   /** Discards every multiset except `ids`, and returns a map from their old IDs to their new ones. */
   keep(ids: Iterable<number>): ReadonlyMap<number, number> {
     const newIds = new Map<number, number>([[0, 0]]);
-    const { kinds } = this;
-    const [counts, size, hash] = [this.#counts, this.#size, this.#hash];
+    const [pages, counts, size, hash] = [this.#pages.a, this.#counts.a, this.#size, this.#hash];
     const kept = [...new Set(ids)].filter((id) => id !== 0).toSorted((a, b) => a - b);
-    this.#counts = new Int32Array(Math.max(64, 2 * (kept.length + 1)) * kinds);
+    const newOffsets = new Map<number, number>();
+    this.#pages = new IntList();
+    this.#counts = new IntList();
+    const copyPages = (id: number): void => {
+      for (const page of pages.subarray(id * this.#width, (id + 1) * this.#width))
+        this.#pages.push(getOrCreate(newOffsets, page, () => this.#copyPage(counts, page)));
+    };
+    copyPages(0);
     this.#size = [0];
     this.#hash = [0];
     this.#byHash = new Map([[0, [0]]]);
     this.#moves = new Map();
     for (const id of kept) {
       const newId = this.#size.length;
-      this.#counts.set(counts.subarray(id * kinds, (id + 1) * kinds), newId * kinds);
+      copyPages(id);
       this.#register(size[id] as number, hash[id] as number);
       newIds.set(id, newId);
     }
@@ -97,33 +121,33 @@ export class Multisets {
   }
 
   #find(id: number, kind: number, hash: number): number | undefined {
-    const { kinds } = this;
-    return this.#byHash.get(hash)?.find((other) => {
-      for (let kindIndex = 0; kindIndex < kinds; kindIndex++) {
-        const increment = kindIndex === kind ? 1 : 0;
-        if (
-          this.#counts[other * kinds + kindIndex] !==
-          (this.#counts[id * kinds + kindIndex] as number) + increment
-        )
-          return false;
-      }
-      return true;
-    });
+    return this.#byHash
+      .get(hash)
+      ?.find(
+        (other) =>
+          this.size(other) === this.size(id) + 1 &&
+          this.count(other, kind) > this.count(id, kind) &&
+          this.#isSubset(id, other),
+      );
   }
 
   #store(id: number, kind: number, hash: number): number {
-    const { kinds } = this;
     const newId = this.#size.length;
-    if ((newId + 1) * kinds > this.#counts.length) {
-      const larger = new Int32Array(2 * this.#counts.length);
-      larger.set(this.#counts);
-      this.#counts = larger;
-    }
-    this.#counts.copyWithin(newId * kinds, id * kinds, (id + 1) * kinds);
-    const at = newId * kinds + kind;
-    this.#counts[at] = (this.#counts[at] as number) + 1;
+    const start = this.#pages.grow(this.#width);
+    const pages = this.#pages.a.copyWithin(start, id * this.#width, (id + 1) * this.#width);
+    const at = start + (kind >> PAGE_BITS);
+    const page = (pages[at] = this.#copyPage(this.#counts.a, pages[at] as number));
+    (this.#counts.a[page + (kind & (PAGE_SIZE - 1))] as number)++;
     this.#register(this.size(id) + 1, hash);
     return newId;
+  }
+
+  /** Appends a copy of the page at an offset of `source`, and returns the offset of the copy. */
+  #copyPage(source: Int32Array, offset: number): number {
+    const copy = this.#counts.grow(this.#pageSize);
+    for (let i = 0; i < this.#pageSize; i++)
+      this.#counts.a[copy + i] = source[offset + i] as number;
+    return copy;
   }
 
   #register(size: number, hash: number): void {

@@ -27,6 +27,12 @@ const NO_STEP = 0x7fff_ffff;
 /** The number of search steps between checks of the memory limit. */
 const MEMORY_CHECK_INTERVAL = 1 << 12;
 
+/**
+ * Trying an indeterminate operation that is illegal or already used is not a step. Each expansion may try this many
+ * kinds. Further tries are limited to as many for each allowed step, so that the step limit also bounds the time.
+ */
+const KINDS_PER_STEP = 256;
+
 /** The configurations that still have to be expanded (`work`, `last`) and those that survived the return (`out`). */
 export interface Chains {
   readonly work: Antichain;
@@ -54,6 +60,7 @@ export class ReturnSearch {
   readonly #seenPending: Int32Array;
   readonly #seenFree: Int32Array;
   #expansions = 0;
+  #kindsTried = 0;
   /** The returning operation, its kind, the position of its bit, and the event index of its return. */
   #x = 0;
   #xKind = 0;
@@ -255,7 +262,17 @@ export class ReturnSearch {
   #expandIndeterminate(state: number, used: number, trail: number, mustUse: boolean): void {
     const moves = this.#moves;
     const indeterminate = this.#indeterminate;
-    for (let kindNumber = 0; kindNumber < indeterminate.kinds.length; kindNumber++) {
+    // A register may have thousands of kinds, of which only the writes and those that require this state are legal.
+    const general = indeterminate.select(moves.register?.needs, -1);
+    const specific = indeterminate.select(moves.register?.needs, state);
+    for (let g = 0, s = 0; g < general.length || s < specific.length;) {
+      const isGeneral =
+        s === specific.length ||
+        (g < general.length && (general[g] as number) < (specific[s] as number));
+      const kindNumber = (isGeneral ? general[g++] : specific[s++]) as number;
+      if (indeterminate.available[kindNumber] === 0) return;
+      if (g + s > KINDS_PER_STEP && ++this.#kindsTried > KINDS_PER_STEP * this.#limits.steps)
+        throw new LimitReached('budget');
       if (!indeterminate.has(kindNumber, used)) continue;
       const kindId = indeterminate.kinds[kindNumber] as number;
       const nextState = moves.step(state, kindId);
