@@ -19,6 +19,7 @@ import { isOperation } from './formats/vocabulary.ts';
 import { withDefaultChecker } from './normalize/default-checkers.ts';
 import { matchInvocation } from './normalize/canonical-text.ts';
 import { ProcessMap } from './process-map.ts';
+import { Survey, hasAmbiguousString } from './survey.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
 import { addsVersion, contradicts, outcomeIn } from './written.ts';
 
@@ -65,6 +66,7 @@ export interface ParserOptions {
 export class HistoryParser implements RecordSink {
   readonly #name: string;
   readonly #events: HistoryEvent[] = [];
+  readonly #survey = new Survey(this.#events);
   readonly #nemesis: NemesisEvent[] = [];
   readonly #final: FinalSample[] = [];
   readonly #open = new ProcessMap<OpenOperation>();
@@ -105,14 +107,15 @@ export class HistoryParser implements RecordSink {
   }
 
   /** Accepts an event of a known process that needs no normalization, repair or error message. */
-  recordIfRegular(record: Json, line: number): boolean {
+  recordIfRegular(record: Json, line: number, mayBeAmbiguous: boolean): boolean {
     const event = record as unknown as HistoryEvent;
-    const { process, type, f, value } = event;
+    const { process, type, f, key, value } = event;
     const { index = this.#index + 1, time = this.#time } = record as Partial<HistoryEvent>;
     const open = this.#open.get(process);
     if (open === undefined || value === undefined || this.#draining.size > 0) return false;
     if (!Number.isSafeInteger(index) || index <= this.#index) return false;
     if (!Number.isFinite(time) || time < this.#time) return false;
+    if (key !== undefined && typeof key !== 'string' && !Number.isSafeInteger(key)) return false;
     const invocation = open.event;
     if (type === 'invoke') {
       if (invocation !== undefined || !this.#normalizer.isNormal(record)) return false;
@@ -120,7 +123,7 @@ export class HistoryParser implements RecordSink {
       open.line = line;
     } else {
       if ((type !== 'ok' && type !== 'fail') || invocation === undefined) return false;
-      if (f !== invocation.f || invocation.key !== undefined) return false;
+      if (f !== invocation.f || key !== invocation.key) return false;
       if (!this.#normalizer.isNormal(record) || contradicts(f, invocation.value, value))
         return false;
       open.event = undefined;
@@ -129,6 +132,7 @@ export class HistoryParser implements RecordSink {
     record['time'] = this.#time = time;
     this.count++;
     this.#events.push(event);
+    this.#survey.add(event, mayBeAmbiguous);
     return true;
   }
 
@@ -321,7 +325,9 @@ export class HistoryParser implements RecordSink {
       this.#complete(json, process as number | string);
     else
       this.#reject(`"type" is ${describeValue(type)}; expected "invoke", "ok", "fail" or "info".`);
-    this.#events.push(json as unknown as HistoryEvent);
+    const event = json as unknown as HistoryEvent;
+    this.#events.push(event);
+    this.#survey.add(event, this.#survey.mayBeAmbiguous || hasAmbiguousString(event));
   }
 
   /** Returns whether the event is just a log message that an external client emitted between operations. */

@@ -89,7 +89,10 @@ export class EdnEvents {
       plain.lines = 0;
       const record = plain.read(at);
       if (record === undefined) return at;
-      if (plain.hasOnlyCoreFields && this.#fields.sink.recordIfRegular?.(record, this.#line))
+      if (
+        plain.hasOnlyCoreFields &&
+        this.#fields.sink.recordIfRegular?.(record, this.#line, plain.hasAmbiguousText)
+      )
         this.#fields.count++;
       else this.#event(record, buffered.slice(at, plain.at));
       at = plain.skipSeparators(plain.at);

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
+import { normalizeHistory } from '../normalize/normalize-history.ts';
 import { parseHistory } from '../read.ts';
 import { ednRecord } from './edn-events.ts';
 import { parseFormAt } from './edn.ts';
@@ -96,7 +97,17 @@ const RARE_FIELDS = [
   ...[':f :READ', ':f :drain', ':f :dequeue', ':f nil', ':f ""', ':process 70000', ':process -1'],
   ...[':type :info', ':type :fail', ':type :ok', ':type :invoke', ':type :log', ':key 1'],
   ...[':index 3', ':index nil', ':index 1.5', ':time 2', ':time "9"', ':time 1e300'],
-  ...[':value 3', ':value 1e300', ':value [[:read 1 nil]]', ':error :timeout', '\n:node "n1"'],
+  ...[
+    ':value 3',
+    ':value "1"',
+    ':value [:2 1]',
+    ':key [1]',
+    ':key nil',
+    ':value 1e300',
+    ':value [[:read 1 nil]]',
+    ':error :timeout',
+    '\n:node "n1"',
+  ],
 ];
 
 /** Generates the fields of a history in which few events need normalization or are malformed. */
@@ -108,6 +119,7 @@ function nearlyRegularHistory(r: Random): string[][] {
     const operation = invoked ?? [
       `:f :${r.pick(['read', 'write', 'cas', 'txn', 'drain'])}`,
       `:value ${r.pick(REGULAR_VALUES)}`,
+      ...(r.below(4) === 0 ? [`:key ${r.below(2)}`] : []),
     ];
     if (!open.delete(process)) open.set(process, operation);
     return [
@@ -123,7 +135,13 @@ function nearlyRegularHistory(r: Random): string[][] {
 test('yields the same history or error as the full parser and the normalizer', () => {
   const outcome = (events: string[][], separator: string): unknown => {
     try {
-      return parseHistory(events.map((each) => `{${each.join(separator)}}\n`).join(''), 'h.edn');
+      const read = parseHistory(
+        events.map((each) => `{${each.join(separator)}}\n`).join(''),
+        'h.edn',
+      );
+      // The copy of the events has no survey from the parser.
+      const history = { ...read.history, events: [...read.history.events] };
+      return [read, normalizeHistory(separator === ' ' ? read : { ...read, history })];
     } catch (error) {
       return (error as Error).message;
     }

@@ -5,6 +5,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { isValue } from '../history-parser.ts';
+import { isAmbiguousText } from '../survey.ts';
 import { DELIMITER, EXACT_DIGITS, EdnReader, sortPairs } from './edn.ts';
 
 const [SPACE, NEWLINE, COMMA, COLON, QUOTE, HASH, BACKSLASH] = [
@@ -29,6 +30,8 @@ const TOKEN_WORDS = 8;
 const TOKEN_BYTES_MAX = 4 * (TOKEN_WORDS - 2);
 /** The number of fields of an event whose names are predicted from the previous event. */
 const PREDICTED_FIELDS = 32;
+/** The number of bytes at the start of a collection that select its slot. */
+const HASHED_BYTES = 16;
 
 type Pair = readonly [Value, Value];
 
@@ -37,9 +40,12 @@ export class PlainEdn {
   at = 0;
   /** The number of line breaks that have been passed. The caller may reset it. */
   lines = 0;
-  /** Whether the last event has no fields other than the index, process, type, operation, value and time. */
+  /** Whether the last event has no fields other than the index, process, type, operation, key, value and time. */
   hasOnlyCoreFields = true;
+  /** Whether any string so far satisfies `isAmbiguousText`. */
+  hasAmbiguousText = false;
   #text = '';
+  #isAscii = true;
   #bytes = new Uint8Array(PADDING);
   #words = new DataView(this.#bytes.buffer);
   /**
@@ -53,6 +59,10 @@ export class PlainEdn {
   /** Recent lists by hash. Histories repeat many values and parts of values, and sharing them saves most of the memory. */
   readonly #lists = Array.from({ length: SLOTS }, (): readonly Value[] => []);
   readonly #listHashes = new Int32Array(SLOTS);
+  /** Recent outermost collections by the hash of their first bytes, each with the range of its text. */
+  readonly #recent = Array.from({ length: SLOTS }, (): Value => null);
+  readonly #recentStarts = new Int32Array(SLOTS);
+  readonly #recentLengths = new Int32Array(SLOTS);
   /** The hash of the value that was read last. */
   #hash = 0;
 
@@ -64,9 +74,10 @@ export class PlainEdn {
     }
     const encoder = new TextEncoder();
     const { read, written } = encoder.encodeInto(text, this.#bytes);
-    if (read !== text.length || written !== read)
-      encoder.encodeInto(text.replaceAll(/[\x80-\uffff]/g, '\x7f'), this.#bytes);
+    this.#isAscii = read === text.length && written === read;
+    if (!this.#isAscii) encoder.encodeInto(text.replaceAll(/[\x80-\uffff]/g, '\x7f'), this.#bytes);
     this.#bytes.fill(0, text.length, text.length + PADDING);
+    this.#recentLengths.fill(0);
     this.#text = text;
   }
 
@@ -79,7 +90,7 @@ export class PlainEdn {
       if (TAG.test(this.#text)) at = TAG.lastIndex;
     }
     if (bytes[at++] !== OPEN_MAP) return undefined;
-    let index, process, type, f, value, time;
+    let index, process, type, f, key, value, time;
     let others: Record<string, Value> | undefined;
     for (let slot = SLOTS; bytes[at] !== CLOSE_MAP; slot++) {
       if (slot === SLOTS + PREDICTED_FIELDS) return undefined;
@@ -103,6 +114,7 @@ export class PlainEdn {
       else if (name === 'value') value = found;
       else if (name === 'time') time = found;
       else if (name === 'index') index = found;
+      else if (name === 'key' && others === undefined) key = found;
       else
         (others ??= {})[name as string] =
           name === 'error' && typeof found !== 'string' ? JSON.stringify(found) : found;
@@ -110,7 +122,10 @@ export class PlainEdn {
     if (bytes[at] !== CLOSE_MAP || typeof process !== 'number') return undefined;
     this.at = at + 1;
     this.hasOnlyCoreFields = others === undefined;
-    const record = { index, process, type, f, value, time };
+    const record =
+      key === undefined
+        ? { index, process, type, f, value, time }
+        : { index, process, type, f, value, time, key };
     return others === undefined ? record : Object.assign(record, others);
   }
 
@@ -138,7 +153,7 @@ export class PlainEdn {
         return number;
       }
     } else if (c === OPEN_VECTOR || c === OPEN_MAP || c === HASH)
-      return this.#collection(at, depth, top);
+      return depth === 0 ? this.#outerCollection(at) : this.#collection(at, depth, top);
     else if (c === QUOTE) return this.#string(at + 1);
     const slot = toSlot(this.#words.getInt32(start, true));
     const length = this.#matchToken(slot, start);
@@ -156,7 +171,9 @@ export class PlainEdn {
       else if (c === NEWLINE) this.lines++;
     this.at = at + 1;
     this.#hash = atomHash(bytes, at, at - start);
-    return this.#text.slice(start, at);
+    const text = this.#text.slice(start, at);
+    this.hasAmbiguousText ||= isAmbiguousText(text);
+    return text;
   }
 
   /** Returns the length of the token in a slot if that token occurs at an offset, and otherwise 0. */
@@ -179,6 +196,7 @@ export class PlainEdn {
     const atom = reader.next() as Value;
     if (!isValue(atom)) return undefined;
     this.at = reader.at;
+    this.hasAmbiguousText ||= typeof atom === 'string' && isAmbiguousText(atom);
     this.#hash = atomHash(this.#bytes, this.at, this.at - at);
     this.#remember(slot, at, atom);
     return atom;
@@ -196,6 +214,25 @@ export class PlainEdn {
     for (let i = 0; i < length; i += 4)
       this.#tokens[entry + 2 + (i >> 2)] = this.#words.getInt32(start + i, true);
     this.#tokenValues[slot] = value;
+  }
+
+  /** Reads the value of a field. It needs no parsing if its text occurred recently, as in an invocation. */
+  #outerCollection(at: number): Value | undefined {
+    const words = this.#words;
+    let hash = 0;
+    for (let i = 0; i < HASHED_BYTES; i += 4) hash = mix(hash, words.getInt32(at + i, true));
+    const slot = hash >>> (32 - SLOT_BITS);
+    const length = this.#recentLengths[slot] as number;
+    if (length > 0 && isRepeated(words, this.#recentStarts[slot] as number, at, length)) {
+      this.at = at + length;
+      return this.#recent[slot];
+    }
+    const { lines } = this;
+    const value = this.#collection(at, 0, 0);
+    if (value === undefined || !this.#isAscii || this.lines > lines) return value;
+    this.#recentStarts[slot] = at;
+    this.#recentLengths[slot] = this.at - at;
+    return (this.#recent[slot] = value);
   }
 
   /** Reads a vector, a map or a set of numbers, and keeps its elements on the stack from position `base`. */
@@ -262,6 +299,14 @@ function copyRange(items: readonly Value[], from: number, to: number): readonly 
 /** Hashes an atom by its length and last character, which is enough to distinguish the few keywords of a history. */
 function atomHash(bytes: Uint8Array, end: number, length: number): number {
   return ~((length << 8) | (bytes[end - 1] as number));
+}
+
+/** Returns whether the text at `at` repeats the earlier text of the given length, or its first word if it is shorter. */
+function isRepeated(words: DataView, earlier: number, at: number, length: number): boolean {
+  for (let i = 0; i < length - 4; i += 4)
+    if (words.getInt32(at + i, true) !== words.getInt32(earlier + i, true)) return false;
+  const last = Math.max(0, length - 4);
+  return words.getInt32(at + last, true) === words.getInt32(earlier + last, true);
 }
 
 function mix(hash: number, item: number): number {

@@ -3,10 +3,11 @@ export interface RecordSink {
   /** Receives one event record. `text` is shown if the record is rejected. */
   record(record: Record<string, unknown>, text: string, line: number): void;
   /**
-   * A shortcut for `record`, for a record that has no fields other than `index`, `process`, `type`, `f`, `value` and
-   * `time`, and whose value satisfies `isValue`. Returns false, without any effect, if `record` must be called instead.
+   * A shortcut for `record`, for a record that has no fields other than `index`, `process`, `type`, `f`, `key`,
+   * `value` and `time`, and whose value satisfies `isValue`. `mayBeAmbiguous` is false only if none of its strings
+   * satisfies `isAmbiguousText`. Returns false, without any effect, if `record` must be called instead.
    */
-  recordIfRegular?(record: Record<string, unknown>, line: number): boolean;
+  recordIfRegular?(record: Record<string, unknown>, line: number, mayBeAmbiguous: boolean): boolean;
   /** Reports that the input ended inside an event that starts on this line. */
   truncated(line: number): void;
   /** Reports that reads in this file have results, so that a read without one means that the key was absent. */

@@ -6,7 +6,7 @@
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { contradicts } from '../written.ts';
-import { surveyEvents } from '../survey.ts';
+import { hasAmbiguousString } from '../survey.ts';
 
 /**
  * Returns the number that a string spells in canonical form, such as 624 for "624" but not for "0624". Returns
@@ -102,8 +102,7 @@ export function unifyForms(
   original: History,
   hasHeader: boolean,
 ): { readonly history: History; readonly notes: readonly string[] } {
-  if (!surveyEvents(original.events).mayContainString || !original.events.some(hasAmbiguousString))
-    return { history: original, notes: [] };
+  if (!original.events.some(hasAmbiguousString)) return { history: original, notes: [] };
   const withNumbers = hasHeader
     ? { history: original, changed: 0 }
     : replaceVariants(original, numberIn);
@@ -115,31 +114,6 @@ export function unifyForms(
   ];
   return { history, notes: notes.filter((note) => note !== false) };
 }
-
-function hasAmbiguousString({ key, value, result, observed }: HistoryEvent): boolean {
-  return isAmbiguous(value) || isAmbiguous(key) || isAmbiguous(result) || isAmbiguous(observed);
-}
-
-/** Returns whether a value contains a string that may spell a number or has characters outside ASCII. */
-function isAmbiguous(value: Value | undefined): boolean {
-  if (!Array.isArray(value)) return typeof value === 'string' && isAmbiguousText(value);
-  for (let i = 0; i < value.length; i++) {
-    const item = value[i] as Value;
-    if (typeof item === 'string' ? isAmbiguousText(item) : Array.isArray(item) && isAmbiguous(item))
-      return true;
-  }
-  return false;
-}
-
-function isAmbiguousText(text: string): boolean {
-  if (text.charCodeAt(0) <= 0x39 && /^-?\d[\d.e+-]*$/.test(text)) return true;
-  if (text.length > SHORT_TEXT_MAX) return /[\x80-\uffff]/.test(text);
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return true;
-  return false;
-}
-
-/** Up to this many characters, a loop is faster than a regular expression. */
-const SHORT_TEXT_MAX = 16;
 
 /** Returns the note that tells the user in how many events numbers were written as strings. */
 export function numbersNote(events: number): string {

@@ -2,6 +2,7 @@
 import type { History } from '../event.ts';
 import type { ReadHistory } from '../history-parser.ts';
 import { type Independent, splitKeys, withoutVersions } from '../independent.ts';
+import { surveyEvents } from '../survey.ts';
 import { rejectMapsOfSets, withKeyPairs } from './key-forms.ts';
 import { withReadResults, withShortNames } from './known-names.ts';
 import { withoutNilPlaceholders } from './not-found.ts';
@@ -57,7 +58,8 @@ export function normalizeHistory(
   };
   const mayReinterpret = !hasHeader && custom === undefined;
   if (mayReinterpret) applyStep(withShortNames(history));
-  if (!hasHeader && custom !== 'model') applyStep(withReadResults(history));
+  const resultStep = !hasHeader && custom !== 'model' ? withReadResults(history) : undefined;
+  applyStep(resultStep);
   if (mayReinterpret && independent !== 'no') applyStep(withKeyPairs(history));
   const mayBeTxns =
     mayReinterpret && (model === undefined || model === 'multi-register' || isTxnKind(model));
@@ -90,7 +92,12 @@ export function normalizeHistory(
     : undefined;
   applyStep(placeholderStep);
   if (placeholderStep?.nilMeansAbsent === true) nilRead = 'unset';
-  const canonical = unifyForms(history, hasHeader);
+  // Only the steps that take values from other fields can introduce a string that the reader has not examined.
+  const { mayBeAmbiguous, hasRareField } = surveyEvents(read.history.events);
+  const canonical =
+    mayBeAmbiguous || hasRareField || resultStep !== undefined
+      ? unifyForms(history, hasHeader)
+      : { history, notes: [] };
   return {
     history: canonical.history,
     split: splitResult.split,
