@@ -6,7 +6,7 @@
  */
 import { type Unreadable, listUnreadable, unreadableWrite } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Call, groupByKey, isFailed, isOk, describeInvocation } from '../calls.ts';
+import { type Call, type KeyName, groupByKey, isFailed, isOk, describeInvocation } from '../calls.ts';
 import { Findings } from './findings.ts';
 import {
   type Calls,
@@ -90,13 +90,16 @@ export const counter: Property = {
 
 /** Lists the adds that may have taken effect as parallel arrays, which the verifier scans once for each anomaly. */
 const listAdds = oncePerHistory(({ all }) => {
-  const adds = all.filter((call) => call.invoke.f === 'add' && !isFailed(call));
-  return {
-    keys: adds.map(({ invoke }) => invoke.key),
-    deltas: adds.map(({ invoke }) => invoke.value as number),
-    invoked: adds.map(({ call }) => call),
-    acknowledged: adds.map(({ ret }) => ret),
-  };
+  const keys: KeyName[] = [];
+  const [deltas, invoked, acknowledged]: [number[], number[], number[]] = [[], [], []];
+  all.forEach((call) => {
+    if (call.invoke.f !== 'add' || isFailed(call)) return;
+    keys.push(call.invoke.key);
+    deltas.push(call.invoke.value as number);
+    invoked.push(call.call);
+    acknowledged.push(call.ret);
+  });
+  return { keys, deltas, invoked, acknowledged };
 });
 
 function initialCount({ header }: Calls): number | undefined {

@@ -20,6 +20,7 @@ import {
   type Property,
   createAnomaly,
   nameOperation,
+  oncePerHistory,
   withResult,
 } from './property.ts';
 import { isSameValue } from '../value-index.ts';
@@ -56,13 +57,15 @@ export const watchLog: Property = {
     const findings = new Findings(calls);
     const watchers = collectWatchers(all).toSorted((a, b) => b.length - a.length);
     const [longest, ...others] = watchers;
-    const writes = all.filter(({ invoke }) => invoke.f === 'write');
+    const writes: Call[] = [];
+    all.forEach((call) => {
+      if (call.invoke.f === 'write') writes.push(call);
+      if (wentBackwards(call)) findings.add('disordered-event', call, () => backwardsAnomaly(call));
+    });
     const disagreements = [
       ...others.flatMap((watcher) => compareWatchers(watcher, longest as Watcher) ?? []),
       compareWithWrites(longest?.deliveries ?? [], writes) ?? [],
     ].flat();
-    for (const call of all.filter(wentBackwards))
-      findings.add('disordered-event', call, () => backwardsAnomaly(call));
     const events = watchers.reduce((sum, { length }) => sum + length, 0);
     return {
       observed: writes.length > 0 ? events : events - (longest?.length ?? 0),
@@ -136,9 +139,9 @@ function fieldOf(map: Value | undefined, name: string): Value | undefined {
 /** Joins the logs of each process. A crashed client is replaced by a new process, which starts from the beginning. */
 function collectWatchers(all: Calls['all']): Watcher[] {
   const watchers = new Map<Id, Watcher>();
-  for (const call of all) {
+  all.forEach((call) => {
     const result = parseResult(call);
-    if (result === undefined) continue;
+    if (result === undefined) return;
     const watcher = getOrCreate(watchers, call.invoke.process, (): Watcher => ({
       deliveries: [],
       length: 0,
@@ -149,15 +152,15 @@ function collectWatchers(all: Calls['all']): Watcher[] {
     watcher.length += result.log.length;
     watcher.last = call;
     watcher.revision = result.revision;
-  }
+  });
   return [...watchers.values()];
 }
 
 /** Returns the number of leading values that a watcher has in common with the longest log. */
 function commonPrefix({ deliveries }: Watcher, longest: Watcher): number {
   let [position, delivery, offset] = [0, 0, 0];
-  for (const { log } of deliveries)
-    for (const value of log) {
+  for (let i = 0; i < deliveries.length; i++)
+    for (const value of (deliveries[i] as Delivery).log) {
       const other = (longest.deliveries[delivery] as Delivery).log;
       if (!isSameValue(value, other[offset])) return position;
       position++;
@@ -215,13 +218,19 @@ function explainDivergentFinals(watchers: readonly Watcher[]): string | undefine
     : undefined;
 }
 
+/** The verifier joins the logs of a process only once, although several anomalies may cite it. */
+const logsByProcess = oncePerHistory(() => new Map<Id, Id[]>());
+
 /** Returns all values that the process of a watch received. */
-function receivedBy({ all }: Calls, { invoke: { process } }: Call): Id[] {
-  const received: Id[] = [];
-  for (const call of all)
-    if (call.invoke.process === process)
+function receivedBy(calls: Calls, { invoke: { process } }: Call): Id[] {
+  return getOrCreate(logsByProcess(calls), process, () => {
+    const received: Id[] = [];
+    calls.all.forEach((call) => {
+      if (call.invoke.process !== process) return;
       for (const value of parseResult(call)?.log ?? []) received.push(valueId(value));
-  return received;
+    });
+    return received;
+  });
 }
 
 function verifyDisagreement({ calls, anomaly, first, last }: Evidence): string | undefined {
