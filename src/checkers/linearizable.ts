@@ -24,7 +24,7 @@ import {
   checkKey,
 } from './linearizability/check-key.ts';
 import { bruteForce } from './linearizability/brute-force.ts';
-import { runSelfCheck } from './linearizability/self-check.ts';
+import { type DiscardedKey, runSelfCheck } from './linearizability/self-check.ts';
 import { type Undecided, limitReached, keyName } from './undecided.ts';
 import { type Unreadable, possiblyWritten, readablePart } from './unreadable.ts';
 import { verifyLinearization } from './linearizability/verify.ts';
@@ -69,6 +69,9 @@ export interface LinearizableRequest extends Interpretation {
 /** The maximum number of operations on a key that brute force rechecks. */
 const VERIFY_MAX = 12;
 
+/** The maximum number of operations on a key whose result is recomputed for the self-check instead of being kept. */
+const RECOMPUTE_MAX = 1000;
+
 /** The progress of a check. */
 export interface CheckProgress {
   /** The number of keys checked, out of `of`. */
@@ -102,7 +105,7 @@ class LinearizabilityCheck {
   readonly #parts: readonly KeyCalls[];
   readonly #sum: KeySummary;
   readonly #orders = new Map<number | string, readonly number[]>();
-  readonly #passed: KeyResult[] = [];
+  readonly #passed: (KeyResult | DiscardedKey)[] = [];
   #reads = 0;
   #ignoredReads = 0;
   #observed = false;
@@ -232,9 +235,20 @@ class LinearizabilityCheck {
         return;
       }
       this.#orders.set(key ?? '', events);
-      this.#passed.push(keyResult);
+      this.#passed.push(this.#discard(key, task, keyResult) ?? keyResult);
     }
     this.#bruteForceAgrees(key, task, true);
+  }
+
+  /** The positions of a short key take more memory than its operations, and are cheap to compute again. */
+  #discard(
+    key: KeyName,
+    { calls, hasAdd = false }: KeyTask,
+    { positions }: KeyResult,
+  ): DiscardedKey | undefined {
+    if (positions === undefined || positions.n > RECOMPUTE_MAX) return undefined;
+    const recompute = (): KeyResult => checkKey(this.#buildTask(key, calls, 0, hasAdd) as KeyTask);
+    return { size: positions.n, recompute };
   }
 
   /** With `--verify`, rechecks a small key by brute force and marks it as undecided if the results differ. */

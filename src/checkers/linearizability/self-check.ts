@@ -32,14 +32,22 @@ const OPERATION_BUDGET = 100_000;
  */
 const MAX_SAMPLE = 10_000;
 
-/** Injects each kind of violation once per key, largest keys first, until the budget of operations is exhausted. */
-export function runSelfCheck(keys: readonly KeyResult[]): Power {
-  return mutateInOrder(planMutations(keys.map(countOperations)), (key) =>
-    selfCheckKey(keys[key] as KeyResult),
-  );
+/** A valid key whose result was discarded. Few keys are mutated, so few results have to be computed again. */
+export interface DiscardedKey {
+  readonly size: number;
+  recompute(): KeyResult;
 }
 
-function countOperations(key: KeyResult): number {
+/** Injects each kind of violation once per key, largest keys first, until the budget of operations is exhausted. */
+export function runSelfCheck(keys: readonly (KeyResult | DiscardedKey)[]): Power {
+  return mutateInOrder(planMutations(keys.map(countOperations)), (index) => {
+    const key = keys[index] as KeyResult | DiscardedKey;
+    return selfCheckKey('recompute' in key ? key.recompute() : key);
+  });
+}
+
+function countOperations(key: KeyResult | DiscardedKey): number {
+  if ('recompute' in key) return key.size;
   return (key.columns ?? key.positions)?.n ?? key.searched?.calls.length ?? 0;
 }
 

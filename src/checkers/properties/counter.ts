@@ -6,7 +6,14 @@
  */
 import { type Unreadable, listUnreadable, unreadableWrite } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
-import { type Call, type KeyName, groupByKey, isFailed, isOk, describeInvocation } from '../calls.ts';
+import {
+  type Call,
+  type KeyName,
+  groupByKey,
+  isFailed,
+  isOk,
+  describeInvocation,
+} from '../calls.ts';
 import { Findings } from './findings.ts';
 import {
   type Calls,

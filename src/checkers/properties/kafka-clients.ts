@@ -5,7 +5,6 @@
  * A subscribed consumer can be rebalanced at any time, so if any client subscribes, polls are compared only within an
  * operation. Even there, keys that the operation's `rebalance-log` mentions are exempt.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -52,7 +51,7 @@ function forEachSuccession(
   visit: (before: number, after: number) => void,
 ): void {
   const { assignments, calls } = records;
-  const positions = new Map<number, Position>();
+  const positions: Position[] = [];
   for (let next = 0, assigned = 0; next < length;) {
     const operation = records.operationOf(list[next] as number);
     for (
@@ -61,13 +60,9 @@ function forEachSuccession(
       assigned++
     ) {
       const at = assignments[assigned] as number;
-      forgetUnassigned(records, positions.get(records.processOf(at)), calls[at] as Call);
+      forgetUnassigned(records, positions[records.processOf(at)], calls[at] as Call);
     }
-    const position = getOrCreate(
-      positions,
-      records.processOf(operation),
-      (): Position => new Map(),
-    );
+    const position = (positions[records.processOf(operation)] ??= new Map());
     const updated: Position = advances(list[next] as number) ? position : new Map();
     let end = next + 1;
     while (end < length && records.operationOf(list[end] as number) === operation) end++;

@@ -31,6 +31,8 @@ export class LogRecords {
   readonly polled: IntList;
   /** The positions of the `assign` and `subscribe` operations. */
   readonly assignments: number[] = [];
+  /** The positions of the final operations. */
+  readonly finals: number[] = [];
   /**
    * For each operation, a rank between its invocation and its return: the return if it polled a message, and otherwise
    * the invocation. The order of these ranks respects real time.
@@ -69,6 +71,7 @@ export class LogRecords {
     this.#outcome[operation] = end?.type === 'ok' ? OK : end?.type === 'fail' ? FAILED : 0;
     this.#process[operation] = this.#processes.add(invoke.process);
     if (invoke.f === 'assign' || invoke.f === 'subscribe') this.assignments.push(operation);
+    if (invoke.final === true) this.finals.push(operation);
   }
 
   /** Adds a send to the log with the ID `key`. Returns false if the message was already sent. */

@@ -1,4 +1,5 @@
 /** Narrows a Kafka history to the operations that can confirm or refute the reported anomalies. */
+import { firstWhere } from '../../base/first-where.ts';
 import type { Call } from '../calls.ts';
 import { citedRecords } from './kafka-findings.ts';
 import { parseRecords } from './kafka-operations.ts';
@@ -11,11 +12,11 @@ import type { Calls, Evidence } from './property.ts';
  */
 export function selectRelevant(calls: Calls, evidence: readonly Evidence[]): Call[] {
   const { records } = parseRecords(calls);
-  const events = new Set(evidence.flatMap(({ anomaly }) => anomaly.operations));
-  const isCited = new Uint8Array(calls.all.length);
-  calls.all.forEach(
-    ({ invoke }, operation) => (isCited[operation] = Number(events.has(invoke.index))),
-  );
+  const { all } = calls;
+  const positionOf = ({ call }: Call): number =>
+    firstWhere(all.length, (i) => (all[i] as Call).call >= call);
+  const isCited = new Uint8Array(all.length);
+  for (const call of evidence.flatMap(({ ops }) => ops)) isCited[positionOf(call)] = 1;
   const cited = evidence.flatMap(({ anomaly }) => citedRecords(anomaly));
   const messages = new Set(cited.map(({ message }) => message));
   const isShared = new Uint8Array(records.messages.size);
@@ -31,27 +32,21 @@ export function selectRelevant(calls: Calls, evidence: readonly Evidence[]): Cal
     forEachRecord(list, (record) => {
       if (isShared[records.messageOf(record)] === 1) isSelected[records.operationOf(record)] = 1;
     });
-  const spans = Map.groupBy(evidence.flatMap(spanOf), ({ process }) => process);
-  return calls.all.filter(
-    ({ invoke: { f, process, index, final } }, operation) =>
-      isSelected[operation] === 1 ||
-      f === 'subscribe' ||
-      final === true ||
-      spans.get(process)?.some(({ from, to }) => from <= index && index <= to),
-  );
+  for (const span of evidence.flatMap(spanOf)) {
+    const [from, to] = span.map(positionOf) as [number, number];
+    for (let operation = from; operation <= to; operation++)
+      if (records.processOf(operation) === records.processOf(to)) isSelected[operation] = 1;
+  }
+  for (const operation of records.finals) isSelected[operation] = 1;
+  for (const operation of records.assignments)
+    if (all[operation]?.invoke.f === 'subscribe') isSelected[operation] = 1;
+  return all.filter((_, operation) => isSelected[operation] === 1);
 }
 
-/** The operations of one process between two events. */
-interface Span {
-  readonly process: number | string;
-  readonly from: number;
-  readonly to: number;
-}
-
-function spanOf({ anomaly, ops }: Evidence): Span[] {
-  const [before, after] = citedRecords(anomaly).slice(-2);
-  const call = ops.find(({ invoke }) => invoke.index === after?.event);
-  if (before === undefined || call === undefined || !/nonmonotonic|skip/.test(anomaly.type))
-    return [];
-  return [{ process: call.invoke.process, from: before.event, to: call.invoke.index }];
+/** Returns the two operations of one process whose records are out of order, if the anomaly has such a pair. */
+function spanOf({ anomaly, ops }: Evidence): Call[][] {
+  const span = citedRecords(anomaly)
+    .slice(-2)
+    .flatMap(({ event }) => ops.find(({ invoke }) => invoke.index === event) ?? []);
+  return span.length === 2 && /nonmonotonic|skip/.test(anomaly.type) ? [span] : [];
 }
