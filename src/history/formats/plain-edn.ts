@@ -101,11 +101,19 @@ export class PlainEdn {
         const start = at;
         at = this.skipSeparators(at);
         if (bytes[at] !== COLON) break;
-        name = this.#value(at, 0, 0);
+        name = this.#atom(at);
         at = this.at;
         if (name !== undefined) this.#remember(slot, start, name);
       }
-      const found = this.#value(this.skipSeparators(at), 0, 0);
+      if (bytes[at] === SPACE) at++;
+      // V8 inlines the readers of the most common values here, but not through `#value`.
+      const c = bytes[at] as number;
+      const found =
+        c >= ZERO && c <= NINE
+          ? this.#number(at)
+          : c === COLON
+            ? this.#atom(at)
+            : this.#value(this.skipSeparators(at), 0, 0);
       if (name === undefined || found === undefined) return undefined;
       at = this.at;
       if (name === 'process') process = found;
@@ -139,27 +147,33 @@ export class PlainEdn {
   }
 
   /** Reads the value that starts at an offset. `top` is the first unused position of the stack. */
-  #value(start: number, depth: number, top: number): Value | undefined {
+  #value(at: number, depth: number, top: number): Value | undefined {
+    const c = this.#bytes[at] as number;
+    if (c >= ZERO && c <= NINE) return this.#number(at);
+    if (c === OPEN_VECTOR || c === OPEN_MAP || c === HASH)
+      return depth === 0 ? this.#outerCollection(at) : this.#collection(at, depth, top);
+    return c === QUOTE ? this.#string(at + 1) : this.#atom(at);
+  }
+
+  #number(start: number): Value | undefined {
     const bytes = this.#bytes;
     let at = start;
-    let c = bytes[at] as number;
-    if (c >= ZERO && c <= NINE) {
-      let number = 0;
-      do number = number * 10 + (c - ZERO);
-      while ((c = bytes[++at] as number) >= ZERO && c <= NINE);
-      if (DELIMITER[c] === 1 && at - start <= EXACT_DIGITS) {
-        this.at = at;
-        this.#hash = number | 0;
-        return number;
-      }
-    } else if (c === OPEN_VECTOR || c === OPEN_MAP || c === HASH)
-      return depth === 0 ? this.#outerCollection(at) : this.#collection(at, depth, top);
-    else if (c === QUOTE) return this.#string(at + 1);
-    const slot = toSlot(this.#words.getInt32(start, true));
-    const length = this.#matchToken(slot, start);
-    if (length === 0) return this.#parseAtom(slot, start);
-    this.at = start + length;
-    this.#hash = atomHash(bytes, start + length, length);
+    let number = 0;
+    let c;
+    for (; (c = bytes[at] as number) >= ZERO && c <= NINE; at++) number = number * 10 + (c - ZERO);
+    if (DELIMITER[c] !== 1 || at - start > EXACT_DIGITS) return this.#atom(start);
+    this.at = at;
+    this.#hash = number | 0;
+    return number;
+  }
+
+  /** Reads a keyword, a symbol or an unusual number. */
+  #atom(at: number): Value | undefined {
+    const slot = toSlot(this.#words.getInt32(at, true));
+    const length = this.#matchToken(slot, at);
+    if (length === 0) return this.#parseAtom(slot, at);
+    this.at = at + length;
+    this.#hash = atomHash(this.#bytes, at + length, length);
     return this.#tokenValues[slot];
   }
 
