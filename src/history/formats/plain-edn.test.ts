@@ -39,6 +39,7 @@ const ATOMS = [
     '"é😀"',
     '"a\\"b"',
     '"]"',
+    '"longer than 13 characters"',
   ],
 ];
 const NOISE = [']', '}', '(', '#_', '#inst ', '^', "'", ';', '\t', '\r', '\0', '"', '#'];
@@ -57,7 +58,7 @@ function form(r: Random, depth: number): string {
 
 function event(r: Random): string {
   const names = r
-    .shuffle(['type', 'f', 'value', 'time', 'index', 'error', 'key', 'final?'])
+    .shuffle(['type', 'f', 'value', 'time', 'index', 'error', 'key', 'result', 'final?'])
     .slice(r.below(6));
   const fields = [
     `:process ${r.pick(['1', '22', ':nemesis'])}`,
@@ -103,6 +104,8 @@ const RARE_FIELDS = [
     ':value [:2 1]',
     ':key [1]',
     ':key nil',
+    ':result 4',
+    ':result "2"',
     ':value 1e300',
     ':value [[:read 1 nil]]',
     ':error :timeout',

@@ -32,6 +32,8 @@ const TOKEN_BYTES_MAX = 4 * (TOKEN_WORDS - 2);
 const PREDICTED_FIELDS = 32;
 /** The number of bytes at the start of a collection that select its slot. */
 const HASHED_BYTES = 16;
+/** V8 copies a substring that is shorter than this. */
+const SLICE_LENGTH_MIN = 13;
 
 type Pair = readonly [Value, Value];
 
@@ -40,7 +42,7 @@ export class PlainEdn {
   at = 0;
   /** The number of line breaks that have been passed. The caller may reset it. */
   lines = 0;
-  /** Whether the last event has no fields other than the index, process, type, operation, key, value and time. */
+  /** Whether the last event has no fields other than those that `RecordSink.recordIfRegular` allows. */
   hasOnlyCoreFields = true;
   /** Whether any string so far satisfies `isAmbiguousText`. */
   hasAmbiguousText = false;
@@ -90,7 +92,7 @@ export class PlainEdn {
       if (TAG.test(this.#text)) at = TAG.lastIndex;
     }
     if (bytes[at++] !== OPEN_MAP) return undefined;
-    let index, process, type, f, key, value, time;
+    let index, process, type, f, key, value, result, time;
     let others: Record<string, Value> | undefined;
     for (let slot = SLOTS; bytes[at] !== CLOSE_MAP; slot++) {
       if (slot === SLOTS + PREDICTED_FIELDS) return undefined;
@@ -122,7 +124,8 @@ export class PlainEdn {
       else if (name === 'value') value = found;
       else if (name === 'time') time = found;
       else if (name === 'index') index = found;
-      else if (name === 'key' && others === undefined) key = found;
+      else if (name === 'key' && others === undefined && result === undefined) key = found;
+      else if (name === 'result' && others === undefined) result = found;
       else
         (others ??= {})[name as string] =
           name === 'error' && typeof found !== 'string' ? JSON.stringify(found) : found;
@@ -130,10 +133,13 @@ export class PlainEdn {
     if (bytes[at] !== CLOSE_MAP || typeof process !== 'number') return undefined;
     this.at = at + 1;
     this.hasOnlyCoreFields = others === undefined;
-    const record =
-      key === undefined
-        ? { index, process, type, f, value, time }
-        : { index, process, type, f, value, time, key };
+    // A literal stores its fields in the object itself, whereas a field that is added later needs a second allocation.
+    let record;
+    if (key === undefined && result === undefined)
+      record = { index, process, type, f, value, time };
+    else if (result === undefined) record = { index, process, type, f, value, time, key };
+    else if (key === undefined) record = { index, process, type, f, value, time, result };
+    else record = { index, process, type, f, value, time, key, result };
     return others === undefined ? record : Object.assign(record, others);
   }
 
@@ -185,7 +191,9 @@ export class PlainEdn {
       else if (c === NEWLINE) this.lines++;
     this.at = at + 1;
     this.#hash = atomHash(bytes, at, at - start);
-    const text = this.#text.slice(start, at);
+    const slice = this.#text.slice(start, at);
+    // In V8, a long slice keeps the whole text alive. Slicing a concatenation copies the characters first.
+    const text = slice.length < SLICE_LENGTH_MIN ? slice : ` ${slice}`.slice(1);
     this.hasAmbiguousText ||= isAmbiguousText(text);
     return text;
   }

@@ -4,8 +4,8 @@ export interface RecordSink {
   record(record: Record<string, unknown>, text: string, line: number): void;
   /**
    * A shortcut for `record`, for a record that has no fields other than `index`, `process`, `type`, `f`, `key`,
-   * `value` and `time`, and whose value satisfies `isValue`. `mayBeAmbiguous` is false only if none of its strings
-   * satisfies `isAmbiguousText`. Returns false, without any effect, if `record` must be called instead.
+   * `value`, `result` and `time`, each of which satisfies `isValue`. `mayBeAmbiguous` is false only if none of its
+   * strings satisfies `isAmbiguousText`. Returns false, without any effect, if `record` must be called instead.
    */
   recordIfRegular?(record: Record<string, unknown>, line: number, mayBeAmbiguous: boolean): boolean;
   /** Reports that the input ended inside an event that starts on this line. */
