@@ -1,6 +1,6 @@
 /**
  * A shortcut for the client events that make up almost all of an EDN history. It builds the event record directly,
- * without an intermediate form, and gives all records the same layout. It reads only common syntax and reports no
+ * without an intermediate form, and gives the records few distinct layouts. It reads only common syntax and reports no
  * errors: `edn.ts` parses whatever it declines, and defines what every form means.
  */
 import type { Value } from '../../base/operation.ts';
@@ -28,8 +28,6 @@ const SLOTS = 1 << SLOT_BITS;
 /** The number of 32-bit words that describe a cached token: its length, its last four bytes, and then its text. */
 const TOKEN_WORDS = 8;
 const TOKEN_BYTES_MAX = 4 * (TOKEN_WORDS - 2);
-/** The number of fields of an event whose names are predicted from the previous event. */
-const PREDICTED_FIELDS = 32;
 /** The number of bytes at the start of a collection that select its slot. */
 const HASHED_BYTES = 16;
 /** V8 copies a substring that is shorter than this. */
@@ -51,11 +49,11 @@ export class PlainEdn {
   #bytes = new Uint8Array(PADDING);
   #words = new DataView(this.#bytes.buffer);
   /**
-   * The text and the value of recent tokens, which need no parsing if they recur. Atoms are stored by hash. The slots
-   * after them hold the field names of the previous event by position, with the separators that precede them.
+   * The text and the value of recent tokens by hash. A token that recurs needs no parsing. The first half holds atoms,
+   * and the second holds field names with the separators that precede them.
    */
-  readonly #tokens = new Int32Array(TOKEN_WORDS * (SLOTS + PREDICTED_FIELDS));
-  readonly #tokenValues = Array.from({ length: SLOTS + PREDICTED_FIELDS }, (): Value => null);
+  readonly #tokens = new Int32Array(TOKEN_WORDS * 2 * SLOTS);
+  readonly #tokenValues = Array.from({ length: 2 * SLOTS }, (): Value => null);
   /** The elements of the collections that are being read. */
   readonly #stack: Value[] = [null];
   /** Recent lists by hash. Histories repeat many values and parts of values, and sharing them saves most of the memory. */
@@ -94,8 +92,9 @@ export class PlainEdn {
     if (bytes[at++] !== OPEN_MAP) return undefined;
     let index, process, type, f, key, value, result, time;
     let others: Record<string, Value> | undefined;
-    for (let slot = SLOTS; bytes[at] !== CLOSE_MAP; slot++) {
-      if (slot === SLOTS + PREDICTED_FIELDS) return undefined;
+    while (bytes[at] !== CLOSE_MAP) {
+      // The first two bytes are usually separators, which do not distinguish the names.
+      const slot = SLOTS + toSlot(this.#words.getInt32(at + 2, true));
       let name: Value | undefined = this.#tokenValues[slot];
       const length = this.#matchToken(slot, at);
       if (length > 0) at += length;
