@@ -75,7 +75,8 @@ export class Revisions {
   /** The successful watches, divided by whether their results are well formed. */
   readonly watches: Call[] = [];
   readonly unreadable: Unreadable[] = [];
-  readonly areIntegers: boolean;
+  /** Whether every known revision is an integer. */
+  areIntegers = true;
   readonly #calls: readonly Call[];
   readonly #keys = new ValueIndex();
   /** The values, in the scope of their key. The IDs below `#written` are those that a put may have written. */
@@ -87,7 +88,7 @@ export class Revisions {
   readonly #firstWrite: IntList;
   /** The write IDs of the other changes, in the scope of their revision ID. */
   readonly #otherWrites = new ValueIndex();
-  readonly #sorted: Float64Array;
+  #sorted: Float64Array | undefined;
 
   constructor(calls: readonly Call[]) {
     this.#calls = calls;
@@ -108,10 +109,6 @@ export class Revisions {
     });
     [this.keys, this.#written] = [this.#keys.size, this.#writes.size];
     for (let i = 0; i < watches.n; i++) this.#addWatch(watches.a[i] as number);
-    this.#sorted = new Float64Array(this.index.size);
-    for (let id = 0; id < this.index.size; id++)
-      this.#sorted[id] = this.index.valueAt(id) as number;
-    this.areIntegers = this.#sorted.sort().every(Number.isInteger);
   }
 
   sourceOf(id: number): Call {
@@ -139,7 +136,7 @@ export class Revisions {
 
   /** Returns the known revisions from `first` to `last`, inclusive, in ascending order. */
   between(first: number, last: number): Float64Array {
-    const sorted = this.#sorted;
+    const sorted = (this.#sorted ??= new Float64Array(this.index.values() as number[]).sort());
     return sorted.subarray(
       firstWhere(sorted.length, (i) => (sorted[i] as number) >= first),
       firstWhere(sorted.length, (i) => (sorted[i] as number) > last),
@@ -170,6 +167,7 @@ export class Revisions {
   #addChange(position: number, revision: number, write: number): void {
     const id = this.index.add(revision);
     if (id === this.#source.n) {
+      this.areIntegers &&= Number.isInteger(revision);
       this.#source.push(position);
       this.#changes.push(1);
       this.#firstWrite.push(write);
