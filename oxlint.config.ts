@@ -23,7 +23,7 @@ const PURE = [
   'src/checkers/**',
   'src/harness/{clients,nemesis,wire}/**',
   'src/harness/hunt/{classify-run,draw-request,hunt-tally,hunt-verdict}.ts',
-  'src/kv/{codec,protocols,resp,scene,sim,trace}/**',
+  'src/kv/{codec,protocols,resp,scene,sim,table,trace}/**',
   'workloads/**',
 ];
 const IMPURE = [

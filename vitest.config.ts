@@ -72,7 +72,7 @@ const CONFORMANCE = 'src/kv/protocols/*/{abd,craq,hermes,paxos,raft,solo,zab}.te
  * test that changes global state, or that measures threads or memory, must be listed in `NEEDS_ISOLATION`.
  */
 const SHARED =
-  '{workloads,src/{base,checkers,history,maelstrom,report,harness/{clients,nemesis,plan,runner,shrink,wire},kv/{bugs,codec,explore,protocols,replay,resp,scene,shrink,sim,simulate,trace}}}';
+  '{workloads,src/{base,checkers,history,maelstrom,report,harness/{clients,nemesis,plan,runner,shrink,wire},kv/{bugs,codec,explore,protocols,replay,resp,scene,shrink,sim,simulate,table,trace}}}';
 const NEEDS_ISOLATION = [
   'src/base/{invocation,secrets,modules/import-file}',
   'src/checkers/online/memory',

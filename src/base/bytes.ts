@@ -6,7 +6,7 @@
  * check once, at the end.
  */
 import { latin1Bytes, utf8Bytes, utf8Text } from './encodings.ts';
-import { allocate, copyBytes } from './memory.ts';
+import { allocate, copyBytes, copyInto } from './memory.ts';
 import { cachedLatin1 } from './string-cache.ts';
 
 export class Writer {
@@ -91,9 +91,7 @@ export class Writer {
   /** Appends bytes without a length prefix. */
   raw(x: Uint8Array): void {
     const offset = this.reserve(x.length);
-    const { buffer } = this;
-    if (x.length > MAX_LOOP_LENGTH) buffer.set(x, offset);
-    else for (let i = 0; i < x.length; i++) buffer[offset + i] = x[i] as number;
+    copyInto(this.buffer, offset, x);
   }
 
   /** Writes a length-prefixed string of Latin-1 characters, one byte each. */

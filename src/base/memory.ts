@@ -8,6 +8,8 @@ const SLAB_BYTES = 8 * 1024;
 const MAX_POOLED_BYTES = SLAB_BYTES / 2;
 /** Up to this many bytes, a loop is faster than a native call. */
 const SHORT_BYTES = 128;
+/** The same limit for a native call that needs no subarray. */
+const SET_BYTES = 32;
 
 let slab = new ArrayBuffer(SLAB_BYTES);
 let usedBytes = 0;
@@ -30,6 +32,12 @@ export function copyBytes(bytes: Uint8Array, start = 0, end = bytes.length): Uin
   if (copy.length > SHORT_BYTES) copy.set(bytes.subarray(start, end));
   else for (let i = 0; i < copy.length; i++) copy[i] = bytes[start + i] as number;
   return copy;
+}
+
+/** Copies all of `source` to offset `at` of `target`. */
+export function copyInto(target: Uint8Array, at: number, source: Uint8Array): void {
+  if (source.length > SET_BYTES) target.set(source, at);
+  else for (let i = 0; i < source.length; i++) target[at + i] = source[i] as number;
 }
 
 /** Concatenates byte arrays. */

@@ -9,6 +9,7 @@
 import { copyBytes } from '../../base/memory.ts';
 import { failure } from '../protocols/results.ts';
 import { nodeStatus } from '../protocols/status.ts';
+import { getRandomValues } from 'node:crypto';
 import { join } from 'node:path';
 import { Clock } from '../../base/clock.ts';
 import { nodeName } from '../../base/node-name.ts';
@@ -16,6 +17,7 @@ import type { NodeId, NodeName, NodeRef, Result } from '../../base/operation.ts'
 import { UserError } from '../../base/user-error.ts';
 import { type Config, type Effects, type Input, type ProtocolEvent } from '../protocols/machine.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
+import { seedKeyTables } from '../table/key-table.ts';
 import type { IncarnationStart } from '../trace/machine-trace.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { AdminCommands } from './admin-commands.ts';
@@ -113,6 +115,8 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
    * Opens the disk and sockets and boots the state machine. Throws a `UserError` for problems that the user can fix.
    */
   static async start(options: HostOptions): Promise<ReplicaHost> {
+    const [k0 = 0, k1 = 0] = getRandomValues(new Int32Array(2));
+    seedKeyTables(k0, k1);
     const host = new ReplicaHost(options);
     try {
       await host.#open();

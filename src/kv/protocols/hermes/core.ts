@@ -6,7 +6,6 @@ import type { HermesTiming } from './timing.ts';
 import { random } from '../../../base/random.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import { type Config, NO_EFFECTS } from '../machine.ts';
-import { KeyTable } from '../key-table.ts';
 import { NO_HINTS, dropMessage } from '../in-view.ts';
 import { enabledBugs } from './bugs.ts';
 import { onAck, retransmit } from './coordinator.ts';
@@ -15,6 +14,7 @@ import { usesEarlyValidation, recordWitness } from './early-validation.ts';
 import { onInv, onVal } from './follower.ts';
 import type { HermesMessage } from './messages.ts';
 import { resolveOptions } from './options.ts';
+import { KeyRecords } from './records.ts';
 import { onReplay, onRetry } from './settle.ts';
 import {
   COUNTERS,
@@ -41,7 +41,7 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
     installed: undefined,
     leaseUntilUs: 0,
     lost: false,
-    keys: new KeyTable(),
+    keys: new KeyRecords(),
     open: [],
     openDone: 0,
     deadlineArmedUs: 0,

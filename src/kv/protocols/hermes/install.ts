@@ -14,6 +14,7 @@ export function install(s: Core, view: View): void {
   const installed = deriveInstalled(s, view);
   s.installed = installed;
   s.eager = [];
+  s.listing = undefined;
   const wasPromoted = installed.full && !wasFull;
   for (const rec of affectedKeys(s)) resetKey(s, installed, rec, wasPromoted);
   updateTransfer(s, installed);
@@ -22,8 +23,9 @@ export function install(s: Core, view: View): void {
 /** Returns the keys that a view change affects, in an order that depends only on the state. */
 function affectedKeys(s: Core): KeyRecord[] {
   const records: KeyRecord[] = [];
-  for (const rec of s.keys.values()) {
+  for (const rec of s.keys.loaded()) {
     rec.tally = undefined;
+    s.keys.mayBeIdle(rec);
     if (rec.state !== 'V' || rec.pend !== undefined) records.push(rec);
   }
   return records.sort((a, b) => (a.key < b.key ? -1 : 1));

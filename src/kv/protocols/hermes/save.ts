@@ -51,7 +51,7 @@ export function saveCore(s: Core, w: Writer): void {
   writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
     writeKey(w, s.keys.get(key) as KeyRecord, indexes),
   );
-  writeList(w, s.eager, (_, rec) => w.latin1(rec.key));
+  writeList(w, s.eager, LATIN1.write);
   writeMaybe(w, s.transfer, TRANSFER.write);
   if (s.bugs['node-wide-version']) TS.write(w, s.lastInv);
 }
@@ -69,7 +69,8 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   s.deadlineArmedUs = r.uint();
   s.open = readList(r, () => readRequest(r, s));
   for (const _ of Array(r.uint()).keys()) readKey(r, s);
-  s.eager = readList(r, () => s.keys.get(r.latin1()) as KeyRecord);
+  s.eager = readList(r, LATIN1.read);
+  s.keys.storeIdle();
   s.transfer = readMaybe(r, TRANSFER.read);
   if (s.bugs['node-wide-version']) s.lastInv = TS.read(r);
   return s;

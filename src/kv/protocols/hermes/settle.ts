@@ -2,6 +2,7 @@
  * The last phase of every step. It serves the requests that wait on each changed key as far as the key's state allows
  * (R-2.4, R-2.7, R-3.4), and arms the replay timer for keys that would otherwise stay blocked.
  */
+import type { Key } from '../../../base/operation.ts';
 import { admit } from './admission.ts';
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
@@ -32,6 +33,7 @@ export function settle(s: Core): void {
     while (unsettled.length > 0) unsettled.pop();
     if (s.eager.length > 0) replayEagerly(s);
   } while (unsettled.length > 0);
+  s.keys.storeIdle();
 }
 
 function advanceKey(s: Core, rec: KeyRecord): void {
@@ -44,6 +46,7 @@ function advanceKey(s: Core, rec: KeyRecord): void {
     dropIfEmpty(rec);
   }
   updateReplayTimer(s, installed, rec);
+  s.keys.mayBeIdle(rec);
 }
 
 /** Runs when a key is Valid, to abort or retry its superseded read-modify-write and to serve its queued reads. */
@@ -139,7 +142,7 @@ export function onRetry(s: Core, rec: KeyRecord): void {
 /** Keeps the replay timer armed exactly while a request is blocked on an Invalid key. */
 function updateReplayTimer(s: Core, installed: InstalledView, rec: KeyRecord): void {
   const needsReplay = isReplayable(s, installed, rec);
-  if (needsReplay && isOrphan(installed, rec)) s.eager.push(rec);
+  if (needsReplay && isOrphan(installed, rec)) s.eager.push(rec.key);
   const shouldArm = needsReplay && hasWaiters(s, rec);
   if (shouldArm === rec.replayArmed) return;
   rec.replayArmed = shouldArm;
@@ -177,7 +180,7 @@ function replayEagerly(s: Core): void {
   const { installed } = s;
   if (installed === undefined || s.bugs['no-help'] || s.options.eagerReplays === 0) s.eager = [];
   while (s.eager.length > 0 && s.eagerRunning < s.options.eagerReplays) {
-    const keyRecord = s.eager.pop() as KeyRecord;
+    const keyRecord = s.keys.get(s.eager.pop() as Key) as KeyRecord;
     if (
       installed !== undefined &&
       isReplayable(s, installed, keyRecord) &&

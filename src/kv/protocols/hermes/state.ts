@@ -11,12 +11,14 @@ import type { DataPath } from '../in-view.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { View } from '../membership.ts';
 import type { HermesBugs } from './bugs.ts';
-import type { KeyTable } from '../key-table.ts';
 import type { Listing } from '../listing.ts';
 import type { HermesMessage } from './messages.ts';
 import type { HermesOptions } from './options.ts';
+import type { KeyRecord, KeyRecords } from './records.ts';
 import type { HermesTiming } from './timing.ts';
-import { type Ts, ZERO } from './timestamp.ts';
+import type { Ts } from './timestamp.ts';
+
+export type { KeyRecord };
 
 /**
  * The state of a key (§3.2 of the paper): Valid, Invalid, Write or Replay. While a superseded local write is still
@@ -102,47 +104,6 @@ export interface WitnessSet {
   high: number;
 }
 
-/** The record of a key. The timestamp is stored inline, which saves one object per key. */
-export class KeyRecord {
-  readonly key: Key;
-  #v = ZERO.v;
-  #c = ZERO.c;
-  #g = ZERO.g;
-  state: KeyState;
-  pend: PendingUpdate | undefined = undefined;
-  value: Bytes | null = null;
-  waiting: KeyWaiters | undefined = undefined;
-  /**
-   * Whether the key changed in the current step and is already listed in `unsettled`, so that its waiting requests will
-   * be re-examined.
-   */
-  touched = false;
-  /** Whether the update at `ts` is a read-modify-write. */
-  rmw = false;
-  /** The sender of the latest INV for `ts`, which is its coordinator or a node that replayed it. */
-  lastWriter: NodeRef;
-  replayArmed = false;
-  tally: WitnessSet | undefined = undefined;
-  /** The name of the retransmission timer, cached when this node first writes the key. */
-  retransmitTimer: string | undefined = undefined;
-
-  constructor(key: Key, state: KeyState, self: NodeRef) {
-    this.key = key;
-    this.state = state;
-    this.lastWriter = self;
-  }
-
-  get ts(): Ts {
-    return { v: this.#v, c: this.#c, g: this.#g };
-  }
-
-  set ts({ v, c, g }: Ts) {
-    this.#v = v;
-    this.#c = c;
-    this.#g = g;
-  }
-}
-
 /** The installed view and the properties derived from it that every message handler needs. */
 export interface InstalledView {
   readonly view: View;
@@ -178,7 +139,7 @@ export interface Core extends DataPath {
   random: Random | undefined;
   /** The installed view, or undefined if this node is not in a view. */
   installed: InstalledView | undefined;
-  readonly keys: KeyTable<KeyRecord>;
+  readonly keys: KeyRecords;
   /** The pending requests, ordered by deadline. Completed ones remain until the list is compacted. */
   open: Request[];
   openDone: number;
@@ -187,7 +148,7 @@ export interface Core extends DataPath {
   /** The total number of entries in all queues. */
   queued: number;
   /** The keys whose coordinator was removed and that are queued for replay after a view change. */
-  eager: KeyRecord[];
+  eager: Key[];
   eagerRunning: number;
   /** The state transfer in progress, if this node is a shadow. */
   transfer: Transfer | undefined;
@@ -272,7 +233,7 @@ export function setState(
  * Sets a key's value. Every such change must use this function, which maintains the count of keys that have a value.
  */
 export function setValue(s: Core, rec: KeyRecord, value: Bytes | null): void {
-  if ((rec.value === null) !== (value === null)) s.present += value === null ? -1 : 1;
+  if (rec.hasValue === (value === null)) s.present += value === null ? -1 : 1;
   rec.value = value;
 }
 
@@ -284,11 +245,10 @@ export function getOrCreateRecord(s: Core, key: Key): KeyRecord {
   return s.keys.get(key) ?? newRecord(s, key);
 }
 
-export function newRecord(s: Core, key: Key): KeyRecord {
-  const keyRecord = new KeyRecord(key, s.installed?.full === true ? 'V' : 'I', s.self);
+function newRecord(s: Core, key: Key): KeyRecord {
+  const keyRecord = s.keys.add(key, s.installed?.full === true ? 'V' : 'I', s.self);
   const countIndex = stateIndex(keyRecord.state, undefined);
   s.census[countIndex] = (s.census[countIndex] as number) + 1;
-  s.keys.add(keyRecord);
   return keyRecord;
 }
 

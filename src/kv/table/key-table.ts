@@ -1,0 +1,231 @@
+/**
+ * Stores keys, their values and a few numbers per key in flat buffers, as MICA and HermesKV do, so that the garbage
+ * collector has nothing to trace or move however many keys there are.
+ *
+ * Each key has a row of 64 bytes, which is one cache line:
+ *
+ * | bytes | contents |
+ * | --- | --- |
+ * | 0–23 | the owner's fields, such as a timestamp |
+ * | 24–27 | the key's length, or −1 in a free row |
+ * | 28–31 | the value's length, or −1 for null |
+ * | 32–63 | the key and then the value; either one is replaced by a reference if it does not fit |
+ *
+ * A reference is the address of a block, or the index of an array that is too large for one. Row numbers depend only on
+ * the order of insertions and deletions, never on the hash.
+ */
+import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
+import { copyBytes, copyInto } from '../../base/memory.ts';
+import type { Bytes, Key } from '../../base/operation.ts';
+import { BlockHeap, blockOffset, MAX_BLOCK_BYTES } from './block-heap.ts';
+import { halfSipHash } from './half-siphash.ts';
+import { HashIndex, NO_ROW, type RowMatcher } from './hash-index.ts';
+import { SlotList } from './slot-list.ts';
+
+export { NO_ROW };
+
+const ROW_BYTES = 64;
+const KEY_LENGTH = 24;
+const VALUE_LENGTH = 28;
+const PAYLOAD = 32;
+const REFERENCE_BYTES = 4;
+/** An inline key leaves enough space for a reference to its value. */
+const MAX_INLINE_KEY_BYTES = ROW_BYTES - PAYLOAD - REFERENCE_BYTES;
+const ABSENT = -1;
+/** Rows are allocated in pages, because a single array would have to be copied whenever it grew. */
+const PAGE_BITS = 14;
+
+interface Page {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
+
+let secret: readonly [number, number] = [0, 0];
+
+/** Sets the hash secret of all tables that are created later. A server must choose a random one. */
+export function seedKeyTables(k0: number, k1: number): void {
+  secret = [k0 | 0, k1 | 0];
+}
+
+export class KeyTable implements RowMatcher<Key> {
+  readonly #k0 = secret[0];
+  readonly #k1 = secret[1];
+  readonly #index = new HashIndex();
+  readonly #pages: Page[] = [];
+  readonly #blocks = new BlockHeap();
+  /** Large arrays are shared with the caller rather than copied. Values are never modified in place. */
+  readonly #large = new SlotList<Bytes>();
+  #rowCount = 0;
+  #size = 0;
+  /** The first free row. A free row holds the number of the next one in its first field. */
+  #freeRow = NO_ROW;
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The number of bytes in the pages of rows and blocks. */
+  get pageBytes(): number {
+    return this.#pages.reduce((sum, { bytes }) => sum + bytes.length, this.#blocks.bytes);
+  }
+
+  /** Returns the row of a key, or `NO_ROW`. */
+  find(key: Key): number {
+    return this.#index.find(halfSipHash(key, this.#k0, this.#k1), key, this);
+  }
+
+  /** Adds a key that is not in the table, with a null value and zero in all fields. Returns its row. */
+  add(key: Key): number {
+    const row = this.#allocateRow();
+    const { bytes, view } = this.#page(row);
+    const at = rowOffset(row);
+    view.setInt32(at + KEY_LENGTH, key.length, true);
+    view.setInt32(at + VALUE_LENGTH, ABSENT, true);
+    if (key.length > MAX_INLINE_KEY_BYTES)
+      view.setInt32(at + PAYLOAD, this.#store(latin1Bytes(key)), true);
+    else for (let i = 0; i < key.length; i++) bytes[at + PAYLOAD + i] = key.charCodeAt(i);
+    this.#index.add(halfSipHash(key, this.#k0, this.#k1), row);
+    this.#size++;
+    return row;
+  }
+
+  /** Removes a key. The next key that is added reuses its row. */
+  delete(row: number): void {
+    const key = this.key(row);
+    this.#index.remove(halfSipHash(key, this.#k0, this.#k1), row);
+    this.setValue(row, null);
+    if (key.length > MAX_INLINE_KEY_BYTES) this.#release(this.int(row, PAYLOAD), key.length);
+    this.setInt(row, KEY_LENGTH, ABSENT);
+    this.setInt(row, 0, this.#freeRow);
+    this.#freeRow = row;
+    this.#size--;
+  }
+
+  /** Yields the rows in ascending order, which is the order of insertion unless a key was deleted. */
+  *rows(): Generator<number, void> {
+    for (let row = 0; row < this.#rowCount; row++)
+      if (this.int(row, KEY_LENGTH) !== ABSENT) yield row;
+  }
+
+  key(row: number): Key {
+    const length = this.int(row, KEY_LENGTH);
+    if (length > MAX_INLINE_KEY_BYTES)
+      return latin1Text(this.#load(this.int(row, PAYLOAD), length));
+    const start = rowOffset(row) + PAYLOAD;
+    return latin1Text(this.#page(row).bytes, start, start + length);
+  }
+
+  hasKey(row: number, key: Key): boolean {
+    const { bytes, view } = this.#page(row);
+    const at = rowOffset(row);
+    if (view.getInt32(at + KEY_LENGTH, true) !== key.length) return false;
+    if (key.length <= MAX_INLINE_KEY_BYTES) return matches(key, bytes, at + PAYLOAD);
+    const reference = view.getInt32(at + PAYLOAD, true);
+    return key.length > MAX_BLOCK_BYTES
+      ? matches(key, this.#large.at(reference), 0)
+      : matches(key, this.#blocks.page(reference), blockOffset(reference));
+  }
+
+  hasValue(row: number): boolean {
+    return this.int(row, VALUE_LENGTH) !== ABSENT;
+  }
+
+  /** Returns the value. Later changes to the table do not affect it. */
+  value(row: number): Bytes | null {
+    const { bytes, view } = this.#page(row);
+    const at = rowOffset(row);
+    const length = view.getInt32(at + VALUE_LENGTH, true);
+    if (length === ABSENT) return null;
+    const start = valueOffset(view, at);
+    return start + length <= at + ROW_BYTES
+      ? copyBytes(bytes, start, start + length)
+      : this.#load(view.getInt32(start, true), length);
+  }
+
+  setValue(row: number, value: Bytes | null): void {
+    const { bytes, view } = this.#page(row);
+    const at = rowOffset(row);
+    const start = valueOffset(view, at);
+    const inlineBytes = at + ROW_BYTES - start;
+    const oldLength = view.getInt32(at + VALUE_LENGTH, true);
+    if (oldLength > inlineBytes) this.#release(view.getInt32(start, true), oldLength);
+    view.setInt32(at + VALUE_LENGTH, value === null ? ABSENT : value.length, true);
+    if (value === null) return;
+    if (value.length <= inlineBytes) copyInto(bytes, start, value);
+    else view.setInt32(start, this.#store(value), true);
+  }
+
+  /** Reads the signed 32-bit field at a byte offset of 0 to 20. */
+  int(row: number, field: number): number {
+    return this.#page(row).view.getInt32(rowOffset(row) + field, true);
+  }
+
+  setInt(row: number, field: number, x: number): void {
+    this.#page(row).view.setInt32(rowOffset(row) + field, x, true);
+  }
+
+  /** Reads the 64-bit floating-point field at a byte offset of 0 to 16. */
+  float(row: number, field: number): number {
+    return this.#page(row).view.getFloat64(rowOffset(row) + field, true);
+  }
+
+  setFloat(row: number, field: number, x: number): void {
+    this.#page(row).view.setFloat64(rowOffset(row) + field, x, true);
+  }
+
+  #page(row: number): Page {
+    return this.#pages[row >>> PAGE_BITS] as Page;
+  }
+
+  #allocateRow(): number {
+    if (this.#freeRow !== NO_ROW) {
+      const row = this.#freeRow;
+      this.#freeRow = this.int(row, 0);
+      this.#page(row).bytes.fill(0, rowOffset(row), rowOffset(row) + KEY_LENGTH);
+      return row;
+    }
+    const row = this.#rowCount++;
+    const page = this.#pages[row >>> PAGE_BITS];
+    if (page === undefined || rowOffset(row) === page.bytes.length) {
+      // The first page starts small and doubles, because the explorer creates many tables with one or two keys.
+      const bytes = new Uint8Array(ROW_BYTES * Math.min(Math.max(2, 2 * row), 1 << PAGE_BITS));
+      if (page !== undefined) bytes.set(page.bytes);
+      this.#pages[row >>> PAGE_BITS] = { bytes, view: new DataView(bytes.buffer) };
+    }
+    return row;
+  }
+
+  /** Stores bytes outside the row and returns their reference. */
+  #store(bytes: Bytes): number {
+    if (bytes.length > MAX_BLOCK_BYTES) return this.#large.add(bytes);
+    const address = this.#blocks.allocate(bytes.length);
+    copyInto(this.#blocks.page(address), blockOffset(address), bytes);
+    return address;
+  }
+
+  #load(reference: number, length: number): Bytes {
+    if (length > MAX_BLOCK_BYTES) return this.#large.at(reference);
+    const start = blockOffset(reference);
+    return copyBytes(this.#blocks.page(reference), start, start + length);
+  }
+
+  #release(reference: number, length: number): void {
+    if (length > MAX_BLOCK_BYTES) this.#large.remove(reference);
+    else this.#blocks.free(reference, length);
+  }
+}
+
+function rowOffset(row: number): number {
+  return (row & ((1 << PAGE_BITS) - 1)) * ROW_BYTES;
+}
+
+/** Returns the offset of the value, or of its reference, in the row at offset `at`. */
+function valueOffset(view: DataView, at: number): number {
+  const keyLength = view.getInt32(at + KEY_LENGTH, true);
+  return at + PAYLOAD + (keyLength > MAX_INLINE_KEY_BYTES ? REFERENCE_BYTES : keyLength);
+}
+
+function matches(key: Key, bytes: Uint8Array, start: number): boolean {
+  for (let i = 0; i < key.length; i++) if (key.charCodeAt(i) !== bytes[start + i]) return false;
+  return true;
+}

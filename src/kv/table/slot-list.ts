@@ -1,0 +1,24 @@
+/** Gives objects small numbers, so that a flat buffer can refer to them. A removed object's number is reused. */
+export class SlotList<T extends object> {
+  readonly #items: (T | undefined)[] = [];
+  readonly #freeSlots: number[] = [];
+
+  add(item: T): number {
+    const slot = this.#freeSlots.pop() ?? this.#items.length;
+    this.#items[slot] = item;
+    return slot;
+  }
+
+  at(slot: number): T {
+    return this.#items[slot] as T;
+  }
+
+  remove(slot: number): void {
+    this.#items[slot] = undefined;
+    this.#freeSlots.push(slot);
+  }
+
+  values(): T[] {
+    return this.#items.filter((item) => item !== undefined);
+  }
+}
