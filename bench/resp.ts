@@ -1,201 +1,157 @@
 /**
- * Runs redis-benchmark against one of three directly connected replicas and against a bare RESP server
- * (`resp-ceiling.ts`). The two alternate on the same machine, so their ratio is meaningful even if the absolute numbers
- * are noisy. Results are medians over the rounds.
+ * Runs `redis-benchmark -c 50 -P 16` against one of three Hermes replicas, against `replica-ceiling.ts` and against one
+ * unreplicated redis-server. They take turns, so their ratios are meaningful even if the absolute numbers are noisy.
+ * Results are medians over the rounds. It needs Linux, redis-server and redis-benchmark.
  *
- *     npm run bench:resp -- [rounds] [requests]      default 3 and 200,000; requires redis-benchmark
+ *     npm run bench:resp -- [--rounds 5] [--requests 1000000]
+ *     npm run bench:resp -- --keys 5000000      memory and throughput with this many keys, relative to 100,000
+ *     npm run bench:resp -- --hot-key           INCR on one key, with and without the option `batchRmws`
  *
  * Set HERMES_BENCH_PROFILE=DIR to write a CPU profile of each replica.
  */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { connect, createServer, type AddressInfo } from 'node:net';
-import { cpus, loadavg, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { execFile } from 'node:child_process';
+import { connect } from 'node:net';
+import { cpus, loadavg } from 'node:os';
+import { parseArgs, promisify } from 'node:util';
+import { count } from '../src/base/format.ts';
+import { quantile } from '../src/base/quantile.ts';
+import { cpuUs, HOST, residentMb, type Server, Servers } from './resp-servers.ts';
 
-const run = promisify(execFile);
-const rounds = Number(process.argv[2] ?? 3);
-const requests = Number(process.argv[3] ?? 200_000);
-const profile = process.env['HERMES_BENCH_PROFILE'];
+const { values: flags } = parseArgs({
+  options: {
+    rounds: { type: 'string', default: '5' },
+    requests: { type: 'string', default: '1000000' },
+    keys: { type: 'string' },
+    'hot-key': { type: 'boolean' },
+  },
+});
 
-const LOADS = [
-  { name: '-P 16', args: ['-P', '16'], requests },
-  { name: '-P 16 -r 100000', args: ['-P', '16', '-r', '100000'], requests },
-  { name: '-P 1', args: ['-P', '1'], requests: Math.ceil(requests / 4) },
-];
+const KEYS = 100_000;
+const FILL_BATCH = 500;
 
-/** Reference results in operations per second: the best of several runs on two idle cores. */
-const REFERENCE_RESULTS = {
-  'redis-server': { '-P 16': 590_000, '-P 1': 120_000 },
-  'bare Node server': { '-P 16': 395_000, '-P 1': 58_000 },
-  'minimal prototype, 3 nodes': { '-P 16': 151_000, '-P 1': 18_300 },
-} as const;
+/** One row of the results: a server and the number of keys that the requests are spread over. */
+interface Contender {
+  readonly name: string;
+  readonly server: Server;
+  readonly keys: number;
+}
 
 interface Measurement {
-  /** The number of requests per second. */
   readonly rate: number;
-  /** The CPU time per request for each process, in µs. */
-  readonly cpuUs: readonly number[];
+  /** The CPU time per request of all the server's processes, in µs. */
+  readonly cpuUs: number;
 }
 
-const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
-const dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
-const children: ChildProcess[] = [];
-
-function start(args: readonly string[], flags: readonly string[] = []): ChildProcess {
-  const child = spawn(process.execPath, [...flags, ...args], {
-    stdio: 'ignore',
-  });
-  children.push(child);
-  return child;
-}
-
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  for (const server of servers) server.close();
-  return ports;
-}
-
-async function waitForPort(port: number): Promise<void> {
-  for (let tries = 0; tries < 200; tries++) {
-    const socket = connect(port, '127.0.0.1');
-    const isListening = await new Promise((done) => {
-      socket.once('connect', () => done(true));
-      socket.once('error', () => done(false));
-    });
-    socket.destroy();
-    if (isListening === true) return;
-    await pause(50);
-  }
-  throw new Error(`Nothing is listening on port ${port}.`);
-}
-
-function startReplicas(ports: readonly number[], peerPorts: readonly number[]): ChildProcess[] {
-  return ports.map((port, i) => {
-    const peers = peerPorts.flatMap((p, j) => (j === i ? [] : [`${j + 1}=127.0.0.1:${p}`]));
-    const flags =
-      profile === undefined
-        ? []
-        : ['--cpu-prof', '--cpu-prof-dir', profile, '--cpu-prof-name', `n${i + 1}.cpuprofile`];
-    return start(
-      [
-        ...[
-          source('../src/kv/server/main.ts'),
-          '--id',
-          String(i + 1),
-          '--data',
-          join(dir, `n${i + 1}`),
-        ],
-        ...['--listen', `127.0.0.1:${port}`, '--peer-listen', `127.0.0.1:${peerPorts[i]}`],
-        ...['--peers', peers.join(','), '--bootstrap'],
-      ],
-      flags,
-    );
-  });
-}
-
-/** Runs redis-benchmark against a port and reports the CPU time used by `processes`. */
-async function benchmark(
-  port: number,
-  processes: readonly ChildProcess[],
-  operation: 'set' | 'get',
-  shape: (typeof LOADS)[number],
+/** Throws if the server responds with an error, as a replica does that has lost its lease. */
+async function measure(
+  { server, keys }: Contender,
+  command: string,
+  requests: number,
 ): Promise<Measurement> {
-  const before = processes.map(cpuMs);
-  const { stdout } = await run('redis-benchmark', [
-    ...['-h', '127.0.0.1', '-p', String(port), '-t', operation, '-c', '50', '-d', '32', '--csv'],
-    ...['-n', String(shape.requests), ...shape.args],
+  const before = cpuUs(server);
+  const { stdout } = await promisify(execFile)('redis-benchmark', [
+    ...['-h', HOST, '-p', String(server.port), '-t', command, '-c', '50', '-P', '16', '--csv'],
+    ...['-n', String(requests), '-r', String(keys)],
   ]);
-  const rate = Number(/^"[SG]ET","([\d.]+)"/m.exec(stdout)?.[1] ?? Number.NaN);
-  const cpuUsedMs = processes.map((child, i) => cpuMs(child) - (before[i] as number));
-  return { rate, cpuUs: cpuUsedMs.map((ms) => (ms * 1000) / shape.requests) };
+  const rate = Number(/^"[A-Z]+","([\d.]+)"/m.exec(stdout)?.[1]);
+  return { rate, cpuUs: (cpuUs(server) - before) / requests };
 }
 
 function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] as number;
+  const sorted = values.toSorted((a, b) => a - b);
+  return quantile(sorted, 0.5) as number;
 }
 
-/** Returns the CPU time that a process has used, in ms. Linux only. */
-function cpuMs(child: ChildProcess): number {
-  try {
-    const stat = readFileSync(`/proc/${child.pid}/stat`, 'utf8');
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    return (Number(fields[11]) + Number(fields[12])) * 10;
-  } catch {
-    return Number.NaN;
-  }
+/** Measures the contenders in turns, after one round that warms them up, and prints and returns the medians. */
+async function compare(
+  contenders: readonly Contender[],
+  command: string,
+  requests = Number(flags.requests),
+): Promise<Measurement[]> {
+  const results = contenders.map((): Measurement[] => []);
+  for (let round = 0; round <= Number(flags.rounds); round++)
+    for (const [i, contender] of contenders.entries())
+      results[i]?.push(await measure(contender, command, requests));
+  return results.map(([, ...rounds], i) => {
+    const rate = median(rounds.map((round) => round.rate));
+    const us = median(rounds.map((round) => round.cpuUs));
+    const cells = [`${count(Math.round(rate))}/s`.padStart(12), `${us.toFixed(2)} µs`.padStart(10)];
+    console.log(`${command.padEnd(6)}${contenders[i]?.name.padEnd(28)}${cells.join('')} of CPU`);
+    return { rate, cpuUs: us };
+  });
 }
 
-function row(
-  shape: string,
-  operation: string,
-  ceiling: Measurement[],
-  replicated: Measurement[],
-): string {
-  const [bare, replica] = [ceiling, replicated].map((list) => median(list.map((m) => m.rate))) as [
-    number,
-    number,
-  ];
-  const cpu = [
-    median(ceiling.map((m) => m.cpuUs[0] as number)),
-    median(replicated.map((m) => m.cpuUs[0] as number)),
-    median(replicated.map((m) => m.cpuUs.reduce((sum, us) => sum + us))),
-  ];
-  const cells = [thousands(bare), thousands(replica), `${Math.round((100 * replica) / bare)} %`];
-  return `| ${[shape, operation, ...cells, ...cpu.map((us) => us.toFixed(1))].join(' | ')} |`;
+function printRatio(name: string, value = Number.NaN, baseline = Number.NaN): void {
+  console.log(`      ${name}: ${(value / baseline).toFixed(2)}`);
 }
 
-const thousands = (n: number): string => Math.round(n).toLocaleString('en');
-
-async function main(): Promise<void> {
-  const [bare, ...rest] = await freePorts(7);
-  const ports = rest.slice(0, 3);
-  const bareServer = start([source('resp-ceiling.ts'), String(bare)]);
-  const replicas = startReplicas(ports, rest.slice(3));
-  await Promise.all([bare as number, ...ports].map(waitForPort));
-  await pause(500);
-  console.log(
-    `${cpus().length} cores, load ${loadavg()[0]?.toFixed(1)}, Node ${process.version}; 50 connections, 32-byte values, median of ${rounds}\n`,
-  );
-  console.log(
-    '| shape | | bare server /s | replica of 3 /s | ratio | CPU µs per request: bare | coordinator | all three |',
-  );
-  console.log('| --- | --- | --- | --- | --- | --- | --- | --- |');
-  for (const shape of LOADS) {
-    for (const operation of ['set', 'get'] as const) {
-      const ceiling: Measurement[] = [];
-      const replicated: Measurement[] = [];
-      for (let round = 0; round < rounds; round++) {
-        // The two servers alternate so that both see the same background noise.
-        ceiling.push(await benchmark(bare as number, [bareServer], operation, shape));
-        replicated.push(await benchmark(ports[0] as number, replicas, operation, shape));
-      }
-      console.log(row(shape.name, operation, ceiling, replicated));
-    }
-  }
-  console.log('\nReference SET/s, best of several runs on two idle cores:');
-  for (const [name, rates] of Object.entries(REFERENCE_RESULTS))
-    console.log(
-      `  ${name}: ${Object.entries(rates)
-        .map(([shape, n]) => `${shape} ${thousands(n)}`)
-        .join(', ')}`,
+/** Writes each of redis-benchmark's keys once, and returns the longest wait for a batch in ms. Throws on any error. */
+async function fill({ port }: Server, keys: number): Promise<number> {
+  await using socket = connect(port, HOST).setEncoding('latin1');
+  const chunks = socket.iterator({ destroyOnReturn: false });
+  let longestMs = 0;
+  for (let first = 0; first < keys; first += FILL_BATCH) {
+    const batch = Array.from(
+      { length: Math.min(FILL_BATCH, keys - first) },
+      (_, i) =>
+        `*3\r\n$3\r\nSET\r\n$16\r\nkey:${`${first + i}`.padStart(12, '0')}\r\n$3\r\nxxx\r\n`,
     );
+    const startMs = performance.now();
+    socket.write(batch.join(''));
+    const expected = '+OK\r\n'.repeat(batch.length);
+    let response = '';
+    while (response.length < expected.length) response += String((await chunks.next()).value);
+    if (response !== expected) throw new Error(`A write failed: ${/-.*/.exec(response)?.[0]}`);
+    longestMs = Math.max(longestMs, performance.now() - startMs);
+  }
+  return longestMs;
 }
 
-try {
-  await main();
-} finally {
-  for (const child of children) child.kill('SIGTERM');
-  await Promise.all(
-    children.map((child) =>
-      child.exitCode === null ? once(child, 'close') : Promise.resolve(child.exitCode),
-    ),
-  );
-  rmSync(dir, { recursive: true });
+async function compareServers(servers: Servers): Promise<void> {
+  const contenders = [
+    { name: 'hermes, 3 replicas', server: await servers.hermes(), keys: KEYS },
+    { name: 'ceiling, 3 replicas', server: await servers.ceiling(), keys: KEYS },
+    { name: 'redis-server', server: await servers.redis(), keys: KEYS },
+  ];
+  for (const command of ['SET', 'GET']) {
+    const [hermes, ceiling, redis] = await compare(contenders, command);
+    printRatio('CPU of hermes relative to the ceiling', hermes?.cpuUs, ceiling?.cpuUs);
+    printRatio('rate of hermes relative to redis-server', hermes?.rate, redis?.rate);
+  }
 }
+
+async function compareSizes(servers: Servers, keys: number): Promise<void> {
+  const [large, redis] = [await servers.hermes(), await servers.redis()];
+  for (const [name, server] of Object.entries({ hermes: large, 'redis-server': redis })) {
+    const longestMs = Math.round(await fill(server, keys));
+    const memory = `${Math.round(residentMb(server))} MB per process`;
+    console.log(`${name}: ${memory}; the slowest batch of ${FILL_BATCH} took ${longestMs} ms`);
+  }
+  printRatio('memory of hermes relative to redis-server', residentMb(large), residentMb(redis));
+  const contenders = [
+    { name: `hermes, ${count(KEYS)} keys`, server: await servers.hermes(), keys: KEYS },
+    { name: `hermes, ${count(keys)} keys`, server: large, keys },
+  ];
+  for (const command of ['SET', 'GET']) {
+    const [few, many] = await compare(contenders, command);
+    printRatio('slowdown', few?.rate, many?.rate);
+  }
+}
+
+async function compareBatching(servers: Servers): Promise<void> {
+  const batching = await servers.hermes(['--option', 'batchRmws=on']);
+  const contenders = [
+    { name: 'hermes', server: await servers.hermes(), keys: 1 },
+    { name: 'hermes, batchRmws', server: batching, keys: 1 },
+  ];
+  const [single, batched] = await compare(contenders, 'INCR', Number(flags.requests) / 50);
+  printRatio('speedup', batched?.rate, single?.rate);
+}
+
+console.log(
+  `${cpus().length} cores, ${cpus()[0]?.model}, load ${loadavg()[0]?.toFixed(1)}, Node ${process.version}; medians of ${flags.rounds} rounds\n`,
+);
+await using servers = new Servers();
+if (flags.keys !== undefined) await compareSizes(servers, Number(flags.keys));
+else if (flags['hot-key'] === true) await compareBatching(servers);
+else await compareServers(servers);

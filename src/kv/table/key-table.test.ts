@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
+import { sameBytes } from '../../base/memory.ts';
 import { random } from '../../base/random.ts';
 import { halfSipHash } from './half-siphash.ts';
 import { KeyTable, NO_ROW, seedKeyTables } from './key-table.ts';
@@ -7,10 +8,12 @@ import { KeyTable, NO_ROW, seedKeyTables } from './key-table.ts';
 /** The lengths around every boundary between inline bytes, blocks and large arrays. */
 const LENGTHS = [0, 1, 3, 4, 5, 16, 27, 28, 29, 32, 33, 64, 65, 100, 1000, 4095, 4096, 4097, 9000];
 
-const contents = (table) =>
+type Expected = { value: Uint8Array | null; step: number } | undefined;
+
+const contents = (table: KeyTable) =>
   [...table.rows()].map((row) => [table.key(row), row, table.value(row)?.join()]);
 
-function randomTable(seed, check = () => {}) {
+function randomTable(seed: number) {
   const source = random(seed);
   const table = new KeyTable();
   const model = new Map();
@@ -20,7 +23,7 @@ function randomTable(seed, check = () => {}) {
   for (let step = 0; step < 3 * keys.length + 100; step++) {
     const key = source.pick(keys);
     let row = table.find(key);
-    check(table, row, model.get(key));
+    checkRow(table, row, model.get(key));
     if (row !== NO_ROW && source.chance(1, 3)) {
       table.delete(row);
       model.delete(key);
@@ -28,7 +31,7 @@ function randomTable(seed, check = () => {}) {
     }
     if (row === NO_ROW) {
       row = table.add(key);
-      check(table, row, { value: null, step: 0 });
+      checkRow(table, row, { value: null, step: 0 });
     }
     const value = source.chance(1, 8) ? null : new Uint8Array(source.pick(LENGTHS)).fill(step);
     table.setValue(row, value);
@@ -39,12 +42,11 @@ function randomTable(seed, check = () => {}) {
   return { table, model };
 }
 
-function checkRow(table, row, expected) {
+function checkRow(table: KeyTable, row: number, expected: Expected) {
   if ((row === NO_ROW) !== (expected === undefined)) expect.fail(`row ${row} is wrong`);
   if (expected === undefined) return;
   const value = table.value(row);
-  const isSame =
-    value === null ? expected.value === null : Buffer.compare(value, expected.value) === 0;
+  const isSame = sameBytes(value, expected.value);
   const hasFields =
     table.float(row, 0) === expected.step * 2 ** 40 && table.int(row, 20) === -expected.step;
   if (!isSame || !hasFields || table.hasValue(row) !== (value !== null))
@@ -53,7 +55,7 @@ function checkRow(table, row, expected) {
 
 test('behaves like a Map for keys and values of every size', () => {
   for (let seed = 0; seed < cases(30); seed++) {
-    const { table, model } = randomTable(seed, checkRow);
+    const { table, model } = randomTable(seed);
     expect(table.size).toBe(model.size);
     expect(new Set([...table.rows()].map((row) => table.key(row)))).toEqual(new Set(model.keys()));
     for (const [key, expected] of model) checkRow(table, table.find(key), expected);
@@ -74,13 +76,13 @@ test('grows beyond one page and keeps the order of insertion', () => {
   const keys = Array.from({ length: 50_000 }, (_, i) => `key:${i}`);
   for (const key of keys) table.setValue(table.add(key), Buffer.from(key.repeat(8)));
   expect(keys.every((key, row) => table.find(key) === row)).toBe(true);
-  expect(keys.every((key, row) => Buffer.from(key.repeat(8)).equals(table.value(row)))).toBe(true);
+  expect(keys.every((key, row) => Buffer.from(key.repeat(8)).equals(table.value(row)!))).toBe(true);
   expect(table.find('key:50000')).toBe(NO_ROW);
 });
 
 test('reuses the space of replaced values and deleted keys', () => {
   const table = new KeyTable();
-  const churn = (round) => {
+  const churn = (round: number) => {
     for (const length of LENGTHS) {
       const row = table.add(`${round}`.padEnd(50));
       table.setValue(row, new Uint8Array(length));
@@ -101,7 +103,7 @@ test('a value that was read is not changed by later writes', () => {
     table.setValue(row, new Uint8Array(length).fill(1));
     const value = table.value(row);
     table.setValue(row, new Uint8Array(length).fill(2));
-    expect(value.every((byte) => byte === 1)).toBe(true);
+    expect(value?.every((byte) => byte === 1)).toBe(true);
   }
 });
 

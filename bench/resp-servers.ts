@@ -1,0 +1,110 @@
+/** Starts and measures the servers that `resp.ts` compares. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { freePorts } from '../src/harness/cluster/testbed/ports.ts';
+
+export const HOST = '127.0.0.1';
+const REPLICAS = 3;
+const START_TIMEOUT_MS = 20_000;
+/** The time that replicas get to connect to each other and obtain their leases. */
+const SETTLE_MS = 1500;
+
+export interface Server {
+  /** The client port of the first process. */
+  readonly port: number;
+  readonly pids: readonly number[];
+}
+
+const source = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
+
+export class Servers implements AsyncDisposable {
+  readonly #dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
+  readonly #children: ChildProcess[] = [];
+
+  /** Starts three directly connected replicas from the sources of this checkout, with these additional flags. */
+  async hermes(flags: readonly string[] = []): Promise<Server> {
+    const profile = process.env['HERMES_BENCH_PROFILE'];
+    return this.#startReplicas((i, port, peerPorts) => {
+      const peers = peerPorts.flatMap((peer, j) => (j === i ? [] : [`${j + 1}=${HOST}:${peer}`]));
+      return [
+        ...(profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profile]),
+        source('../src/kv/server/main.ts'),
+        ...['--id', String(i + 1), '--data', join(this.#dir, String(port))],
+        ...['--listen', `${HOST}:${port}`, '--peer-listen', `${HOST}:${peerPorts[i]}`],
+        ...['--peers', peers.join(','), '--bootstrap', ...flags],
+      ];
+    });
+  }
+
+  ceiling(): Promise<Server> {
+    const program = source('replica-ceiling.ts');
+    return this.#startReplicas((i, port, peers) => [program, `${i}`, `${port}`, peers.join(',')]);
+  }
+
+  async redis(): Promise<Server> {
+    const [port] = (await freePorts(HOST, 1)) as [number];
+    const args = ['--bind', HOST, '--port', String(port), '--save', '', '--dir', this.#dir];
+    return { port, pids: [await this.#start('redis-server', args, port)] };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const running = this.#children.filter((child) => child.kill('SIGTERM'));
+    await Promise.all(running.map((child) => once(child, 'close')));
+    rmSync(this.#dir, { recursive: true });
+  }
+
+  async #startReplicas(
+    args: (index: number, port: number, peerPorts: readonly number[]) => string[],
+  ): Promise<Server> {
+    const peerPorts = await freePorts(HOST, 2 * REPLICAS);
+    const ports = peerPorts.splice(0, REPLICAS);
+    const pids = await Promise.all(
+      ports.map((port, i) => this.#start(process.execPath, args(i, port, peerPorts), port)),
+    );
+    await sleep(SETTLE_MS);
+    return { port: ports[0] as number, pids };
+  }
+
+  async #start(program: string, args: readonly string[], port: number): Promise<number> {
+    const child = spawn(program, args, { stdio: 'ignore' });
+    await once(child, 'spawn');
+    this.#children.push(child);
+    const deadline = performance.now() + START_TIMEOUT_MS;
+    while (!(await accepts(port))) {
+      if (performance.now() > deadline) throw new Error(`${program} does not listen on ${port}.`);
+      await sleep(50);
+    }
+    return child.pid as number;
+  }
+}
+
+async function accepts(port: number): Promise<boolean> {
+  const socket = connect(port, HOST);
+  return once(socket, 'connect')
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}
+
+/** Returns the CPU time of all threads of the server's processes, in µs. */
+export function cpuUs({ pids }: Server): number {
+  const threads = pids.flatMap((pid) =>
+    readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}/schedstat`),
+  );
+  return threads.reduce((sum, path) => sum + parseInt(readFileSync(path, 'utf8'), 10) / 1000, 0);
+}
+
+/** Returns the resident memory of the server's largest process, in MB. */
+export function residentMb({ pids }: Server): number {
+  const read = (pid: number): number =>
+    Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024;
+  return Math.max(...pids.map(read));
+}
