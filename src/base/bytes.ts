@@ -5,9 +5,9 @@
  * The first malformed field sets `failed` and all later reads return zero or empty values, so a decoder only needs to
  * check once, at the end.
  */
-import { latin1Bytes, utf8Bytes, utf8Text } from './encodings.ts';
+import { latin1Bytes, latin1Text, utf8Bytes, utf8Text } from './encodings.ts';
+import { type KeyLike, KeyView } from './key-view.ts';
 import { allocate, copyBytes, copyInto } from './memory.ts';
-import { cachedLatin1 } from './string-cache.ts';
 
 export class Writer {
   buffer: Uint8Array;
@@ -66,7 +66,8 @@ export class Writer {
     let offset = this.reserve(8);
     let rest = x;
     while (rest >= 0x80) {
-      this.buffer[offset++] = (rest % 0x80) | 0x80;
+      // A bitwise operation keeps the low bits of any safe integer.
+      this.buffer[offset++] = rest | 0x80;
       rest = rest < 0x8000_0000 ? rest >>> 7 : Math.floor(rest / 0x80);
     }
     this.buffer[offset++] = rest;
@@ -103,6 +104,13 @@ export class Writer {
     for (let i = 0; i < x.length; i++) buffer[offset + i] = x.charCodeAt(i);
   }
 
+  /** Writes a key in the format of `latin1`. */
+  key(x: KeyLike): void {
+    if (typeof x === 'string') return this.latin1(x);
+    this.uint(x.length);
+    this.copy(x.bytes, x.start, x.start + x.length);
+  }
+
   utf8(x: string): void {
     this.bytes(utf8Bytes(x));
   }
@@ -113,6 +121,8 @@ export class Reader {
   at: number;
   end: number;
   failed = false;
+  /** Whether `key` returns views, which requires that the buffer is never reused. */
+  keyViews = false;
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
     this.buffer = bytes;
@@ -160,11 +170,19 @@ export class Reader {
   }
 
   uint(): number {
-    const first = this.buffer[this.at] as number;
-    if (first < 0x80 && this.at < this.end && !this.failed) {
-      this.at++;
+    const { buffer, at, end } = this;
+    if (at >= end || this.failed) return this.#longUint();
+    const first = buffer[at] as number;
+    if (first < 0x80) {
+      this.at = at + 1;
       return first;
     }
+    if (at + 1 === end || (buffer[at + 1] as number) >= 0x80) return this.#longUint();
+    this.at = at + 2;
+    return (first & 0x7f) | ((buffer[at + 1] as number) << 7);
+  }
+
+  #longUint(): number {
     let value = 0;
     let scale = 1;
     for (let i = 0; i < 8; i++) {
@@ -212,7 +230,15 @@ export class Reader {
   latin1(): string {
     const length = this.uint();
     const offset = this.#take(length);
-    return offset < 0 ? '' : cachedLatin1(this.buffer, offset, offset + length);
+    return offset < 0 ? '' : latin1Text(this.buffer, offset, offset + length);
+  }
+
+  /** Reads a key that `Writer.key` wrote. */
+  key(): KeyLike {
+    if (!this.keyViews) return this.latin1();
+    const length = this.uint();
+    const offset = this.#take(length);
+    return offset < 0 ? '' : new KeyView(this.buffer, offset, length);
   }
 
   utf8(): string {

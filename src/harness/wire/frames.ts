@@ -57,7 +57,7 @@ export function endFrame(w: Writer, start: number, kind: number): void {
   w.buffer[start + 4] = kind;
 }
 
-/** Called for each frame. The payload is `bytes[start … end)` and is valid only during the call. */
+/** Called for each frame. The payload is `bytes[start … end)`, within a pushed chunk or a copy of several. */
 export type OnFrame = (kind: number, bytes: Uint8Array, start: number, end: number) => void;
 
 /**

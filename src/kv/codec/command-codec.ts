@@ -17,7 +17,7 @@ const COMMANDS = [
 
 export function writeCommand(w: Writer, command: Command): void {
   w.u8(COMMANDS.indexOf(command.f));
-  w.latin1(command.key);
+  w.key(command.key);
   if ('expected' in command) w.maybeBytes(command.expected);
   if ('value' in command) w.bytes(command.value);
   if ('delta' in command) w.latin1(String(command.delta));

@@ -1,4 +1,5 @@
 /** Code shared by the data paths of all view-based protocols. */
+import type { KeyLike } from '../../base/key-view.ts';
 import type { NodeRef, Result } from '../../base/operation.ts';
 import type { Effects } from './machine.ts';
 import { type MembershipHints, type View, DATA_LOST_MESSAGE } from './membership.ts';
@@ -39,10 +40,10 @@ export function dropMessage(
   { counters, out, hints }: DataPath,
   position: ViewPosition,
   from: NodeRef,
-  m: { readonly epoch: number; readonly key?: string },
+  m: { readonly epoch: number; readonly key?: KeyLike },
 ): void {
   counters.dropped++;
   if (out.quiet !== true)
-    out.event({ type: 'drop', ...(m.key !== undefined && { key: m.key }), detail: m });
+    out.event({ type: 'drop', ...(m.key !== undefined && { key: String(m.key) }), detail: m });
   if (m.epoch > (position?.view.epoch ?? 0)) hints.behind(m.epoch, from);
 }

@@ -11,6 +11,15 @@ import type { MachineStatus } from './status.ts';
 /** The name of a timer, unique within one state machine. Setting an armed timer restarts it. */
 export type TimerId = string;
 
+/**
+ * An object in which the host may keep a timer, so that its name is built only if it fires. While the timer is armed,
+ * every call for it must pass the same object.
+ */
+export interface TimerOwner {
+  readonly timerId: TimerId;
+  timer: unknown;
+}
+
 /** The protocol's timing parameters by name, in microseconds of local time. */
 export type Timing = Readonly<Record<string, number>>;
 
@@ -100,6 +109,9 @@ export interface Effects<M, R> {
   /** Schedules a `timer` input after `inUs` of local time, replacing an armed timer of the same name. */
   setTimer(id: TimerId, inUs: number): void;
   cancelTimer(id: TimerId): void;
+  /** The same for a timer that is set for every request. A host may omit these; use `setOwnedTimer` and its inverse. */
+  setTimerOf?(owner: TimerOwner, inUs: number): void;
+  cancelTimerOf?(owner: TimerOwner): void;
   /** Reports an event to checkers, traces and logs. The state machine's behaviour never depends on it. */
   event(event: ProtocolEvent): void;
   /**
@@ -107,6 +119,16 @@ export interface Effects<M, R> {
    * (`Protocol.notice`).
    */
   readonly quiet?: boolean;
+}
+
+export function setOwnedTimer(out: Effects<never, never>, owner: TimerOwner, inUs: number): void {
+  if (out.setTimerOf === undefined) out.setTimer(owner.timerId, inUs);
+  else out.setTimerOf(owner, inUs);
+}
+
+export function cancelOwnedTimer(out: Effects<never, never>, owner: TimerOwner): void {
+  if (out.cancelTimerOf === undefined) out.cancelTimer(owner.timerId);
+  else out.cancelTimerOf(owner);
 }
 
 /** A sink that discards all effects. It is used outside of steps and as the base of partial sinks. */

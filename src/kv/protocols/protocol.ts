@@ -4,6 +4,7 @@
  * docs/internals/protocols.md. `solo/` is the smallest complete example.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
+import type { KeyView } from '../../base/key-view.ts';
 import type { Mode } from '../../base/mode.ts';
 import type { OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
@@ -130,6 +131,11 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
     s: S,
     key: string,
   ): { readonly value: Uint8Array | null; readonly ts: string; readonly state: string };
+  /**
+   * Announces the keys of the next inputs, so that their rows can be loaded together. A protocol with this method must
+   * accept a `KeyView` as the key of a command, and of a message that it decodes with `Reader.key`.
+   */
+  prefetch?(s: S, keys: readonly KeyView[]): void;
 
   /** The protocol's transcript format and custom script commands. */
   readonly script: ScriptDialect<S>;

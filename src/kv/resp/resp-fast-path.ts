@@ -2,9 +2,10 @@
  * A fast path for the two requests that clients send most, `GET key` and `SET key value`, in the form that every
  * library uses: arrays of bulk strings. They are read directly into a command, without an array of arguments.
  */
+import { latin1Text } from '../../base/encodings.ts';
+import { KeyView } from '../../base/key-view.ts';
 import { copyBytes } from '../../base/memory.ts';
-import type { Command } from '../../base/operation.ts';
-import { cachedLatin1 } from '../../base/string-cache.ts';
+import type { Command, Key } from '../../base/operation.ts';
 import { readKind } from '../codec/value-kind.ts';
 
 const CR = 13;
@@ -23,21 +24,23 @@ export class FastPathReader {
   #start = 0;
 
   /** Reads a GET or SET request at offset `at`. Returns undefined for any other command or an incomplete request. */
-  read(bytes: Uint8Array, at: number): Command | undefined {
+  read(bytes: Uint8Array, at: number, keyViews = false): Command | undefined {
     if (bytes.length - at < NAME_BYTES || bytes[at] !== STAR) return undefined;
     const get = bytes[at + 1] === 50 && isNamed(bytes, at, 103, 101);
     if (!get && !(bytes[at + 1] === 51 && isNamed(bytes, at, 115, 101))) return undefined;
     const keyEnd = this.#argument(bytes, at + NAME_BYTES);
     if (keyEnd < 0) return undefined;
-    const keyStart = this.#start;
+    // Only a protocol that has declared that it accepts views gets one, so all others may treat keys as strings.
+    const key = keyViews
+      ? (new KeyView(bytes, this.#start, keyEnd - this.#start) as unknown as Key)
+      : latin1Text(bytes, this.#start, keyEnd);
     if (get) {
       this.end = keyEnd + 2;
-      return { f: 'get', key: cachedLatin1(bytes, keyStart, keyEnd) };
+      return { f: 'get', key };
     }
     const valueEnd = this.#argument(bytes, keyEnd + 2);
     if (valueEnd < 0 || readKind(bytes, this.#start) !== undefined) return undefined;
     this.end = valueEnd + 2;
-    const key = cachedLatin1(bytes, keyStart, keyEnd);
     return { f: 'set', key, value: copyBytes(bytes, this.#start, valueEnd) };
   }
 

@@ -76,9 +76,9 @@ export class RequestParser {
    * Returns the next request if it is a complete GET or a SET without options. All other requests must be parsed with
    * `next()`.
    */
-  nextFast(): Command | undefined {
+  nextFast(keyViews = false): Command | undefined {
     if (this.#pieces.length > 0 || this.#missing > 0) return undefined;
-    const command = this.#fastPath.read(this.#buffer, this.#at);
+    const command = this.#fastPath.read(this.#buffer, this.#at, keyViews);
     if (command !== undefined) this.#at = this.#fastPath.end;
     return command;
   }

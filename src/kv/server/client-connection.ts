@@ -7,6 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
+import { isSameKey } from '../../base/key-view.ts';
 import { interpret } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { asDone, asEditReply, asString } from '../resp/resp-results.ts';
@@ -58,6 +59,7 @@ export class ClientConnection implements CompletionListener {
   readonly session: ClientSession;
   readonly #socket: Socket;
   readonly #node: Submitter;
+  readonly #keyViews: boolean;
   readonly #parser = new RequestParser();
   #out = new Writer(1024);
   #requests: PendingRequest[] = [];
@@ -71,7 +73,8 @@ export class ClientConnection implements CompletionListener {
   #dirty = false;
   #closed = false;
 
-  constructor(socket: Socket, session: ClientSession, node: Submitter) {
+  constructor(socket: Socket, session: ClientSession, node: Submitter, keyViews = false) {
+    this.#keyViews = keyViews;
     this.#socket = socket;
     this.session = session;
     this.#node = node;
@@ -184,7 +187,7 @@ export class ClientConnection implements CompletionListener {
 
   #readFast(): boolean {
     if (this.session.inRejectedTransaction) return false;
-    const command = this.#parser.nextFast();
+    const command = this.#parser.nextFast(this.#keyViews);
     if (command === undefined) return false;
     const write = command.f === 'get' ? asString : asDone;
     this.#enqueue(new SingleCommandRequest(this, this.session.version, command, write));
@@ -267,7 +270,8 @@ export class ClientConnection implements CompletionListener {
       if (earlier === pending) return true;
       if (earlier.missing === 0 || earlier.order === ORDER.host) continue;
       if (earlier.order === pending.order && pending.order < ORDER.update) continue;
-      if (earlier.command === undefined || earlier.command.key === command.key) return false;
+      if (earlier.command === undefined || isSameKey(earlier.command.key, command.key))
+        return false;
     }
     return true;
   }

@@ -13,6 +13,7 @@ export class MachineCodec {
 
   constructor(protocol: Protocol) {
     this.#protocol = protocol;
+    this.#reader.keyViews = protocol.prefetch !== undefined;
   }
 
   /** Encodes a message as a link frame. The returned buffer is valid until the next call. */
@@ -21,7 +22,7 @@ export class MachineCodec {
     return this.#frame;
   }
 
-  /** Decodes a message. Returns undefined if it is invalid. */
+  /** Decodes a message. Returns undefined if it is invalid. The message may refer to `bytes`. */
   message(kind: number, bytes: Uint8Array, start: number, end: number): unknown {
     this.#reader.reset(bytes, start, end);
     return this.#protocol.messages.decode(kind, this.#reader);

@@ -12,10 +12,11 @@ import { nodeStatus } from '../protocols/status.ts';
 import { getRandomValues } from 'node:crypto';
 import { join } from 'node:path';
 import { Clock } from '../../base/clock.ts';
+import { KeyView } from '../../base/key-view.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeRef, Result } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { type Config, type Effects, type Input, type ProtocolEvent } from '../protocols/machine.ts';
+import type { Config, Effects, Input, ProtocolEvent, TimerOwner } from '../protocols/machine.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { seedKeyTables } from '../table/key-table.ts';
 import type { IncarnationStart } from '../trace/machine-trace.ts';
@@ -41,6 +42,20 @@ import { Timers } from './timers.ts';
 
 /** An input that is waiting for the state machine. A request's deadline is set only when it is dequeued. */
 type QueuedInput = Input<unknown, unknown> & { deadlineUs?: number };
+
+/** Inputs are applied in groups of this size: enough to overlap their cache misses, and few enough to stay in the cache. */
+const GROUP_SIZE = Number(process.env['GS'] ?? 32);
+
+function listKeys(inputs: readonly QueuedInput[]): KeyView[] {
+  const keys: KeyView[] = [];
+  for (const input of inputs) {
+    const keyed =
+      input.kind === 'request' ? input.command : input.kind === 'message' && input.message;
+    const { key } = keyed as { readonly key?: unknown };
+    if (key instanceof KeyView) keys.push(key);
+  }
+  return keys;
+}
 
 export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   readonly #options: HostOptions;
@@ -73,6 +88,8 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   #nowUs = 0;
   #inputs: QueuedInput[] = [];
   #batchScheduled = false;
+  /** Whether the state machine is running. A response may submit another request, which must wait for the step to end. */
+  #isStepping = false;
   #phase: 'starting' | 'running' | 'reborn' | 'stopped' = 'starting';
   /** The active trace, or undefined if tracing is off, in which case it adds no overhead. */
   #trace: ReplicaTrace | undefined;
@@ -104,6 +121,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
       onFrame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
     });
     this.#clients = new ClientServer({
+      keyViews: options.protocol.prefetch !== undefined,
       onRequest: (request) => this.#enqueue(request),
       onGone: (id) => this.#enqueue({ kind: 'gone', id }),
       handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
@@ -264,6 +282,16 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     this.#timers.cancel(id);
   }
 
+  setTimerOf(owner: TimerOwner, inUs: number): void {
+    this.#trace?.machine.setTimer(owner.timerId, inUs);
+    this.#timers.setOwned(owner, this.#nowUs + inUs);
+  }
+
+  cancelTimerOf(owner: TimerOwner): void {
+    this.#trace?.machine.cancelTimer(owner.timerId);
+    this.#timers.cancelOwned(owner);
+  }
+
   event(event: ProtocolEvent): void {
     this.#trace?.machine.event(event);
     const line = this.#protocol.notice?.(event);
@@ -388,6 +416,8 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   #enqueue(input: QueuedInput): void {
     this.#inputs.push(input);
     if (!this.#batchScheduled) this.#wake();
+    if (this.#inputs.length >= GROUP_SIZE && !this.#isStepping && this.#phase === 'running')
+      this.#applyInputs();
   }
 
   /** Schedules the next batch for the event loop's check phase, after the sockets have been read. */
@@ -407,16 +437,24 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     this.#trace?.flush();
   }
 
-  #step(): void {
-    const batch = this.#inputs;
+  /** The clock is read after the inputs have arrived, so that a lease is never checked against an earlier time. */
+  #applyInputs(): void {
+    const inputs = this.#inputs;
     this.#inputs = [];
     const nowUs = (this.#nowUs = this.#cachedUs ?? this.#clock.nowUs());
     const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
-    for (const input of batch) {
+    if (inputs.length > 1) this.#protocol.prefetch?.(this.#state, listKeys(inputs));
+    for (const input of inputs) {
       if (input.kind === 'request') input.deadlineUs = deadlineUs;
       this.#applyInput(input, nowUs);
       if (this.#phase !== 'running') return;
     }
+  }
+
+  #step(): void {
+    this.#applyInputs();
+    if (this.#phase !== 'running') return;
+    const nowUs = this.#nowUs;
     const timers = this.#timers;
     for (let timer = timers.takeDue(nowUs); timer !== undefined; timer = timers.takeDue(nowUs)) {
       this.#applyInput({ kind: 'timer', timer }, nowUs);
@@ -429,7 +467,9 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
 
   #applyInput(input: Input<unknown, unknown>, nowUs: number): void {
     this.#trace?.machine.input(input, nowUs);
+    this.#isStepping = true;
     this.#protocol.machine.step(this.#state, input, nowUs, this);
+    this.#isStepping = false;
     this.#trace?.machine.end(this.#state);
   }
 

@@ -1,39 +1,28 @@
 /**
- * Named timers, fast enough for thousands of `set` and `cancel` calls per millisecond. They are kept in a priority
- * queue with lazy deletion: cancelled and postponed entries stay until they reach the top or make up half of the queue.
+ * The timers of a state machine, fast enough to set and cancel one for every request. A new timer is only appended to a
+ * list, and enters the priority queue when the earliest timer on that list is due; by then, most have been cancelled.
  * There is no clock here; the host asks which timers are due.
  */
 import { EventQueue } from '../../base/event-queue.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
+import type { TimerOwner } from '../protocols/machine.ts';
 
 interface TimerEntry {
-  readonly id: string;
-  /** The timer's deadline. It is later than `at` if the timer was postponed, in which case the entry is requeued. */
-  due: number;
-  /** The entry's priority in the queue. */
-  at: number;
-  live: boolean;
+  /** The owner, or undefined once the timer has been cancelled. */
+  owner: TimerOwner | undefined;
+  readonly due: number;
 }
 
-/** The minimum size of the timer queue at which cancelled entries are purged. */
-const MIN_SWEEP_SIZE = 1024;
-
-/**
- * The size of the hash table, a power of two. Names are hashed by their last characters, and collisions go into a
- * `Map`.
- */
-const SLOTS = 4096;
-
-function slotFor(id: string): number {
-  const end = id.length - 1;
-  let slot = end;
-  for (let i = Math.max(0, end - 4); i <= end; i++) slot = slot * 31 + id.charCodeAt(i);
-  return slot & (SLOTS - 1);
-}
+/** The number of cancelled entries that may remain, in addition to one for each armed timer. */
+const MAX_CANCELLED = 1024;
 
 export class Timers {
-  readonly #slots = Array<TimerEntry | undefined>(SLOTS).fill(undefined);
-  readonly #overflow = new Map<string, TimerEntry>();
-  #queue = new EventQueue<TimerEntry>();
+  /** The owners of the armed timers that were set by name. */
+  readonly #named = new Map<string, TimerOwner>();
+  readonly #queue = new EventQueue<TimerEntry>();
+  #recent: TimerEntry[] = [];
+  /** A lower bound for the deadlines in `#recent`. */
+  #recentDue = Infinity;
   #size = 0;
 
   get size(): number {
@@ -42,88 +31,73 @@ export class Timers {
 
   /** Sets or resets a timer. `due` is in the caller's time unit. */
   set(id: string, due: number): void {
-    const timerEntry = this.#find(id);
-    if (timerEntry !== undefined && due >= timerEntry.at) {
-      timerEntry.due = due;
-      return;
-    }
-    if (timerEntry !== undefined) this.#remove(timerEntry);
-    const entry: TimerEntry = { id, due, at: due, live: true };
-    this.#add(entry);
-    this.#push(entry);
-    this.#sweep();
+    const owner = getOrCreate(this.#named, id, () => ({ timerId: id, timer: undefined }));
+    this.setOwned(owner, due);
   }
 
   cancel(id: string): void {
-    const timerEntry = this.#find(id);
-    if (timerEntry === undefined) return;
-    this.#remove(timerEntry);
-    this.#sweep();
+    const owner = this.#named.get(id);
+    if (owner !== undefined) this.cancelOwned(owner);
+    this.#named.delete(id);
+  }
+
+  setOwned(owner: TimerOwner, due: number): void {
+    this.cancelOwned(owner);
+    const entry: TimerEntry = { owner, due };
+    owner.timer = entry;
+    this.#size++;
+    this.#recent.push(entry);
+    if (due < this.#recentDue) this.#recentDue = due;
+    if (this.#recent.length + this.#queue.size > 2 * this.#size + MAX_CANCELLED) this.#sweep();
+  }
+
+  cancelOwned(owner: TimerOwner): void {
+    const entry = owner.timer as TimerEntry | undefined;
+    if (entry === undefined) return;
+    entry.owner = owner.timer = undefined;
+    this.#size--;
   }
 
   clear(): void {
-    this.#slots.fill(undefined);
-    this.#overflow.clear();
-    this.#queue = new EventQueue();
-    this.#size = 0;
+    this.#sweep();
+    for (const { owner } of this.#recent) this.cancelOwned(owner as TimerOwner);
+    this.#named.clear();
+    this.#sweep();
   }
 
-  #find(id: string): TimerEntry | undefined {
-    const timerEntry = this.#slots[slotFor(id)];
-    if (timerEntry !== undefined && timerEntry.id === id) return timerEntry;
-    return this.#overflow.size === 0 ? undefined : this.#overflow.get(id);
-  }
-
-  #add(timerEntry: TimerEntry): void {
-    this.#size++;
-    const slot = slotFor(timerEntry.id);
-    if (this.#slots[slot] === undefined) this.#slots[slot] = timerEntry;
-    else this.#overflow.set(timerEntry.id, timerEntry);
-  }
-
-  #remove(timerEntry: TimerEntry): void {
-    this.#size--;
-    timerEntry.live = false;
-    const slot = slotFor(timerEntry.id);
-    if (this.#slots[slot] === timerEntry) this.#slots[slot] = undefined;
-    else this.#overflow.delete(timerEntry.id);
-  }
-
-  /** Returns the earliest deadline, or undefined if no timer is set. */
+  /** Returns a time before which no timer is due, or undefined if none is set. */
   next(): number | undefined {
-    this.#settle();
-    return this.#queue.first?.at;
+    return this.#size === 0 ? undefined : Math.min(this.#recentDue, this.#nextQueued());
   }
 
   /** Removes the earliest timer that is due at `now`, and returns its name. */
   takeDue(now: number): string | undefined {
-    this.#settle();
-    const { first } = this.#queue;
-    if (first === undefined || first.at > now) return undefined;
-    this.#queue.pop();
-    this.#remove(first);
-    return first.id;
-  }
-
-  /** Discards cancelled entries and requeues postponed ones until the top entry is current. */
-  #settle(): void {
-    for (;;) {
-      const { first } = this.#queue;
-      if (first === undefined || (first.live && first.due === first.at)) return;
-      this.#queue.pop();
-      if (first.live) this.#push(first);
+    if (this.#recentDue <= now) {
+      for (const entry of this.#recent)
+        if (entry.owner !== undefined) this.#queue.push(entry.due, entry);
+      this.#recent = [];
+      this.#recentDue = Infinity;
     }
+    const owner = this.#nextQueued() <= now ? this.#queue.pop()?.owner : undefined;
+    if (owner === undefined) return undefined;
+    const { timerId } = owner;
+    this.cancelOwned(owner);
+    this.#named.delete(timerId);
+    return timerId;
   }
 
+  #nextQueued(): number {
+    while (this.#queue.size > 0 && this.#queue.first?.owner === undefined) this.#queue.pop();
+    return this.#queue.nextUs();
+  }
+
+  /** Discards the cancelled entries, and moves all others to `#recent`. */
   #sweep(): void {
-    if (this.#queue.size < MIN_SWEEP_SIZE || this.#queue.size < 2 * this.#size) return;
-    this.#queue = new EventQueue();
-    for (const timerEntry of this.#slots) if (timerEntry !== undefined) this.#push(timerEntry);
-    for (const timerEntry of this.#overflow.values()) this.#push(timerEntry);
-  }
-
-  #push(timerEntry: TimerEntry): void {
-    timerEntry.at = timerEntry.due;
-    this.#queue.push(timerEntry.at, timerEntry);
+    const live: TimerEntry[] = [];
+    for (let entry = this.#queue.pop(); entry !== undefined; entry = this.#queue.pop())
+      if (entry.owner !== undefined) live.push(entry);
+    for (const entry of this.#recent) if (entry.owner !== undefined) live.push(entry);
+    this.#recent = live;
+    this.#recentDue = live.reduce((min, { due }) => Math.min(min, due), Infinity);
   }
 }

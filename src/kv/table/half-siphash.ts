@@ -2,12 +2,13 @@
  * HalfSipHash-1-3 (Aumasson and Bernstein), the keyed hash of Linux's hash tables on 32-bit machines. Without the secret,
  * a client cannot choose keys that collide.
  */
-import type { Key } from '../../base/operation.ts';
+import type { KeyView } from '../../base/key-view.ts';
+import { readU32 } from '../../base/bytes.ts';
 
 const FINAL_ROUNDS = 3;
 
-/** Hashes the Latin-1 bytes of a key under the 64-bit secret `k0`, `k1`. */
-export function halfSipHash(key: Key, k0: number, k1: number): number {
+/** Hashes a key under the 64-bit secret `k0`, `k1`. */
+export function halfSipHash(key: KeyView, k0: number, k1: number): number {
   let v0 = k0;
   let v1 = k1;
   let v2 = k0 ^ 0x6c79_6765;
@@ -15,7 +16,8 @@ export function halfSipHash(key: Key, k0: number, k1: number): number {
   const words = key.length >>> 2;
   // One loop serves the whole words, the last word and the finalization, so that the round is written only once.
   for (let i = 0; i <= words + FINAL_ROUNDS; i++) {
-    const word = i < words ? wordAt(key, 4 * i) : i === words ? lastWord(key) : 0;
+    const word =
+      i < words ? readU32(key.bytes, key.start + 4 * i) | 0 : i === words ? lastWord(key) : 0;
     if (i === words + 1) v2 ^= 0xff;
     v3 ^= word;
     v0 = (v0 + v1) | 0;
@@ -33,18 +35,9 @@ export function halfSipHash(key: Key, k0: number, k1: number): number {
   return v1 ^ v3;
 }
 
-function wordAt(key: Key, at: number): number {
-  return (
-    key.charCodeAt(at) |
-    (key.charCodeAt(at + 1) << 8) |
-    (key.charCodeAt(at + 2) << 16) |
-    (key.charCodeAt(at + 3) << 24)
-  );
-}
-
 /** Returns the bytes after the last whole word, with the key's length in the top byte. */
-function lastWord(key: Key): number {
-  let word = key.length << 24;
-  for (let i = key.length & ~3; i < key.length; i++) word |= key.charCodeAt(i) << (8 * (i & 3));
+function lastWord({ bytes, start, length }: KeyView): number {
+  let word = length << 24;
+  for (let i = length & ~3; i < length; i++) word |= (bytes[start + i] as number) << (8 * (i & 3));
   return word;
 }

@@ -2,6 +2,7 @@
  * Maps hashes to row numbers by linear probing. The index is split into shards that grow independently, so that growing
  * it never pauses a replica for longer than it takes to rehash one 256th of the keys.
  */
+import type { KeyView } from '../../base/key-view.ts';
 
 export const NO_ROW = -1;
 
@@ -11,8 +12,8 @@ const MAX_LOAD = 0.75;
 /** A slot is a hash and its row number plus one, or two zeros. All empty shards share this one, which is never written. */
 const EMPTY_SHARD = new Int32Array(2);
 
-export interface RowMatcher<K> {
-  hasKey(row: number, key: K): boolean;
+export interface RowMatcher {
+  hasKey(row: number, key: KeyView): boolean;
 }
 
 export class HashIndex {
@@ -20,13 +21,28 @@ export class HashIndex {
   readonly #counts = Array<number>(1 << SHARD_BITS).fill(0);
 
   /** Returns the row that has this hash and key, or `NO_ROW`. */
-  find<K>(hash: number, key: K, rows: RowMatcher<K>): number {
+  find(hash: number, key: KeyView, rows: RowMatcher): number {
     const slots = this.#shards[shardOf(hash)] as Int32Array;
     const mask = slots.length - 2;
     for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
       const row = (slots[at + 1] as number) - 1;
       if (row === NO_ROW || (slots[at] === hash && rows.hasKey(row, key))) return row;
     }
+  }
+
+  /** Returns a number from the hash's first slot, which is useful only to bring that slot into the cache. */
+  touch(hash: number): number {
+    const slots = this.#shards[shardOf(hash)] as Int32Array;
+    return slots[(hash << 1) & (slots.length - 2)] as number;
+  }
+
+  /** Returns the first row that has this hash, or `NO_ROW`. */
+  firstRow(hash: number): number {
+    const slots = this.#shards[shardOf(hash)] as Int32Array;
+    const mask = slots.length - 2;
+    let at = (hash << 1) & mask;
+    while (slots[at] !== hash && slots[at + 1] !== 0) at = (at + 2) & mask;
+    return (slots[at + 1] as number) - 1;
   }
 
   add(hash: number, row: number): void {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
+import { KeyView } from '../../base/key-view.ts';
 import { sameBytes } from '../../base/memory.ts';
 import { random } from '../../base/random.ts';
 import { halfSipHash } from './half-siphash.ts';
@@ -8,10 +9,12 @@ import { KeyTable, NO_ROW, seedKeyTables } from './key-table.ts';
 /** The lengths around every boundary between inline bytes, blocks and large arrays. */
 const LENGTHS = [0, 1, 3, 4, 5, 16, 27, 28, 29, 32, 33, 64, 65, 100, 1000, 4095, 4096, 4097, 9000];
 
+const toView = (key: string) => new KeyView(Buffer.from(`..${key}..`, 'latin1'), 2, key.length);
+
 type Expected = { value: Uint8Array | null; step: number } | undefined;
 
 const contents = (table: KeyTable) =>
-  [...table.rows()].map((row) => [table.key(row), row, table.value(row)?.join()]);
+  [...table.rows()].map((row) => [String(table.key(row)), row, table.value(row)?.join()]);
 
 function randomTable(seed: number) {
   const source = random(seed);
@@ -22,7 +25,9 @@ function randomTable(seed: number) {
   );
   for (let step = 0; step < 3 * keys.length + 100; step++) {
     const key = source.pick(keys);
-    let row = table.find(key);
+    const view = toView(key);
+    if (source.chance(1, 2)) table.prefetch([view]);
+    let row = table.find(source.pick([key, view]));
     checkRow(table, row, model.get(key));
     if (row !== NO_ROW && source.chance(1, 3)) {
       table.delete(row);
@@ -30,7 +35,7 @@ function randomTable(seed: number) {
       continue;
     }
     if (row === NO_ROW) {
-      row = table.add(key);
+      row = table.add(source.pick([key, view]));
       checkRow(table, row, { value: null, step: 0 });
     }
     const value = source.chance(1, 8) ? null : new Uint8Array(source.pick(LENGTHS)).fill(step);
@@ -57,7 +62,9 @@ test('behaves like a Map for keys and values of every size', () => {
   for (let seed = 0; seed < cases(30); seed++) {
     const { table, model } = randomTable(seed);
     expect(table.size).toBe(model.size);
-    expect(new Set([...table.rows()].map((row) => table.key(row)))).toEqual(new Set(model.keys()));
+    expect(new Set([...table.rows()].map((row) => String(table.key(row))))).toEqual(
+      new Set(model.keys()),
+    );
     for (const [key, expected] of model) checkRow(table, table.find(key), expected);
   }
 });
@@ -112,6 +119,8 @@ test('the hash depends on the secret and on every byte of the key', () => {
   for (let length = 1; length <= 12; length++)
     for (let at = -1; at < length; at++)
       keys.push(Array.from({ length }, (_, i) => (i === at ? '\xff' : '\0')).join(''));
-  const hashes = keys.flatMap((key) => [0, 1, 2].map((k) => halfSipHash(key, k & 1, k & 2)));
+  const hashes = keys.flatMap((key) =>
+    [0, 1, 2].map((k) => halfSipHash(toView(key), k & 1, k & 2)),
+  );
   expect(new Set(hashes).size).toBe(hashes.length);
 });

@@ -2,7 +2,7 @@
  * Stores keys, their values and a few numbers per key in flat buffers, as MICA and HermesKV do, so that the garbage
  * collector has nothing to trace or move however many keys there are.
  *
- * Each key has a row of 64 bytes, which is one cache line:
+ * Each key has a row of 64 bytes:
  *
  * | bytes | contents |
  * | --- | --- |
@@ -14,9 +14,10 @@
  * A reference is the address of a block, or the index of an array that is too large for one. Row numbers depend only on
  * the order of insertions and deletions, never on the hash.
  */
-import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
+import { latin1Bytes } from '../../base/encodings.ts';
+import { isSameKey, type KeyLike, KeyView } from '../../base/key-view.ts';
 import { copyBytes, copyInto } from '../../base/memory.ts';
-import type { Bytes, Key } from '../../base/operation.ts';
+import type { Bytes } from '../../base/operation.ts';
 import { BlockHeap, blockOffset, MAX_BLOCK_BYTES } from './block-heap.ts';
 import { halfSipHash } from './half-siphash.ts';
 import { HashIndex, NO_ROW, type RowMatcher } from './hash-index.ts';
@@ -40,6 +41,8 @@ interface Page {
   readonly view: DataView;
 }
 
+const SCRATCH = new Uint8Array(64);
+
 let secret: readonly [number, number] = [0, 0];
 
 /** Sets the hash secret of all tables that are created later. A server must choose a random one. */
@@ -47,7 +50,7 @@ export function seedKeyTables(k0: number, k1: number): void {
   secret = [k0 | 0, k1 | 0];
 }
 
-export class KeyTable implements RowMatcher<Key> {
+export class KeyTable implements RowMatcher {
   readonly #k0 = secret[0];
   readonly #k1 = secret[1];
   readonly #index = new HashIndex();
@@ -59,6 +62,8 @@ export class KeyTable implements RowMatcher<Key> {
   #size = 0;
   /** The first free row. A free row holds the number of the next one in its first field. */
   #freeRow = NO_ROW;
+  /** Storing a result keeps the compiler from removing the loads of `prefetch`. */
+  prefetchResult = 0;
 
   get size(): number {
     return this.#size;
@@ -70,21 +75,43 @@ export class KeyTable implements RowMatcher<Key> {
   }
 
   /** Returns the row of a key, or `NO_ROW`. */
-  find(key: Key): number {
-    return this.#index.find(halfSipHash(key, this.#k0, this.#k1), key, this);
+  find(key: KeyLike): number {
+    const view = toView(key);
+    return this.#index.find(this.#hash(view), view, this);
+  }
+
+  /**
+   * Brings the rows of these keys into the processor's cache. A lookup in a large table waits for two cache misses in
+   * turn, whereas the loads of each loop here are independent, so the processor overlaps them.
+   */
+  prefetch(keys: readonly KeyView[]): void {
+    const index = this.#index;
+    let sum = 0;
+    for (let i = 0; i < keys.length; i++) this.#hash(keys[i] as KeyView);
+    for (let i = 0; i < keys.length; i++) sum ^= index.touch((keys[i] as KeyView).hash);
+    for (let i = 0; i < keys.length; i++) {
+      const row = index.firstRow((keys[i] as KeyView).hash);
+      // Pages are not aligned, so a row may span two cache lines.
+      if (row !== NO_ROW) sum ^= this.int(row, 0) ^ this.int(row, ROW_BYTES - 4);
+    }
+    this.prefetchResult = sum;
   }
 
   /** Adds a key that is not in the table, with a null value and zero in all fields. Returns its row. */
-  add(key: Key): number {
+  add(key: KeyLike): number {
+    const view = toView(key);
+    const { bytes, start, length } = view;
     const row = this.#allocateRow();
-    const { bytes, view } = this.#page(row);
-    const at = rowOffset(row);
-    view.setInt32(at + KEY_LENGTH, key.length, true);
-    view.setInt32(at + VALUE_LENGTH, ABSENT, true);
-    if (key.length > MAX_INLINE_KEY_BYTES)
-      view.setInt32(at + PAYLOAD, this.#store(latin1Bytes(key)), true);
-    else for (let i = 0; i < key.length; i++) bytes[at + PAYLOAD + i] = key.charCodeAt(i);
-    this.#index.add(halfSipHash(key, this.#k0, this.#k1), row);
+    this.setInt(row, KEY_LENGTH, length);
+    this.setInt(row, VALUE_LENGTH, ABSENT);
+    if (length > MAX_INLINE_KEY_BYTES) {
+      this.setInt(row, PAYLOAD, this.#store(copyBytes(bytes, start, start + length)));
+    } else {
+      const page = this.#page(row).bytes;
+      const at = rowOffset(row) + PAYLOAD;
+      for (let i = 0; i < length; i++) page[at + i] = bytes[start + i] as number;
+    }
+    this.#index.add(this.#hash(view), row);
     this.#size++;
     return row;
   }
@@ -92,7 +119,7 @@ export class KeyTable implements RowMatcher<Key> {
   /** Removes a key. The next key that is added reuses its row. */
   delete(row: number): void {
     const key = this.key(row);
-    this.#index.remove(halfSipHash(key, this.#k0, this.#k1), row);
+    this.#index.remove(this.#hash(key), row);
     this.setValue(row, null);
     if (key.length > MAX_INLINE_KEY_BYTES) this.#release(this.int(row, PAYLOAD), key.length);
     this.setInt(row, KEY_LENGTH, ABSENT);
@@ -107,23 +134,22 @@ export class KeyTable implements RowMatcher<Key> {
       if (this.int(row, KEY_LENGTH) !== ABSENT) yield row;
   }
 
-  key(row: number): Key {
+  /** Returns a view of the row's key, which is valid until the row is deleted. */
+  key(row: number): KeyView {
     const length = this.int(row, KEY_LENGTH);
-    if (length > MAX_INLINE_KEY_BYTES)
-      return latin1Text(this.#load(this.int(row, PAYLOAD), length));
-    const start = rowOffset(row) + PAYLOAD;
-    return latin1Text(this.#page(row).bytes, start, start + length);
+    if (length <= MAX_INLINE_KEY_BYTES)
+      return new KeyView(this.#page(row).bytes, rowOffset(row) + PAYLOAD, length);
+    const reference = this.int(row, PAYLOAD);
+    return length > MAX_BLOCK_BYTES
+      ? new KeyView(this.#large.at(reference), 0, length)
+      : new KeyView(this.#blocks.page(reference), blockOffset(reference), length);
   }
 
-  hasKey(row: number, key: Key): boolean {
-    const { bytes, view } = this.#page(row);
-    const at = rowOffset(row);
-    if (view.getInt32(at + KEY_LENGTH, true) !== key.length) return false;
-    if (key.length <= MAX_INLINE_KEY_BYTES) return matches(key, bytes, at + PAYLOAD);
-    const reference = view.getInt32(at + PAYLOAD, true);
-    return key.length > MAX_BLOCK_BYTES
-      ? matches(key, this.#large.at(reference), 0)
-      : matches(key, this.#blocks.page(reference), blockOffset(reference));
+  hasKey(row: number, key: KeyView): boolean {
+    if (this.int(row, KEY_LENGTH) !== key.length) return false;
+    return key.length <= MAX_INLINE_KEY_BYTES
+      ? key.occursAt(this.#page(row).bytes, rowOffset(row) + PAYLOAD)
+      : isSameKey(key, this.key(row));
   }
 
   hasValue(row: number): boolean {
@@ -171,6 +197,14 @@ export class KeyTable implements RowMatcher<Key> {
 
   setFloat(row: number, field: number, x: number): void {
     this.#page(row).view.setFloat64(rowOffset(row) + field, x, true);
+  }
+
+  #hash(key: KeyView): number {
+    if (key.hashedBy !== this) {
+      key.hash = halfSipHash(key, this.#k0, this.#k1);
+      key.hashedBy = this;
+    }
+    return key.hash;
   }
 
   #page(row: number): Page {
@@ -225,7 +259,10 @@ function valueOffset(view: DataView, at: number): number {
   return at + PAYLOAD + (keyLength > MAX_INLINE_KEY_BYTES ? REFERENCE_BYTES : keyLength);
 }
 
-function matches(key: Key, bytes: Uint8Array, start: number): boolean {
-  for (let i = 0; i < key.length; i++) if (key.charCodeAt(i) !== bytes[start + i]) return false;
-  return true;
+/** A short string is encoded into a shared buffer, so its view is valid only until the next call. */
+function toView(key: KeyLike): KeyView {
+  if (typeof key !== 'string') return key;
+  if (key.length > SCRATCH.length) return new KeyView(latin1Bytes(key), 0, key.length);
+  for (let i = 0; i < key.length; i++) SCRATCH[i] = key.charCodeAt(i);
+  return new KeyView(SCRATCH, 0, key.length);
 }

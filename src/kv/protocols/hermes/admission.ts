@@ -1,4 +1,5 @@
 /** Admission of client requests: each is served or issued immediately, or else queued. */
+import type { KeyLike } from '../../../base/key-view.ts';
 import type { Command, Result } from '../../../base/operation.ts';
 import { EXPIRED } from '../in-view.ts';
 import { DONE } from '../results.ts';
@@ -17,9 +18,14 @@ import {
   touch,
 } from './state.ts';
 
-export function onRequest(s: Core, id: number, command: Command, deadlineUs: number): void {
+export function onRequest(
+  s: Core,
+  id: number,
+  command: Command<KeyLike>,
+  deadlineUs: number,
+): void {
   if (s.out.quiet !== true)
-    s.out.event({ type: 'invoke', key: command.key, op: id, detail: command.f });
+    s.out.event({ type: 'invoke', key: String(command.key), op: id, detail: command.f });
   if (!mayAdmit(s, command)) reply(s, id, unavailableError(s));
   else if (deadlineUs <= s.nowUs) reply(s, id, EXPIRED);
   else if (command.f === 'get') onRead(s, id, command, deadlineUs);
@@ -27,13 +33,13 @@ export function onRequest(s: Core, id: number, command: Command, deadlineUs: num
 }
 
 /** Only a full member with a lease admits reads and updates. */
-function mayAdmit(s: Core, command: Command): boolean {
+function mayAdmit(s: Core, command: Command<KeyLike>): boolean {
   const fullMember = s.installed?.full === true;
   if (s.bugs['complete-on-higher-val'] && command.f !== 'get') return fullMember;
   return isOperational(s);
 }
 
-function onRead(s: Core, id: number, command: Command, deadlineUs: number): void {
+function onRead(s: Core, id: number, command: Command<KeyLike>, deadlineUs: number): void {
   s.counters.reads++;
   const keyRecord = s.keys.get(command.key);
   if (keyRecord === undefined) respondAbsent(s, id, command);
@@ -42,17 +48,17 @@ function onRead(s: Core, id: number, command: Command, deadlineUs: number): void
 }
 
 /** A key that has never been written is Valid and absent. Reading it does not create a record. */
-function respondAbsent(s: Core, id: number, command: Command): void {
+function respondAbsent(s: Core, id: number, command: Command<KeyLike>): void {
   if (s.out.quiet !== true) {
     const detail = { leaseLeftUs: s.leaseUntilUs - s.nowUs };
-    s.out.event({ type: 'read', key: command.key, ts: '0', state: 'V', op: id, detail });
+    s.out.event({ type: 'read', key: String(command.key), ts: '0', state: 'V', op: id, detail });
   }
   reply(s, id, ABSENT);
 }
 
 const ABSENT: Result = { type: 'value', value: null };
 
-function onUpdate(s: Core, id: number, command: Command, deadlineUs: number): void {
+function onUpdate(s: Core, id: number, command: Command<KeyLike>, deadlineUs: number): void {
   const keyRecord = getOrCreateRecord(s, command.key);
   const request = newRequest(id, command, deadlineUs, keyRecord);
   const first = keyRecord.waiting === undefined || keyRecord.waiting.updates.length === 0;
@@ -61,7 +67,12 @@ function onUpdate(s: Core, id: number, command: Command, deadlineUs: number): vo
   else if (request.phase !== 'done') track(s, request);
 }
 
-function newRequest(id: number, command: Command, deadlineUs: number, rec: KeyRecord): Request {
+function newRequest(
+  id: number,
+  command: Command<KeyLike>,
+  deadlineUs: number,
+  rec: KeyRecord,
+): Request {
   return { id, command, deadlineUs, rec, phase: 'waiting', attempts: 0, retryAtUs: 0 };
 }
 
@@ -98,7 +109,7 @@ function readModifyWrite(
   s: Core,
   installed: InstalledView,
   rec: KeyRecord,
-  command: UpdateCommand,
+  command: UpdateCommand<KeyLike>,
   clients: Request[],
 ): void {
   const { next, result } = evaluate(command, rec.value, s.options.maxValueBytes);

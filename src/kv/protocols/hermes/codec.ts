@@ -56,7 +56,7 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
 };
 
 function writeHead(w: Writer, m: KeyMessage): void {
-  w.latin1(m.key);
+  w.key(m.key);
   w.uint(m.epoch);
   TS.write(w, m.ts);
 }
@@ -78,9 +78,9 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
     case INV:
       return readInv(r);
     case ACK:
-      return { kind: 'ACK', key: r.latin1(), epoch: r.uint(), ts: TS.read(r), sup: r.bool() };
+      return { kind: 'ACK', key: r.key(), epoch: r.uint(), ts: TS.read(r), sup: r.bool() };
     case VAL:
-      return { kind: 'VAL', key: r.latin1(), epoch: r.uint(), ts: TS.read(r) };
+      return { kind: 'VAL', key: r.key(), epoch: r.uint(), ts: TS.read(r) };
     case CHUNK_REQ:
       return { kind: 'CHUNK_REQ', epoch: r.uint(), cursor: CURSOR.read(r) };
     case CHUNK:
@@ -91,7 +91,7 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
 }
 
 function readInv(r: Reader): Inv {
-  const key = r.latin1();
+  const key = r.key();
   const epoch = r.uint();
   const ts = TS.read(r);
   const flags = r.u8();

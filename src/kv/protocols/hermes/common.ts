@@ -1,5 +1,6 @@
 /** The protocol properties that Hermes and its standalone data path share. */
 import { LINEARIZABLE } from '../../../base/mode.ts';
+import type { KeyView } from '../../../base/key-view.ts';
 import type { Key } from '../../../base/operation.ts';
 import type { Protocol } from '../protocol.ts';
 import { explainViolation } from './explain-violation.ts';
@@ -20,6 +21,7 @@ export const COMMON = {
   hasLeader: true,
   annotate: annotateEvent,
   explainViolation,
+  prefetch: (s: CoreHolder, keys: readonly KeyView[]) => s.core.keys.prefetch(keys),
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
 

@@ -3,6 +3,7 @@
  * Replays follow the same path with the original timestamp.
  */
 import type { Bytes, NodeId, NodeRef, Result } from '../../../base/operation.ts';
+import { cancelOwnedTimer, setOwnedTimer } from '../machine.ts';
 import { DONE } from '../results.ts';
 import { respond, emitEvent } from './responses.ts';
 import type { Ack, Inv } from './messages.ts';
@@ -33,12 +34,13 @@ export function issue(s: Core, installed: InstalledView, rec: KeyRecord, update:
   const base = rec.ts;
   const step = rmw || s.bugs['write-plus-one'] ? 1 : 2;
   const ts = newTs(s, installed, s.bugs['node-wide-version'] ? s.lastInv : base, step);
-  s.lastInv = ts;
+  if (s.bugs['node-wide-version']) s.lastInv = ts;
   for (const client of update.clients) {
     client.phase = 'issued';
     client.attempts++;
   }
-  s.counters[rmw ? 'rmws' : 'writes']++;
+  if (rmw) s.counters.rmws++;
+  else s.counters.writes++;
   if (s.out.quiet !== true) {
     const ops = update.clients.map((client) => client.id);
     emitEvent(s, 'issue', rec, ts, ops[0], { base, ts, rmw, value: update.value, ops });
@@ -116,13 +118,8 @@ function waitForAcks(
     complete(s, installed, rec, pending);
     return;
   }
-  const factor = Math.min(1.5 ** pending.resent, 8);
-  s.out.setTimer(retransmitTimer(rec), Math.round(s.config.timing.retransmitUs * factor));
-}
-
-function retransmitTimer(rec: KeyRecord): string {
-  rec.retransmitTimer ??= `retransmit ${rec.key}`;
-  return rec.retransmitTimer;
+  const factor = pending.resent === 0 ? 1 : Math.min(1.5 ** pending.resent, 8);
+  setOwnedTimer(s.out, rec, Math.round(s.config.timing.retransmitUs * factor));
 }
 
 function buildInv(
@@ -231,7 +228,7 @@ function sendVal(s: Core, installed: InstalledView, rec: KeyRecord, ts: Ts): voi
 
 /** Responds to the clients of an update that has taken effect. `rec.pend` must already be cleared. */
 export function finishUpdate(s: Core, rec: KeyRecord, pending: PendingUpdate): void {
-  s.out.cancelTimer(retransmitTimer(rec));
+  cancelOwnedTimer(s.out, rec);
   if (s.out.quiet !== true) {
     const ops = pending.clients.map((client) => client.id);
     emitEvent(s, 'complete', rec, pending.ts, ops[0], { ts: pending.ts, ops });
@@ -242,7 +239,7 @@ export function finishUpdate(s: Core, rec: KeyRecord, pending: PendingUpdate): v
 
 /** Stops retransmitting a pending update that has been superseded. */
 export function cancelRetransmission(s: Core, rec: KeyRecord): void {
-  s.out.cancelTimer(retransmitTimer(rec));
+  cancelOwnedTimer(s.out, rec);
 }
 
 function observeRoundTrip(s: Core, us: number): void {

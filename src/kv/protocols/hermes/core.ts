@@ -66,7 +66,7 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
 function handle(s: Core, installed: InstalledView, from: NodeRef, m: HermesMessage): void {
   switch (m.kind) {
     case 'INV':
-      s.lastInv = m.ts;
+      if (s.bugs['node-wide-version']) s.lastInv = m.ts;
       return onInv(s, installed, from, m, getOrCreateRecord(s, m.key));
     case 'ACK': {
       const existingRecord = s.keys.get(m.key);

@@ -2,13 +2,14 @@
  * The messages of the data path (§3.2 of the paper). Each carries its sender's epoch and is dropped in any other. The
  * sender is identified by the link rather than by a field.
  */
+import type { KeyLike } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
 import type { TransferChunk } from '../state-transfer.ts';
 import { formatValue } from '../script/operation-syntax.ts';
 import { type Ts, formatTs } from './timestamp.ts';
 
 interface KeyMessageHeader {
-  readonly key: Key;
+  readonly key: KeyLike;
   readonly epoch: number;
   readonly ts: Ts;
 }
@@ -69,7 +70,9 @@ export type HermesMessage = KeyMessage | ChunkRequest | Chunk;
 export function formatMessage(m: HermesMessage): string {
   const epoch = m.epoch === 1 ? '' : ` epoch ${m.epoch}`;
   const head =
-    'ts' in m ? `${m.kind} ${m.key} ${formatTs(m.ts)}` : `${m.kind} after ${m.cursor ?? 'nothing'}`;
+    'ts' in m
+      ? `${m.kind} ${String(m.key)} ${formatTs(m.ts)}`
+      : `${m.kind} after ${m.cursor ?? 'nothing'}`;
   switch (m.kind) {
     case 'INV':
       return `${head} =${formatValue(m.value)}${m.rmw ? ' rmw' : ''}${m.re ? ' again' : ''}${epoch}`;

@@ -5,9 +5,11 @@
  *
  * Storing a record invalidates the object, so only a step or a pending request may keep one.
  */
+import type { KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
 import { KeyTable, NO_ROW } from '../../table/key-table.ts';
 import { SlotList } from '../../table/slot-list.ts';
+import type { TimerId, TimerOwner } from '../machine.ts';
 import type { KeyState, KeyWaiters, PendingUpdate, WitnessSet } from './state.ts';
 import { type Ts, ZERO } from './timestamp.ts';
 
@@ -21,8 +23,9 @@ const SLOT = 16;
 const STORED = -1;
 const MAX_FIELD = 0x7fff_ffff;
 
-export class KeyRecord {
-  readonly key: Key;
+export class KeyRecord implements TimerOwner {
+  /** The key, in the form in which it was looked up. */
+  readonly key: KeyLike;
   readonly row: number;
   slot = STORED;
   ts = ZERO;
@@ -40,17 +43,22 @@ export class KeyRecord {
   lastWriter: NodeRef;
   replayArmed = false;
   tally: WitnessSet | undefined = undefined;
-  /** The name of the retransmission timer, cached when this node writes the key. */
-  retransmitTimer: string | undefined = undefined;
+  /** The host's handle of the retransmission timer. */
+  timer: unknown = undefined;
   readonly #table: KeyTable;
   /** The value is copied out of the table only on demand, because most updates replace it unread. */
   #value: Bytes | null | undefined = undefined;
 
-  constructor(table: KeyTable, row: number, key: Key, lastWriter: NodeRef) {
+  constructor(table: KeyTable, row: number, key: KeyLike, lastWriter: NodeRef) {
     this.#table = table;
     this.row = row;
-    this.key = key;
+    // A view into the table does not retain the buffer that the key arrived in.
+    this.key = typeof key === 'string' ? key : table.key(row);
     this.lastWriter = lastWriter;
+  }
+
+  get timerId(): TimerId {
+    return `retransmit ${String(this.key)}`;
   }
 
   get hasValue(): boolean {
@@ -79,13 +87,17 @@ export class KeyRecords {
     return this.#table.size;
   }
 
-  get(key: Key): KeyRecord | undefined {
+  get(key: KeyLike): KeyRecord | undefined {
     const row = this.#table.find(key);
     return row === NO_ROW ? undefined : this.#at(row, key);
   }
 
+  prefetch(keys: readonly KeyView[]): void {
+    this.#table.prefetch(keys);
+  }
+
   /** Adds a key that has never been written. */
-  add(key: Key, state: KeyState, self: NodeRef): KeyRecord {
+  add(key: KeyLike, state: KeyState, self: NodeRef): KeyRecord {
     const rec = this.#register(new KeyRecord(this.#table, this.#table.add(key), key, self));
     rec.state = state;
     return rec;
@@ -101,12 +113,12 @@ export class KeyRecords {
   /** Yields all keys in the order of insertion. */
   *keys(): Generator<Key, void> {
     const table = this.#table;
-    for (const row of table.rows()) yield table.key(row);
+    for (const row of table.rows()) yield String(table.key(row));
   }
 
   /** Loads all records, in the order of insertion. */
   values(): KeyRecord[] {
-    return Array.from(this.#table.rows(), (row) => this.#at(row, this.#table.key(row)));
+    return Array.from(this.#table.rows(), (row) => this.#at(row, String(this.#table.key(row))));
   }
 
   /** Returns the loaded records, in no particular order. They include all that are not idle. */
@@ -128,7 +140,7 @@ export class KeyRecords {
     }
   }
 
-  #at(row: number, key: Key): KeyRecord {
+  #at(row: number, key: KeyLike): KeyRecord {
     const table = this.#table;
     const slot = table.int(row, SLOT);
     if (slot !== STORED) return this.#loaded.at(slot);
@@ -171,6 +183,13 @@ export class KeyRecords {
     }
     return writers.push(writer) - 1;
   }
+}
+
+export function sortByKey(records: readonly KeyRecord[]): KeyRecord[] {
+  return records
+    .map((rec) => [String(rec.key), rec] as const)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, rec]) => rec);
 }
 
 function isIdle(rec: KeyRecord): boolean {

@@ -16,7 +16,12 @@ export function emitEvent(
   detail?: unknown,
 ): void {
   if (s.out.quiet === true) return;
-  const event: MutableEvent = { type, key: rec.key, ts: formatTs(ts), state: stateName(rec) };
+  const event: MutableEvent = {
+    type,
+    key: String(rec.key),
+    ts: formatTs(ts),
+    state: stateName(rec),
+  };
   if (op !== undefined) event.op = op;
   if (detail !== undefined) event.detail = detail;
   s.out.event(event);

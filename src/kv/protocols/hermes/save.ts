@@ -138,7 +138,7 @@ function readRequest(r: Reader, s: Core): Request {
 }
 
 function writeKey(w: Writer, rec: KeyRecord, indexes: RequestIndexes): void {
-  w.latin1(rec.key);
+  w.key(rec.key);
   KEY.write(w, rec);
   writeMaybe(w, rec.pend, (_, pend) => {
     PENDING_UPDATE.write(w, pend);

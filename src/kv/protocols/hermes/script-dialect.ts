@@ -12,6 +12,7 @@ import type { ScriptDialect } from '../script/script-dialect.ts';
 import { SCRIPTED_COMMANDS } from '../scripted-commands.ts';
 import { type HermesMessage, formatMessage } from './messages.ts';
 import type { ReplicaState } from './replica.ts';
+import { sortByKey } from './records.ts';
 import { type KeyRecord, stateName } from './state.ts';
 import { formatTs } from './timestamp.ts';
 
@@ -19,12 +20,16 @@ type State = ReplicaState<unknown>;
 
 const TRANSCRIPT: ScriptDialect<State> = {
   lines: ({ core }) =>
-    new Map(sorted(core.keys.values()).map((rec) => [rec.key, formatBrief(rec)] as const)),
+    new Map(
+      sortByKey(core.keys.values()).map((rec) => [String(rec.key), formatBrief(rec)] as const),
+    ),
   unseen: 'V 0',
   state({ core }, key) {
     const view = core.installed === undefined ? 'no view' : `epoch ${core.installed.view.epoch}`;
-    const keys = [...core.keys.values()].filter((rec) => key === undefined || rec.key === key);
-    const parts = keys.map((rec) => `${rec.key} ${formatFull(rec)}`);
+    const keys = [...core.keys.values()].filter(
+      (rec) => key === undefined || String(rec.key) === key,
+    );
+    const parts = keys.map((rec) => `${String(rec.key)} ${formatFull(rec)}`);
     return `${view}: ${parts.length === 0 ? 'no keys' : parts.join('; ')}`;
   },
   event: (event) => EVENTS[event.type]?.(event),
@@ -44,10 +49,6 @@ export const DATA_PATH_SCRIPT: ScriptDialect<State> = {
   ...TRANSCRIPT,
   commands: SCRIPTED_COMMANDS,
 };
-
-function sorted(recs: Iterable<KeyRecord>): KeyRecord[] {
-  return [...recs].toSorted((a, b) => (a.key < b.key ? -1 : 1));
-}
 
 function formatBrief(rec: KeyRecord): string {
   const pendingTs = rec.pend === undefined ? '' : formatTs(rec.pend.ts);

@@ -121,7 +121,7 @@ function backoffUs(s: Core, attempts: number): number {
 
 function armRetry(s: Core, rec: KeyRecord, waiting: KeyWaiters): void {
   const first = Math.min(...waiting.backoffs.map((request) => request.retryAtUs));
-  s.out.setTimer(`retry ${rec.key}`, Math.max(1, first - s.nowUs));
+  s.out.setTimer(`retry ${String(rec.key)}`, Math.max(1, first - s.nowUs));
 }
 
 /** Handles the `retry` timer, which fires when the backoff of at least one read-modify-write has elapsed. */
@@ -142,7 +142,7 @@ export function onRetry(s: Core, rec: KeyRecord): void {
 /** Keeps the replay timer armed exactly while a request is blocked on an Invalid key. */
 function updateReplayTimer(s: Core, installed: InstalledView, rec: KeyRecord): void {
   const needsReplay = isReplayable(s, installed, rec);
-  if (needsReplay && isOrphan(installed, rec)) s.eager.push(rec.key);
+  if (needsReplay && isOrphan(installed, rec)) s.eager.push(String(rec.key));
   const shouldArm = needsReplay && hasWaiters(s, rec);
   if (shouldArm === rec.replayArmed) return;
   rec.replayArmed = shouldArm;

@@ -5,6 +5,7 @@
  * saved.
  */
 import type { Random } from '../../../base/random.ts';
+import type { KeyLike } from '../../../base/key-view.ts';
 import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import type { TransferProgress } from '../state-transfer.ts';
 import type { DataPath } from '../in-view.ts';
@@ -32,7 +33,7 @@ export type StateName = (typeof STATE_NAMES)[number];
 /** A request that could not be completed immediately. */
 export interface Request {
   readonly id: number;
-  readonly command: Command;
+  readonly command: Command<KeyLike>;
   /** The deadline in local time, or `Infinity`. */
   readonly deadlineUs: number;
   readonly rec: KeyRecord;
@@ -241,11 +242,11 @@ export function setValue(s: Core, rec: KeyRecord, value: Bytes | null): void {
  * Returns the record of a key, creating it if necessary. A new record is Valid at a full member and Invalid at a
  * shadow.
  */
-export function getOrCreateRecord(s: Core, key: Key): KeyRecord {
+export function getOrCreateRecord(s: Core, key: KeyLike): KeyRecord {
   return s.keys.get(key) ?? newRecord(s, key);
 }
 
-function newRecord(s: Core, key: Key): KeyRecord {
+function newRecord(s: Core, key: KeyLike): KeyRecord {
   const keyRecord = s.keys.add(key, s.installed?.full === true ? 'V' : 'I', s.self);
   const countIndex = stateIndex(keyRecord.state, undefined);
   s.census[countIndex] = (s.census[countIndex] as number) + 1;
@@ -260,7 +261,7 @@ export function getWaiters(rec: KeyRecord): KeyWaiters {
 
 /** Returns the name of the timer that triggers a replay of the key. */
 export function replayTimer(rec: KeyRecord): string {
-  return `replay ${rec.key}`;
+  return `replay ${String(rec.key)}`;
 }
 
 /** Restarts the key's replay timeout, because an INV has shown that another node is still driving the update. */
