@@ -42,7 +42,10 @@ export function issue(s: Core, installed: InstalledView, rec: KeyRecord, update:
   if (rmw) s.counters.rmws++;
   else s.counters.writes++;
   if (s.out.quiet !== true) {
-    const ops = update.clients.map((client) => client.id);
+    // A command that has failed within a batch is not part of the update.
+    const ops = update.clients
+      .filter(({ result }) => result?.type !== 'mismatch' && result?.type !== 'error')
+      .map((client) => client.id);
     emitEvent(s, 'issue', rec, ts, ops[0], { base, ts, rmw, value: update.value, ops });
   }
   broadcastUpdate(s, installed, rec, newPending(s, update, ts, rmw, false));
@@ -233,7 +236,7 @@ export function finishUpdate(s: Core, rec: KeyRecord, pending: PendingUpdate): v
     const ops = pending.clients.map((client) => client.id);
     emitEvent(s, 'complete', rec, pending.ts, ops[0], { ts: pending.ts, ops });
   }
-  for (const client of pending.clients) respond(s, client, pending.result);
+  for (const client of pending.clients) respond(s, client, client.result ?? pending.result);
   touch(s, rec);
 }
 

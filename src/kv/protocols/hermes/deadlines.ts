@@ -82,7 +82,9 @@ export function detach(s: Core, request: Request): boolean {
       if (rec.pend !== undefined) remove(rec.pend.clients, request);
       return false;
     case 'doomed':
-      if (rec.waiting?.doomed?.request === request) rec.waiting.doomed = undefined;
+      if (rec.waiting?.doomed === undefined) return false;
+      remove(rec.waiting.doomed.requests, request);
+      if (rec.waiting.doomed.requests.length === 0) rec.waiting.doomed = undefined;
       return false;
     case 'waiting':
     case 'backoff':

@@ -83,8 +83,11 @@ function supersede(s: Core, rec: KeyRecord, pending: PendingUpdate): void {
     rejectAll(s, pending);
     return;
   }
-  client.phase = 'doomed';
-  getWaiters(rec).doomed = { ts: pending.ts, request: client };
+  for (const request of pending.clients) {
+    request.phase = 'doomed';
+    request.result = undefined;
+  }
+  getWaiters(rec).doomed = { ts: pending.ts, requests: pending.clients };
 }
 
 /** Ends the pending write without waiting for its acknowledgements. Only injected bugs call this function. */

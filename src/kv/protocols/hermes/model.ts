@@ -39,7 +39,8 @@ export function hermesModel(
         epoch: core.installed?.view.epoch ?? 0,
         copied: core.transfer?.done === true,
       }),
-      atOnce: true,
+      // Only queued requests are batched.
+      atOnce: bounds.options['batchRmws'] !== true,
       promoteEarly: bounds.bugs.includes('promote-early'),
     }),
     timer: (name) =>

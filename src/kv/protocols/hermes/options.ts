@@ -16,6 +16,10 @@ export const HERMES_OPTIONS = {
     default: true,
     about: 'coalesce adjacent queued writes into one update',
   },
+  batchRmws: {
+    default: false,
+    about: 'combine adjacent queued read-modify-writes into one update',
+  },
   retry: { default: true, about: 'retry an aborted read-modify-write inside the replica' },
   maxAttempts: {
     default: 32,

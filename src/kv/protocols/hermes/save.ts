@@ -47,9 +47,12 @@ export function saveCore(s: Core, w: Writer): void {
   w.uint(s.deadlineArmedUs);
   const pendingRequests = s.open.filter((request) => request.phase !== 'done');
   writeList(w, pendingRequests, REQUEST.write);
+  // Traces contain saved states, so the fields of batches are saved only if the option is on.
+  const { batchRmws } = s.options;
+  if (batchRmws) for (const { result } of pendingRequests) writeMaybe(w, result, RESULT.write);
   const indexes = new Map(pendingRequests.map((request, i) => [request, i]));
   writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
-    writeKey(w, s.keys.get(key) as KeyRecord, indexes),
+    writeKey(w, s.keys.get(key) as KeyRecord, indexes, batchRmws),
   );
   writeList(w, s.eager, LATIN1.write);
   writeMaybe(w, s.transfer, TRANSFER.write);
@@ -68,6 +71,7 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   s.roundTripUs = r.uint();
   s.deadlineArmedUs = r.uint();
   s.open = readList(r, () => readRequest(r, s));
+  if (s.options.batchRmws) for (const request of s.open) request.result = readMaybe(r, RESULT.read);
   for (const _ of Array(r.uint()).keys()) readKey(r, s);
   s.eager = readList(r, LATIN1.read);
   s.keys.storeIdle();
@@ -93,7 +97,7 @@ const TIME: Codec<number> = {
   read: (r) => (r.bool() ? Infinity : r.uint()),
 };
 
-const REQUEST = struct<Omit<Request, 'rec'>>({
+const REQUEST = struct<Omit<Request, 'rec' | 'result'>>({
   id: UINT,
   command: COMMAND,
   deadlineUs: TIME,
@@ -134,17 +138,17 @@ type RequestIndexes = ReadonlyMap<Request, number>;
 
 function readRequest(r: Reader, s: Core): Request {
   const request = REQUEST.read(r);
-  return { ...request, rec: getOrCreateRecord(s, request.command.key) };
+  return { ...request, result: undefined, rec: getOrCreateRecord(s, request.command.key) };
 }
 
-function writeKey(w: Writer, rec: KeyRecord, indexes: RequestIndexes): void {
+function writeKey(w: Writer, rec: KeyRecord, indexes: RequestIndexes, batchRmws: boolean): void {
   w.key(rec.key);
   KEY.write(w, rec);
   writeMaybe(w, rec.pend, (_, pend) => {
     PENDING_UPDATE.write(w, pend);
     writeRequests(w, pend.clients, indexes);
   });
-  writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, indexes));
+  writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, indexes, batchRmws));
   writeMaybe(w, rec.tally, WITNESS_SET.write);
 }
 
@@ -163,13 +167,14 @@ function readKey(r: Reader, s: Core): void {
   s.queued += (keyRecord.waiting?.reads.length ?? 0) + (keyRecord.waiting?.updates.length ?? 0);
 }
 
-function writeWaiting(w: Writer, waiting: KeyWaiters, indexes: RequestIndexes): void {
+function writeWaiting(w: Writer, waiting: KeyWaiters, indexes: RequestIndexes, batchRmws: boolean): void {
   writeRequests(w, waiting.reads, indexes);
   writeList(w, waiting.updates, (_, group) => writeRequests(w, group, indexes));
   writeRequests(w, waiting.backoffs, indexes);
   writeMaybe(w, waiting.doomed, (_, doomed) => {
     TS.write(w, doomed.ts);
-    w.uint(indexes.get(doomed.request) as number);
+    if (batchRmws) writeRequests(w, doomed.requests, indexes);
+    else w.uint(indexes.get(doomed.requests[0] as Request) as number);
   });
 }
 
@@ -178,7 +183,7 @@ function readWaiting(r: Reader, s: Core): KeyWaiters {
     reads: readRequests(r, s),
     updates: readList(r, () => readRequests(r, s)),
     backoffs: readRequests(r, s),
-    doomed: readMaybe(r, () => ({ ts: TS.read(r), request: s.open[r.uint()] as Request })),
+    doomed: readMaybe(r, () => ({ ts: TS.read(r), requests: s.options.batchRmws ? readRequests(r, s) : [s.open[r.uint()] as Request] })),
   };
 }
 

@@ -4,6 +4,7 @@
  */
 import type { Key } from '../../../base/operation.ts';
 import { admit } from './admission.ts';
+import { canBatch, issueBatch } from './batch.ts';
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
 import { respond, respondToRead, emitEvent, unavailableError, retire } from './responses.ts';
@@ -77,6 +78,9 @@ function serveUpdates(
       // Every request of this queue entry has expired, so there is nothing to issue.
     } else if (!isOperational(s)) {
       for (const request of head) respond(s, request, unavailableError(s));
+    } else if (canBatch(s, rec, waiting)) {
+      issueBatch(s, installed, rec, waiting);
+      continue;
     } else if (!admit(s, installed, rec, head)) return;
     takeUpdate(s, waiting);
     // In a single-node view the update has already completed, so the loop continues with the next one.
@@ -97,20 +101,23 @@ function expireOverdue(s: Core, group: Request[]): void {
  * random backoff, or reported as aborted.
  */
 function resolveDoomed(s: Core, rec: KeyRecord, waiting: KeyWaiters, doomed: Doomed): void {
-  const { request } = doomed;
   waiting.doomed = undefined;
-  s.counters.aborted++;
-  emitEvent(s, 'abort', rec, doomed.ts, request.id);
-  if (request.deadlineUs <= s.nowUs) {
-    respond(s, request, failure('EXPIRED', 'the deadline passed between two attempts'));
-  } else if (!s.options.retry || request.attempts >= s.options.maxAttempts) {
-    respond(s, request, failure('ABORTED', 'a concurrent update came first'));
-  } else {
-    request.phase = 'backoff';
-    request.retryAtUs = s.nowUs + backoffUs(s, request.attempts);
-    waiting.backoffs.push(request);
-    armRetry(s, rec, waiting);
+  // The requests of a batch share one backoff, so that they are batched again.
+  let retryAtUs: number | undefined;
+  for (const request of doomed.requests) {
+    s.counters.aborted++;
+    emitEvent(s, 'abort', rec, doomed.ts, request.id);
+    if (request.deadlineUs <= s.nowUs) {
+      respond(s, request, failure('EXPIRED', 'the deadline passed between two attempts'));
+    } else if (!s.options.retry || request.attempts >= s.options.maxAttempts) {
+      respond(s, request, failure('ABORTED', 'a concurrent update came first'));
+    } else {
+      request.phase = 'backoff';
+      request.retryAtUs = retryAtUs ??= s.nowUs + backoffUs(s, request.attempts);
+      waiting.backoffs.push(request);
+    }
   }
+  if (retryAtUs !== undefined) armRetry(s, rec, waiting);
 }
 
 /** Returns an exponential backoff of one to 64 round trips, with ±50% jitter. */

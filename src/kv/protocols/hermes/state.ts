@@ -47,6 +47,8 @@ export interface Request {
   attempts: number;
   /** The local time at which an aborted read-modify-write is retried, in µs. */
   retryAtUs: number;
+  /** The request's own result while it is issued as part of a batch. */
+  result: Result | undefined;
 }
 
 /** A pending local update or replay. Each key has at most one. */
@@ -70,7 +72,7 @@ export interface PendingUpdate {
   readonly sentUs: number;
   /** The result that the update's clients receive when it completes. */
   readonly result: Result;
-  /** The waiting requests: one request, several coalesced writes, or none if all have expired or disconnected. */
+  /** The waiting requests: one request, coalesced writes, a batch, or none if all have expired or disconnected. */
   clients: Request[];
   /**
    * Whether the update is a replay that started right after a view change, without a blocked request. The number of
@@ -82,7 +84,8 @@ export interface PendingUpdate {
 /** A superseded local read-modify-write whose outcome is not yet known. */
 export interface Doomed {
   readonly ts: Ts;
-  readonly request: Request;
+  /** The waiting requests, of which there are several only for a batch. */
+  readonly requests: Request[];
 }
 
 /** The requests that are waiting for a key. The object is allocated only while at least one request waits. */
