@@ -78,7 +78,9 @@ async function checkTable(words: readonly string[]): Promise<boolean> {
     const mismatch =
       states === undefined || states === distinct ? '' : `  expected ${count(states)}`;
     passed &&= valid === true && mismatch === '';
-    console.log(`${name.padEnd(32)}  ${line}  ${count(rules).padStart(13)}${mismatch}`);
+    console.log(
+      `${name.padEnd(32)}  ${line}  ${(rules === undefined ? '–' : count(rules)).padStart(13)}${mismatch}`,
+    );
   }
   return passed;
 }

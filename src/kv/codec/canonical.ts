@@ -29,8 +29,8 @@ function tag(this: Record<string, unknown>, name: string, value: unknown): unkno
   if (raw instanceof Uint8Array) return { $bytes: base64Text(raw) };
   if (typeof raw === 'bigint') return { $int: String(raw) };
   if (raw === Infinity) return { $infinity: true };
-  if (!(raw instanceof Map)) return value;
-  return { $map: [...raw].toSorted(([a], [b]) => (a < b ? -1 : 1)) };
+  if (!(value instanceof Map)) return value;
+  return { $map: [...value].toSorted(([a], [b]) => (a < b ? -1 : 1)) };
 }
 
 function untag(_name: string, value: unknown): unknown {

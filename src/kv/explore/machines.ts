@@ -208,6 +208,8 @@ export class Machines {
     for (const [i, command] of probes.entries()) {
       const id = FIRST_PROBE + i;
       if (sink.open.has(id)) continue;
+      // The step may have served a waiting read and then issued a queued update, after which that value is not readable.
+      sink.responses.delete(id);
       const earlierObservations = sink.observed.splice(0);
       sink.invoke(id);
       const request = { kind: 'request', id, command, deadlineUs: Infinity } as const;

@@ -58,6 +58,19 @@ describe('fixed seeds', () => {
   });
 });
 
+test('batches of read-modify-writes are linearizable, also when they abort', () => {
+  const seen = new Coverage();
+  for (let seed = 1; seed <= cases(150); seed++) {
+    const options = { batchRmws: true, coalesce: false };
+    seen.add(
+      runs(seed, { nodes: [2, 3], views: seed % 3 === 0, keys: [1, 2], clients: [6, 12], options }),
+    );
+  }
+  // Writes are not coalesced here, so this counter counts only batched requests.
+  expect(seen.counters.get('coalesced')).toBeGreaterThan(cases(150));
+  expect(seen.counters.get('aborted')).toBeGreaterThan(seen.counters.get('doomed') as number);
+});
+
 test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () => {
   for (let seed = TEST_SEED; seed < TEST_SEED + cases(100); seed++)
     runs(seed, { nodes: [2, 3, 3, 4, 5], views: seed % 3 === 0, keys: [1, 4], clients: [2, 12] });

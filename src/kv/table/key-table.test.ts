@@ -18,7 +18,7 @@ const contents = (table: KeyTable) =>
 
 function randomTable(seed: number) {
   const source = random(seed);
-  const table = new KeyTable();
+  const table = new KeyTable(24);
   const model = new Map();
   const keys = Array.from({ length: source.pick([3, 40, 1500]) }, (_, i) =>
     i === 0 ? '' : `${i}\xff\0`.padEnd(source.chance(1, 4) ? source.pick(LENGTHS) : 0, '\x80'),
@@ -79,7 +79,7 @@ test('rows do not depend on the hash secret', () => {
 });
 
 test('grows beyond one page and keeps the order of insertion', () => {
-  const table = new KeyTable();
+  const table = new KeyTable(24);
   const keys = Array.from({ length: 50_000 }, (_, i) => `key:${i}`);
   for (const key of keys) table.setValue(table.add(key), Buffer.from(key.repeat(8)));
   expect(keys.every((key, row) => table.find(key) === row)).toBe(true);
@@ -88,7 +88,7 @@ test('grows beyond one page and keeps the order of insertion', () => {
 });
 
 test('reuses the space of replaced values and deleted keys', () => {
-  const table = new KeyTable();
+  const table = new KeyTable(24);
   const churn = (round: number) => {
     for (const length of LENGTHS) {
       const row = table.add(`${round}`.padEnd(50));
@@ -104,7 +104,7 @@ test('reuses the space of replaced values and deleted keys', () => {
 });
 
 test('a value that was read is not changed by later writes', () => {
-  const table = new KeyTable();
+  const table = new KeyTable(24);
   const row = table.add('k');
   for (const length of LENGTHS) {
     table.setValue(row, new Uint8Array(length).fill(1));

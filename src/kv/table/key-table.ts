@@ -2,14 +2,14 @@
  * Stores keys, their values and a few numbers per key in flat buffers, as MICA and HermesKV do, so that the garbage
  * collector has nothing to trace or move however many keys there are.
  *
- * Each key has a row of 64 bytes:
+ * Each key has a row of a fixed size:
  *
  * | bytes | contents |
  * | --- | --- |
- * | 0–23 | the owner's fields, such as a timestamp |
- * | 24–27 | the key's length, or −1 in a free row |
- * | 28–31 | the value's length, or −1 for null |
- * | 32–63 | the key and then the value; either one is replaced by a reference if it does not fit |
+ * | 0–3 | the key's length, or −1 in a free row |
+ * | 4–7 | the value's length, or −1 for null; in a free row, the number of the next free row |
+ * | 8–39 | the key and then the value; either one is replaced by a reference if it does not fit |
+ * | from 40 | the owner's fields, such as a timestamp |
  *
  * A reference is the address of a block, or the index of an array that is too large for one. Row numbers depend only on
  * the order of insertions and deletions, never on the hash.
@@ -17,7 +17,7 @@
 import { latin1Bytes } from '../../base/encodings.ts';
 import { isSameKey, type KeyLike, KeyView } from '../../base/key-view.ts';
 import { copyBytes, copyInto } from '../../base/memory.ts';
-import type { Bytes } from '../../base/operation.ts';
+import type { Bytes, Key } from '../../base/operation.ts';
 import { BlockHeap, blockOffset, MAX_BLOCK_BYTES } from './block-heap.ts';
 import { halfSipHash } from './half-siphash.ts';
 import { HashIndex, NO_ROW, type RowMatcher } from './hash-index.ts';
@@ -25,13 +25,14 @@ import { SlotList } from './slot-list.ts';
 
 export { NO_ROW };
 
-const ROW_BYTES = 64;
-const KEY_LENGTH = 24;
-const VALUE_LENGTH = 28;
-const PAYLOAD = 32;
+/** Offsets are relative to the owner's fields. */
+const KEY_LENGTH = -40;
+const VALUE_LENGTH = -36;
+const PAYLOAD = -32;
+const HEADER_BYTES = 40;
 const REFERENCE_BYTES = 4;
 /** An inline key leaves enough space for a reference to its value. */
-const MAX_INLINE_KEY_BYTES = ROW_BYTES - PAYLOAD - REFERENCE_BYTES;
+const MAX_INLINE_KEY_BYTES = -PAYLOAD - REFERENCE_BYTES;
 const ABSENT = -1;
 /** Rows are allocated in pages, because a single array would have to be copied whenever it grew. */
 const PAGE_BITS = 14;
@@ -51,6 +52,7 @@ export function seedKeyTables(k0: number, k1: number): void {
 }
 
 export class KeyTable implements RowMatcher {
+  readonly #fieldBytes: number;
   readonly #k0 = secret[0];
   readonly #k1 = secret[1];
   readonly #index = new HashIndex();
@@ -60,10 +62,13 @@ export class KeyTable implements RowMatcher {
   readonly #large = new SlotList<Bytes>();
   #rowCount = 0;
   #size = 0;
-  /** The first free row. A free row holds the number of the next one in its first field. */
   #freeRow = NO_ROW;
   /** Storing a result keeps the compiler from removing the loads of `prefetch`. */
   prefetchResult = 0;
+
+  constructor(fieldBytes: number) {
+    this.#fieldBytes = fieldBytes;
+  }
 
   get size(): number {
     return this.#size;
@@ -92,7 +97,7 @@ export class KeyTable implements RowMatcher {
     for (let i = 0; i < keys.length; i++) {
       const row = index.firstRow((keys[i] as KeyView).hash);
       // Pages are not aligned, so a row may span two cache lines.
-      if (row !== NO_ROW) sum ^= this.int(row, 0) ^ this.int(row, ROW_BYTES - 4);
+      if (row !== NO_ROW) sum ^= this.int(row, KEY_LENGTH) ^ this.int(row, this.#fieldBytes - 4);
     }
     this.prefetchResult = sum;
   }
@@ -108,7 +113,7 @@ export class KeyTable implements RowMatcher {
       this.setInt(row, PAYLOAD, this.#store(copyBytes(bytes, start, start + length)));
     } else {
       const page = this.#page(row).bytes;
-      const at = rowOffset(row) + PAYLOAD;
+      const at = this.#offset(row) + PAYLOAD;
       for (let i = 0; i < length; i++) page[at + i] = bytes[start + i] as number;
     }
     this.#index.add(this.#hash(view), row);
@@ -123,7 +128,7 @@ export class KeyTable implements RowMatcher {
     this.setValue(row, null);
     if (key.length > MAX_INLINE_KEY_BYTES) this.#release(this.int(row, PAYLOAD), key.length);
     this.setInt(row, KEY_LENGTH, ABSENT);
-    this.setInt(row, 0, this.#freeRow);
+    this.setInt(row, VALUE_LENGTH, this.#freeRow);
     this.#freeRow = row;
     this.#size--;
   }
@@ -134,11 +139,15 @@ export class KeyTable implements RowMatcher {
       if (this.int(row, KEY_LENGTH) !== ABSENT) yield row;
   }
 
+  *keys(): Generator<Key, void> {
+    for (const row of this.rows()) yield String(this.key(row));
+  }
+
   /** Returns a view of the row's key, which is valid until the row is deleted. */
   key(row: number): KeyView {
     const length = this.int(row, KEY_LENGTH);
     if (length <= MAX_INLINE_KEY_BYTES)
-      return new KeyView(this.#page(row).bytes, rowOffset(row) + PAYLOAD, length);
+      return new KeyView(this.#page(row).bytes, this.#offset(row) + PAYLOAD, length);
     const reference = this.int(row, PAYLOAD);
     return length > MAX_BLOCK_BYTES
       ? new KeyView(this.#large.at(reference), 0, length)
@@ -148,7 +157,7 @@ export class KeyTable implements RowMatcher {
   hasKey(row: number, key: KeyView): boolean {
     if (this.int(row, KEY_LENGTH) !== key.length) return false;
     return key.length <= MAX_INLINE_KEY_BYTES
-      ? key.occursAt(this.#page(row).bytes, rowOffset(row) + PAYLOAD)
+      ? key.occursAt(this.#page(row).bytes, this.#offset(row) + PAYLOAD)
       : isSameKey(key, this.key(row));
   }
 
@@ -159,20 +168,20 @@ export class KeyTable implements RowMatcher {
   /** Returns the value. Later changes to the table do not affect it. */
   value(row: number): Bytes | null {
     const { bytes, view } = this.#page(row);
-    const at = rowOffset(row);
+    const at = this.#offset(row);
     const length = view.getInt32(at + VALUE_LENGTH, true);
     if (length === ABSENT) return null;
     const start = valueOffset(view, at);
-    return start + length <= at + ROW_BYTES
+    return start + length <= at
       ? copyBytes(bytes, start, start + length)
       : this.#load(view.getInt32(start, true), length);
   }
 
   setValue(row: number, value: Bytes | null): void {
     const { bytes, view } = this.#page(row);
-    const at = rowOffset(row);
+    const at = this.#offset(row);
     const start = valueOffset(view, at);
-    const inlineBytes = at + ROW_BYTES - start;
+    const inlineBytes = at - start;
     const oldLength = view.getInt32(at + VALUE_LENGTH, true);
     if (oldLength > inlineBytes) this.#release(view.getInt32(start, true), oldLength);
     view.setInt32(at + VALUE_LENGTH, value === null ? ABSENT : value.length, true);
@@ -181,22 +190,22 @@ export class KeyTable implements RowMatcher {
     else view.setInt32(start, this.#store(value), true);
   }
 
-  /** Reads the signed 32-bit field at a byte offset of 0 to 20. */
+  /** Reads the signed 32-bit field at a byte offset. */
   int(row: number, field: number): number {
-    return this.#page(row).view.getInt32(rowOffset(row) + field, true);
+    return this.#page(row).view.getInt32(this.#offset(row) + field, true);
   }
 
   setInt(row: number, field: number, x: number): void {
-    this.#page(row).view.setInt32(rowOffset(row) + field, x, true);
+    this.#page(row).view.setInt32(this.#offset(row) + field, x, true);
   }
 
-  /** Reads the 64-bit floating-point field at a byte offset of 0 to 16. */
+  /** Reads the 64-bit floating-point field at a byte offset. */
   float(row: number, field: number): number {
-    return this.#page(row).view.getFloat64(rowOffset(row) + field, true);
+    return this.#page(row).view.getFloat64(this.#offset(row) + field, true);
   }
 
   setFloat(row: number, field: number, x: number): void {
-    this.#page(row).view.setFloat64(rowOffset(row) + field, x, true);
+    this.#page(row).view.setFloat64(this.#offset(row) + field, x, true);
   }
 
   #hash(key: KeyView): number {
@@ -211,18 +220,25 @@ export class KeyTable implements RowMatcher {
     return this.#pages[row >>> PAGE_BITS] as Page;
   }
 
+  /** Returns the offset of the row's fields in its page. */
+  #offset(row: number): number {
+    return (row & ((1 << PAGE_BITS) - 1)) * (HEADER_BYTES + this.#fieldBytes) + HEADER_BYTES;
+  }
+
   #allocateRow(): number {
     if (this.#freeRow !== NO_ROW) {
       const row = this.#freeRow;
-      this.#freeRow = this.int(row, 0);
-      this.#page(row).bytes.fill(0, rowOffset(row), rowOffset(row) + KEY_LENGTH);
+      this.#freeRow = this.int(row, VALUE_LENGTH);
+      this.#page(row).bytes.fill(0, this.#offset(row), this.#offset(row) + this.#fieldBytes);
       return row;
     }
     const row = this.#rowCount++;
     const page = this.#pages[row >>> PAGE_BITS];
-    if (page === undefined || rowOffset(row) === page.bytes.length) {
+    if (page === undefined || this.#offset(row) > page.bytes.length) {
       // The first page starts small and doubles, because the explorer creates many tables with one or two keys.
-      const bytes = new Uint8Array(ROW_BYTES * Math.min(Math.max(2, 2 * row), 1 << PAGE_BITS));
+      const bytes = new Uint8Array(
+        (HEADER_BYTES + this.#fieldBytes) * Math.min(Math.max(2, 2 * row), 1 << PAGE_BITS),
+      );
       if (page !== undefined) bytes.set(page.bytes);
       this.#pages[row >>> PAGE_BITS] = { bytes, view: new DataView(bytes.buffer) };
     }
@@ -249,11 +265,7 @@ export class KeyTable implements RowMatcher {
   }
 }
 
-function rowOffset(row: number): number {
-  return (row & ((1 << PAGE_BITS) - 1)) * ROW_BYTES;
-}
-
-/** Returns the offset of the value, or of its reference, in the row at offset `at`. */
+/** Returns the offset of the value, or of its reference, in the row whose fields are at `at`. */
 function valueOffset(view: DataView, at: number): number {
   const keyLength = view.getInt32(at + KEY_LENGTH, true);
   return at + PAYLOAD + (keyLength > MAX_INLINE_KEY_BYTES ? REFERENCE_BYTES : keyLength);

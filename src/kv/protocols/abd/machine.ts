@@ -9,7 +9,7 @@ import { type AbdGhost, ABD_GHOST, ABD_INVARIANTS } from './invariants.ts';
 import type { AbdMessage, AbdRecord } from './messages.ts';
 import { onResponse, onRequest, onTick, onDurable } from './rounds.ts';
 import { loadPlain, savePlain } from '../saved-state.ts';
-import { type AbdState, getVersion } from './state.ts';
+import { type AbdState, getVersion, newStore } from './state.ts';
 import { storeIfNewer, requiredLsn } from './store.ts';
 
 export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
@@ -21,7 +21,7 @@ export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhos
       incarnation,
       // AB-11: a restarted replica with an empty log has lost its disk.
       lost: incarnation !== 1 && records.length === 0,
-      store: new Map(storedVersions.map(({ key, ts, value }) => [key, { ts, value, lsn: 0 }])),
+      store: newStore(storedVersions.map(({ key, ts, value }) => [key, { ts, value, lsn: 0 }])),
       rounds: new Map(),
       made: 0,
       durable: 0,
@@ -46,7 +46,10 @@ export const abdMachine: Machine<AbdState, AbdMessage, AbdRecord, never, AbdGhos
   },
 
   save: savePlain,
-  load: loadPlain,
+  load(bytes, config) {
+    const s = loadPlain<AbdState>(bytes, config);
+    return { ...s, store: newStore(s.store) };
+  },
 
   status: ({ config, incarnation, lost, store, rounds, resends, writeBacks }) => ({
     id: config.self,

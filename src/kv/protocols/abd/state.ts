@@ -1,5 +1,6 @@
 /** The state of an ABD replica: its stored versions and its operations in progress. */
 import type { Bytes, Key, NodeId } from '../../../base/operation.ts';
+import { KeyMap, type RowLayout } from '../../table/key-map.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { AbdMessage, AbdRecord, TimestampedValue } from './messages.ts';
 import { INITIAL_TS } from './timestamp.ts';
@@ -35,7 +36,7 @@ export interface AbdState {
   readonly incarnation: number;
   /** Whether the replica has lost its disk, and with it versions that it had acknowledged. */
   readonly lost: boolean;
-  readonly store: Map<Key, Version>;
+  readonly store: KeyMap<Version>;
   readonly rounds: Map<number, Round>;
   /** The number of timestamps generated in this incarnation. */
   made: number;
@@ -50,6 +51,32 @@ export interface AbdState {
    */
   nowUs: number;
   out: Effects<AbdMessage, AbdRecord>;
+}
+
+const LAYOUT: RowLayout<Version> = {
+  fieldBytes: 40,
+  read: (table, row) => ({
+    ts: {
+      v: table.float(row, 0),
+      node: table.float(row, 8),
+      life: table.float(row, 16),
+      nth: table.float(row, 24),
+    },
+    value: table.value(row),
+    lsn: table.float(row, 32),
+  }),
+  write(table, row, { ts, value, lsn }) {
+    table.setFloat(row, 0, ts.v);
+    table.setFloat(row, 8, ts.node);
+    table.setFloat(row, 16, ts.life);
+    table.setFloat(row, 24, ts.nth);
+    table.setFloat(row, 32, lsn);
+    table.setValue(row, value);
+  },
+};
+
+export function newStore(entries: Iterable<readonly [Key, Version]>): KeyMap<Version> {
+  return new KeyMap(LAYOUT, entries);
 }
 
 const UNWRITTEN: Version = { ts: INITIAL_TS, value: null, lsn: 0 };

@@ -11,7 +11,7 @@ import { CRAQ_GHOST, CRAQ_INVARIANTS, type CraqGhost } from './invariants.ts';
 import { type CraqMessage, craqMessages } from './messages.ts';
 import { onVersionQuery, onVersionResponse, completeRead, sendVersion } from './reads.ts';
 import { armTimer, onGone, onRequest, onTick } from './requests.ts';
-import { type Core, newCore, isOperational, type Waiter, cleanVersion } from './state.ts';
+import { type Core, newCore, newStore, isOperational, type Waiter, cleanVersion } from './state.ts';
 import { onClean, onForward, onPut, onForwardResult, sendResult } from './updates.ts';
 import { compareVersions } from './version.ts';
 
@@ -50,7 +50,11 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
   },
   load(r, config) {
     const { view, ...rest } = fromCanonical(r.bytes()) as { view: Chain['view'] | null } & Core;
-    const core = { ...newCore(config as Core['config'], rest.self.inc), ...rest };
+    const core = {
+      ...newCore(config as Core['config'], rest.self.inc),
+      ...rest,
+      store: newStore(rest.store),
+    };
     if (view !== null) core.chain = buildChain(view, core.self);
     return core;
   },

@@ -4,6 +4,7 @@
  * `out` and `nowUs` belong to the current step and are not saved.
  */
 import type { Key, NodeId, Result } from '../../../base/operation.ts';
+import { KeyMap, type RowLayout } from '../../table/key-map.ts';
 import type { TransferProgress } from '../state-transfer.ts';
 import type { UpdateCommand } from '../evaluate.ts';
 import { type DataPath, NO_HINTS, unavailableErrorFor } from '../in-view.ts';
@@ -70,7 +71,7 @@ export interface Core extends DataPath {
   /** The current chain, or undefined if this node is not in a view. */
   chain: Chain | undefined;
   /** The clean version of each key, including keys that also have dirty versions. */
-  readonly store: Map<Key, VersionedValue>;
+  readonly store: KeyMap<VersionedValue>;
   readonly dirty: Map<Key, Dirty>;
   readonly waiting: Map<Key, readonly Waiter[]>;
   /** The keys with waiting tasks that may have become runnable in this step. */
@@ -97,6 +98,25 @@ type Counter = (typeof COUNTERS)[number];
 /** The version of a key that has no clean version yet. */
 export const UNWRITTEN: VersionedValue = { version: INITIAL_VERSION, value: null };
 
+const LAYOUT: RowLayout<VersionedValue> = {
+  fieldBytes: 16,
+  read: (table, row) => ({
+    version: { n: table.float(row, 0), epoch: table.float(row, 8) },
+    value: table.value(row),
+  }),
+  write(table, row, { version, value }) {
+    table.setFloat(row, 0, version.n);
+    table.setFloat(row, 8, version.epoch);
+    table.setValue(row, value);
+  },
+};
+
+export function newStore(
+  entries?: Iterable<readonly [Key, VersionedValue]>,
+): KeyMap<VersionedValue> {
+  return new KeyMap(LAYOUT, entries);
+}
+
 /** Creates a node that has no keys and is not in a view. */
 export function newCore(config: Config<CraqTiming>, inc: number): Core {
   return {
@@ -105,7 +125,7 @@ export function newCore(config: Config<CraqTiming>, inc: number): Core {
     chain: undefined,
     leaseUntilUs: 0,
     lost: false,
-    store: new Map(),
+    store: newStore(),
     dirty: new Map(),
     waiting: new Map(),
     woken: [],

@@ -73,7 +73,16 @@ function newRequest(
   deadlineUs: number,
   rec: KeyRecord,
 ): Request {
-  return { id, command, deadlineUs, rec, phase: 'waiting', attempts: 0, retryAtUs: 0, result: undefined };
+  return {
+    id,
+    command,
+    deadlineUs,
+    rec,
+    phase: 'waiting',
+    attempts: 0,
+    retryAtUs: 0,
+    result: undefined,
+  };
 }
 
 function queueRequest(s: Core, request: Request): void {

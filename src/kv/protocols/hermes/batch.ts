@@ -29,7 +29,7 @@ export function issueBatch(
   const clients: Request[] = [];
   let { value } = rec;
   let hasWritten = false;
-  for (let bytes = 0; bytes < MAX_BATCH_BYTES && isRmw(s, waiting.updates[0]); ) {
+  for (let bytes = 0; bytes < MAX_BATCH_BYTES && isRmw(s, waiting.updates[0]);) {
     const request = waiting.updates[0]?.[0] as Request;
     const command = request.command as UpdateCommand<KeyLike>;
     const { next, result } = evaluate(command, value, s.options.maxValueBytes);

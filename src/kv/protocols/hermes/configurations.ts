@@ -2,8 +2,8 @@
 
 export interface ExploredConfiguration {
   readonly name: string;
-  /** The number of distinct states in the abstract model that was used to design the protocol's rules. */
-  readonly rules: number;
+  /** The number of distinct states in the abstract model that was used to design the protocol's rules, if it covers the options. */
+  readonly rules?: number;
   /** The number of distinct states of this implementation, if it has been explored exhaustively. */
   readonly states?: number;
 }
@@ -41,4 +41,9 @@ export const EXPLORED_CONFIGURATIONS: readonly ExploredConfiguration[] = [
   { name: '3-w110-rem2-orphans-x1-x3', rules: 608_600, states: 332_233 },
   { name: '3-w110-rst1-orphans-x1-x3', rules: 415_276, states: 2_914_735 },
   { name: '3-w010-r111-rem1-orphans', rules: 41_188_152, states: 10_901_901 },
+  { name: '2-r21-batchRmws', states: 1088 },
+  { name: '2-w01-r20-batchRmws', states: 2372 },
+  { name: '2-w01-r30-batchRmws', states: 22_603 },
+  { name: '2-r31-batchRmws-rem1', states: 108_543 },
+  { name: '3-r210-batchRmws', states: 118_639 },
 ];

@@ -20,6 +20,7 @@ const GENERATION = 8;
 const WRITER = 12;
 /** This field is the slot of the loaded record, or `STORED`. */
 const SLOT = 16;
+const FIELD_BYTES = 20;
 const STORED = -1;
 const MAX_FIELD = 0x7fff_ffff;
 
@@ -76,7 +77,7 @@ export class KeyRecord implements TimerOwner {
 }
 
 export class KeyRecords {
-  #table = new KeyTable();
+  #table = new KeyTable(FIELD_BYTES);
   #loaded = new SlotList<KeyRecord>();
   /** The records that may have become idle since the end of the last step. */
   #candidates: KeyRecord[] = [];
@@ -104,16 +105,15 @@ export class KeyRecords {
   }
 
   clear(): void {
-    this.#table = new KeyTable();
+    this.#table = new KeyTable(FIELD_BYTES);
     this.#loaded = new SlotList();
     this.#candidates = [];
     this.#writers = [];
   }
 
   /** Yields all keys in the order of insertion. */
-  *keys(): Generator<Key, void> {
-    const table = this.#table;
-    for (const row of table.rows()) yield String(table.key(row));
+  keys(): Iterable<Key> {
+    return this.#table.keys();
   }
 
   /** Loads all records, in the order of insertion. */

@@ -167,7 +167,12 @@ function readKey(r: Reader, s: Core): void {
   s.queued += (keyRecord.waiting?.reads.length ?? 0) + (keyRecord.waiting?.updates.length ?? 0);
 }
 
-function writeWaiting(w: Writer, waiting: KeyWaiters, indexes: RequestIndexes, batchRmws: boolean): void {
+function writeWaiting(
+  w: Writer,
+  waiting: KeyWaiters,
+  indexes: RequestIndexes,
+  batchRmws: boolean,
+): void {
   writeRequests(w, waiting.reads, indexes);
   writeList(w, waiting.updates, (_, group) => writeRequests(w, group, indexes));
   writeRequests(w, waiting.backoffs, indexes);
@@ -183,7 +188,10 @@ function readWaiting(r: Reader, s: Core): KeyWaiters {
     reads: readRequests(r, s),
     updates: readList(r, () => readRequests(r, s)),
     backoffs: readRequests(r, s),
-    doomed: readMaybe(r, () => ({ ts: TS.read(r), requests: s.options.batchRmws ? readRequests(r, s) : [s.open[r.uint()] as Request] })),
+    doomed: readMaybe(r, () => ({
+      ts: TS.read(r),
+      requests: s.options.batchRmws ? readRequests(r, s) : [s.open[r.uint()] as Request],
+    })),
   };
 }
 

@@ -22,6 +22,7 @@ import { type LogGhost, type LogRules, LOG_GHOST, logInvariants } from './invari
 import { lastIndex, onDurable } from './log.ts';
 import { type Members, allMembers, hasLostDisk } from './members.ts';
 import type { BootContext, LogState } from './state.ts';
+import { newValues } from './store.ts';
 
 type Tagged = { readonly kind: string };
 type RequestMessage = Forward | ReadIndexRequest | ReadIndexResponse;
@@ -96,7 +97,10 @@ export function logMachine<S extends LogState, M extends Tagged, R>(
     },
 
     save: savePlain,
-    load: loadPlain,
+    load(bytes, config) {
+      const s = loadPlain<S>(bytes, config);
+      return { ...s, store: { ...s.store, values: newValues(s.store.values) } };
+    },
     status: (s) => buildStatus(protocol, s),
     ghost: LOG_GHOST,
     invariants: logInvariants(protocol),

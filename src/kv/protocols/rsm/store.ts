@@ -5,11 +5,12 @@
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import { readCommand, writeCommand } from '../../codec/command-codec.ts';
-import { type Codec, LATIN1, UINT, list, map, struct } from '../../codec/codecs.ts';
+import { readList, writeList } from '../../codec/compound.ts';
+import { type Codec, UINT, list, map, struct } from '../../codec/codecs.ts';
 import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
+import { KeyMap, type RowLayout } from '../../table/key-map.ts';
 import { evaluate } from '../evaluate.ts';
 import type { ByteMachine, Config } from '../machine.ts';
-import { BYTES } from '../message-codec.ts';
 import { DONE, failure } from '../results.ts';
 
 /** The maximum length of a value that an append may produce. */
@@ -35,7 +36,7 @@ interface Session {
 }
 
 export interface Store {
-  readonly values: Map<Key, Bytes>;
+  readonly values: KeyMap<Bytes>;
   readonly sessions: Map<NodeId, Session>;
   /**
    * The serialized state of a user-defined state machine, which is held from decoding a snapshot until restoring it and
@@ -44,8 +45,18 @@ export interface Store {
   readonly state: Bytes | null;
 }
 
+const LAYOUT: RowLayout<Bytes> = {
+  fieldBytes: 0,
+  read: (table, row) => table.value(row) as Bytes,
+  write: (table, row, value) => table.setValue(row, value),
+};
+
+export function newValues(entries?: Iterable<readonly [Key, Bytes]>): KeyMap<Bytes> {
+  return new KeyMap(LAYOUT, entries);
+}
+
 export function newStore(): Store {
-  return { values: new Map(), sessions: new Map(), state: null };
+  return { values: newValues(), sessions: new Map(), state: null };
 }
 
 /**
@@ -138,8 +149,20 @@ function isFinished(
   return incarnation < inc || (incarnation === inc && (id <= done || appliedIds.includes(id)));
 }
 
+/** The format is that of `map(LATIN1, BYTES)`, without building a `Map` of a large store. */
+const VALUES: Codec<KeyMap<Bytes>> = {
+  write(w, values) {
+    const entries = [...values].sort(([a], [b]) => (a < b ? -1 : 1));
+    writeList(w, entries, (_, [key, value]) => {
+      w.latin1(key);
+      w.bytes(value);
+    });
+  },
+  read: (r) => newValues(readList(r, () => [r.latin1(), r.copiedBytes()] as const)),
+};
+
 const STORE = struct<Pick<Store, 'values' | 'sessions'>>({
-  values: map(LATIN1, BYTES),
+  values: VALUES,
   sessions: map(UINT, struct<Session>({ inc: UINT, done: UINT, carriedOut: list(UINT) })),
 });
 

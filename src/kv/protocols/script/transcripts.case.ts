@@ -35,7 +35,7 @@ function defineChecks(protocol: Protocol, path: URL): void {
 
   test('never responds twice to a request', () => {
     for (const world of text.split(/^\.? ?nodes /m)) {
-      const responded = [...world.matchAll(/^n\d+ answers (\d+):/gm)].map(([, id]) => id);
+      const responded = [...world.matchAll(/^n\d+ responds to (\d+):/gm)].map(([, id]) => id);
       expect(new Set(responded).size).toBe(responded.length);
     }
   });
