@@ -1,10 +1,10 @@
 /**
  * The host of a state machine, which provides it with sockets, a clock, timers and a disk.
  *
- * Each iteration of the event loop processes one batch. Inputs are collected while sockets are read. In the check
- * phase, the clock is read once, the state machine receives each input and then the due timers, and its effects are
- * flushed: one write per peer and client, and one group commit for the disk. After a process pause, everything that
- * waited in the sockets is therefore read before any timer fires.
+ * Each iteration of the event loop processes one batch. Inputs are applied in small groups while sockets are read. In
+ * the check phase, the state machine receives the remaining inputs and then the due timers, and its effects are flushed:
+ * one write per peer and client, and one group commit for the disk. After a process pause, everything that waited in
+ * the sockets is therefore read before any timer fires.
  */
 import { copyBytes } from '../../base/memory.ts';
 import { failure } from '../protocols/results.ts';
@@ -12,7 +12,6 @@ import { nodeStatus } from '../protocols/status.ts';
 import { getRandomValues } from 'node:crypto';
 import { join } from 'node:path';
 import { Clock } from '../../base/clock.ts';
-import { KeyView } from '../../base/key-view.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeRef, Result } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -32,6 +31,7 @@ import { FaultPoints } from './fault-points.ts';
 import { DeferredEffects } from './deferred-effects.ts';
 import { FIRST_INCARNATION, type Owner, storeIncarnation } from './identity.ts';
 import type { HostOptions } from './host-options.ts';
+import { GROUP_SIZE, listKeys, type QueuedInput } from './input-group.ts';
 import type { Log, Verbosity } from './log.ts';
 import { MachineCodec } from './machine-codec.ts';
 import { PeerLinks } from './peer-links.ts';
@@ -39,23 +39,6 @@ import { ReplicaTrace } from './replica-trace.ts';
 import { ProcessStatus, type ReplicaStatus } from './status.ts';
 import { Storage } from './storage.ts';
 import { Timers } from './timers.ts';
-
-/** An input that is waiting for the state machine. A request's deadline is set only when it is dequeued. */
-type QueuedInput = Input<unknown, unknown> & { deadlineUs?: number };
-
-/** Inputs are applied in groups of this size: enough to overlap their cache misses, and few enough to stay in the cache. */
-const GROUP_SIZE = Number(process.env['GS'] ?? 32);
-
-function listKeys(inputs: readonly QueuedInput[]): KeyView[] {
-  const keys: KeyView[] = [];
-  for (const input of inputs) {
-    const keyed =
-      input.kind === 'request' ? input.command : input.kind === 'message' && input.message;
-    const { key } = keyed as { readonly key?: unknown };
-    if (key instanceof KeyView) keys.push(key);
-  }
-  return keys;
-}
 
 export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   readonly #options: HostOptions;

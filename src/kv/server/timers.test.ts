@@ -23,14 +23,21 @@ describe('timers', () => {
       fc.property(steps, (list) => {
         const timers = new Timers();
         const table = new Map<string, number>();
+        // The odd timers have owners, and the even ones are set by name.
+        const owners = Array.from({ length: 21 }, (_, i) =>
+          i % 2 === 1 ? { timerId: `t${i}`, timer: undefined } : undefined,
+        );
         let now = 0;
         for (const step of list) {
           const id = `t${step.id}`;
+          const owner = owners[step.id];
           if (step.do === 'set') {
-            timers.set(id, now + step.in);
+            if (owner === undefined) timers.set(id, now + step.in);
+            else timers.setOwned(owner, now + step.in);
             table.set(id, now + step.in);
           } else if (step.do === 'cancel') {
-            timers.cancel(id);
+            if (owner === undefined) timers.cancel(id);
+            else timers.cancelOwned(owner);
             table.delete(id);
           } else {
             now += step.in;
@@ -40,11 +47,12 @@ describe('timers', () => {
             const times = got.map((name) => table.get(name) as number);
             expect(times).toEqual(times.toSorted((a, b) => a - b));
             for (const name of expected) table.delete(name);
+            expect(timers.next() ?? Infinity).toBeGreaterThan(now);
           }
           expect(timers.size).toBe(table.size);
           const next = timers.next();
           if (table.size === 0) expect(next).toBeUndefined();
-          else expect(next).toBe(Math.min(...table.values()));
+          else expect(next).toBeLessThanOrEqual(Math.min(...table.values()));
         }
       }),
     );

@@ -3,7 +3,7 @@ import { nodeName } from '../../../base/node-name.ts';
 import type { Key } from '../../../base/operation.ts';
 import { sameBytes } from '../../../base/memory.ts';
 import { newestVersionGhost } from '../ghosts.ts';
-import type { GlobalState } from '../machine.ts';
+import type { GlobalState, InvariantTriggers } from '../machine.ts';
 import { type Core, cleanVersion, newestVersion } from './state.ts';
 import { type Version, compareVersions, formatKeyVersion, type VersionedValue } from './version.ts';
 
@@ -19,6 +19,12 @@ export const CRAQ_INVARIANTS: Readonly<Record<string, CraqInvariant>> = {
   'one-value': forEachKey(checkOneValue),
   'chain-order': forEachKey(checkChainOrder),
   'nobody-behind': forEachKey(checkNoStaleNode),
+};
+
+/** These frequent membership events change no key, view or lease of the node, so they need no check. */
+export const CRAQ_TRIGGERS: InvariantTriggers = {
+  events: { grant: [], suspect: [], lapse: [] },
+  keyless: [],
 };
 
 function forEachKey(

@@ -7,7 +7,7 @@ import type { DataPathDefinition } from '../replica.ts';
 import { type Chain, buildChain, describeRole } from './chain.ts';
 import { COPY_TIMER, requestChunk, onCopy, onCopyRequest } from './copy.ts';
 import { install, stop } from './install.ts';
-import { CRAQ_GHOST, CRAQ_INVARIANTS, type CraqGhost } from './invariants.ts';
+import { CRAQ_GHOST, CRAQ_INVARIANTS, CRAQ_TRIGGERS, type CraqGhost } from './invariants.ts';
 import { type CraqMessage, craqMessages } from './messages.ts';
 import { onVersionQuery, onVersionResponse, completeRead, sendVersion } from './reads.ts';
 import { armTimer, onGone, onRequest, onTick } from './requests.ts';
@@ -60,6 +60,7 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
   },
   ghost: CRAQ_GHOST,
   invariants: CRAQ_INVARIANTS,
+  concerns: CRAQ_TRIGGERS,
 };
 
 type Handlers = {
