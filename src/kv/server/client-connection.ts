@@ -162,8 +162,8 @@ export class ClientConnection implements CompletionListener {
   }
 
   get #commandsInFlight(): number {
-    const [reads, writes, edits, updates] = this.#inFlight as [number, number, number, number];
-    return reads + writes + edits + updates;
+    const counts = this.#inFlight;
+    return counts[0]! + counts[1]! + counts[2]! + counts[3]!;
   }
 
   get #full(): boolean {

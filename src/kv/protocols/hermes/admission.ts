@@ -41,7 +41,7 @@ function mayAdmit(s: Core, command: Command<KeyLike>): boolean {
 
 function onRead(s: Core, id: number, command: Command<KeyLike>, deadlineUs: number): void {
   s.counters.reads++;
-  const keyRecord = s.keys.get(command.key);
+  const keyRecord = s.keys.peek(command.key);
   if (keyRecord === undefined) respondAbsent(s, id, command);
   else if (keyRecord.state === 'V' || s.bugs['read-while-invalid']) respondToRead(s, keyRecord, id);
   else queueRequest(s, newRequest(id, command, deadlineUs, keyRecord));

@@ -27,7 +27,7 @@ export const COMMON = {
 
 /** Returns a node's state for a key, for the divergence check and for display. */
 export function peekCore(s: Core, key: Key): ReturnType<Protocol['peek']> {
-  const keyRecord = s.keys.get(key);
+  const keyRecord = s.keys.peek(key);
   if (keyRecord !== undefined)
     return { value: keyRecord.value, ts: formatTs(keyRecord.ts), state: stateName(keyRecord) };
   return { value: null, ts: '0', state: s.installed?.full === true ? 'V' : 'I' };

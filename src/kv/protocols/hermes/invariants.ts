@@ -119,7 +119,7 @@ function findLostUpdate(
   members: readonly CoreHolder[],
 ): string | undefined {
   return findKey(world, members, (key, { done }, core) => {
-    const ts = core.keys.get(key)?.ts ?? ZERO;
+    const ts = core.keys.peek(key)?.ts ?? ZERO;
     if (compareTs(ts, done) >= 0) return undefined;
     return `${key} ${formatTs(done)} completed, but ${nodeName(core.self.id)} has ${formatTs(ts)}`;
   });
@@ -139,7 +139,7 @@ function checkCommitted(rec: KeyRecord, core: Core, g: HermesGhost): string | un
 /** I8: a node that may serve reads holds every update that was completed or read. */
 const freshReads: Check = (world) =>
   findKey(world, world.nodes, (key, { seen }, core) => {
-    const keyRecord = core.keys.get(key);
+    const keyRecord = core.keys.peek(key);
     const ts = keyRecord?.ts ?? ZERO;
     if (compareTs(ts, seen) >= 0 || (keyRecord !== undefined && keyRecord.state !== 'V'))
       return undefined;
@@ -229,7 +229,7 @@ function findRecord(
 ): string | undefined {
   for (const { core } of changedNodes(world))
     for (const key of world.changes?.keys ?? core.keys.keys()) {
-      const keyRecord = core.keys.get(key);
+      const keyRecord = core.keys.peek(key);
       const violation = keyRecord && check(keyRecord, core, world.ghost);
       if (violation !== undefined) return violation;
     }
@@ -285,19 +285,19 @@ const installedMembers = memoizeFullMembers();
 const chosenMembers = memoizeFullMembers();
 
 function isValid(core: Core, key: Key): boolean {
-  const keyRecord = core.keys.get(key);
+  const keyRecord = core.keys.peek(key);
   return keyRecord === undefined || keyRecord.state === 'V';
 }
 
 function holdSameVersion(a: Core, b: Core, key: Key): boolean {
-  const first = a.keys.get(key);
-  const second = b.keys.get(key);
+  const first = a.keys.peek(key);
+  const second = b.keys.peek(key);
   if (first === second) return true;
   const order = compareTs(first?.ts ?? ZERO, second?.ts ?? ZERO);
   return order === 0 && sameBytes(first?.value ?? null, second?.value ?? null);
 }
 
 function show(core: Core, key: Key): string {
-  const keyRecord = core.keys.get(key);
+  const keyRecord = core.keys.peek(key);
   return `${formatTs(keyRecord?.ts ?? ZERO)}=${formatValue(keyRecord?.value ?? null)} at ${nodeName(core.self.id)}`;
 }

@@ -26,7 +26,7 @@ const MAX_FIELD = 0x7fff_ffff;
 
 export class KeyRecord implements TimerOwner {
   /** The key, in the form in which it was looked up. */
-  readonly key: KeyLike;
+  key: KeyLike;
   readonly row: number;
   slot = STORED;
   ts = ZERO;
@@ -53,8 +53,7 @@ export class KeyRecord implements TimerOwner {
   constructor(table: KeyTable, row: number, key: KeyLike, lastWriter: NodeRef) {
     this.#table = table;
     this.row = row;
-    // A view into the table does not retain the buffer that the key arrived in.
-    this.key = typeof key === 'string' ? key : table.key(row);
+    this.key = key;
     this.lastWriter = lastWriter;
   }
 
@@ -91,6 +90,12 @@ export class KeyRecords {
   get(key: KeyLike): KeyRecord | undefined {
     const row = this.#table.find(key);
     return row === NO_ROW ? undefined : this.#at(row, key);
+  }
+
+  /** Like `get`, but returns only a copy of an idle key, which need not be stored again and must not be changed. */
+  peek(key: KeyLike): KeyRecord | undefined {
+    const row = this.#table.find(key);
+    return row === NO_ROW ? undefined : this.#read(row, key);
   }
 
   prefetch(keys: readonly KeyView[]): void {
@@ -141,6 +146,11 @@ export class KeyRecords {
   }
 
   #at(row: number, key: KeyLike): KeyRecord {
+    const rec = this.#read(row, key);
+    return rec.slot === STORED ? this.#register(rec) : rec;
+  }
+
+  #read(row: number, key: KeyLike): KeyRecord {
     const table = this.#table;
     const slot = table.int(row, SLOT);
     if (slot !== STORED) return this.#loaded.at(slot);
@@ -152,10 +162,12 @@ export class KeyRecords {
       c: table.int(row, COORDINATOR),
       g: table.int(row, GENERATION),
     };
-    return this.#register(rec);
+    return rec;
   }
 
   #register(rec: KeyRecord): KeyRecord {
+    // A view into the table does not retain the buffer that the key arrived in.
+    if (typeof rec.key !== 'string') rec.key = this.#table.key(rec.row);
     rec.slot = this.#loaded.add(rec);
     this.#table.setInt(rec.row, SLOT, rec.slot);
     this.#candidates.push(rec);

@@ -63,7 +63,7 @@ export function onChunkRequest(
   const { epoch } = installed.view;
   s.counters.chunks++;
   const chunk = nextChunk(s, s.keys, { epoch, cursor, most: s.options.chunkKeys }, (key) => {
-    const keyRecord = s.keys.get(key);
+    const keyRecord = s.keys.peek(key);
     return keyRecord === undefined || s.compare(keyRecord.ts, ZERO) === 0
       ? undefined
       : toChunkItem(keyRecord);
