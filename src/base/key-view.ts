@@ -4,17 +4,20 @@ import type { Key } from './operation.ts';
 
 /** A key that stays in the buffer in which it arrived. The buffer must never be modified. */
 export class KeyView {
-  readonly bytes: Uint8Array;
-  readonly start: number;
-  readonly length: number;
+  // The fields are only declared, because V8 runs field initializers as a separate call for each new object.
+  declare readonly bytes: Uint8Array;
+  declare readonly start: number;
+  declare readonly length: number;
   /** The key's hash, which a table caches here together with its own identity. */
-  hash = 0;
-  hashedBy: object | undefined = undefined;
+  declare hash: number;
+  declare hashedBy: object | undefined;
 
   constructor(bytes: Uint8Array, start: number, length: number) {
     this.bytes = bytes;
     this.start = start;
     this.length = length;
+    this.hash = 0;
+    this.hashedBy = undefined;
   }
 
   /** Returns whether the key's bytes also occur at offset `at` of `other`. */

@@ -82,7 +82,7 @@ export class KeyTable implements RowMatcher {
   /** Returns the row of a key, or `NO_ROW`. */
   find(key: KeyLike): number {
     const view = toView(key);
-    return this.#index.find(this.#hash(view), view, this);
+    return this.#index.find(this.hash(view), view, this);
   }
 
   /**
@@ -92,7 +92,7 @@ export class KeyTable implements RowMatcher {
   prefetch(keys: readonly KeyView[]): void {
     const index = this.#index;
     let sum = 0;
-    for (let i = 0; i < keys.length; i++) this.#hash(keys[i] as KeyView);
+    for (let i = 0; i < keys.length; i++) this.hash(keys[i] as KeyView);
     for (let i = 0; i < keys.length; i++) sum ^= index.touch((keys[i] as KeyView).hash);
     for (let i = 0; i < keys.length; i++) {
       const row = index.firstRow((keys[i] as KeyView).hash);
@@ -116,7 +116,7 @@ export class KeyTable implements RowMatcher {
       const at = this.#offset(row) + PAYLOAD;
       for (let i = 0; i < length; i++) page[at + i] = bytes[start + i] as number;
     }
-    this.#index.add(this.#hash(view), row);
+    this.#index.add(this.hash(view), row);
     this.#size++;
     return row;
   }
@@ -124,7 +124,7 @@ export class KeyTable implements RowMatcher {
   /** Removes a key. The next key that is added reuses its row. */
   delete(row: number): void {
     const key = this.key(row);
-    this.#index.remove(this.#hash(key), row);
+    this.#index.remove(this.hash(key), row);
     this.setValue(row, null);
     if (key.length > MAX_INLINE_KEY_BYTES) this.#release(this.int(row, PAYLOAD), key.length);
     this.setInt(row, KEY_LENGTH, ABSENT);
@@ -208,7 +208,7 @@ export class KeyTable implements RowMatcher {
     this.#page(row).view.setFloat64(this.#offset(row) + field, x, true);
   }
 
-  #hash(key: KeyView): number {
+  hash(key: KeyView): number {
     if (key.hashedBy !== this) {
       key.hash = halfSipHash(key, this.#k0, this.#k1);
       key.hashedBy = this;
@@ -272,7 +272,7 @@ function valueOffset(view: DataView, at: number): number {
 }
 
 /** A short string is encoded into a shared buffer, so its view is valid only until the next call. */
-function toView(key: KeyLike): KeyView {
+export function toView(key: KeyLike): KeyView {
   if (typeof key !== 'string') return key;
   if (key.length > SCRATCH.length) return new KeyView(latin1Bytes(key), 0, key.length);
   for (let i = 0; i < key.length; i++) SCRATCH[i] = key.charCodeAt(i);

@@ -17,8 +17,4 @@ export class SlotList<T extends object> {
     this.#items[slot] = undefined;
     this.#freeSlots.push(slot);
   }
-
-  values(): T[] {
-    return this.#items.filter((item) => item !== undefined);
-  }
 }

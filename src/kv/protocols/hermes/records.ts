@@ -1,15 +1,15 @@
 /**
  * The key records of one node. A key that is Valid and has no pending work is *idle*, and exists only as a row of a flat
- * table. A lookup loads it into a `KeyRecord`, on which the protocol's rules operate, and the end of a step stores it
+ * table. A lookup loads it into a `KeyRecord`, on which the protocol's rules operate, and the end of a step unloads it
  * again once it is idle. The heap therefore holds only the keys in use, and a view change examines only those.
  *
- * Storing a record invalidates the object, so only a step or a pending request may keep one.
+ * Unloading a record invalidates the object, so only a step or a pending request may keep one.
  */
 import type { KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
-import { KeyTable, NO_ROW } from '../../table/key-table.ts';
-import { SlotList } from '../../table/slot-list.ts';
+import { KeyTable, NO_ROW, toView } from '../../table/key-table.ts';
 import type { TimerId, TimerOwner } from '../machine.ts';
+import { type Chained, LoadedRecords } from './loaded-records.ts';
 import type { KeyState, KeyWaiters, PendingUpdate, WitnessSet } from './state.ts';
 import { type Ts, ZERO } from './timestamp.ts';
 
@@ -18,17 +18,19 @@ const VERSION = 0;
 const COORDINATOR = 4;
 const GENERATION = 8;
 const WRITER = 12;
-/** This field is the slot of the loaded record, or `STORED`. */
-const SLOT = 16;
-const FIELD_BYTES = 20;
-const STORED = -1;
+const FIELD_BYTES = 16;
 const MAX_FIELD = 0x7fff_ffff;
 
-export class KeyRecord implements TimerOwner {
+export class KeyRecord implements Chained<KeyRecord>, TimerOwner {
   /** The key, in the form in which it was looked up. */
   key: KeyLike;
   readonly row: number;
-  slot = STORED;
+  readonly hash: number;
+  next: KeyRecord | undefined = undefined;
+  isLoaded = false;
+  /** The fields that were last written to the row. The RMW flag changes only together with the timestamp. */
+  storedTs: Ts | undefined = undefined;
+  storedWriter: NodeRef | undefined = undefined;
   ts = ZERO;
   state: KeyState = 'V';
   pend: PendingUpdate | undefined = undefined;
@@ -50,7 +52,8 @@ export class KeyRecord implements TimerOwner {
   /** The value is copied out of the table only on demand, because most updates replace it unread. */
   #value: Bytes | null | undefined = undefined;
 
-  constructor(table: KeyTable, row: number, key: KeyLike, lastWriter: NodeRef) {
+  constructor(table: KeyTable, row: number, key: KeyLike, hash: number, lastWriter: NodeRef) {
+    this.hash = hash;
     this.#table = table;
     this.row = row;
     this.key = key;
@@ -77,8 +80,8 @@ export class KeyRecord implements TimerOwner {
 
 export class KeyRecords {
   #table = new KeyTable(FIELD_BYTES);
-  #loaded = new SlotList<KeyRecord>();
-  /** The records that may have become idle since the end of the last step. */
+  #loaded = new LoadedRecords<KeyRecord>();
+  /** The records that were loaded or may have become idle since the end of the last step. */
   #candidates: KeyRecord[] = [];
   /** The incarnations that rows name as their last writer. */
   #writers: NodeRef[] = [];
@@ -88,30 +91,50 @@ export class KeyRecords {
   }
 
   get(key: KeyLike): KeyRecord | undefined {
-    const row = this.#table.find(key);
-    return row === NO_ROW ? undefined : this.#at(row, key);
+    const rec = this.peek(key);
+    return rec === undefined || rec.isLoaded ? rec : this.#load(rec);
   }
 
   /** Like `get`, but returns only a copy of an idle key, which need not be stored again and must not be changed. */
   peek(key: KeyLike): KeyRecord | undefined {
-    const row = this.#table.find(key);
-    return row === NO_ROW ? undefined : this.#read(row, key);
+    const table = this.#table;
+    const view = toView(key);
+    const hash = table.hash(view);
+    const loaded = this.#loaded.find(hash, key);
+    if (loaded !== undefined) return loaded;
+    const row = table.find(view);
+    if (row === NO_ROW) return undefined;
+    const writer = table.int(row, WRITER);
+    const rec = new KeyRecord(table, row, key, hash, this.#writers[writer >> 1] as NodeRef);
+    rec.rmw = (writer & 1) === 1;
+    rec.ts = {
+      v: table.int(row, VERSION),
+      c: table.int(row, COORDINATOR),
+      g: table.int(row, GENERATION),
+    };
+    return rec;
   }
 
   prefetch(keys: readonly KeyView[]): void {
-    this.#table.prefetch(keys);
+    const table = this.#table;
+    const loaded = this.#loaded;
+    table.prefetch(
+      loaded.size === 0 ? keys : keys.filter((key) => !loaded.mayHave(table.hash(key))),
+    );
   }
 
   /** Adds a key that has never been written. */
   add(key: KeyLike, state: KeyState, self: NodeRef): KeyRecord {
-    const rec = this.#register(new KeyRecord(this.#table, this.#table.add(key), key, self));
+    const table = this.#table;
+    const view = toView(key);
+    const rec = new KeyRecord(table, table.add(view), key, table.hash(view), self);
     rec.state = state;
-    return rec;
+    return this.#load(rec);
   }
 
   clear(): void {
     this.#table = new KeyTable(FIELD_BYTES);
-    this.#loaded = new SlotList();
+    this.#loaded = new LoadedRecords();
     this.#candidates = [];
     this.#writers = [];
   }
@@ -123,7 +146,7 @@ export class KeyRecords {
 
   /** Loads all records, in the order of insertion. */
   values(): KeyRecord[] {
-    return Array.from(this.#table.rows(), (row) => this.#at(row, String(this.#table.key(row))));
+    return Array.from(this.keys(), (key) => this.get(key) as KeyRecord);
   }
 
   /** Returns the loaded records, in no particular order. They include all that are not idle. */
@@ -134,56 +157,42 @@ export class KeyRecords {
   /** Notes that a change may have made the record idle. */
   mayBeIdle(rec: KeyRecord): void {
     if (isIdle(rec)) this.#candidates.push(rec);
+    // A witness set may last until the next view, and its record must not retain a receive buffer for that long.
+    else if (rec.tally !== undefined) rec.key = String(rec.key);
   }
 
-  /** Stores the records that have become idle. It must be the last action of a step. */
+  /**
+   * Unloads the records that have become idle. It must be the last action of a step. A record that was just loaded is
+   * written back even if it stays in use, because its row is still in the processor's cache.
+   */
   storeIdle(): void {
     const candidates = this.#candidates;
     while (candidates.length > 0) {
       const rec = candidates.pop() as KeyRecord;
-      if (rec.slot !== STORED && isIdle(rec) && fitsInRow(rec.ts)) this.#store(rec);
+      if (!rec.isLoaded || !fitsInRow(rec.ts)) continue;
+      if (rec.ts !== rec.storedTs || rec.lastWriter !== rec.storedWriter) this.#writeBack(rec);
+      if (!isIdle(rec)) continue;
+      this.#loaded.remove(rec);
+      rec.isLoaded = false;
     }
   }
 
-  #at(row: number, key: KeyLike): KeyRecord {
-    const rec = this.#read(row, key);
-    return rec.slot === STORED ? this.#register(rec) : rec;
-  }
-
-  #read(row: number, key: KeyLike): KeyRecord {
-    const table = this.#table;
-    const slot = table.int(row, SLOT);
-    if (slot !== STORED) return this.#loaded.at(slot);
-    const writer = table.int(row, WRITER);
-    const rec = new KeyRecord(table, row, key, this.#writers[writer >> 1] as NodeRef);
-    rec.rmw = (writer & 1) === 1;
-    rec.ts = {
-      v: table.int(row, VERSION),
-      c: table.int(row, COORDINATOR),
-      g: table.int(row, GENERATION),
-    };
-    return rec;
-  }
-
-  #register(rec: KeyRecord): KeyRecord {
-    // A view into the table does not retain the buffer that the key arrived in.
-    if (typeof rec.key !== 'string') rec.key = this.#table.key(rec.row);
-    rec.slot = this.#loaded.add(rec);
-    this.#table.setInt(rec.row, SLOT, rec.slot);
+  #load(rec: KeyRecord): KeyRecord {
+    rec.isLoaded = true;
+    this.#loaded.add(rec);
     this.#candidates.push(rec);
     return rec;
   }
 
-  #store(rec: KeyRecord): void {
+  #writeBack(rec: KeyRecord): void {
     const table = this.#table;
-    const { row, ts } = rec;
+    const { row, ts, lastWriter } = rec;
     table.setInt(row, VERSION, ts.v);
     table.setInt(row, COORDINATOR, ts.c);
     table.setInt(row, GENERATION, ts.g);
-    table.setInt(row, WRITER, 2 * this.#writerIndex(rec.lastWriter) + Number(rec.rmw));
-    table.setInt(row, SLOT, STORED);
-    this.#loaded.remove(rec.slot);
-    rec.slot = STORED;
+    table.setInt(row, WRITER, 2 * this.#writerIndex(lastWriter) + Number(rec.rmw));
+    rec.storedTs = ts;
+    rec.storedWriter = lastWriter;
   }
 
   /** The search runs backwards, because the current members are the most recent entries. */

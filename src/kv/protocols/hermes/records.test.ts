@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { cases } from '../../../base/cases.case.ts';
+import { KeyView } from '../../../base/key-view.ts';
+import { random } from '../../../base/random.ts';
+import { type KeyRecord, KeyRecords } from './records.ts';
+
+const SELF = { id: 0, inc: 1 };
+
+const toView = (key: string) => new KeyView(Buffer.from(` ${key}`), 1, key.length);
+const describeRecord = (rec: KeyRecord | undefined) =>
+  rec &&
+  JSON.stringify([String(rec.key), rec.ts, rec.state, rec.rmw, rec.lastWriter, rec.value?.join()]);
+
+test('records keep their contents, and only those in use or with a huge timestamp stay loaded', () => {
+  for (let seed = 0; seed < cases(20); seed++) {
+    const source = random(seed);
+    const records = new KeyRecords();
+    const expected = new Map<string, string | undefined>();
+    const inUse = new Set<string>();
+    const keyCount = source.pick([2, 30, 300]);
+    for (let step = 1; step <= 1000; step++) {
+      const key = `k${source.below(keyCount)}`;
+      const form = source.pick([key, toView(key)]);
+      if (form instanceof KeyView) records.prefetch([form]);
+      const found = source.chance(1, 2) ? records.peek(form) : records.get(form);
+      if (describeRecord(found) !== expected.get(key)) expect.fail(`seed ${seed}, step ${step}`);
+      const rec = records.get(form) ?? records.add(form, 'V', SELF);
+      if (source.chance(1, 2)) {
+        rec.ts = { v: source.chance(1, 20) ? 2 ** 31 + step : step, c: source.below(1280), g: 3 };
+        rec.rmw = source.chance(1, 2);
+        rec.value = source.chance(1, 5) ? null : new Uint8Array(source.pick([0, 3, 60])).fill(step);
+      }
+      if (source.chance(1, 2))
+        rec.lastWriter = { id: source.below(3), inc: 2 ** 40 + source.below(3) };
+      rec.state = source.pick(['V', 'V', 'I']);
+      expected.set(key, describeRecord(rec));
+      if (rec.state === 'V' && rec.ts.v < 2 ** 31) inUse.delete(key);
+      else inUse.add(key);
+      records.mayBeIdle(rec);
+      records.storeIdle();
+    }
+    expect(new Set(records.loaded().map(({ key }) => String(key)))).toEqual(inUse);
+    expect(records.values().map(describeRecord)).toEqual([...expected.values()]);
+  }
+});
