@@ -2,6 +2,7 @@
  * Converts the steps of one replica into trace events: the input, the key changes and the effects. The simulator, the
  * explorer and the host all use it, and only while tracing is enabled.
  */
+import { type KeyLike, KeyView } from '../../base/key-view.ts';
 import { utf8Text } from '../../base/encodings.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { Command, NodeId, NodeName, Result } from '../../base/operation.ts';
@@ -49,9 +50,9 @@ export class Tracer {
     this.#emit({ type: 'receive', at, node: this.#node, id, from: nodeName(from), ...fields });
   }
 
-  request(at: number, op: number, command: Command, client?: string): void {
+  request(at: number, op: number, command: Command<KeyLike>, client?: string): void {
     const clientField = client === undefined ? {} : { client };
-    const { key } = command;
+    const key = String(command.key);
     this.#touched.add(key);
     this.#rememberKey(key);
     this.#emit({
@@ -141,7 +142,8 @@ export class Tracer {
  * Splits a message's text into trace fields. `Protocol.show` starts with the kind, followed by any key and timestamp.
  */
 export function describeMessage(protocol: Protocol, message: unknown): TraceMessage {
-  const { key } = message as { readonly key?: unknown };
+  const { key: field } = message as { readonly key?: unknown };
+  const key = field instanceof KeyView ? String(field) : field;
   const [kind = '', ...words] = protocol.show(message).split(' ');
   if (typeof key !== 'string' || words[0] !== key)
     return words.length === 0 ? { kind } : { kind, text: words.join(' ') };
@@ -155,7 +157,7 @@ export function describeMessage(protocol: Protocol, message: unknown): TraceMess
 }
 
 /** Formats a command, for example `read`, `write 7` or `cas 3 to 4`. */
-function formatCommand(command: Command): string {
+function formatCommand(command: Command<KeyLike>): string {
   switch (command.f) {
     case 'get':
       return 'read';
