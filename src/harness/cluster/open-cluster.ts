@@ -51,7 +51,7 @@ const LOCATIONS = {
 } as const;
 
 /** Thrown when a port was free when it was chosen but in use when it was bound. */
-class PortTakenError extends Error {}
+class PortTakenError extends UserError {}
 
 /**
  * Creates a runtime. `find` probes the machine for the given target and link mode, and reports slow steps through
@@ -101,8 +101,7 @@ async function openCluster(
     try {
       return await open(config, target, options, onPhase, signal);
     } catch (error) {
-      if (!(error instanceof PortTakenError)) throw error;
-      if (attempt === MAX_ATTEMPTS) throw new UserError(error.message);
+      if (!(error instanceof PortTakenError) || attempt === MAX_ATTEMPTS) throw error;
     }
   }
 }
@@ -275,7 +274,7 @@ function rejectOnExit(system: ClusterSystem): Promise<never> {
       const status = event.signal === null ? `code ${event.code}` : event.signal;
       const log = event.log.join('\n  ');
       const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
-      reject(reportsPortInUse(log) ? new PortTakenError(text) : new UserError(text, log));
+      reject(reportsPortInUse(log) ? new PortTakenError(text, log) : new UserError(text, log));
     });
   });
 }

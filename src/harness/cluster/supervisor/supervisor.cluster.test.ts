@@ -255,6 +255,14 @@ describe('starting a cluster', () => {
     expect(clusterNames()).toEqual([]);
   });
 
+  test('reports the log of a node whose port is in use on every attempt', async () => {
+    const log = 'bind: Address already in use';
+    const args = ['-e', `console.error('${log}'); process.exit(1)`];
+    const failed = open('busy', { ...echo, program: () => ({ command: process.execPath, args }) });
+    await expect(failed).rejects.toMatchObject({ name: 'UserError', hint: log });
+    expect(clusterNames()).toEqual([]);
+  });
+
   test('reports a program that cannot be started', async () => {
     const missing: Target = { ...echo, program: () => ({ command: '/no/such', args: [] }) };
     await expect(open('missing', missing)).rejects.toThrow(/n\d cannot be started: .*ENOENT/);
