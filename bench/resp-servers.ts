@@ -94,7 +94,10 @@ async function accepts(port: number): Promise<boolean> {
     .finally(() => socket.destroy());
 }
 
-/** Returns the CPU time of all threads of the server's processes, in µs. */
+/**
+ * Returns the CPU time of all threads of the server's processes, in µs. The 10 ms ticks of `readCpuMs` are too coarse
+ * for a round that lasts a fraction of a second.
+ */
 export function cpuUs({ pids }: Server): number {
   const threads = pids.flatMap((pid) =>
     readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}/schedstat`),

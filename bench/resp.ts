@@ -14,7 +14,7 @@ import { connect } from 'node:net';
 import { cpus, loadavg } from 'node:os';
 import { parseArgs, promisify } from 'node:util';
 import { count } from '../src/base/format.ts';
-import { quantile } from '../src/base/quantile.ts';
+import { median } from '../src/bench/row.ts';
 import { cpuUs, HOST, residentMb, type Server, Servers } from './resp-servers.ts';
 
 const { values: flags } = parseArgs({
@@ -55,11 +55,6 @@ async function measure(
   ]);
   const rate = Number(/^"[A-Z]+","([\d.]+)"/m.exec(stdout)?.[1]);
   return { rate, cpuUs: (cpuUs(server) - before) / requests };
-}
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return quantile(sorted, 0.5) as number;
 }
 
 /** Measures the contenders in turns, after one round that warms them up, and prints and returns the medians. */

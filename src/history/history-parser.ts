@@ -108,6 +108,7 @@ export class HistoryParser implements RecordSink {
 
   /** Accepts an event of a known process that needs no normalization, repair or error message. */
   recordIfRegular(record: Json, line: number, mayBeAmbiguous: boolean): boolean {
+    // The record itself becomes the event, to avoid a copy. It is kept only if it passes the checks below.
     const event = record as unknown as HistoryEvent;
     const { process, type, f, key, value } = event;
     const { index = this.#index + 1, time = this.#time } = record as Partial<HistoryEvent>;
@@ -325,6 +326,7 @@ export class HistoryParser implements RecordSink {
       this.#complete(json, process as number | string);
     else
       this.#reject(`"type" is ${describeValue(type)}; expected "invoke", "ok", "fail" or "info".`);
+    // The checks above have rejected any record that is not an event.
     const event = json as unknown as HistoryEvent;
     this.#events.push(event);
     this.#survey.add(event, this.#survey.mayBeAmbiguous || hasAmbiguousString(event));

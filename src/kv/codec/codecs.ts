@@ -80,6 +80,15 @@ export function map<K extends number | string, V>(
   key: Codec<K>,
   value: Codec<V>,
 ): Codec<Map<K, V>> {
+  return mapLike(key, value, (entries) => new Map(entries));
+}
+
+/** Encodes any collection of entries in the format of `map`. `create` builds it from the decoded entries. */
+export function mapLike<K extends number | string, V, M extends Iterable<[K, V]>>(
+  key: Codec<K>,
+  value: Codec<V>,
+  create: (entries: [K, V][]) => M,
+): Codec<M> {
   const entries = list<[K, V]>({
     write(w, [k, v]) {
       key.write(w, k);
@@ -93,7 +102,7 @@ export function map<K extends number | string, V>(
         w,
         [...x].toSorted(([a], [b]) => (a < b ? -1 : 1)),
       ),
-    read: (r) => new Map(entries.read(r)),
+    read: (r) => create(entries.read(r)),
   };
 }
 

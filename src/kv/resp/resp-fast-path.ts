@@ -31,6 +31,7 @@ export class FastPathReader {
     const keyEnd = this.#argument(bytes, at + NAME_BYTES);
     if (keyEnd < 0) return undefined;
     // Only a protocol that has declared that it accepts views gets one, so all others may treat keys as strings.
+    // The cast keeps `Command` a single type for all protocols; code that observes commands must call `String(key)`.
     const key = keyViews
       ? (new KeyView(bytes, this.#start, keyEnd - this.#start) as unknown as Key)
       : latin1Text(bytes, this.#start, keyEnd);

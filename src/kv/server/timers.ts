@@ -62,7 +62,8 @@ export class Timers {
     this.#sweep();
     for (const { owner } of this.#recent) this.cancelOwned(owner as TimerOwner);
     this.#named.clear();
-    this.#sweep();
+    this.#recent = [];
+    this.#recentDue = Infinity;
   }
 
   /** Returns a time before which no timer is due, or undefined if none is set. */

@@ -1,6 +1,6 @@
 /** A `KeyTable` with the interface of a `Map`, for protocols whose stored entries are immutable. */
 import type { Key } from '../../base/operation.ts';
-import { KeyTable, NO_ROW } from './key-table.ts';
+import { KeyTable, NO_ROW, toView } from './key-table.ts';
 
 /** Describes how an entry is kept in a row. */
 export interface RowLayout<V> {
@@ -34,8 +34,9 @@ export class KeyMap<V> {
   }
 
   set(key: Key, entry: V): void {
-    const row = this.#table.find(key);
-    this.#layout.write(this.#table, row === NO_ROW ? this.#table.add(key) : row, entry);
+    const view = toView(key);
+    const row = this.#table.find(view);
+    this.#layout.write(this.#table, row === NO_ROW ? this.#table.add(view) : row, entry);
   }
 
   delete(key: Key): void {

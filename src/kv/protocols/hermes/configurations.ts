@@ -2,7 +2,10 @@
 
 export interface ExploredConfiguration {
   readonly name: string;
-  /** The number of distinct states in the abstract model that was used to design the protocol's rules, if it covers the options. */
+  /**
+   * The number of distinct states in the abstract model that was used to design the protocol's rules, if that model
+   * covers the options.
+   */
   readonly rules?: number;
   /** The number of distinct states of this implementation, if it has been explored exhaustively. */
   readonly states?: number;

@@ -231,7 +231,7 @@ function sendVal(s: Core, installed: InstalledView, rec: KeyRecord, ts: Ts): voi
 
 /** Responds to the clients of an update that has taken effect. `rec.pend` must already be cleared. */
 export function finishUpdate(s: Core, rec: KeyRecord, pending: PendingUpdate): void {
-  cancelOwnedTimer(s.out, rec);
+  cancelRetransmission(s, rec);
   if (s.out.quiet !== true) {
     const ops = pending.clients.map((client) => client.id);
     emitEvent(s, 'complete', rec, pending.ts, ops[0], { ts: pending.ts, ops });
@@ -240,7 +240,7 @@ export function finishUpdate(s: Core, rec: KeyRecord, pending: PendingUpdate): v
   touch(s, rec);
 }
 
-/** Stops retransmitting a pending update that has been superseded. */
+/** Stops retransmitting a pending update that has finished or been superseded. */
 export function cancelRetransmission(s: Core, rec: KeyRecord): void {
   cancelOwnedTimer(s.out, rec);
 }

@@ -5,7 +5,7 @@ import { failure } from '../results.ts';
 import { respond } from './responses.ts';
 import { restartUpdate } from './coordinator.ts';
 import { type Core, type InstalledView, type KeyRecord, setState, touch } from './state.ts';
-import { sortByKey } from './records.ts';
+import { inKeyOrder } from './records.ts';
 import { ZERO } from './timestamp.ts';
 import { updateTransfer } from './transfer.ts';
 
@@ -29,7 +29,7 @@ function affectedKeys(s: Core): KeyRecord[] {
     s.keys.mayBeIdle(rec);
     if (rec.state !== 'V' || rec.pend !== undefined) records.push(rec);
   }
-  return sortByKey(records);
+  return inKeyOrder(records);
 }
 
 /** Precomputes the properties of a view that the message handlers need. */

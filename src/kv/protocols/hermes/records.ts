@@ -206,7 +206,7 @@ export class KeyRecords {
   }
 }
 
-export function sortByKey(records: readonly KeyRecord[]): KeyRecord[] {
+export function inKeyOrder(records: readonly KeyRecord[]): KeyRecord[] {
   return records
     .map((rec) => [String(rec.key), rec] as const)
     .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -52,7 +52,7 @@ export function saveCore(s: Core, w: Writer): void {
   if (batchRmws) for (const { result } of pendingRequests) writeMaybe(w, result, RESULT.write);
   const indexes = new Map(pendingRequests.map((request, i) => [request, i]));
   writeList(w, [...s.keys.keys()].toSorted(), (_, key) =>
-    writeKey(w, s.keys.get(key) as KeyRecord, indexes, batchRmws),
+    writeKey(w, s.keys.peek(key) as KeyRecord, indexes, batchRmws),
   );
   writeList(w, s.eager, LATIN1.write);
   writeMaybe(w, s.transfer, TRANSFER.write);

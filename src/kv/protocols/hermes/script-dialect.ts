@@ -12,7 +12,7 @@ import type { ScriptDialect } from '../script/script-dialect.ts';
 import { SCRIPTED_COMMANDS } from '../scripted-commands.ts';
 import { type HermesMessage, formatMessage } from './messages.ts';
 import type { ReplicaState } from './replica.ts';
-import { sortByKey } from './records.ts';
+import { inKeyOrder } from './records.ts';
 import { type KeyRecord, stateName } from './state.ts';
 import { formatTs } from './timestamp.ts';
 
@@ -21,14 +21,12 @@ type State = ReplicaState<unknown>;
 const TRANSCRIPT: ScriptDialect<State> = {
   lines: ({ core }) =>
     new Map(
-      sortByKey(core.keys.values()).map((rec) => [String(rec.key), formatBrief(rec)] as const),
+      inKeyOrder(core.keys.values()).map((rec) => [String(rec.key), formatBrief(rec)] as const),
     ),
   unseen: 'V 0',
   state({ core }, key) {
     const view = core.installed === undefined ? 'no view' : `epoch ${core.installed.view.epoch}`;
-    const keys = [...core.keys.values()].filter(
-      (rec) => key === undefined || String(rec.key) === key,
-    );
+    const keys = core.keys.values().filter((rec) => key === undefined || String(rec.key) === key);
     const parts = keys.map((rec) => `${String(rec.key)} ${formatFull(rec)}`);
     return `${view}: ${parts.length === 0 ? 'no keys' : parts.join('; ')}`;
   },

@@ -5,12 +5,12 @@
  */
 import type { Reader, Writer } from '../../../base/bytes.ts';
 import { readCommand, writeCommand } from '../../codec/command-codec.ts';
-import { readList, writeList } from '../../codec/compound.ts';
-import { type Codec, UINT, list, map, struct } from '../../codec/codecs.ts';
+import { type Codec, LATIN1, UINT, list, map, mapLike, struct } from '../../codec/codecs.ts';
 import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { KeyMap, type RowLayout } from '../../table/key-map.ts';
 import { evaluate } from '../evaluate.ts';
 import type { ByteMachine, Config } from '../machine.ts';
+import { BYTES } from '../message-codec.ts';
 import { DONE, failure } from '../results.ts';
 
 /** The maximum length of a value that an append may produce. */
@@ -149,20 +149,8 @@ function isFinished(
   return incarnation < inc || (incarnation === inc && (id <= done || appliedIds.includes(id)));
 }
 
-/** The format is that of `map(LATIN1, BYTES)`, without building a `Map` of a large store. */
-const VALUES: Codec<KeyMap<Bytes>> = {
-  write(w, values) {
-    const entries = [...values].sort(([a], [b]) => (a < b ? -1 : 1));
-    writeList(w, entries, (_, [key, value]) => {
-      w.latin1(key);
-      w.bytes(value);
-    });
-  },
-  read: (r) => newValues(readList(r, () => [r.latin1(), r.copiedBytes()] as const)),
-};
-
 const STORE = struct<Pick<Store, 'values' | 'sessions'>>({
-  values: VALUES,
+  values: mapLike(LATIN1, BYTES, newValues),
   sessions: map(UINT, struct<Session>({ inc: UINT, done: UINT, carriedOut: list(UINT) })),
 });
 
