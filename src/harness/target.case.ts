@@ -95,6 +95,15 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
     const status = (node: NodeName): Promise<NodeStatus | undefined> =>
       new Promise((done) => system.status(node, done));
 
+    /** Repeats the request, because on a busy machine a live node may exceed the short timeout of a single one. */
+    async function awaitStatus(node: NodeName): Promise<NodeStatus> {
+      for (let attempt = 0; attempt < 30; attempt++) {
+        const found = await status(node);
+        if (found !== undefined) return found;
+      }
+      return expect.fail(`${node} reports no status`);
+    }
+
     /** Runs `work` with a connected session on `node`. */
     async function withSession<T>(node: NodeName, work: (s: Session) => Promise<T>): Promise<T> {
       const session = system.session(node);
@@ -276,9 +285,9 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
     });
 
     check('reports the status of a node', async () => {
-      const described = await Promise.all(NODES.map(status));
-      expect(described.map((each) => each?.id)).toEqual([0, 1, 2]);
-      expect(described.map((each) => each?.state)).toEqual(['serving', 'serving', 'serving']);
+      const described = await Promise.all(NODES.map(awaitStatus));
+      expect(described.map((each) => each.id)).toEqual([0, 1, 2]);
+      expect(described.map((each) => each.state)).toEqual(['serving', 'serving', 'serving']);
     });
 
     check('blocks writes across a partition until it is healed', async () => {
@@ -402,7 +411,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       expect(await status('n3')).toBeUndefined();
       const last = await undo(18);
       expect(last).toMatchObject({ bitten: true, counters: { killed: 1, restarted: 1 } });
-      expect((await status('n3'))?.id).toBe(2);
+      expect((await awaitStatus('n3')).id).toBe(2);
       expect(events.filter(({ type }) => type === 'exit')).toEqual([]);
     });
 
@@ -425,7 +434,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       const { first, last } = await memberChange(20, 'leave', ['n2']);
       expect(first).toMatchObject({ bitten: true, nodes: ['n2'], counters: { left: 1 } });
       expect(last).toMatchObject({ bitten: true, counters: { returned: 1 } });
-      expect((await status('n2'))?.state).toBe('serving');
+      expect((await awaitStatus('n2')).state).toBe('serving');
     });
 
     check('loses no write while a new member joins and leaves', async () => {

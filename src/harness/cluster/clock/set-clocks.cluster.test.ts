@@ -20,7 +20,10 @@ const DAY_MS = 86_400_000;
 const POLL = { timeout: 30_000, interval: 10 };
 const NOTHING = { wallMovedMs: 0, clockMovedUs: 0 };
 
-/** Serves its clocks over HTTP, and exits if its monotonic clock, which it reads continuously, goes backward. */
+/**
+ * Serves its clocks over HTTP, and exits if its monotonic clock, which it reads continuously, goes backward. It closes
+ * each connection, because a clock jump would expire an idle one just as the client reuses it.
+ */
 const PROBE = `
   let last = 0;
   (function check() {
@@ -32,7 +35,7 @@ const PROBE = `
     setImmediate(check);
   })();
   require('http')
-    .createServer((_, response) => response.end(JSON.stringify([Date.now(), performance.now()])))
+    .createServer((_, response) => response.setHeader('connection', 'close').end(JSON.stringify([Date.now(), performance.now()])))
     .listen(process.argv[1], '127.0.0.1');`;
 
 const days = (ms: number): number => Math.round(ms / DAY_MS) + 0; // Adding zero turns -0 into 0.
