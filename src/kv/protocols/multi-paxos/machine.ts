@@ -29,7 +29,7 @@ import {
   becomeLeader,
 } from './leader.ts';
 import { CHANGE, identifyByUpdate } from './log.ts';
-import { configurationAt } from './members.ts';
+import { configurationAt, getWindow } from './members.ts';
 import type { PaxosMessage, PaxosRecord } from './messages.ts';
 import { type PaxosState, newState } from './state.ts';
 
@@ -94,7 +94,9 @@ export const paxosMachine = logMachine<PaxosState, PaxosMessage, PaxosRecord>({
   // configuration change among them.
   leads: ({ role, promised, proposed, begin, changing, commit }) =>
     role === 'leader' && proposed >= begin && changing <= commit ? promised : undefined,
-  isMajority: (s, has, slot) => isMajority(configurationAt(s, slot), has),
+  // A node does not know the configuration of a slot that is more than a window ahead of it.
+  isMajority: (s, has, slot) =>
+    slot <= s.commit + getWindow(s) && isMajority(configurationAt(s, slot), has),
   nameOf: identifyByUpdate,
   // A re-proposed value is already durable from an earlier ballot, even if the new ballot is still waiting for the
   // disk.

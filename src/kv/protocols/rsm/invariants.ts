@@ -95,30 +95,32 @@ function checkLeaderCompleteness<S extends ReplicatedLog>(
   return undefined;
 }
 
-/** Checks that the last committed entry is durable on a majority. */
+/**
+ * Checks that the last committed entry is durable on a majority. Nodes that are down are not inspected, so they are
+ * assumed to have it.
+ *
+ * Only the leader that committed the entry is certain to know the configuration whose majority it counted, because that
+ * configuration need not have reached any disk. Without that leader, the check requires only what safety needs: the
+ * nodes that lack the entry must not form a quorum.
+ */
 function checkMajorityHolds<S extends ReplicatedLog>(
   { nodes, ghost }: LogWorld<S>,
-  { isMajority, nameOf, isOnDisk = isWritten }: LogRules<S>,
+  { leads, isMajority, nameOf, isOnDisk = isWritten }: LogRules<S>,
 ): string | undefined {
   const index = ghost.names.length;
   if (index === 0) return undefined;
-  const nodesWithoutEntry = nodes.filter(
-    (s) => !isOnDisk(s, index) || !hasEntry(s, index, ghost, nameOf),
-  );
-  const ids = new Set(nodesWithoutEntry.map((s) => s.config.self));
-  // Nodes that are down are not inspected, so they are assumed to have the entry.
-  // They may also be the only ones that know the configuration under which it was committed. This exception needs the
-  // running nodes to be a minority of the initial members, so it changes nothing while the membership is fixed.
-  const isUndecidable = nodes.every(
-    (s) => 2 * nodes.length < s.config.members.length && !hasEntry(s, index, ghost, nameOf),
-  );
-  const isOnMajority =
-    ids.size === 0 ||
-    isUndecidable ||
-    nodes.some((s) => isMajority(s, (id) => !ids.has(id), index));
-  return isOnMajority
+  const missing = nodes
+    .filter((s) => !isOnDisk(s, index) || !hasEntry(s, index, ghost, nameOf))
+    .map((s) => s.config.self);
+  if (missing.length === 0) return undefined;
+  const committer = nodes.find((s) => leads(s) === ghost.knownIn);
+  const holds =
+    committer === undefined
+      ? nodes.some((s) => !isMajority(s, (id) => missing.includes(id), index))
+      : isMajority(committer, (id) => !missing.includes(id), index);
+  return holds
     ? undefined
-    : `entry ${index} is committed but missing at ${[...ids].map(nodeName).join(', ')}`;
+    : `entry ${index} is committed but missing at ${missing.map(nodeName).join(', ')}`;
 }
 
 /** While a node persists a received snapshot, `written` ignores its previous log, which may hold the entry. */
