@@ -1,6 +1,6 @@
 /** A `KeyTable` with the interface of a `Map`, for protocols whose stored entries are immutable. */
 import type { Key } from '../../base/operation.ts';
-import { KeyTable, NO_ROW, toView } from './key-table.ts';
+import { KeyTable, MAX_CACHED_KEYS, NO_ROW, toView } from './key-table.ts';
 
 /** Describes how an entry is kept in a row. */
 export interface RowLayout<V> {
@@ -9,10 +9,12 @@ export interface RowLayout<V> {
   write(table: KeyTable, row: number, entry: V): void;
 }
 
-/** Each lookup returns a new object. A new key takes the place of a deleted one in the order of iteration. */
+/** A lookup returns a copy of the stored entry. A new key takes the place of a deleted one in the order of iteration. */
 export class KeyMap<V> {
   readonly #layout: RowLayout<V>;
   #table: KeyTable;
+  /** The entries that were read while the table was small, and have not changed since. */
+  readonly #cache = new Map<Key, V>();
 
   constructor(layout: RowLayout<V>, entries: Iterable<readonly [Key, V]> = []) {
     this.#layout = layout;
@@ -29,22 +31,31 @@ export class KeyMap<V> {
   }
 
   get(key: Key): V | undefined {
+    const isSmall = this.size <= MAX_CACHED_KEYS;
+    const cached = isSmall ? this.#cache.get(key) : undefined;
+    if (cached !== undefined) return cached;
     const row = this.#table.find(key);
-    return row === NO_ROW ? undefined : this.#layout.read(this.#table, row);
+    if (row === NO_ROW) return undefined;
+    const entry = this.#layout.read(this.#table, row);
+    if (isSmall) this.#cache.set(key, entry);
+    return entry;
   }
 
   set(key: Key, entry: V): void {
+    this.#invalidate(key);
     const view = toView(key);
     const row = this.#table.find(view);
     this.#layout.write(this.#table, row === NO_ROW ? this.#table.add(view) : row, entry);
   }
 
   delete(key: Key): void {
+    this.#invalidate(key);
     const row = this.#table.find(key);
     if (row !== NO_ROW) this.#table.delete(row);
   }
 
   clear(): void {
+    this.#cache.clear();
     this.#table = new KeyTable(this.#layout.fieldBytes);
   }
 
@@ -60,5 +71,11 @@ export class KeyMap<V> {
   /** A saved state holds the entries as a `Map`. */
   toJSON(): Map<Key, V> {
     return new Map(this);
+  }
+
+  #invalidate(key: Key): void {
+    if (this.#cache.size === 0) return;
+    if (this.size > MAX_CACHED_KEYS) this.#cache.clear();
+    else this.#cache.delete(key);
   }
 }

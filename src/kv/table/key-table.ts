@@ -37,6 +37,12 @@ const ABSENT = -1;
 /** Rows are allocated in pages, because a single array would have to be copied whenever it grew. */
 const PAGE_BITS = 14;
 
+/**
+ * The owner of a table with at most this many keys may cache what it decodes. The invariants of a simulated cluster read
+ * the same few keys after every step.
+ */
+export const MAX_CACHED_KEYS = 4096;
+
 interface Page {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -60,6 +66,8 @@ export class KeyTable implements RowMatcher {
   readonly #blocks = new BlockHeap();
   /** Large arrays are shared with the caller rather than copied. Values are never modified in place. */
   readonly #large = new SlotList<Bytes>();
+  /** The keys of the first rows as strings, once they have been listed. */
+  readonly #names: (Key | undefined)[] = [];
   #rowCount = 0;
   #size = 0;
   #freeRow = NO_ROW;
@@ -129,6 +137,7 @@ export class KeyTable implements RowMatcher {
     if (key.length > MAX_INLINE_KEY_BYTES) this.#release(this.int(row, PAYLOAD), key.length);
     this.setInt(row, KEY_LENGTH, ABSENT);
     this.setInt(row, VALUE_LENGTH, this.#freeRow);
+    if (row < this.#names.length) this.#names[row] = undefined;
     this.#freeRow = row;
     this.#size--;
   }
@@ -140,7 +149,16 @@ export class KeyTable implements RowMatcher {
   }
 
   *keys(): Generator<Key, void> {
-    for (const row of this.rows()) yield String(this.key(row));
+    for (let row = 0; row < this.#rowCount; row++) {
+      const name = this.#names[row] ?? this.#decodeKey(row);
+      if (name !== undefined) yield name;
+    }
+  }
+
+  #decodeKey(row: number): Key | undefined {
+    const name = this.int(row, KEY_LENGTH) === ABSENT ? undefined : String(this.key(row));
+    if (row < MAX_CACHED_KEYS) this.#names[row] = name;
+    return name;
   }
 
   /** Returns a view of the row's key, which is valid until the row is deleted. */

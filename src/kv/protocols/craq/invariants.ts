@@ -32,8 +32,7 @@ function forEachKey(
 ): CraqInvariant {
   return (world) => {
     const cores = world.nodes.map(({ core }) => core);
-    const allKeys = (): Set<Key> => new Set(cores.flatMap(({ store }) => [...store.keys()]));
-    for (const key of world.changes?.keys ?? allKeys()) {
+    for (const key of world.changes?.keys ?? listKeys(cores)) {
       const violation = check(world, cores, key);
       if (violation !== undefined) return violation;
     }
@@ -41,17 +40,26 @@ function forEachKey(
   };
 }
 
+function listKeys(cores: readonly Core[]): Set<Key> {
+  const keys = new Set<Key>();
+  for (const { store } of cores) for (const key of store.keys()) keys.add(key);
+  return keys;
+}
+
 /** Checks that a version identifies a single value. */
 function checkOneValue(_world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
-  const valuesByVersion = new Map<string, VersionedValue>();
-  for (const s of cores)
-    for (const stored of [cleanVersion(s, key), ...(s.dirty.get(key)?.updates ?? [])]) {
-      const name = formatKeyVersion(stored.version);
-      const firstCopy = valuesByVersion.get(name);
-      if (firstCopy !== undefined && !sameBytes(firstCopy.value, stored.value))
-        return `${key} ${name} has two values`;
-      valuesByVersion.set(name, stored);
-    }
+  const distinct: VersionedValue[] = [];
+  const conflicts = (stored: VersionedValue): boolean => {
+    const first = distinct.find(({ version }) => compareVersions(version, stored.version) === 0);
+    if (first === undefined) distinct.push(stored);
+    return first !== undefined && !sameBytes(first.value, stored.value);
+  };
+  for (const s of cores) {
+    const clean = cleanVersion(s, key);
+    const conflict = conflicts(clean) ? clean : s.dirty.get(key)?.updates.find(conflicts);
+    if (conflict !== undefined)
+      return `${key} ${formatKeyVersion(conflict.version)} has two values`;
+  }
   return undefined;
 }
 

@@ -7,7 +7,7 @@
  */
 import type { KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
-import { KeyTable, NO_ROW, toView } from '../../table/key-table.ts';
+import { KeyTable, MAX_CACHED_KEYS, NO_ROW, toView } from '../../table/key-table.ts';
 import type { TimerId, TimerOwner } from '../machine.ts';
 import { type Chained, LoadedRecords } from './loaded-records.ts';
 import type { KeyState, KeyWaiters, PendingUpdate, WitnessSet } from './state.ts';
@@ -85,25 +85,41 @@ export class KeyRecords {
   #candidates: KeyRecord[] = [];
   /** The incarnations that rows name as their last writer. */
   #writers: NodeRef[] = [];
+  /** The latest record of each key, loaded or not, as long as the table is small and keys are loaded by their strings. */
+  readonly #latest = new Map<Key, KeyRecord>();
 
   get size(): number {
     return this.#table.size;
   }
 
   get(key: KeyLike): KeyRecord | undefined {
-    const rec = this.peek(key);
+    const latest = this.#findCached(key);
+    if (latest?.isLoaded === true) return latest;
+    // A cached copy is never loaded again, so that the simulator reads the rows as a server does.
+    const rec = latest === undefined ? this.#find(key) : this.#read(latest.row, key, latest.hash);
     return rec === undefined || rec.isLoaded ? rec : this.#load(rec);
   }
 
   /** Like `get`, but returns only a copy of an idle key, which need not be stored again and must not be changed. */
   peek(key: KeyLike): KeyRecord | undefined {
-    const table = this.#table;
+    return this.#findCached(key) ?? this.#find(key);
+  }
+
+  #findCached(key: KeyLike): KeyRecord | undefined {
+    return typeof key === 'string' && this.#latest.size > 0 ? this.#latest.get(key) : undefined;
+  }
+
+  #find(key: KeyLike): KeyRecord | undefined {
     const view = toView(key);
-    const hash = table.hash(view);
+    const hash = this.#table.hash(view);
     const loaded = this.#loaded.find(hash, key);
     if (loaded !== undefined) return loaded;
-    const row = table.find(view);
-    if (row === NO_ROW) return undefined;
+    const row = this.#table.find(view);
+    return row === NO_ROW ? undefined : this.#read(row, key, hash);
+  }
+
+  #read(row: number, key: KeyLike, hash: number): KeyRecord {
+    const table = this.#table;
     const writer = table.int(row, WRITER);
     const rec = new KeyRecord(table, row, key, hash, this.#writers[writer >> 1] as NodeRef);
     rec.rmw = (writer & 1) === 1;
@@ -137,6 +153,7 @@ export class KeyRecords {
     this.#loaded = new LoadedRecords();
     this.#candidates = [];
     this.#writers = [];
+    this.#latest.clear();
   }
 
   /** Yields all keys in the order of insertion. */
@@ -181,7 +198,13 @@ export class KeyRecords {
     rec.isLoaded = true;
     this.#loaded.add(rec);
     this.#candidates.push(rec);
+    this.#cache(rec);
     return rec;
+  }
+
+  #cache(rec: KeyRecord): void {
+    if (typeof rec.key === 'string' && this.size <= MAX_CACHED_KEYS) this.#latest.set(rec.key, rec);
+    else if (this.#latest.size > 0) this.#latest.clear();
   }
 
   #writeBack(rec: KeyRecord): void {
