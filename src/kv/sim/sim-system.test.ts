@@ -48,6 +48,29 @@ conforms({
 
 linksConform({ name: 'the simulator', open: async () => openSystem(2, 100) });
 
+test('a request that arrives during a pause is served when the node resumes', async () => {
+  const system = openSystem(4, 100);
+  const session = system.session('n2');
+  await new Promise<void>((done) => session.onUp(done));
+  const pause = {
+    id: 1,
+    kind: 'pause',
+    shape: 'one',
+    nodes: ['n2'],
+    links: [],
+    params: {},
+  } as const;
+  await new Promise((done) => system.inject({ ...pause, atNs: 0, forNs: 0 }, done));
+  const resumeNs = system.nowNs() + 100e6;
+  system.at(resumeNs, () => system.undo(1, () => {}));
+  const outcome = await new Promise((done) =>
+    session.submit({ f: 'read', key: 1, value: null }, done),
+  );
+  expect(outcome).toMatchObject({ type: 'ok' });
+  expect(system.nowNs()).toBeGreaterThan(resumeNs);
+  system.finish();
+});
+
 describe('a failing state machine', () => {
   test('is reported with the name of the violated invariant', async () => {
     const system = openSystem(3, 1);

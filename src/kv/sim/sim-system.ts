@@ -212,8 +212,8 @@ export class SimSystem implements System {
       nowUs: () => world.atUs,
       at: (us, callback) => this.#driver.at(us, callback),
       delayUs: () => drawSpan(this.#random, this.#options.conditions.clientUs),
-      connection: () =>
-        this.#nodes.isResponsive(node) ? this.#nodes.getGeneration(node) : undefined,
+      process: () => (this.#nodes.isUp(node) ? this.#nodes.getGeneration(node) : undefined),
+      isPaused: () => this.#nodes.isPaused(node),
       ask: (op, onResponse, onAccepted) =>
         this.#sendRequest(id, client, op, onResponse, onAccepted),
       leave: (request) => {

@@ -15,11 +15,10 @@ export interface SessionTransport {
   at(us: number, callback: () => void): void;
   /** Draws the delay of the next message between client and node, in µs. */
   delayUs(): number;
-  /**
-   * Returns an id for the current connection, which changes when the node restarts, or undefined if it is not
-   * responding.
-   */
-  connection(): number | undefined;
+  /** Returns an id for the node's process, which changes when it restarts, or undefined if it is down. */
+  process(): number | undefined;
+  /** Returns whether the node is paused. It then accepts no connection, but requests on an open one are queued. */
+  isPaused(): boolean;
   /** Sends a request. `onAccepted` receives its id once the node has taken it; `onResponse` may be called earlier. */
   ask(
     op: Op,
@@ -93,7 +92,7 @@ export class SimulatedSession implements Session {
 
   #arrive(pendingOperation: PendingOperation, connection: number): void {
     const transport = this.#transport;
-    if (this.#open !== pendingOperation || transport.connection() !== connection) return;
+    if (this.#open !== pendingOperation || transport.process() !== connection) return;
     transport.ask(
       pendingOperation.op,
       (outcome) =>
@@ -134,7 +133,7 @@ export class SimulatedSession implements Session {
   #connectLater(us: number): void {
     this.#transport.at(this.#transport.nowUs() + us, () => {
       if (this.#closed || this.#connection !== undefined) return;
-      this.#connection = this.#transport.connection();
+      this.#connection = this.#transport.isPaused() ? undefined : this.#transport.process();
       if (this.#connection === undefined) return this.#connectLater(RETRY_US);
       for (const fn of [...this.#up]) fn();
     });
