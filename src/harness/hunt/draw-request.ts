@@ -32,12 +32,27 @@ export interface WorkloadChoice {
   readonly modes: readonly { readonly name?: string; readonly hasFaults: boolean }[];
 }
 
-/** The range of a run's duration in failovers, its rates in operations per second, and its clients per node. */
+/**
+ * The range of a run's duration in failovers, its mean rates in operations per second if they are steady or come in
+ * bursts, its clients per node and its keys.
+ */
 const LOADS = {
   // A simulated run costs in proportion to its operations and its duration, so many short ones find more.
-  simulated: { failovers: [4, 8], rates: [20, 50, 100], clients: [1, 2, 4, 8] },
+  simulated: {
+    failovers: [4, 8],
+    steady: [20, 50],
+    bursts: [50, 100, 150],
+    clients: [1, 1, 2, 2, 4, 8],
+    keys: [1, 1, 1, 2, 4, 4, 30],
+  },
   // Clients of one node may have different roles, and idle ones cost a real system nothing.
-  real: { failovers: [6, 10], rates: [20, 40, 80], clients: [2, 4, 8] },
+  real: {
+    failovers: [6, 10],
+    steady: [20, 40, 80],
+    bursts: [20, 40, 80],
+    clients: [2, 4, 8],
+    keys: [1, 1, 2, 4, 10, 30],
+  },
 } as const;
 
 /** Returns the flags of the run with this seed. It is a pure function. */
@@ -45,7 +60,7 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
   const { fixed } = space;
   const workload = drawWorkload(source.split('workload'), space.workloads);
-  const mode = source.split('mode').pick(workload.modes);
+  const mode = drawMode(source.split('mode'), workload.modes);
   const knobs = drawKnobs(source.split('knobs'), space);
   const failoverMs = knobs.find((knob) => knob.failoverMs !== undefined)?.failoverMs;
   // Some bugs need contention rather than faults, and a run without faults is short.
@@ -53,17 +68,18 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
     fixed.nemesis === undefined
       ? mode.hasFaults && source.split('faults').chance(15, 16)
       : !fixed.nemesis.includes('none');
+  const load = space.simulated ? LOADS.simulated : LOADS.real;
   const sizes = source.split('sizes');
   const drawn: PlanRequest = {
     mode: mode.name,
     nodes: space.nodeCounts.length === 0 ? undefined : sizes.pick(space.nodeCounts),
     workload: workload.name,
     mix: drawMix(source.split('mix'), workload.mix),
-    keys: sizes.pick([1, 1, 2, 4, 10, 30]),
+    keys: sizes.pick<number>(load.keys),
     // A key that is retired early keeps a lost write visible until the final reads.
     opsPerKey: sizes.pick([10, 50, 200]),
     maxTxnLength: workload.transactional ? sizes.pick([2, 4, 8]) : undefined,
-    concurrency: `${sizes.pick<number>(LOADS[space.simulated ? 'simulated' : 'real'].clients)}n`,
+    concurrency: `${sizes.pick<number>(load.clients)}n`,
     ...drawLoad(source.split('load'), space, hasFaults, failoverMs),
     nemesis: [hasFaults ? 'fitted' : 'none'],
     failoverS: failoverMs === undefined ? undefined : failoverMs / 1000,
@@ -87,6 +103,11 @@ function drawWorkload(source: Random, workloads: readonly WorkloadChoice[]): Wor
   if (workloads.length === 1) return workloads[0] as WorkloadChoice;
   const operation = source.pick([...new Set(workloads.flatMap(({ operations }) => operations))]);
   return source.pick(workloads.filter(({ operations }) => operations.includes(operation)));
+}
+
+/** Prefers the first mode, which is the default and usually has the strongest guarantee to violate. */
+function drawMode(source: Random, modes: WorkloadChoice['modes']): WorkloadChoice['modes'][number] {
+  return source.pick(source.chance(1, 3) ? modes.slice(0, 1) : modes);
 }
 
 /** Scales each weight or sets it to 0. The most frequent operation always stays, and so does at least one update. */
@@ -121,15 +142,14 @@ function drawLoad(
   knobFailoverMs: number | undefined,
 ): Pick<PlanRequest, 'timeLimitS' | 'ops' | 'rate'> {
   if (!hasFaults) return { timeLimitS: 5, ops: simulated ? 500 : 5000 };
-  const { failovers, rates } = simulated ? LOADS.simulated : LOADS.real;
+  const { failovers, steady, bursts } = simulated ? LOADS.simulated : LOADS.real;
   const failoverS = fixed.failoverS ?? (knobFailoverMs ?? failoverMs) / 1000;
   const timeLimitS =
     fixed.timeLimitS ?? Math.ceil(failoverS * source.between(failovers[0], failovers[1]));
-  const rate = source.pick(rates);
   if (fixed.rate !== undefined || fixed.ops !== undefined) return { timeLimitS };
   return source.chance(2, 3)
-    ? { timeLimitS, ops: rate * timeLimitS }
-    : { timeLimitS, rate: String(rate) };
+    ? { timeLimitS, ops: source.pick(bursts) * timeLimitS }
+    : { timeLimitS, rate: String(source.pick(steady)) };
 }
 
 /** The user's values come last, so that they override the drawn ones. */

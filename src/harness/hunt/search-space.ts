@@ -74,7 +74,8 @@ function listNodeCounts(
   { usualNodes = 3, subject }: PlanContext,
 ): number[] {
   // Many of the faults that a user may name are impossible with two nodes.
-  if (subject.protocol !== undefined) return [...(nemesis ? [] : [2]), 3, 3, 3, 4, 4, 5];
+  if (subject.protocol !== undefined)
+    return [...(nemesis ? [] : [2]), 3, 3, 3, 3, 3, 3, 3, 4, 4, 5];
   return usualNodes === 3 ? [3, 3, 3, 3, 5] : [usualNodes];
 }
 

@@ -61,3 +61,22 @@ test('kills spare a copy of the data only if it is in memory', () => {
     );
   expect([survivors(true), survivors(false)]).toEqual([new Set([0]), new Set([1])]);
 });
+
+test('some runs lose messages from start to end, if that fault is among the choices', () => {
+  const isSteady = ({ atNs, forNs }: Fault) => atNs === 0 && forNs === 30e9;
+  const options = { ...OPTIONS, durable: true, external: false };
+  const steady = Array.from({ length: 100 }, (_, seed) =>
+    buildFittedSchedule(
+      random(seed),
+      parseNemesis(['kill:one,messages:lose']),
+      ['n1', 'n2', 'n3'],
+      options,
+    ),
+  ).flatMap((faults) => faults.filter(isSteady));
+  expect(steady.length).toBeGreaterThan(45);
+  expect(steady.length).toBeLessThan(85);
+  expect(new Set(steady.map(({ shape, links }) => `${shape} ${links.length}`))).toEqual(
+    new Set(['lose 6']),
+  );
+  expect(schedules(options).flat().filter(isSteady)).toEqual([]);
+});

@@ -7,6 +7,7 @@
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { killsNodes, REJOIN_NS } from './constraints.ts';
+import { allLinks, linkSelection } from './draw.ts';
 import type { Fault } from './fault.ts';
 import { type FaultKind, KINDS, getSelector, getShapeSpec } from './kinds.ts';
 import type { FaultChoice } from './nemesis.ts';
@@ -33,6 +34,7 @@ type Shape = Pick<Fault, 'kind' | 'shape'>;
 /** The values to draw from, with repetitions for weight. Times are in failovers. */
 interface Intensity {
   readonly sequences: readonly number[];
+  readonly shapes: readonly number[];
   readonly gaps: readonly number[];
   readonly lengths: readonly number[];
 }
@@ -41,11 +43,17 @@ interface Intensity {
  * A node that is cut off or paused matters mostly if the others replace it, so the faults of a third-party system outlast
  * its failover. The built-in store also has much shorter timeouts, and recovers quickly enough for denser faults.
  */
-const EXTERNAL: Intensity = { sequences: [1, 2, 2], gaps: [0.3, 0.6, 1], lengths: [1.3] };
+const EXTERNAL: Intensity = {
+  sequences: [1, 2, 2],
+  shapes: [1, 2, 4],
+  gaps: [0.3, 0.6, 1],
+  lengths: [1.3],
+};
 const BUILT_IN: Intensity = {
-  sequences: [1, 2, 3, 4],
-  gaps: [0.1, 0.3, 0.6],
-  lengths: [0.2, 0.5, 1, 1.5],
+  sequences: [1, 1, 2, 3],
+  shapes: [1, 1, 2, 4],
+  gaps: [0.05, 0.15, 0.4],
+  lengths: [0.4, 0.8, 1.1, 1.3],
 };
 
 /** Most published failures need a partition or a crash. TCP hides most packet faults from a system. */
@@ -55,7 +63,7 @@ const KIND_WEIGHTS: Readonly<Record<FaultKind, number>> = {
   pause: 4,
   power: 4,
   disk: 4,
-  messages: 8,
+  messages: 3,
   member: 5,
   clock: 2,
   corrupt: 2,
@@ -90,7 +98,28 @@ export function buildFittedSchedule(
     const recovery = options.real && { recoveryNs: WAIT_FAILOVERS * options.failoverNs };
     faults.push(...drawn.map((fault) => ({ ...fault, sequence, ...recovery })));
   }
+  const loss = drawLoss(random.split('loss'), choices, nodes, options.durationNs);
+  if (loss !== undefined) faults.push({ ...loss, sequence: count + 1 });
   return faults.sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
+}
+
+/**
+ * Draws a loss of messages that lasts for the whole run. An update or an election then takes several retransmissions
+ * instead of one round trip, so the other faults often occur while only some nodes have seen it.
+ */
+function drawLoss(
+  random: Random,
+  choices: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  forNs: number,
+): Fault | undefined {
+  const shape = { kind: 'messages', shape: 'lose' } as const;
+  const isAllowed = choices.some(
+    ({ kind, shapes }) => kind === shape.kind && shapes.includes(shape.shape),
+  );
+  if (!isAllowed || random.chance(1, 3)) return undefined;
+  const params = { percent: random.between(15, 35), seed: random.next() };
+  return { ...shape, ...linkSelection(allLinks(nodes)), id: 0, atNs: 0, forNs, params };
 }
 
 /** From outside, a node's disk has one setting at a time, which overlapping faults would overwrite. */
@@ -104,8 +133,8 @@ function drawSequence(
   nodes: readonly NodeName[],
   { durationNs, failoverNs, intervalNs, durable, external, triggers }: FittedOptions,
 ): Fault[] {
-  const { gaps, lengths } = external ? EXTERNAL : BUILT_IN;
-  const shapes = Array.from({ length: random.pick([1, 2, 4]) }, () => drawShape(random, choices));
+  const { shapes: counts, gaps, lengths } = external ? EXTERNAL : BUILT_IN;
+  const shapes = Array.from({ length: random.pick(counts) }, () => drawShape(random, choices));
   const meanGapNs = intervalNs ?? failoverNs * random.pick(gaps);
   const meanLengthNs = failoverNs * random.pick(lengths);
   const strength = random.pick([0.4, 1, 1.5]);
