@@ -19,7 +19,7 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
   craq: ['56a8c85ad7a94825'],
   raft: ['87f8dc2bbd11eee4'],
   paxos: ['f627fe021880c61f'],
-  zab: ['b218a00fbeee0b8e'],
+  zab: ['b218a00fbeee0b8e', 'b218a00fbeee0b8e'],
   solo: ['a5974eb2739eb04b'],
 };
 

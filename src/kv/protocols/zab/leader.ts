@@ -214,9 +214,16 @@ export function broadcastHeartbeat(s: ZabState): number {
 /** Runs on every heartbeat. ZB-15: a leader that has lost its majority starts a new election. */
 export function onLeaderHeartbeat(s: ZabState): void {
   const isLate = s.nowUs - s.sinceUs >= s.config.timing.electionUs;
-  if (isLate && !isMajority(s.members, (id) => isResponsive(s, id))) return startElection(s);
+  if (isLate && !isMajority(s.members, (id) => isSupporter(s, id))) return startElection(s);
   for (const [id, peer] of s.peers)
     if (peer.phase === 'asks' || !s.chosen) sendNewEpoch(s, id);
     else sendNewLeaderIfSynced(s, id, peer);
   if (s.chosen) broadcastHeartbeat(s);
+}
+
+/** A follower whose acknowledgement of the epoch did not count (ZB-4) still responds, but cannot end the discovery. */
+function isSupporter(s: ZabState, id: NodeId): boolean {
+  const peer = s.peers.get(id);
+  const isExcluded = !s.chosen && peer?.phase === 'known' && !peer.counts;
+  return isResponsive(s, id) && !isExcluded;
 }
