@@ -12,6 +12,13 @@ const MAX_LOAD = 0.75;
 /** A slot is a hash and its row number plus one, or two zeros. All empty shards share this one, which is never written. */
 const EMPTY_SHARD = new Int32Array(2);
 
+const SINK = new Int32Array(1);
+
+/** Stores a number that was computed only to load its inputs into the cache, so that the compiler keeps the loads. */
+export function keepLoads(result: number): void {
+  SINK[0] = result;
+}
+
 export interface RowMatcher {
   hasKey(row: number, key: KeyView): boolean;
 }
@@ -30,19 +37,27 @@ export class HashIndex {
     }
   }
 
-  /** Returns a number from the hash's first slot, which is useful only to bring that slot into the cache. */
-  touch(hash: number): number {
-    const slots = this.#shards[shardOf(hash)] as Int32Array;
-    return slots[(hash << 1) & (slots.length - 2)] as number;
-  }
-
-  /** Returns the first row that has this hash, or `NO_ROW`. */
-  firstRow(hash: number): number {
-    const slots = this.#shards[shardOf(hash)] as Int32Array;
-    const mask = slots.length - 2;
-    let at = (hash << 1) & mask;
-    while (slots[at] !== hash && slots[at + 1] !== 0) at = (at + 2) & mask;
-    return (slots[at + 1] as number) - 1;
+  /**
+   * Replaces each hash by the first row that has it, or by `NO_ROW`. The first loop only loads the slots. It has no
+   * branch that depends on them, so the processor overlaps its cache misses.
+   */
+  guessRows(hashes: Int32Array, count: number): void {
+    const shards = this.#shards;
+    let sum = 0;
+    for (let i = 0; i < count; i++) {
+      const hash = hashes[i] as number;
+      const slots = shards[shardOf(hash)] as Int32Array;
+      sum ^= slots[(hash << 1) & (slots.length - 2)] as number;
+    }
+    keepLoads(sum);
+    for (let i = 0; i < count; i++) {
+      const hash = hashes[i] as number;
+      const slots = shards[shardOf(hash)] as Int32Array;
+      const mask = slots.length - 2;
+      let at = (hash << 1) & mask;
+      while (slots[at] !== hash && slots[at + 1] !== 0) at = (at + 2) & mask;
+      hashes[i] = (slots[at + 1] as number) - 1;
+    }
   }
 
   add(hash: number, row: number): void {

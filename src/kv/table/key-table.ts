@@ -20,10 +20,10 @@ import { copyBytes, copyInto } from '../../base/memory.ts';
 import type { Bytes, Key } from '../../base/operation.ts';
 import { BlockHeap, blockOffset, MAX_BLOCK_BYTES } from './block-heap.ts';
 import { halfSipHash } from './half-siphash.ts';
-import { HashIndex, NO_ROW, type RowMatcher } from './hash-index.ts';
+import { HashIndex, keepLoads, NO_ROW, type RowMatcher } from './hash-index.ts';
 import { SlotList } from './slot-list.ts';
 
-export { NO_ROW };
+export { keepLoads, NO_ROW };
 
 /** Offsets are relative to the owner's fields. */
 const KEY_LENGTH = -40;
@@ -49,6 +49,7 @@ interface Page {
 }
 
 const SCRATCH = new Uint8Array(64);
+let prefetchedRows = new Int32Array(0);
 
 let secret: readonly [number, number] = [0, 0];
 
@@ -58,7 +59,7 @@ export function seedKeyTables(k0: number, k1: number): void {
 }
 
 export class KeyTable implements RowMatcher {
-  readonly #fieldBytes: number;
+  readonly #rowBytes: number;
   readonly #k0 = secret[0];
   readonly #k1 = secret[1];
   readonly #index = new HashIndex();
@@ -71,11 +72,9 @@ export class KeyTable implements RowMatcher {
   #rowCount = 0;
   #size = 0;
   #freeRow = NO_ROW;
-  /** Storing a result keeps the compiler from removing the loads of `prefetch`. */
-  prefetchResult = 0;
 
   constructor(fieldBytes: number) {
-    this.#fieldBytes = fieldBytes;
+    this.#rowBytes = HEADER_BYTES + fieldBytes;
   }
 
   get size(): number {
@@ -95,19 +94,33 @@ export class KeyTable implements RowMatcher {
 
   /**
    * Brings the rows of these keys into the processor's cache. A lookup in a large table waits for two cache misses in
-   * turn, whereas the loads of each loop here are independent, so the processor overlaps them.
+   * turn, whereas the loads of each loop here are independent, so the processor overlaps them. Returns the probable row
+   * of each key, or `NO_ROW`, in an array that the next call overwrites.
    */
-  prefetch(keys: readonly KeyView[]): void {
-    const index = this.#index;
+  prefetch(keys: readonly KeyView[]): Int32Array {
+    const count = keys.length;
+    if (prefetchedRows.length < count) prefetchedRows = new Int32Array(2 * count);
+    const rows = prefetchedRows;
+    for (let i = 0; i < count; i++) rows[i] = this.hash(keys[i] as KeyView);
+    this.#index.guessRows(rows, count);
+    this.#loadRows(rows, count);
+    return rows;
+  }
+
+  /** The loop calls no function, because the misses overlap only while its body is short. */
+  #loadRows(rows: Int32Array, count: number): void {
+    const pages = this.#pages;
+    const rowBytes = this.#rowBytes;
     let sum = 0;
-    for (let i = 0; i < keys.length; i++) this.hash(keys[i] as KeyView);
-    for (let i = 0; i < keys.length; i++) sum ^= index.touch((keys[i] as KeyView).hash);
-    for (let i = 0; i < keys.length; i++) {
-      const row = index.firstRow((keys[i] as KeyView).hash);
-      // Pages are not aligned, so a row may span two cache lines.
-      if (row !== NO_ROW) sum ^= this.int(row, KEY_LENGTH) ^ this.int(row, this.#fieldBytes - 4);
+    for (let i = 0; i < count; i++) {
+      const row = rows[i] as number;
+      if (row < 0) continue;
+      const { bytes } = pages[row >>> PAGE_BITS] as Page;
+      const start = (row & ((1 << PAGE_BITS) - 1)) * rowBytes;
+      // Rows are not aligned, so a row may span two cache lines.
+      sum ^= (bytes[start] as number) ^ (bytes[start + rowBytes - 1] as number);
     }
-    this.prefetchResult = sum;
+    keepLoads(sum);
   }
 
   /** Adds a key that is not in the table, with a null value and zero in all fields. Returns its row. */
@@ -240,23 +253,22 @@ export class KeyTable implements RowMatcher {
 
   /** Returns the offset of the row's fields in its page. */
   #offset(row: number): number {
-    return (row & ((1 << PAGE_BITS) - 1)) * (HEADER_BYTES + this.#fieldBytes) + HEADER_BYTES;
+    return (row & ((1 << PAGE_BITS) - 1)) * this.#rowBytes + HEADER_BYTES;
   }
 
   #allocateRow(): number {
     if (this.#freeRow !== NO_ROW) {
       const row = this.#freeRow;
       this.#freeRow = this.int(row, VALUE_LENGTH);
-      this.#page(row).bytes.fill(0, this.#offset(row), this.#offset(row) + this.#fieldBytes);
+      const at = this.#offset(row);
+      this.#page(row).bytes.fill(0, at, at + this.#rowBytes - HEADER_BYTES);
       return row;
     }
     const row = this.#rowCount++;
     const page = this.#pages[row >>> PAGE_BITS];
     if (page === undefined || this.#offset(row) > page.bytes.length) {
       // The first page starts small and doubles, because the explorer creates many tables with one or two keys.
-      const bytes = new Uint8Array(
-        (HEADER_BYTES + this.#fieldBytes) * Math.min(Math.max(2, 2 * row), 1 << PAGE_BITS),
-      );
+      const bytes = new Uint8Array(this.#rowBytes * Math.min(Math.max(2, 2 * row), 1 << PAGE_BITS));
       if (page !== undefined) bytes.set(page.bytes);
       this.#pages[row >>> PAGE_BITS] = { bytes, view: new DataView(bytes.buffer) };
     }

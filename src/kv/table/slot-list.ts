@@ -3,6 +3,10 @@ export class SlotList<T extends object> {
   readonly #items: (T | undefined)[] = [];
   readonly #freeSlots: number[] = [];
 
+  get size(): number {
+    return this.#items.length - this.#freeSlots.length;
+  }
+
   add(item: T): number {
     const slot = this.#freeSlots.pop() ?? this.#items.length;
     this.#items[slot] = item;
@@ -11,6 +15,10 @@ export class SlotList<T extends object> {
 
   at(slot: number): T {
     return this.#items[slot] as T;
+  }
+
+  values(): T[] {
+    return this.#items.filter((item) => item !== undefined);
   }
 
   remove(slot: number): void {

@@ -7,30 +7,30 @@
  */
 import type { KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
-import { KeyTable, MAX_CACHED_KEYS, NO_ROW, toView } from '../../table/key-table.ts';
+import { keepLoads, KeyTable, MAX_CACHED_KEYS, NO_ROW } from '../../table/key-table.ts';
+import { SlotList } from '../../table/slot-list.ts';
 import type { TimerId, TimerOwner } from '../machine.ts';
-import { type Chained, LoadedRecords } from './loaded-records.ts';
 import type { KeyState, KeyWaiters, PendingUpdate, WitnessSet } from './state.ts';
 import { type Ts, ZERO } from './timestamp.ts';
 
-/** The offsets of a row's fields. `WRITER` is twice the index of the last writer, plus the RMW flag. */
+/**
+ * The offsets of a row's fields. `WRITER` is twice the index of the last writer, plus the RMW flag. While the key is
+ * loaded, it is instead the bitwise complement of the record's slot, and the other fields are stale.
+ */
 const VERSION = 0;
 const COORDINATOR = 4;
 const GENERATION = 8;
 const WRITER = 12;
 const FIELD_BYTES = 16;
 const MAX_FIELD = 0x7fff_ffff;
+const NOT_LOADED = -1;
 
-export class KeyRecord implements Chained<KeyRecord>, TimerOwner {
+export class KeyRecord implements TimerOwner {
   /** The key, in the form in which it was looked up. */
   key: KeyLike;
   readonly row: number;
-  readonly hash: number;
-  next: KeyRecord | undefined = undefined;
-  isLoaded = false;
-  /** The fields that were last written to the row. The RMW flag changes only together with the timestamp. */
-  storedTs: Ts | undefined = undefined;
-  storedWriter: NodeRef | undefined = undefined;
+  /** The record's number among the loaded records. */
+  slot = NOT_LOADED;
   ts = ZERO;
   state: KeyState = 'V';
   pend: PendingUpdate | undefined = undefined;
@@ -52,8 +52,7 @@ export class KeyRecord implements Chained<KeyRecord>, TimerOwner {
   /** The value is copied out of the table only on demand, because most updates replace it unread. */
   #value: Bytes | null | undefined = undefined;
 
-  constructor(table: KeyTable, row: number, key: KeyLike, hash: number, lastWriter: NodeRef) {
-    this.hash = hash;
+  constructor(table: KeyTable, row: number, key: KeyLike, lastWriter: NodeRef) {
     this.#table = table;
     this.row = row;
     this.key = key;
@@ -80,7 +79,7 @@ export class KeyRecord implements Chained<KeyRecord>, TimerOwner {
 
 export class KeyRecords {
   #table = new KeyTable(FIELD_BYTES);
-  #loaded = new LoadedRecords<KeyRecord>();
+  #loaded = new SlotList<KeyRecord>();
   /** The records that were loaded or may have become idle since the end of the last step. */
   #candidates: KeyRecord[] = [];
   /** The incarnations that rows name as their last writer. */
@@ -93,64 +92,45 @@ export class KeyRecords {
   }
 
   get(key: KeyLike): KeyRecord | undefined {
-    const latest = this.#findCached(key);
-    if (latest?.isLoaded === true) return latest;
     // A cached copy is never loaded again, so that the simulator reads the rows as a server does.
-    const rec = latest === undefined ? this.#find(key) : this.#read(latest.row, key, latest.hash);
-    return rec === undefined || rec.isLoaded ? rec : this.#load(rec);
+    const rec = this.#read(this.#findCached(key)?.row ?? this.#table.find(key), key);
+    return rec === undefined || rec.slot !== NOT_LOADED ? rec : this.#load(rec);
   }
 
   /** Like `get`, but returns only a copy of an idle key, which need not be stored again and must not be changed. */
   peek(key: KeyLike): KeyRecord | undefined {
-    return this.#findCached(key) ?? this.#find(key);
+    return this.#findCached(key) ?? this.#read(this.#table.find(key), key);
   }
 
-  #findCached(key: KeyLike): KeyRecord | undefined {
-    return typeof key === 'string' && this.#latest.size > 0 ? this.#latest.get(key) : undefined;
-  }
-
-  #find(key: KeyLike): KeyRecord | undefined {
-    const view = toView(key);
-    const hash = this.#table.hash(view);
-    const loaded = this.#loaded.find(hash, key);
-    if (loaded !== undefined) return loaded;
-    const row = this.#table.find(view);
-    return row === NO_ROW ? undefined : this.#read(row, key, hash);
-  }
-
-  #read(row: number, key: KeyLike, hash: number): KeyRecord {
-    const table = this.#table;
-    const writer = table.int(row, WRITER);
-    const rec = new KeyRecord(table, row, key, hash, this.#writers[writer >> 1] as NodeRef);
-    rec.rmw = (writer & 1) === 1;
-    rec.ts = {
-      v: table.int(row, VERSION),
-      c: table.int(row, COORDINATOR),
-      g: table.int(row, GENERATION),
-    };
-    return rec;
-  }
-
+  /** Brings the rows and the loaded records of these keys into the processor's cache. */
   prefetch(keys: readonly KeyView[]): void {
     const table = this.#table;
+    const rows = table.prefetch(keys);
     const loaded = this.#loaded;
-    table.prefetch(
-      loaded.size === 0 ? keys : keys.filter((key) => !loaded.mayHave(table.hash(key))),
-    );
+    if (loaded.size === 0) return;
+    for (let i = 0; i < keys.length; i++)
+      if (rows[i] !== NO_ROW) rows[i] = table.int(rows[i] as number, WRITER);
+      else rows[i] = 0;
+    let sum = 0;
+    for (let i = 0; i < keys.length; i++) {
+      const writer = rows[i] as number;
+      if (writer >= 0) continue;
+      const { ts, pend } = loaded.at(~writer);
+      sum ^= ts.g ^ (pend?.clients[0]?.attempts ?? 0);
+    }
+    keepLoads(sum);
   }
 
   /** Adds a key that has never been written. */
   add(key: KeyLike, state: KeyState, self: NodeRef): KeyRecord {
-    const table = this.#table;
-    const view = toView(key);
-    const rec = new KeyRecord(table, table.add(view), key, table.hash(view), self);
+    const rec = new KeyRecord(this.#table, this.#table.add(key), key, self);
     rec.state = state;
     return this.#load(rec);
   }
 
   clear(): void {
     this.#table = new KeyTable(FIELD_BYTES);
-    this.#loaded = new LoadedRecords();
+    this.#loaded = new SlotList();
     this.#candidates = [];
     this.#writers = [];
     this.#latest.clear();
@@ -178,25 +158,38 @@ export class KeyRecords {
     else if (rec.tally !== undefined) rec.key = String(rec.key);
   }
 
-  /**
-   * Unloads the records that have become idle. It must be the last action of a step. A record that was just loaded is
-   * written back even if it stays in use, because its row is still in the processor's cache.
-   */
+  /** Unloads the records that have become idle. It must be the last action of a step. */
   storeIdle(): void {
     const candidates = this.#candidates;
     while (candidates.length > 0) {
       const rec = candidates.pop() as KeyRecord;
-      if (!rec.isLoaded || !fitsInRow(rec.ts)) continue;
-      if (rec.ts !== rec.storedTs || rec.lastWriter !== rec.storedWriter) this.#writeBack(rec);
-      if (!isIdle(rec)) continue;
-      this.#loaded.remove(rec);
-      rec.isLoaded = false;
+      if (rec.slot !== NOT_LOADED && isIdle(rec) && fitsInRow(rec.ts)) this.#unload(rec);
     }
   }
 
+  #findCached(key: KeyLike): KeyRecord | undefined {
+    return typeof key === 'string' && this.#latest.size > 0 ? this.#latest.get(key) : undefined;
+  }
+
+  /** Returns the row's loaded record, or else a new record that is not loaded. */
+  #read(row: number, key: KeyLike): KeyRecord | undefined {
+    if (row === NO_ROW) return undefined;
+    const table = this.#table;
+    const writer = table.int(row, WRITER);
+    if (writer < 0) return this.#loaded.at(~writer);
+    const rec = new KeyRecord(table, row, key, this.#writers[writer >> 1] as NodeRef);
+    rec.rmw = (writer & 1) === 1;
+    rec.ts = {
+      v: table.int(row, VERSION),
+      c: table.int(row, COORDINATOR),
+      g: table.int(row, GENERATION),
+    };
+    return rec;
+  }
+
   #load(rec: KeyRecord): KeyRecord {
-    rec.isLoaded = true;
-    this.#loaded.add(rec);
+    rec.slot = this.#loaded.add(rec);
+    this.#table.setInt(rec.row, WRITER, ~rec.slot);
     this.#candidates.push(rec);
     this.#cache(rec);
     return rec;
@@ -207,15 +200,15 @@ export class KeyRecords {
     else if (this.#latest.size > 0) this.#latest.clear();
   }
 
-  #writeBack(rec: KeyRecord): void {
+  #unload(rec: KeyRecord): void {
     const table = this.#table;
     const { row, ts, lastWriter } = rec;
     table.setInt(row, VERSION, ts.v);
     table.setInt(row, COORDINATOR, ts.c);
     table.setInt(row, GENERATION, ts.g);
     table.setInt(row, WRITER, 2 * this.#writerIndex(lastWriter) + Number(rec.rmw));
-    rec.storedTs = ts;
-    rec.storedWriter = lastWriter;
+    this.#loaded.remove(rec.slot);
+    rec.slot = NOT_LOADED;
   }
 
   /** The search runs backwards, because the current members are the most recent entries. */
