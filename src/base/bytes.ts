@@ -7,11 +7,12 @@
  */
 import { latin1Bytes, latin1Text, utf8Bytes, utf8Text } from './encodings.ts';
 import { type KeyLike, KeyView } from './key-view.ts';
-import { allocate, copyBytes, copyInto } from './memory.ts';
+import { allocate, copyBytes, copyInto, copyRange, toDataView } from './memory.ts';
 
 export class Writer {
   buffer: Uint8Array;
   length = 0;
+  #dataView: DataView | undefined;
 
   constructor(capacity = 1024) {
     this.buffer = allocate(capacity);
@@ -26,24 +27,30 @@ export class Writer {
     return this.buffer.subarray(0, this.length);
   }
 
+  /** The whole buffer as a `DataView`. It is valid only until the next write. */
+  get dataView(): DataView {
+    return (this.#dataView ??= toDataView(this.buffer));
+  }
+
   /** Reserves `bytes` more bytes and returns their offset. */
   reserve(bytes: number): number {
     const offset = this.length;
-    if (offset + bytes > this.buffer.length) {
-      const larger = allocate(Math.max(this.buffer.length * 2, offset + bytes));
-      larger.set(this.buffer.subarray(0, offset));
-      this.buffer = larger;
-    }
+    if (offset + bytes > this.buffer.length) this.#grow(offset + bytes);
     this.length = offset + bytes;
     return offset;
   }
 
-  /** Appends `bytes[start … end)`. */
-  copy(bytes: Uint8Array, start: number, end: number): void {
-    const offset = this.reserve(end - start);
-    const { buffer } = this;
-    if (end - start > 2 * MAX_LOOP_LENGTH) buffer.set(bytes.subarray(start, end), offset);
-    else for (let i = start; i < end; i++) buffer[offset + i - start] = bytes[i] as number;
+  #grow(minBytes: number): void {
+    const larger = allocate(Math.max(this.buffer.length * 2, minBytes));
+    larger.set(this.view());
+    this.buffer = larger;
+    this.#dataView = undefined;
+  }
+
+  /** Appends the `length` bytes at offset `start` of `source`. */
+  copy(source: DataView, start: number, length: number): void {
+    const offset = this.reserve(length);
+    copyRange(this.dataView, offset, source, start, length);
   }
 
   u8(x: number): void {
@@ -108,7 +115,7 @@ export class Writer {
   key(x: KeyLike): void {
     if (typeof x === 'string') return this.latin1(x);
     this.uint(x.length);
-    this.copy(x.bytes, x.start, x.start + x.length);
+    this.copy(x.data, x.start, x.length);
   }
 
   utf8(x: string): void {
@@ -121,8 +128,6 @@ export class Reader {
   at: number;
   end: number;
   failed = false;
-  /** Whether `key` returns views, which requires that the buffer is never reused. */
-  keyViews = false;
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
     this.buffer = bytes;
@@ -130,20 +135,13 @@ export class Reader {
     this.end = end;
   }
 
-  /** Reuses the reader for another buffer. */
-  reset(bytes: Uint8Array, start: number, end: number): void {
-    this.buffer = bytes;
-    this.at = start;
-    this.end = end;
-    this.failed = false;
-  }
-
   /** Returns whether the whole input was consumed without error. */
   done(): boolean {
     return !this.failed && this.at === this.end;
   }
 
-  #take(bytes: number): number {
+  /** Consumes `bytes` bytes and returns their offset, or fails and returns −1. */
+  protected take(bytes: number): number {
     if (this.failed || bytes > this.end - this.at) {
       this.failed = true;
       return -1;
@@ -154,7 +152,7 @@ export class Reader {
   }
 
   u8(): number {
-    const offset = this.#take(1);
+    const offset = this.take(1);
     return offset < 0 ? 0 : (this.buffer[offset] as number);
   }
 
@@ -165,7 +163,7 @@ export class Reader {
   }
 
   u32(): number {
-    const offset = this.#take(4);
+    const offset = this.take(4);
     return offset < 0 ? 0 : readU32(this.buffer, offset);
   }
 
@@ -201,21 +199,21 @@ export class Reader {
   /** Reads a length-prefixed byte string. The result is a view, so it is valid only until the buffer is reused. */
   bytes(): Uint8Array {
     const length = this.uint();
-    const offset = this.#take(length);
+    const offset = this.take(length);
     return offset < 0 ? EMPTY : this.buffer.subarray(offset, offset + length);
   }
 
   maybeBytes(): Uint8Array | null {
     const length = this.uint();
     if (length === 0) return null;
-    const offset = this.#take(length - 1);
+    const offset = this.take(length - 1);
     return offset < 0 ? null : this.buffer.subarray(offset, offset + length - 1);
   }
 
   /** Reads a length-prefixed byte string and returns a copy of it. */
   copiedBytes(): Uint8Array {
     const length = this.uint();
-    const offset = this.#take(length);
+    const offset = this.take(length);
     return offset < 0 ? EMPTY : copyBytes(this.buffer, offset, offset + length);
   }
 
@@ -223,26 +221,45 @@ export class Reader {
   maybeCopiedBytes(): Uint8Array | null {
     const length = this.uint();
     if (length === 0) return null;
-    const offset = this.#take(length - 1);
+    const offset = this.take(length - 1);
     return offset < 0 ? null : copyBytes(this.buffer, offset, offset + length - 1);
   }
 
   latin1(): string {
     const length = this.uint();
-    const offset = this.#take(length);
+    const offset = this.take(length);
     return offset < 0 ? '' : latin1Text(this.buffer, offset, offset + length);
   }
 
   /** Reads a key that `Writer.key` wrote. */
   key(): KeyLike {
-    if (!this.keyViews) return this.latin1();
-    const length = this.uint();
-    const offset = this.#take(length);
-    return offset < 0 ? '' : new KeyView(this.buffer, offset, length);
+    return this.latin1();
   }
 
   utf8(): string {
     return utf8Text(this.bytes());
+  }
+}
+
+/** A reader that leaves keys in their buffer, which must therefore never be reused. */
+export class InPlaceReader extends Reader {
+  #data = toDataView(this.buffer);
+
+  /** Reuses the reader for another range. */
+  reset(bytes: Uint8Array, start: number, end: number): void {
+    if (bytes !== this.buffer) {
+      this.buffer = bytes;
+      this.#data = toDataView(bytes);
+    }
+    this.at = start;
+    this.end = end;
+    this.failed = false;
+  }
+
+  override key(): KeyLike {
+    const length = this.uint();
+    const offset = this.take(length);
+    return offset < 0 ? '' : new KeyView(this.#data, offset, length);
   }
 }
 

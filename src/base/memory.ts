@@ -40,6 +40,33 @@ export function copyInto(target: Uint8Array, at: number, source: Uint8Array): vo
   else for (let i = 0; i < source.length; i++) target[at + i] = source[i] as number;
 }
 
+export function toDataView(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** Copies `length` bytes from offset `start` of `source` to offset `at` of `target`. The ranges must not overlap. */
+export function copyRange(
+  target: DataView,
+  at: number,
+  source: DataView,
+  start: number,
+  length: number,
+): void {
+  if (length < 4) {
+    for (let i = 0; i < length; i++) target.setUint8(at + i, source.getUint8(start + i));
+  } else if (length <= 2 * SHORT_BYTES) {
+    const last = length - 4;
+    for (let i = 0; i < last; i += 4)
+      target.setInt32(at + i, source.getInt32(start + i, true), true);
+    // The last word may overlap the previous one, which saves a loop over the remaining bytes.
+    target.setInt32(at + last, source.getInt32(start + last, true), true);
+  } else toBytes(target, at, length).set(toBytes(source, start, length));
+}
+
+function toBytes({ buffer, byteOffset }: DataView, start: number, length: number): Uint8Array {
+  return new Uint8Array(buffer, byteOffset + start, length);
+}
+
 /** Concatenates byte arrays. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   const result = allocate(parts.reduce((sum, { length }) => sum + length, 0));

@@ -17,7 +17,7 @@ export type TimerId = string;
  */
 export interface TimerOwner {
   readonly timerId: TimerId;
-  timer: unknown;
+  timer: number | undefined;
 }
 
 /** The protocol's timing parameters by name, in microseconds of local time. */
@@ -75,7 +75,7 @@ export type Input<M, A> =
 
 /**
  * The effects that a state machine requests from its host. There are four hosts: the server
- * (`kv/server/replica-host.ts`), the simulator (`kv/sim/host.ts`), the script runner (`script/script-world.ts`) and the
+ * (`kv/server/host-effects.ts`), the simulator (`kv/sim/host.ts`), the script runner (`script/script-world.ts`) and the
  * explorer (`kv/explore/step-effects.ts`).
  *
  * Effects are calls on a sink, so that the hot path allocates no objects for them. They are performed after the step in

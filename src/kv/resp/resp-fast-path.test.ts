@@ -15,7 +15,7 @@ function parseStream(chunks: readonly Buffer[], plain: boolean): unknown[] {
         const command = plain ? parser.nextFast() : undefined;
         const args = command === undefined ? parser.next() : undefined;
         if (command === undefined && args === undefined) break;
-        found.push(command ?? meaning(args as Buffer[]));
+        found.push(command ? { ...command, key: String(command.key) } : meaning(args as Buffer[]));
       }
     }
   } catch (error) {

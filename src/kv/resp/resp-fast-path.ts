@@ -1,11 +1,11 @@
 /**
  * A fast path for the two requests that clients send most, `GET key` and `SET key value`, in the form that every
- * library uses: arrays of bulk strings. They are read directly into a command, without an array of arguments.
+ * library uses: arrays of bulk strings. They are read directly into a command, without an array of arguments, and
+ * the key stays in the receive buffer.
  */
-import { latin1Text } from '../../base/encodings.ts';
 import { KeyView } from '../../base/key-view.ts';
-import { copyBytes } from '../../base/memory.ts';
-import type { Command, Key } from '../../base/operation.ts';
+import { copyBytes, toDataView } from '../../base/memory.ts';
+import type { Command } from '../../base/operation.ts';
 import { readKind } from '../codec/value-kind.ts';
 
 const CR = 13;
@@ -22,19 +22,19 @@ export class FastPathReader {
   end = 0;
   /** The start offset of the last argument read. */
   #start = 0;
+  /** The last buffer that held a command, in both forms. */
+  #bytes: Uint8Array | undefined;
+  #data: DataView | undefined;
 
   /** Reads a GET or SET request at offset `at`. Returns undefined for any other command or an incomplete request. */
-  read(bytes: Uint8Array, at: number, keyViews = false): Command | undefined {
+  read(bytes: Uint8Array, at: number): Command<KeyView> | undefined {
     if (bytes.length - at < NAME_BYTES || bytes[at] !== STAR) return undefined;
     const get = bytes[at + 1] === 50 && isNamed(bytes, at, 103, 101);
     if (!get && !(bytes[at + 1] === 51 && isNamed(bytes, at, 115, 101))) return undefined;
     const keyEnd = this.#argument(bytes, at + NAME_BYTES);
     if (keyEnd < 0) return undefined;
-    // Only a protocol that has declared that it accepts views gets one, so all others may treat keys as strings.
-    // The cast keeps `Command` a single type for all protocols; code that observes commands must call `String(key)`.
-    const key = keyViews
-      ? (new KeyView(bytes, this.#start, keyEnd - this.#start) as unknown as Key)
-      : latin1Text(bytes, this.#start, keyEnd);
+    if (bytes !== this.#bytes) [this.#bytes, this.#data] = [bytes, toDataView(bytes)];
+    const key = new KeyView(this.#data as DataView, this.#start, keyEnd - this.#start);
     if (get) {
       this.end = keyEnd + 2;
       return { f: 'get', key };

@@ -4,6 +4,7 @@
  * `RespError` whose text is the error reply, worded as in Redis, and the connection is closed.
  */
 import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
+import type { KeyView } from '../../base/key-view.ts';
 import { concatBytes } from '../../base/memory.ts';
 import type { Command } from '../../base/operation.ts';
 import { FastPathReader } from './resp-fast-path.ts';
@@ -76,9 +77,9 @@ export class RequestParser {
    * Returns the next request if it is a complete GET or a SET without options. All other requests must be parsed with
    * `next()`.
    */
-  nextFast(keyViews = false): Command | undefined {
+  nextFast(): Command<KeyView> | undefined {
     if (this.#pieces.length > 0 || this.#missing > 0) return undefined;
-    const command = this.#fastPath.read(this.#buffer, this.#at, keyViews);
+    const command = this.#fastPath.read(this.#buffer, this.#at);
     if (command !== undefined) this.#at = this.#fastPath.end;
     return command;
   }

@@ -59,7 +59,6 @@ export class ClientConnection implements CompletionListener {
   readonly session: ClientSession;
   readonly #socket: Socket;
   readonly #node: Submitter;
-  readonly #keyViews: boolean;
   readonly #parser = new RequestParser();
   #out = new Writer(1024);
   #requests: PendingRequest[] = [];
@@ -73,8 +72,7 @@ export class ClientConnection implements CompletionListener {
   #dirty = false;
   #closed = false;
 
-  constructor(socket: Socket, session: ClientSession, node: Submitter, keyViews = false) {
-    this.#keyViews = keyViews;
+  constructor(socket: Socket, session: ClientSession, node: Submitter) {
     this.#socket = socket;
     this.session = session;
     this.#node = node;
@@ -187,7 +185,7 @@ export class ClientConnection implements CompletionListener {
 
   #readFast(): boolean {
     if (this.session.inRejectedTransaction) return false;
-    const command = this.#parser.nextFast(this.#keyViews);
+    const command = this.#parser.nextFast();
     if (command === undefined) return false;
     const write = command.f === 'get' ? asString : asDone;
     this.#enqueue(new SingleCommandRequest(this, this.session.version, command, write));

@@ -39,7 +39,7 @@ export class EditBatcher {
   }
 
   add(edit: ClientRequest): void {
-    const { key } = edit.command;
+    const key = String(edit.command.key);
     this.size++;
     if (this.#edits.get(key)?.push(edit) === undefined) this.#submitNext(key, [edit]);
   }

@@ -3,6 +3,7 @@
  * the state machine's input, receives the result and holds the reply's position in the pipeline.
  */
 import type { Writer } from '../../base/bytes.ts';
+import type { KeyLike } from '../../base/key-view.ts';
 import type { Command, Result } from '../../base/operation.ts';
 import type { WriteResult, WriteResults } from '../resp/resp-results.ts';
 import { writeReply } from '../resp/resp-write.ts';
@@ -13,7 +14,7 @@ export interface ClientRequest {
   readonly kind: 'request';
   /** The request id, which is 0 until the command is submitted. */
   id: number;
-  readonly command: Command;
+  readonly command: Command<KeyLike>;
   /** The deadline, which is set when the state machine receives the command. */
   deadlineUs: number;
   /** Receives the result. It is called exactly once. */
@@ -28,7 +29,7 @@ export interface ClientRequest {
 export const ORDER = { read: 0, write: 1, edit: 2, update: 3, host: 4 } as const;
 export type OrderingClass = (typeof ORDER)[keyof typeof ORDER];
 
-export function orderingClass(command: Command): OrderingClass {
+export function orderingClass(command: Command<KeyLike>): OrderingClass {
   if (command.f === 'get') return ORDER.read;
   if (command.f === 'edit') return ORDER.edit;
   return command.f === 'set' ? ORDER.write : ORDER.update;
@@ -42,7 +43,7 @@ export interface PendingRequest {
    */
   readonly order: OrderingClass;
   /** The request's command, or undefined unless it consists of exactly one. */
-  readonly command: Command | undefined;
+  readonly command: Command<KeyLike> | undefined;
   /** The commands that the request submits to the state machine. */
   readonly requests: readonly ClientRequest[];
   /** The number of outstanding results. The reply can be written when it reaches 0. */
@@ -59,7 +60,7 @@ export interface CompletionListener {
 export class SingleCommandRequest implements PendingRequest, ClientRequest {
   readonly kind = 'request';
   id = 0;
-  readonly command: Command;
+  readonly command: Command<KeyLike>;
   deadlineUs = 0;
   readonly order: OrderingClass;
   missing = 1;
@@ -71,7 +72,7 @@ export class SingleCommandRequest implements PendingRequest, ClientRequest {
   constructor(
     listener: CompletionListener,
     version: RespVersion,
-    command: Command,
+    command: Command<KeyLike>,
     write: WriteResult,
   ) {
     this.command = command;

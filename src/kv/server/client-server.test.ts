@@ -29,7 +29,7 @@ class Harness {
     };
     this.server = new ClientServer({
       onRequest: ({ id, command }) => {
-        requests.push([id, command]);
+        requests.push([id, { ...command, key: String(command.key) }]);
         wake();
       },
       onGone: () => {},

@@ -26,8 +26,6 @@ export const MAX_FLUSH_BYTES = 1024 * 1024;
 const MIN_SHARE_BYTES = 16 * 1024;
 
 export interface ClientServerOptions {
-  /** Whether the state machine accepts a `KeyView` as the key of a command. */
-  readonly keyViews?: boolean;
   /** Submits a request to the state machine. Its result is returned through `reply`. */
   readonly onRequest: (request: ClientRequest) => void;
   /** Reports that the client of this request has disconnected. */
@@ -178,6 +176,6 @@ export class ClientServer implements Submitter {
       socket.remoteAddress === undefined ? 'unix' : `${socket.remoteAddress}:${socket.remotePort}`;
     const session = newSession(++this.#lastSession, address);
     this.counters.connectionsAccepted++;
-    this.#connections.add(new ClientConnection(socket, session, this, this.#options.keyViews));
+    this.#connections.add(new ClientConnection(socket, session, this));
   }
 }

@@ -15,7 +15,7 @@ let server: ClientServer;
 beforeAll(async () => {
   server = new ClientServer({
     onRequest: ({ id, command }) => {
-      written.push(command.key);
+      written.push(String(command.key));
       server.reply(id, { type: 'done' });
     },
     onGone: () => {},

@@ -1,5 +1,5 @@
 /** Encodes and decodes a state machine's messages as link frames, and its records as log entries. */
-import { Reader, Writer } from '../../base/bytes.ts';
+import { InPlaceReader, Reader, Writer } from '../../base/bytes.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
 
@@ -7,13 +7,12 @@ export class MachineCodec {
   readonly #protocol: Protocol;
   readonly #frame = new Writer(64 * 1024);
   readonly #record = new Writer(1024);
-  readonly #reader = new Reader(new Uint8Array());
+  readonly #reader = new InPlaceReader(new Uint8Array());
   /** The most recently encoded message, so that a broadcast is encoded only once. */
   #lastMessage: unknown;
 
   constructor(protocol: Protocol) {
     this.#protocol = protocol;
-    this.#reader.keyViews = protocol.prefetch !== undefined;
   }
 
   /** Encodes a message as a link frame. The returned buffer is valid until the next call. */

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
+import { toDataView } from '../../base/memory.ts';
 import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
 import { openLog } from './log.ts';
 import { PeerConnection } from './peer-connection.ts';
@@ -83,7 +84,7 @@ test('sends frames in both directions, with one write per turn', async () => {
   const { connection, got } = await peer();
   for (const text of ['a', 'b']) {
     const bytes = frame(16, text);
-    links.send(1, bytes, 0, bytes.length);
+    links.send(1, toDataView(bytes), bytes.length);
   }
   links.flush();
   connection.send(frame(16, 'c'));
@@ -111,13 +112,13 @@ test('closes the link to a silent peer, and drops and counts frames that overflo
   const large = frame(16, 'x'.repeat(1024 * 1024));
   const fits = Math.floor(MAX_UNSENT_BYTES / large.length);
   for (let i = 0; i < 2 * fits + 8; i++) {
-    links.send(1, large, 0, large.length);
+    links.send(1, toDataView(large), large.length);
     links.flush();
   }
   expect(links.counters.dropsFull).toBeGreaterThan(0);
   await eventually(async () => events().includes('link silent'));
   await eventually(async () => links.up().length === 0);
-  links.send(1, large, 0, large.length);
+  links.send(1, toDataView(large), large.length);
   expect(links.counters.dropsDown).toBe(1);
 });
 
@@ -163,7 +164,7 @@ test('closes an idle unauthenticated connection after a timeout without logging'
 test('accepts a dialler with a higher id even if it was not configured', async () => {
   const newcomer = await peer(7, 3);
   expect(links.up().map((l) => l.peer)).toEqual([{ id: 3, inc: 7 }]);
-  links.send(3, frame(16, 'hello'), 0, 10);
+  links.send(3, toDataView(frame(16, 'hello')), 10);
   links.flush();
   await eventually(async () => newcomer.got.includes('hello'));
   // The node is now known, so its earlier incarnations are rejected.

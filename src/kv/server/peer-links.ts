@@ -152,8 +152,8 @@ export class PeerLinks {
     );
   }
 
-  /** Buffers the frame in `bytes[start … end)` for a peer. It is sent on the next `flush`. */
-  send(to: NodeId, bytes: Uint8Array, start: number, end: number): void {
+  /** Buffers the first `length` bytes of `frame` for a peer. It is sent on the next `flush`. */
+  send(to: NodeId, frame: DataView, length: number): void {
     const link = this.#up[to];
     if (link?.connection === undefined) {
       this.counters.dropsDown++;
@@ -162,12 +162,12 @@ export class PeerLinks {
     const { w } = link.out;
     // Read the socket's backlog only once per batch, because it changes only between event-loop iterations.
     if (w.length === 0) link.unsentBytes = link.connection.unsentBytes;
-    if (w.length + end - start + link.unsentBytes > MAX_UNSENT_BYTES) {
+    if (w.length + length + link.unsentBytes > MAX_UNSENT_BYTES) {
       this.counters.dropsFull++;
       return;
     }
     if (w.length === 0) this.#dirty.push(link);
-    w.copy(bytes, start, end);
+    w.copy(frame, 0, length);
     this.counters.framesSent++;
   }
 

@@ -1,46 +1,37 @@
 /**
- * The host of a state machine, which provides it with sockets, a clock, timers and a disk.
- *
- * Each iteration of the event loop processes one batch. Inputs are applied in small groups while sockets are read. In
- * the check phase, the state machine receives the remaining inputs and then the due timers, and its effects are flushed:
- * one write per peer and client, and one group commit for the disk. After a process pause, everything that waited in
- * the sockets is therefore read before any timer fires.
+ * The host of a state machine, which provides it with sockets, a clock and a disk, and starts its incarnations.
+ * `machine-loop.ts` applies the inputs, and `host-effects.ts` performs the effects.
  */
-import { copyBytes } from '../../base/memory.ts';
-import { failure } from '../protocols/results.ts';
-import { nodeStatus } from '../protocols/status.ts';
 import { getRandomValues } from 'node:crypto';
 import { join } from 'node:path';
 import { Clock } from '../../base/clock.ts';
 import { nodeName } from '../../base/node-name.ts';
-import type { NodeId, NodeName, NodeRef, Result } from '../../base/operation.ts';
+import type { NodeName, NodeRef } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Config, Effects, Input, ProtocolEvent, TimerOwner } from '../protocols/machine.ts';
+import type { Config } from '../protocols/machine.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
+import { failure } from '../protocols/results.ts';
+import { nodeStatus } from '../protocols/status.ts';
 import { seedKeyTables } from '../table/key-table.ts';
-import type { IncarnationStart } from '../trace/machine-trace.ts';
 import type { Reply } from '../../harness/wire/resp.ts';
 import { AdminCommands } from './admin-commands.ts';
-import { afterRead } from './after-read.ts';
-import { Alarm } from './alarm.ts';
 import type { Replica } from './host-command.ts';
 import { handleHostCommand } from './client-commands.ts';
 import { ClientServer } from './client-server.ts';
 import type { ClientSession } from './client-session.ts';
 import { FaultPoints } from './fault-points.ts';
-import { DeferredEffects } from './deferred-effects.ts';
 import { FIRST_INCARNATION, type Owner, storeIncarnation } from './identity.ts';
+import { HostEffects } from './host-effects.ts';
 import type { HostOptions } from './host-options.ts';
-import { GROUP_SIZE, listKeys, type QueuedInput } from './input-group.ts';
 import type { Log, Verbosity } from './log.ts';
 import { MachineCodec } from './machine-codec.ts';
+import { MachineLoop } from './machine-loop.ts';
 import { PeerLinks } from './peer-links.ts';
 import { ReplicaTrace } from './replica-trace.ts';
 import { ProcessStatus, type ReplicaStatus } from './status.ts';
 import { Storage } from './storage.ts';
-import { Timers } from './timers.ts';
 
-export class ReplicaHost implements Effects<unknown, unknown>, Replica {
+export class ReplicaHost implements Replica {
   readonly #options: HostOptions;
   readonly #protocol: Protocol;
   readonly #log: Log;
@@ -50,65 +41,55 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
    */
   readonly #clock = new Clock(() => performance.now() * 1000, 0, Date.now);
   readonly #faults: FaultPoints | undefined;
-  readonly #timers = new Timers();
-  readonly #deferred = new DeferredEffects();
   readonly #links: PeerLinks;
   readonly #clients: ClientServer;
   readonly #process = new ProcessStatus();
-  readonly #config: Config;
   readonly #adminCommands = new AdminCommands();
-  readonly #alarm = new Alarm(() => this.#wake());
   readonly #codec: MachineCodec;
+  readonly #effects: HostEffects;
+  readonly #loop: MachineLoop;
   #storage!: Storage;
-  #state: unknown;
   #diskError: Error | undefined;
-  /**
-   * The time at the end of the previous batch, which the injected bug `cached-clock` (M34) uses instead of the current
-   * time.
-   */
-  #cachedUs: number | undefined;
   #self: NodeRef;
-  #nowUs = 0;
-  #inputs: QueuedInput[] = [];
-  #batchScheduled = false;
-  /** Whether the state machine is running. A response may submit another request, which must wait for the step to end. */
-  #isStepping = false;
-  #phase: 'starting' | 'running' | 'reborn' | 'stopped' = 'starting';
-  /** The active trace, or undefined if tracing is off, in which case it adds no overhead. */
-  #trace: ReplicaTrace | undefined;
 
   private constructor(options: HostOptions) {
+    const { protocol, log } = options;
     this.#options = options;
-    this.#protocol = options.protocol;
-    this.#codec = new MachineCodec(options.protocol);
-    this.#log = options.log;
+    this.#protocol = protocol;
+    this.#codec = new MachineCodec(protocol);
+    this.#log = log;
     this.#self = options.self;
-    this.#config = {
-      self: options.self.id,
-      members: [options.self.id, ...options.peers.keys()].toSorted((a, b) => a - b),
-      ...(options.acceptors && { acceptors: options.acceptors }),
-      timing: scaledTiming(options.protocol, options.timeScale),
-      options: options.options,
-      ...(options.mode !== undefined && { mode: options.mode }),
-      ...(options.machine && { machine: options.machine }),
-      bugs: options.bugs,
-      seed: options.seed,
-    };
     this.#faults = options.faultPoints === true ? this.#faultPoints() : undefined;
     this.#links = new PeerLinks({
       identity: { cluster: options.cluster, self: options.self, secret: options.secret },
       listen: options.peerListen,
       peers: options.peers,
       timeScale: options.timeScale,
-      log: options.log,
+      log,
       onFrame: (from, kind, bytes, start, end) => this.#onFrame(from, kind, bytes, start, end),
     });
     this.#clients = new ClientServer({
-      keyViews: options.protocol.prefetch !== undefined,
-      onRequest: (request) => this.#enqueue(request),
-      onGone: (id) => this.#enqueue({ kind: 'gone', id }),
+      onRequest: (request) => this.#loop.enqueue(request),
+      onGone: (id) => this.#loop.enqueue({ kind: 'gone', id }),
       handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
-      wake: () => this.#wake(),
+      wake: () => this.#loop.wake(),
+    });
+    this.#effects = new HostEffects({
+      protocol,
+      log,
+      codec: this.#codec,
+      links: this.#links,
+      onReply: (id, result) =>
+        id > 0 ? this.#clients.reply(id, result) : this.#adminCommands.complete(id, result),
+      onReborn: () => this.#onReborn(),
+    });
+    this.#loop = new MachineLoop({
+      protocol,
+      config: toConfig(options),
+      clock: this.#clock,
+      effects: this.#effects,
+      opTimeoutMs: options.opTimeoutMs,
+      flush: () => this.#flush(),
     });
   }
 
@@ -130,8 +111,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
 
   /** Stops listening, closes all connections and syncs the log. */
   async stop(): Promise<void> {
-    this.#phase = 'stopped';
-    this.#alarm.clear();
+    this.#loop.stop();
     this.#faults?.close();
     this.#process.close();
     this.#endTrace();
@@ -163,7 +143,9 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   }
 
   status(): ReplicaStatus {
-    const machine = nodeStatus(this.#protocol.machine.status(this.#state, this.#clock.nowUs()));
+    const machine = nodeStatus(
+      this.#protocol.machine.status(this.#loop.state, this.#clock.nowUs()),
+    );
     return {
       ...machine,
       counters: {
@@ -185,7 +167,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   }
 
   peek(key: string): { value: Uint8Array | null; ts: string; state: string } {
-    return this.#protocol.peek(this.#state, key);
+    return this.#protocol.peek(this.#loop.state, key);
   }
 
   fault(words: readonly string[]): Promise<Reply> | undefined {
@@ -199,10 +181,9 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
   /** Starts or stops tracing and returns the path of the trace file. Throws file system errors. */
   setTrace(on: boolean): string {
     const path = this.#options.tracePath ?? join(this.#options.dataDir, 'trace.jsonl');
-    if (on && this.#trace === undefined) {
+    if (on && this.#effects.trace === undefined) {
       this.#openTrace(path);
-      // A node between incarnations starts its trace when it boots.
-      if (this.#phase === 'running') this.#traceFromCurrentState();
+      this.#loop.traceFromCurrentState();
     }
     if (!on) this.#endTrace();
     return this.#options.traceName ?? path;
@@ -216,81 +197,11 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     const command: unknown = this.#protocol.admin?.(words);
     if (command === undefined) return undefined;
     const { id, reply } = this.#adminCommands.add(command);
-    this.#enqueue({ kind: 'admin', id, command });
+    this.#loop.enqueue({ kind: 'admin', id, command });
     return reply;
   }
 
-  // The following methods implement `Effects`, through which the state machine acts.
-
-  /** Whether the state machine may skip events other than those that are always logged. */
-  get quiet(): boolean {
-    return this.#log.verbosity === 0 && this.#trace === undefined;
-  }
-
-  send(to: NodeId, message: unknown, position?: number): void {
-    this.#trace?.machine.send(to, message, position);
-    const requiredLsn = position ?? this.#storage.lastLsn;
-    const { buffer, length } = this.#codec.frame(message);
-    if (this.#log.verbosity === 2)
-      this.#log.trace('send', { to: nodeName(to), message: this.#protocol.show(message) });
-    if (requiredLsn > this.#storage.durableLsn)
-      this.#deferred.deferFrame(to, requiredLsn, copyBytes(buffer, 0, length));
-    else this.#links.send(to, buffer, 0, length);
-  }
-
-  reply(id: number, result: Result, position?: number): void {
-    this.#trace?.machine.reply(id, result, position);
-    const requiredLsn = position ?? this.#storage.lastLsn;
-    if (requiredLsn > this.#storage.durableLsn) this.#deferred.deferReply(id, requiredLsn, result);
-    else this.#replyNow(id, result);
-  }
-
-  append(record: unknown): number {
-    this.#trace?.machine.append(record);
-    return this.#storage.append(this.#codec.record(record));
-  }
-
-  checkpoint(records: readonly unknown[]): number {
-    this.#trace?.machine.checkpoint(records);
-    return this.#storage.checkpoint(records.map((record) => copyBytes(this.#codec.record(record))));
-  }
-
-  setTimer(id: string, inUs: number): void {
-    this.#trace?.machine.setTimer(id, inUs);
-    this.#timers.set(id, this.#nowUs + inUs);
-  }
-
-  cancelTimer(id: string): void {
-    this.#trace?.machine.cancelTimer(id);
-    this.#timers.cancel(id);
-  }
-
-  setTimerOf(owner: TimerOwner, inUs: number): void {
-    this.#trace?.machine.setTimer(owner.timerId, inUs);
-    this.#timers.setOwned(owner, this.#nowUs + inUs);
-  }
-
-  cancelTimerOf(owner: TimerOwner): void {
-    this.#trace?.machine.cancelTimer(owner.timerId);
-    this.#timers.cancelOwned(owner);
-  }
-
-  event(event: ProtocolEvent): void {
-    this.#trace?.machine.event(event);
-    const line = this.#protocol.notice?.(event);
-    if (line !== undefined) this.#log.info(line);
-    if (this.#log.verbosity > 0)
-      this.#log.debug(`machine ${event.type}`, { ...event, type: undefined });
-  }
-
-  reborn(): void {
-    this.#trace?.machine.reborn();
-    if (this.#phase !== 'running') return;
-    this.#phase = 'reborn';
-    this.#reincarnate().catch((error: unknown) => this.#options.onFatal(error as Error));
-  }
-
-  // The following methods start the host and run its event loop.
+  // The following methods start the host and connect its parts.
 
   async #open(): Promise<void> {
     const { dataDir, listen, socket, listener } = this.#options;
@@ -303,7 +214,7 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
       ...(this.#faults && { openFile: this.#faults.disk.open }),
       log: this.#options.records,
     });
-    this.#storage = storage;
+    this.#storage = this.#effects.storage = storage;
     if (cutBytes > 0) this.#log.warn('truncated a torn log tail', { bytes: cutBytes });
     if (this.#options.tracePath !== undefined) this.#openTrace(this.#options.tracePath);
     this.#boot(records);
@@ -321,57 +232,28 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     await storeIncarnation(this.#options.dataDir, this.#owner, FIRST_INCARNATION);
   }
 
-  #boot(records: readonly Uint8Array[], former?: unknown): void {
-    const decodedRecords = records.map((bytes) => this.#decodeRecord(bytes));
-    this.#nowUs = this.#clock.nowUs();
-    this.#phase = 'running';
-    this.#traceIncarnation({ records, reborn: former !== undefined });
-    this.#state = this.#protocol.machine.init(
-      this.#config,
-      { incarnation: this.#self.inc, records: decodedRecords, former },
-      this.#nowUs,
-      this,
-    );
-    this.#trace?.machine.end(this.#state);
-    this.#wake();
+  #boot(stored: readonly Uint8Array[]): void {
+    const records = stored.map((bytes) => this.#decodeRecord(bytes));
+    this.#loop.boot(this.#self.inc, stored, records);
   }
 
   #openTrace(path: string): void {
-    this.#trace = new ReplicaTrace(this.#protocol, this.#self.id, path, (reason) => {
+    this.#effects.trace = new ReplicaTrace(this.#protocol, this.#self.id, path, (reason) => {
       this.#log.warn('tracing stopped', { path, why: reason });
-      this.#trace = undefined;
+      this.#effects.trace = undefined;
     });
-  }
-
-  #traceIncarnation(from: Pick<IncarnationStart, 'records' | 'state' | 'reborn'>): void {
-    this.#trace?.machine.begin({
-      config: this.#config,
-      incarnation: this.#self.inc,
-      nowUs: this.#nowUs,
-      lsn: this.#storage.lastLsn,
-      ...from,
-    });
-  }
-
-  /** Starts a trace in the middle of an incarnation, from the current state. */
-  #traceFromCurrentState(): void {
-    this.#traceIncarnation({ state: this.#protocol.machine.save(this.#state) });
-    this.#trace?.machine.end(this.#state);
   }
 
   #endTrace(): void {
-    this.#trace?.close();
-    this.#trace = undefined;
+    this.#effects.trace?.close();
+    this.#effects.trace = undefined;
   }
 
   #faultPoints(): FaultPoints {
     return new FaultPoints({
       clock: this.#clock,
       probe: () => this.#storage.probe(),
-      onClock: () => {
-        this.#alarm.clear();
-        this.#wake();
-      },
+      onClock: () => this.#loop.onClockChange(),
     });
   }
 
@@ -383,77 +265,20 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
         from: nodeName(from.id),
         message: this.#protocol.show(message),
       });
-    this.#enqueue({ kind: 'message', from, message });
+    this.#loop.enqueue({ kind: 'message', from, message });
     return true;
   }
 
   #onDurable(lsn: number): void {
-    this.#deferred.release(
-      lsn,
-      (to, frame) => this.#links.send(to, frame, 0, frame.length),
-      (id, result) => this.#replyNow(id, result),
-    );
-    this.#enqueue({ kind: 'durable', lsn });
+    this.#effects.release(lsn);
+    this.#loop.enqueue({ kind: 'durable', lsn });
   }
 
-  #enqueue(input: QueuedInput): void {
-    this.#inputs.push(input);
-    if (!this.#batchScheduled) this.#wake();
-    if (this.#inputs.length >= GROUP_SIZE && !this.#isStepping && this.#phase === 'running')
-      this.#applyInputs();
-  }
-
-  /** Schedules the next batch for the event loop's check phase, after the sockets have been read. */
-  #wake(): void {
-    if (this.#batchScheduled) return;
-    this.#batchScheduled = true;
-    afterRead(() => this.#processBatch());
-  }
-
-  #processBatch(): void {
-    this.#batchScheduled = false;
-    if (this.#phase === 'stopped') return;
-    if (this.#phase === 'running') this.#step();
+  #flush(): void {
     this.#storage.flush();
     this.#links.flush();
     this.#clients.flush();
-    this.#trace?.flush();
-  }
-
-  /** The clock is read after the inputs have arrived, so that a lease is never checked against an earlier time. */
-  #applyInputs(): void {
-    const inputs = this.#inputs;
-    this.#inputs = [];
-    const nowUs = (this.#nowUs = this.#cachedUs ?? this.#clock.nowUs());
-    const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
-    if (inputs.length > 1) this.#protocol.prefetch?.(this.#state, listKeys(inputs));
-    for (const input of inputs) {
-      if (input.kind === 'request') input.deadlineUs = deadlineUs;
-      this.#applyInput(input, nowUs);
-      if (this.#phase !== 'running') return;
-    }
-  }
-
-  #step(): void {
-    this.#applyInputs();
-    if (this.#phase !== 'running') return;
-    const nowUs = this.#nowUs;
-    const timers = this.#timers;
-    for (let timer = timers.takeDue(nowUs); timer !== undefined; timer = timers.takeDue(nowUs)) {
-      this.#applyInput({ kind: 'timer', timer }, nowUs);
-      if (this.#phase !== 'running') return;
-    }
-    const nextUs = timers.next();
-    if (nextUs !== undefined) this.#alarm.set(nextUs, () => this.#clock.trueMs(nextUs - nowUs));
-    if (this.#config.bugs.has('cached-clock')) this.#cachedUs = this.#clock.nowUs();
-  }
-
-  #applyInput(input: Input<unknown, unknown>, nowUs: number): void {
-    this.#trace?.machine.input(input, nowUs);
-    this.#isStepping = true;
-    this.#protocol.machine.step(this.#state, input, nowUs, this);
-    this.#isStepping = false;
-    this.#trace?.machine.end(this.#state);
+    this.#effects.trace?.flush();
   }
 
   #decodeRecord(bytes: Uint8Array): unknown {
@@ -465,9 +290,10 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
     );
   }
 
-  #replyNow(id: number, result: Result): void {
-    if (id > 0) return this.#clients.reply(id, result);
-    this.#adminCommands.complete(id, result);
+  #onReborn(): void {
+    if (this.#loop.phase !== 'running') return;
+    this.#loop.phase = 'reborn';
+    this.#reincarnate().catch((error: unknown) => this.#options.onFatal(error as Error));
   }
 
   get #owner(): Owner {
@@ -481,24 +307,35 @@ export class ReplicaHost implements Effects<unknown, unknown>, Replica {
    * resubmitted.
    */
   async #reincarnate(): Promise<void> {
-    this.#timers.clear();
-    this.#deferred.dropFrames();
+    this.#effects.discard();
     this.#clients.replyAll(failure('UNKNOWN', 'this replica was removed from the view'));
-    this.#wake();
+    this.#loop.wake();
     const records = await this.#storage.reload();
     const { dataDir } = this.#options;
     const incarnation = Math.max(this.#self.inc + 1, Math.floor(this.#clock.wallMs()));
     this.#faults?.disk.beforeWrite(dataDir);
     await storeIncarnation(dataDir, this.#owner, incarnation);
-    if (this.#phase !== 'reborn') return;
+    if (this.#loop.phase !== 'reborn') return;
     this.#self = { id: this.#self.id, inc: incarnation };
-    this.#inputs = this.#inputs.filter(
-      (input) => input.kind === 'request' || input.kind === 'gone',
-    );
+    this.#loop.dropStaleInputs();
     this.#links.reidentify(this.#self);
     this.#log.info('new incarnation', { incarnation });
-    this.#boot(records, this.#state);
+    this.#boot(records);
     for (const [id, command] of this.#adminCommands.waiting)
-      this.#enqueue({ kind: 'admin', id, command });
+      this.#loop.enqueue({ kind: 'admin', id, command });
   }
+}
+
+function toConfig(options: HostOptions): Config {
+  return {
+    self: options.self.id,
+    members: [options.self.id, ...options.peers.keys()].toSorted((a, b) => a - b),
+    ...(options.acceptors && { acceptors: options.acceptors }),
+    timing: scaledTiming(options.protocol, options.timeScale),
+    options: options.options,
+    ...(options.mode !== undefined && { mode: options.mode }),
+    ...(options.machine && { machine: options.machine }),
+    bugs: options.bugs,
+    seed: options.seed,
+  };
 }

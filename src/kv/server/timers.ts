@@ -1,32 +1,28 @@
 /**
- * The timers of a state machine, fast enough to set and cancel one for every request. A new timer is only appended to a
- * list, and enters the priority queue when the earliest timer on that list is due; by then, most have been cancelled.
- * There is no clock here; the host asks which timers are due.
+ * The timers of a state machine, fast enough to set and cancel one for every request. Setting a timer only fills a slot.
+ * The slots are scanned when the earliest timer may be due; by then, most have been cancelled. There is no clock here;
+ * the host asks which timers are due.
  */
-import { EventQueue } from '../../base/event-queue.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { TimerOwner } from '../protocols/machine.ts';
-
-interface TimerEntry {
-  /** The owner, or undefined once the timer has been cancelled. */
-  owner: TimerOwner | undefined;
-  readonly due: number;
-}
-
-/** The number of cancelled entries that may remain, in addition to one for each armed timer. */
-const MAX_CANCELLED = 1024;
+import { SlotList } from '../table/slot-list.ts';
 
 export class Timers {
   /** The owners of the armed timers that were set by name. */
   readonly #named = new Map<string, TimerOwner>();
-  readonly #queue = new EventQueue<TimerEntry>();
-  #recent: TimerEntry[] = [];
-  /** A lower bound for the deadlines in `#recent`. */
-  #recentDue = Infinity;
-  #size = 0;
+  /** The owners of all armed timers. Each holds its slot in `timer`. */
+  readonly #owners = new SlotList<TimerOwner>();
+  /** The deadline of each slot, and the sequence number that orders equal deadlines. */
+  readonly #deadlines: number[] = [];
+  readonly #sequences: number[] = [];
+  #lastSequence = 0;
+  /** The timers that the last scan found due, latest first. They may have been cancelled or reset since. */
+  #due: { readonly owner: TimerOwner; readonly at: number; readonly sequence: number }[] = [];
+  /** A lower bound for the deadlines of all other timers. */
+  #earliest = Infinity;
 
   get size(): number {
-    return this.#size;
+    return this.#owners.size;
   }
 
   /** Sets or resets a timer. `due` is in the caller's time unit. */
@@ -42,63 +38,52 @@ export class Timers {
   }
 
   setOwned(owner: TimerOwner, due: number): void {
-    this.cancelOwned(owner);
-    const entry: TimerEntry = { owner, due };
-    owner.timer = entry;
-    this.#size++;
-    this.#recent.push(entry);
-    if (due < this.#recentDue) this.#recentDue = due;
-    if (this.#recent.length + this.#queue.size > 2 * this.#size + MAX_CANCELLED) this.#sweep();
+    const slot = (owner.timer ??= this.#owners.add(owner));
+    this.#deadlines[slot] = due;
+    this.#sequences[slot] = ++this.#lastSequence;
+    if (due < this.#earliest) this.#earliest = due;
   }
 
   cancelOwned(owner: TimerOwner): void {
-    const entry = owner.timer as TimerEntry | undefined;
-    if (entry === undefined) return;
-    entry.owner = owner.timer = undefined;
-    this.#size--;
+    if (owner.timer === undefined) return;
+    this.#owners.remove(owner.timer);
+    owner.timer = undefined;
   }
 
   clear(): void {
-    this.#sweep();
-    for (const { owner } of this.#recent) this.cancelOwned(owner as TimerOwner);
+    for (const owner of this.#owners.values()) this.cancelOwned(owner);
     this.#named.clear();
-    this.#recent = [];
-    this.#recentDue = Infinity;
+    this.#due = [];
   }
 
   /** Returns a time before which no timer is due, or undefined if none is set. */
   next(): number | undefined {
-    return this.#size === 0 ? undefined : Math.min(this.#recentDue, this.#nextQueued());
+    return this.size === 0 ? undefined : Math.min(this.#earliest, this.#due.at(-1)?.at ?? Infinity);
   }
 
-  /** Removes the earliest timer that is due at `now`, and returns its name. */
+  /** Removes the earliest timer that is due at `now`, and returns its name. `now` must never decrease. */
   takeDue(now: number): string | undefined {
-    if (this.#recentDue <= now) {
-      for (const entry of this.#recent)
-        if (entry.owner !== undefined) this.#queue.push(entry.due, entry);
-      this.#recent = [];
-      this.#recentDue = Infinity;
+    if (this.#earliest <= now) this.#scan(now);
+    for (let due = this.#due.pop(); due !== undefined; due = this.#due.pop()) {
+      const { owner, sequence } = due;
+      if (owner.timer === undefined || this.#sequences[owner.timer] !== sequence) continue;
+      const { timerId } = owner;
+      this.cancelOwned(owner);
+      this.#named.delete(timerId);
+      return timerId;
     }
-    const owner = this.#nextQueued() <= now ? this.#queue.pop()?.owner : undefined;
-    if (owner === undefined) return undefined;
-    const { timerId } = owner;
-    this.cancelOwned(owner);
-    this.#named.delete(timerId);
-    return timerId;
+    return undefined;
   }
 
-  #nextQueued(): number {
-    while (this.#queue.size > 0 && this.#queue.first?.owner === undefined) this.#queue.pop();
-    return this.#queue.nextUs();
-  }
-
-  /** Discards the cancelled entries, and moves all others to `#recent`. */
-  #sweep(): void {
-    const live: TimerEntry[] = [];
-    for (let entry = this.#queue.pop(); entry !== undefined; entry = this.#queue.pop())
-      if (entry.owner !== undefined) live.push(entry);
-    for (const entry of this.#recent) if (entry.owner !== undefined) live.push(entry);
-    this.#recent = live;
-    this.#recentDue = live.reduce((min, { due }) => Math.min(min, due), Infinity);
+  #scan(now: number): void {
+    this.#due = [];
+    this.#earliest = Infinity;
+    for (const owner of this.#owners.values()) {
+      const slot = owner.timer as number;
+      const at = this.#deadlines[slot] as number;
+      if (at <= now) this.#due.push({ owner, at, sequence: this.#sequences[slot] as number });
+      else this.#earliest = Math.min(this.#earliest, at);
+    }
+    this.#due.sort((a, b) => b.at - a.at || b.sequence - a.sequence);
   }
 }

@@ -2,7 +2,7 @@
  * Stores the keys and values that do not fit in their row. Blocks are cut from shared pages in size classes, and a freed
  * block is reused for the next one of its class. Pages are never returned, so memory stays at its peak for each class.
  */
-import { readU32, writeU32 } from '../../base/bytes.ts';
+import { toDataView } from '../../base/memory.ts';
 
 /** The size of the largest block. */
 export const MAX_BLOCK_BYTES = 4096;
@@ -16,6 +16,7 @@ const NO_BLOCK = -1;
 
 export class BlockHeap {
   readonly #pages: Uint8Array[] = [];
+  readonly #views: DataView[] = [];
   /** The number of bytes that have been cut from the last page. */
   #usedBytes = 0;
   /** The first free block of each size. A free block holds the address of the next one. */
@@ -31,14 +32,14 @@ export class BlockHeap {
     const size = blockSize(length);
     const address = this.#freeBlocks.get(size) ?? NO_BLOCK;
     if (address === NO_BLOCK) return this.#cut(size);
-    this.#freeBlocks.set(size, readU32(this.page(address), blockOffset(address)) | 0);
+    this.#freeBlocks.set(size, this.view(address).getInt32(blockOffset(address), true));
     return address;
   }
 
   /** Frees a block that was allocated for `length` bytes. */
   free(address: number, length: number): void {
     const size = blockSize(length);
-    writeU32(this.page(address), blockOffset(address), this.#freeBlocks.get(size) ?? NO_BLOCK);
+    this.view(address).setInt32(blockOffset(address), this.#freeBlocks.get(size) ?? NO_BLOCK, true);
     this.#freeBlocks.set(size, address);
   }
 
@@ -46,12 +47,18 @@ export class BlockHeap {
     return this.#pages[address >>> OFFSET_BITS] as Uint8Array;
   }
 
+  view(address: number): DataView {
+    return this.#views[address >>> OFFSET_BITS] as DataView;
+  }
+
   #cut(size: number): number {
     const lastPageBytes = this.#pages.at(-1)?.length ?? 0;
     if (this.#usedBytes + size > lastPageBytes) {
       if (this.#pages.length === MAX_PAGES) throw new RangeError('the key table exceeds 64 GiB');
       // Pages start small, because the simulator and the explorer create many tables with a few keys.
-      this.#pages.push(new Uint8Array(Math.min(MAX_PAGE_BYTES, 2 * Math.max(size, lastPageBytes))));
+      const page = new Uint8Array(Math.min(MAX_PAGE_BYTES, 2 * Math.max(size, lastPageBytes)));
+      this.#pages.push(page);
+      this.#views.push(toDataView(page));
       this.#usedBytes = 0;
     }
     const offset = this.#usedBytes;

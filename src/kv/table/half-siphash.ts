@@ -3,7 +3,6 @@
  * a client cannot choose keys that collide.
  */
 import type { KeyView } from '../../base/key-view.ts';
-import { readU32 } from '../../base/bytes.ts';
 
 const FINAL_ROUNDS = 3;
 
@@ -13,11 +12,11 @@ export function halfSipHash(key: KeyView, k0: number, k1: number): number {
   let v1 = k1;
   let v2 = k0 ^ 0x6c79_6765;
   let v3 = k1 ^ 0x7465_6462;
+  const { data, start } = key;
   const words = key.length >>> 2;
   // One loop serves the whole words, the last word and the finalization, so that the round is written only once.
   for (let i = 0; i <= words + FINAL_ROUNDS; i++) {
-    const word =
-      i < words ? readU32(key.bytes, key.start + 4 * i) | 0 : i === words ? lastWord(key) : 0;
+    const word = i < words ? data.getInt32(start + 4 * i, true) : i === words ? lastWord(key) : 0;
     if (i === words + 1) v2 ^= 0xff;
     v3 ^= word;
     v0 = (v0 + v1) | 0;
@@ -36,8 +35,8 @@ export function halfSipHash(key: KeyView, k0: number, k1: number): number {
 }
 
 /** Returns the bytes after the last whole word, with the key's length in the top byte. */
-function lastWord({ bytes, start, length }: KeyView): number {
+function lastWord({ data, start, length }: KeyView): number {
   let word = length << 24;
-  for (let i = length & ~3; i < length; i++) word |= (bytes[start + i] as number) << (8 * (i & 3));
+  for (let i = length & ~3; i < length; i++) word |= data.getUint8(start + i) << (8 * (i & 3));
   return word;
 }

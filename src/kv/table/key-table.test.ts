@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { KeyView } from '../../base/key-view.ts';
-import { sameBytes } from '../../base/memory.ts';
+import { sameBytes, toDataView } from '../../base/memory.ts';
 import { random } from '../../base/random.ts';
 import { halfSipHash } from './half-siphash.ts';
 import { KeyTable, NO_ROW, seedKeyTables } from './key-table.ts';
@@ -9,7 +9,8 @@ import { KeyTable, NO_ROW, seedKeyTables } from './key-table.ts';
 /** The lengths around every boundary between inline bytes, blocks and large arrays. */
 const LENGTHS = [0, 1, 3, 4, 5, 16, 27, 28, 29, 32, 33, 64, 65, 100, 1000, 4095, 4096, 4097, 9000];
 
-const toView = (key: string) => new KeyView(Buffer.from(`..${key}..`, 'latin1'), 2, key.length);
+const toView = (key: string) =>
+  new KeyView(toDataView(Buffer.from(`..${key}..`, 'latin1')), 2, key.length);
 
 type Expected = { value: Uint8Array | null; step: number } | undefined;
 

@@ -16,7 +16,7 @@
  */
 import { latin1Bytes } from '../../base/encodings.ts';
 import { isSameKey, type KeyLike, KeyView } from '../../base/key-view.ts';
-import { copyBytes, copyInto } from '../../base/memory.ts';
+import { copyBytes, copyInto, copyRange, toDataView } from '../../base/memory.ts';
 import type { Bytes, Key } from '../../base/operation.ts';
 import { BlockHeap, blockOffset, MAX_BLOCK_BYTES } from './block-heap.ts';
 import { halfSipHash } from './half-siphash.ts';
@@ -48,7 +48,7 @@ interface Page {
   readonly view: DataView;
 }
 
-const SCRATCH = new Uint8Array(64);
+const SCRATCH = new DataView(new ArrayBuffer(64));
 let prefetchedRows = new Int32Array(0);
 
 let secret: readonly [number, number] = [0, 0];
@@ -126,16 +126,14 @@ export class KeyTable implements RowMatcher {
   /** Adds a key that is not in the table, with a null value and zero in all fields. Returns its row. */
   add(key: KeyLike): number {
     const view = toView(key);
-    const { bytes, start, length } = view;
+    const { data, start, length } = view;
     const row = this.#allocateRow();
     this.setInt(row, KEY_LENGTH, length);
     this.setInt(row, VALUE_LENGTH, ABSENT);
     if (length > MAX_INLINE_KEY_BYTES) {
-      this.setInt(row, PAYLOAD, this.#store(copyBytes(bytes, start, start + length)));
+      this.setInt(row, PAYLOAD, this.#store(copyBytes(view.toBytes())));
     } else {
-      const page = this.#page(row).bytes;
-      const at = this.#offset(row) + PAYLOAD;
-      for (let i = 0; i < length; i++) page[at + i] = bytes[start + i] as number;
+      copyRange(this.#page(row).view, this.#offset(row) + PAYLOAD, data, start, length);
     }
     this.#index.add(this.hash(view), row);
     this.#size++;
@@ -178,17 +176,19 @@ export class KeyTable implements RowMatcher {
   key(row: number): KeyView {
     const length = this.int(row, KEY_LENGTH);
     if (length <= MAX_INLINE_KEY_BYTES)
-      return new KeyView(this.#page(row).bytes, this.#offset(row) + PAYLOAD, length);
+      return new KeyView(this.#page(row).view, this.#offset(row) + PAYLOAD, length);
     const reference = this.int(row, PAYLOAD);
     return length > MAX_BLOCK_BYTES
-      ? new KeyView(this.#large.at(reference), 0, length)
-      : new KeyView(this.#blocks.page(reference), blockOffset(reference), length);
+      ? new KeyView(toDataView(this.#large.at(reference)), 0, length)
+      : new KeyView(this.#blocks.view(reference), blockOffset(reference), length);
   }
 
   hasKey(row: number, key: KeyView): boolean {
-    if (this.int(row, KEY_LENGTH) !== key.length) return false;
+    const { view } = this.#page(row);
+    const at = this.#offset(row);
+    if (view.getInt32(at + KEY_LENGTH, true) !== key.length) return false;
     return key.length <= MAX_INLINE_KEY_BYTES
-      ? key.occursAt(this.#page(row).bytes, this.#offset(row) + PAYLOAD)
+      ? key.occursAt(view, at + PAYLOAD)
       : isSameKey(key, this.key(row));
   }
 
@@ -304,7 +304,8 @@ function valueOffset(view: DataView, at: number): number {
 /** A short string is encoded into a shared buffer, so its view is valid only until the next call. */
 export function toView(key: KeyLike): KeyView {
   if (typeof key !== 'string') return key;
-  if (key.length > SCRATCH.length) return new KeyView(latin1Bytes(key), 0, key.length);
-  for (let i = 0; i < key.length; i++) SCRATCH[i] = key.charCodeAt(i);
+  if (key.length > SCRATCH.byteLength)
+    return new KeyView(toDataView(latin1Bytes(key)), 0, key.length);
+  for (let i = 0; i < key.length; i++) SCRATCH.setUint8(i, key.charCodeAt(i));
   return new KeyView(SCRATCH, 0, key.length);
 }

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../../base/cases.case.ts';
 import { KeyView } from '../../../base/key-view.ts';
+import { toDataView } from '../../../base/memory.ts';
 import { random } from '../../../base/random.ts';
 import { type KeyRecord, KeyRecords } from './records.ts';
 
 const SELF = { id: 0, inc: 1 };
 
-const toView = (key: string) => new KeyView(Buffer.from(` ${key}`), 1, key.length);
+const toView = (key: string) => new KeyView(toDataView(Buffer.from(` ${key}`)), 1, key.length);
 const describeRecord = (rec: KeyRecord | undefined) =>
   rec &&
   JSON.stringify([String(rec.key), rec.ts, rec.state, rec.rmw, rec.lastWriter, rec.value?.join()]);

@@ -47,7 +47,7 @@ export class KeyRecord implements TimerOwner {
   replayArmed = false;
   tally: WitnessSet | undefined = undefined;
   /** The host's handle of the retransmission timer. */
-  timer: unknown = undefined;
+  timer: number | undefined = undefined;
   readonly #table: KeyTable;
   /** The value is copied out of the table only on demand, because most updates replace it unread. */
   #value: Bytes | null | undefined = undefined;

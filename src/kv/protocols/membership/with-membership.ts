@@ -27,8 +27,8 @@ export function withMembership<M extends { readonly kind: string }>(
   data: MessageCodec<M>,
   show: (message: M) => string,
 ): Shared<M> {
-  const dataKinds = new Set(data.kinds);
-  const isData = (m: M | MembershipMessage): m is M => dataKinds.has(m.kind);
+  // Among so few kinds, a linear search is faster than a set.
+  const isData = (m: M | MembershipMessage): m is M => data.kinds.includes(m.kind);
   return {
     messages: {
       kinds: [

@@ -1,0 +1,126 @@
+/** Performs the effects that a state machine requests: it sends messages and responses, appends records and sets timers. */
+import { copyBytes, toDataView } from '../../base/memory.ts';
+import { nodeName } from '../../base/node-name.ts';
+import type { NodeId, Result } from '../../base/operation.ts';
+import type { Effects, ProtocolEvent, TimerOwner } from '../protocols/machine.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import { DeferredEffects } from './deferred-effects.ts';
+import type { Log } from './log.ts';
+import type { MachineCodec } from './machine-codec.ts';
+import type { PeerLinks } from './peer-links.ts';
+import type { ReplicaTrace } from './replica-trace.ts';
+import type { Storage } from './storage.ts';
+import { Timers } from './timers.ts';
+
+export interface HostEffectsOptions {
+  readonly protocol: Protocol;
+  readonly log: Log;
+  readonly codec: MachineCodec;
+  readonly links: PeerLinks;
+  /** Delivers the result of a request or an admin command. */
+  readonly onReply: (id: number, result: Result) => void;
+  readonly onReborn: () => void;
+}
+
+export class HostEffects implements Effects<unknown, unknown> {
+  readonly timers = new Timers();
+  /** The log, which the host sets before the state machine boots. */
+  storage!: Storage;
+  /** The active trace, or undefined if tracing is off, in which case it adds no overhead. */
+  trace: ReplicaTrace | undefined;
+  /** The local time of the current step. */
+  nowUs = 0;
+  readonly #options: HostEffectsOptions;
+  readonly #log: Log;
+  readonly #codec: MachineCodec;
+  readonly #links: PeerLinks;
+  readonly #deferred = new DeferredEffects();
+
+  constructor(options: HostEffectsOptions) {
+    this.#options = options;
+    this.#log = options.log;
+    this.#codec = options.codec;
+    this.#links = options.links;
+  }
+
+  /** Whether the state machine may skip events other than those that are always logged. */
+  get quiet(): boolean {
+    return this.#log.verbosity === 0 && this.trace === undefined;
+  }
+
+  send(to: NodeId, message: unknown, position?: number): void {
+    this.trace?.machine.send(to, message, position);
+    const requiredLsn = position ?? this.storage.lastLsn;
+    const frame = this.#codec.frame(message);
+    if (this.#log.verbosity === 2)
+      this.#log.trace('send', { to: nodeName(to), message: this.#options.protocol.show(message) });
+    if (requiredLsn > this.storage.durableLsn)
+      this.#deferred.deferFrame(to, requiredLsn, copyBytes(frame.buffer, 0, frame.length));
+    else this.#links.send(to, frame.dataView, frame.length);
+  }
+
+  reply(id: number, result: Result, position?: number): void {
+    this.trace?.machine.reply(id, result, position);
+    const requiredLsn = position ?? this.storage.lastLsn;
+    if (requiredLsn > this.storage.durableLsn) this.#deferred.deferReply(id, requiredLsn, result);
+    else this.#options.onReply(id, result);
+  }
+
+  append(record: unknown): number {
+    this.trace?.machine.append(record);
+    return this.storage.append(this.#codec.record(record));
+  }
+
+  checkpoint(records: readonly unknown[]): number {
+    this.trace?.machine.checkpoint(records);
+    return this.storage.checkpoint(records.map((record) => copyBytes(this.#codec.record(record))));
+  }
+
+  setTimer(id: string, inUs: number): void {
+    this.trace?.machine.setTimer(id, inUs);
+    this.timers.set(id, this.nowUs + inUs);
+  }
+
+  cancelTimer(id: string): void {
+    this.trace?.machine.cancelTimer(id);
+    this.timers.cancel(id);
+  }
+
+  setTimerOf(owner: TimerOwner, inUs: number): void {
+    this.trace?.machine.setTimer(owner.timerId, inUs);
+    this.timers.setOwned(owner, this.nowUs + inUs);
+  }
+
+  cancelTimerOf(owner: TimerOwner): void {
+    this.trace?.machine.cancelTimer(owner.timerId);
+    this.timers.cancelOwned(owner);
+  }
+
+  event(event: ProtocolEvent): void {
+    this.trace?.machine.event(event);
+    const line = this.#options.protocol.notice?.(event);
+    if (line !== undefined) this.#log.info(line);
+    if (this.#log.verbosity > 0)
+      this.#log.debug(`machine ${event.type}`, { ...event, type: undefined });
+  }
+
+  reborn(): void {
+    this.trace?.machine.reborn();
+    this.#options.onReborn();
+  }
+
+  /** Performs the effects that waited for the log to become durable up to `lsn`. */
+  release(lsn: number): void {
+    this.#deferred.release(
+      lsn,
+      (to, frame) => this.#links.send(to, toDataView(frame), frame.length),
+      this.#options.onReply,
+    );
+  }
+
+  /** Discards the timers and the deferred messages of an incarnation that has ended. */
+  discard(): void {
+    this.timers.clear();
+    this.#deferred.dropFrames();
+  }
+}

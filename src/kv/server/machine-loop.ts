@@ -1,0 +1,180 @@
+/**
+ * Runs a state machine on the event loop.
+ *
+ * Each iteration of the event loop processes one batch. Inputs are applied in small groups while sockets are read. In
+ * the check phase, the state machine receives the remaining inputs and then the due timers, and its effects are flushed:
+ * one write per peer and client, and one group commit for the disk. After a process pause, everything that waited in
+ * the sockets is therefore read before any timer fires.
+ */
+import type { Clock } from '../../base/clock.ts';
+import { KeyView } from '../../base/key-view.ts';
+import type { Config, Input } from '../protocols/machine.ts';
+import type { Protocol } from '../protocols/protocol.ts';
+import type { IncarnationStart } from '../trace/machine-trace.ts';
+import { afterRead } from './after-read.ts';
+import { Alarm } from './alarm.ts';
+import type { ClientRequest } from './client-request.ts';
+import type { HostEffects } from './host-effects.ts';
+
+type MachineInput = Input<unknown, unknown>;
+type QueuedInput = Exclude<MachineInput, { kind: 'request' }> | ClientRequest;
+
+/** A group is large enough to overlap the cache misses of its lookups, and small enough to stay in the cache. */
+const GROUP_SIZE = 32;
+
+export interface MachineLoopOptions {
+  readonly protocol: Protocol;
+  readonly config: Config;
+  readonly clock: Clock;
+  readonly effects: HostEffects;
+  readonly opTimeoutMs: number;
+  /** Writes what the effects of a batch have buffered. */
+  readonly flush: () => void;
+}
+
+export class MachineLoop {
+  state: unknown;
+  /** Inputs are applied only while the phase is `running`, and batches are flushed until it is `stopped`. */
+  phase: 'starting' | 'running' | 'reborn' | 'stopped' = 'starting';
+  readonly #options: MachineLoopOptions;
+  readonly #protocol: Protocol;
+  readonly #effects: HostEffects;
+  readonly #alarm = new Alarm(() => this.wake());
+  #incarnation = 0;
+  /**
+   * The time at the end of the previous batch, which the injected bug `cached-clock` (M34) uses instead of the current
+   * time.
+   */
+  #cachedUs: number | undefined;
+  #inputs: QueuedInput[] = [];
+  #batchScheduled = false;
+  /** Whether the state machine is running. A response may submit another request, which must wait for the step to end. */
+  #isStepping = false;
+
+  constructor(options: MachineLoopOptions) {
+    this.#options = options;
+    this.#protocol = options.protocol;
+    this.#effects = options.effects;
+  }
+
+  /** Starts an incarnation from the records of the log, which are given both as stored and decoded. */
+  boot(incarnation: number, stored: readonly Uint8Array[], records: readonly unknown[]): void {
+    const { config, clock, effects } = this.#options;
+    const former = this.state;
+    effects.nowUs = clock.nowUs();
+    this.#incarnation = incarnation;
+    this.phase = 'running';
+    this.#beginTrace({ records: stored, reborn: former !== undefined });
+    const boot = { incarnation, records, former };
+    this.state = this.#protocol.machine.init(config, boot, effects.nowUs, effects);
+    effects.trace?.machine.end(this.state);
+    this.wake();
+  }
+
+  stop(): void {
+    this.phase = 'stopped';
+    this.#alarm.clear();
+  }
+
+  /** Starts a trace in the middle of an incarnation. A node between incarnations starts its trace when it boots. */
+  traceFromCurrentState(): void {
+    if (this.phase !== 'running') return;
+    this.#beginTrace({ state: this.#protocol.machine.save(this.state) });
+    this.#effects.trace?.machine.end(this.state);
+  }
+
+  enqueue(input: QueuedInput): void {
+    this.#inputs.push(input);
+    if (!this.#batchScheduled) this.wake();
+    if (this.#inputs.length >= GROUP_SIZE && !this.#isStepping && this.phase === 'running')
+      this.#applyInputs();
+  }
+
+  /** Discards the queued inputs that were meant for the previous incarnation, which are all but those of clients. */
+  dropStaleInputs(): void {
+    this.#inputs = this.#inputs.filter(({ kind }) => kind === 'request' || kind === 'gone');
+  }
+
+  /** Schedules the next batch for the event loop's check phase, after the sockets have been read. */
+  wake(): void {
+    if (this.#batchScheduled) return;
+    this.#batchScheduled = true;
+    afterRead(() => this.#processBatch());
+  }
+
+  /** Sets the alarm again after the clock has been changed. */
+  onClockChange(): void {
+    this.#alarm.clear();
+    this.wake();
+  }
+
+  #beginTrace(from: Pick<IncarnationStart, 'records' | 'state' | 'reborn'>): void {
+    const { trace, nowUs, storage } = this.#effects;
+    const { config } = this.#options;
+    const incarnation = this.#incarnation;
+    trace?.machine.begin({ config, incarnation, nowUs, lsn: storage.lastLsn, ...from });
+  }
+
+  #processBatch(): void {
+    this.#batchScheduled = false;
+    if (this.phase === 'stopped') return;
+    if (this.phase === 'running') this.#applyInputs();
+    if (this.phase === 'running') this.#fireTimers();
+    this.#options.flush();
+  }
+
+  /** The clock is read after the inputs have arrived, so that a lease is never checked against an earlier time. */
+  #applyInputs(): void {
+    const inputs = this.#inputs;
+    this.#inputs = [];
+    const nowUs = (this.#effects.nowUs = this.#cachedUs ?? this.#options.clock.nowUs());
+    const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
+    if (inputs.length > 1) this.#protocol.prefetch?.(this.state, listKeys(inputs));
+    for (const input of inputs) {
+      this.#apply(input.kind === 'request' ? this.#toInput(input, deadlineUs) : input, nowUs);
+      if (this.phase !== 'running') return;
+    }
+  }
+
+  /** A protocol with `prefetch` accepts a key that is still in its receive buffer. All others get a string. */
+  #toInput(request: ClientRequest, deadlineUs: number): MachineInput {
+    request.deadlineUs = deadlineUs;
+    const { id, command } = request;
+    if (this.#protocol.prefetch !== undefined || typeof command.key === 'string')
+      return request as MachineInput;
+    return { kind: 'request', id, command: { ...command, key: String(command.key) }, deadlineUs };
+  }
+
+  #fireTimers(): void {
+    const { nowUs, timers } = this.#effects;
+    const { clock, config } = this.#options;
+    for (let timer = timers.takeDue(nowUs); timer !== undefined; timer = timers.takeDue(nowUs)) {
+      this.#apply({ kind: 'timer', timer }, nowUs);
+      if (this.phase !== 'running') return;
+    }
+    const nextUs = timers.next();
+    if (nextUs !== undefined) this.#alarm.set(nextUs, () => clock.trueMs(nextUs - nowUs));
+    if (config.bugs.has('cached-clock')) this.#cachedUs = clock.nowUs();
+  }
+
+  #apply(input: MachineInput, nowUs: number): void {
+    const effects = this.#effects;
+    effects.trace?.machine.input(input, nowUs);
+    this.#isStepping = true;
+    this.#protocol.machine.step(this.state, input, nowUs, effects);
+    this.#isStepping = false;
+    effects.trace?.machine.end(this.state);
+  }
+}
+
+/** Returns the keys that the inputs refer to in place. */
+function listKeys(inputs: readonly QueuedInput[]): KeyView[] {
+  const keys: KeyView[] = [];
+  for (const input of inputs) {
+    let key: unknown;
+    if (input.kind === 'request') key = input.command.key;
+    else if (input.kind === 'message') key = (input.message as { readonly key?: unknown }).key;
+    if (key instanceof KeyView) keys.push(key);
+  }
+  return keys;
+}
