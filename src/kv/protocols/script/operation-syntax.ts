@@ -26,6 +26,9 @@ export function formatResult(result: Result): string {
 
 export function parseCommand(f: string | undefined, args: readonly string[]): Command {
   const [key = 'k', a, b] = args;
+  // A key is stored as one byte per character, so other characters would make different keys collide.
+  if (/[^\0-\xff]/.test(key))
+    throw new TypeError(`Invalid key "${key}": expected only Latin-1 characters.`);
   switch (f) {
     case 'get':
     case 'delete':
