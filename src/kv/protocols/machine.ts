@@ -5,7 +5,7 @@
  * generator in its state, and effects are calls on a sink. The same code therefore runs in the simulator, in the
  * explorer and on real sockets.
  */
-import type { Bytes, Command, NodeId, NodeRef, Result } from '../../base/operation.ts';
+import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../base/operation.ts';
 import type { MachineStatus } from './status.ts';
 
 /** The name of a timer, unique within one state machine. Setting an armed timer restarts it. */
@@ -56,13 +56,13 @@ export interface Config<T extends Timing = Timing> {
   readonly seed: number | undefined;
 }
 
-export type Input<M, A> =
+export type Input<M, A, K = Key> =
   | { readonly kind: 'message'; readonly from: NodeRef; readonly message: M }
   | { readonly kind: 'timer'; readonly timer: TimerId }
   | {
       readonly kind: 'request';
       readonly id: number;
-      readonly command: Command;
+      readonly command: Command<K>;
       readonly deadlineUs: number;
     }
   /**

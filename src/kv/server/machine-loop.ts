@@ -7,7 +7,6 @@
  * the sockets is therefore read before any timer fires.
  */
 import type { Clock } from '../../base/clock.ts';
-import { KeyView } from '../../base/key-view.ts';
 import type { Config, Input } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { IncarnationStart } from '../trace/machine-trace.ts';
@@ -129,7 +128,7 @@ export class MachineLoop {
     this.#inputs = [];
     const nowUs = (this.#effects.nowUs = this.#cachedUs ?? this.#options.clock.nowUs());
     const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
-    if (inputs.length > 1) this.#protocol.prefetch?.(this.state, listKeys(inputs));
+    if (inputs.length > 1) this.#protocol.prefetch?.(this.state, inputs);
     for (const input of inputs) {
       this.#apply(input.kind === 'request' ? this.#toInput(input, deadlineUs) : input, nowUs);
       if (this.phase !== 'running') return;
@@ -165,16 +164,4 @@ export class MachineLoop {
     this.#isStepping = false;
     effects.trace?.machine.end(this.state);
   }
-}
-
-/** Returns the keys that the inputs refer to in place. */
-function listKeys(inputs: readonly QueuedInput[]): KeyView[] {
-  const keys: KeyView[] = [];
-  for (const input of inputs) {
-    let key: unknown;
-    if (input.kind === 'request') key = input.command.key;
-    else if (input.kind === 'message') key = (input.message as { readonly key?: unknown }).key;
-    if (key instanceof KeyView) keys.push(key);
-  }
-  return keys;
 }

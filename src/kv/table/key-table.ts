@@ -23,7 +23,7 @@ import { halfSipHash } from './half-siphash.ts';
 import { HashIndex, keepLoads, NO_ROW, type RowMatcher } from './hash-index.ts';
 import { SlotList } from './slot-list.ts';
 
-export { keepLoads, NO_ROW };
+export { NO_ROW };
 
 /** Offsets are relative to the owner's fields. */
 const KEY_LENGTH = -40;
@@ -94,17 +94,15 @@ export class KeyTable implements RowMatcher {
 
   /**
    * Brings the rows of these keys into the processor's cache. A lookup in a large table waits for two cache misses in
-   * turn, whereas the loads of each loop here are independent, so the processor overlaps them. Returns the probable row
-   * of each key, or `NO_ROW`, in an array that the next call overwrites.
+   * turn, whereas the loads of each loop here are independent, so the processor overlaps them.
    */
-  prefetch(keys: readonly KeyView[]): Int32Array {
+  prefetch(keys: readonly KeyView[]): void {
     const count = keys.length;
     if (prefetchedRows.length < count) prefetchedRows = new Int32Array(2 * count);
     const rows = prefetchedRows;
     for (let i = 0; i < count; i++) rows[i] = this.hash(keys[i] as KeyView);
     this.#index.guessRows(rows, count);
     this.#loadRows(rows, count);
-    return rows;
   }
 
   /** The loop calls no function, because the misses overlap only while its body is short. */

@@ -17,6 +17,11 @@ export class SlotList<T extends object> {
     return this.#items[slot] as T;
   }
 
+  /** Like `at`, for a slot that may be free. */
+  find(slot: number): T | undefined {
+    return this.#items[slot];
+  }
+
   values(): T[] {
     return this.#items.filter((item) => item !== undefined);
   }

@@ -69,13 +69,13 @@ function handle(s: Core, installed: InstalledView, from: NodeRef, m: HermesMessa
       if (s.bugs['node-wide-version']) s.lastInv = m.ts;
       return onInv(s, installed, from, m, getOrCreateRecord(s, m.key));
     case 'ACK': {
-      const existingRecord = s.keys.get(m.key);
+      const existingRecord = s.keys.getInUse(m.key);
       if (existingRecord !== undefined) onAck(s, installed, from, m, existingRecord);
       if (s.options.o3 && !m.sup) onBroadcastAck(s, installed, from, m, existingRecord);
       return;
     }
     case 'VAL': {
-      const keyRecord = s.keys.get(m.key);
+      const keyRecord = s.keys.getInUse(m.key);
       if (keyRecord !== undefined) onVal(s, m, keyRecord);
       return;
     }

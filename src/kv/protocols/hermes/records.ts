@@ -5,9 +5,9 @@
  *
  * Unloading a record invalidates the object, so only a step or a pending request may keep one.
  */
-import type { KeyLike, KeyView } from '../../../base/key-view.ts';
+import { isSameKey, type KeyLike, type KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
-import { keepLoads, KeyTable, MAX_CACHED_KEYS, NO_ROW } from '../../table/key-table.ts';
+import { KeyTable, MAX_CACHED_KEYS, NO_ROW } from '../../table/key-table.ts';
 import { SlotList } from '../../table/slot-list.ts';
 import type { TimerId, TimerOwner } from '../machine.ts';
 import type { KeyState, KeyWaiters, PendingUpdate, WitnessSet } from './state.ts';
@@ -31,6 +31,8 @@ export class KeyRecord implements TimerOwner {
   readonly row: number;
   /** The record's number among the loaded records. */
   slot = NOT_LOADED;
+  /** The slot of the record that was loaded after this one. It is only a hint, because slots are reused. */
+  nextSlot = 0;
   ts = ZERO;
   state: KeyState = 'V';
   pend: PendingUpdate | undefined = undefined;
@@ -80,8 +82,10 @@ export class KeyRecord implements TimerOwner {
 export class KeyRecords {
   #table = new KeyTable(FIELD_BYTES);
   #loaded = new SlotList<KeyRecord>();
-  /** The records that were loaded or may have become idle since the end of the last step. */
-  #candidates: KeyRecord[] = [];
+  #lastLoadedSlot = 0;
+  #expectedSlot = 0;
+  /** The slots of the records that were loaded or may have become idle since the end of the last step. */
+  #candidates: number[] = [];
   /** The incarnations that rows name as their last writer. */
   #writers: NodeRef[] = [];
   /** The latest record of each key, loaded or not, as long as the table is small and keys are loaded by their strings. */
@@ -102,23 +106,19 @@ export class KeyRecords {
     return this.#findCached(key) ?? this.#read(this.#table.find(key), key);
   }
 
-  /** Brings the rows and the loaded records of these keys into the processor's cache. */
+  /**
+   * Like `get`, for the key of an ACK or a VAL. These messages arrive in the order in which their keys were loaded, so
+   * the successor of the last such record usually matches, which saves hashing the key and searching the table.
+   */
+  getInUse(key: KeyLike): KeyRecord | undefined {
+    const expected = this.#loaded.find(this.#expectedSlot);
+    const rec = expected !== undefined && isSameKey(expected.key, key) ? expected : this.get(key);
+    if (rec !== undefined) this.#expectedSlot = rec.nextSlot;
+    return rec;
+  }
+
   prefetch(keys: readonly KeyView[]): void {
-    const table = this.#table;
-    const rows = table.prefetch(keys);
-    const loaded = this.#loaded;
-    if (loaded.size === 0) return;
-    for (let i = 0; i < keys.length; i++)
-      if (rows[i] !== NO_ROW) rows[i] = table.int(rows[i] as number, WRITER);
-      else rows[i] = 0;
-    let sum = 0;
-    for (let i = 0; i < keys.length; i++) {
-      const writer = rows[i] as number;
-      if (writer >= 0) continue;
-      const { ts, pend } = loaded.at(~writer);
-      sum ^= ts.g ^ (pend?.clients[0]?.attempts ?? 0);
-    }
-    keepLoads(sum);
+    this.#table.prefetch(keys);
   }
 
   /** Adds a key that has never been written. */
@@ -153,7 +153,8 @@ export class KeyRecords {
 
   /** Notes that a change may have made the record idle. */
   mayBeIdle(rec: KeyRecord): void {
-    if (isIdle(rec)) this.#candidates.push(rec);
+    if (rec.slot === NOT_LOADED) return;
+    if (isIdle(rec)) this.#candidates.push(rec.slot);
     // A witness set may last until the next view, and its record must not retain a receive buffer for that long.
     else if (rec.tally !== undefined) rec.key = String(rec.key);
   }
@@ -162,8 +163,8 @@ export class KeyRecords {
   storeIdle(): void {
     const candidates = this.#candidates;
     while (candidates.length > 0) {
-      const rec = candidates.pop() as KeyRecord;
-      if (rec.slot !== NOT_LOADED && isIdle(rec) && fitsInRow(rec.ts)) this.#unload(rec);
+      const rec = this.#loaded.find(candidates.pop() as number);
+      if (rec !== undefined && isIdle(rec) && fitsInRow(rec.ts)) this.#unload(rec);
     }
   }
 
@@ -188,9 +189,11 @@ export class KeyRecords {
   }
 
   #load(rec: KeyRecord): KeyRecord {
-    rec.slot = this.#loaded.add(rec);
-    this.#table.setInt(rec.row, WRITER, ~rec.slot);
-    this.#candidates.push(rec);
+    const previous = this.#loaded.find(this.#lastLoadedSlot);
+    const slot = (rec.slot = this.#lastLoadedSlot = this.#loaded.add(rec));
+    if (previous !== undefined) previous.nextSlot = slot;
+    this.#table.setInt(rec.row, WRITER, ~slot);
+    this.#candidates.push(slot);
     this.#cache(rec);
     return rec;
   }
