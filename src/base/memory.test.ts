@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { concatBytes, copyBytes, sameBytes } from './memory.ts';
+import { concatBytes, copyBytes, copyRange, sameBytes, toDataView } from './memory.ts';
 
 test('keeps a copy intact despite later allocations and changes to its source', () => {
   const run = fc.uint8Array({ maxLength: 300 });
@@ -15,6 +15,15 @@ test('keeps a copy intact despite later allocations and changes to its source', 
       expect(kept.map((copy) => [...copy])).toEqual(runs.map((bytes) => [...bytes]));
     }),
   );
+});
+
+test('copies a range of any length and leaves the bytes around it unchanged', () => {
+  const source = Uint8Array.from({ length: 320 }, (_, i) => 1 + (i % 251)).subarray(3);
+  for (let length = 0; length <= 300; length++) {
+    const target = new Uint8Array(length + 7).subarray(1);
+    copyRange(toDataView(target), 2, toDataView(source), 5, length);
+    expect(target.join()).toBe([0, 0, ...source.subarray(5, 5 + length), 0, 0, 0, 0].join());
+  }
 });
 
 test('compares bytes by content and treats null as equal only to null', () => {
