@@ -8,6 +8,8 @@ import type { Reply, RespVersion } from '../../harness/wire/resp.ts';
 
 const CR = 13;
 const LF = 10;
+const NULL = utf8Bytes('_\r\n');
+const NULL_BULK = utf8Bytes('$-1\r\n');
 
 export function writeOk(w: Writer): void {
   const offset = w.reserve(5);
@@ -46,7 +48,7 @@ export function writeText(w: Writer, text: string): void {
 }
 
 export function writeNull(w: Writer, version: RespVersion): void {
-  writeLine(w, version === 3 ? 95 : 36, version === 3 ? '' : '-1');
+  w.raw(version === 3 ? NULL : NULL_BULK);
 }
 
 export function writeArray(w: Writer, length: number): void {
