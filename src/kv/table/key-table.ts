@@ -93,16 +93,15 @@ export class KeyTable implements RowMatcher {
   }
 
   /**
-   * Brings the rows of these keys, and `otherRows`, into the processor's cache. A lookup in a large table waits for two
-   * cache misses in turn, whereas the loads of each loop here are independent, so the processor overlaps them.
+   * Brings the rows of these keys into the processor's cache. A lookup in a large table waits for two cache misses in
+   * turn, whereas the loads of each loop here are independent, so the processor overlaps them.
    */
-  prefetch(keys: readonly KeyView[], otherRows: readonly number[] = []): void {
-    const count = keys.length + otherRows.length;
+  prefetch(keys: readonly KeyView[]): void {
+    const count = keys.length;
     if (prefetchedRows.length < count) prefetchedRows = new Int32Array(2 * count);
     const rows = prefetchedRows;
-    for (let i = 0; i < keys.length; i++) rows[i] = this.hash(keys[i] as KeyView);
-    this.#index.guessRows(rows, keys.length);
-    for (let i = 0; i < otherRows.length; i++) rows[keys.length + i] = otherRows[i] as number;
+    for (let i = 0; i < count; i++) rows[i] = this.hash(keys[i] as KeyView);
+    this.#index.guessRows(rows, count);
     this.#loadRows(rows, count);
   }
 

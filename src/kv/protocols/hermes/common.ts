@@ -27,22 +27,20 @@ export const COMMON = {
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
 
-/** Prefetches the rows that requests and INVs will load, and that ACKs and VALs will unload. */
+/** Prefetches the rows that requests and INVs will load. The key of an ACK or a VAL is normally loaded already. */
 function prefetch(
   { core }: CoreHolder,
   inputs: readonly Input<{ readonly kind: string }, unknown, KeyLike>[],
 ): void {
   const keys: KeyView[] = [];
-  let inUseCount = 0;
   for (const input of inputs) {
     let key: KeyLike | undefined;
     if (input.kind === 'request') key = input.command.key;
-    else if (input.kind !== 'message') continue;
-    else if (input.message.kind === 'INV') key = (input.message as Inv).key;
-    else inUseCount++;
+    else if (input.kind === 'message' && input.message.kind === 'INV')
+      key = (input.message as Inv).key;
     if (key instanceof KeyView) keys.push(key);
   }
-  core.keys.prefetch(keys, inUseCount);
+  core.keys.prefetch(keys);
 }
 
 /** Returns a node's state for a key, for the divergence check and for display. */

@@ -22,7 +22,7 @@ test('records keep their contents, and only those in use or with a huge timestam
     for (let step = 1; step <= 1000; step++) {
       const key = `k${source.below(keyCount)}`;
       const form = source.pick([key, toView(key)]);
-      if (form instanceof KeyView) records.prefetch([form], step % 3);
+      if (form instanceof KeyView) records.prefetch([form]);
       const found = records[source.pick(['peek', 'get', 'getInUse'] as const)](form);
       if (describeRecord(found) !== expected.get(key)) expect.fail(`seed ${seed}, step ${step}`);
       const rec = records.get(form) ?? records.add(form, 'V', SELF);

@@ -117,13 +117,8 @@ export class KeyRecords {
     return rec;
   }
 
-  /** Prefetches the rows of these keys, and those that the next `inUseCount` calls of `getInUse` may unload. */
-  prefetch(keys: readonly KeyView[], inUseCount: number): void {
-    const rows: number[] = [];
-    let rec = this.#loaded.find(this.#expectedSlot);
-    for (; rec !== undefined && rows.length < inUseCount; rec = this.#loaded.find(rec.nextSlot))
-      rows.push(rec.row);
-    this.#table.prefetch(keys, rows);
+  prefetch(keys: readonly KeyView[]): void {
+    this.#table.prefetch(keys);
   }
 
   /** Adds a key that has never been written. */
