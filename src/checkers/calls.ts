@@ -7,6 +7,8 @@
 import { getOrCreate } from '../base/get-or-create.ts';
 import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
+import { RESERVED_MAX } from '../history/limits.ts';
+import { NameSet } from '../history/name-set.ts';
 import { ProcessMap } from '../history/process-map.ts';
 import { contradicts } from '../history/written.ts';
 
@@ -33,6 +35,10 @@ export type KeyName = number | string | undefined;
 export interface KeyCalls {
   readonly key: KeyName;
   readonly calls: readonly Call[];
+  /** The names of the operations on all keys, which rule out most special cases without a pass over the calls. */
+  readonly names: ReadonlySet<string>;
+  /** Whether a successful read of this key returned nil. */
+  readonly hasNilRead: boolean;
 }
 
 /**
@@ -59,6 +65,7 @@ export function pairCalls(
    * operations.
    */
   const clients = new ProcessMap<{ of: KeyEntry; call: RecordedCall | undefined }>();
+  const names = new NameSet();
   let keyEntry: KeyEntry | undefined;
   for (let i = 0; i < events.length; i++) {
     const event = events[i] as HistoryEvent;
@@ -67,14 +74,21 @@ export function pairCalls(
       if (client?.call !== undefined) throw malformed(event, 'already has an open operation');
       const key = partitionOf(event);
       if (keyEntry === undefined || keyEntry.key !== key) keyEntry = keys.get(key);
-      if (keyEntry === undefined) keys.set(key, (keyEntry = { key, calls: [], events: 0 }));
+      if (keyEntry === undefined) {
+        keyEntry = { key, calls: [], names, hasNilRead: false, size: 0, events: 0 };
+        keys.set(key, keyEntry);
+        // A history without keys has one long list, and growing it would allocate three times its final size.
+        if (key === undefined)
+          keyEntry.calls.length = Math.min(RESERVED_MAX, (events.length + 1) >> 1);
+      }
+      names.add(event.f);
       const call: RecordedCall = {
         invoke: event,
         end: undefined,
         call: keyEntry.events++,
         ret: NEVER,
       };
-      keyEntry.calls.push(call);
+      keyEntry.calls[keyEntry.size++] = call;
       if (client === undefined) clients.set(event.process, { of: keyEntry, call });
       else {
         client.of = keyEntry;
@@ -91,17 +105,20 @@ export function pairCalls(
           event,
           `invoked ${JSON.stringify(value)} but completed with a different value`,
         );
+      if (event.value === null && event.type === 'ok' && f === 'read') client.of.hasNilRead = true;
       call.end = event;
       if (event.type !== 'info') call.ret = client.of.events++;
     }
   }
-  return [...keys].map(([key, { calls }]) => ({ key, calls }));
+  for (const { calls, size } of keys.values()) calls.length = size;
+  return [...keys.values()];
 }
 
 /** The operations on a key so far, and the number of its events that have a rank. */
-interface KeyEntry {
-  readonly key: KeyName;
+interface KeyEntry extends KeyCalls {
   readonly calls: RecordedCall[];
+  hasNilRead: boolean;
+  size: number;
   events: number;
 }
 
@@ -115,7 +132,10 @@ export function malformed(event: HistoryEvent, why: string): MalformedHistory {
 }
 
 /** Groups calls by key, in order of first appearance. A history without keys counts as one key. */
-export function groupByKey(calls: readonly Call[]): Map<KeyName, Call[]> {
+export function groupByKey(calls: readonly Call[]): Map<KeyName, readonly Call[]> {
+  const firstKey = calls[0]?.invoke.key;
+  if (calls.length > 0 && calls.every(({ invoke }) => invoke.key === firstKey))
+    return new Map([[firstKey, calls]]);
   // `Map.groupBy` takes several times as long.
   const groups = new Map<KeyName, Call[]>();
   let group: Call[] | undefined;

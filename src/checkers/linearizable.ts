@@ -35,7 +35,6 @@ import {
   findUnsupported,
   isModelName,
   objectKind,
-  operationNames,
   replacesNil,
   kindOfModel,
   hasObservations,
@@ -106,6 +105,8 @@ class LinearizabilityCheck {
   readonly #sum: KeySummary;
   readonly #orders = new Map<number | string, readonly number[]>();
   readonly #passed: (KeyResult | DiscardedKey)[] = [];
+  /** The reads are counted only to relate the ignored ones to them. */
+  readonly #countsReads: boolean;
   #reads = 0;
   #ignoredReads = 0;
   #observed = false;
@@ -119,6 +120,7 @@ class LinearizabilityCheck {
       typeof this.#model === 'object'
         ? partitionHistory(history.events, this.#model)
         : callsByKey(history.events);
+    this.#countsReads = request.nilRead === 'any' && this.#parts.some((part) => part.hasNilRead);
     this.#sum = emptySummary(0, this.#parts.length);
   }
 
@@ -127,11 +129,10 @@ class LinearizabilityCheck {
     const keyless =
       this.#parts.length > 1 ? this.#parts.find(({ key }) => key === undefined) : undefined;
     const unkeyed = this.#findUnreadable(keyless?.calls ?? []);
-    for (const [i, { key, calls }] of this.#parts.entries()) {
+    for (const [i, part] of this.#parts.entries()) {
+      const { key, calls, names } = part;
       this.#sum.operations += calls.length;
       const wrong = this.#sum.anomalies.length;
-      // The names rule out most special cases without another pass over the operations.
-      const names = operationNames(calls);
       const unreadable = this.#findUnreadable(calls, names);
       const [first] = unreadable;
       const readable = readablePart(key === undefined ? unreadable : [...unkeyed, ...unreadable])(
@@ -140,7 +141,7 @@ class LinearizabilityCheck {
       if (first !== undefined) this.#unknown(key, 'not-applicable', first.why);
       // If the model supports only the reads of a key, it is the wrong model, and their results prove nothing.
       if (first === undefined || readable.some(({ invoke }) => invoke.f !== 'read'))
-        this.#checkKey(key, readable, i, names);
+        this.#checkKey(part, readable, i);
       const found = this.#sum.anomalies.length > wrong ? this.verdict() : undefined;
       const more = found?.valid === false && { found };
       this.#request.onProgress?.({ done: i + 1, of: this.#parts.length, ...more });
@@ -171,7 +172,7 @@ class LinearizabilityCheck {
     return { ...passed, linearization: this.#orders };
   }
 
-  #findUnreadable(calls: readonly Call[], names?: readonly string[]): Unreadable[] {
+  #findUnreadable(calls: readonly Call[], names?: ReadonlySet<string>): Unreadable[] {
     const model = this.#model;
     if (typeof model === 'object' || (model !== undefined && !isModelName(model))) return [];
     return findUnsupported(calls, model, names).map(({ call, unfit }) => ({
@@ -181,22 +182,22 @@ class LinearizabilityCheck {
     }));
   }
 
-  #checkKey(key: KeyName, recorded: readonly Call[], done: number, names: readonly string[]): void {
+  #checkKey({ key, names, hasNilRead }: KeyCalls, recorded: readonly Call[], done: number): void {
     const { calls, silent } =
-      names.includes('read') || names.includes('cas')
+      hasNilRead || names.has('cas')
         ? interpretCalls(recorded, this.#request)
         : { calls: recorded, silent: 0 };
     this.#ignoredReads += silent;
-    if (this.#request.nilRead === 'any' && names.includes('read'))
+    if (this.#countsReads)
       recorded.forEach((call) => {
         if (call.invoke.f === 'read' && isOk(call)) this.#reads++;
       });
-    const task = this.#buildTask(key, calls, done, names.includes('add') && containsAdd(calls));
+    const task = this.#buildTask(key, calls, done, names.has('add') && containsAdd(calls));
     if (typeof task === 'string') {
       this.#unknown(key, 'not-applicable', task);
       return;
     }
-    if (names.includes('cas'))
+    if (names.has('cas'))
       this.#sum.beganEmpty ||= calls.some((call) => replacesNil(call.invoke) && isOk(call));
     this.#observed ||= hasObservations(calls, this.#request.nilRead);
     const keyResult = checkKey(task);

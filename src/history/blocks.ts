@@ -3,7 +3,6 @@
  * processed.
  */
 import { createReadStream, fstatSync, openSync, closeSync, read, readFileSync } from 'node:fs';
-import { createGunzip, gunzipSync } from 'node:zlib';
 import {
   type ReadProgress,
   EMPTY,
@@ -35,7 +34,7 @@ export async function eachBlock(
     const { size } = fstatSync(file);
     if (size > 0 && size <= SINGLE_READ_MAX) {
       const bytes = readFileSync(file);
-      const contents = isGzip(bytes) ? gunzipIfSmall(bytes) : bytes;
+      const contents = isGzip(bytes) ? await gunzipIfSmall(bytes) : bytes;
       if (contents !== undefined) return take(contents, true) >= 0;
       return await eachGzipBlock(path, take, (read) => onProgress?.(read, size));
     }
@@ -49,7 +48,8 @@ export async function eachBlock(
  * Decompresses a gzip file in memory. Returns undefined if the output would exceed `SINGLE_READ_MAX`, because a small
  * file can expand a thousandfold.
  */
-function gunzipIfSmall(bytes: Buffer): Buffer | undefined {
+async function gunzipIfSmall(bytes: Buffer): Promise<Buffer | undefined> {
+  const { gunzipSync } = await import('node:zlib');
   try {
     return gunzipSync(bytes, { maxOutputLength: SINGLE_READ_MAX });
   } catch (error) {
@@ -111,6 +111,7 @@ async function eachGzipBlock(
   take: BlockConsumer,
   onProgress: (read: number) => void,
 ): Promise<boolean> {
+  const { createGunzip } = await import('node:zlib');
   const gunzip = createGunzip({ chunkSize: BLOCK_BYTES });
   const stream = createReadStream(path, { highWaterMark: BLOCK_BYTES });
   stream.on('error', (error) => gunzip.destroy(error));

@@ -7,7 +7,7 @@ import type { Value } from '../base/operation.ts';
 import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
 import { isTooDeep } from './bracket-scanner.ts';
-import { TOO_DEEP } from './limits.ts';
+import { RESERVED_MAX, TOO_DEEP } from './limits.ts';
 import { EventNormalizer } from './normalize/event-normalizer.ts';
 import type { LocatedRecord } from './normalize/untimed.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
@@ -132,9 +132,19 @@ export class HistoryParser implements RecordSink {
     record['index'] = this.#index = index;
     record['time'] = this.#time = time;
     this.count++;
-    this.#events.push(event);
+    this.#events[this.#survey.length] = event;
     this.#survey.add(event, mayBeAmbiguous);
     return true;
+  }
+
+  /**
+   * Reserves space for the events of the whole input, given the fraction that has been parsed. Growing the list instead
+   * would allocate three times its final size.
+   */
+  reserve(fraction: number): void {
+    const { length } = this.#survey;
+    if (length < this.#events.length || !(fraction > 0 && fraction < 1)) return;
+    this.#events.length = Math.max(length, Math.min(RESERVED_MAX, Math.ceil(length / fraction)));
   }
 
   truncated(line: number): void {
@@ -183,6 +193,7 @@ export class HistoryParser implements RecordSink {
       this.#setLocation(text, line);
       this.#event(record);
     }
+    this.#events.length = this.#survey.length;
     for (const note of this.#normalizer.notes()) this.note(note);
     if (this.#clampedTimes > 0) this.note(clampedTimesNote(this.#clampedTimes));
     this.#validateLogMessages();
@@ -328,7 +339,7 @@ export class HistoryParser implements RecordSink {
       this.#reject(`"type" is ${describeValue(type)}; expected "invoke", "ok", "fail" or "info".`);
     // The checks above have rejected any record that is not an event.
     const event = json as unknown as HistoryEvent;
-    this.#events.push(event);
+    this.#events[this.#survey.length] = event;
     this.#survey.add(event, this.#survey.mayBeAmbiguous || hasAmbiguousString(event));
   }
 

@@ -6,6 +6,7 @@ import type { Value } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
 import type { History, HistoryEvent } from './event.ts';
 import { ProcessMap } from './process-map.ts';
+import { Survey } from './survey.ts';
 
 /** Whether a history's values are `[key value]` tuples. With `auto`, they are if every operation has that form. */
 export type Independent = 'auto' | 'yes' | 'no';
@@ -22,27 +23,40 @@ export interface SplitResult {
 }
 
 /**
- * Moves the keys from the values to the `key` field. Throws a `UserError` if `independent` is `yes` and the values are
- * not pairs.
+ * Moves the keys from the values to the `key` field. The events are modified in place, because copying them would double
+ * the memory of a check. Throws a `UserError` if `independent` is `yes` and the values are not pairs.
  */
 export function splitKeys(history: History, independent: Independent): SplitResult {
   const detected = independent === 'auto' ? detectKeys(history.events) : independent;
   if (detected !== 'yes') return { history, split: false, isAmbiguous: detected === 'ambiguous' };
   if (independent === 'yes') rejectUnpaired(history.events);
+  moveKeys(history.events);
+  return { history, split: true };
+}
+
+type MutableEvent = { -readonly [K in keyof HistoryEvent]: HistoryEvent[K] };
+
+function moveKeys(events: readonly MutableEvent[]): void {
+  const survey = new Survey(events);
   const keys = new ProcessMap<number | string>();
-  const events = withReadKeys(history.events).map((event): HistoryEvent => {
+  // A read that is invoked with nil takes its key from its response.
+  const keylessReads = new ProcessMap<MutableEvent | undefined>();
+  for (let i = 0; i < events.length; i++) {
+    const event = events[i] as MutableEvent;
+    const { type, process, f, value } = event;
     const pair = keyAndValue(event);
-    if (event.type === 'invoke') {
-      if (pair === undefined) return event;
-      const key = asKey(pair[0]);
-      keys.set(event.process, key);
-      return withKey(event, key, pair[1]);
+    if (type === 'invoke')
+      keylessReads.set(process, value === null && READ_NAME.test(f) ? event : undefined);
+    const read = type === 'ok' ? keylessReads.get(process) : undefined;
+    if (pair !== undefined && (type === 'invoke' || read !== undefined))
+      keys.set(process, ((read ?? event).key = asKey(pair[0])));
+    const key = type === 'invoke' && pair === undefined ? undefined : keys.get(process);
+    if (key !== undefined) {
+      event.key = key;
+      if (pair !== undefined) event.value = pair[1];
     }
-    const key = keys.get(event.process);
-    if (key === undefined) return event;
-    return withKey(event, key, pair === undefined ? event.value : pair[1]);
-  });
-  return { history: { ...history, events }, split: true };
+    survey.add(event, true);
+  }
 }
 
 /** Rejects a history in which only some operations have keys, because splitting it would change its meaning. */
@@ -103,21 +117,6 @@ export function everyInvocation(
   );
 }
 
-/** Copies the key from the response to the invocation of each read that was invoked with nil. */
-function withReadKeys(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
-  if (everyInvocation(events, ({ value }) => value !== null)) return events;
-  const completions = new Map<HistoryEvent['process'], HistoryEvent>();
-  const reversed = events.toReversed().map((event) => {
-    const { type, f, process, value } = event;
-    if (type !== 'invoke') completions.set(process, event);
-    if (type !== 'invoke' || !READ_NAME.test(f) || value !== null) return event;
-    const completion = completions.get(process);
-    const pair = completion?.type === 'ok' ? asPair(completion.value) : undefined;
-    return pair === undefined ? event : { ...event, value: [pair[0], null] };
-  });
-  return reversed.toReversed();
-}
-
 /**
  * Splits an event's `[key value]` tuple. A cas may also list both of its values after the key, as in `[key old new]`.
  */
@@ -161,20 +160,4 @@ function isVersioned(events: readonly HistoryEvent[]): boolean {
 /** Converts a value to a key. Numbers and strings are unchanged, and any other value becomes its JSON text. */
 export function asKey(value: Value): number | string {
   return typeof value === 'number' || typeof value === 'string' ? value : JSON.stringify(value);
-}
-
-/** Copies an event with a key and a new value. A literal takes less time and memory than a spread that adds a field. */
-function withKey(event: HistoryEvent, key: number | string, value: Value): HistoryEvent {
-  const { index, process, type, f, time } = event;
-  for (const name in event)
-    if (
-      name !== 'index' &&
-      name !== 'process' &&
-      name !== 'type' &&
-      name !== 'f' &&
-      name !== 'value' &&
-      name !== 'time'
-    )
-      return { ...event, key, value };
-  return { index, process, type, f, key, value, time };
 }

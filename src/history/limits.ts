@@ -9,6 +9,8 @@ export const NESTING_MAX = 200;
 export const GAP_MAX_BYTES = 128 * 2 ** 20;
 /** The maximum number of consecutive lines without an event, in formats that are read line by line. */
 export const GAP_MAX_LINES = 2_000_000;
+/** The maximum length to reserve for an array. V8 represents a much longer one with holes as a slow dictionary. */
+export const RESERVED_MAX = 1 << 24;
 
 /** The error message, without a final period, for input that is nested more deeply than `NESTING_MAX` allows. */
 export const TOO_DEEP = `the input is nested too deeply: the limit is ${NESTING_MAX} levels`;

@@ -14,7 +14,7 @@ import { UserError } from '../base/user-error.ts';
 import type { ReadProgress, BlockConsumer } from './block-feeder.ts';
 import type { ColumnMap } from './formats/fields.ts';
 import { type FormatReader, createFormatReader } from './formats/format-readers.ts';
-import { detectFileFormat } from './formats/sniff.ts';
+import { type Format, detectFileFormat } from './formats/sniff.ts';
 import { HistoryParser, SUPPORTED_FORMATS, type ReadHistory } from './history-parser.ts';
 import { limitingGaps } from './limits.ts';
 import { etcdOperationFiles } from './tools/etcd-directory.ts';
@@ -57,8 +57,12 @@ async function readWithEncoding(
   options: ReadOptions,
   legacy: boolean,
 ): Promise<ReadHistory> {
-  const { take, found } = createReader(path, options);
-  await eachText(path, take, { legacy, onProgress: options.onRead });
+  const { take, reserve, found } = createReader(path, options);
+  const onProgress: ReadProgress = (read, of) => {
+    reserve(read / of);
+    options.onRead?.(read, of);
+  };
+  await eachText(path, take, { legacy, onProgress });
   return found();
 }
 
@@ -81,15 +85,24 @@ const SNIFF_BYTES = 4096;
 /** A JSON or EDN line that is longer than this is passed to its reader in parts. */
 const LONG_LINE_BYTES = 1 << 19;
 
-/** Returns a consumer for the text of a history, and a function that returns the result after the last block. */
-function createReader(
-  path: string,
-  options: ReadOptions,
-): { take: BlockConsumer; found: () => ReadHistory } {
+interface TextReader {
+  readonly take: BlockConsumer;
+  /** Reserves memory for the whole history, given the fraction of it that has been read. */
+  readonly reserve: (fraction: number) => void;
+  /** Returns the result after the last block. */
+  readonly found: () => ReadHistory;
+}
+
+function createReader(path: string, { map, timedOut }: ReadOptions): TextReader {
+  let parser: HistoryParser | undefined;
   let reader: FormatReader | undefined;
   let history: ReadHistory | undefined;
   const take: BlockConsumer = (bytes, last) => {
-    reader ??= openReader(bytes.toString('utf8', 0, SNIFF_BYTES), path, options);
+    if (reader === undefined) {
+      const format = detectFormat(bytes.toString('utf8', 0, SNIFF_BYTES), path, map);
+      parser = new HistoryParser({ name: basename(path), external: format !== 'jsonl', timedOut });
+      reader = createFormatReader(format, parser, map);
+    }
     let end = bytes.lastIndexOf(NEWLINE) + 1;
     // A whole JSON or EDN history may be on one line, so a long line is passed on in parts instead of being buffered.
     if (reader.reads === 'objects' && !last && bytes.length - end > LONG_LINE_BYTES)
@@ -109,12 +122,13 @@ function createReader(
       countEvents: () => reader?.countEvents() ?? 0,
       isLineBased: () => reader?.reads === 'lines',
     }),
+    reserve: (fraction) => parser?.reserve(fraction),
     found: () => history as ReadHistory,
   };
 }
 
-/** Returns the reader for a file that starts with `prefix`. Throws a `UserError` if its format cannot be read. */
-function openReader(prefix: string, path: string, { map, timedOut }: ReadOptions): FormatReader {
+/** Returns the format of a file that starts with `prefix`. Throws a `UserError` if that format cannot be read. */
+function detectFormat(prefix: string, path: string, map: ColumnMap | undefined): Format {
   const name = basename(path);
   rejectContainer(prefix, path);
   if (prefix.includes('\0'))
@@ -129,8 +143,7 @@ function openReader(prefix: string, path: string, { map, timedOut }: ReadOptions
     );
   const format = detectFileFormat(path, prefix, map);
   if (format === 'dbcop' || format === 'plume') rejectColumnMap(name, map);
-  const parser = new HistoryParser({ name, external: format !== 'jsonl', timedOut });
-  return createFormatReader(format, parser, map);
+  return format;
 }
 
 function rejectColumnMap(name: string, map: ColumnMap | undefined): void {

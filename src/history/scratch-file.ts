@@ -2,7 +2,6 @@
  * Temporary disk storage for chunks of equal size. The file is unlinked immediately, so it disappears however the
  * process exits.
  */
-import { randomUUID } from 'node:crypto';
 import {
   accessSync,
   closeSync,
@@ -37,7 +36,7 @@ export class ScratchFile {
 
   constructor() {
     this.#file = this.#withUserError(() => {
-      const path = join(this.#directory, `hermes-${randomUUID()}`);
+      const path = join(this.#directory, `hermes-${crypto.randomUUID()}`);
       const file = openSync(path, 'wx+', 0o600);
       unlinkSync(path);
       return file;

@@ -3,7 +3,6 @@
  * `<store>/<workload>/<UTC time>-<seed>/`, and both the workload directory and the store have a `latest` link. This
  * module also resolves the arguments that a user can give instead of a history's path.
  */
-import { randomUUID } from 'node:crypto';
 import { existsSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { lstat, mkdir, readdir, readlink, rename, rm, stat, symlink } from 'node:fs/promises';
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';
@@ -147,7 +146,7 @@ export async function updateLatestLink(
   const link = join(directory, name);
   // The temporary name is random, because concurrent runs can share a process ID, within one process or in different
   // containers.
-  const temporary = join(directory, `.${name}-${randomUUID()}`);
+  const temporary = join(directory, `.${name}-${crypto.randomUUID()}`);
   try {
     await symlink(relative(directory, dir), temporary, 'dir');
     await rename(temporary, link);

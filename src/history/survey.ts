@@ -4,6 +4,7 @@
  */
 import type { Value } from '../base/operation.ts';
 import type { HistoryEvent } from './event.ts';
+import { NameSet } from './name-set.ts';
 
 const surveys = new WeakMap<readonly HistoryEvent[], Survey>();
 
@@ -11,18 +12,21 @@ export class Survey {
   /** The number of events that have been added. */
   length = 0;
   /** The operation names, in order of first appearance. */
-  readonly names = new Set<string>();
+  readonly names: Set<string> = new NameSet();
+  /** The names of the micro-operations in `txn` events. */
+  readonly microNames: Set<string> = new NameSet();
+  /** The number of `ok` events. */
+  successes = 0;
   /** The number of successful reads that returned nil. */
   nilReads = 0;
   /** Whether the value of some event is a string. */
   hasStringValue = false;
+  /** Whether the value of some event is a list whose first element is a list, as in a map. */
+  hasNestedValue = false;
   /** False only if no event satisfies `hasAmbiguousString`. */
   mayBeAmbiguous = false;
   /** Whether some event has one of the rare fields `final`, `txn` and `untimedClient`. */
   hasRareField = false;
-  /** The last two names. Most events have one of them, and comparing is much faster than hashing. */
-  #lastName: string | null = null;
-  #nameBefore: string | null = null;
 
   /** Creates the survey that `surveyEvents` returns for the list, once all of its events have been added. */
   constructor(events: readonly HistoryEvent[]) {
@@ -32,15 +36,29 @@ export class Survey {
   add(event: HistoryEvent & { readonly txn?: unknown }, mayBeAmbiguous: boolean): void {
     const { type, f, value } = event;
     this.length++;
-    if (f !== this.#lastName && f !== this.#nameBefore) {
-      this.names.add(f);
-      this.#nameBefore = this.#lastName;
-      this.#lastName = f;
+    this.names.add(f);
+    if (type === 'ok') {
+      this.successes++;
+      if (value === null && f === 'read') this.nilReads++;
     }
-    if (value === null && type === 'ok' && f === 'read') this.nilReads++;
+    if (Array.isArray(value)) this.#addList(f, value);
     this.hasStringValue ||= typeof value === 'string';
     this.mayBeAmbiguous ||= mayBeAmbiguous;
     this.hasRareField ||= (event.final ?? event.txn ?? event.untimedClient) !== undefined;
+  }
+
+  /** Whether every operation has completed successfully. */
+  get hasOnlySuccesses(): boolean {
+    return 2 * this.successes === this.length;
+  }
+
+  #addList(f: string, list: readonly Value[]): void {
+    this.hasNestedValue ||= Array.isArray(list[0]);
+    if (f !== 'txn') return;
+    for (let i = 0; i < list.length; i++) {
+      const micro = list[i];
+      if (Array.isArray(micro)) this.microNames.add(typeof micro[0] === 'string' ? micro[0] : '');
+    }
   }
 }
 

@@ -26,7 +26,6 @@ import {
 import { type ReadOptions, readHistory } from '../../history/read.ts';
 import { resolveInitialValues } from './initial-values.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
-import { checkNodeLogs } from './node-logs.ts';
 import { addPossibleStates } from './possible-states.ts';
 import { interpretationNotes, withoutOrder } from './interpretation-notes.ts';
 import { evidenceOf } from './verdict-document.ts';
@@ -47,7 +46,10 @@ export async function checkEvents(
     queueModel: selectedQueueModel,
   } = await prepareHistory(job, (read, of) => onProgress({ done: 0, of: 0, read: read / of }));
   const custom = await Promise.all((job.customCheckers ?? []).map(loadChecker));
-  const logVerdicts = await checkNodeLogs(job.path, request.logPatterns);
+  const logVerdicts =
+    request.logPatterns === undefined
+      ? []
+      : await (await import('./node-logs.ts')).checkNodeLogs(job.path, request.logPatterns);
   const startTime = performance.now();
   const checkRequest: CheckRequest = {
     ...request,

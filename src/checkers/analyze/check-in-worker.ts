@@ -5,16 +5,16 @@
 import { statSync } from 'node:fs';
 import { availableParallelism, totalmem } from 'node:os';
 import { extname } from 'node:path';
-import { setFlagsFromString } from 'node:v8';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { plural } from '../../base/format.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { Invalid, Unknown } from '../verdict.ts';
 import type { CheckResult, CheckJob } from './check-types.ts';
-import { KeyHelpers, YOUNG_GENERATION_MB, withHeap } from './key-helpers.ts';
+import { KeyHelpers } from './key-helpers.ts';
 import type { KeyQueue } from './key-queue.ts';
 import type { HelperMessage } from './parallel-keys.ts';
+import { initialHeapMb, restoreFlags, startWorker } from './start-worker.ts';
 import { isPath } from './user-modules.ts';
 
 export interface CheckLimits {
@@ -77,7 +77,7 @@ export class FileChecker {
   }
 
   async #checkInWorker(job: CheckJob): Promise<CheckResult> {
-    const worker = (this.#worker ??= startWorker(job.path, this.#limits));
+    const worker = (this.#worker ??= startCheckWorker(job.path, this.#limits));
     const { workers = availableParallelism(), onProgress } = this.#limits;
     const timeLimitS = timeLimitFor(job.path, this.#limits);
     const send = (task: CheckTask): void => worker.postMessage(task);
@@ -134,6 +134,7 @@ export class FileChecker {
         : terminatedResult(checkResult, invalidVerdict, 1 + (this.#helpers?.count ?? 0));
     } finally {
       clearTimeout(timer);
+      restoreFlags();
       for (const event of ['message', 'error', 'exit']) worker.removeAllListeners(event);
       if (isWorkerUsable) await this.#endHelpers();
       else await this.close();
@@ -211,39 +212,9 @@ const INCONCLUSIVE_REASONS: readonly string[] = [
   'not-proved',
 ] satisfies Unknown['reason'][];
 
-function startWorker(path: string, { memoryMb }: CheckLimits): Worker {
+function startCheckWorker(path: string, { memoryMb }: CheckLimits): Worker {
   const entry = new URL(`./check-worker${extname(import.meta.url)}`, import.meta.url);
-  const fileMb = estimateSize(path) / 2 ** 20;
-  if (fileMb < PRESIZED_FILE_MB.min || fileMb > PRESIZED_FILE_MB.max)
-    return new Worker(entry, withHeap(memoryMb));
-  const heapMb = Math.min(
-    HEAP_PER_FILE_BYTE * fileMb,
-    PRESIZED_HEAP_MAX_MB,
-    (memoryMb ?? Infinity) / 2,
-  );
-  // By default, every 64 MB of new typed arrays cause a full collection. Other versions of V8 may lack this flag.
-  if (process.versions.v8.startsWith('13.'))
-    setFlagsFromString('--external-memory-accounted-in-global-limit');
-  setInitialHeap(YOUNG_GENERATION_MB / 3, Math.floor(heapMb));
-  return new Worker(entry, withHeap(memoryMb)).once('online', () => setInitialHeap(0, 0));
-}
-
-/**
- * The sizes of the files for which the worker starts with a large heap. A smaller file gains nothing, and a larger one
- * is usually checked in parts, which relies on frequent collections to bound its memory.
- */
-const PRESIZED_FILE_MB = { min: 16, max: 512 };
-const HEAP_PER_FILE_BYTE = 4;
-const PRESIZED_HEAP_MAX_MB = 768;
-
-/**
- * Sets the initial heap of the workers that start from now on, which `resourceLimits` cannot do. Zero selects the
- * default. Events live until the check ends, so collecting while the heap grows frees nothing. V8 allocates them
- * directly in the old generation only if the young generation has its full size while the reader is not yet optimized.
- */
-function setInitialHeap(semiSpaceMb: number, oldSpaceMb: number): void {
-  setFlagsFromString(`--min-semi-space-size=${semiSpaceMb}`);
-  setFlagsFromString(`--initial-old-space-size=${oldSpaceMb}`);
+  return startWorker(entry, memoryMb, initialHeapMb(estimateSize(path) / 2 ** 20, memoryMb));
 }
 
 function timeoutResult(timeLimitS: number, progress: CheckProgress | undefined): CheckResult {

@@ -1,10 +1,11 @@
 /** Manages the helper threads of a checker worker. They are started and stopped by the worker's parent thread. */
 import { extname } from 'node:path';
-import { Worker, type WorkerOptions } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import type { CheckProgress } from '../linearizable.ts';
 import { type KeyQueue, readProgress } from './key-queue.ts';
 import type { HelperMessage } from './parallel-keys.ts';
 import type { KeyWork } from './key-worker.ts';
+import { startWorker } from './start-worker.ts';
 
 export class KeyHelpers {
   readonly #queue: KeyQueue;
@@ -19,7 +20,7 @@ export class KeyHelpers {
     const entry = new URL(`./key-worker${extname(import.meta.url)}`, import.meta.url);
     this.#queue = queue;
     this.#workers = Array.from({ length: count }, (_, i) => {
-      const worker = new Worker(entry, withHeap(memoryMb));
+      const worker = startWorker(entry, memoryMb);
       const thread = i + 1;
       worker.on('message', onMessage);
       worker.once('error', (error: NodeJS.ErrnoException) => {
@@ -47,23 +48,6 @@ export class KeyHelpers {
     for (const worker of this.#workers) worker.removeAllListeners();
     await Promise.all(this.#workers.map((worker) => worker.terminate()));
   }
-}
-
-/**
- * The size of a worker's young generation, which is three times that of a semi-space. Most objects that a check
- * allocates live until it ends, so a larger one would only increase memory use.
- */
-export const YOUNG_GENERATION_MB = 24;
-
-/** Returns worker options with the given heap limit. */
-export function withHeap(memoryMb: number | undefined): WorkerOptions {
-  const youngGenerationLimit = { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB };
-  return {
-    resourceLimits:
-      memoryMb === undefined
-        ? youngGenerationLimit
-        : { ...youngGenerationLimit, maxOldGenerationSizeMb: memoryMb },
-  };
 }
 
 function toFailureMessage(thread: number, error: NodeJS.ErrnoException): HelperMessage {

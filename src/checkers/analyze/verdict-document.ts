@@ -1,4 +1,5 @@
 /** Defines the fields that `results.json` and the output of `hermes check --json` have in common. */
+import { firstWhere } from '../../base/first-where.ts';
 import { given } from '../../base/given.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Anomaly, Unknown, Valid, Verdict } from '../verdict.ts';
@@ -59,12 +60,31 @@ export function evidenceOf(
     anomalies.flatMap(({ operations, optional }) => [...operations, ...(optional ?? [])]),
   );
   const pendingProcesses = new Set<unknown>();
-  return events.filter((event) => {
-    if (event.type !== 'invoke')
-      return pendingProcesses.size > 0 && pendingProcesses.delete(event.process);
-    if (evidenceIndices.has(event.index)) pendingProcesses.add(event.process);
-    return evidenceIndices.has(event.index);
-  });
+  const evidence: HistoryEvent[] = [];
+  let at = 0;
+  for (const start of findInvocations(evidenceIndices, events))
+    for (at = Math.max(at, start); at === start || pendingProcesses.size > 0; at++) {
+      const event = events[at];
+      if (event === undefined) break;
+      const isCited = event.type === 'invoke' && evidenceIndices.has(event.index);
+      if (isCited) pendingProcesses.add(event.process);
+      if (isCited || (event.type !== 'invoke' && pendingProcesses.delete(event.process)))
+        evidence.push(event);
+    }
+  return evidence;
+}
+
+/** Returns the positions of the events with the given indices, in ascending order. */
+function findInvocations(indices: ReadonlySet<number>, events: readonly HistoryEvent[]): number[] {
+  const positions: number[] = [];
+  for (const index of indices) {
+    const at = firstWhere(events.length, (i) => (events[i] as HistoryEvent).index >= index);
+    // The indices of a history that was built in code may be out of order.
+    if (events[at]?.index !== index)
+      return events.flatMap((event, i) => (indices.has(event.index) ? i : []));
+    positions.push(at);
+  }
+  return positions.sort((a, b) => a - b);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Looks up the built-in models by name, and infers which one applies to a key's operations. */
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
+import { NameSet } from '../../history/name-set.ts';
 import { isWriting } from '../../history/written.ts';
 import { type Call, isDefinite, isOk } from '../calls.ts';
 import type { Model } from '../checker.ts';
@@ -63,29 +64,25 @@ export function objectKind(
   return first === undefined ? { kind: resolveKind(calls, name) } : { unfit: first.unfit };
 }
 
-/** Returns the distinct names of the operations. */
-export function operationNames(calls: readonly Call[]): readonly string[] {
-  const names = new Set<string>();
-  // A history mostly alternates between two names, and comparing is cheaper than a lookup.
-  let [last, previous]: (string | undefined)[] = [];
-  calls.forEach(({ invoke: { f } }) => {
-    if (f === last || f === previous) return;
-    names.add(f);
-    [last, previous] = [f, last];
-  });
-  return [...names];
+function operationNames(calls: readonly Call[]): ReadonlySet<string> {
+  const names = new NameSet();
+  calls.forEach(({ invoke }) => names.add(invoke.f));
+  return names;
 }
 
-/** Lists the operations of a key that its model cannot interpret, each with the reason. */
+/**
+ * Lists the operations of a key that its model cannot interpret, each with the reason. `names` must include the names
+ * of all the operations.
+ */
 export function findUnsupported(
   calls: readonly Call[],
   name: ModelName | undefined,
-  names: readonly string[] = operationNames(calls),
+  names: ReadonlySet<string> = operationNames(calls),
 ): { readonly call: Call; readonly unfit: string }[] {
   const kind = resolveKind(calls, name);
   const supported = OPERATIONS[kind];
-  const hasArguments = kind === 'register' && (names.includes('cas') || names.includes('add'));
-  if (!hasArguments && names.every((f) => supported.includes(f))) return [];
+  const hasArguments = kind === 'register' && (names.has('cas') || names.has('add'));
+  if (!hasArguments && [...names].every((f) => supported.includes(f))) return [];
   const found: { call: Call; unfit: string }[] = [];
   calls.forEach((call) => {
     const { f, index } = call.invoke;
@@ -114,7 +111,7 @@ function validateRegisterArgument({ f, value, index }: HistoryEvent): string | u
 
 /** Infers the kind of object from a key's operations. */
 function kindByCalls(calls: readonly Call[]): ObjectKind {
-  const fs = new Set(operationNames(calls));
+  const fs = operationNames(calls);
   if (fs.has('acquire') || fs.has('release')) return 'mutex';
   if (fs.has('get') || fs.has('put')) return 'text';
   if (fs.has('append')) return 'list';

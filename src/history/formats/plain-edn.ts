@@ -63,6 +63,8 @@ export class PlainEdn {
   readonly #recent = Array.from({ length: SLOTS }, (): Value => null);
   readonly #recentStarts = new Int32Array(SLOTS);
   readonly #recentLengths = new Int32Array(SLOTS);
+  /** Recent strings by hash. V8 allocates every string in the young generation, so each new one is copied twice. */
+  readonly #strings = Array.from({ length: SLOTS }, () => '');
   /** The hash of the value that was read last. */
   #hash = 0;
 
@@ -133,11 +135,13 @@ export class PlainEdn {
     this.at = at + 1;
     this.hasOnlyCoreFields = others === undefined;
     // A literal stores its fields in the object itself, whereas a field that is added later needs a second allocation.
+    // A pair is often a `[key value]` tuple, from which `splitKeys` later fills in the key.
+    const needsKey =
+      key !== undefined || (Array.isArray(value) && value.length === 2 && !Array.isArray(value[0]));
     let record;
-    if (key === undefined && result === undefined)
-      record = { index, process, type, f, value, time };
+    if (!needsKey && result === undefined) record = { index, process, type, f, value, time };
     else if (result === undefined) record = { index, process, type, f, value, time, key };
-    else if (key === undefined) record = { index, process, type, f, value, time, result };
+    else if (!needsKey) record = { index, process, type, f, value, time, result };
     else record = { index, process, type, f, value, time, key, result };
     return others === undefined ? record : Object.assign(record, others);
   }
@@ -185,16 +189,22 @@ export class PlainEdn {
   #string(start: number): string | undefined {
     const bytes = this.#bytes;
     let at = start;
-    for (let c; (c = bytes[at]) !== QUOTE; at++)
+    let hash = 0;
+    for (let c; (c = bytes[at] as number) !== QUOTE; at++) {
       if (c === BACKSLASH || c === 0) return undefined;
-      else if (c === NEWLINE) this.lines++;
+      if (c === NEWLINE) this.lines++;
+      hash = (Math.imul(hash, 31) + c) | 0;
+    }
     this.at = at + 1;
-    this.#hash = atomHash(bytes, at, at - start);
+    this.#hash = hash;
+    const slot = toSlot(hash);
+    const recent = this.#strings[slot] as string;
+    if (this.#isAscii && isSpelled(recent, bytes, start, at)) return recent;
     const slice = this.#text.slice(start, at);
-    // In V8, a long slice keeps the whole text alive. Slicing a concatenation copies the characters first.
-    const text = slice.length < SLICE_LENGTH_MIN ? slice : ` ${slice}`.slice(1);
+    // In V8, a long slice keeps the whole text alive. Joining copies the characters.
+    const text = slice.length < SLICE_LENGTH_MIN ? slice : [slice[0], slice.slice(1)].join('');
     this.hasAmbiguousText ||= isAmbiguousText(text);
-    return text;
+    return (this.#strings[slot] = text);
   }
 
   /** Returns the length of the token in a slot if that token occurs at an offset, and otherwise 0. */
@@ -281,8 +291,7 @@ export class PlainEdn {
       hash = mix(hash, this.#hash);
     }
     this.at = at + 1;
-    if (opening === HASH)
-      return Array.from(Float64Array.from(stack.slice(base, top) as number[]).sort());
+    if (opening === HASH) sortNumbers(stack as number[], base, top);
     if (opening === OPEN_MAP) sortPairs(stack as Pair[], base, top);
     return this.#list(base, top, hash);
   }
@@ -315,6 +324,31 @@ function copyRange(items: readonly Value[], from: number, to: number): readonly 
   if (length === 4)
     return [items[from], items[from + 1], items[from + 2], items[from + 3]] as Value[];
   return items.slice(from, to);
+}
+
+/** The number of moves per element after which insertion sort gives way to the built-in sort. */
+const MOVES_PER_NUMBER = 16;
+
+/** Sorts a range in place. Insertion sort is much faster if the range is short or nearly sorted. */
+function sortNumbers(numbers: number[], from: number, to: number): void {
+  let budget = MOVES_PER_NUMBER * (to - from);
+  for (let i = from + 1; i < to && budget >= 0; i++) {
+    const number = numbers[i] as number;
+    let at = i;
+    for (; at > from && (numbers[at - 1] as number) > number; at--)
+      numbers[at] = numbers[at - 1] as number;
+    numbers[at] = number;
+    budget -= i - at;
+  }
+  if (budget < 0)
+    new Float64Array(numbers.slice(from, to)).sort().forEach((x, i) => (numbers[from + i] = x));
+}
+
+/** Returns whether a range of ASCII bytes spells a string. */
+function isSpelled(text: string, bytes: Uint8Array, from: number, to: number): boolean {
+  if (text.length !== to - from) return false;
+  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) !== bytes[from + i]) return false;
+  return true;
 }
 
 /** Hashes an atom by its length and last character, which is enough to distinguish the few keywords of a history. */

@@ -63,35 +63,49 @@ export function canonicalize(value: Value): Value {
 export function hasMixedForms(values: readonly Value[]): boolean {
   return (
     values.some((value) => typeof value !== 'number') &&
-    findVariants(values, canonicalForm).size > 0
+    findVariants(values, canonicalForm, (visit) => forEachScalar(values, visit)).size > 0
   );
 }
 
 /**
- * Finds the strings whose canonical form also occurs among the values, such as "1" if 1 occurs, and maps each to that
- * form.
+ * Finds the strings among `candidates` whose canonical form also occurs, such as "1" if 1 occurs, and maps each to that
+ * form. `forEachValue` visits all scalars.
  */
 function findVariants(
-  values: readonly Value[],
+  candidates: readonly Value[],
   formOf: typeof canonicalForm,
+  forEachValue: (visit: (value: Value) => void) => void,
 ): ReadonlyMap<string, Value> {
   const forms = new Map<string, Value>();
-  forEachScalar(values, (value) => {
+  forEachScalar(candidates, (value) => {
     const form = typeof value === 'string' ? formOf(value) : undefined;
     if (form !== undefined) forms.set(value as string, form);
   });
   if (forms.size === 0) return forms;
   const canonicalForms = new Set(forms.values());
   const present = new Set<Value>();
-  forEachScalar(values, (value) => canonicalForms.has(value) && present.add(value));
+  // Hashing every string of a history is expensive, and unnecessary if all forms are numbers.
+  const hasText = [...canonicalForms].some((form) => typeof form === 'string');
+  forEachValue((value) => {
+    if ((hasText || typeof value === 'number') && canonicalForms.has(value)) present.add(value);
+  });
   for (const [text, form] of forms) if (!present.has(form)) forms.delete(text);
   return forms;
 }
 
-function forEachScalar(values: readonly Value[], visit: (value: Value) => void): void {
-  for (const value of values)
-    if (Array.isArray(value)) forEachScalar(value as readonly Value[], visit);
-    else visit(value);
+function forEachScalar(value: Value | undefined, visit: (value: Value) => void): void {
+  if (Array.isArray(value))
+    for (const item of value as readonly Value[]) forEachScalar(item, visit);
+  else if (value !== undefined) visit(value);
+}
+
+/** Visits the scalars in the values and results of the events. */
+function forEachValue(events: readonly HistoryEvent[], visit: (value: Value) => void): void {
+  events.forEach(({ value, result, observed }) => {
+    forEachScalar(value, visit);
+    forEachScalar(result, visit);
+    forEachScalar(observed, visit);
+  });
 }
 
 /**
@@ -102,11 +116,12 @@ export function unifyForms(
   original: History,
   hasHeader: boolean,
 ): { readonly history: History; readonly notes: readonly string[] } {
-  if (!original.events.some(hasAmbiguousString)) return { history: original, notes: [] };
+  const ambiguous = original.events.filter(hasAmbiguousString);
+  if (ambiguous.length === 0) return { history: original, notes: [] };
   const withNumbers = hasHeader
     ? { history: original, changed: 0 }
-    : replaceVariants(original, numberIn);
-  const { history, changed } = replaceVariants(withNumbers.history, toComposedForm);
+    : replaceVariants(original, ambiguous, numberIn);
+  const { history, changed } = replaceVariants(withNumbers.history, ambiguous, toComposedForm);
   const notes = [
     withNumbers.changed > 0 && numbersNote(withNumbers.changed),
     changed > 0 &&
@@ -150,16 +165,20 @@ function formatEventCount(n: number): string {
 
 /**
  * Replaces each string with its canonical form if that form also occurs in the history. The result's `changed` field
- * counts the affected events.
+ * counts the affected events. Only the `ambiguous` events can have such strings.
  */
 function replaceVariants(
   history: History,
+  ambiguous: readonly HistoryEvent[],
   formOf: typeof canonicalForm,
 ): { readonly history: History; readonly changed: number } {
-  const valueVariants = findVariants(valuesOf(history.events), formOf);
+  const valueVariants = findVariants(valuesOf(ambiguous), formOf, (visit) =>
+    forEachValue(history.events, visit),
+  );
   const keyVariants = findVariants(
-    history.events.map(({ key }) => key ?? null),
+    ambiguous.map(({ key }) => key ?? null),
     formOf,
+    (visit) => history.events.forEach(({ key }) => visit(key ?? null)),
   );
   if (valueVariants.size === 0 && keyVariants.size === 0) return { history, changed: 0 };
   const canonicalValue = (value: Value): Value => {

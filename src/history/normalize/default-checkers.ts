@@ -44,10 +44,10 @@ export function withDefaultChecker(history: History): {
 }
 
 function checkerFor(events: readonly HistoryEvent[]): string | undefined {
-  const { names: fs, hasRareField } = surveyEvents(events);
+  const { names: fs, microNames, hasRareField, hasOnlySuccesses } = surveyEvents(events);
   if (fs.has('echo')) return fs.size === 1 ? 'echo' : undefined;
   if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
-  if (['send', 'poll', 'txn'].some((f) => fs.has(f)) && events.some(isLogTransaction))
+  if (['send', 'poll'].some((f) => fs.has(f) || microNames.has(f)) && events.some(isLogTransaction))
     return 'kafka';
   if (isOnly(fs, 'write', 'watch', 'final-watch') && events.some(hasWatchLog)) return 'watch-log';
   if (fs.has('inc') && isOnly(fs, 'inc', 'read') && isMonotonic(events)) return 'monotonic';
@@ -55,7 +55,8 @@ function checkerFor(events: readonly HistoryEvent[]): string | undefined {
   if (isOnly(fs, 'read') && events.some(({ type, value }) => type === 'ok' && isBalances(value)))
     return 'bank';
   if (fs.has('drain')) return isOnly(fs, 'enqueue', 'dequeue', 'drain') ? 'total-queue' : undefined;
-  if (isOnly(fs, 'enqueue', 'dequeue')) return isBrokerQueue(events) ? 'total-queue' : undefined;
+  if (isOnly(fs, 'enqueue', 'dequeue'))
+    return !hasOnlySuccesses && isBrokerQueue(events) ? 'total-queue' : undefined;
   if (fs.has('broadcast')) return isOnly(fs, 'broadcast', 'read') ? 'set-full' : undefined;
   if (!hasRareField || !isOnly(fs, 'add', 'read')) return undefined;
   const final = events.find((event) => event.final === true && event.type === 'ok');

@@ -53,7 +53,8 @@ export function withEmptyDequeues(
 ): { readonly history: History; readonly note: string } | undefined {
   const isFailure = (event: HistoryEvent): boolean =>
     event.type === 'fail' && isEmptyDequeue(event);
-  if (!surveyEvents(history.events).names.has('dequeue') || !history.events.some(isFailure))
+  const { names, hasOnlySuccesses } = surveyEvents(history.events);
+  if (!names.has('dequeue') || hasOnlySuccesses || !history.events.some(isFailure))
     return undefined;
   const unacknowledged = firstUnacknowledged(history.events);
   const isObservation = (event: HistoryEvent): boolean =>

@@ -6,6 +6,7 @@ import { plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
 import { normalizeOperationName, parseEventType } from '../formats/vocabulary.ts';
+import { NameSet } from '../name-set.ts';
 import { numberIn } from './canonical-text.ts';
 import { type LocatedRecord, asConcurrentEvents, knownOrderNote } from './untimed.ts';
 import { type TimeoutPolicy, isTimeoutError, timedOutNote } from '../timed-out.ts';
@@ -26,8 +27,8 @@ export class EventNormalizer {
   #hasInvocations = false;
   /** The normalized form of each operation name that has occurred. */
   readonly #names = new Map<string, string>();
-  /** Two recent names that need no normalization, which saves most lookups. NaN matches no name. */
-  readonly #normalNames: unknown[] = [Number.NaN, Number.NaN];
+  /** The names that have occurred and need no normalization. */
+  readonly #normalNames = new NameSet();
 
   /**
    * Creates a normalizer. `timedOut` specifies whether a failure that reports a timeout is definite or indeterminate.
@@ -48,6 +49,7 @@ export class EventNormalizer {
     if (type !== 'invoke' && type !== 'ok') json['type'] = parseEventType(type) ?? type;
     if (typeof f === 'string')
       json['f'] = getOrCreate(this.#names, f, () => normalizeOperationName(f));
+    if (typeof f === 'string' && f !== '' && json['f'] === f) this.#normalNames.add(f);
     json['value'] = withCasPair(json)['value'];
     if (isMicros(json['value'])) {
       if (json['value'].some((micro) => micro[0] === 'read' || micro[0] === 'write'))
@@ -84,11 +86,7 @@ export class EventNormalizer {
    */
   isNormal(json: Json): boolean {
     const { f, value } = json;
-    if (f !== this.#normalNames[0] && f !== this.#normalNames[1]) {
-      if (!f || this.#names.get(f as string) !== f || !this.#hasInvocations) return false;
-      this.#normalNames[1] = this.#normalNames[0];
-      this.#normalNames[0] = f;
-    }
+    if (!this.#hasInvocations || !this.#normalNames.has(f as string)) return false;
     if (!Array.isArray(value)) return true;
     if (f === 'read' || f === 'write') return !isMicros(value);
     for (let i = 0; i < value.length; i++) {

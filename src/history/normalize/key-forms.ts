@@ -95,9 +95,8 @@ export function rejectMapsOfSets({ events }: History): void {
     fieldsOf(value)?.every(([, set]) => Array.isArray(set)) === true;
   const isSetOperation = ({ f, value }: HistoryEvent): boolean =>
     f === 'read' || (f === 'add' && !Array.isArray(value));
-  const mapOfSetsRead = surveyEvents(events).names.has('add')
-    ? events.find(isMapOfSets)
-    : undefined;
+  const { names, hasNestedValue } = surveyEvents(events);
+  const mapOfSetsRead = names.has('add') && hasNestedValue ? events.find(isMapOfSets) : undefined;
   if (mapOfSetsRead === undefined || !events.every(isSetOperation)) return;
   throw new UserError(
     `the read at event ${mapOfSetsRead.index} returned a map of sets, but the history adds single elements.`,

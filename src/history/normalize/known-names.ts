@@ -118,7 +118,9 @@ export function withReadResults(
     type === 'ok' && (f === 'read' || f === 'get');
   const { names } = surveyEvents(history.events);
   if (!names.has('read') && !names.has('get')) return undefined;
-  if (history.events.some((event) => isRead(event) && event.value !== null)) return undefined;
+  // The search starts at the end, because some workloads have only final reads.
+  if (history.events.findLastIndex((event) => isRead(event) && event.value !== null) !== -1)
+    return undefined;
   const reads = history.events.filter(isRead);
   const resultOf = (event: HistoryEvent, name: string): Value => {
     const returnedValue: unknown = Reflect.get(event, name);

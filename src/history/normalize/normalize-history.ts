@@ -44,12 +44,16 @@ interface StepResult {
   readonly note?: string;
 }
 
-/** Normalizes a history. Throws a `UserError` if `independent` is `yes` and the values contain no keys. */
+/**
+ * Normalizes a history, and may modify its events in place. Throws a `UserError` if `independent` is `yes` and the
+ * values contain no keys.
+ */
 export function normalizeHistory(
   read: ReadHistory,
   { independent, model, initial, custom }: NormalizeOptions = {},
 ): NormalizedHistory {
   const { hasHeader, external } = read;
+  const { mayBeAmbiguous, hasRareField } = surveyEvents(read.history.events);
   const notes: string[] = [];
   let { history, nilRead } = read;
   const applyStep = (changed: StepResult | undefined): void => {
@@ -93,7 +97,6 @@ export function normalizeHistory(
   applyStep(placeholderStep);
   if (placeholderStep?.nilMeansAbsent === true) nilRead = 'unset';
   // Only the steps that take values from other fields can introduce a string that the reader has not examined.
-  const { mayBeAmbiguous, hasRareField } = surveyEvents(read.history.events);
   const canonical =
     mayBeAmbiguous || hasRareField || resultStep !== undefined
       ? unifyForms(history, hasHeader)

@@ -32,7 +32,7 @@ export function withoutNilPlaceholders(
   | undefined {
   if (!surveyEvents(history.events).hasStringValue) return undefined;
   const candidates = history.events.filter(
-    ({ value }) => isNilPlaceholder(value) && !initial.includes(value),
+    ({ type, value }) => type === 'ok' && isNilPlaceholder(value) && !initial.includes(value),
   );
   const placeholders = new Set(candidates.filter(isReadResponse).map(({ value }) => value));
   if (placeholders.size === 0) return undefined;

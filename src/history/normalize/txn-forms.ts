@@ -45,7 +45,7 @@ export function withMicroNames(history: History): { readonly history: History } 
     Array.isArray(micro) && !CANONICAL_NAMES.has(micro[0] as string);
   const hasNonstandardMicro = ({ f, value }: HistoryEvent): boolean =>
     f === 'txn' && itemsOf(value).some(hasNonstandardName);
-  if (!surveyEvents(history.events).names.has('txn') || !history.events.some(hasNonstandardMicro))
+  if ([...surveyEvents(history.events).microNames].every((name) => CANONICAL_NAMES.has(name)))
     return undefined;
   const events = history.events.map((event) =>
     hasNonstandardMicro(event) ? { ...event, value: microsOf(event.value) ?? event.value } : event,
