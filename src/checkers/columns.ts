@@ -157,7 +157,15 @@ export function registerColumns(
   }
   const used = n === calls.length ? columns : sliceColumns(columns, 0, n);
   compactRanks(used.call, used.ret);
-  return { n, ...used, size: ids.size, values: ids.values() };
+  let values: readonly Value[] | undefined;
+  return {
+    n,
+    ...used,
+    size: ids.size,
+    get values() {
+      return (values ??= ids.values());
+    },
+  };
 }
 
 /** A call expressed as a register operation. See `Columns` for `f`, `a` and `b`. */

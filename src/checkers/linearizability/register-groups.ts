@@ -4,6 +4,7 @@ import { indices } from '../../base/sort-indices.ts';
 import { type Micro, isRead } from '../models/multi-register.ts';
 import { sortRange } from '../sort-range.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
+import { ValueTrie } from '../value-trie.ts';
 
 export class RegisterGroups {
   readonly ids = new ValueIndex();
@@ -15,12 +16,11 @@ export class RegisterGroups {
   /** The registers of the transaction that was joined last, and the index of the micro-operation on each register. */
   readonly #accessed = new IntList();
   readonly #lastMicro: number[] = [];
-  /** A trie of lists of values. The scope of a node is its parent plus 1. */
-  readonly #values: ValueIndex;
+  readonly #values: ValueTrie;
 
   /** `capacity` is the expected number of transactions. */
   constructor(capacity: number) {
-    this.#values = new ValueIndex(capacity);
+    this.#values = new ValueTrie(capacity);
   }
 
   /** Merges the groups of the registers that a transaction accesses, and returns one of these registers. */
@@ -60,7 +60,7 @@ export class RegisterGroups {
     let node = NONE;
     for (let i = 0; i < n; i++) {
       const micro = micros[this.#lastMicro[registers[i] as number] as number] as Micro;
-      node = this.#values.add(micro[2], node + 1);
+      node = this.#values.extend(node, i, micro[2]);
     }
     return node;
   }

@@ -51,7 +51,9 @@ class SetSearch {
   readonly #last: Int32Array;
   readonly #lastUse: Int32Array;
   readonly #isPresent: Uint8Array;
-  readonly #members = new Set<number>();
+  /** The present elements in no particular order, and the position of each in that list. */
+  readonly #members = new IntList();
+  readonly #memberAt: Int32Array;
   readonly #trail: IntList;
   readonly #choices: Choice[] = [];
   /** The pending operations that are not linearized, in order of return. The first one is due. */
@@ -72,6 +74,7 @@ class SetSearch {
     this.#last = minusOnes(ops.ids.size);
     this.#lastUse = new Int32Array(ops.ids.size);
     this.#isPresent = new Uint8Array(ops.ids.size);
+    this.#memberAt = new Int32Array(ops.ids.size);
     for (let id = 0; id < ops.initialSize; id++) this.#setLast(id, NONE);
   }
 
@@ -108,9 +111,14 @@ class SetSearch {
   #setLast(id: number, update: number): void {
     const isMember = update === NONE ? id < this.#ops.initialSize : this.#ops.isMember(update);
     this.#last[id] = update;
+    if (this.#isPresent[id] === Number(isMember)) return;
     this.#isPresent[id] = Number(isMember);
-    if (isMember) this.#members.add(id);
-    else this.#members.delete(id);
+    const members = this.#members;
+    if (isMember) this.#memberAt[id] = members.push(id);
+    else {
+      const moved = members.a[--members.n] as number;
+      members.a[(this.#memberAt[moved] = this.#memberAt[id] as number)] = moved;
+    }
   }
 
   /** Returns the elements whose presence contradicts an observation. */
@@ -121,15 +129,15 @@ class SetSearch {
     const from = ops.start[op] as number;
     const to = ops.start[op + 1] as number;
     const changed: number[] = [];
-    let surplus = this.#members.size;
+    let surplus = this.#members.n;
     for (let i = from; i < to; i++) {
       const element = ops.seen.a[i] as number;
       if (i > from && element === ops.seen.a[i - 1]) continue;
       if (this.#isPresent[element] === 1) surplus--;
       else changed.push(element);
     }
-    for (const member of this.#members) {
-      if (surplus === 0) break;
+    for (let i = 0; surplus > 0; i++) {
+      const member = this.#members.a[i] as number;
       if (ops.has(op, member) === true) continue;
       changed.push(member);
       surplus--;

@@ -33,13 +33,14 @@ export function splitObject(
   calls: readonly Call[],
   initial: Value,
 ): Iterable<ObjectPart> | undefined {
-  if (kind !== 'set' && (kind !== 'multi-register' || initial !== null)) return undefined;
-  // An operation that observes the whole value cannot be assigned to a single part.
-  if (calls.some(({ invoke, end }) => invoke.f === 'read' || end?.observed !== undefined))
-    return undefined;
-  if (kind === 'multi-register') return splitRegisters(calls);
-  const elements = asList(initial);
+  if (kind === 'multi-register') return initial === null ? splitRegisters(calls) : undefined;
+  const elements = kind === 'set' && !calls.some(observesWhole) ? asList(initial) : undefined;
   return elements && splitSet(calls, elements);
+}
+
+/** An operation that observes the whole value cannot be assigned to a single part. */
+function observesWhole({ invoke, end }: Call): boolean {
+  return invoke.f === 'read' || end?.observed !== undefined;
 }
 
 /** Returns the operations of a part. */
@@ -104,7 +105,7 @@ function splitRegisters(calls: readonly Call[]): readonly ObjectPart[] | undefin
   for (let row = 0; row < calls.length; row++) {
     const call = calls[row] as Call;
     const micros = txnMicroOps(call);
-    if (micros.length === 0) return undefined;
+    if (micros.length === 0 || observesWhole(call)) return undefined;
     group[row] = groups.join(micros);
     width[row] = isUnconstrained(call, micros) ? ANY_WIDTH : groups.uniformWidth(micros);
     if ((width[row] as number) > 0)

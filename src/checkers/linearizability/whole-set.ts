@@ -9,7 +9,7 @@
  * query is invoked, and before every positive one returns.
  */
 import { indicesWhere, sortByKey } from '../../base/sort-indices.ts';
-import { minusOnes } from '../../base/int-list.ts';
+import { IntList, minusOnes } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER, isDefinite, isFailed, isOk } from '../calls.ts';
 import { asList, isEmptyList } from '../models/append-list.ts';
@@ -18,9 +18,15 @@ import { type SearchResult, type Conflict, notApplicable } from './conflict.ts';
 import { ValueIndex } from '../value-index.ts';
 import { LinearizationPoints, type Ranks, collectRanks } from './ranks.ts';
 
+const PROBED_OPERATIONS = 1000;
+const OTHER_OPERATIONS = 'the set has operations other than add, contains and read';
+
 /** Checks an initially empty set and builds a linearization. */
 export function checkWholeSet(calls: readonly Call[], initial: Value): SearchResult {
   if (!isEmptyList(initial)) return notApplicable('the set is not initially empty');
+  // A set with removals usually has one among its first operations, which saves building the tables.
+  if (calls.slice(0, PROBED_OPERATIONS).some(({ invoke }) => invoke.f === 'remove'))
+    return notApplicable(OTHER_OPERATIONS);
   return new WholeSet(calls).check();
 }
 
@@ -34,7 +40,7 @@ class WholeSet {
   readonly #calls: readonly Call[];
   readonly #ids: ValueIndex;
   /** The row of the add of each element ID. */
-  readonly #adds: number[] = [];
+  readonly #adds: IntList;
   readonly #queries: number[] = [];
   /** The reads, sorted by the number of elements. */
   readonly #reads: Read[] = [];
@@ -46,6 +52,7 @@ class WholeSet {
   constructor(calls: readonly Call[]) {
     this.#calls = calls;
     this.#ids = new ValueIndex(calls.length);
+    this.#adds = new IntList(calls.length);
     this.#ranks = collectRanks(calls);
     this.#position = minusOnes(calls.length);
   }
@@ -58,10 +65,10 @@ class WholeSet {
       const { f, value } = call.invoke;
       if (f === 'add') {
         if (isFailed(call)) continue;
-        if (this.#ids.add(value) === this.#adds.length) this.#adds.push(row);
+        if (this.#ids.add(value) === this.#adds.n) this.#adds.push(row);
         else isAddedTwice = true;
       } else if (f === 'remove' || (f === 'contains' && isDefinite(call) && !isOk(call)))
-        return notApplicable('the set has operations other than add, contains and read');
+        return notApplicable(OTHER_OPERATIONS);
       else if (isDefinite(call)) (f === 'read' ? reads : this.#queries).push(row);
     }
     const readConflict = this.#readAll(reads) ?? this.#checkNesting();
@@ -72,7 +79,7 @@ class WholeSet {
   }
 
   #readAll(rows: readonly number[]): Conflict | undefined {
-    const lastRead = minusOnes(this.#adds.length);
+    const lastRead = minusOnes(this.#adds.n);
     for (const row of rows) {
       const { end } = this.#call(row);
       const elements = asList((end?.type === 'fail' ? end.observed : end?.value) ?? null);
@@ -95,7 +102,7 @@ class WholeSet {
 
   /** Checks that each read contains the previous one, and assigns positions to the reads and the observed adds. */
   #checkNesting(): Conflict | undefined {
-    const isSeen = new Uint8Array(this.#adds.length);
+    const isSeen = new Uint8Array(this.#adds.n);
     let [previous, seen] = [this.#reads[0] as Read, 0];
     for (const read of this.#reads) {
       const { row, saw } = read;
@@ -104,7 +111,7 @@ class WholeSet {
         if (isSeen[id] === 1) continue;
         isSeen[id] = 1;
         seen++;
-        this.#position[this.#adds[id] as number] = 2 * saw.length;
+        this.#position[this.#adds.a[id] as number] = 2 * saw.length;
       }
       if (seen !== saw.length)
         return {
@@ -122,7 +129,7 @@ class WholeSet {
   /** Returns a list of one element that `read` returned and `other` did not, or an empty list if there is none. */
   #difference(read: Read | undefined, other: Read | undefined): Value[] {
     if (read === undefined || other === undefined) return [];
-    const isInOther = new Uint8Array(this.#adds.length);
+    const isInOther = new Uint8Array(this.#adds.n);
     for (const id of other.saw) isInOther[id] = 1;
     const id = read.saw.find((each) => isInOther[each] === 0);
     return id === undefined ? [] : [this.#ids.valueAt(id)];
@@ -132,7 +139,7 @@ class WholeSet {
     const { call, ret } = this.#ranks;
     for (const row of this.#queries) {
       const { invoke, end } = this.#call(row);
-      const add = this.#adds[this.#ids.find(invoke.value)];
+      const add = this.#adds.a[this.#ids.find(invoke.value)];
       if (add === undefined) {
         if (isTrue(end?.result)) return { kind: 'no-place', op: row };
         continue;
@@ -148,7 +155,7 @@ class WholeSet {
   #linearize(): SearchResult {
     const { call, ret } = this.#ranks;
     const position = this.#position;
-    for (const add of this.#adds)
+    for (const add of this.#adds.view())
       if (position[add] === -1 && ret[add] !== NEVER) position[add] = NEVER;
     const points = new LinearizationPoints(position.length);
     // A negative query may share its time with the add, which it must precede.

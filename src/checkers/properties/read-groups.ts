@@ -2,11 +2,12 @@
 import { indices, sortByKey } from '../../base/sort-indices.ts';
 import { IntList } from '../../base/int-list.ts';
 import { sortRange } from '../sort-range.ts';
-import { NONE, ValueIndex } from '../value-index.ts';
+import { NONE } from '../value-index.ts';
+import { ValueTrie } from '../value-trie.ts';
 
 export class ReadGroups {
-  /** A trie of sorted lists of key IDs. The scope of a node is its parent plus 1, and a group is its last node. */
-  readonly #trie: ValueIndex;
+  /** A group is the ID of its sorted list of key IDs. */
+  readonly #trie: ValueTrie;
   /** For each read: its position in the history, its group, the number of writes it observed, and its first entry. */
   readonly #position: IntList;
   readonly #group: IntList;
@@ -17,7 +18,7 @@ export class ReadGroups {
 
   /** `capacity` is the expected number of reads. */
   constructor(capacity: number) {
-    this.#trie = new ValueIndex(capacity);
+    this.#trie = new ValueTrie(capacity);
     this.#position = new IntList(capacity);
     this.#group = new IntList(capacity);
     this.#observed = new IntList(capacity);
@@ -39,9 +40,10 @@ export class ReadGroups {
     const { a: entries, n: end } = this.#entries;
     const start = this.#start.a[this.reads] as number;
     sortRange(entries, start, end);
-    let [node, observed] = [NONE, 0];
+    let node = NONE;
+    let observed = 0;
     for (let i = start; i < end; i++) {
-      node = this.#trie.add((entries[i] as number) >> 1, node + 1);
+      node = this.#trie.extend(node, i - start, (entries[i] as number) >> 1);
       observed += (entries[i] as number) & 1;
     }
     this.#position.push(position);

@@ -1,6 +1,7 @@
 /** Splits a history into the steps of sessions, and finds the writes that each read observed. */
 import { minusOnes } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
+import { ProcessMap } from '../../history/process-map.ts';
 import { type Call, isIndeterminate } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import type { Calls } from './property.ts';
@@ -41,7 +42,7 @@ class SessionBuilder {
   readonly #calls: Calls;
   readonly #keys: SessionKeys;
   readonly #visitor: SessionVisitor;
-  readonly #sessions = new Map<number | string, Session>();
+  readonly #sessions = new ProcessMap<Session>();
   #count = 0;
   readonly #writes: Write[] = [];
   /** The ID of the write of each value, or `NONE` until that write is invoked. */

@@ -55,13 +55,15 @@ export const watchLog: Property = {
   check(calls) {
     const { all } = calls;
     const findings = new Findings(calls);
-    const watchers = collectWatchers(all).toSorted((a, b) => b.length - a.length);
-    const [longest, ...others] = watchers;
+    const byProcess = new Map<Id, Watcher>();
     const writes: Call[] = [];
     all.forEach((call) => {
       if (call.invoke.f === 'write') writes.push(call);
+      else recordWatch(byProcess, call);
       if (wentBackwards(call)) findings.add('disordered-event', call, () => backwardsAnomaly(call));
     });
+    const watchers = [...byProcess.values()].sort((a, b) => b.length - a.length);
+    const [longest, ...others] = watchers;
     const disagreements = [
       ...others.flatMap((watcher) => compareWatchers(watcher, longest as Watcher) ?? []),
       compareWithWrites(longest?.deliveries ?? [], writes) ?? [],
@@ -137,23 +139,19 @@ function fieldOf(map: Value | undefined, name: string): Value | undefined {
 }
 
 /** Joins the logs of each process. A crashed client is replaced by a new process, which starts from the beginning. */
-function collectWatchers(all: Calls['all']): Watcher[] {
-  const watchers = new Map<Id, Watcher>();
-  all.forEach((call) => {
-    const result = parseResult(call);
-    if (result === undefined) return;
-    const watcher = getOrCreate(watchers, call.invoke.process, (): Watcher => ({
-      deliveries: [],
-      length: 0,
-      last: call,
-      revision: 0,
-    }));
-    if (result.log.length > 0) watcher.deliveries.push({ watch: call, log: result.log });
-    watcher.length += result.log.length;
-    watcher.last = call;
-    watcher.revision = result.revision;
-  });
-  return [...watchers.values()];
+function recordWatch(watchers: Map<Id, Watcher>, call: Call): void {
+  const result = parseResult(call);
+  if (result === undefined) return;
+  const watcher = getOrCreate(watchers, call.invoke.process, (): Watcher => ({
+    deliveries: [],
+    length: 0,
+    last: call,
+    revision: 0,
+  }));
+  if (result.log.length > 0) watcher.deliveries.push({ watch: call, log: result.log });
+  watcher.length += result.log.length;
+  watcher.last = call;
+  watcher.revision = result.revision;
 }
 
 /** Returns the number of leading values that a watcher has in common with the longest log. */

@@ -277,7 +277,13 @@ export class PlainEdn {
     let top = base;
     let hash = 0;
     for (; bytes[(at = this.skipSeparators(at))] !== closing; at = this.at) {
-      const item = this.#value(at, depth + 1, top);
+      const c = bytes[at] as number;
+      const item =
+        c >= ZERO && c <= NINE
+          ? this.#number(at)
+          : c === COLON
+            ? this.#atom(at)
+            : this.#value(at, depth + 1, top);
       if (item === undefined || (opening === HASH && typeof item !== 'number')) return undefined;
       stack[top] = item;
       if (opening === OPEN_MAP) {
