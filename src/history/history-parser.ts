@@ -1,9 +1,7 @@
 /**
- * Builds a history from one record per event, for every input format. The parser validates the fields, checks that each
- * process's invocations and completions alternate, and reports errors with their line.
+ * Builds a history from one record per event, for every input format. The parser validates the fields and reports
+ * errors with their line.
  */
-import { plural } from '../base/format.ts';
-import type { Value } from '../base/operation.ts';
 import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
 import { isTooDeep } from './bracket-scanner.ts';
@@ -11,17 +9,17 @@ import { RESERVED_MAX, TOO_DEEP } from './limits.ts';
 import { EventNormalizer } from './normalize/event-normalizer.ts';
 import type { LocatedRecord } from './normalize/untimed.ts';
 import type { FinalSample, History, HistoryEvent, HistoryHeader, NemesisEvent } from './event.ts';
-import { externalNemesisValue } from './jepsen-faults.ts';
+import { EventClock, clampedTimesNote } from './event-clock.ts';
+import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
+import { VALUE_TYPES, describeValue, isValue } from './event-values.ts';
+import { isSample, nemesisEvent } from './nemesis-records.ts';
 import { jsonRecord, parseRecord } from './formats/json-events.ts';
 import type { RecordSink } from './formats/record-sink.ts';
 import { isObject } from './formats/flatten.ts';
 import { isOperation } from './formats/vocabulary.ts';
 import { withDefaultChecker } from './normalize/default-checkers.ts';
-import { matchInvocation } from './normalize/canonical-text.ts';
-import { ProcessMap } from './process-map.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
-import { addsVersion, contradicts, outcomeIn } from './written.ts';
 
 export interface ReadHistory {
   readonly history: History;
@@ -42,12 +40,6 @@ export interface ReadHistory {
 }
 
 type Json = Record<string, unknown>;
-/** The open invocation of a process, if it has one, and the line of that invocation. */
-interface OpenOperation {
-  event: HistoryEvent | undefined;
-  line: number;
-}
-
 /** The options of `HistoryParser`, which depend on the input format. */
 export interface ParserOptions {
   /** The file name to use in messages. */
@@ -69,32 +61,25 @@ export class HistoryParser implements RecordSink {
   readonly #survey = new Survey(this.#events);
   readonly #nemesis: NemesisEvent[] = [];
   readonly #final: FinalSample[] = [];
-  readonly #open = new ProcessMap<OpenOperation>();
+  readonly #clock: EventClock;
+  readonly #pairer: EventPairer;
   readonly #notes: string[] = [];
   readonly #external: boolean;
   #readsHaveResults: boolean;
   readonly #normalizer: EventNormalizer;
-  /**
-   * The `drain` operations of a queue whose dequeues were also recorded individually, and the processes that are
-   * running such a drain. These drains are dropped from the history.
-   */
-  readonly #drains = new Set<HistoryEvent>();
-  readonly #draining = new Set<number | string>();
   /** For each name, the first `info` event that belongs to no operation and may therefore be only a log message. */
   readonly #logMessages = new Map<string, LocatedRecord>();
   #header: HistoryHeader | undefined;
   /** The text and number of the line being parsed, for error messages. */
   #text = '';
   #lineNumber = 0;
-  #clampedTimes = 0;
-  #index = -1;
-  #time = 0;
-  #firstLongTime: bigint | undefined;
   /** The number of records consumed so far. */
   count = 0;
 
   constructor({ name, external = false, timedOut = 'failed' }: ParserOptions) {
     this.#normalizer = new EventNormalizer(timedOut);
+    this.#clock = new EventClock(external, (why) => this.#reject(why));
+    this.#pairer = new EventPairer(external, (why) => this.#reject(why));
     this.#name = name;
     this.#external = external;
     this.#readsHaveResults = !external;
@@ -110,27 +95,11 @@ export class HistoryParser implements RecordSink {
   recordIfRegular(record: Json, line: number, mayBeAmbiguous: boolean): boolean {
     // The record itself becomes the event, to avoid a copy. It is kept only if it passes the checks below.
     const event = record as unknown as HistoryEvent;
-    const { process, type, f, key, value } = event;
-    const { index = this.#index + 1, time = this.#time } = record as Partial<HistoryEvent>;
-    const open = this.#open.get(process);
-    if (open === undefined || value === undefined || this.#draining.size > 0) return false;
-    if (!Number.isSafeInteger(index) || index <= this.#index) return false;
-    if (!Number.isFinite(time) || time < this.#time) return false;
+    const { key, value } = event;
     if (key !== undefined && typeof key !== 'string' && !Number.isSafeInteger(key)) return false;
-    const invocation = open.event;
-    if (type === 'invoke') {
-      if (invocation !== undefined || !this.#normalizer.isNormal(record)) return false;
-      open.event = event;
-      open.line = line;
-    } else {
-      if ((type !== 'ok' && type !== 'fail') || invocation === undefined) return false;
-      if (f !== invocation.f || key !== invocation.key) return false;
-      if (!this.#normalizer.isNormal(record) || contradicts(f, invocation.value, value))
-        return false;
-      open.event = undefined;
-    }
-    record['index'] = this.#index = index;
-    record['time'] = this.#time = time;
+    if (value === undefined || !this.#normalizer.isNormal(record)) return false;
+    if (!this.#pairer.isRegular(event) || !this.#clock.assignIfRegular(record)) return false;
+    this.#pairer.acceptRegular(event, line);
     this.count++;
     this.#events[this.#survey.length] = event;
     this.#survey.add(event, mayBeAmbiguous);
@@ -143,8 +112,8 @@ export class HistoryParser implements RecordSink {
    */
   reserve(fraction: number): void {
     const { length } = this.#survey;
-    if (length < this.#events.length || !(fraction > 0 && fraction < 1)) return;
-    this.#events.length = Math.max(length, Math.min(RESERVED_MAX, Math.ceil(length / fraction)));
+    if (length < this.#events.length || fraction < RESERVE_AFTER_FRACTION || fraction > 1) return;
+    this.#events.length = Math.max(length, Math.min(Math.ceil(length / fraction), RESERVED_MAX));
   }
 
   truncated(line: number): void {
@@ -195,15 +164,15 @@ export class HistoryParser implements RecordSink {
     }
     this.#events.length = this.#survey.length;
     for (const note of this.#normalizer.notes()) this.note(note);
-    if (this.#clampedTimes > 0) this.note(clampedTimesNote(this.#clampedTimes));
+    const { clampedTimes } = this.#clock;
+    if (clampedTimes > 0) this.note(clampedTimesNote(clampedTimes));
     this.#validateLogMessages();
     const hasHeader = this.#header !== undefined;
     if (!hasHeader && this.#events.length > 0 && !this.#external)
       this.note('no header line; the model and initial value are taken from the flags');
     const recorded: History = {
       header: this.#header ?? { hermes: 1 },
-      events:
-        this.#drains.size === 0 ? this.#events : this.#events.filter((e) => !this.#drains.has(e)),
+      events: this.#pairer.withoutDrains(this.#events),
       nemesis: this.#nemesis,
       ...(this.#final.length > 0 && { final: this.#final }),
     };
@@ -246,7 +215,7 @@ export class HistoryParser implements RecordSink {
   }
 
   #event(json: Json): void {
-    this.#assignIndexAndTime(json);
+    this.#clock.assign(json);
     if (isSample(json)) Object.assign(json, json['value'], { process: 'final' });
     if (json['process'] === 'nemesis')
       this.#nemesis.push(
@@ -268,51 +237,7 @@ export class HistoryParser implements RecordSink {
     if ('initial' in json && !isValue(json['initial']))
       this.#reject(`"initial" is ${describeValue(json['initial'])}; expected ${VALUE_TYPES}.`);
     this.#header = json as unknown as HistoryHeader;
-  }
-
-  /** Sets the index and time of an event. Either may be missing in the input, but neither may decrease. */
-  #assignIndexAndTime(json: Json): void {
-    json['time'] = this.#sinceFirst(json['time']);
-    if (this.#external) this.#repairIndexAndTime(json);
-    const { index = this.#index + 1, time = this.#time } = json;
-    if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < 0)
-      this.#reject(`"index" is ${describeValue(index)}; expected a non-negative integer.`);
-    if (index <= this.#index)
-      this.#reject(`"index" is ${index} after ${this.#index}; event indices must increase.`);
-    if (typeof time !== 'number' || !Number.isFinite(time))
-      this.#reject(`"time" is ${describeValue(time)}; expected nanoseconds since the run began.`);
-    if (time < this.#time)
-      this.#reject(
-        `the time decreases from ${this.#time} to ${time}; lines must be in event order.`,
-      );
-    this.#index = index;
-    this.#time = time;
-    json['index'] = index;
-    json['time'] = time;
-  }
-
-  /**
-   * Converts a 64-bit time, such as nanoseconds since the epoch, to an offset from the first one so that it fits in a
-   * double.
-   */
-  #sinceFirst(time: unknown): unknown {
-    if (typeof time !== 'string' || !/^\d{16,}$/.test(time)) return time;
-    this.#firstLongTime ??= BigInt(time);
-    return Number(BigInt(time) - this.#firstLongTime);
-  }
-
-  /**
-   * Repairs an event from another tool by dropping an invalid index or time, and by raising a decreasing time to the
-   * previous one.
-   */
-  #repairIndexAndTime(json: Json): void {
-    const { index, time } = json;
-    if (!Number.isSafeInteger(index) || (index as number) <= this.#index) json['index'] = undefined;
-    if (typeof time !== 'number' || !Number.isFinite(time)) json['time'] = undefined;
-    else if (time < this.#time) {
-      this.#clampedTimes++;
-      json['time'] = this.#time;
-    }
+    this.#pairer.hasHeader = true;
   }
 
   #client(json: Json): void {
@@ -331,10 +256,10 @@ export class HistoryParser implements RecordSink {
       );
     this.#values(json);
     if (type === 'info' && this.#isLogMessage(json)) return;
-    if (type === 'invoke') this.#invoke(json, process as number | string);
-    else if (json['f'] === 'drain' && this.#draining.delete(process as number | string)) return;
+    if (type === 'invoke') this.#pairer.invoke(json, process as number | string, this.#lineNumber);
+    else if (json['f'] === 'drain' && this.#pairer.endDrain(process as number | string)) return;
     else if (type === 'ok' || type === 'fail' || type === 'info')
-      this.#complete(json, process as number | string);
+      this.#pairer.complete(json, process as number | string);
     else
       this.#reject(`"type" is ${describeValue(type)}; expected "invoke", "ok", "fail" or "info".`);
     // The checks above have rejected any record that is not an event.
@@ -346,8 +271,7 @@ export class HistoryParser implements RecordSink {
   /** Returns whether the event is just a log message that an external client emitted between operations. */
   #isLogMessage(json: Json): boolean {
     const { process, f } = json;
-    if (!this.#external || this.#open.get(process as number | string)?.event !== undefined)
-      return false;
+    if (!this.#external || this.#pairer.isOpen(process as number | string)) return false;
     if (typeof f !== 'string' || isOperation(f)) return false;
     if (!this.#logMessages.has(f))
       this.#logMessages.set(f, { record: json, text: this.#text, line: this.#lineNumber });
@@ -382,55 +306,6 @@ export class HistoryParser implements RecordSink {
       this.#reject(`"${field}" is ${describeValue(value)}; expected ${VALUE_TYPES}.`);
   }
 
-  #invoke(json: Json, process: number | string): void {
-    const open = this.#open.get(process);
-    if (open?.event?.f === 'drain' && json['f'] === 'dequeue') {
-      this.#drains.add(open.event);
-      this.#draining.add(process);
-    } else if (open?.event !== undefined)
-      this.#reject(
-        `an "invoke" for process ${process}, whose "${open.event.f}" on line ${open.line} is still open.`,
-      );
-    if (this.#draining.size > 0 && this.#draining.has(process)) json['final'] = true;
-    if (typeof json['f'] !== 'string' || json['f'] === '')
-      this.#reject(
-        `"f" is ${describeValue(json['f'])}; expected an operation name such as read or write.`,
-      );
-    this.#open.set(process, { event: json as unknown as HistoryEvent, line: this.#lineNumber });
-  }
-
-  #complete(json: Json, process: number | string): void {
-    const { event: open, line } = this.#open.get(process) ?? {};
-    if (open === undefined) return this.#reject(noOpenOperationMessage(json));
-    if (open.f === 'txn' && this.#header === undefined) json['f'] = 'txn';
-    json['f'] ??= open.f;
-    if (open.key !== undefined) json['key'] ??= open.key;
-    const field = json['f'] !== open.f ? 'f' : json['key'] !== open.key ? 'key' : undefined;
-    if (field !== undefined)
-      this.#reject(
-        `"${field}" is ${describeValue(json[field])}, but process ${process} invoked ${describeValue(open[field])}.`,
-      );
-    const [invoked, completed] = [open.value, json['value'] as Value];
-    const differs = json['type'] === 'ok' && contradicts(open.f, invoked, completed);
-    if (differs && !(this.#external && addsVersion(open.f, invoked, completed))) {
-      const isLenient = this.#header === undefined;
-      const outcome = isLenient ? outcomeIn(open.f, invoked, completed) : undefined;
-      const resolvedValue =
-        outcome !== undefined
-          ? invoked
-          : isLenient
-            ? matchInvocation(open.f, invoked, completed)
-            : undefined;
-      json['type'] = outcome ?? 'ok';
-      if (resolvedValue === undefined)
-        this.#reject(
-          `an "ok" of "${open.f}" with ${describeValue(completed)}, but process ${process} invoked it with ${describeValue(invoked)} on line ${line}; the written value must be the same in both.`,
-        );
-      json['value'] = resolvedValue;
-    }
-    this.#open.set(process, { event: undefined, line: 0 });
-  }
-
   #sample(json: Json): FinalSample {
     this.#values(json);
     if (json['key'] === undefined || typeof json['node'] !== 'string')
@@ -453,91 +328,18 @@ export class HistoryParser implements RecordSink {
   }
 }
 
-/** Converts a record to a nemesis event with all standard fields, or returns undefined if it names no action. */
-export function nemesisEvent(json: Json): NemesisEvent | undefined {
-  const { f, value } = json;
-  if (typeof f !== 'string') return undefined;
-  if (!isObject(value))
-    return { ...json, type: 'info', value: externalNemesisValue(value) } as unknown as NemesisEvent;
-  const { id, nodes, links } = value;
-  const completeValue = {
-    ...value,
-    id: typeof id === 'number' ? id : 0,
-    nodes: isStringList(nodes) ? nodes : [],
-    links:
-      Array.isArray(links) && links.every((l) => isStringList(l) && l.length === 2) ? links : [],
-  };
-  return { ...json, type: 'info', value: completeValue } as unknown as NemesisEvent;
-}
-
-/** Returns whether the record is a final replica sample that was exported as a nemesis event. */
-export function isSample({ process, f, value }: Json): boolean {
-  return process === 'nemesis' && f === 'peek' && isObject(value) && 'node' in value;
-}
-
-/** Returns the note that says how many decreasing timestamps were raised to the previous time. */
-export function clampedTimesNote(count: number): string {
-  const summary = `${plural(count, 'timestamp')} decreased and ${count === 1 ? 'was' : 'were'} clamped`;
-  return `${summary}; the order of the lines defines the order of events`;
-}
-
-function noOpenOperationMessage({ type, process }: Json): string {
-  const processName =
-    process === undefined ? 'an unnamed process' : `process ${describeValue(process)}`;
-  return `an "${String(type)}" for ${processName}, which has no open operation.`;
-}
-
 /** Returns the meaning of a read of nil that the header specifies, or undefined if it specifies no valid one. */
 export function headerNilRead({ nilRead }: HistoryHeader): 'any' | 'unset' | undefined {
   return nilRead === 'any' || nilRead === 'unset' ? nilRead : undefined;
 }
 
-/** The list of supported history formats, for error messages. */
-export const SUPPORTED_FORMATS =
-  "the supported formats are JSON, Jepsen's EDN, history.txt and logs, tables with a header row, and the text format of Plume and PolySI, each optionally gzipped";
-
-/** The error message for input that contains no event. */
-export const NO_EVENTS_MESSAGE = `no events were found: ${SUPPORTED_FORMATS}.`;
+/** An earlier estimate could reserve far more memory than the events use, and exhaust a small heap at once. */
+const RESERVE_AFTER_FRACTION = 1 / 16;
 
 const STANDARD_FIELDS = new Set(['process', 'type', 'f', 'key', 'value', 'error', 'index', 'time']);
-
-const VALUE_TYPES = 'null, a number up to 2^53, a string, {"b64": …}, or a list of these';
 
 function needsNormalizing(x: unknown): boolean {
   const hasObject = (item: unknown): boolean =>
     isObject(item) || (Array.isArray(item) && item.some(isObject));
   return typeof x === 'boolean' || isObject(x) || (Array.isArray(x) && x.some(hasObject));
-}
-
-function isStringList(x: unknown): x is string[] {
-  return Array.isArray(x) && x.every((name) => typeof name === 'string');
-}
-
-/** The maximum nesting depth of a value, which protects recursive code from stack overflows. */
-const VALUE_DEPTH_MAX = 32;
-
-/**
- * Returns whether `x` can be the value of an event: null, a number up to 2^53, a string, base64 bytes, or a list of
- * these.
- */
-export function isValue(x: unknown, depth = 0): x is Value {
-  if (x === null || typeof x === 'string') return true;
-  if (typeof x === 'number') return Math.abs(x) <= 2 ** 53;
-  if (Array.isArray(x)) {
-    if (depth >= VALUE_DEPTH_MAX) return false;
-    for (let i = 0; i < x.length; i++) if (!isValue(x[i], depth + 1)) return false;
-    return true;
-  }
-  return isObject(x) && typeof x['b64'] === 'string' && Object.keys(x).length === 1;
-}
-
-function describeValue(x: unknown): string {
-  if (x === undefined) return 'missing';
-  let text: string;
-  try {
-    text = JSON.stringify(x);
-  } catch {
-    return 'nested too deeply';
-  }
-  return text.length > 40 ? `${text.slice(0, 39)}…` : text;
 }

@@ -13,9 +13,13 @@ import { fileError } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
 import type { ReadProgress, BlockConsumer } from './block-feeder.ts';
 import type { ColumnMap } from './formats/fields.ts';
-import { type FormatReader, createFormatReader } from './formats/format-readers.ts';
+import {
+  type FormatReader,
+  SUPPORTED_FORMATS,
+  createFormatReader,
+} from './formats/format-readers.ts';
 import { type Format, detectFileFormat } from './formats/sniff.ts';
-import { HistoryParser, SUPPORTED_FORMATS, type ReadHistory } from './history-parser.ts';
+import { HistoryParser, type ReadHistory } from './history-parser.ts';
 import { limitingGaps } from './limits.ts';
 import { etcdOperationFiles } from './tools/etcd-directory.ts';
 import { readEtcdReport } from './tools/etcd-report.ts';

@@ -13,7 +13,7 @@ import type { KeyAssumption } from '../checkers/elle/version-order.ts';
 import type { Algorithm } from '../checkers/linearizability/check-key.ts';
 import { compilePatterns } from '../checkers/analyze/log-patterns.ts';
 import { isPath } from '../checkers/analyze/user-modules.ts';
-import { isValue } from '../history/history-parser.ts';
+import { isValue } from '../history/event-values.ts';
 import type { Initials } from '../history/initial-writes.ts';
 import { TXN_KINDS } from '../history/columnar/txns.ts';
 import type { CheckJob } from '../checkers/analyze/check-types.ts';

@@ -5,7 +5,9 @@
  * the file or reports the error.
  */
 import type { FinalSample, HistoryHeader } from '../event.ts';
-import { isSample, isValue, clampedTimesNote, nemesisEvent } from '../history-parser.ts';
+import { clampedTimesNote } from '../event-clock.ts';
+import { isValue } from '../event-values.ts';
+import { isSample, nemesisEvent } from '../nemesis-records.ts';
 import { timedOutNote } from '../timed-out.ts';
 import { valueEnd } from './characters.ts';
 import type { EventPicker } from './event-picker.ts';

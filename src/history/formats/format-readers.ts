@@ -1,5 +1,5 @@
 /** Selects the parser for each input format on the general path, which represents every event as an object. */
-import { type HistoryParser, NO_EVENTS_MESSAGE, type ReadHistory } from '../history-parser.ts';
+import type { HistoryParser, ReadHistory } from '../history-parser.ts';
 import { readDbcop } from '../tools/dbcop.ts';
 import { PlumeReader } from '../tools/plume.ts';
 import { CsvEvents } from './csv-events.ts';
@@ -11,6 +11,13 @@ import { LogEvents } from './log-events.ts';
 import { NamedFields } from './named-fields.ts';
 import type { Format } from './sniff.ts';
 import { readSnippets } from './snippet-events.ts';
+
+/** The list of supported history formats, for error messages. */
+export const SUPPORTED_FORMATS =
+  "the supported formats are JSON, Jepsen's EDN, history.txt and logs, tables with a header row, and the text format of Plume and PolySI, each optionally gzipped";
+
+/** The error message for input that contains no event. */
+const NO_EVENTS_MESSAGE = `no events were found: ${SUPPORTED_FORMATS}.`;
 
 export interface FormatReader {
   /**

@@ -4,7 +4,7 @@
  * errors: `edn.ts` parses whatever it declines, and defines what every form means.
  */
 import type { Value } from '../../base/operation.ts';
-import { isValue } from '../history-parser.ts';
+import { isValue } from '../event-values.ts';
 import { isAmbiguousText } from '../survey.ts';
 import { DELIMITER, EXACT_DIGITS, EdnReader, sortPairs } from './edn.ts';
 

@@ -4,7 +4,7 @@ import type { History, HistoryEvent } from '../event.ts';
 import { RESULT_NAMES } from '../formats/fields.ts';
 import { isOutcome } from '../formats/row-record.ts';
 import { isOperation, parseEventType } from '../formats/vocabulary.ts';
-import { isValue } from '../history-parser.ts';
+import { isValue } from '../event-values.ts';
 import { surveyEvents } from '../survey.ts';
 
 /**

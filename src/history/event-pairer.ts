@@ -1,0 +1,119 @@
+/** Checks that the invocations and completions of each process alternate and agree with each other. */
+import type { Value } from '../base/operation.ts';
+import type { HistoryEvent } from './event.ts';
+import { describeValue } from './event-values.ts';
+import { matchInvocation } from './normalize/canonical-text.ts';
+import { ProcessMap } from './process-map.ts';
+import { addsVersion, contradicts, outcomeIn } from './written.ts';
+
+type Json = Record<string, unknown>;
+type Process = HistoryEvent['process'];
+
+/** The open invocation of a process, if it has one, and the line of that invocation. */
+interface OpenOperation {
+  event: HistoryEvent | undefined;
+  line: number;
+}
+
+export class EventPairer {
+  /** Whether the history has a hermes header, in which case completions are taken literally. */
+  hasHeader = false;
+  readonly #external: boolean;
+  readonly #reject: (why: string) => never;
+  readonly #open = new ProcessMap<OpenOperation>();
+  /**
+   * The `drain` operations of a queue whose dequeues were also recorded individually, and the processes that are
+   * running such a drain. These drains are dropped from the history.
+   */
+  readonly #drains = new Set<HistoryEvent>();
+  readonly #draining = new Set<number | string>();
+
+  constructor(external: boolean, reject: (why: string) => never) {
+    this.#external = external;
+    this.#reject = reject;
+  }
+
+  isOpen(process: Process): boolean {
+    return this.#open.get(process)?.event !== undefined;
+  }
+
+  /** Returns whether `acceptRegular` may take an event, which requires a known process and nothing to repair. */
+  isRegular({ process, type, f, key, value }: HistoryEvent): boolean {
+    const open = this.#open.get(process);
+    if (open === undefined || this.#draining.size > 0) return false;
+    const invocation = open.event;
+    if (type === 'invoke') return invocation === undefined;
+    if ((type !== 'ok' && type !== 'fail') || invocation === undefined) return false;
+    return f === invocation.f && key === invocation.key && !contradicts(f, invocation.value, value);
+  }
+
+  acceptRegular(event: HistoryEvent, line: number): void {
+    const open = this.#open.get(event.process) as OpenOperation;
+    open.event = event.type === 'invoke' ? event : undefined;
+    open.line = line;
+  }
+
+  invoke(json: Json, process: Process, line: number): void {
+    const open = this.#open.get(process);
+    if (open?.event?.f === 'drain' && json['f'] === 'dequeue') {
+      this.#drains.add(open.event);
+      this.#draining.add(process);
+    } else if (open?.event !== undefined)
+      this.#reject(
+        `an "invoke" for process ${process}, whose "${open.event.f}" on line ${open.line} is still open.`,
+      );
+    if (this.#draining.size > 0 && this.#draining.has(process)) json['final'] = true;
+    if (typeof json['f'] !== 'string' || json['f'] === '')
+      this.#reject(
+        `"f" is ${describeValue(json['f'])}; expected an operation name such as read or write.`,
+      );
+    this.#open.set(process, { event: json as unknown as HistoryEvent, line: line });
+  }
+
+  complete(json: Json, process: Process): void {
+    const { event: open, line } = this.#open.get(process) ?? {};
+    if (open === undefined) return this.#reject(noOpenOperationMessage(json));
+    if (open.f === 'txn' && !this.hasHeader) json['f'] = 'txn';
+    json['f'] ??= open.f;
+    if (open.key !== undefined) json['key'] ??= open.key;
+    const field = json['f'] !== open.f ? 'f' : json['key'] !== open.key ? 'key' : undefined;
+    if (field !== undefined)
+      this.#reject(
+        `"${field}" is ${describeValue(json[field])}, but process ${process} invoked ${describeValue(open[field])}.`,
+      );
+    const [invoked, completed] = [open.value, json['value'] as Value];
+    const differs = json['type'] === 'ok' && contradicts(open.f, invoked, completed);
+    if (differs && !(this.#external && addsVersion(open.f, invoked, completed))) {
+      const isLenient = !this.hasHeader;
+      const outcome = isLenient ? outcomeIn(open.f, invoked, completed) : undefined;
+      const resolvedValue =
+        outcome !== undefined
+          ? invoked
+          : isLenient
+            ? matchInvocation(open.f, invoked, completed)
+            : undefined;
+      json['type'] = outcome ?? 'ok';
+      if (resolvedValue === undefined)
+        return this.#reject(
+          `an "ok" of "${open.f}" with ${describeValue(completed)}, but process ${process} invoked it with ${describeValue(invoked)} on line ${line}; the written value must be the same in both.`,
+        );
+      json['value'] = resolvedValue;
+    }
+    this.#open.set(process, { event: undefined, line: 0 });
+  }
+
+  /** Ends a drain whose dequeues were recorded individually. Returns false if the process is not running one. */
+  endDrain(process: Process): boolean {
+    return this.#draining.delete(process);
+  }
+
+  withoutDrains(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
+    return this.#drains.size === 0 ? events : events.filter((event) => !this.#drains.has(event));
+  }
+}
+
+export function noOpenOperationMessage({ type, process }: Json): string {
+  const processName =
+    process === undefined ? 'an unnamed process' : `process ${describeValue(process)}`;
+  return `an "${String(type)}" for ${processName}, which has no open operation.`;
+}
