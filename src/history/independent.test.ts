@@ -1,6 +1,10 @@
 import { expect, test } from 'vitest';
+import { cases } from '../base/cases.case.ts';
+import { random } from '../base/random.ts';
+import type { HistoryEvent } from './event.ts';
 import { splitKeys } from './independent.ts';
 import { parseHistory } from './read.ts';
+import { surveyEvents } from './survey.ts';
 
 const read = (text: string) => parseHistory(text, 'h.edn').history;
 const KEYED = `{:process 0, :type :invoke, :f :read, :value [7 nil]}
@@ -56,4 +60,44 @@ test.each([
   expect(() => splitKeys(read(text), 'yes')).toThrow(
     /event 0 has the value .*; expected \[key value\]/,
   );
+});
+
+test('restores the keys of random histories, and surveys the values without their keys', () => {
+  for (let i = 0; i < cases(200); i++) {
+    const r = random(`independent/${i}`);
+    const open = new Map<number, HistoryEvent>();
+    const expected = Array.from({ length: 20 }, (_, index): HistoryEvent => {
+      const process = r.below(3);
+      const invoke = open.get(process);
+      const f = invoke?.f ?? r.pick(['read', 'write']);
+      const value = f === 'read' ? (invoke ? r.pick([null, 1, 'a']) : null) : 1;
+      const type = invoke ? 'ok' : 'invoke';
+      const event = {
+        index,
+        process,
+        type,
+        f,
+        key: invoke?.key ?? r.below(3),
+        value,
+        time: 0,
+      } as const;
+      if (!open.delete(process)) open.set(process, event);
+      return event;
+    });
+    // A read that completes may omit its key from the invocation, and a write may omit it from the completion.
+    const events = expected.map(({ key = 0, ...event }, at): HistoryEvent => {
+      const isOptional =
+        event.type === 'invoke' &&
+        event.f === 'read' &&
+        open.get(event.process as number) !== expected[at];
+      const isRepeated = event.type === 'ok' && event.f === 'write';
+      return (isOptional || isRepeated) && r.chance(1, 2)
+        ? event
+        : { ...event, value: [key, event.value] };
+    });
+    surveyEvents(events);
+    const { history } = splitKeys({ header: { hermes: 1 }, events, nemesis: [] }, 'yes');
+    expect(history.events, `seed ${i}`).toEqual(expected);
+    expect(surveyEvents(history.events)).toEqual(surveyEvents(expected));
+  }
 });

@@ -159,3 +159,20 @@ test('yields the same history or error as the full parser and the normalizer', (
   }
   expect(accepted).toBeGreaterThan(cases(250) / 5);
 });
+
+test('sorts sets of any size and order, and keeps strings with equal hashes distinct', () => {
+  const plain = new PlainEdn();
+  for (let i = 0; i < cases(40); i++) {
+    const r = random(`plain-sets/${i}`);
+    const spread = r.pick([1, 5, 1000]);
+    const numbers = Array.from({ length: r.below(300) }, (_, at) => at + r.below(spread) - 3.5);
+    const strings = Array.from({ length: 6 }, () =>
+      r.pick(['Aa', 'BB', 'é', 'è']).repeat(r.pick([1, 9])),
+    );
+    const shown = strings.filter((text) => i % 2 === 0 || text < 'z');
+    plain.load(
+      `{:process 0, :value [#{${numbers.join(' ')}} ${shown.map((text) => `"${text}"`).join(' ')}]}`,
+    );
+    expect(plain.read(0)?.['value']).toEqual([numbers.toSorted((a, b) => a - b), ...shown]);
+  }
+});
