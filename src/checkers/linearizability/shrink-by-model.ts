@@ -49,16 +49,28 @@ export function shrinkByModel(
   const shrinker = new Shrinker(calls, options);
   // Restrict the history to the affected elements or registers before truncating it. An operation that is still open at
   // the truncation point reveals the elements that it accessed only through its later result.
-  shrinker.keepParts(
+  const parts =
     conflict.elements?.map(valueId) ??
-      [...culprits].flatMap((row) => partsTouched(options.kind, calls[row] as Call) ?? []),
-  );
-  if (!shrinker.setBudget()) shrinker.dropDistantReads(culprits);
+    [...culprits].flatMap((row) => partsTouched(options.kind, calls[row] as Call) ?? []);
+  // Restricting the elements of a set keeps every read, so a long history also loses its distant reads if possible.
+  const isRelevant = options.kind === 'set' ? nearConflict(calls, culprits) : undefined;
+  if (isRelevant === undefined || shrinker.setBudget() || !shrinker.keepParts(parts, isRelevant))
+    shrinker.keepParts(parts);
+  if (!shrinker.setBudget() && isRelevant !== undefined) shrinker.keepCalls(isRelevant);
   if (!shrinker.setBudget()) return undefined;
   shrinker.dropSuffix(culprits);
   shrinker.dropParts();
   return shrinker.weaken(culprits);
 }
+
+/** Returns a predicate that rejects the reads that are far from the conflict. */
+function nearConflict(calls: readonly Call[], culprits: ReadonlySet<number>): CallFilter {
+  const ranks = [...culprits].map((row) => (calls[row] as Call).call);
+  return ({ invoke, call }) =>
+    invoke.f !== 'read' || ranks.some((rank) => Math.abs(rank - call) < NEARBY_EVENTS);
+}
+
+type CallFilter = (call: Call) => boolean;
 
 class Shrinker {
   readonly #options: ModelShrinkOptions;
@@ -91,19 +103,16 @@ class Shrinker {
     );
   }
 
-  /** Drops the reads of a set that are far from the conflict, because restricting its elements keeps every read. */
-  dropDistantReads(culprits: ReadonlySet<number>): void {
-    if (this.#options.kind !== 'set') return;
-    const conflict = this.#calls.filter((_, i) => culprits.has(this.#rows[i] as number));
-    const isNear = ({ call }: Call): boolean =>
-      conflict.some((culprit) => Math.abs(culprit.call - call) < NEARBY_EVENTS);
-    this.#accept((call) => (call.invoke.f !== 'read' || isNear(call) ? call : undefined));
+  /** Keeps only the operations that pass a filter, if the history then remains invalid. */
+  keepCalls(isKept: CallFilter): void {
+    this.#accept((call) => (isKept(call) ? call : undefined));
   }
 
-  /** Keeps only the given elements or registers, if the history then remains invalid. */
-  keepParts(parts: readonly Id[]): void {
+  /** Keeps only the given elements or registers, if the history then remains invalid. Returns whether it does. */
+  keepParts(parts: readonly Id[], isKept?: CallFilter): boolean {
     const { kind, always } = this.#options;
-    if (partsTouched(kind, this.#calls[0] as Call) !== undefined) this.#keep([...parts, ...always]);
+    const hasParts = partsTouched(kind, this.#calls[0] as Call) !== undefined;
+    return hasParts && this.#keep([...parts, ...always], isKept);
   }
 
   /** Tries to drop elements or registers from the history, in chunks whose size halves each round. */
@@ -123,9 +132,11 @@ class Shrinker {
     return new Set(this.#calls.flatMap((call) => partsTouched(this.#options.kind, call) ?? []));
   }
 
-  #keep(parts: readonly Id[]): boolean {
+  #keep(parts: readonly Id[], isKept: CallFilter = () => true): boolean {
     const kept = ValueIndex.of(parts);
-    return this.#accept((call) => projectCall(this.#options.kind, call, kept));
+    return this.#accept((call) =>
+      isKept(call) ? projectCall(this.#options.kind, call, kept) : undefined,
+    );
   }
 
   weaken(culprits: ReadonlySet<number>): ShrunkHistory | undefined {
