@@ -21,6 +21,8 @@ export class Survey {
   nilReads = 0;
   /** Whether the value of some event is a string. */
   hasStringValue = false;
+  /** Whether the value of some event is neither a string nor nil. */
+  hasOtherValue = false;
   /** Whether the value of some event is a list whose first element is a list, as in a map. */
   hasNestedValue = false;
   /** False only if no event satisfies `hasAmbiguousString`. */
@@ -42,7 +44,8 @@ export class Survey {
       if (value === null && f === 'read') this.nilReads++;
     }
     if (Array.isArray(value)) this.#addList(f, value);
-    this.hasStringValue ||= typeof value === 'string';
+    if (typeof value === 'string') this.hasStringValue = true;
+    else if (value !== null) this.hasOtherValue = true;
     this.mayBeAmbiguous ||= mayBeAmbiguous;
     this.hasRareField ||= (event.final ?? event.txn ?? event.untimedClient) !== undefined;
   }

@@ -181,15 +181,12 @@ function standardizeNames(
   history: History,
   model = 'append-kv',
 ): ReturnType<typeof withKnownNames> {
-  const { events } = history;
+  const { names, hasOtherValue } = surveyEvents(history.events);
   const isKnown = (f: string): boolean => KNOWN_OPERATIONS.has(f);
   // A history that only puts, gets and appends strings uses the `append-kv` model, which keeps those names.
   const usesStringOperations =
-    model === 'append-kv' &&
-    events.every(
-      ({ f, value }) => STRING_OPERATIONS.has(f) && (value === null || typeof value === 'string'),
-    );
-  const areNamesStandard = [...surveyEvents(events).names].every(
+    model === 'append-kv' && !hasOtherValue && [...names].every((f) => STRING_OPERATIONS.has(f));
+  const areNamesStandard = [...names].every(
     (f) => isKnown(f) && (usesStringOperations || (f !== 'get' && f !== 'put')),
   );
   return areNamesStandard ? undefined : withKnownNames(history, isKnown);

@@ -318,18 +318,26 @@ export class PlainEdn {
   }
 }
 
-/**
- * Copies part of an array. V8 learns that the arrays of a literal are long-lived and allocates them in the old
- * generation, whereas its garbage collector must copy the result of `slice` twice.
- */
 function copyRange(items: readonly Value[], from: number, to: number): readonly Value[] {
-  const length = to - from;
-  if (length === 1) return [items[from]] as Value[];
-  if (length === 2) return [items[from], items[from + 1]] as Value[];
-  if (length === 3) return [items[from], items[from + 1], items[from + 2]] as Value[];
-  if (length === 4)
-    return [items[from], items[from + 1], items[from + 2], items[from + 3]] as Value[];
-  return items.slice(from, to);
+  const copy = createList(to - from, items[from] as Value);
+  if (copy === undefined) return items.slice(from, to);
+  for (let i = 1; i < copy.length; i++) copy[i] = items[from + i] as Value;
+  return copy;
+}
+
+/**
+ * Creates a short list of one repeated value. V8 learns that the arrays of a literal are long-lived and allocates them
+ * in the old generation, whereas its garbage collector must copy the result of `slice` twice.
+ */
+function createList(length: number, x: Value): Value[] | undefined {
+  if (length === 1) return [x];
+  if (length === 2) return [x, x];
+  if (length === 3) return [x, x, x];
+  if (length === 4) return [x, x, x, x];
+  if (length === 5) return [x, x, x, x, x];
+  if (length === 6) return [x, x, x, x, x, x];
+  if (length === 7) return [x, x, x, x, x, x, x];
+  return length === 8 ? [x, x, x, x, x, x, x, x] : undefined;
 }
 
 /** The number of moves per element after which insertion sort gives way to the built-in sort. */
