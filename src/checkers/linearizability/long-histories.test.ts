@@ -101,3 +101,16 @@ test('finds evidence in a long history of registers that are accessed together',
     ],
   });
 });
+
+test('finds evidence in a long history of a set with removals and many reads', () => {
+  const reads = range(50_001).map((): Step => ['read', null, [2]]);
+  const updates: Step[] = [
+    ['add', 1],
+    ['add', 2],
+    ['remove', 1],
+  ];
+  expect(checkSequence('set', [...updates, ...reads, ['read', null, [1, 2]]])).toMatchObject({
+    valid: false,
+    anomalies: [{ operations: expect.arrayContaining([100_008]), detail: { confirmed: true } }],
+  });
+});
