@@ -181,6 +181,15 @@ describe('the runs of a hunt raise no false alarm', () => {
     expect(verdict.valid).toBe(true);
   });
 
+  test('when a restarted node is the only one that has its own removal', async () => {
+    const { verdict } = await run(1_292_790_972, {
+      ...{ protocol: 'zab', mode: 'linearizable', runtime: 'sim', nodes: 4, nemesis: ['fitted'] },
+      ...{ workload: 'rmw', mix: 'read=120,cas=20,getset=10', keys: 30, opsPerKey: 50 },
+      ...{ concurrency: '2n', rate: '20', timeLimitS: 7 },
+    });
+    expect(verdict.valid).toBe(true);
+  });
+
   test('when a replica that may serve stale reads lags at the end', async () => {
     const { verdict } = await run(1_155_916_656, {
       ...{ protocol: 'craq', mode: 'local', runtime: 'sim', nodes: 4, nemesis: ['none'] },

@@ -17,7 +17,7 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
   hermes: ['ebbf1426bf2a1f25'],
   abd: ['c87bc7594cc5c079'],
   craq: ['56a8c85ad7a94825'],
-  raft: ['87f8dc2bbd11eee4'],
+  raft: ['87f8dc2bbd11eee4', '87f8dc2bbd11eee4'],
   paxos: ['f627fe021880c61f'],
   zab: ['b218a00fbeee0b8e', 'b218a00fbeee0b8e'],
   solo: ['a5974eb2739eb04b'],

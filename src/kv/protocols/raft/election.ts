@@ -2,7 +2,7 @@
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { becomeLeader } from './leader.ts';
 import { type LogPosition, lastIndex, positionAt } from '../rsm/log.ts';
-import { membersAt } from '../rsm/member-log.ts';
+import { committedMembers } from '../rsm/member-log.ts';
 import { isMajority, isMember, isVoter, otherMembers } from '../rsm/members.ts';
 import { notifyRemoved } from '../rsm/reconfiguration.ts';
 import type { TimeoutNow, RequestVote, RequestVoteResponse } from './messages.ts';
@@ -27,7 +27,7 @@ export function onElectionTimeout(s: RaftState): void {
 function mayCampaign(s: RaftState): boolean {
   const { self } = s.config;
   if (s.outSince > s.changed) return false;
-  return isVoter(s.members, self) || isVoter(membersAt(s, s.commit), self);
+  return isVoter(s.members, self) || isVoter(committedMembers(s), self);
 }
 
 /** RF-6: increments the term, votes for itself and requests votes. */

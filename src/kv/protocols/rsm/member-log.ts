@@ -37,6 +37,14 @@ export function membersAt(s: MemberLog, index: number): Members {
 }
 
 /**
+ * Returns the latest configuration that is known to be committed. A restarted node has forgotten the commit index, but a
+ * change is proposed only after the previous one has been committed.
+ */
+export function committedMembers(s: MemberLog): Members {
+  return membersAt(s, Math.max(s.commit, s.changed - 1));
+}
+
+/**
  * Returns whether the nodes that satisfy `has` form a majority in the latest configuration, or in the one in effect at
  * `index`.
  */

@@ -1,7 +1,7 @@
 /** Leader election, which prefers the longest history of the latest epoch (ZB-1, ZB-2, ZB-14, ZB-15). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { lastIndex, positionAt } from '../rsm/log.ts';
-import { membersAt } from '../rsm/member-log.ts';
+import { committedMembers } from '../rsm/member-log.ts';
 import { allMembers, isMajority, isVoter } from '../rsm/members.ts';
 import type { Notification, Vote } from './messages.ts';
 import type { ZabState } from './state.ts';
@@ -64,7 +64,7 @@ export function isBetter(s: ZabState, a: Vote, b: Vote): boolean {
  */
 function isActiveVoter(s: ZabState): boolean {
   const { self } = s.config;
-  return isVoter(s.members, self) || isVoter(membersAt(s, s.commit), self);
+  return isVoter(s.members, self) || isVoter(committedMembers(s), self);
 }
 
 /**
