@@ -94,6 +94,8 @@ export class Runner {
   /** The system as the workload's clients and the final reads use it. */
   readonly #clientSystem: ClientSystem;
   #phase: Phase = 'working';
+  /** The index of the last event of the workload's clients. */
+  #lastIndex = -1;
   #clientsDone = false;
   #nemesisDone = false;
   #interrupted = false;
@@ -135,6 +137,7 @@ export class Runner {
       endNs: scheduleEndNs(plan.faults),
       random: random(plan.seed).split('clients'),
       onEvent: (event, invocation) => {
+        this.#lastIndex = event.index;
         this.#tally.take(event, invocation);
         this.#checkOnline(event);
         if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
@@ -402,12 +405,13 @@ export class Runner {
   #finish(notServed: readonly FailedRead[]): void {
     if (this.#phase === 'done') return;
     this.#enter('done');
-    const { system } = this.#options;
+    const { system, recorder } = this.#options;
     const record: RunRecord = {
       faults: this.#nemesis.records,
       tally: this.#tally,
       notRecovered: this.#notRecovered,
       notServed,
+      ...(needsReplicationWait(recorder.history.header) && { mayBeStaleUntil: this.#lastIndex }),
       finalWrite: this.#finalWrite,
       wrongResponse: this.#wrongResponse,
       crashes: this.#crashes,

@@ -190,6 +190,15 @@ describe('the runs of a hunt raise no false alarm', () => {
     expect(verdict.valid).toBe(true);
   });
 
+  test('when a stale read is the last one, because the cluster lost its data', async () => {
+    const { verdict } = await run(330_334_892, {
+      ...{ protocol: 'craq', mode: 'local', runtime: 'sim', nodes: 3, nemesis: ['fitted'] },
+      ...{ workload: 'set', mix: 'read=120,append=70', keys: 2, opsPerKey: 50 },
+      ...{ concurrency: '8n', ops: 700, timeLimitS: 7 },
+    });
+    expect(verdict.valid).toBe('unknown');
+  });
+
   test('when a replica that may serve stale reads lags at the end', async () => {
     const { verdict } = await run(1_155_916_656, {
       ...{ protocol: 'craq', mode: 'local', runtime: 'sim', nodes: 4, nemesis: ['none'] },
