@@ -13,6 +13,7 @@ export const BUNDLED = [
   'src/harness/cluster/execa',
   'src/harness/cluster/docker/image/archive',
   'src/history/formats/csv-events',
+  'src/history/spool',
   'src/report/check-flags',
   'src/report/check-report',
   'src/report/convert-history',

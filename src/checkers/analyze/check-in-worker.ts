@@ -7,6 +7,7 @@ import { availableParallelism, totalmem } from 'node:os';
 import { extname } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import { plural } from '../../base/format.ts';
+import { isPath } from '../../base/modules/user-module.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { Invalid, Unknown } from '../verdict.ts';
@@ -15,7 +16,6 @@ import { KeyHelpers } from './key-helpers.ts';
 import type { KeyQueue } from './key-queue.ts';
 import type { HelperMessage } from './parallel-keys.ts';
 import { initialHeapMb, restoreFlags, startWorker } from './start-worker.ts';
-import { isPath } from './user-modules.ts';
 
 export interface CheckLimits {
   /** The wall-clock limit in seconds, or undefined for no limit. */
