@@ -3,7 +3,6 @@
  * runs the host until a signal arrives or, with `--secret-stdin`, until stdin is closed.
  */
 import { randomInt } from 'node:crypto';
-import { setFlagsFromString } from 'node:v8';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -86,9 +85,6 @@ async function serve(
     if (incarnation === FIRST_INCARNATION) await undoFirstBoot(dataDir);
     throw error;
   });
-  // A step calls many small functions, and V8's default budget of 920 bytes leaves most of them out of line. The flag
-  // is set after startup, because changing one invalidates the compile cache.
-  setFlagsFromString('--max-inlined-bytecode-size-cumulative=3000');
   log.info('started', {
     incarnation,
     protocol: options.protocol.name,
