@@ -173,8 +173,9 @@ describe('the runs of a hunt raise no false alarm', () => {
   });
 
   test('when a restarted node does not yet know that it was removed', async () => {
-    const { verdict } = await run(1_577_806_165, {
-      ...{ protocol: 'raft', mode: 'local', runtime: 'sim', nodes: 5, nemesis: ['fitted'] },
+    const { verdict } = await run(1722, {
+      ...{ protocol: 'raft', mode: 'local', runtime: 'sim', nodes: 5 },
+      nemesis: ['fitted', 'member:[leave,replace]', 'kill:one', 'partition:one'],
       ...{ workload: 'append', mix: 'append=240', keys: 2, opsPerKey: 200 },
       ...{ concurrency: '2n', ops: 80, timeLimitS: 4 },
     });
