@@ -67,7 +67,8 @@ export class EventPairer {
       this.#reject(
         `"f" is ${describeValue(json['f'])}; expected an operation name such as read or write.`,
       );
-    this.#open.set(process, { event: json as unknown as HistoryEvent, line: line });
+    // The record itself becomes the event, to avoid a copy. The parser validates its other fields.
+    this.#open.set(process, { event: json as unknown as HistoryEvent, line });
   }
 
   complete(json: Json, process: Process): void {

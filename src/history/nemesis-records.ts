@@ -5,7 +5,10 @@ import { externalNemesisValue } from './jepsen-faults.ts';
 
 type Json = Record<string, unknown>;
 
-/** Converts a record to a nemesis event with all standard fields, or returns undefined if it names no action. */
+/**
+ * Converts a record to a nemesis event with all standard fields, or returns undefined if it names no action. The caller
+ * is responsible for the process, index and time, which the casts take on trust.
+ */
 export function nemesisEvent(json: Json): NemesisEvent | undefined {
   const { f, value } = json;
   if (typeof f !== 'string') return undefined;

@@ -21,6 +21,6 @@ export function excuseStaleReads(
     ...rest,
     valid: 'unknown',
     reason: 'not-served',
-    why: `A read lacks an acknowledged element, but this mode allows stale reads, and no final read shows whether the element was lost. The nodes' logs may show why the final reads failed.`,
+    why: "A read lacks an acknowledged element, but this mode allows stale reads, and no final read shows whether the element was lost. The nodes' logs may show why the final reads failed.",
   };
 }

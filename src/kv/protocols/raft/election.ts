@@ -2,7 +2,7 @@
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { becomeLeader } from './leader.ts';
 import { type LogPosition, lastIndex, positionAt } from '../rsm/log.ts';
-import { committedMembers } from '../rsm/member-log.ts';
+import { isActiveVoter } from '../rsm/member-log.ts';
 import { isMajority, isMember, isVoter, otherMembers } from '../rsm/members.ts';
 import { notifyRemoved } from '../rsm/reconfiguration.ts';
 import type { TimeoutNow, RequestVote, RequestVoteResponse } from './messages.ts';
@@ -23,11 +23,9 @@ export function onElectionTimeout(s: RaftState): void {
   tallyVotes(s);
 }
 
-/** RF-21: a node removed by an uncommitted entry may be the only one that has the entry, so it may still campaign. */
+/** RF-21: a node may campaign until it knows that its removal is committed. */
 function mayCampaign(s: RaftState): boolean {
-  const { self } = s.config;
-  if (s.outSince > s.changed) return false;
-  return isVoter(s.members, self) || isVoter(committedMembers(s), self);
+  return s.outSince <= s.changed && isActiveVoter(s);
 }
 
 /** RF-6: increments the term, votes for itself and requests votes. */

@@ -8,7 +8,7 @@ const TERM = 2;
 
 type Node = MemberLog & { readonly leads: number | undefined };
 
-/** Builds a node that has or lacks the only committed entry. */
+/** Builds a node that has or lacks the only committed entry, with only the fields that the invariant reads. */
 function node(self: number, voters: number[], has: boolean, leads?: number): Node {
   const members = initialMembers(voters);
   const entries = has ? [{ term: TERM }] : [];
@@ -23,6 +23,7 @@ function node(self: number, voters: number[], has: boolean, leads?: number): Nod
   } as unknown as Node;
 }
 
+/** Checks a global state without messages or clocks, which the invariant does not read. */
 function check(...nodes: Node[]) {
   const ghost = { ...LOG_GHOST.init(), names: [TERM], knownIn: TERM };
   const invariants = logInvariants<Node>({ leads: (s) => s.leads, isMajority: isMajorityForEntry });

@@ -13,7 +13,7 @@ import {
   pushEntry,
   termAt,
 } from './log.ts';
-import { type Members, isMajority } from './members.ts';
+import { type Members, isMajority, isVoter } from './members.ts';
 import type { Batch } from './replication.ts';
 import type { Write } from './store.ts';
 
@@ -37,11 +37,14 @@ export function membersAt(s: MemberLog, index: number): Members {
 }
 
 /**
- * Returns the latest configuration that is known to be committed. A restarted node has forgotten the commit index, but a
- * change is proposed only after the previous one has been committed.
+ * Returns whether this node takes part in elections. A node removed by an uncommitted entry still does, because it may be
+ * the only one that has the entry (RF-21).
  */
-export function committedMembers(s: MemberLog): Members {
-  return membersAt(s, Math.max(s.commit, s.changed - 1));
+export function isActiveVoter(s: MemberLog): boolean {
+  const { self } = s.config;
+  // A restarted node has forgotten the commit index, but a change is proposed only after the previous one is committed.
+  const committed = membersAt(s, Math.max(s.commit, s.changed - 1));
+  return isVoter(s.members, self) || isVoter(committed, self);
 }
 
 /**

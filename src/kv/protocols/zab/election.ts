@@ -1,8 +1,8 @@
 /** Leader election, which prefers the longest history of the latest epoch (ZB-1, ZB-2, ZB-14, ZB-15). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { lastIndex, positionAt } from '../rsm/log.ts';
-import { committedMembers } from '../rsm/member-log.ts';
-import { allMembers, isMajority, isVoter } from '../rsm/members.ts';
+import { isActiveVoter } from '../rsm/member-log.ts';
+import { allMembers, isMajority } from '../rsm/members.ts';
 import type { Notification, Vote } from './messages.ts';
 import type { ZabState } from './state.ts';
 
@@ -56,15 +56,6 @@ export function isBetter(s: ZabState, a: Vote, b: Vote): boolean {
     a.id - b.id,
   ];
   return (order.find((difference) => difference !== 0) ?? 0) > 0;
-}
-
-/**
- * Returns whether this node votes in elections. A node removed by an uncommitted entry still does, because it may be
- * the only one that has the entry.
- */
-function isActiveVoter(s: ZabState): boolean {
-  const { self } = s.config;
-  return isVoter(s.members, self) || isVoter(committedMembers(s), self);
 }
 
 /**
