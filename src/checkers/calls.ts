@@ -11,6 +11,7 @@ import { RESERVED_MAX } from '../history/limits.ts';
 import { NameSet } from '../history/name-set.ts';
 import { ProcessMap } from '../history/process-map.ts';
 import { contradicts } from '../history/written.ts';
+import { registerSource } from './prefetch.ts';
 
 /** The return rank of an operation that never returned. It may take effect at any later time, or never. */
 export const NEVER = 0x7fff_ffff;
@@ -110,7 +111,10 @@ export function pairCalls(
       if (event.type !== 'info') call.ret = client.of.events++;
     }
   }
-  for (const { calls, size } of keys.values()) calls.length = size;
+  for (const { calls, size } of keys.values()) {
+    calls.length = size;
+    registerSource(calls, events);
+  }
   return [...keys.values()];
 }
 

@@ -45,6 +45,7 @@ import { guardModel } from './custom-code.ts';
 import { type KeySummary, countKey, emptySummary, buildVerdict } from './key-summary.ts';
 import { type Interpretation, interpretCalls } from './interpretation.ts';
 import type { Invalid, Limits, UnknownReason, Valid, Verdict } from './verdict.ts';
+import { Prefetcher } from './prefetch.ts';
 
 export interface LinearizableRequest extends Interpretation {
   /**
@@ -70,6 +71,9 @@ const VERIFY_MAX = 12;
 
 /** The maximum number of operations on a key whose result is recomputed for the self-check instead of being kept. */
 const RECOMPUTE_MAX = 1000;
+
+/** The maximum number of operations on a key that is prefetched as a whole. */
+const PREFETCHED_MAX = 1000;
 
 /** The progress of a check. */
 export interface CheckProgress {
@@ -102,6 +106,7 @@ class LinearizabilityCheck {
   /** A model or the name of a built-in one. */
   readonly #model: string | Model<unknown> | undefined;
   readonly #parts: readonly KeyCalls[];
+  readonly #prefetcher: Prefetcher;
   readonly #sum: KeySummary;
   readonly #orders = new Map<number | string, readonly number[]>();
   readonly #passed: (KeyResult | DiscardedKey)[] = [];
@@ -120,6 +125,7 @@ class LinearizabilityCheck {
       typeof this.#model === 'object'
         ? partitionHistory(history.events, this.#model)
         : callsByKey(history.events);
+    this.#prefetcher = new Prefetcher(history.events);
     this.#countsReads = request.nilRead === 'any' && this.#parts.some((part) => part.hasNilRead);
     this.#sum = emptySummary(0, this.#parts.length);
   }
@@ -131,6 +137,7 @@ class LinearizabilityCheck {
     const unkeyed = this.#findUnreadable(keyless?.calls ?? []);
     for (const [i, part] of this.#parts.entries()) {
       const { key, calls, names } = part;
+      if (calls.length <= PREFETCHED_MAX) this.#prefetcher.reach(calls.at(-1) as Call);
       this.#sum.operations += calls.length;
       const wrong = this.#sum.anomalies.length;
       const unreadable = this.#findUnreadable(calls, names);

@@ -6,6 +6,7 @@
  * key, so every operation on that key that completed after its invocation becomes indeterminate.
  */
 import { type Call, type KeyName, asIndeterminate, describeInvocation, isFailed } from './calls.ts';
+import { forEachCall } from './prefetch.ts';
 
 export interface Unreadable {
   readonly call: Call;
@@ -55,7 +56,7 @@ export function listUnreadable(
   findProblem: (call: Call) => Unreadable | undefined,
 ): Unreadable[] {
   const unreadable: Unreadable[] = [];
-  calls.forEach((call) => {
+  forEachCall(calls, (call) => {
     const problem = findProblem(call);
     if (problem !== undefined) unreadable.push(problem);
   });

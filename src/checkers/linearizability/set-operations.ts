@@ -8,6 +8,7 @@ import { isTrue } from '../models/set.ts';
 import { sortRange } from '../sort-range.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
 import { isObservation } from './conflict.ts';
+import { forEachCall } from '../prefetch.ts';
 
 /** The flags of an operation. */
 const UPDATE = 1;
@@ -16,7 +17,7 @@ const MEMBER = 2;
 export class SetOperations {
   n = 0;
   /** It is false if some result cannot be interpreted, in which case the columns are incomplete. */
-  readonly isReadable: boolean;
+  isReadable = true;
   readonly calls: readonly Call[];
   readonly initial: readonly Value[];
   /** The IDs of the elements. Those below `initialSize` are initially present. */
@@ -48,7 +49,7 @@ export class SetOperations {
     this.start = new Int32Array(length + 1);
     this.seen = new IntList(2 * length);
     this.#flags = new Uint8Array(length);
-    this.isReadable = calls.every((call, row) => this.#add(call, row));
+    forEachCall(calls, (call, row) => (this.isReadable &&= this.#add(call, row)));
   }
 
   isUpdate(op: number): boolean {

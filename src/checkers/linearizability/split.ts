@@ -15,6 +15,7 @@ import { isTrue } from '../models/set.ts';
 import { ValueIndex } from '../value-index.ts';
 import { LinearizationPoints } from './ranks.ts';
 import { RegisterGroups } from './register-groups.ts';
+import { Prefetcher } from '../prefetch.ts';
 
 /** An independent part of an object. */
 export interface ObjectPart {
@@ -102,8 +103,10 @@ function splitRegisters(calls: readonly Call[]): readonly ObjectPart[] | undefin
   const [group, width] = [new Int32Array(calls.length), new Int32Array(calls.length)];
   // This is twice the ID of the values of a uniform transaction, plus 1 if it reads them.
   const access = new Int32Array(calls.length);
+  const prefetcher = Prefetcher.of(calls);
   for (let row = 0; row < calls.length; row++) {
     const call = calls[row] as Call;
+    prefetcher.reach(call);
     const micros = txnMicroOps(call);
     if (micros.length === 0 || observesWhole(call)) return undefined;
     group[row] = groups.join(micros);

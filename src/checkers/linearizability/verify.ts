@@ -6,6 +6,7 @@
 import type { Op, Outcome } from '../../base/operation.ts';
 import type { Model } from '../checker.ts';
 import type { Call } from '../calls.ts';
+import { Prefetcher } from '../prefetch.ts';
 
 /**
  * Describes what is wrong with `order`, a list of indices into `calls`, or returns undefined if it is a valid
@@ -18,6 +19,7 @@ export function verifyLinearization<S>(
   events?: number[],
 ): string | undefined {
   const placed = new Uint8Array(calls.length);
+  const prefetcher = Prefetcher.of(calls);
   let state = model.init;
   let latestCall = -1;
   for (let at = 0; at < order.length; at++) {
@@ -26,6 +28,7 @@ export function verifyLinearization<S>(
     if (call === undefined) return `there is no operation ${row}`;
     if (placed[row] === 1) return `${describe(call)} appears twice`;
     placed[row] = 1;
+    prefetcher.reach(call);
     if (events !== undefined) events[at] = call.invoke.index;
     const { end } = call;
     if (end?.type === 'fail' && end.observed === undefined)

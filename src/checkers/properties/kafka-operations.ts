@@ -13,6 +13,7 @@ import { type Unreadable, unreadableResult, unreadableWrite } from '../unreadabl
 import { LogRecords } from './kafka-records.ts';
 import { type Calls, oncePerHistory } from './property.ts';
 import { isSameValue } from '../value-index.ts';
+import { forEachCall } from '../prefetch.ts';
 
 export interface ParsedRecords {
   readonly records: LogRecords;
@@ -22,7 +23,7 @@ export interface ParsedRecords {
 /** Parses a history once for `findUnreadable`, the checker and the verifier. */
 export const parseRecords: (calls: Calls) => ParsedRecords = oncePerHistory(({ all }) => {
   const parser = new RecordParser(all);
-  all.forEach((call, operation) => {
+  forEachCall(all, (call, operation) => {
     const { f } = call.invoke;
     parser.records.addOperation(operation, call);
     if (f === 'send' || f === 'poll' || f === 'txn') parser.parse(call, operation);

@@ -13,6 +13,7 @@ import { Findings } from './findings.ts';
 import { type Property, createAnomaly, oncePerHistory, withResult } from './property.ts';
 import { ReadGroups } from './read-groups.ts';
 import { NONE, ValueIndex, hasDistinctKeys, isSameValue } from '../value-index.ts';
+import { filterCalls, forEachCall } from '../prefetch.ts';
 
 type MicroOp = readonly [f: string, key: Value, value: Value];
 
@@ -33,7 +34,7 @@ export const longFork: Property = {
     const groups = new ReadGroups(Math.max(0, all.length - writes.values.length));
     const isUnwritten = (read: MicroOp): boolean =>
       read[2] !== null && !isSameValue(writtenTo(writes, read[1]), read[2]);
-    all.forEach((call, position) => {
+    forEachCall(all, (call, position) => {
       const reads = multiKeyReads(call);
       if (reads === undefined) return;
       const unwritten = reads.find(isUnwritten);
@@ -58,7 +59,7 @@ export const longFork: Property = {
   selectRelevant({ all }, evidence) {
     const keys = ValueIndex.of(evidence.flatMap(({ first }) => microOps(first).map(keyOf)));
     const writesKey = (micro: MicroOp): boolean => micro[0] === 'w' && keys.has(micro[1]);
-    return all.filter((call) => microOps(call).some(writesKey));
+    return filterCalls(all, (call) => microOps(call).some(writesKey));
   },
 
   verify({ calls, anomaly, first, last }) {

@@ -22,6 +22,7 @@ import {
   withResult,
 } from './property.ts';
 import { NONE, ValueIndex, hasDistinctKeys } from '../value-index.ts';
+import { forEachCall } from '../prefetch.ts';
 
 type Observation = readonly [key: Value, value: number | null];
 
@@ -147,7 +148,7 @@ const collectVersions = oncePerHistory(({ all }): Versions => {
   let increments = 0;
   const lostUpdates: LostUpdate[] = [];
   const unreadable: Unreadable[] = [];
-  all.forEach((call, operation) => {
+  forEachCall(all, (call, operation) => {
     const problem = findProblem(call);
     if (problem !== undefined) return void unreadable.push(problem);
     const isSuccessfulIncrement = isIncrement(call) && isOk(call);

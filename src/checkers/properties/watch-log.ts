@@ -25,6 +25,7 @@ import {
 } from './property.ts';
 import { isSameValue } from '../value-index.ts';
 import { type Delivery, compareWithWrites, verifyAgainstWrites } from './watch-log-writes.ts';
+import { forEachCall } from '../prefetch.ts';
 
 interface Watcher {
   readonly deliveries: Delivery[];
@@ -57,7 +58,7 @@ export const watchLog: Property = {
     const findings = new Findings(calls);
     const byProcess = new Map<Id, Watcher>();
     const writes: Call[] = [];
-    all.forEach((call) => {
+    forEachCall(all, (call) => {
       if (call.invoke.f === 'write') writes.push(call);
       else recordWatch(byProcess, call);
       if (wentBackwards(call)) findings.add('disordered-event', call, () => backwardsAnomaly(call));
@@ -223,7 +224,7 @@ const logsByProcess = oncePerHistory(() => new Map<Id, Id[]>());
 function receivedBy(calls: Calls, { invoke: { process } }: Call): Id[] {
   return getOrCreate(logsByProcess(calls), process, () => {
     const received: Id[] = [];
-    calls.all.forEach((call) => {
+    forEachCall(calls.all, (call) => {
       if (call.invoke.process !== process) return;
       for (const value of parseResult(call)?.log ?? []) received.push(valueId(value));
     });
