@@ -7,6 +7,7 @@
  * gives the file, the line, what was found and what was expected. A truncated last record, left by a crash of the
  * writer, is dropped with a note. Unknown fields are preserved.
  */
+import { isAscii } from 'node:buffer';
 import { basename } from 'node:path';
 import { capitalize } from '../base/format.ts';
 import { fileError } from '../base/file-error.ts';
@@ -114,7 +115,9 @@ function createReader(path: string, { map, timedOut }: ReadOptions): TextReader 
     for (let from = 0, to = 0; from < end; from = to) {
       const nextLine = bytes.indexOf(NEWLINE, from + CHUNK_BYTES) + 1;
       to = nextLine === 0 ? end : Math.min(nextLine, end);
-      reader.push(bytes.toString('utf8', from, to));
+      const chunk = bytes.subarray(from, to);
+      if (reader.pushAscii !== undefined && isAscii(chunk)) reader.pushAscii(chunk);
+      else reader.push(chunk.toString());
     }
     if (!last) return end;
     history = reader.finish(bytes.toString('utf8', end));

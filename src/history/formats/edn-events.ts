@@ -42,6 +42,14 @@ export class EdnEvents {
     if (brackets === undefined || brackets.hasClosed || brackets.isTooDeep) this.#parseRest();
   }
 
+  /** Like `push`, for a chunk of ASCII text. Only the part that the shortcut cannot read is decoded. */
+  pushAscii(bytes: Uint8Array): void {
+    const plain = this.#plain;
+    plain.loadAscii(bytes);
+    const at = this.#rest === '' && this.#fields.isStandard ? this.#readPlain(0) : 0;
+    if (at < bytes.length) this.push(plain.text.slice(at));
+  }
+
   #parseRest(): void {
     const buffered = this.#rest;
     const reader = new EdnReader(buffered);
@@ -56,7 +64,7 @@ export class EdnEvents {
       if (c === '') break;
       countLinesTo(reader.at);
       const start = reader.at;
-      if (this.#fields.isStandard) reader.at = this.#readPlain(buffered, start);
+      if (this.#fields.isStandard) reader.at = this.#readPlain(start);
       if (reader.at > start) {
         if (nextBreak >= 0 && nextBreak < reader.at) nextBreak = buffered.indexOf('\n', reader.at);
         continue;
@@ -83,7 +91,7 @@ export class EdnEvents {
   }
 
   /** Consumes the events from an offset that the shortcut can read, and returns the offset after them. */
-  #readPlain(buffered: string, from: number): number {
+  #readPlain(from: number): number {
     const plain = this.#plain;
     for (let at = from; ; this.#line += plain.lines) {
       plain.lines = 0;
@@ -94,7 +102,7 @@ export class EdnEvents {
         this.#fields.sink.recordIfRegular?.(record, this.#line, plain.hasAmbiguousText)
       )
         this.#fields.count++;
-      else this.#event(record, buffered.slice(at, plain.at));
+      else this.#event(record, plain.text.slice(at, plain.at));
       at = plain.skipSeparators(plain.at);
     }
   }

@@ -26,6 +26,8 @@ export interface FormatReader {
    */
   readonly reads: 'lines' | 'objects' | 'whole text';
   push(chunk: string): void;
+  /** An optional alternative to `push` for a chunk of ASCII text, which saves decoding it. */
+  pushAscii?(chunk: Uint8Array): void;
   /** Returns the number of events found so far, including those that have not been passed to the parser yet. */
   countEvents(): number;
   /** Consumes the text after the last chunk and returns the history. */
@@ -70,6 +72,7 @@ function createExternalReader(
       return {
         reads: 'objects',
         push: (chunk) => objects.push(chunk),
+        ...(objects instanceof EdnEvents && { pushAscii: (chunk) => objects.pushAscii(chunk) }),
         countEvents: () => fields.count,
         finish: () => objects.finish(),
       };

@@ -7,6 +7,7 @@ import type { Value } from '../../base/operation.ts';
 import { isValue } from '../event-values.ts';
 import { isAmbiguousText } from '../survey.ts';
 import { DELIMITER, EXACT_DIGITS, EdnReader, sortPairs } from './edn.ts';
+import { copyRange } from './long-lived-list.ts';
 
 const [SPACE, NEWLINE, COMMA, COLON, QUOTE, HASH, BACKSLASH] = [
   0x20, 0x0a, 0x2c, 0x3a, 0x22, 0x23, 0x5c,
@@ -44,9 +45,10 @@ export class PlainEdn {
   hasOnlyCoreFields = true;
   /** Whether any string so far satisfies `isAmbiguousText`. */
   hasAmbiguousText = false;
-  #text = '';
+  #text: string | undefined;
+  #length = 0;
   #isAscii = true;
-  #bytes = new Uint8Array(PADDING);
+  #bytes = Buffer.alloc(PADDING);
   #words = new DataView(this.#bytes.buffer);
   /**
    * The text and the value of recent tokens by hash. A token that recurs needs no parsing. The first half holds atoms,
@@ -70,17 +72,36 @@ export class PlainEdn {
 
   /** Sets the text that `read` refers to. */
   load(text: string): void {
-    if (this.#bytes.length < text.length + PADDING) {
-      this.#bytes = new Uint8Array(2 * text.length + PADDING);
-      this.#words = new DataView(this.#bytes.buffer);
-    }
+    this.#reset(text.length);
     const encoder = new TextEncoder();
     const { read, written } = encoder.encodeInto(text, this.#bytes);
     this.#isAscii = read === text.length && written === read;
     if (!this.#isAscii) encoder.encodeInto(text.replaceAll(/[\x80-\uffff]/g, '\x7f'), this.#bytes);
     this.#bytes.fill(0, text.length, text.length + PADDING);
-    this.#recentLengths.fill(0);
     this.#text = text;
+  }
+
+  /** Like `load`, for ASCII text that has not been decoded. Most histories need no decoding. */
+  loadAscii(bytes: Uint8Array): void {
+    this.#reset(bytes.length);
+    this.#bytes.set(bytes);
+    this.#bytes.fill(0, bytes.length, bytes.length + PADDING);
+    this.#isAscii = true;
+    this.#text = undefined;
+  }
+
+  /** The text that `read` refers to. */
+  get text(): string {
+    return (this.#text ??= this.#bytes.toString('latin1', 0, this.#length));
+  }
+
+  #reset(length: number): void {
+    if (this.#bytes.length < length + PADDING) {
+      this.#bytes = Buffer.alloc(2 * length + PADDING);
+      this.#words = new DataView(this.#bytes.buffer);
+    }
+    this.#length = length;
+    this.#recentLengths.fill(0);
   }
 
   /** Returns the record of the client event at an offset, or undefined if the full parser must read it. */
@@ -89,7 +110,7 @@ export class PlainEdn {
     let at = from;
     if (bytes[at] === HASH) {
       TAG.lastIndex = at;
-      if (TAG.test(this.#text)) at = TAG.lastIndex;
+      if (TAG.test(this.text)) at = TAG.lastIndex;
     }
     if (bytes[at++] !== OPEN_MAP) return undefined;
     let index, process, type, f, key, value, result, time;
@@ -200,7 +221,7 @@ export class PlainEdn {
     const slot = toSlot(hash);
     const recent = this.#strings[slot] as string;
     if (this.#isAscii && isSpelled(recent, bytes, start, at)) return recent;
-    const slice = this.#text.slice(start, at);
+    const slice = this.text.slice(start, at);
     // In V8, a long slice keeps the whole text alive. Joining copies the characters.
     const text = slice.length < SLICE_LENGTH_MIN ? slice : [slice[0], slice.slice(1)].join('');
     this.hasAmbiguousText ||= isAmbiguousText(text);
@@ -222,8 +243,8 @@ export class PlainEdn {
 
   /** Parses the keyword, symbol or unusual number at an offset. It declines numbers that no event may have. */
   #parseAtom(slot: number, at: number): Value | undefined {
-    if (!ATOM_START.test(this.#text[at] ?? '')) return undefined;
-    const reader = new EdnReader(this.#text, at);
+    if (!ATOM_START.test(this.text[at] ?? '')) return undefined;
+    const reader = new EdnReader(this.text, at);
     const atom = reader.next() as Value;
     if (!isValue(atom)) return undefined;
     this.at = reader.at;
@@ -316,28 +337,6 @@ export class PlainEdn {
     this.#listHashes[slot] = hash;
     return (this.#lists[slot] = copyRange(stack, from, to));
   }
-}
-
-function copyRange(items: readonly Value[], from: number, to: number): readonly Value[] {
-  const copy = createList(to - from, items[from] as Value);
-  if (copy === undefined) return items.slice(from, to);
-  for (let i = 1; i < copy.length; i++) copy[i] = items[from + i] as Value;
-  return copy;
-}
-
-/**
- * Creates a short list of one repeated value. V8 learns that the arrays of a literal are long-lived and allocates them
- * in the old generation, whereas its garbage collector must copy the result of `slice` twice.
- */
-function createList(length: number, x: Value): Value[] | undefined {
-  if (length === 1) return [x];
-  if (length === 2) return [x, x];
-  if (length === 3) return [x, x, x];
-  if (length === 4) return [x, x, x, x];
-  if (length === 5) return [x, x, x, x, x];
-  if (length === 6) return [x, x, x, x, x, x];
-  if (length === 7) return [x, x, x, x, x, x, x];
-  return length === 8 ? [x, x, x, x, x, x, x, x] : undefined;
 }
 
 /** The number of moves per element after which insertion sort gives way to the built-in sort. */
