@@ -8,7 +8,8 @@
 import type { Value } from '../src/base/operation.ts';
 import { random } from '../src/base/random.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
-import { type Call, callsByKey } from '../src/checkers/calls.ts';
+import type { Call } from '../src/checkers/calls.ts';
+import { callsByKey } from '../src/checkers/pair-calls.ts';
 import { bruteForce } from '../src/checkers/linearizability/brute-force.ts';
 import { type Algorithm, checkKey } from '../src/checkers/linearizability/check-key.ts';
 import { checkFrontier } from '../src/checkers/linearizability/frontier/check-frontier.ts';

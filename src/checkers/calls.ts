@@ -1,17 +1,10 @@
 /**
- * Represents a history as operations, by pairing each invocation with its completion and grouping by key.
- *
- * Linearizability is local (Herlihy and Wing 1990), so a history is linearizable if and only if the history of each key
- * is. The events of a key are numbered by rank, which replaces time and rules out ties.
+ * Represents a history as operations, each an invocation with its completion (`pair-calls.ts`). The events of a key are
+ * numbered by rank, which replaces time and rules out ties.
  */
 import { getOrCreate } from '../base/get-or-create.ts';
 import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
-import { RESERVED_MAX } from '../history/limits.ts';
-import { NameSet } from '../history/name-set.ts';
-import { ProcessMap } from '../history/process-map.ts';
-import { contradicts } from '../history/written.ts';
-import { registerSource } from './prefetch.ts';
 
 /** The return rank of an operation that never returned. It may take effect at any later time, or never. */
 export const NEVER = 0x7fff_ffff;
@@ -32,15 +25,8 @@ export interface Call {
 /** A key, or undefined in a history without keys. */
 export type KeyName = number | string | undefined;
 
-/** The operations on one key, in invocation order. */
-export interface KeyCalls {
-  readonly key: KeyName;
-  readonly calls: readonly Call[];
-  /** The names of the operations on all keys, which rule out most special cases without a pass over the calls. */
-  readonly names: ReadonlySet<string>;
-  /** Whether a successful read of this key returned nil. */
-  readonly hasNilRead: boolean;
-}
+/** A mutable `Call`, used while invocations are being paired with their completions. */
+export type RecordedCall = { -readonly [K in keyof Call]: Call[K] };
 
 /**
  * Thrown if the events do not form a valid history. The reader rejects such files, but a history built in code may
@@ -49,85 +35,6 @@ export interface KeyCalls {
 export class MalformedHistory extends Error {
   override name = 'MalformedHistory';
 }
-
-/** Pairs invocations with completions and groups them by key. Throws `MalformedHistory` if they do not match. */
-export function callsByKey(events: readonly HistoryEvent[]): KeyCalls[] {
-  return pairCalls(events, (event) => event.key);
-}
-
-/** Like `callsByKey`, but for any partition of the history into independent parts. */
-export function pairCalls(
-  events: readonly HistoryEvent[],
-  partitionOf: (invoke: HistoryEvent) => KeyName,
-): KeyCalls[] {
-  const keys = new Map<KeyName, KeyEntry>();
-  /**
-   * The open operation of each process and the record of its key. Entries are reused, and `call` is undefined between
-   * operations.
-   */
-  const clients = new ProcessMap<{ of: KeyEntry; call: RecordedCall | undefined }>();
-  const names = new NameSet();
-  let keyEntry: KeyEntry | undefined;
-  for (let i = 0; i < events.length; i++) {
-    const event = events[i] as HistoryEvent;
-    const client = clients.get(event.process);
-    if (event.type === 'invoke') {
-      if (client?.call !== undefined) throw malformed(event, 'already has an open operation');
-      const key = partitionOf(event);
-      if (keyEntry === undefined || keyEntry.key !== key) keyEntry = keys.get(key);
-      if (keyEntry === undefined) {
-        keyEntry = { key, calls: [], names, hasNilRead: false, size: 0, events: 0 };
-        keys.set(key, keyEntry);
-        // A history without keys has one long list, and growing it would allocate three times its final size.
-        if (key === undefined)
-          keyEntry.calls.length = Math.min(RESERVED_MAX, (events.length + 1) >> 1);
-      }
-      names.add(event.f);
-      const call: RecordedCall = {
-        invoke: event,
-        end: undefined,
-        call: keyEntry.events++,
-        ret: NEVER,
-      };
-      keyEntry.calls[keyEntry.size++] = call;
-      if (client === undefined) clients.set(event.process, { of: keyEntry, call });
-      else {
-        client.of = keyEntry;
-        client.call = call;
-      }
-    } else {
-      const call = client?.call;
-      if (client === undefined || call === undefined)
-        throw malformed(event, 'has no open operation');
-      client.call = undefined;
-      const { f, value } = call.invoke;
-      if (event.type === 'ok' && contradicts(f, value, event.value))
-        throw malformed(
-          event,
-          `invoked ${JSON.stringify(value)} but completed with a different value`,
-        );
-      if (event.value === null && event.type === 'ok' && f === 'read') client.of.hasNilRead = true;
-      call.end = event;
-      if (event.type !== 'info') call.ret = client.of.events++;
-    }
-  }
-  for (const { calls, size } of keys.values()) {
-    calls.length = size;
-    registerSource(calls, events);
-  }
-  return [...keys.values()];
-}
-
-/** The operations on a key so far, and the number of its events that have a rank. */
-interface KeyEntry extends KeyCalls {
-  readonly calls: RecordedCall[];
-  hasNilRead: boolean;
-  size: number;
-  events: number;
-}
-
-/** A mutable `Call`, used while invocations are being paired with their completions. */
-export type RecordedCall = { -readonly [K in keyof Call]: Call[K] };
 
 export function malformed(event: HistoryEvent, why: string): MalformedHistory {
   return new MalformedHistory(

@@ -5,7 +5,7 @@ import { random } from '../base/random.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { textToColumns } from '../history/columnar/columnar-text.case.ts';
 import { parseHistory } from '../history/read.ts';
-import { callsByKey } from './calls.ts';
+import { callsByKey } from './pair-calls.ts';
 import { checkHistory } from './check.ts';
 import { checkColumnar } from './check-columnar.ts';
 import { type Columns, isInapplicable, registerColumns } from './columns.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { callsByKey } from './calls.ts';
+import { callsByKey } from './pair-calls.ts';
 import { CAS, READ, WRITE, isInapplicable, registerColumns } from './columns.ts';
 import { parseEvents } from './history.case.ts';
 

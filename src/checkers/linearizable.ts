@@ -6,15 +6,8 @@
 import { capitalize } from '../base/format.ts';
 import type { Value } from '../base/operation.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
-import {
-  type Call,
-  type KeyCalls,
-  type KeyName,
-  callsByKey,
-  isOk,
-  toOp,
-  pairCalls,
-} from './calls.ts';
+import { type Call, type KeyName, isOk, toOp } from './calls.ts';
+import { type KeyCalls, callsByKey, pairCalls } from './pair-calls.ts';
 import type { Model } from './checker.ts';
 import { buildAnomaly } from './linearizability/evidence.ts';
 import {
@@ -100,6 +93,8 @@ export function checkLinearizability(history: History, request: LinearizableRequ
   return check.verdict();
 }
 
+type CallSource = Pick<KeyCalls, 'calls'>;
+
 class LinearizabilityCheck {
   readonly #request: LinearizableRequest;
   readonly #initial: Value;
@@ -148,7 +143,7 @@ class LinearizabilityCheck {
       if (first !== undefined) this.#unknown(key, 'not-applicable', first.why);
       // If the model supports only the reads of a key, it is the wrong model, and their results prove nothing.
       if (first === undefined || readable.some(({ invoke }) => invoke.f !== 'read'))
-        this.#checkKey(part, readable, i);
+        this.#checkKey(part, readable, readable === calls ? part : { calls: readable }, i);
       const found = this.#sum.anomalies.length > wrong ? this.verdict() : undefined;
       const more = found?.valid === false && { found };
       this.#request.onProgress?.({ done: i + 1, of: this.#parts.length, ...more });
@@ -189,7 +184,13 @@ class LinearizabilityCheck {
     }));
   }
 
-  #checkKey({ key, names, hasNilRead }: KeyCalls, recorded: readonly Call[], done: number): void {
+  /** `source` yields the recorded calls again, without keeping them in memory if possible. */
+  #checkKey(
+    { key, names, hasNilRead }: KeyCalls,
+    recorded: readonly Call[],
+    source: CallSource,
+    done: number,
+  ): void {
     const { calls, silent } =
       hasNilRead || names.has('cas')
         ? interpretCalls(recorded, this.#request)
@@ -224,11 +225,17 @@ class LinearizabilityCheck {
         this.#sum.undecided.push(limitReached(key, (calls[result.at] as Call).invoke, result));
         return;
       case 'valid':
-        this.#accept(key, task, keyResult, result.order);
+        this.#accept(key, task, keyResult, result.order, calls === recorded ? source : { calls });
     }
   }
 
-  #accept(key: KeyName, task: KeyTask, keyResult: KeyResult, order: ArrayLike<number>): void {
+  #accept(
+    key: KeyName,
+    task: KeyTask,
+    keyResult: KeyResult,
+    order: ArrayLike<number>,
+    source: CallSource,
+  ): void {
     const { calls, kind, initial, model, verdictOnly } = task;
     if (verdictOnly !== true) {
       const quick = createMutableModel(kind, calls, initial);
@@ -243,7 +250,7 @@ class LinearizabilityCheck {
         return;
       }
       this.#orders.set(key ?? '', events);
-      this.#passed.push(this.#discard(key, task, keyResult) ?? keyResult);
+      this.#passed.push(this.#discard(key, source, task, keyResult) ?? keyResult);
     }
     this.#bruteForceAgrees(key, task, true);
   }
@@ -251,11 +258,13 @@ class LinearizabilityCheck {
   /** The positions of a short key take more memory than its operations, and are cheap to compute again. */
   #discard(
     key: KeyName,
-    { calls, hasAdd = false }: KeyTask,
+    source: CallSource,
+    { hasAdd = false }: KeyTask,
     { positions }: KeyResult,
   ): DiscardedKey | undefined {
     if (positions === undefined || positions.n > RECOMPUTE_MAX) return undefined;
-    const recompute = (): KeyResult => checkKey(this.#buildTask(key, calls, 0, hasAdd) as KeyTask);
+    const recompute = (): KeyResult =>
+      checkKey(this.#buildTask(key, source.calls, 0, hasAdd) as KeyTask);
     return { size: positions.n, recompute };
   }
 

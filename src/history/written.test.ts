@@ -1,7 +1,7 @@
 /** Tests that a completion may add the results of reads but must not change written values, in all readers. */
 import { describe, expect, test } from 'vitest';
 import type { Value } from '../base/operation.ts';
-import { callsByKey } from '../checkers/calls.ts';
+import { callsByKey } from '../checkers/pair-calls.ts';
 import type { HistoryEvent } from './event.ts';
 import { textToColumns } from './columnar/columnar-text.case.ts';
 import { parseHistory } from './read.ts';

@@ -3,7 +3,7 @@ import { count, duration, plural } from '../base/format.ts';
 import { printable } from '../base/printable.ts';
 import { wordOf } from '../base/words.ts';
 import { wrap } from '../base/wrap.ts';
-import { callsByKey } from '../checkers/calls.ts';
+import { callsByKey } from '../checkers/pair-calls.ts';
 import type {
   Anomaly,
   Invalid,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Shape, writeHistory } from '../../../bench/check-histories.ts';
 import { type Random, random } from '../../base/random.ts';
-import { callsByKey } from '../calls.ts';
+import { callsByKey } from '../pair-calls.ts';
 import { checkColumnar, prepareColumnarCheck } from '../check-columnar.ts';
 import { isInapplicable, registerColumns } from '../columns.ts';
 import { randomEvents, registerFamily } from '../random-history.case.ts';

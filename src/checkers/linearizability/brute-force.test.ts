@@ -7,7 +7,8 @@ import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 
-import { type Call, callsByKey } from '../calls.ts';
+import type { Call } from '../calls.ts';
+import { callsByKey } from '../pair-calls.ts';
 import type { Model } from '../checker.ts';
 import { isInapplicable, registerColumns, containsAdd } from '../columns.ts';
 import { appendListModel } from '../models/append-list.ts';

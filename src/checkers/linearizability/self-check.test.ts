@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { type Call, callsByKey } from '../calls.ts';
+import type { Call } from '../calls.ts';
+import { callsByKey } from '../pair-calls.ts';
 import { CAS, type Columns, READ, isInapplicable, registerColumns } from '../columns.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
 import { registerModel } from '../models/register.ts';

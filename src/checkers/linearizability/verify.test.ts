@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { callsByKey } from '../calls.ts';
+import { callsByKey } from '../pair-calls.ts';
 import { parseEvents } from '../history.case.ts';
 import { registerModel } from '../models/register.ts';
 import { verifyLinearization } from './verify.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import { callsByKey } from '../calls.ts';
+import { callsByKey } from '../pair-calls.ts';
 import { parseEvents } from '../history.case.ts';
 import { registerModel } from '../models/register.ts';
 import { randomEvents, registerFamily } from '../random-history.case.ts';

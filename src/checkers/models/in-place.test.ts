@@ -4,7 +4,7 @@ import { cases } from '../../base/cases.case.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { callsByKey } from '../calls.ts';
+import { callsByKey } from '../pair-calls.ts';
 import { verifyLinearization } from '../linearizability/verify.ts';
 import { checkLinearizability } from '../linearizable.ts';
 import { type MutableModel, createMutableModel } from './in-place.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
-import { callsByKey } from '../calls.ts';
+import { callsByKey } from '../pair-calls.ts';
 import { checkHistory } from '../check.ts';
 import { type Level, runStore } from '../elle/store.case.ts';
 import { checkLinearizability } from '../linearizable.ts';

@@ -1,7 +1,7 @@
 /** An apparent violation during an open operation may be explained by a second write of the same value. */
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
-import { callsByKey } from '../calls.ts';
+import { callsByKey } from '../pair-calls.ts';
 import { bruteForce } from '../linearizability/brute-force.ts';
 import { builtInModel } from '../models/models.ts';
 import { OnlineChecker } from './online-checker.ts';

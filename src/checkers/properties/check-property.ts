@@ -4,7 +4,8 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { History } from '../../history/event.ts';
-import { type Call, pairCalls } from '../calls.ts';
+import type { Call } from '../calls.ts';
+import { pairCalls } from '../pair-calls.ts';
 import { type Unreadable, readablePart } from '../unreadable.ts';
 import type { Anomaly, VerdictBase, Verdict } from '../verdict.ts';
 import { REPORTED_MAX } from './findings.ts';

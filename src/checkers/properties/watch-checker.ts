@@ -3,50 +3,19 @@ import { type Call, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { Findings } from './findings.ts';
 import { type Calls, createAnomaly } from './property.ts';
-import { ValueIndex, isSameValue } from '../value-index.ts';
 import {
   type Change,
-  type Revisions,
   type WatchEvent,
   eventsOf,
   isChange,
   lastRevision,
-  readRevisions,
-  startRevision,
-} from './watch-revisions.ts';
-
-/** Returns the index of the first event that a watch received out of order, or −1 if there is none. */
-export function firstOutOfOrder(call: Call): number {
-  const received = eventsOf(call);
-  let before: WatchEvent = [startRevision(call) - 1];
-  let inRevision: ValueIndex | undefined;
-  for (let i = 0; i < received.length; before = received[i++] as WatchEvent) {
-    const each = received[i] as WatchEvent;
-    if (!follows(before, each)) return i;
-    if (each[0] !== before[0]) inRevision?.clear();
-    if (each[0] !== before[0] || !isChange(each)) continue;
-    // Other changes of the same revision may separate a change from its duplicate.
-    (inRevision ??= new ValueIndex()).add(before);
-    if (inRevision.has(each)) return i;
-  }
-  return -1;
-}
-
-/**
- * Returns whether a watch may deliver the event `next` directly after `before`. Changes to different keys may share a
- * revision, but no change may follow the progress notification for its revision.
- */
-function follows(before: WatchEvent, next: WatchEvent): boolean {
-  if (next[0] !== before[0]) return next[0] > before[0];
-  return !isChange(next) || (isChange(before) && !isSameValue(before[1], next[1]));
-}
+} from './watch-operations.ts';
+import { type Revisions, type Watch, readRevisions } from './watch-revisions.ts';
 
 /** Compares each watch with the known revisions. It reports at most one anomaly of each kind per watch. */
 export class WatchChecker {
   readonly revisions: Revisions;
   readonly findings: Findings;
-  /** The number of changes that the watches received. */
-  events = 0;
   /** By revision ID: the last watch that received any of its changes, and how many more that watch has to receive. */
   readonly #receivedBy: Int32Array;
   readonly #outstanding: Int32Array;
@@ -59,9 +28,8 @@ export class WatchChecker {
     this.#outstanding = new Int32Array(this.revisions.index.size);
   }
 
-  check(call: Call): void {
+  check({ call, first, last, outOfOrder: at, from, to }: Watch): void {
     const { revisions, findings } = this;
-    const at = firstOutOfOrder(call);
     if (at !== -1) {
       const form = isChange(eventsOf(call)[at] as WatchEvent)
         ? 'a change'
@@ -69,20 +37,19 @@ export class WatchChecker {
       findings.add('disordered-event', call, () => outOfOrderAnomaly(call, at), form);
     }
     this.#watch++;
-    const [first, last] = [startRevision(call), lastRevision(call)];
+    const { received, index } = revisions;
     let [complete, isWrong] = [0, false];
-    for (const event of eventsOf(call)) {
-      if (!isChange(event)) continue;
-      this.events++;
-      const id = revisions.index.find(event[0]);
-      const write = revisions.findWrite(event);
+    for (let i = from; i < to; i++) {
+      const id = received.revision.a[i] as number;
+      const write = received.write.a[i] as number;
+      const revision = index.valueAt(id) as number;
       const agrees = revisions.includes(id, write);
-      if (this.#receive(id, agrees) && event[0] >= first && event[0] <= last) complete++;
+      if (this.#receive(id, agrees) && revision >= first && revision <= last) complete++;
       if (isWrong || (agrees && revisions.wasWritten(write))) continue;
       isWrong = true;
       this.#reportWrong(
         call,
-        event,
+        eventsOf(call).filter(isChange)[i - from] as Change,
         revisions.wasWritten(write) ? revisions.sourceOf(id) : undefined,
       );
     }

@@ -19,20 +19,33 @@ export interface Delivery {
 /** Marks a value that was written more than once. */
 const SEVERAL = -2;
 
+/** Indexes the writes by value. */
+export class WriteIndex {
+  readonly writes: Call[] = [];
+  readonly values: ValueIndex;
+  /** The position in `writes` of the write of each value. */
+  readonly writeOf: Int32Array;
+
+  /** `capacity` is the maximum number of writes. */
+  constructor(capacity: number) {
+    this.values = new ValueIndex(capacity);
+    this.writeOf = minusOnes(capacity);
+  }
+
+  add(write: Call): void {
+    const position = this.writes.push(write) - 1;
+    if (isFailed(write)) return;
+    const id = this.values.add(write.invoke.value);
+    this.writeOf[id] = this.writeOf[id] === NONE ? position : SEVERAL;
+  }
+}
+
 /** Returns the first disagreement between a watcher's log and the writes. If no writes were recorded, there is none. */
 export function compareWithWrites(
   deliveries: readonly Delivery[],
-  writes: readonly Call[],
+  { writes, values, writeOf }: WriteIndex,
 ): Anomaly | undefined {
   if (writes.length === 0) return undefined;
-  const values = new ValueIndex(writes.length);
-  // This is the position in `writes` of the write of each value.
-  const writeOf = minusOnes(writes.length);
-  writes.forEach((write, position) => {
-    if (isFailed(write)) return;
-    const id = values.add(write.invoke.value);
-    writeOf[id] = writeOf[id] === NONE ? position : SEVERAL;
-  });
   const received = new Uint8Array(values.size);
   // Of the writes received so far, these are the first one, and the one that was invoked last with its watch.
   let first: Call | undefined;

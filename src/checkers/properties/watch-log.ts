@@ -24,7 +24,12 @@ import {
   withResult,
 } from './property.ts';
 import { isSameValue } from '../value-index.ts';
-import { type Delivery, compareWithWrites, verifyAgainstWrites } from './watch-log-writes.ts';
+import {
+  type Delivery,
+  WriteIndex,
+  compareWithWrites,
+  verifyAgainstWrites,
+} from './watch-log-writes.ts';
 import { forEachCall } from '../prefetch.ts';
 
 interface Watcher {
@@ -57,9 +62,10 @@ export const watchLog: Property = {
     const { all } = calls;
     const findings = new Findings(calls);
     const byProcess = new Map<Id, Watcher>();
-    const writes: Call[] = [];
+    const index = new WriteIndex(all.length);
+    const { writes } = index;
     forEachCall(all, (call) => {
-      if (call.invoke.f === 'write') writes.push(call);
+      if (call.invoke.f === 'write') index.add(call);
       else recordWatch(byProcess, call);
       if (wentBackwards(call)) findings.add('disordered-event', call, () => backwardsAnomaly(call));
     });
@@ -67,7 +73,7 @@ export const watchLog: Property = {
     const [longest, ...others] = watchers;
     const disagreements = [
       ...others.flatMap((watcher) => compareWatchers(watcher, longest as Watcher) ?? []),
-      compareWithWrites(longest?.deliveries ?? [], writes) ?? [],
+      compareWithWrites(longest?.deliveries ?? [], index) ?? [],
     ].flat();
     const events = watchers.reduce((sum, { length }) => sum + length, 0);
     return {

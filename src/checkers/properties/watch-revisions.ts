@@ -1,65 +1,37 @@
-/** Parses the operations of a `watch` history, and indexes the changes that they report by revision. */
+/** Parses a `watch` history into columns, and indexes the changes that its operations report by revision. */
 import { firstWhere } from '../../base/first-where.ts';
 import { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
-import { itemsOf } from '../../history/written.ts';
-import { type Call, isFailed, isOk } from '../calls.ts';
+import type { Call } from '../calls.ts';
+import { forEachCall } from '../prefetch.ts';
 import { type Unreadable, unreadableResult } from '../unreadable.ts';
-import { type Calls, oncePerHistory } from './property.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
+import { type Calls, oncePerHistory } from './property.ts';
+import {
+  eventsOf,
+  firstOutOfOrder,
+  isChange,
+  isEventList,
+  isPut,
+  isSuccessfulWatch,
+  lastRevision,
+  revisionOf,
+  startRevision,
+  writesOf,
+} from './watch-operations.ts';
 
-export type Change = readonly [revision: number, key: Value, value: Value];
-export type WatchEvent = Change | readonly [progressRevision: number];
-
-export function isChange(event: WatchEvent): event is Change {
-  return event.length === 3;
-}
-
-export function isSuccessfulWatch(call: Call): boolean {
-  return call.invoke.f === 'watch' && isOk(call);
-}
-
-/** Returns the events that a watch received. Its result must be well formed. */
-export function eventsOf(call: Call): readonly WatchEvent[] {
-  return isSuccessfulWatch(call) ? (itemsOf(call.end?.result) as readonly WatchEvent[]) : [];
-}
-
-function isEventList(result: Value | undefined): boolean {
-  return Array.isArray(result) && result.every(isEvent);
-}
-
-function isEvent(value: Value): boolean {
-  return (
-    Array.isArray(value) &&
-    (value.length === 1 || value.length === 3) &&
-    typeof value[0] === 'number'
-  );
-}
-
-export function startRevision({ invoke }: Call): number {
-  return typeof invoke.value === 'number' ? invoke.value : 0;
-}
-
-export function lastRevision(call: Call): number {
-  return eventsOf(call).at(-1)?.[0] ?? 0;
-}
-
-export function isPut(call: Call): boolean {
-  return call.invoke.f === 'put' && !isFailed(call);
-}
-
-/** Returns the keys and values that the call may have written. */
-export function writesOf({ invoke: { key, value } }: Call): readonly (readonly [Value, Value])[] {
-  // A list of lists is a write to several keys, so its items are taken to be `[key, value]` pairs.
-  return Array.isArray(value) && value.every(Array.isArray)
-    ? (value as unknown as readonly (readonly [Value, Value])[])
-    : [[key ?? null, value]];
-}
-
-/** Returns the revision that a put created, if it reported one. */
-export function revisionOf(put: Call): number | undefined {
-  const revision = put.end?.result;
-  return isOk(put) && typeof revision === 'number' ? revision : undefined;
+/** A successful watch with a well-formed result. */
+export interface Watch {
+  readonly call: Call;
+  readonly position: number;
+  /** The first revision that it requested, and the last one that it received. */
+  readonly first: number;
+  readonly last: number;
+  /** The result of `firstOutOfOrder`. */
+  readonly outOfOrder: number;
+  /** The range of its changes in `Revisions.received`. */
+  readonly from: number;
+  readonly to: number;
 }
 
 /** Parses a history once for `findUnreadable` and the checker. */
@@ -70,18 +42,17 @@ export const readRevisions: (calls: Calls) => Revisions = oncePerHistory(
 /** The changes of each revision according to its *source*: the put that created it, or else the first watch with it. */
 export class Revisions {
   readonly index: ValueIndex;
-  /** The number of keys that were written. */
-  readonly keys: number;
-  /** The successful watches, divided by whether their results are well formed. */
-  readonly watches: Call[] = [];
+  readonly watches: Watch[] = [];
   readonly unreadable: Unreadable[] = [];
+  /** The revision ID and the write ID of each change that a watch received. */
+  readonly received: { readonly revision: IntList; readonly write: IntList };
   /** Whether every known revision is an integer. */
   areIntegers = true;
   readonly #calls: readonly Call[];
   readonly #keys = new ValueIndex();
-  /** The values, in the scope of their key. The IDs below `#written` are those that a put may have written. */
+  /** The values in the scope of their key, and a flag for each that a put may have written. */
   readonly #writes: ValueIndex;
-  readonly #written: number;
+  readonly #isWritten: IntList;
   /** By revision ID: the position of the source, the number of its changes, and the write ID of the first. */
   readonly #source: IntList;
   readonly #changes: IntList;
@@ -91,24 +62,32 @@ export class Revisions {
   #sorted: Float64Array | undefined;
 
   constructor(calls: readonly Call[]) {
+    const { length } = calls;
     this.#calls = calls;
-    this.index = new ValueIndex(calls.length);
-    this.#writes = new ValueIndex(calls.length);
-    this.#source = new IntList(calls.length);
-    this.#changes = new IntList(calls.length);
-    this.#firstWrite = new IntList(calls.length);
-    const watches = new IntList(calls.length);
-    calls.forEach((call, position) => {
-      if (isSuccessfulWatch(call)) watches.push(position);
-      if (!isPut(call)) return;
-      const revision = revisionOf(call);
-      for (const pair of writesOf(call)) {
-        const write = this.#addWrite(pair[0], pair[1]);
-        if (revision !== undefined) this.#addChange(position, revision, write);
-      }
+    this.index = new ValueIndex(length);
+    // Unused capacity costs no memory until it is written, whereas growing a column copies it.
+    this.received = { revision: new IntList(4 * length), write: new IntList(4 * length) };
+    this.#writes = new ValueIndex(length);
+    this.#isWritten = new IntList(length);
+    this.#source = new IntList(length);
+    this.#changes = new IntList(length);
+    this.#firstWrite = new IntList(length);
+    forEachCall(calls, (call, position) => {
+      if (isSuccessfulWatch(call)) this.#addWatch(call, position);
+      else if (isPut(call)) this.#addPut(call, position);
     });
-    [this.keys, this.#written] = [this.#keys.size, this.#writes.size];
-    for (let i = 0; i < watches.n; i++) this.#addWatch(watches.a[i] as number);
+    const { revision, write } = this.received;
+    for (const { position, from, to } of this.watches)
+      for (let i = from; i < to; i++)
+        this.#addChange(position, revision.a[i] as number, write.a[i] as number);
+  }
+
+  /** Counts the keys that were written. */
+  countKeys(): number {
+    const isWritten = new Uint8Array(this.#keys.size);
+    for (let write = 0; write < this.#writes.size; write++)
+      if (this.wasWritten(write)) isWritten[this.#writes.scopeAt(write)] = 1;
+    return isWritten.reduce((sum, flag) => sum + flag, 0);
   }
 
   sourceOf(id: number): Call {
@@ -119,14 +98,8 @@ export class Revisions {
     return this.#changes.a[id] as number;
   }
 
-  /** Returns the ID of the key and value of a change, or `NONE` if neither a put nor a source has them. */
-  findWrite(change: Change): number {
-    const key = this.#keys.find(change[1]);
-    return key === NONE ? NONE : this.#writes.find(change[2], key);
-  }
-
   wasWritten(write: number): boolean {
-    return write !== NONE && write < this.#written;
+    return this.#isWritten.a[write] === 1;
   }
 
   /** Returns whether the source of a revision reports the write. */
@@ -143,34 +116,59 @@ export class Revisions {
     );
   }
 
-  #addWatch(position: number): void {
-    const call = this.#calls[position] as Call;
+  #addPut(call: Call, position: number): void {
+    const revision = revisionOf(call);
+    for (const pair of writesOf(call)) {
+      const write = this.#addWrite(pair[0], pair[1]);
+      this.#isWritten.a[write] = 1;
+      if (revision !== undefined) this.#addChange(position, this.#addRevision(revision), write);
+    }
+  }
+
+  #addWatch(call: Call, position: number): void {
     if (!isEventList(call.end?.result)) {
       this.unreadable.push(unreadableResult(call, 'did not return a list of changes'));
       return;
     }
-    this.watches.push(call);
-    for (const event of eventsOf(call))
-      if (isChange(event) && !this.#hasOtherSource(event[0], position))
-        this.#addChange(position, event[0], this.#addWrite(event[1], event[2]));
-  }
-
-  #hasOtherSource(revision: number, position: number): boolean {
-    const id = this.index.find(revision);
-    return id !== NONE && this.#source.a[id] !== position;
+    const { revision, write } = this.received;
+    const from = write.n;
+    for (const event of eventsOf(call)) {
+      if (!isChange(event)) continue;
+      revision.push(this.#addRevision(event[0]));
+      write.push(this.#addWrite(event[1], event[2]));
+    }
+    const [first, last] = [startRevision(call), lastRevision(call)];
+    this.watches.push({
+      call,
+      position,
+      first,
+      last,
+      outOfOrder: firstOutOfOrder(call),
+      from,
+      to: write.n,
+    });
   }
 
   #addWrite(key: Value, value: Value): number {
-    return this.#writes.add(value, this.#keys.add(key));
+    const id = this.#writes.add(value, this.#keys.add(key));
+    if (id === this.#isWritten.n) this.#isWritten.push(0);
+    return id;
   }
 
-  #addChange(position: number, revision: number, write: number): void {
+  #addRevision(revision: number): number {
     const id = this.index.add(revision);
-    if (id === this.#source.n) {
-      this.areIntegers &&= Number.isInteger(revision);
-      this.#source.push(position);
-      this.#changes.push(1);
-      this.#firstWrite.push(write);
+    if (id < this.#source.n) return id;
+    this.areIntegers &&= Number.isInteger(revision);
+    this.#changes.push(0);
+    this.#firstWrite.push(NONE);
+    return this.#source.push(NONE);
+  }
+
+  #addChange(position: number, id: number, write: number): void {
+    if (this.#source.a[id] === NONE) {
+      this.#source.a[id] = position;
+      this.#changes.a[id] = 1;
+      this.#firstWrite.a[id] = write;
     } else if (this.#source.a[id] === position && !this.includes(id, write)) {
       // A change that the source repeats counts once, because a watch must receive it only once.
       (this.#changes.a[id] as number)++;

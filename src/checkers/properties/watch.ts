@@ -11,7 +11,7 @@ import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
 import { type Property, withResult } from './property.ts';
 import { ValueIndex } from '../value-index.ts';
-import { WatchChecker, firstOutOfOrder } from './watch-checker.ts';
+import { WatchChecker } from './watch-checker.ts';
 import {
   type Change,
   eventsOf,
@@ -19,11 +19,12 @@ import {
   isPut,
   isSuccessfulWatch,
   lastRevision,
-  readRevisions,
+  firstOutOfOrder,
   revisionOf,
   startRevision,
   writesOf,
-} from './watch-revisions.ts';
+} from './watch-operations.ts';
+import { readRevisions } from './watch-revisions.ts';
 
 export const watch: Property = {
   name: 'watch',
@@ -36,12 +37,12 @@ export const watch: Property = {
     const checker = new WatchChecker(calls);
     const { revisions, findings } = checker;
     const { watches } = revisions;
-    watches.forEach((call) => checker.check(call));
-    const { events } = checker;
+    watches.forEach((each) => checker.check(each));
+    const events = revisions.received.write.n;
     const lost = findings.count('lost-event');
     const metrics = { changes: revisions.index.size, watches: watches.length, events, lost };
     const { anomalies } = findings;
-    return { observed: events, keys: revisions.keys, anomalies, figures: metrics };
+    return { observed: events, keys: revisions.countKeys(), anomalies, figures: metrics };
   },
 
   selectRelevant({ all }, evidence) {

@@ -9,7 +9,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { type Random, random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import { callsByKey } from '../../checkers/calls.ts';
+import { callsByKey } from '../../checkers/pair-calls.ts';
 import { type Columns, isInapplicable, registerColumns } from '../../checkers/columns.ts';
 import { storeEvents } from '../../checkers/elle/store.case.ts';
 import { toTxnColumns } from '../../checkers/elle/txns.ts';

@@ -7,7 +7,7 @@ import type { Value } from '../../base/operation.ts';
 import { isValue } from '../event-values.ts';
 import { isAmbiguousText } from '../survey.ts';
 import { DELIMITER, EXACT_DIGITS, EdnReader, sortPairs } from './edn.ts';
-import { copyRange } from './long-lived-list.ts';
+import { copyRange, recordLiteral } from './long-lived.ts';
 
 const [SPACE, NEWLINE, COMMA, COLON, QUOTE, HASH, BACKSLASH] = [
   0x20, 0x0a, 0x2c, 0x3a, 0x22, 0x23, 0x5c,
@@ -31,8 +31,6 @@ const TOKEN_WORDS = 8;
 const TOKEN_BYTES_MAX = 4 * (TOKEN_WORDS - 2);
 /** The number of bytes at the start of a collection that select its slot. */
 const HASHED_BYTES = 16;
-/** V8 copies a substring that is shorter than this. */
-const SLICE_LENGTH_MIN = 13;
 
 type Pair = readonly [Value, Value];
 
@@ -155,15 +153,11 @@ export class PlainEdn {
     if (bytes[at] !== CLOSE_MAP || typeof process !== 'number') return undefined;
     this.at = at + 1;
     this.hasOnlyCoreFields = others === undefined;
-    // A literal stores its fields in the object itself, whereas a field that is added later needs a second allocation.
     // A pair is often a `[key value]` tuple, from which `splitKeys` later fills in the key.
     const needsKey =
       key !== undefined || (Array.isArray(value) && value.length === 2 && !Array.isArray(value[0]));
-    let record;
-    if (!needsKey && result === undefined) record = { index, process, type, f, value, time };
-    else if (result === undefined) record = { index, process, type, f, value, time, key };
-    else if (!needsKey) record = { index, process, type, f, value, time, result };
-    else record = { index, process, type, f, value, time, key, result };
+    const create = recordLiteral(needsKey, result !== undefined);
+    const record = create(index, process, type, f, value, time, key, result);
     return others === undefined ? record : Object.assign(record, others);
   }
 
@@ -221,9 +215,9 @@ export class PlainEdn {
     const slot = toSlot(hash);
     const recent = this.#strings[slot] as string;
     if (this.#isAscii && isSpelled(recent, bytes, start, at)) return recent;
-    const slice = this.text.slice(start, at);
-    // In V8, a long slice keeps the whole text alive. Joining copies the characters.
-    const text = slice.length < SLICE_LENGTH_MIN ? slice : [slice[0], slice.slice(1)].join('');
+    const text = this.#isAscii
+      ? bytes.toString('latin1', start, at)
+      : copyString(this.text.slice(start, at));
     this.hasAmbiguousText ||= isAmbiguousText(text);
     return (this.#strings[slot] = text);
   }
@@ -355,6 +349,11 @@ function sortNumbers(numbers: number[], from: number, to: number): void {
   }
   if (budget < 0)
     new Float64Array(numbers.slice(from, to)).sort().forEach((x, i) => (numbers[from + i] = x));
+}
+
+/** In V8, a slice keeps the whole text alive. Joining copies the characters. */
+function copyString(slice: string): string {
+  return [slice.slice(0, 1), slice.slice(1)].join('');
 }
 
 /** Returns whether a range of ASCII bytes spells a string. */

@@ -221,9 +221,16 @@ export function withCasPair(event: Record<string, unknown>): Record<string, unkn
   return pair === undefined ? event : { ...event, value: pair };
 }
 
+const LOWER_CASE = 0x20;
+const LETTER_C = 0x63;
+
 function mayBeCas(f: unknown): boolean {
   // Testing the first letter avoids the regular expression for most events.
-  return typeof f === 'string' && (f[0] === 'c' || f[0] === 'C') && /^(?:cas|compare)/i.test(f);
+  return (
+    typeof f === 'string' &&
+    (f.charCodeAt(0) | LOWER_CASE) === LETTER_C &&
+    /^(?:cas|compare)/i.test(f)
+  );
 }
 
 /**

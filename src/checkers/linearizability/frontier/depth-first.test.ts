@@ -4,7 +4,8 @@
  */
 import { describe, expect, test } from 'vitest';
 import { random } from '../../../base/random.ts';
-import { type Call, callsByKey, isIndeterminate } from '../../calls.ts';
+import { type Call, isIndeterminate } from '../../calls.ts';
+import { callsByKey } from '../../pair-calls.ts';
 import type { Model } from '../../checker.ts';
 import { type ObjectKind, builtInModel } from '../../models/models.ts';
 import {

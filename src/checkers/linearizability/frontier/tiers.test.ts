@@ -1,7 +1,7 @@
 /** Each tier, run alone, must report only what it can prove and must decide some histories. */
 import { expect, test } from 'vitest';
 import { random } from '../../../base/random.ts';
-import { callsByKey } from '../../calls.ts';
+import { callsByKey } from '../../pair-calls.ts';
 import { isInapplicable, registerColumns, containsAdd } from '../../columns.ts';
 import { registerModel } from '../../models/register.ts';
 import { randomEvents, registerFamily } from '../../random-history.case.ts';

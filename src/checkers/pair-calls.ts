@@ -1,0 +1,162 @@
+/**
+ * Pairs each invocation with its completion, and groups the operations by key. Linearizability is local (Herlihy and
+ * Wing 1990), so a history is linearizable if and only if the history of each key is.
+ */
+import { IntList } from '../base/int-list.ts';
+import type { HistoryEvent } from '../history/event.ts';
+import { NameSet } from '../history/name-set.ts';
+import { ProcessMap } from '../history/process-map.ts';
+import { contradicts } from '../history/written.ts';
+import { type Call, type KeyName, NEVER, malformed } from './calls.ts';
+import { registerSource } from './prefetch.ts';
+import { NONE } from './value-index.ts';
+
+/** The operations on one key. */
+export interface KeyCalls {
+  readonly key: KeyName;
+  /**
+   * The operations in invocation order. Each access creates them anew, so that those of a short key can be collected as
+   * soon as it has been checked.
+   */
+  readonly calls: readonly Call[];
+  /** The names of the operations on all keys, which rule out most special cases without a pass over the calls. */
+  readonly names: ReadonlySet<string>;
+  /** Whether a successful read of this key returned nil. */
+  readonly hasNilRead: boolean;
+}
+
+/** Pairs invocations with completions and groups them by key. Throws `MalformedHistory` if they do not match. */
+export function callsByKey(events: readonly HistoryEvent[]): KeyCalls[] {
+  return pairCalls(events, (event) => event.key);
+}
+
+/** Like `callsByKey`, but for any partition of the history into independent parts. */
+export function pairCalls(
+  events: readonly HistoryEvent[],
+  partitionOf: (invoke: HistoryEvent) => KeyName,
+): KeyCalls[] {
+  const pairing = new Pairing(events, partitionOf);
+  for (let position = 0; position < events.length; position++) pairing.add(position);
+  return [...pairing.keys.values()];
+}
+
+/** The fields of a row: the positions and the ranks of both events, and the next row of the same key. */
+const INVOKE = 0;
+const END = 1;
+const CALL = 2;
+const RET = 3;
+const NEXT = 4;
+const FIELDS = 5;
+
+/** The open operation of a process, or `NONE` between operations. */
+interface Client {
+  key: PairedKey;
+  row: number;
+}
+
+class Pairing {
+  readonly events: readonly HistoryEvent[];
+  readonly rows: IntList;
+  readonly names = new NameSet();
+  readonly keys = new Map<KeyName, PairedKey>();
+  readonly #partitionOf: (invoke: HistoryEvent) => KeyName;
+  readonly #clients = new ProcessMap<Client>();
+  #lastKey: PairedKey | undefined;
+
+  constructor(events: readonly HistoryEvent[], partitionOf: (invoke: HistoryEvent) => KeyName) {
+    this.events = events;
+    this.#partitionOf = partitionOf;
+    this.rows = new IntList(FIELDS * Math.ceil(0.51 * events.length));
+  }
+
+  add(position: number): void {
+    const event = this.events[position] as HistoryEvent;
+    const client = this.#clients.get(event.process);
+    if (event.type === 'invoke') this.#invoke(event, position, client);
+    else this.#complete(event, position, client);
+  }
+
+  #invoke(event: HistoryEvent, position: number, client: Client | undefined): void {
+    if (client !== undefined && client.row !== NONE)
+      throw malformed(event, 'already has an open operation');
+    const key = this.#findKey(this.#partitionOf(event));
+    this.names.add(event.f);
+    const row = this.rows.grow(FIELDS);
+    const { a: rows } = this.rows;
+    rows[row + INVOKE] = position;
+    rows[row + END] = NONE;
+    rows[row + CALL] = key.ranks++;
+    rows[row + RET] = NEVER;
+    if (key.size++ === 0) key.first = row;
+    else rows[key.last + NEXT] = row;
+    key.last = row;
+    if (client === undefined) this.#clients.set(event.process, { key, row });
+    else {
+      client.key = key;
+      client.row = row;
+    }
+  }
+
+  #complete(event: HistoryEvent, position: number, client: Client | undefined): void {
+    if (client === undefined || client.row === NONE)
+      throw malformed(event, 'has no open operation');
+    const { key, row } = client;
+    const { a: rows } = this.rows;
+    client.row = NONE;
+    const { f, value } = this.events[rows[row + INVOKE] as number] as HistoryEvent;
+    if (event.type === 'ok' && contradicts(f, value, event.value))
+      throw malformed(
+        event,
+        `invoked ${JSON.stringify(value)} but completed with a different value`,
+      );
+    if (event.value === null && event.type === 'ok' && f === 'read') key.hasNilRead = true;
+    rows[row + END] = position;
+    if (event.type !== 'info') rows[row + RET] = key.ranks++;
+  }
+
+  #findKey(name: KeyName): PairedKey {
+    if (this.#lastKey !== undefined && this.#lastKey.key === name) return this.#lastKey;
+    let key = this.keys.get(name);
+    if (key === undefined) this.keys.set(name, (key = new PairedKey(this, name)));
+    return (this.#lastKey = key);
+  }
+}
+
+class PairedKey implements KeyCalls {
+  readonly key: KeyName;
+  hasNilRead = false;
+  /** The numbers of operations and of ranked events, and the first and last row. */
+  size = 0;
+  ranks = 0;
+  first = NONE;
+  last = NONE;
+  readonly #pairing: Pairing;
+
+  constructor(pairing: Pairing, key: KeyName) {
+    this.#pairing = pairing;
+    this.key = key;
+  }
+
+  get names(): ReadonlySet<string> {
+    return this.#pairing.names;
+  }
+
+  get calls(): readonly Call[] {
+    const { events } = this.#pairing;
+    const rows = this.#pairing.rows.a;
+    // Growing a long list would allocate three times its final size.
+    const calls: Call[] = [];
+    calls.length = this.size;
+    registerSource(calls, events);
+    for (let i = 0, row = this.first; i < calls.length; i++, row = rows[row + NEXT] as number) {
+      const end = rows[row + END] as number;
+      calls[i] = {
+        invoke: events[rows[row + INVOKE] as number] as HistoryEvent,
+        end: end === NONE ? undefined : events[end],
+        call: rows[row + CALL] as number,
+        ret: rows[row + RET] as number,
+      };
+    }
+    return calls;
+  }
+}
