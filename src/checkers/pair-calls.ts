@@ -148,15 +148,21 @@ class PairedKey implements KeyCalls {
     const calls: Call[] = [];
     calls.length = this.size;
     registerSource(calls, events);
+    // While a field has held objects of only one shape, V8 checks the shape on every store, which is a cache miss here.
+    calls[0] = createCall({} as HistoryEvent, undefined, 0, 0);
     for (let i = 0, row = this.first; i < calls.length; i++, row = rows[row + NEXT] as number) {
       const end = rows[row + END] as number;
-      calls[i] = {
-        invoke: events[rows[row + INVOKE] as number] as HistoryEvent,
-        end: end === NONE ? undefined : events[end],
-        call: rows[row + CALL] as number,
-        ret: rows[row + RET] as number,
-      };
+      calls[i] = createCall(
+        events[rows[row + INVOKE] as number] as HistoryEvent,
+        end === NONE ? undefined : events[end],
+        rows[row + CALL] as number,
+        rows[row + RET] as number,
+      );
     }
     return calls;
   }
+}
+
+function createCall(invoke: HistoryEvent, end: Call['end'], call: number, ret: number): Call {
+  return { invoke, end, call, ret };
 }
