@@ -130,24 +130,26 @@ class LinearizabilityCheck {
     const keyless =
       this.#parts.length > 1 ? this.#parts.find(({ key }) => key === undefined) : undefined;
     const unkeyed = this.#findUnreadable(keyless?.calls ?? []);
-    for (const [i, part] of this.#parts.entries()) {
-      const { key, calls, names } = part;
-      if (calls.length <= PREFETCHED_MAX) this.#prefetcher.reach(calls.at(-1) as Call);
-      this.#sum.operations += calls.length;
-      const wrong = this.#sum.anomalies.length;
-      const unreadable = this.#findUnreadable(calls, names);
-      const [first] = unreadable;
-      const readable = readablePart(key === undefined ? unreadable : [...unkeyed, ...unreadable])(
-        calls,
-      );
-      if (first !== undefined) this.#unknown(key, 'not-applicable', first.why);
-      // If the model supports only the reads of a key, it is the wrong model, and their results prove nothing.
-      if (first === undefined || readable.some(({ invoke }) => invoke.f !== 'read'))
-        this.#checkKey(part, readable, readable === calls ? part : { calls: readable }, i);
-      const found = this.#sum.anomalies.length > wrong ? this.verdict() : undefined;
-      const more = found?.valid === false && { found };
-      this.#request.onProgress?.({ done: i + 1, of: this.#parts.length, ...more });
-    }
+    this.#parts.forEach((part, i) => this.#checkPart(part, i, unkeyed));
+  }
+
+  #checkPart(part: KeyCalls, i: number, unkeyed: readonly Unreadable[]): void {
+    const { key, calls, names } = part;
+    if (calls.length <= PREFETCHED_MAX) this.#prefetcher.reach(calls.at(-1) as Call);
+    this.#sum.operations += calls.length;
+    const wrong = this.#sum.anomalies.length;
+    const unreadable = this.#findUnreadable(calls, names);
+    const [first] = unreadable;
+    const readable = readablePart(key === undefined ? unreadable : [...unkeyed, ...unreadable])(
+      calls,
+    );
+    if (first !== undefined) this.#unknown(key, 'not-applicable', first.why);
+    // If the model supports only the reads of a key, it is the wrong model, and their results prove nothing.
+    if (first === undefined || readable.some(({ invoke }) => invoke.f !== 'read'))
+      this.#checkKey(part, readable, readable === calls ? part : { calls: readable }, i);
+    const found = this.#sum.anomalies.length > wrong ? this.verdict() : undefined;
+    const more = found?.valid === false && { found };
+    this.#request.onProgress?.({ done: i + 1, of: this.#parts.length, ...more });
   }
 
   verdict(): Verdict {

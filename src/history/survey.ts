@@ -90,7 +90,8 @@ function isAmbiguous(value: Value | undefined): boolean {
 
 /** Returns whether a string may spell a number or has characters outside ASCII. */
 export function isAmbiguousText(text: string): boolean {
-  if (text.charCodeAt(0) <= 0x39 && /^-?\d[\d.e+-]*$/.test(text)) return true;
+  const last = text.charCodeAt(text.length - 1);
+  if (last >= 0x30 && last <= 0x39 && /^-?\d[\d.e+-]*$/.test(text)) return true;
   if (text.length > SHORT_TEXT_MAX) return /[\x80-\uffff]/.test(text);
   for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) > 0x7f) return true;
   return false;

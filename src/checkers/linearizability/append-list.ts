@@ -6,7 +6,7 @@
  * checked as a chain (`chain.ts`).
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, isDefinite, isIndeterminate } from '../calls.ts';
+import { type Call, isIndeterminate } from '../calls.ts';
 import type { Inapplicable } from '../columns.ts';
 import { asList, isEmptyList } from '../models/append-list.ts';
 import {
@@ -32,18 +32,18 @@ export function listPositions(
   if (!isEmptyList(initial)) return { unfit: 'the list is not initially empty' };
   const analysis = new ListAnalysis(calls);
   return (
-    analysis.checkApplicable() ??
-    analysis.checkReads() ??
-    analysis.checkResults() ??
-    analysis.positions()
+    analysis.parse() ?? analysis.checkReads() ?? analysis.checkResults() ?? analysis.positions()
   );
 }
 
 class ListAnalysis {
   readonly #calls: readonly Call[];
   readonly #ids: ValueIndex;
-  /** For each element ID, the index in `calls` of the operation that appended the element. */
-  readonly #appended: number[] = [];
+  /** For each operation: the ID of the element that it may have appended, or the list that it observed. */
+  readonly #operands: (number | readonly Value[] | undefined)[] = [];
+  /** The first operation whose result should be a list but is not, and whether any append returned a result. */
+  #malformed = -1;
+  #hasResults = false;
   /** The elements of the longest read, and the index of that read in `calls`. */
   #order: readonly Value[] = [];
   #longest = -1;
@@ -57,18 +57,32 @@ class ListAnalysis {
     this.#ids = new ValueIndex(calls.length);
   }
 
-  checkApplicable(): Inapplicable | undefined {
+  /** Collects the operands, and finds the longest read. */
+  parse(): Inapplicable | undefined {
     for (let row = 0; row < this.#calls.length; row++) {
       const { invoke, end } = this.#calls[row] as Call;
-      if (invoke.f === 'read' || end?.type === 'fail') continue;
-      if (invoke.f !== 'append')
-        return { unfit: `"${invoke.f}" is used on a key that also receives appends` };
-      const id = this.#ids.add(invoke.value);
-      if (id < this.#appended.length) return { unfit: 'an element is appended twice' };
-      this.#appended.push(row);
-      this.#position.push(0);
+      if (end?.type === 'fail') this.#addRead(row, end.observed);
+      else if (invoke.f === 'read') this.#addRead(row, end?.type === 'ok' ? end.value : undefined);
+      else if (invoke.f === 'append') {
+        const id = this.#ids.add(invoke.value);
+        if (id < this.#position.length) return { unfit: 'an element is appended twice' };
+        this.#position.push(0);
+        this.#operands.push(id);
+        this.#hasResults ||= end?.result !== undefined;
+      } else return { unfit: `"${invoke.f}" is used on a key that also receives appends` };
     }
     return undefined;
+  }
+
+  #addRead(row: number, observed: Value | undefined): void {
+    const list = asList(observed);
+    this.#operands.push(list);
+    if (list === undefined) {
+      if (observed !== undefined && this.#malformed === -1) this.#malformed = row;
+    } else if (this.#longest === -1 || list.length > this.#order.length) {
+      this.#order = list;
+      this.#longest = row;
+    }
   }
 
   /**
@@ -76,15 +90,7 @@ class ListAnalysis {
    * no duplicates.
    */
   checkReads(): { conflict: Conflict } | undefined {
-    for (let row = 0; row < this.#calls.length; row++) {
-      const call = this.#calls[row] as Call;
-      const list = observedList(call);
-      if (list === undefined) continue;
-      if (typeof list === 'string') return { conflict: { kind: 'no-place', op: row } };
-      if (this.#longest !== -1 && list.length <= this.#order.length) continue;
-      this.#order = list;
-      this.#longest = row;
-    }
+    if (this.#malformed !== -1) return { conflict: { kind: 'no-place', op: this.#malformed } };
     for (let j = 0; j < this.#order.length; j++) {
       const id = this.#ids.find(this.#order[j] as Value);
       if (id === -1 || this.#position[id] !== 0)
@@ -96,9 +102,8 @@ class ListAnalysis {
 
   #checkPrefixes(): { conflict: Conflict } | undefined {
     for (let row = 0; row < this.#calls.length; row++) {
-      const call = this.#calls[row] as Call;
-      const list = observedList(call);
-      if (!Array.isArray(list)) continue;
+      const list = this.#operands[row];
+      if (typeof list !== 'object') continue;
       for (let j = 0; j < list.length; j++) {
         if (isSameValue(list[j] as Value, this.#order[j] as Value)) continue;
         return {
@@ -114,6 +119,7 @@ class ListAnalysis {
 
   /** Checks that each appended element appears in the longest read at the position that its append returned. */
   checkResults(): { conflict: Conflict } | Inapplicable | undefined {
+    if (!this.#hasResults) return undefined;
     for (let row = 0; row < this.#calls.length; row++) {
       const result = this.#result(row);
       if (result === undefined) continue;
@@ -141,9 +147,9 @@ class ListAnalysis {
     const positions = emptyPositions(this.#calls.length);
     for (let row = 0; row < this.#calls.length; row++) {
       const call = this.#calls[row] as Call;
-      const list = observedList(call);
-      if (Array.isArray(list)) pushPosition(positions, call, row, OBSERVED, list.length);
-      if (call.invoke.f !== 'append' || call.end?.type === 'fail') continue;
+      const operand = this.#operands[row];
+      if (typeof operand === 'object') pushPosition(positions, call, row, OBSERVED, operand.length);
+      if (typeof operand !== 'number') continue;
       const position = this.#positionOf(row) ?? (this.#result(row) as number | undefined);
       if (position !== undefined) pushPosition(positions, call, row, PLACED, position);
       else pushPosition(positions, call, row, isIndeterminate(call) ? UNPLACED : TRAILING);
@@ -157,16 +163,7 @@ class ListAnalysis {
   }
 
   #positionOf(row: number): number | undefined {
-    const position = this.#position[this.#ids.find((this.#calls[row] as Call).invoke.value)];
+    const position = this.#position[this.#operands[row] as number];
     return position === 0 ? undefined : position;
   }
-}
-
-/**
- * Returns the list that an operation observed, a marker string if its result is not a list, or undefined if it observed
- * nothing.
- */
-function observedList(call: Call): readonly Value[] | 'no list' | undefined {
-  if (!isDefinite(call) || (call.end?.type === 'ok' && call.invoke.f !== 'read')) return undefined;
-  return asList(call.end?.type === 'fail' ? call.end.observed : call.end?.value) ?? 'no list';
 }

@@ -72,5 +72,6 @@ export function prefixPositions(p: Positions, n: number): Positions {
 function withPositions(p: Positions, changes: readonly (readonly [number, number])[]): Positions {
   const position = p.position.slice();
   for (const [i, newPosition] of changes) position[i] = newPosition;
-  return { ...p, position };
+  // A spread would give the copy another shape, for which V8 would compile the checker again.
+  return { n: p.n, kind: p.kind, position, call: p.call, ret: p.ret, row: p.row };
 }
