@@ -176,3 +176,29 @@ test('sorts sets of any size and order, and keeps strings with equal hashes dist
     expect(plain.read(0)?.['value']).toEqual([numbers.toSorted((a, b) => a - b), ...shown]);
   }
 });
+
+test('reads lists of every length that has a literal, and longer ones', () => {
+  const plain = new PlainEdn();
+  for (let length = 0; length < 40; length++) {
+    const list = Array.from({ length }, (_, i) => (i % 3 === 2 ? null : i));
+    plain.loadAscii(Buffer.from(`{:process 0, :value [${list.map((x) => x ?? 'nil').join(' ')}]}`));
+    expect(plain.read(0)?.['value']).toStrictEqual(list);
+  }
+});
+
+test('keeps events and line numbers across ASCII and other chunks', () => {
+  const r = random('plain-chunks');
+  const values = Array.from({ length: 6000 }, (_, i) => (i % 2500 === 2499 ? `é${i}` : `a\n${i}`));
+  const text = values
+    .flatMap((value) => [
+      `{:process 0, :type :invoke,${r.pick([' ', '\n'])}:f :write, :value "${value}"}\n`,
+      r.below(1000) === 0 ? '{:process :nemesis, :type :info, :f :start}\n' : '',
+      `{:process 0, :type :ok, :f :write, :value "${value}"}${r.pick(['\n', '\n\n', '\n '])}`,
+    ])
+    .join('');
+  const { events } = parseHistory(text, 'h.edn').history;
+  expect(events.map(({ value }) => value)).toEqual(values.flatMap((value) => [value, value]));
+  expect(() => parseHistory(`${text}{:process 0, :type :ok, :f :write}\n`, 'h.edn')).toThrow(
+    `line ${text.split('\n').length}:`,
+  );
+});

@@ -90,7 +90,7 @@ export class PlainEdn {
 
   /** The text that `read` refers to. */
   get text(): string {
-    return (this.#text ??= this.#bytes.toString('latin1', 0, this.#length));
+    return (this.#text ??= this.#bytes.toString('utf8', 0, this.#length));
   }
 
   #reset(length: number): void {
