@@ -9,6 +9,7 @@ import type { Value } from '../base/operation.ts';
 import { type Call, NEVER, isIndeterminate } from './calls.ts';
 import { ValueIndex } from './value-index.ts';
 import { compactRanks } from './linearizability/ranks.ts';
+import { Prefetcher } from './prefetch.ts';
 
 export const READ = 0;
 export const WRITE = 1;
@@ -136,9 +137,11 @@ export function registerColumns(
   const ids = new ValueIndex(calls.length);
   const idOf = (value: Value): number => ids.add(value === null && nullIsZero ? 0 : value);
   idOf(initial);
+  const prefetcher = Prefetcher.of(calls);
   let n = 0;
   for (let row = 0; row < calls.length; row++) {
     const call = calls[row] as Call;
+    prefetcher.reach(call);
     const op = translate(call, row);
     if (op === undefined) continue;
     if (isInapplicable(op)) return op;

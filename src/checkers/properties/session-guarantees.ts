@@ -22,7 +22,6 @@ import {
   type SessionKeys,
   type SessionStep,
   classifyKeys,
-  isAcknowledged,
   isSessionRead,
   seenBy,
 } from './session-history.ts';
@@ -149,7 +148,7 @@ class ReadCounter {
 
   add(step: SessionStep): void {
     const isRead = isSessionRead(step);
-    if (!isRead && (!isAcknowledged(step) || seenBy(step.call) !== undefined)) return;
+    if (!isRead && (!step.isAcknowledged || seenBy(step.call) !== undefined)) return;
     const size = this.#known.size;
     const wasKnown = this.#known.add(step.key, step.session) < size;
     if (isRead) this.reads++;

@@ -5,7 +5,7 @@
  * `cas`, `getset`) and lists (`read`, `append`). Keys with other operations are skipped and counted.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, type KeyName, groupByKey, isOk } from '../calls.ts';
+import { type Call, type KeyName, groupByKey } from '../calls.ts';
 import { type Unreadable, listUnreadable, unreadableWrite } from '../unreadable.ts';
 import type { Calls } from './property.ts';
 import { ValueIndex } from '../value-index.ts';
@@ -19,6 +19,8 @@ export interface Write {
   readonly session: number;
   /** The 1-based position of the write among the operations of its session. */
   readonly seq: number;
+  /** Whether the write was acknowledged, in which case later reads of its session must observe it. */
+  readonly isAcknowledged: boolean;
 }
 
 export interface SessionRead {
@@ -128,9 +130,4 @@ export function seenBy({ invoke: { f, value }, end }: Call): Value | undefined {
   if (f === 'read') return end.value ?? null;
   if (f === 'getset') return end.result;
   return f === 'cas' && Array.isArray(value) ? (value[0] as Value | undefined) : undefined;
-}
-
-/** Returns whether the write was acknowledged, in which case later reads of its session must observe it. */
-export function isAcknowledged(write: Write): boolean {
-  return isOk(write.call);
 }

@@ -10,7 +10,6 @@ import {
   type SessionRead,
   type SessionStep,
   isSessionRead,
-  isAcknowledged,
   classifyKeys,
 } from './session-history.ts';
 import { visitSessions } from './session-steps.ts';
@@ -61,7 +60,7 @@ function firstEligibleReads(
     if (found.size === sources.length) break;
     const { session, key, call } = step;
     if (!isSessionRead(step)) {
-      if (isAcknowledged(step)) addKnown(known.own, session, key, step.seq);
+      if (step.isAcknowledged) addKnown(known.own, session, key, step.seq);
       continue;
     }
     const last = step.saw.at(-1);

@@ -6,7 +6,6 @@ import {
   type SessionRead,
   type Sessions,
   type Write,
-  isAcknowledged,
   isSessionRead,
 } from './session-history.ts';
 import { Knowledge } from './session-knowledge.ts';
@@ -61,7 +60,7 @@ export class SessionPass {
     const key = this.#suspects.get(write.key);
     if (key instanceof ListChecker) key.recordInvocation(write);
     this.#knowledge.recordWrite(write);
-    if (isAcknowledged(write)) key?.recordAcknowledgment(write);
+    if (write.isAcknowledged) key?.recordAcknowledgment(write);
   }
 
   #read(read: SessionRead): void {

@@ -2,7 +2,7 @@
 import { minusOnes } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { ProcessMap } from '../../history/process-map.ts';
-import { type Call, isIndeterminate } from '../calls.ts';
+import { type Call, isIndeterminate, isOk } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import type { Calls } from './property.ts';
 import {
@@ -85,7 +85,15 @@ class SessionBuilder {
     const object = value === undefined ? undefined : this.#keys.objects.get(key);
     if (value === undefined || object === undefined) return;
     const { id: session, seq } = this.#advance(call);
-    const write: Write = { id: this.#writes.length, call, key, value, session, seq };
+    const write: Write = {
+      id: this.#writes.length,
+      call,
+      key,
+      value,
+      session,
+      seq,
+      isAcknowledged: isOk(call),
+    };
     this.#writeOf[this.#keys.values.find(value, object.scope)] = write.id;
     this.#writes.push(write);
     this.#visitor.step(write);

@@ -1,4 +1,5 @@
 import { type Call, NEVER } from '../calls.ts';
+import { Prefetcher } from '../prefetch.ts';
 
 /** Receives an operation and its position in the list of calls. */
 type Visitor = (call: Call, position: number) => void;
@@ -9,6 +10,7 @@ type Visitor = (call: Call, position: number) => void;
  */
 export function sweep(calls: readonly Call[], onInvoke: Visitor, onReturn: Visitor): void {
   const pending = new PendingReturns();
+  const prefetcher = Prefetcher.of(calls);
   for (let position = 0; position <= calls.length; position++) {
     const call = position < calls.length ? calls[position] : undefined;
     while (pending.firstRank < (call?.call ?? NEVER)) {
@@ -16,6 +18,7 @@ export function sweep(calls: readonly Call[], onInvoke: Visitor, onReturn: Visit
       onReturn(calls[returning] as Call, returning);
     }
     if (call === undefined) return;
+    prefetcher.reach(call);
     onInvoke(call, position);
     if (call.ret !== NEVER) pending.push(call.ret, position);
   }
