@@ -1,6 +1,7 @@
 /** The claims in the abstracts of the EPaxos, Gryff and WPaxos papers, and the corresponding measurements. */
 import { duration } from '../../base/format.ts';
 import type { Regions } from '../../harness/regions/regions.ts';
+import { quorumSizes } from '../../kv/protocols/epaxos/core/state.ts';
 import { findLatency, type Selector, type WanRow } from './latencies.ts';
 import { ZONE_LOCAL } from './wan-stores.ts';
 
@@ -29,9 +30,7 @@ export function checkClaims(rows: readonly WanRow[], regions: Regions): Claim[] 
 }
 
 function oneRoundTrip(rows: readonly WanRow[], { names, roundTripMs }: Regions): Claim | undefined {
-  const majority = Math.floor(names.length / 2) + 1;
-  const failures = names.length - majority;
-  const quorum = Math.max(majority, failures + Math.floor((failures + 1) / 2));
+  const quorum = quorumSizes(names.length).fast;
   const ratios = names.flatMap((region, i) => {
     const selector = { varies: 'conflicts', percent: 0, operation: 'write', region } as const;
     const latency = findLatency(rows, { ...selector, store: 'epaxos' });

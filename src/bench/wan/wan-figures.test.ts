@@ -101,6 +101,13 @@ test.each([
   expect(claims).toMatchObject(ratios.map((ratio) => ({ ratio, holds })));
 });
 
+test('the round trip of EPaxos is measured to its own fast quorum, which is six of eight nodes', () => {
+  const names = [...regions.names, 'a', 'b', 'c'];
+  const roundTripMs = names.map((_, i) => names.map((__, j) => 10 * Math.abs(i - j)));
+  const [claim] = checkClaims([row('epaxos', 'conflicts', 0, 50)], { names, roundTripMs });
+  expect(claim).toMatchObject({ ratio: 1, measured: expect.stringContaining('6 of 8 nodes') });
+});
+
 test('claims about protocols that were not measured are omitted', () => {
   expect(wan.claims).toEqual([]);
 });
