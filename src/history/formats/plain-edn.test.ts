@@ -15,6 +15,8 @@ const ATOMS = [
     '10',
     '9',
     '007',
+    '999999999',
+    '4294967297',
     '-3',
     '1.5',
     '2N',
@@ -58,13 +60,29 @@ function form(r: Random, depth: number): string {
 
 function event(r: Random): string {
   const names = r
-    .shuffle(['type', 'f', 'value', 'time', 'index', 'error', 'key', 'result', 'final?'])
-    .slice(r.below(6));
+    .shuffle([
+      'type',
+      'f',
+      'value',
+      'time',
+      'index',
+      'error',
+      'key',
+      'result',
+      'final?',
+      'processes',
+      'proXess',
+      'é',
+    ])
+    .slice(r.below(9));
   const fields = [
     `:process ${r.pick(['1', '22', ':nemesis'])}`,
-    ...names.map((name) => `:${name} ${form(r, name === 'value' || name === 'error' ? 2 : 0)}`),
+    ...names.map(
+      (name) =>
+        `:${name}${r.pick([' ', ' ', ' ', '  ', '\n'])}${form(r, name === 'value' || name === 'error' ? 2 : 0)}`,
+    ),
   ];
-  const text = `${r.pick(['', '', '#jepsen.history.Op'])}{${r.shuffle(fields).join(', ')}}`;
+  const text = `${r.pick(['', '', '#jepsen.history.Op'])}{${r.shuffle(fields).join(r.pick([', ', ', ', ' ', ',\n']))}}`;
   return r.below(20) === 0 ? text.slice(0, r.below(text.length)) : text;
 }
 

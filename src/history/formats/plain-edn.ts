@@ -8,6 +8,18 @@ import { isValue } from '../event-values.ts';
 import { isAmbiguousText } from '../survey.ts';
 import { DELIMITER, EXACT_DIGITS, EdnReader, sortPairs } from './edn.ts';
 import { copyRange, recordLiteral } from './long-lived.ts';
+import {
+  F,
+  FieldNames,
+  INDEX,
+  KEY,
+  PROCESS,
+  RESULT,
+  TIME,
+  TYPE,
+  VALUE,
+  fieldCode,
+} from './field-names.ts';
 
 const [SPACE, NEWLINE, COMMA, COLON, QUOTE, HASH, BACKSLASH] = [
   0x20, 0x0a, 0x2c, 0x3a, 0x22, 0x23, 0x5c,
@@ -20,6 +32,8 @@ const NON_ASCII = 0x7f;
 /** The number of zero bytes after the text. They end every loop, and let a comparison read whole words. */
 const PADDING = 512;
 const DEPTH_MAX = 8;
+/** Every number with this many digits is a 32-bit integer. */
+const INT32_DIGITS = 9;
 /** Matches the tag of a record, such as `#jepsen.history.Op`. */
 const TAG = /#[a-z][\w.-]*(?=\{)/y;
 /** Matches the first character of a keyword, a symbol or a number. */
@@ -48,12 +62,10 @@ export class PlainEdn {
   #isAscii = true;
   #bytes = Buffer.alloc(PADDING);
   #words = new DataView(this.#bytes.buffer);
-  /**
-   * The text and the value of recent tokens by hash. A token that recurs needs no parsing. The first half holds atoms,
-   * and the second holds field names with the separators that precede them.
-   */
-  readonly #tokens = new Int32Array(TOKEN_WORDS * 2 * SLOTS);
-  readonly #tokenValues = Array.from({ length: 2 * SLOTS }, (): Value => null);
+  readonly #names = new FieldNames();
+  /** The text and the value of recent atoms by hash. An atom that recurs needs no parsing. */
+  readonly #tokens = new Int32Array(TOKEN_WORDS * SLOTS);
+  readonly #tokenValues = Array.from({ length: SLOTS }, (): Value => null);
   /** The elements of the collections that are being read. */
   readonly #stack: Value[] = [null];
   /** Recent lists by hash. Histories repeat many values and parts of values, and sharing them saves most of the memory. */
@@ -113,42 +125,47 @@ export class PlainEdn {
     if (bytes[at++] !== OPEN_MAP) return undefined;
     let index, process, type, f, key, value, result, time;
     let others: Record<string, Value> | undefined;
+    const words = this.#words;
+    const names = this.#names;
     while (bytes[at] !== CLOSE_MAP) {
-      // The first two bytes are usually separators, which do not distinguish the names.
-      const slot = SLOTS + toSlot(this.#words.getInt32(at + 2, true));
-      let name: Value | undefined = this.#tokenValues[slot];
-      const length = this.#matchToken(slot, at);
-      if (length > 0) at += length;
-      else {
+      const entry = names.find(words, at);
+      let name: string | undefined;
+      let code;
+      if (entry >= 0) {
+        code = names.codeOf(entry);
+        at += names.lengthOf(entry);
+      } else {
         const start = at;
         at = this.skipSeparators(at);
         if (bytes[at] !== COLON) break;
-        name = this.#atom(at);
+        if ((name = this.#name(start, at)) === undefined) return undefined;
+        code = fieldCode(name);
         at = this.at;
-        if (name !== undefined) this.#remember(slot, start, name);
       }
-      if (bytes[at] === SPACE) at++;
-      // V8 inlines the readers of the most common values here, but not through `#value`.
-      const c = bytes[at] as number;
-      const found =
-        c >= ZERO && c <= NINE
-          ? this.#number(at)
-          : c === COLON
-            ? this.#atom(at)
-            : this.#value(this.skipSeparators(at), 0, 0);
-      if (name === undefined || found === undefined) return undefined;
-      at = this.at;
-      if (name === 'process') process = found;
-      else if (name === 'type') type = found;
-      else if (name === 'f') f = found;
-      else if (name === 'value') value = found;
-      else if (name === 'time') time = found;
-      else if (name === 'index') index = found;
-      else if (name === 'key' && others === undefined && result === undefined) key = found;
-      else if (name === 'result' && others === undefined) result = found;
-      else
-        (others ??= {})[name as string] =
+      // Most values are integers or keywords. V8 would not inline their readers through `#value`.
+      let c = bytes[at] as number;
+      let end = at;
+      let found: Value | undefined = 0;
+      for (; c >= ZERO && c <= NINE; c = bytes[++end] as number) found = found * 10 + (c - ZERO);
+      if (end > at && end - at <= EXACT_DIGITS && DELIMITER[c] === 1) at = end;
+      else {
+        found = bytes[at] === COLON ? this.#atom(at) : this.#value(this.skipSeparators(at), 0, 0);
+        if (found === undefined) return undefined;
+        at = this.at;
+      }
+      if (code === PROCESS) process = found;
+      else if (code === TYPE) type = found;
+      else if (code === F) f = found;
+      else if (code === VALUE) value = found;
+      else if (code === TIME) time = found;
+      else if (code === INDEX) index = found;
+      else if (code === KEY && others === undefined && result === undefined) key = found;
+      else if (code === RESULT && others === undefined) result = found;
+      else {
+        name ??= names.nameOf(entry);
+        (others ??= {})[name] =
           name === 'error' && typeof found !== 'string' ? JSON.stringify(found) : found;
+      }
     }
     if (bytes[at] !== CLOSE_MAP || typeof process !== 'number') return undefined;
     this.at = at + 1;
@@ -168,6 +185,15 @@ export class PlainEdn {
     for (let c = bytes[at]; c === SPACE || c === COMMA || c === NEWLINE; c = bytes[++at])
       if (c === NEWLINE) this.lines++;
     return at;
+  }
+
+  /** Reads the field name at an offset, and remembers it with the separators from `start` if a space follows. */
+  #name(start: number, at: number): string | undefined {
+    const name = this.#atom(at);
+    if (typeof name !== 'string') return undefined;
+    if (this.#bytes[this.at] === SPACE && this.#isCacheable(start, this.at))
+      this.#names.add(this.#words, start, ++this.at, name);
+    return name;
   }
 
   /** Reads the value that starts at an offset. `top` is the first unused position of the stack. */
@@ -248,12 +274,17 @@ export class PlainEdn {
     return atom;
   }
 
-  /** Caches the token that was just read from `start`, unless its bytes do not identify it or contain a line break. */
+  /** Returns whether the bytes of a range identify its text, and contain no line break that must be counted. */
+  #isCacheable(from: number, to: number): boolean {
+    for (let i = from; i < to; i++)
+      if (this.#bytes[i] === NON_ASCII || this.#bytes[i] === NEWLINE) return false;
+    return true;
+  }
+
+  /** Caches the atom that was just read from `start`. */
   #remember(slot: number, start: number, value: Value): void {
     const length = this.at - start;
-    if (length > TOKEN_BYTES_MAX) return;
-    for (let i = start; i < this.at; i++)
-      if (this.#bytes[i] === NON_ASCII || this.#bytes[i] === NEWLINE) return;
+    if (length > TOKEN_BYTES_MAX || !this.#isCacheable(start, this.at)) return;
     const entry = slot * TOKEN_WORDS;
     this.#tokens[entry] = length;
     this.#tokens[entry + 1] = this.#words.getInt32(start + Math.max(0, length - 4), true);
@@ -283,25 +314,61 @@ export class PlainEdn {
 
   /** Reads a vector, a map or a set of numbers, and keeps its elements on the stack from position `base`. */
   #collection(start: number, depth: number, base: number): Value | undefined {
+    return this.#bytes[start] === OPEN_VECTOR
+      ? this.#vector(start, depth, base)
+      : this.#unordered(start, depth, base);
+  }
+
+  /** Most elements are small integers that a space separates, so these are read without a call. */
+  #vector(start: number, depth: number, base: number): Value | undefined {
+    if (depth >= DEPTH_MAX) return undefined;
     const bytes = this.#bytes;
     const stack = this.#stack;
-    const opening = bytes[start];
-    const closing = opening === OPEN_VECTOR ? CLOSE_VECTOR : CLOSE_MAP;
     let at = start + 1;
-    if (depth >= DEPTH_MAX || (opening === HASH && bytes[at++] !== OPEN_MAP)) return undefined;
     let top = base;
     let hash = 0;
-    for (; bytes[(at = this.skipSeparators(at))] !== closing; at = this.at) {
+    for (let c; (c = bytes[at] as number) !== CLOSE_VECTOR;) {
+      let end = at;
+      let number = 0;
+      for (; c >= ZERO && c <= NINE; c = bytes[++end] as number)
+        number = (Math.imul(number, 10) + c - ZERO) | 0;
+      if (end > at && end - at <= INT32_DIGITS && (c === SPACE || c === CLOSE_VECTOR)) {
+        stack[top++] = number;
+        hash = mix(hash, number);
+        at = c === SPACE ? end + 1 : end;
+      } else if (end === at && (c === SPACE || c === COMMA || c === NEWLINE))
+        at = this.skipSeparators(at);
+      else {
+        const item =
+          end === at && c === OPEN_VECTOR
+            ? this.#vector(at, depth + 1, top)
+            : end === at && c === COLON
+              ? this.#atom(at)
+              : this.#value(at, depth + 1, top);
+        if (item === undefined) return undefined;
+        stack[top++] = item;
+        hash = mix(hash, this.#hash);
+        at = bytes[this.at] === SPACE ? this.at + 1 : this.at;
+      }
+    }
+    this.at = at + 1;
+    return this.#list(base, top, hash);
+  }
+
+  #unordered(start: number, depth: number, base: number): Value | undefined {
+    const bytes = this.#bytes;
+    const stack = this.#stack;
+    const isSet = bytes[start] === HASH;
+    let at = start + 1;
+    if (depth >= DEPTH_MAX || (isSet && bytes[at++] !== OPEN_MAP)) return undefined;
+    let top = base;
+    let hash = 0;
+    for (; bytes[(at = this.skipSeparators(at))] !== CLOSE_MAP; at = this.at) {
       const c = bytes[at] as number;
-      const item =
-        c >= ZERO && c <= NINE
-          ? this.#number(at)
-          : c === COLON
-            ? this.#atom(at)
-            : this.#value(at, depth + 1, top);
-      if (item === undefined || (opening === HASH && typeof item !== 'number')) return undefined;
+      const item = c >= ZERO && c <= NINE ? this.#number(at) : this.#value(at, depth + 1, top);
+      if (item === undefined || (isSet && typeof item !== 'number')) return undefined;
       stack[top] = item;
-      if (opening === OPEN_MAP) {
+      if (!isSet) {
         const keyHash = mix(0, this.#hash);
         const second = this.#value(this.skipSeparators(this.at), depth + 1, top + 1);
         if (second === undefined) return undefined;
@@ -312,8 +379,8 @@ export class PlainEdn {
       hash = mix(hash, this.#hash);
     }
     this.at = at + 1;
-    if (opening === HASH) sortNumbers(stack as number[], base, top);
-    if (opening === OPEN_MAP) sortPairs(stack as Pair[], base, top);
+    if (isSet) sortNumbers(stack as number[], base, top);
+    else sortPairs(stack as Pair[], base, top);
     return this.#list(base, top, hash);
   }
 
