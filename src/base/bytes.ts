@@ -5,8 +5,9 @@
  * The first malformed field sets `failed` and all later reads return zero or empty values, so a decoder only needs to
  * check once, at the end.
  */
+import { type BytesLike, ByteView } from './byte-view.ts';
 import { latin1Bytes, latin1Text, utf8Bytes, utf8Text } from './encodings.ts';
-import { type KeyLike, KeyView } from './key-view.ts';
+import type { KeyLike } from './key-view.ts';
 import { allocate, copyBytes, copyInto, copyRange, toDataView } from './memory.ts';
 
 export class Writer {
@@ -69,16 +70,8 @@ export class Writer {
 
   /** Writes an unsigned varint of up to 2^53 − 1. */
   uint(x: number): void {
-    if (x < 0x80) return this.u8(x);
-    let offset = this.reserve(8);
-    let rest = x;
-    while (rest >= 0x80) {
-      // A bitwise operation keeps the low bits of any safe integer.
-      this.buffer[offset++] = rest | 0x80;
-      rest = rest < 0x8000_0000 ? rest >>> 7 : Math.floor(rest / 0x80);
-    }
-    this.buffer[offset++] = rest;
-    this.length = offset;
+    const offset = this.reserve(MAX_UINT_BYTES);
+    this.length = writeUint(this.buffer, offset, x);
   }
 
   bytes(x: Uint8Array): void {
@@ -87,7 +80,7 @@ export class Writer {
   }
 
   /** Writes a nullable byte string: 0 for null, and otherwise the length plus one followed by the bytes. */
-  maybeBytes(x: Uint8Array | null): void {
+  maybeBytes(x: BytesLike | null): void {
     if (x === null) {
       this.uint(0);
       return;
@@ -97,7 +90,8 @@ export class Writer {
   }
 
   /** Appends bytes without a length prefix. */
-  raw(x: Uint8Array): void {
+  raw(x: BytesLike): void {
+    if (x instanceof ByteView) return this.copy(x.data, x.start, x.length);
     const offset = this.reserve(x.length);
     copyInto(this.buffer, offset, x);
   }
@@ -124,9 +118,9 @@ export class Writer {
 }
 
 export class Reader {
-  buffer: Uint8Array;
+  readonly buffer: Uint8Array;
   at: number;
-  end: number;
+  readonly end: number;
   failed = false;
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.length) {
@@ -141,7 +135,7 @@ export class Reader {
   }
 
   /** Consumes `bytes` bytes and returns their offset, or fails and returns −1. */
-  protected take(bytes: number): number {
+  #take(bytes: number): number {
     if (this.failed || bytes > this.end - this.at) {
       this.failed = true;
       return -1;
@@ -152,7 +146,7 @@ export class Reader {
   }
 
   u8(): number {
-    const offset = this.take(1);
+    const offset = this.#take(1);
     return offset < 0 ? 0 : (this.buffer[offset] as number);
   }
 
@@ -163,7 +157,7 @@ export class Reader {
   }
 
   u32(): number {
-    const offset = this.take(4);
+    const offset = this.#take(4);
     return offset < 0 ? 0 : readU32(this.buffer, offset);
   }
 
@@ -199,21 +193,21 @@ export class Reader {
   /** Reads a length-prefixed byte string. The result is a view, so it is valid only until the buffer is reused. */
   bytes(): Uint8Array {
     const length = this.uint();
-    const offset = this.take(length);
+    const offset = this.#take(length);
     return offset < 0 ? EMPTY : this.buffer.subarray(offset, offset + length);
   }
 
   maybeBytes(): Uint8Array | null {
     const length = this.uint();
     if (length === 0) return null;
-    const offset = this.take(length - 1);
+    const offset = this.#take(length - 1);
     return offset < 0 ? null : this.buffer.subarray(offset, offset + length - 1);
   }
 
   /** Reads a length-prefixed byte string and returns a copy of it. */
   copiedBytes(): Uint8Array {
     const length = this.uint();
-    const offset = this.take(length);
+    const offset = this.#take(length);
     return offset < 0 ? EMPTY : copyBytes(this.buffer, offset, offset + length);
   }
 
@@ -221,19 +215,14 @@ export class Reader {
   maybeCopiedBytes(): Uint8Array | null {
     const length = this.uint();
     if (length === 0) return null;
-    const offset = this.take(length - 1);
+    const offset = this.#take(length - 1);
     return offset < 0 ? null : copyBytes(this.buffer, offset, offset + length - 1);
   }
 
   latin1(): string {
     const length = this.uint();
-    const offset = this.take(length);
+    const offset = this.#take(length);
     return offset < 0 ? '' : latin1Text(this.buffer, offset, offset + length);
-  }
-
-  /** Reads a key that `Writer.key` wrote. */
-  key(): KeyLike {
-    return this.latin1();
   }
 
   utf8(): string {
@@ -241,26 +230,20 @@ export class Reader {
   }
 }
 
-/** A reader that leaves keys in their buffer, which must therefore never be reused. */
-export class InPlaceReader extends Reader {
-  #data = toDataView(this.buffer);
+/** The size of the longest varint. */
+export const MAX_UINT_BYTES = 8;
 
-  /** Reuses the reader for another range. */
-  reset(bytes: Uint8Array, start: number, end: number): void {
-    if (bytes !== this.buffer) {
-      this.buffer = bytes;
-      this.#data = toDataView(bytes);
-    }
-    this.at = start;
-    this.end = end;
-    this.failed = false;
+/** Writes an unsigned varint at offset `at`, and returns the offset after it. */
+export function writeUint(bytes: Uint8Array, at: number, x: number): number {
+  let offset = at;
+  let rest = x;
+  while (rest >= 0x80) {
+    // A bitwise operation keeps the low bits of any safe integer.
+    bytes[offset++] = rest | 0x80;
+    rest = rest < 0x8000_0000 ? rest >>> 7 : Math.floor(rest / 0x80);
   }
-
-  override key(): KeyLike {
-    const length = this.uint();
-    const offset = this.take(length);
-    return offset < 0 ? '' : new KeyView(this.#data, offset, length);
-  }
+  bytes[offset] = rest;
+  return offset + 1;
 }
 
 const EMPTY = new Uint8Array();

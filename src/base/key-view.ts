@@ -1,26 +1,26 @@
 /** Represents a key by its bytes, because creating and reading a string costs more than looking the key up. */
+import { ByteView } from './byte-view.ts';
 import { latin1Text } from './encodings.ts';
 import type { Key } from './operation.ts';
 
-/**
- * A key that stays in the buffer in which it arrived. The buffer must never be modified. It is a `DataView`, so that the
- * key is hashed, compared and copied four bytes at a time.
- */
-export class KeyView {
-  // The fields are only declared, because V8 runs field initializers as a separate call for each new object.
-  declare readonly data: DataView;
-  declare readonly start: number;
-  declare readonly length: number;
+/** A key that stays in the buffer in which it arrived. */
+export class KeyView extends ByteView {
   /** The key's hash, which a table caches here together with its own identity. */
   declare hash: number;
   declare hashedBy: object | undefined;
 
-  constructor(data: DataView, start: number, length: number) {
-    this.data = data;
-    this.start = start;
-    this.length = length;
+  constructor(data?: DataView, start?: number, length?: number) {
+    super(data, start, length);
     this.hash = 0;
     this.hashedBy = undefined;
+  }
+
+  override moveTo(data: DataView, start: number, length: number): this {
+    if (this.data !== data) this.data = data;
+    this.start = start;
+    this.length = length;
+    this.hashedBy = undefined;
+    return this;
   }
 
   /** Returns whether the key's bytes also occur at offset `at` of `other`. */
@@ -33,12 +33,7 @@ export class KeyView {
     return true;
   }
 
-  /** Returns the key's bytes without copying them. */
-  toBytes(): Uint8Array {
-    return new Uint8Array(this.data.buffer, this.data.byteOffset + this.start, this.length);
-  }
-
-  toString(): Key {
+  override toString(): Key {
     return latin1Text(this.toBytes());
   }
 

@@ -2,6 +2,7 @@
  * Distinguishes strings from collections, both of which are opaque bytes to a protocol. A collection begins with a
  * magic prefix and a type byte; a string that begins with the prefix is rejected.
  */
+import type { ByteView } from '../../base/byte-view.ts';
 import type { Bytes } from '../../base/operation.ts';
 
 /** The type names of Redis's TYPE command. The indexes are persisted, so new types must be appended. */
@@ -27,6 +28,11 @@ export function readKind(value: Bytes, at = 0): Kind | undefined {
 
 export function isCollection(value: Bytes | null): boolean {
   return value !== null && readKind(value) !== undefined;
+}
+
+/** Returns false if the value is certainly a string. It examines only the first byte. */
+export function mayBeCollection({ data, start, length }: ByteView): boolean {
+  return length >= KIND_BYTES && data.getUint8(start) === MAGIC[0];
 }
 
 export function writeKind(bytes: Uint8Array, at: number, kind: Kind): void {

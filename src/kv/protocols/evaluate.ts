@@ -5,13 +5,13 @@
 import { latin1Bytes } from '../../base/encodings.ts';
 import { parseInt64 } from '../../base/int64.ts';
 import { concatBytes, sameBytes } from '../../base/memory.ts';
-import type { Bytes, Command, Key, Result } from '../../base/operation.ts';
+import type { Bytes, Command, Result } from '../../base/operation.ts';
 import { isCollection, RESERVED_PREFIX_MESSAGE, WRONG_TYPE_MESSAGE } from '../codec/value-kind.ts';
 import { applyEdits } from '../resp/collections/edits.ts';
 import { DONE, failure } from './results.ts';
 
 /** The commands that may write. All of them except `set` depend on the current value. */
-export type UpdateCommand<K = Key> = Exclude<Command<K>, { f: 'get' }>;
+export type UpdateCommand = Exclude<Command, { f: 'get' }>;
 
 /**
  * The outcome of evaluating an update: the key's next value, which is undefined if nothing is written, and the client's
@@ -31,7 +31,7 @@ const STRING_COMMANDS: ReadonlySet<UpdateCommand['f']> = new Set([
 
 /** Evaluates a command on a value. `maxBytes` limits the size of the value that `append` and `edit` produce. */
 export function evaluate(
-  command: UpdateCommand<unknown>,
+  command: UpdateCommand,
   value: Bytes | null,
   maxBytes: number,
 ): Evaluation {

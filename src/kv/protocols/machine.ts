@@ -5,7 +5,8 @@
  * generator in its state, and effects are calls on a sink. The same code therefore runs in the simulator, in the
  * explorer and on real sockets.
  */
-import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../base/operation.ts';
+import type { BytesLike } from '../../base/byte-view.ts';
+import type { Bytes, Command, NodeId, NodeRef, Result } from '../../base/operation.ts';
 import type { MachineStatus } from './status.ts';
 
 /** The name of a timer, unique within one state machine. Setting an armed timer restarts it. */
@@ -56,13 +57,13 @@ export interface Config<T extends Timing = Timing> {
   readonly seed: number | undefined;
 }
 
-export type Input<M, A, K = Key> =
+export type Input<M, A, C = Command> =
   | { readonly kind: 'message'; readonly from: NodeRef; readonly message: M }
   | { readonly kind: 'timer'; readonly timer: TimerId }
   | {
       readonly kind: 'request';
       readonly id: number;
-      readonly command: Command<K>;
+      readonly command: C;
       readonly deadlineUs: number;
     }
   /**
@@ -94,6 +95,12 @@ export interface Effects<M, R> {
   send(to: NodeId, message: M, after?: number): void;
   /** Responds to a request or an admin command, at most once. The response is lost if the client has disconnected. */
   reply(id: number, result: Result, after?: number): void;
+  /**
+   * Like `send` and `reply` with `after` set to 0, for a message or a value that is only borrowed: the state machine
+   * reuses it after the call. A host that stores its effects omits these methods, and receives copies instead.
+   */
+  sendBorrowed?(to: readonly NodeId[], message: M): void;
+  replyBorrowed?(id: number, value: BytesLike | null): void;
   /**
    * Appends a record to the log and returns its one-based position. It is written in the background, and the `durable`
    * input reports when it is on disk. The next incarnation receives the records in order.

@@ -4,11 +4,11 @@
  * docs/internals/protocols.md. `solo/` is the smallest complete example.
  */
 import type { Reader, Writer } from '../../base/bytes.ts';
-import type { KeyLike } from '../../base/key-view.ts';
 import type { Mode } from '../../base/mode.ts';
 import type { OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
-import type { Input, Machine, ProtocolEvent, Timing } from './machine.ts';
+import type { InPlaceInputs } from './in-place.ts';
+import type { Machine, ProtocolEvent, Timing } from './machine.ts';
 import type { Abstraction, Models } from './model/model.ts';
 import type { ScriptDialect } from './script/script-dialect.ts';
 import type { Annotation } from './annotation.ts';
@@ -136,11 +136,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
     s: S,
     key: string,
   ): { readonly value: Uint8Array | null; readonly ts: string; readonly state: string };
-  /**
-   * Announces the next inputs, so that the rows of their keys can be loaded together. A protocol with this method must
-   * accept a `KeyView` as the key of a command, and of a message that it decodes with `Reader.key`.
-   */
-  prefetch?(s: S, inputs: readonly Input<M, A, KeyLike>[]): void;
+  /** Present if the state machine accepts borrowed inputs. The others receive copies. */
+  readonly inPlace?: InPlaceInputs<S, M>;
 
   /** The protocol's transcript format and custom script commands. */
   readonly script: ScriptDialect<S>;

@@ -107,12 +107,13 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
           ? { ...original, from: { id: original.from.id, inc: 1 } }
           : original;
       enter(core, nowUs, out);
-      if (input.kind === 'request') data.request(core, input.id, input.command, input.deadlineUs);
-      else if (input.kind === 'message' && data.handles(input.message))
+      const { kind } = input;
+      if (kind === 'request') data.request(core, input.id, input.command, input.deadlineUs);
+      else if (kind === 'message' && data.handles(input.message))
         data.message(core, input.from, input.message);
-      else if (input.kind === 'timer' && !input.timer.startsWith(MEMBERSHIP_TIMER))
+      else if (kind === 'timer' && !input.timer.startsWith(MEMBERSHIP_TIMER))
         data.timer(core, input.timer);
-      else if (input.kind === 'gone') data.gone(core, input.id);
+      else if (kind === 'gone') data.gone(core, input.id);
       else membership.step(s.membership, input as Input<MM, A>, nowUs, out, s.port);
       data.settle(core, input);
     },

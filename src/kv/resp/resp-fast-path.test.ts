@@ -1,5 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { retainCommand } from '../codec/borrowed-command.ts';
+import { ReusableCommand } from './resp-fast-path.ts';
 import { interpret } from './resp-interpret.ts';
 import { RequestParser } from './resp-request.ts';
 import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
@@ -7,15 +9,16 @@ import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
 /** Returns the requests in a stream and how it ends. `plain` enables the fast path. */
 function parseStream(chunks: readonly Buffer[], plain: boolean): unknown[] {
   const parser = new RequestParser();
+  const reused = new ReusableCommand();
   const found: unknown[] = [];
   try {
     for (const piece of chunks) {
       parser.push(piece);
       for (;;) {
-        const command = plain ? parser.nextFast() : undefined;
+        const command = plain && parser.nextFast(reused) ? reused.command : undefined;
         const args = command === undefined ? parser.next() : undefined;
         if (command === undefined && args === undefined) break;
-        found.push(command ? { ...command, key: String(command.key) } : meaning(args as Buffer[]));
+        found.push(command ? retainCommand(command) : meaning(args as Buffer[]));
       }
     }
   } catch (error) {

@@ -4,10 +4,8 @@
  * `RespError` whose text is the error reply, worded as in Redis, and the connection is closed.
  */
 import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
-import type { KeyView } from '../../base/key-view.ts';
 import { concatBytes } from '../../base/memory.ts';
-import type { Command } from '../../base/operation.ts';
-import { FastPathReader } from './resp-fast-path.ts';
+import { FastPathReader, type ReusableCommand } from './resp-fast-path.ts';
 import { MAX_BULK_BYTES, RespError } from '../../harness/wire/resp.ts';
 
 export interface RequestLimits {
@@ -74,14 +72,14 @@ export class RequestParser {
   }
 
   /**
-   * Returns the next request if it is a complete GET or a SET without options. All other requests must be parsed with
-   * `next()`.
+   * Reads the next request into `command` if it is a complete GET or a SET without options. Returns false for all other
+   * requests, which must be parsed with `next()`.
    */
-  nextFast(): Command<KeyView> | undefined {
-    if (this.#pieces.length > 0 || this.#missing > 0) return undefined;
-    const command = this.#fastPath.read(this.#buffer, this.#at);
-    if (command !== undefined) this.#at = this.#fastPath.end;
-    return command;
+  nextFast(command: ReusableCommand): boolean {
+    if (this.#missing > 0 || (this.#pieces.length > 0 && !this.#join())) return false;
+    const end = this.#fastPath.read(this.#buffer, this.#at, command);
+    if (end >= 0) this.#at = end;
+    return end >= 0;
   }
 
   /**
@@ -121,9 +119,8 @@ export class RequestParser {
 
   /** Reads the header of a request or a whole inline command. Returns false if more bytes are needed. */
   #start(): false | 'empty' | 'inline' | 'array' {
-    const first = this.#buffer[this.#at];
-    if (first === undefined) return this.#needMore(1);
-    if (first !== STAR) return this.#inline();
+    if (this.#at === this.#buffer.length) return this.#needMore(1);
+    if (this.#buffer[this.#at] !== STAR) return this.#inline();
     const count = this.#count('invalid multibulk length', 'too big mbulk count string');
     if (Number.isNaN(count)) return false;
     if (count > this.#limits.args)

@@ -2,6 +2,7 @@
  * Writes replies in either version of RESP, directly into a connection's buffer. Types that RESP2 lacks are sent as
  * Redis does it: a map as a flat array, null as an absent string, true as 1.
  */
+import type { BytesLike } from '../../base/byte-view.ts';
 import type { Writer } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/encodings.ts';
 import type { Reply, RespVersion } from '../../harness/wire/resp.ts';
@@ -35,7 +36,7 @@ export function writeInteger(w: Writer, value: number | bigint): void {
   else writeLine(w, 58, String(value));
 }
 
-export function writeBulk(w: Writer, bytes: Uint8Array): void {
+export function writeBulk(w: Writer, bytes: BytesLike): void {
   writeCount(w, 36, bytes.length);
   w.raw(bytes);
   const offset = w.reserve(2);

@@ -2,22 +2,21 @@
  * A client connection. Replies are sent in request order, regardless of the order in which they complete. Requests are
  * pipelined: each is submitted as soon as it is read, unless it must not overtake an earlier request on the same key,
  * so that a client reads its own writes as with Redis. When too many requests are in flight on the connection or the
- * node, reading stops, which applies backpressure instead of returning errors. `flush` encodes completed replies once
- * per event-loop iteration, up to a byte limit and no faster than the client reads them.
+ * node, reading stops, which applies backpressure instead of returning errors. The reply to a GET or a SET is encoded
+ * as soon as its turn has come. `flush` encodes the others and writes them all once per event-loop iteration, up to a byte limit and no faster than the client reads them.
  */
 import type { Socket } from 'node:net';
-import { Writer } from '../../base/bytes.ts';
+import type { Writer } from '../../base/bytes.ts';
 import { isSameKey } from '../../base/key-view.ts';
 import { interpret } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
-import { asDone, asEditReply, asString } from '../resp/resp-results.ts';
+import { asEditReply, asString } from '../resp/resp-results.ts';
 import { OK, parseErrorReply, type Reply, RespError } from '../../harness/wire/resp.ts';
 import type { HostCommandHandler } from './host-command.ts';
 import { toEditCommand } from './client-edits.ts';
 import {
   type ClientRequest,
   PendingHostReply,
-  type CompletionListener,
   MultiCommandRequest,
   ORDER,
   SingleCommandRequest,
@@ -25,6 +24,8 @@ import {
 } from './client-request.ts';
 import type { ClientSession } from './client-session.ts';
 import { IN_REJECTED_TRANSACTION, mayEndTransaction } from './client-transactions.ts';
+import { type ReplyListener, ReusableRequest } from './reusable-request.ts';
+import { flushBuffer, newSendBuffer } from './send-buffer.ts';
 
 /** The interface of the server that a connection uses. */
 export interface Submitter {
@@ -49,6 +50,8 @@ export const MAX_PIPELINE = 512;
 /** A connection stops reading requests while more than this many reply bytes are unread by the client. */
 const MAX_UNREAD_BYTES = 1024 * 1024;
 const MAX_RETAINED_BUFFER_BYTES = 64 * 1024;
+/** Beyond this many buffered bytes, replies are left to `flush`, which shares its limit among the connections. */
+const MAX_EARLY_BYTES = 16 * 1024;
 
 /** A request with commands that have not been submitted yet. */
 interface PartiallySubmittedRequest {
@@ -57,14 +60,18 @@ interface PartiallySubmittedRequest {
   next: number;
 }
 
-export class ClientConnection implements CompletionListener {
+export class ClientConnection implements ReplyListener {
   readonly session: ClientSession;
   readonly #socket: Socket;
   readonly #node: Submitter;
   readonly #parser = new RequestParser();
-  #out = new Writer(1024);
-  #requests: PendingRequest[] = [];
-  #head = 0;
+  #out = newSendBuffer();
+  /** The requests whose replies have not been encoded, as a linked list in arrival order. */
+  #first: PendingRequest | undefined;
+  #last: PendingRequest | undefined;
+  #pipelined = 0;
+  /** The socket's `writableLength`, which is cached because it is needed for every request. */
+  #unsentBytes = 0;
   #submitting: PartiallySubmittedRequest | undefined;
   /** The number of in-flight commands of each kind (reads, blind writes, collection edits and other updates). */
   readonly #inFlight = [0, 0, 0, 0];
@@ -78,7 +85,10 @@ export class ClientConnection implements CompletionListener {
     this.#socket = socket;
     this.session = session;
     this.#node = node;
-    session.held = () => ({ requests: this.#parser.bufferedBytes, replies: this.#unread });
+    session.held = () => ({
+      requests: this.#parser.bufferedBytes,
+      replies: this.#out.length + socket.writableLength,
+    });
     socket.setNoDelay(true);
     socket.on('data', (piece: Uint8Array) => {
       session.lastActiveMs = performance.now();
@@ -110,15 +120,13 @@ export class ClientConnection implements CompletionListener {
     if (this.#closed) return 0;
     this.#writeReady(maxBytes);
     const bytesWritten = this.#out.length;
-    if (bytesWritten > 0) {
-      this.#socket.write(Buffer.from(this.#out.view()));
-      if (this.#out.buffer.length > MAX_RETAINED_BUFFER_BYTES) this.#out = new Writer(1024);
-      else this.#out.reset();
-    }
+    if (bytesWritten > 0)
+      this.#out = flushBuffer(this.#socket, this.#out, MAX_RETAINED_BUFFER_BYTES);
+    this.#unsentBytes = this.#socket.writableLength;
     if (this.#ending && this.#pipelined === 0) this.#socket.end();
-    else if (this.#waiting && !this.#full) this.#node.stalled(this);
+    else if (this.#waiting && !this.#isFull()) this.#node.stalled(this);
     // If the socket's send buffer is full, no flush is scheduled until its `drain` event.
-    if (this.#isReady && !this.#isBackedUp) this.#scheduleFlush();
+    if (this.#isReady() && !this.#isBackedUp()) this.#scheduleFlush();
     return bytesWritten;
   }
 
@@ -126,25 +134,31 @@ export class ClientConnection implements CompletionListener {
   #writeReady(maxBytes: number): void {
     const out = this.#out;
     const capacity = Math.min(maxBytes, MAX_UNREAD_BYTES + 1 - this.#socket.writableLength);
-    while (this.#isReady && out.length < capacity)
-      (this.#requests[this.#head++] as PendingRequest).write(out);
-    if (this.#pipelined > 0 && this.#head <= 4 * MAX_PIPELINE) return;
-    this.#requests = this.#requests.slice(this.#head);
-    this.#head = 0;
+    while (this.#isReady() && out.length < capacity) this.#shift().write(out);
+  }
+
+  #push(pending: PendingRequest): void {
+    if (this.#last === undefined) this.#first = pending;
+    else this.#last.next = pending;
+    this.#last = pending;
+    this.#pipelined++;
+  }
+
+  #shift(): PendingRequest {
+    const first = this.#first as PendingRequest;
+    this.#first = first.next;
+    if (first.next === undefined) this.#last = undefined;
+    this.#pipelined--;
+    return first;
   }
 
   /** Whether the oldest request has completed. */
-  get #isReady(): boolean {
-    return this.#requests[this.#head]?.missing === 0;
+  #isReady(): boolean {
+    return this.#first?.missing === 0;
   }
 
-  get #isBackedUp(): boolean {
-    return this.#unread > MAX_UNREAD_BYTES;
-  }
-
-  /** The number of reply bytes that the client has not read. */
-  get #unread(): number {
-    return this.#out.length + this.#socket.writableLength;
+  #isBackedUp(): boolean {
+    return this.#out.length + this.#unsentBytes > MAX_UNREAD_BYTES;
   }
 
   #scheduleFlush(): void {
@@ -157,23 +171,20 @@ export class ClientConnection implements CompletionListener {
     this.#socket.destroy();
   }
 
-  get #pipelined(): number {
-    return this.#requests.length - this.#head;
-  }
-
-  get #commandsInFlight(): number {
+  #commandsInFlight(): number {
     const counts = this.#inFlight;
     return counts[0]! + counts[1]! + counts[2]! + counts[3]!;
   }
 
-  get #full(): boolean {
-    return this.#pipelined >= MAX_PIPELINE || this.#isBackedUp;
+  #isFull(): boolean {
+    return this.#pipelined >= MAX_PIPELINE || this.#isBackedUp();
   }
 
   #read(): void {
+    this.#unsentBytes = this.#socket.writableLength;
     try {
       while (!this.#waiting && !this.#ending) {
-        if (this.#full || !this.#node.hasCapacity()) return this.#stall();
+        if (this.#isFull() || !this.#node.hasCapacity()) return this.#stall();
         if (this.#submitting !== undefined) {
           if (!this.#submitMore(this.#submitting)) return this.#stall(true);
         } else if (!this.#readFast() && !this.#readAny()) return;
@@ -187,10 +198,13 @@ export class ClientConnection implements CompletionListener {
 
   #readFast(): boolean {
     if (this.session.inRejectedTransaction) return false;
-    const command = this.#parser.nextFast();
-    if (command === undefined) return false;
-    const write = command.f === 'get' ? asString : asDone;
-    this.#enqueue(new SingleCommandRequest(this, this.session.version, command, write));
+    const request = ReusableRequest.take();
+    if (!this.#parser.nextFast(request)) {
+      request.release();
+      return false;
+    }
+    request.begin(this, this.session.version);
+    this.#enqueue(request);
     return true;
   }
 
@@ -206,7 +220,7 @@ export class ClientConnection implements CompletionListener {
   #stall(byOrder = false): void {
     this.#waiting = true;
     this.#socket.pause();
-    if (!byOrder && !this.#full) this.#node.stalled(this);
+    if (!byOrder && !this.#isFull()) this.#node.stalled(this);
   }
 
   #request(args: readonly Uint8Array[]): void {
@@ -228,7 +242,7 @@ export class ClientConnection implements CompletionListener {
         );
       case 'many': {
         const pending = new MultiCommandRequest(this, version, request.commands, request.write);
-        this.#requests.push(pending);
+        this.#push(pending);
         this.#submitting = { pending, requests: pending.requests, next: 0 };
         return;
       }
@@ -239,8 +253,8 @@ export class ClientConnection implements CompletionListener {
     }
   }
 
-  #enqueue(single: SingleCommandRequest): void {
-    this.#requests.push(single);
+  #enqueue(single: PendingRequest & ClientRequest): void {
+    this.#push(single);
     if (this.#canSubmit(single, single)) this.#submit(single, single);
     else this.#submitting = { pending: single, requests: single.requests, next: 0 };
   }
@@ -263,12 +277,11 @@ export class ClientConnection implements CompletionListener {
   /** Reports whether the command can be submitted without overtaking an earlier request that it depends on. */
   #canSubmit({ command }: ClientRequest, pending: PendingRequest): boolean {
     const sameClass = this.#inFlight[pending.order] as number;
-    const others = this.#commandsInFlight - sameClass;
+    const others = this.#commandsInFlight() - sameClass;
     const mayOverlap =
       pending.order === ORDER.write ? !this.#node.reordersWrites : pending.order < ORDER.update;
     if (others === 0 && (sameClass === 0 || mayOverlap)) return true;
-    for (let at = this.#head; at < this.#requests.length; at++) {
-      const earlier = this.#requests[at] as PendingRequest;
+    for (let earlier = this.#first; earlier !== undefined; earlier = earlier.next) {
       if (earlier === pending) return true;
       if (earlier.missing === 0 || earlier.order === ORDER.host) continue;
       if (earlier.order === pending.order && mayOverlap) continue;
@@ -295,7 +308,7 @@ export class ClientConnection implements CompletionListener {
 
   #expectHost(): PendingHostReply {
     const pending = new PendingHostReply(this.session.version);
-    this.#requests.push(pending);
+    this.#push(pending);
     return pending;
   }
 
@@ -306,6 +319,15 @@ export class ClientConnection implements CompletionListener {
 
   #reject(message: string): void {
     this.#completeHostCommand(this.#expectHost(), parseErrorReply(message));
+  }
+
+  replyNow(pending: PendingRequest): Writer | undefined {
+    const out = this.#out;
+    if (pending !== this.#first || out.length + this.#unsentBytes >= MAX_EARLY_BYTES)
+      return undefined;
+    this.decided(pending);
+    this.#shift();
+    return out;
   }
 
   /** Handles a completed command, which may unblock the commands that wait for it. */
@@ -321,15 +343,18 @@ export class ClientConnection implements CompletionListener {
    */
   #completePart(pending: PendingRequest): void {
     pending.missing--;
-    if (pending.missing === 0 && this.#requests[this.#head] === pending) this.#scheduleFlush();
+    if (pending.missing === 0 && this.#first === pending) this.#scheduleFlush();
   }
 
   #close(): void {
     if (this.#closed) return;
     this.#closed = true;
-    for (const { requests } of this.#requests.slice(this.#head))
-      for (const request of requests) this.#node.drop(request);
-    this.#requests = [];
+    const unanswered: PendingRequest[] = [];
+    while (this.#first !== undefined) unanswered.push(this.#shift());
+    for (const pending of unanswered) {
+      for (const request of pending.requests) this.#node.drop(request);
+      if (pending instanceof ReusableRequest) pending.abandon();
+    }
     this.#node.closed(this);
   }
 }

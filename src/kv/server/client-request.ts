@@ -2,9 +2,10 @@
  * The requests of a connection between parsing and replying. A single-command request is one object throughout: it is
  * the state machine's input, receives the result and holds the reply's position in the pipeline.
  */
+import type { BytesLike } from '../../base/byte-view.ts';
 import type { Writer } from '../../base/bytes.ts';
-import type { KeyLike } from '../../base/key-view.ts';
 import type { Command, Result } from '../../base/operation.ts';
+import type { CommandLike } from '../codec/borrowed-command.ts';
 import type { WriteResult, WriteResults } from '../resp/resp-results.ts';
 import { writeReply } from '../resp/resp-write.ts';
 import type { Reply, RespVersion } from '../../harness/wire/resp.ts';
@@ -14,11 +15,13 @@ export interface ClientRequest {
   readonly kind: 'request';
   /** The request id, which is 0 until the command is submitted. */
   id: number;
-  readonly command: Command<KeyLike>;
+  readonly command: CommandLike;
   /** The deadline, which is set when the state machine receives the command. */
   deadlineUs: number;
   /** Receives the result. It is called exactly once. */
   take(result: Result): void;
+  /** Receives the borrowed value of a read, in place of a call to `take`. */
+  takeValue?(value: BytesLike | null): void;
 }
 
 /**
@@ -30,7 +33,7 @@ export interface ClientRequest {
 export const ORDER = { read: 0, write: 1, edit: 2, update: 3, host: 4 } as const;
 export type OrderingClass = (typeof ORDER)[keyof typeof ORDER];
 
-export function orderingClass(command: Command<KeyLike>): OrderingClass {
+export function orderingClass(command: CommandLike): OrderingClass {
   if (command.f === 'get') return ORDER.read;
   if (command.f === 'edit') return ORDER.edit;
   return command.f === 'set' ? ORDER.write : ORDER.update;
@@ -44,11 +47,14 @@ export interface PendingRequest {
    */
   readonly order: OrderingClass;
   /** The request's command, or undefined unless it consists of exactly one. */
-  readonly command: Command<KeyLike> | undefined;
+  readonly command: CommandLike | undefined;
   /** The commands that the request submits to the state machine. */
   readonly requests: readonly ClientRequest[];
   /** The number of outstanding results. The reply can be written when it reaches 0. */
   missing: number;
+  /** The connection's next request. */
+  next: PendingRequest | undefined;
+  /** Writes the reply. It is called at most once. */
   write(w: Writer): void;
 }
 
@@ -61,10 +67,11 @@ export interface CompletionListener {
 export class SingleCommandRequest implements PendingRequest, ClientRequest {
   readonly kind = 'request';
   id = 0;
-  readonly command: Command<KeyLike>;
+  readonly command: CommandLike;
   deadlineUs = 0;
   readonly order: OrderingClass;
   missing = 1;
+  next: PendingRequest | undefined;
   readonly #listener: CompletionListener;
   readonly #version: RespVersion;
   readonly #write: WriteResult;
@@ -73,7 +80,7 @@ export class SingleCommandRequest implements PendingRequest, ClientRequest {
   constructor(
     listener: CompletionListener,
     version: RespVersion,
-    command: Command<KeyLike>,
+    command: CommandLike,
     write: WriteResult,
   ) {
     this.command = command;
@@ -103,6 +110,7 @@ export class MultiCommandRequest implements PendingRequest {
   readonly order: OrderingClass;
   readonly requests: readonly ClientRequest[];
   missing: number;
+  next: PendingRequest | undefined;
   readonly #version: RespVersion;
   readonly #write: WriteResults;
   readonly #results: Result[] = [];
@@ -140,6 +148,7 @@ export class PendingHostReply implements PendingRequest {
   readonly order = ORDER.host;
   readonly requests = [];
   missing = 1;
+  next: PendingRequest | undefined;
   readonly #version: RespVersion;
   reply: Reply | undefined;
 

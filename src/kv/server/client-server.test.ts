@@ -3,6 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import type { Command } from '../../base/operation.ts';
 import { encodeRequest, ReplyParser, type Reply } from '../../harness/wire/resp.ts';
+import { retainCommand } from '../codec/borrowed-command.ts';
 import { ClientServer, MAX_FLUSH_BYTES } from './client-server.ts';
 
 const VALUE_BYTES = 200_000;
@@ -32,7 +33,7 @@ class Harness {
     };
     this.server = new ClientServer({
       onRequest: ({ id, command }) => {
-        requests.push([id, { ...command, key: String(command.key) }]);
+        requests.push([id, retainCommand(command)]);
         wake();
       },
       onGone: () => {},

@@ -3,6 +3,7 @@
  * and stops reading while too many commands are in flight.
  */
 import { createServer, type Server, type Socket } from 'node:net';
+import { type BytesLike, retainBytes } from '../../base/byte-view.ts';
 import type { Result } from '../../base/operation.ts';
 import type { HostCommandHandler } from './host-command.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
@@ -89,6 +90,15 @@ export class ClientServer implements Submitter {
     if (request === undefined) return;
     this.counters.commandsAnswered++;
     request.take(result);
+  }
+
+  /** Like `reply`, for a read whose value is borrowed. */
+  replyValue(id: number, value: BytesLike | null): void {
+    const request = this.#inFlight.take(id);
+    if (request === undefined) return;
+    this.counters.commandsAnswered++;
+    if (request.takeValue === undefined) request.take({ type: 'value', value: retainBytes(value) });
+    else request.takeValue(value);
   }
 
   /** Completes all in-flight requests with the same result, after their state machine has been replaced. */

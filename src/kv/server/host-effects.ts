@@ -1,4 +1,5 @@
 /** Performs the effects that a state machine requests: it sends messages and responses, appends records and sets timers. */
+import { type BytesLike, retainBytes } from '../../base/byte-view.ts';
 import { copyBytes, toDataView } from '../../base/memory.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, Result } from '../../base/operation.ts';
@@ -19,6 +20,7 @@ export interface HostEffectsOptions {
   readonly links: PeerLinks;
   /** Delivers the result of a request or an admin command. */
   readonly onReply: (id: number, result: Result) => void;
+  readonly onValue: (id: number, value: BytesLike | null) => void;
   readonly onReborn: () => void;
 }
 
@@ -49,14 +51,28 @@ export class HostEffects implements Effects<unknown, unknown> {
   }
 
   send(to: NodeId, message: unknown, position?: number): void {
-    this.trace?.machine.send(to, message, position);
+    this.#recordSend(to, message, position);
     const requiredLsn = position ?? this.storage.lastLsn;
     const frame = this.#codec.frame(message);
-    if (this.#log.verbosity === 2)
-      this.#log.trace('send', { to: nodeName(to), message: this.#options.protocol.show(message) });
     if (requiredLsn > this.storage.durableLsn)
       this.#deferred.deferFrame(to, requiredLsn, copyBytes(frame.buffer, 0, frame.length));
     else this.#links.send(to, frame.dataView, frame.length);
+  }
+
+  sendBorrowed(to: readonly NodeId[], message: unknown): void {
+    this.#codec.appendFrame(this.#links.nextFrame(to), message);
+    if (!this.quiet) for (const id of to) this.#recordSend(id, message, 0);
+  }
+
+  #recordSend(to: NodeId, message: unknown, position: number | undefined): void {
+    this.trace?.machine.send(to, message, position);
+    if (this.#log.verbosity === 2)
+      this.#log.trace('send', { to: nodeName(to), message: this.#options.protocol.show(message) });
+  }
+
+  replyBorrowed(id: number, value: BytesLike | null): void {
+    this.trace?.machine.reply(id, { type: 'value', value: retainBytes(value) }, 0);
+    this.#options.onValue(id, value);
   }
 
   reply(id: number, result: Result, position?: number): void {

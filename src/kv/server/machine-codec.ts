@@ -1,5 +1,6 @@
 /** Encodes and decodes a state machine's messages as link frames, and its records as log entries. */
-import { InPlaceReader, Reader, Writer } from '../../base/bytes.ts';
+import { Reader, Writer } from '../../base/bytes.ts';
+import { toDataView } from '../../base/memory.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
 
@@ -7,7 +8,9 @@ export class MachineCodec {
   readonly #protocol: Protocol;
   readonly #frame = new Writer(64 * 1024);
   readonly #record = new Writer(1024);
-  readonly #reader = new InPlaceReader(new Uint8Array());
+  /** The last buffer that held a message, in both forms. */
+  #bytes: Uint8Array = new Uint8Array();
+  #data = toDataView(this.#bytes);
   /** The most recently encoded message, so that a broadcast is encoded only once. */
   #lastMessage: unknown;
 
@@ -17,14 +20,32 @@ export class MachineCodec {
 
   /** Encodes a message as a link frame. The returned buffer is valid until the next call. */
   frame(message: unknown): Writer {
-    if (message !== this.#lastMessage) this.#encode(message);
+    if (message === this.#lastMessage) return this.#frame;
+    this.#frame.reset();
+    const start = beginFrame(this.#frame);
+    endFrame(this.#frame, start, this.#protocol.messages.encode(message, this.#frame));
+    this.#lastMessage = message;
     return this.#frame;
   }
 
-  /** Decodes a message. Returns undefined if it is invalid. The message may refer to `bytes`. */
+  /** Appends the frame of a borrowed message, which only a protocol with `inPlace` sends. */
+  appendFrame(w: Writer, message: unknown): void {
+    const start = beginFrame(w);
+    endFrame(w, start, this.#protocol.inPlace!.encode(message, w));
+  }
+
+  /** Decodes a message. Returns undefined if it is invalid. */
   message(kind: number, bytes: Uint8Array, start: number, end: number): unknown {
-    this.#reader.reset(bytes, start, end);
-    return this.#protocol.messages.decode(kind, this.#reader);
+    return this.#protocol.messages.decode(kind, new Reader(bytes, start, end));
+  }
+
+  /** Decodes a frame into a reusable message that then refers to `bytes`. Returns false if `message` must decode it. */
+  messageInto(into: unknown, kind: number, bytes: Uint8Array, start: number, end: number): boolean {
+    if (bytes !== this.#bytes) {
+      this.#bytes = bytes;
+      this.#data = toDataView(bytes);
+    }
+    return this.#protocol.inPlace?.decode(into, kind, this.#data, start, end) === true;
   }
 
   /** Returns the bytes of a record. They are valid until the next call. */
@@ -37,13 +58,5 @@ export class MachineCodec {
   /** Decodes a record. Returns undefined if it is not valid for this protocol. */
   readRecord(bytes: Uint8Array): unknown {
     return this.#protocol.records.decode(new Reader(bytes));
-  }
-
-  #encode(message: unknown): void {
-    this.#frame.reset();
-    const start = beginFrame(this.#frame);
-    const kind = this.#protocol.messages.encode(message, this.#frame);
-    endFrame(this.#frame, start, kind);
-    this.#lastMessage = message;
   }
 }

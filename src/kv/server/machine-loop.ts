@@ -7,6 +7,8 @@
  * the sockets is therefore read before any timer fires.
  */
 import type { Clock } from '../../base/clock.ts';
+import type { NodeRef } from '../../base/operation.ts';
+import { retainCommand } from '../codec/borrowed-command.ts';
 import type { Config, Input } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { IncarnationStart } from '../trace/machine-trace.ts';
@@ -18,8 +20,15 @@ import type { HostEffects } from './host-effects.ts';
 type MachineInput = Input<unknown, unknown>;
 type QueuedInput = Exclude<MachineInput, { kind: 'request' }> | ClientRequest;
 
+/** An input whose message is overwritten by one frame after another. */
+interface ReusableInput {
+  readonly kind: 'message';
+  from: NodeRef;
+  readonly message: unknown;
+}
+
 /** A group is large enough to overlap the cache misses of its lookups, and small enough to stay in the cache. */
-const GROUP_SIZE = 32;
+const GROUP_SIZE = 64;
 
 export interface MachineLoopOptions {
   readonly protocol: Protocol;
@@ -46,6 +55,10 @@ export class MachineLoop {
    */
   #cachedUs: number | undefined;
   #inputs: QueuedInput[] = [];
+  /** The empty list that replaces `#inputs` while those are applied. */
+  #spareInputs: QueuedInput[] = [];
+  /** One input for each position in a group, if the protocol accepts borrowed messages. */
+  readonly #reusableInputs: readonly ReusableInput[];
   #batchScheduled = false;
   /** Whether the state machine is running. A response may submit another request, which must wait for the step to end. */
   #isStepping = false;
@@ -54,6 +67,12 @@ export class MachineLoop {
     this.#options = options;
     this.#protocol = options.protocol;
     this.#effects = options.effects;
+    const { inPlace } = options.protocol;
+    this.#reusableInputs = Array.from({ length: inPlace === undefined ? 0 : GROUP_SIZE }, () => ({
+      kind: 'message',
+      from: { id: 0, inc: 0 },
+      message: inPlace?.createMessage() as unknown,
+    }));
   }
 
   /** Starts an incarnation from the records of the log, which are given both as stored and decoded. */
@@ -80,6 +99,11 @@ export class MachineLoop {
     if (this.phase !== 'running') return;
     this.#beginTrace({ state: this.#protocol.machine.save(this.state) });
     this.#effects.trace?.machine.end(this.state);
+  }
+
+  /** Returns an input that may be overwritten and then enqueued next, or undefined if none is available. */
+  reusableInput(): ReusableInput | undefined {
+    return this.#reusableInputs[this.#inputs.length];
   }
 
   enqueue(input: QueuedInput): void {
@@ -125,23 +149,24 @@ export class MachineLoop {
   /** The clock is read after the inputs have arrived, so that a lease is never checked against an earlier time. */
   #applyInputs(): void {
     const inputs = this.#inputs;
-    this.#inputs = [];
+    this.#inputs = this.#spareInputs;
     const nowUs = (this.#effects.nowUs = this.#cachedUs ?? this.#options.clock.nowUs());
     const deadlineUs = nowUs + Math.round(this.#options.opTimeoutMs * 1000);
-    if (inputs.length > 1) this.#protocol.prefetch?.(this.state, inputs);
-    for (const input of inputs) {
+    if (inputs.length > 1) this.#protocol.inPlace?.prefetch(this.state, inputs);
+    for (let i = 0; i < inputs.length && this.phase === 'running'; i++) {
+      const input = inputs[i] as QueuedInput;
       this.#apply(input.kind === 'request' ? this.#toInput(input, deadlineUs) : input, nowUs);
-      if (this.phase !== 'running') return;
     }
+    // Assigning `length` would free the list's storage.
+    while (inputs.length > 0) inputs.pop();
+    this.#spareInputs = inputs;
   }
 
-  /** A protocol with `prefetch` accepts a key that is still in its receive buffer. All others get a string. */
   #toInput(request: ClientRequest, deadlineUs: number): MachineInput {
     request.deadlineUs = deadlineUs;
-    const { id, command } = request;
-    if (this.#protocol.prefetch !== undefined || typeof command.key === 'string')
-      return request as MachineInput;
-    return { kind: 'request', id, command: { ...command, key: String(command.key) }, deadlineUs };
+    return this.#protocol.inPlace === undefined
+      ? retainRequest(request)
+      : (request as MachineInput);
   }
 
   #fireTimers(): void {
@@ -158,10 +183,14 @@ export class MachineLoop {
 
   #apply(input: MachineInput, nowUs: number): void {
     const effects = this.#effects;
-    effects.trace?.machine.input(input, nowUs);
+    effects.trace?.machine.input(input.kind === 'request' ? retainRequest(input) : input, nowUs);
     this.#isStepping = true;
     this.#protocol.machine.step(this.state, input, nowUs, effects);
     this.#isStepping = false;
     effects.trace?.machine.end(this.state);
   }
+}
+
+function retainRequest({ id, command, deadlineUs }: Omit<ClientRequest, 'take'>): MachineInput {
+  return { kind: 'request', id, command: retainCommand(command), deadlineUs };
 }

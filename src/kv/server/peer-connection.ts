@@ -5,6 +5,7 @@
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
+import type { Writer } from '../../base/bytes.ts';
 import type { NodeRef } from '../../base/operation.ts';
 import {
   FrameReader,
@@ -25,6 +26,7 @@ import {
   readPing,
   type Side,
 } from '../../harness/wire/link-control.ts';
+import { flushBuffer } from './send-buffer.ts';
 
 /** The cluster name and secret that both ends must share, and the identity of this end. */
 export interface LinkIdentity {
@@ -55,6 +57,8 @@ export interface Rejection {
 
 /** The maximum frame size before authentication, so that an unauthenticated peer cannot exhaust memory. */
 const HANDSHAKE_BYTES = 1024;
+/** The maximum size of a send buffer that is kept for reuse. */
+const MAX_RETAINED_BUFFER_BYTES = 1024 * 1024;
 
 export class PeerConnection {
   readonly side: Side;
@@ -84,7 +88,8 @@ export class PeerConnection {
       nonce: randomBytes(NONCE_BYTES),
     };
     this.#reader = new FrameReader((kind, bytes, start, end) => {
-      this.#frame(kind, bytes, start, end);
+      if (kind >= PROTOCOL_KIND && this.#state === 'up') this.#onMessage(kind, bytes, start, end);
+      else this.#frame(kind, bytes, start, end);
     }, HANDSHAKE_BYTES);
     socket.setNoDelay(true);
     socket.on('data', (piece) => this.#data(piece));
@@ -114,6 +119,11 @@ export class PeerConnection {
 
   send(bytes: Uint8Array): void {
     this.#socket.write(bytes);
+  }
+
+  /** Sends the contents of `w`, and returns an empty buffer for the next frames. */
+  flush(w: Writer): Writer {
+    return flushBuffer(this.#socket, w, MAX_RETAINED_BUFFER_BYTES);
   }
 
   ping(): void {
@@ -179,12 +189,12 @@ export class PeerConnection {
     this.#events.up(this);
   }
 
+  #onMessage(kind: number, bytes: Uint8Array, start: number, end: number): void {
+    if (!this.#events.frame((this.#remoteHello as Hello).from, kind, bytes, start, end))
+      this.#fail(`invalid frame of kind ${kind}`);
+  }
+
   #onFrame(kind: number, bytes: Uint8Array, start: number, end: number): void {
-    if (kind >= PROTOCOL_KIND) {
-      if (!this.#events.frame((this.#remoteHello as Hello).from, kind, bytes, start, end))
-        this.#fail(`invalid frame of kind ${kind}`);
-      return;
-    }
     const sentUs =
       kind === LINK_KIND.ping || kind === LINK_KIND.pong ? readPing(bytes, start, end) : undefined;
     if (sentUs === undefined) return this.#fail(`invalid frame of kind ${kind}`);

@@ -23,18 +23,16 @@ import {
   PeerConnection,
   type Rejection,
 } from './peer-connection.ts';
+import { newSendBuffer } from './send-buffer.ts';
 
 /** The link timeouts in ms, before scaling. */
 export const LINK_TIMING = { pingMs: 100, silenceMs: 400, redialMs: 250, tryMs: 2000 } as const;
 /** The maximum number of unsent bytes per peer. Further frames are dropped and counted. */
 export const MAX_UNSENT_BYTES = 8 * 1024 * 1024;
+/** A run of frames ends at this size, because it is dropped as a whole if a peer's buffer is full. */
+const MAX_RUN_BYTES = 16 * 1024;
 /** The maximum number of unauthenticated connections. */
 const MAX_UNAUTHENTICATED = 256;
-/**
- * The maximum size of a link's send buffer that is kept for reuse. A larger buffer is replaced by a small one after it
- * is flushed.
- */
-const MAX_RETAINED_BUFFER_BYTES = 1024 * 1024;
 
 export interface PeerLinksOptions {
   readonly identity: LinkIdentity;
@@ -57,7 +55,7 @@ interface Link {
   readonly id: NodeId;
   /** The peer's address, or undefined for a node that joined later and dials in. */
   readonly address: HostPort | undefined;
-  readonly out: { w: Writer };
+  out: Writer;
   connection: PeerConnection | undefined;
   /** The number of bytes that were still waiting in the socket when the current batch of frames began. */
   unsentBytes: number;
@@ -74,7 +72,7 @@ function newLink(id: NodeId, address: HostPort | undefined): Link {
   return {
     id,
     address,
-    out: { w: new Writer(64 * 1024) },
+    out: newSendBuffer(),
     connection: undefined,
     unsentBytes: 0,
     attempts: new Set(),
@@ -104,6 +102,10 @@ export class PeerLinks {
   readonly #unauthenticated = new Set<PeerConnection>();
   readonly #dirty: Link[] = [];
   readonly #supervisor: NodeJS.Timeout;
+  /** The latest frames, all of which have the same recipients. They are copied to each link together. */
+  readonly #run = new Writer(2 * MAX_RUN_BYTES);
+  #runFrames = 0;
+  #runRecipients: readonly NodeId[] = [];
   #identity: LinkIdentity;
   #server: Server | undefined;
   #closed = false;
@@ -154,31 +156,57 @@ export class PeerLinks {
 
   /** Buffers the first `length` bytes of `frame` for a peer. It is sent on the next `flush`. */
   send(to: NodeId, frame: DataView, length: number): void {
+    this.#endRun();
+    this.#append(to, frame, length, 1);
+  }
+
+  /**
+   * Returns a buffer to which the caller must append one frame for these peers. Consecutive calls are cheapest if they pass
+   * the same array, which must not change.
+   */
+  nextFrame(to: readonly NodeId[]): Writer {
+    if (to !== this.#runRecipients || this.#run.length >= MAX_RUN_BYTES) {
+      this.#endRun();
+      this.#runRecipients = to;
+    }
+    this.#runFrames++;
+    return this.#run;
+  }
+
+  #endRun(): void {
+    if (this.#runFrames === 0) return;
+    const run = this.#run;
+    const recipients = this.#runRecipients;
+    for (let i = 0; i < recipients.length; i++)
+      this.#append(recipients[i] as NodeId, run.dataView, run.length, this.#runFrames);
+    run.reset();
+    this.#runFrames = 0;
+  }
+
+  #append(to: NodeId, frames: DataView, length: number, count: number): void {
     const link = this.#up[to];
     if (link?.connection === undefined) {
-      this.counters.dropsDown++;
+      this.counters.dropsDown += count;
       return;
     }
-    const { w } = link.out;
+    const w = link.out;
     // Read the socket's backlog only once per batch, because it changes only between event-loop iterations.
     if (w.length === 0) link.unsentBytes = link.connection.unsentBytes;
     if (w.length + length + link.unsentBytes > MAX_UNSENT_BYTES) {
-      this.counters.dropsFull++;
+      this.counters.dropsFull += count;
       return;
     }
     if (w.length === 0) this.#dirty.push(link);
-    w.copy(frame, 0, length);
-    this.counters.framesSent++;
+    w.copy(frames, 0, length);
+    this.counters.framesSent += count;
   }
 
   /** Writes the buffered frames with one socket write per peer. It is called once per event-loop iteration. */
   flush(): void {
+    this.#endRun();
     for (const link of this.#dirty) {
-      const { w } = link.out;
-      this.counters.bytesSent += w.length;
-      link.connection?.send(Buffer.from(w.view()));
-      if (w.buffer.length > MAX_RETAINED_BUFFER_BYTES) link.out.w = new Writer(64 * 1024);
-      else w.reset();
+      this.counters.bytesSent += link.out.length;
+      link.out = link.connection?.flush(link.out) ?? newSendBuffer();
     }
     this.#dirty.length = 0;
   }
@@ -315,11 +343,12 @@ export class PeerLinks {
   }
 
   #install(link: Link, connection: PeerConnection): void {
+    this.#endRun();
     const previousConnection = link.connection;
     link.connection = connection;
     this.#up[link.id] = link;
     link.claimed = undefined;
-    link.out.w.reset();
+    link.out.reset();
     const dirtyIndex = this.#dirty.indexOf(link);
     if (dirtyIndex >= 0) this.#dirty.splice(dirtyIndex, 1);
     clearTimeout(link.redial);

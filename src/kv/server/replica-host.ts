@@ -82,6 +82,7 @@ export class ReplicaHost implements Replica {
       links: this.#links,
       onReply: (id, result) =>
         id > 0 ? this.#clients.reply(id, result) : this.#adminCommands.complete(id, result),
+      onValue: (id, value) => this.#clients.replyValue(id, value),
       onReborn: () => this.#onReborn(),
     });
     this.#loop = new MachineLoop({
@@ -263,14 +264,18 @@ export class ReplicaHost implements Replica {
   }
 
   #onFrame(from: NodeRef, kind: number, bytes: Uint8Array, start: number, end: number): boolean {
-    const message = this.#codec.message(kind, bytes, start, end);
+    const reusable = this.#loop.reusableInput();
+    const isBorrowed =
+      reusable !== undefined && this.#codec.messageInto(reusable.message, kind, bytes, start, end);
+    const message = isBorrowed ? reusable.message : this.#codec.message(kind, bytes, start, end);
     if (message === undefined) return false;
     if (this.#log.verbosity === 2)
       this.#log.trace('receive', {
         from: nodeName(from.id),
         message: this.#protocol.show(message),
       });
-    this.#loop.enqueue({ kind: 'message', from, message });
+    if (isBorrowed) reusable.from = from;
+    this.#loop.enqueue(isBorrowed ? reusable : { kind: 'message', from, message });
     return true;
   }
 

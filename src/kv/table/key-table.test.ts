@@ -27,7 +27,10 @@ function randomTable(seed: number) {
   for (let step = 0; step < 3 * keys.length + 100; step++) {
     const key = source.pick(keys);
     const view = toView(key);
-    if (source.chance(1, 2)) table.prefetch([view]);
+    if (source.chance(1, 2)) {
+      table.expect(view);
+      table.prefetch();
+    }
     let row = table.find(source.pick([key, view]));
     checkRow(table, row, model.get(key));
     if (row !== NO_ROW && source.chance(1, 3)) {

@@ -14,6 +14,7 @@
  * A reference is the address of a block, or the index of an array that is too large for one. Row numbers depend only on
  * the order of insertions and deletions, never on the hash.
  */
+import { type BytesLike, ByteView, retainBytes } from '../../base/byte-view.ts';
 import { latin1Bytes } from '../../base/encodings.ts';
 import { isSameKey, type KeyLike, KeyView } from '../../base/key-view.ts';
 import { copyBytes, copyInto, copyRange, toDataView } from '../../base/memory.ts';
@@ -48,8 +49,11 @@ interface Page {
   readonly view: DataView;
 }
 
+const COMPARED_KEY = new KeyView();
 const SCRATCH = new DataView(new ArrayBuffer(64));
-let prefetchedRows = new Int32Array(0);
+/** The hashes of the keys that are about to be prefetched, and the rows that are. */
+const EXPECTED_HASHES = new Int32Array(256);
+const EXPECTED_ROWS = new Int32Array(256);
 
 let secret: readonly [number, number] = [0, 0];
 
@@ -69,6 +73,10 @@ export class KeyTable implements RowMatcher {
   readonly #large = new SlotList<Bytes>();
   /** The keys of the first rows as strings, once they have been listed. */
   readonly #names: (Key | undefined)[] = [];
+  readonly #borrowedKey = new KeyView();
+  readonly #borrowedValue = new ByteView();
+  #expectedKeys = 0;
+  #expectedRows = 0;
   #rowCount = 0;
   #size = 0;
   #freeRow = NO_ROW;
@@ -92,17 +100,25 @@ export class KeyTable implements RowMatcher {
     return this.#index.find(this.hash(view), view, this);
   }
 
+  /** Announces a lookup to the next call of `prefetch`. */
+  expect(key: KeyView): void {
+    if (this.#expectedKeys < EXPECTED_HASHES.length)
+      EXPECTED_HASHES[this.#expectedKeys++] = this.hash(key);
+  }
+
+  expectRow(row: number): void {
+    if (this.#expectedRows < EXPECTED_ROWS.length) EXPECTED_ROWS[this.#expectedRows++] = row;
+  }
+
   /**
-   * Brings the rows of these keys into the processor's cache. A lookup in a large table waits for two cache misses in
-   * turn, whereas the loads of each loop here are independent, so the processor overlaps them.
+   * Brings the rows of the expected keys into the processor's cache. A lookup in a large table waits for two cache misses
+   * in turn, whereas the loads of each loop here are independent, so the processor overlaps them.
    */
-  prefetch(keys: readonly KeyView[]): void {
-    const count = keys.length;
-    if (prefetchedRows.length < count) prefetchedRows = new Int32Array(2 * count);
-    const rows = prefetchedRows;
-    for (let i = 0; i < count; i++) rows[i] = this.hash(keys[i] as KeyView);
-    this.#index.guessRows(rows, count);
-    this.#loadRows(rows, count);
+  prefetch(): void {
+    this.#index.guessRows(EXPECTED_HASHES, this.#expectedKeys);
+    this.#loadRows(EXPECTED_HASHES, this.#expectedKeys);
+    this.#loadRows(EXPECTED_ROWS, this.#expectedRows);
+    this.#expectedKeys = this.#expectedRows = 0;
   }
 
   /** The loop calls no function, because the misses overlap only while its body is short. */
@@ -129,9 +145,9 @@ export class KeyTable implements RowMatcher {
     this.setInt(row, KEY_LENGTH, length);
     this.setInt(row, VALUE_LENGTH, ABSENT);
     if (length > MAX_INLINE_KEY_BYTES) {
-      this.setInt(row, PAYLOAD, this.#store(copyBytes(view.toBytes())));
+      this.setInt(row, PAYLOAD, this.#store(view));
     } else {
-      copyRange(this.#page(row).view, this.#offset(row) + PAYLOAD, data, start, length);
+      copyRange(this.#page(row).view, this.offset(row) + PAYLOAD, data, start, length);
     }
     this.#index.add(this.hash(view), row);
     this.#size++;
@@ -171,23 +187,29 @@ export class KeyTable implements RowMatcher {
   }
 
   /** Returns a view of the row's key, which is valid until the row is deleted. */
-  key(row: number): KeyView {
-    const length = this.int(row, KEY_LENGTH);
-    if (length <= MAX_INLINE_KEY_BYTES)
-      return new KeyView(this.#page(row).view, this.#offset(row) + PAYLOAD, length);
-    const reference = this.int(row, PAYLOAD);
+  key(row: number, view = new KeyView()): KeyView {
+    const { view: data } = this.#page(row);
+    const at = this.offset(row);
+    const length = data.getInt32(at + KEY_LENGTH, true);
+    if (length <= MAX_INLINE_KEY_BYTES) return view.moveTo(data, at + PAYLOAD, length);
+    const reference = data.getInt32(at + PAYLOAD, true);
     return length > MAX_BLOCK_BYTES
-      ? new KeyView(toDataView(this.#large.at(reference)), 0, length)
-      : new KeyView(this.#blocks.view(reference), blockOffset(reference), length);
+      ? view.moveTo(toDataView(this.#large.at(reference)), 0, length)
+      : view.moveTo(this.#blocks.view(reference), blockOffset(reference), length);
+  }
+
+  /** Like `key`, but the view is valid only until the next call. */
+  borrowKey(row: number): KeyView {
+    return this.key(row, this.#borrowedKey);
   }
 
   hasKey(row: number, key: KeyView): boolean {
     const { view } = this.#page(row);
-    const at = this.#offset(row);
+    const at = this.offset(row);
     if (view.getInt32(at + KEY_LENGTH, true) !== key.length) return false;
     return key.length <= MAX_INLINE_KEY_BYTES
       ? key.occursAt(view, at + PAYLOAD)
-      : isSameKey(key, this.key(row));
+      : isSameKey(key, this.key(row, COMPARED_KEY));
   }
 
   hasValue(row: number): boolean {
@@ -197,7 +219,7 @@ export class KeyTable implements RowMatcher {
   /** Returns the value. Later changes to the table do not affect it. */
   value(row: number): Bytes | null {
     const { bytes, view } = this.#page(row);
-    const at = this.#offset(row);
+    const at = this.offset(row);
     const length = view.getInt32(at + VALUE_LENGTH, true);
     if (length === ABSENT) return null;
     const start = valueOffset(view, at);
@@ -206,35 +228,55 @@ export class KeyTable implements RowMatcher {
       : this.#load(view.getInt32(start, true), length);
   }
 
-  setValue(row: number, value: Bytes | null): void {
+  /** Returns the value without copying it. A view is valid only until the next call or change. */
+  borrowValue(row: number): BytesLike | null {
+    const { view } = this.#page(row);
+    const at = this.offset(row);
+    const length = view.getInt32(at + VALUE_LENGTH, true);
+    if (length === ABSENT) return null;
+    const start = valueOffset(view, at);
+    if (start + length <= at) return this.#borrowedValue.moveTo(view, start, length);
+    const reference = view.getInt32(start, true);
+    return length > MAX_BLOCK_BYTES
+      ? this.#large.at(reference)
+      : this.#borrowedValue.moveTo(this.#blocks.view(reference), blockOffset(reference), length);
+  }
+
+  /** Stores a value, which must not be a view of this table. */
+  setValue(row: number, value: BytesLike | null): void {
     const { bytes, view } = this.#page(row);
-    const at = this.#offset(row);
+    const at = this.offset(row);
     const start = valueOffset(view, at);
     const inlineBytes = at - start;
     const oldLength = view.getInt32(at + VALUE_LENGTH, true);
     if (oldLength > inlineBytes) this.#release(view.getInt32(start, true), oldLength);
     view.setInt32(at + VALUE_LENGTH, value === null ? ABSENT : value.length, true);
     if (value === null) return;
-    if (value.length <= inlineBytes) copyInto(bytes, start, value);
+    if (value.length <= inlineBytes) write(bytes, view, start, value);
     else view.setInt32(start, this.#store(value), true);
+  }
+
+  /** Returns the buffer that holds the row, for accessing several fields at once. They begin at `offset(row)`. */
+  fields(row: number): DataView {
+    return this.#page(row).view;
   }
 
   /** Reads the signed 32-bit field at a byte offset. */
   int(row: number, field: number): number {
-    return this.#page(row).view.getInt32(this.#offset(row) + field, true);
+    return this.#page(row).view.getInt32(this.offset(row) + field, true);
   }
 
   setInt(row: number, field: number, x: number): void {
-    this.#page(row).view.setInt32(this.#offset(row) + field, x, true);
+    this.#page(row).view.setInt32(this.offset(row) + field, x, true);
   }
 
   /** Reads the 64-bit floating-point field at a byte offset. */
   float(row: number, field: number): number {
-    return this.#page(row).view.getFloat64(this.#offset(row) + field, true);
+    return this.#page(row).view.getFloat64(this.offset(row) + field, true);
   }
 
   setFloat(row: number, field: number, x: number): void {
-    this.#page(row).view.setFloat64(this.#offset(row) + field, x, true);
+    this.#page(row).view.setFloat64(this.offset(row) + field, x, true);
   }
 
   hash(key: KeyView): number {
@@ -250,7 +292,7 @@ export class KeyTable implements RowMatcher {
   }
 
   /** Returns the offset of the row's fields in its page. */
-  #offset(row: number): number {
+  offset(row: number): number {
     return (row & ((1 << PAGE_BITS) - 1)) * this.#rowBytes + HEADER_BYTES;
   }
 
@@ -258,13 +300,13 @@ export class KeyTable implements RowMatcher {
     if (this.#freeRow !== NO_ROW) {
       const row = this.#freeRow;
       this.#freeRow = this.int(row, VALUE_LENGTH);
-      const at = this.#offset(row);
+      const at = this.offset(row);
       this.#page(row).bytes.fill(0, at, at + this.#rowBytes - HEADER_BYTES);
       return row;
     }
     const row = this.#rowCount++;
     const page = this.#pages[row >>> PAGE_BITS];
-    if (page === undefined || this.#offset(row) > page.bytes.length) {
+    if (page === undefined || this.offset(row) > page.bytes.length) {
       // The first page starts small and doubles, because the explorer creates many tables with one or two keys.
       const bytes = new Uint8Array(this.#rowBytes * Math.min(Math.max(2, 2 * row), 1 << PAGE_BITS));
       if (page !== undefined) bytes.set(page.bytes);
@@ -274,10 +316,10 @@ export class KeyTable implements RowMatcher {
   }
 
   /** Stores bytes outside the row and returns their reference. */
-  #store(bytes: Bytes): number {
-    if (bytes.length > MAX_BLOCK_BYTES) return this.#large.add(bytes);
+  #store(bytes: BytesLike): number {
+    if (bytes.length > MAX_BLOCK_BYTES) return this.#large.add(retainBytes(bytes));
     const address = this.#blocks.allocate(bytes.length);
-    copyInto(this.#blocks.page(address), blockOffset(address), bytes);
+    write(this.#blocks.page(address), this.#blocks.view(address), blockOffset(address), bytes);
     return address;
   }
 
@@ -291,6 +333,12 @@ export class KeyTable implements RowMatcher {
     if (length > MAX_BLOCK_BYTES) this.#large.remove(reference);
     else this.#blocks.free(reference, length);
   }
+}
+
+/** Copies a value to offset `at` of a page, which is given in both forms. */
+function write(bytes: Uint8Array, view: DataView, at: number, value: BytesLike): void {
+  if (value instanceof ByteView) copyRange(view, at, value.data, value.start, value.length);
+  else copyInto(bytes, at, value);
 }
 
 /** Returns the offset of the value, or of its reference, in the row whose fields are at `at`. */

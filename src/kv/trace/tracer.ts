@@ -2,7 +2,7 @@
  * Converts the steps of one replica into trace events: the input, the key changes and the effects. The simulator, the
  * explorer and the host all use it, and only while tracing is enabled.
  */
-import { type KeyLike, KeyView } from '../../base/key-view.ts';
+import { KeyView } from '../../base/key-view.ts';
 import { utf8Text } from '../../base/encodings.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { Command, NodeId, NodeName, Result } from '../../base/operation.ts';
@@ -50,7 +50,7 @@ export class Tracer {
     this.#emit({ type: 'receive', at, node: this.#node, id, from: nodeName(from), ...fields });
   }
 
-  request(at: number, op: number, command: Command<KeyLike>, client?: string): void {
+  request(at: number, op: number, command: Command, client?: string): void {
     const clientField = client === undefined ? {} : { client };
     const key = String(command.key);
     this.#touched.add(key);
@@ -157,7 +157,7 @@ export function describeMessage(protocol: Protocol, message: unknown): TraceMess
 }
 
 /** Formats a command, for example `read`, `write 7` or `cas 3 to 4`. */
-function formatCommand(command: Command<KeyLike>): string {
+function formatCommand(command: Command): string {
   switch (command.f) {
     case 'get':
       return 'read';

@@ -1,10 +1,9 @@
 /** Admission of client requests: each is served or issued immediately, or else queued (R-3.1). */
-import type { KeyLike } from '../../../base/key-view.ts';
-import type { Command, Result } from '../../../base/operation.ts';
+import type { Result } from '../../../base/operation.ts';
+import type { CommandLike } from '../../codec/borrowed-command.ts';
 import { EXPIRED } from '../in-view.ts';
-import { DONE } from '../results.ts';
 import { respond, respondToRead, emitRead, unavailableError, reply } from './responses.ts';
-import { issue } from './coordinator.ts';
+import { issueRmw, issueWrite } from './coordinator.ts';
 import { track } from './deadlines.ts';
 import { type UpdateCommand, evaluate } from '../evaluate.ts';
 import { enqueue } from './queue.ts';
@@ -18,12 +17,7 @@ import {
   touch,
 } from './state.ts';
 
-export function onRequest(
-  s: Core,
-  id: number,
-  command: Command<KeyLike>,
-  deadlineUs: number,
-): void {
+export function onRequest(s: Core, id: number, command: CommandLike, deadlineUs: number): void {
   if (s.out.quiet !== true)
     s.out.event({ type: 'invoke', key: String(command.key), op: id, detail: command.f });
   if (!mayAdmit(s, command)) reply(s, id, unavailableError(s));
@@ -33,22 +27,22 @@ export function onRequest(
 }
 
 /** Only a full member with a lease admits reads and updates (R-2.3, R-2.5). */
-function mayAdmit(s: Core, command: Command<KeyLike>): boolean {
+function mayAdmit(s: Core, command: CommandLike): boolean {
   const fullMember = s.installed?.full === true;
   if (s.bugs['complete-on-higher-val'] && command.f !== 'get') return fullMember;
   return isOperational(s);
 }
 
-function onRead(s: Core, id: number, command: Command<KeyLike>, deadlineUs: number): void {
+function onRead(s: Core, id: number, command: CommandLike, deadlineUs: number): void {
   s.counters.reads++;
-  const keyRecord = s.keys.peek(command.key);
+  const keyRecord = s.keys.borrow(command.key);
   if (keyRecord === undefined) respondAbsent(s, id, command);
   else if (keyRecord.state === 'V' || s.bugs['read-while-invalid']) respondToRead(s, keyRecord, id);
-  else queueRequest(s, newRequest(id, command, deadlineUs, keyRecord));
+  else queueRequest(s, s.open.create(id, command, deadlineUs, keyRecord));
 }
 
 /** A key that has never been written is Valid and absent. Reading it does not create a record. */
-function respondAbsent(s: Core, id: number, command: Command<KeyLike>): void {
+function respondAbsent(s: Core, id: number, command: CommandLike): void {
   if (s.out.quiet !== true) {
     const detail = { leaseLeftUs: s.leaseUntilUs - s.nowUs };
     s.out.event({ type: 'read', key: String(command.key), ts: '0', state: 'V', op: id, detail });
@@ -58,31 +52,14 @@ function respondAbsent(s: Core, id: number, command: Command<KeyLike>): void {
 
 const ABSENT: Result = { type: 'value', value: null };
 
-function onUpdate(s: Core, id: number, command: Command<KeyLike>, deadlineUs: number): void {
+function onUpdate(s: Core, id: number, command: CommandLike, deadlineUs: number): void {
   const keyRecord = getOrCreateRecord(s, command.key);
-  const request = newRequest(id, command, deadlineUs, keyRecord);
+  const request = s.open.create(id, command, deadlineUs, keyRecord);
   const first = keyRecord.waiting === undefined || keyRecord.waiting.updates.length === 0;
-  if (!first || !admit(s, s.installed as InstalledView, keyRecord, [request]))
+  s.admitted[0] = request;
+  if (!first || !admit(s, s.installed as InstalledView, keyRecord, s.admitted))
     queueRequest(s, request);
   else if (request.phase !== 'done') track(s, request);
-}
-
-function newRequest(
-  id: number,
-  command: Command<KeyLike>,
-  deadlineUs: number,
-  rec: KeyRecord,
-): Request {
-  return {
-    id,
-    command,
-    deadlineUs,
-    rec,
-    phase: 'waiting',
-    attempts: 0,
-    retryAtUs: 0,
-    result: undefined,
-  };
 }
 
 function queueRequest(s: Core, request: Request): void {
@@ -99,13 +76,13 @@ export function admit(
   s: Core,
   installed: InstalledView,
   rec: KeyRecord,
-  clients: Request[],
+  clients: readonly Request[],
 ): boolean {
-  const { command } = clients.at(-1) as Request;
+  const { command } = clients[clients.length - 1] as Request;
   if (command.f === 'get' || rec.pend !== undefined) return false;
   if (command.f === 'set') {
     if (rec.state !== 'V' && !s.options.x1) return false;
-    issue(s, installed, rec, { kind: 'write', value: command.value, result: DONE, clients });
+    issueWrite(s, installed, rec, command.value, clients);
     return true;
   }
   if (rec.state !== 'V' && !s.bugs['rmw-from-invalid']) return false;
@@ -118,12 +95,12 @@ function readModifyWrite(
   s: Core,
   installed: InstalledView,
   rec: KeyRecord,
-  command: UpdateCommand<KeyLike>,
-  clients: Request[],
+  command: UpdateCommand,
+  clients: readonly Request[],
 ): void {
   const { next, result } = evaluate(command, rec.value, s.options.maxValueBytes);
   if (next !== undefined) {
-    issue(s, installed, rec, { kind: 'rmw', value: next, result, clients });
+    issueRmw(s, installed, rec, next, result, clients);
     return;
   }
   // A node without a lease gets here only with the injected bug `complete-on-higher-val`, which lets it write but not

@@ -3,10 +3,9 @@
  * per round trip. The batch is a single read-modify-write to all other nodes: it commits or aborts as a whole, and no
  * client receives its result before the commit, even if its own command wrote nothing.
  */
-import type { KeyLike } from '../../../base/key-view.ts';
 import { evaluate, type UpdateCommand } from '../evaluate.ts';
 import { DONE } from '../results.ts';
-import { issue } from './coordinator.ts';
+import { issueRmw } from './coordinator.ts';
 import { takeUpdate } from './queue.ts';
 import { emitRead, respond } from './responses.ts';
 import type { Core, InstalledView, KeyRecord, KeyWaiters, Request } from './state.ts';
@@ -31,7 +30,7 @@ export function issueBatch(
   let hasWritten = false;
   for (let bytes = 0; bytes < MAX_BATCH_BYTES && isRmw(s, waiting.updates[0]);) {
     const request = waiting.updates[0]?.[0] as Request;
-    const command = request.command as UpdateCommand<KeyLike>;
+    const command = request.command as UpdateCommand;
     const { next, result } = evaluate(command, value, s.options.maxValueBytes);
     takeUpdate(s, waiting);
     clients.push(request);
@@ -40,7 +39,7 @@ export function issueBatch(
     bytes += value?.length ?? 0;
   }
   s.counters.coalesced += clients.length - 1;
-  if (hasWritten) return issue(s, installed, rec, { kind: 'rmw', value, result: DONE, clients });
+  if (hasWritten) return issueRmw(s, installed, rec, value, DONE, clients);
   for (const client of clients) {
     emitRead(s, rec, client.id);
     respond(s, client, client.result ?? DONE);

@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Reader, Writer } from '../../../base/bytes.ts';
+import { toDataView } from '../../../base/memory.ts';
 import { PROTOCOL_KIND } from '../../../harness/wire/frames.ts';
-import { hermesCodec } from './codec.ts';
-import type { HermesMessage } from './messages.ts';
+import { decodeInPlace, hermesCodec } from './codec.ts';
+import { type HermesMessage, ReusableMessage, retainMessage } from './messages.ts';
 
 const head = {
   key: fc.string({ unit: fc.nat(255).map((code) => String.fromCharCode(code)) }),
@@ -100,4 +101,34 @@ test('rejects unknown flags, unknown kinds and versions beyond the safe integer 
   expect(hermesCodec.decode(15, new Reader(inv.bytes))).toBeUndefined();
   const large = encode({ kind: 'VAL', key: 'k', epoch: 1, ts: { ...ts, v: 2 ** 52 + 2 } });
   expect(hermesCodec.decode(large.kind, new Reader(large.bytes))).toBeUndefined();
+});
+
+test('decodes in place exactly what the codec decodes, unless a number has more than 28 bits', () => {
+  const reused = new ReusableMessage();
+  const inPlace = (kind: number, bytes: Buffer): HermesMessage | undefined => {
+    const data = toDataView(Buffer.concat([Buffer.of(1), bytes]));
+    return decodeInPlace(reused, kind, data, 1, data.byteLength)
+      ? retainMessage(reused)
+      : undefined;
+  };
+  const small = fc.oneof(fc.nat(200), fc.nat(2 ** 28 - 1));
+  const numbers = fc.record({ epoch: small, ts: fc.record({ v: small, c: small, g: small }) });
+  const keyMessage = message.filter((m) => 'ts' in m);
+  fc.assert(
+    fc.property(keyMessage, numbers, fc.nat(), fc.nat(255), (large, smaller, at, byte) => {
+      const { kind, bytes } = encode({ ...large, ...smaller });
+      expect(inPlace(kind, bytes)).toEqual(hermesCodec.decode(kind, new Reader(bytes)));
+      const others = [
+        encode(large).bytes,
+        bytes.subarray(0, at % bytes.length),
+        Buffer.concat([bytes, Buffer.of(byte)]),
+        Buffer.from(bytes.with(at % bytes.length, byte)),
+      ];
+      for (const other of others)
+        expect([undefined, hermesCodec.decode(kind, new Reader(other))]).toContainEqual(
+          inPlace(kind, other),
+        );
+    }),
+    { numRuns: 1000 },
+  );
 });

@@ -2,13 +2,22 @@
  * The binary format of Hermes messages: `key | epoch | v | c | g`, followed by the fields of the kind. Frame kinds
  * start at 16. Decoding never throws; it returns `undefined` for invalid input.
  */
-import type { Reader, Writer } from '../../../base/bytes.ts';
+import type { BytesLike } from '../../../base/byte-view.ts';
+import { MAX_UINT_BYTES, type Reader, type Writer, writeUint } from '../../../base/bytes.ts';
+import type { KeyView } from '../../../base/key-view.ts';
 import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/codecs.ts';
 import { VERSION } from '../message-codec.ts';
 import type { MessageCodec } from '../protocol.ts';
 import { REF } from '../view-codec.ts';
-import type { Chunk, ChunkItem, HermesMessage, Inv, KeyMessage } from './messages.ts';
-import type { Ts } from './timestamp.ts';
+import type {
+  Chunk,
+  ChunkItem,
+  HermesMessage,
+  Inv,
+  KeyMessage,
+  ReusableMessage,
+} from './messages.ts';
+import type { MutableTs, Ts } from './timestamp.ts';
 
 const INV = 16;
 const ACK = 17;
@@ -28,17 +37,9 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
   encode(m, w) {
     switch (m.kind) {
       case 'INV':
-        writeHead(w, m);
-        w.u8((m.rmw ? RMW : 0) | (m.re ? RESENT : 0));
-        w.maybeBytes(m.value);
-        return INV;
       case 'ACK':
-        writeHead(w, m);
-        w.bool(m.sup);
-        return ACK;
       case 'VAL':
-        writeHead(w, m);
-        return VAL;
+        return encodeKeyMessage(m, w);
       case 'CHUNK_REQ':
         w.uint(m.epoch);
         CURSOR.write(w, m.cursor);
@@ -55,15 +56,96 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
   },
 };
 
-function writeHead(w: Writer, m: KeyMessage): void {
+export function encodeKeyMessage(m: KeyMessage<BytesLike>, w: Writer): number {
+  const { kind, ts } = m;
   w.key(m.key);
-  w.uint(m.epoch);
-  TS.write(w, m.ts);
+  let at = w.reserve(4 * MAX_UINT_BYTES + 1);
+  const { buffer } = w;
+  at = writeUint(buffer, at, m.epoch);
+  at = writeUint(buffer, at, ts.v);
+  at = writeUint(buffer, at, ts.c);
+  at = writeUint(buffer, at, ts.g);
+  if (kind === 'VAL') {
+    w.length = at;
+    return VAL;
+  }
+  w.length = at + 1;
+  if (kind === 'ACK') {
+    buffer[at] = m.sup ? 1 : 0;
+    return ACK;
+  }
+  buffer[at] = (m.rmw ? RMW : 0) | (m.re ? RESENT : 0);
+  w.maybeBytes(m.value);
+  return INV;
 }
 
 /**
- * The codec for Hermes timestamps. It runs for every message, so it is written by hand, which is faster than `struct`.
+ * Decodes an INV, an ACK or a VAL into `m`, leaving its key and value in `data`. Returns false for any other frame, for
+ * invalid input, and if a number has more than 28 bits.
  */
+export function decodeInPlace(
+  m: ReusableMessage,
+  kind: number,
+  data: DataView,
+  start: number,
+  end: number,
+): boolean {
+  if (kind < INV || kind > VAL) return false;
+  const ts: MutableTs = m.ts;
+  const keyLength = readUint(data, start, end);
+  let at = start + sizeOf(keyLength);
+  (m.key as KeyView).moveTo(data, at, valueOf(keyLength));
+  const epoch = readUint(data, (at += valueOf(keyLength)), end);
+  const v = readUint(data, (at += sizeOf(epoch)), end);
+  const c = readUint(data, (at += sizeOf(v)), end);
+  const g = readUint(data, (at += sizeOf(c)), end);
+  if ((keyLength | epoch | v | c | g) < 0) return false;
+  at += sizeOf(g);
+  m.epoch = valueOf(epoch);
+  ts.v = valueOf(v);
+  ts.c = valueOf(c);
+  ts.g = valueOf(g);
+  if (kind === VAL) {
+    m.kind = 'VAL';
+    return at === end;
+  }
+  if (at === end) return false;
+  const flags = data.getUint8(at++);
+  if (kind === ACK) {
+    m.kind = 'ACK';
+    m.sup = flags === 1;
+    return flags <= 1 && at === end;
+  }
+  const header = readUint(data, at, end);
+  const length = Math.max(0, valueOf(header) - 1);
+  m.kind = 'INV';
+  m.rmw = (flags & RMW) !== 0;
+  m.re = (flags & RESENT) !== 0;
+  m.value = valueOf(header) === 0 ? null : m.valueView.moveTo(data, end - length, length);
+  return flags <= (RMW | RESENT) && header >= 0 && at + sizeOf(header) + length === end;
+}
+
+/** Returns the value and the size of a varint in one number, or −1 if it is cut off or has more than four bytes. */
+function readUint(data: DataView, at: number, end: number): number {
+  if (at >= end) return -1;
+  const first = data.getUint8(at);
+  return first < 0x80 ? (first << 3) | 1 : readLongUint(data, at, end);
+}
+
+function readLongUint(data: DataView, at: number, end: number): number {
+  let value = 0;
+  for (let i = 0; i < 4 && at + i < end; i++) {
+    const byte = data.getUint8(at + i);
+    value |= (byte & 0x7f) << (7 * i);
+    if (byte < 0x80) return (value << 3) | (i + 1);
+  }
+  return -1;
+}
+
+const valueOf = (varint: number): number => varint >> 3;
+const sizeOf = (varint: number): number => varint & 7;
+
+/** The codec for Hermes timestamps. It is written by hand, which is faster than `struct`. */
 export const TS: Codec<Ts> = {
   write(w, { v, c, g }) {
     w.uint(v);
@@ -78,9 +160,9 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
     case INV:
       return readInv(r);
     case ACK:
-      return { kind: 'ACK', key: r.key(), epoch: r.uint(), ts: TS.read(r), sup: r.bool() };
+      return { kind: 'ACK', key: r.latin1(), epoch: r.uint(), ts: TS.read(r), sup: r.bool() };
     case VAL:
-      return { kind: 'VAL', key: r.key(), epoch: r.uint(), ts: TS.read(r) };
+      return { kind: 'VAL', key: r.latin1(), epoch: r.uint(), ts: TS.read(r) };
     case CHUNK_REQ:
       return { kind: 'CHUNK_REQ', epoch: r.uint(), cursor: CURSOR.read(r) };
     case CHUNK:
@@ -91,7 +173,7 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
 }
 
 function readInv(r: Reader): Inv {
-  const key = r.key();
+  const key = r.latin1();
   const epoch = r.uint();
   const ts = TS.read(r);
   const flags = r.u8();

@@ -1,17 +1,25 @@
 /** The protocol properties that Hermes and its standalone data path share. */
 import { LINEARIZABLE } from '../../../base/mode.ts';
-import { type KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Key } from '../../../base/operation.ts';
+import type { CommandLike } from '../../codec/borrowed-command.ts';
 import type { Input } from '../machine.ts';
 import type { Protocol } from '../protocol.ts';
 import { explainViolation } from './explain-violation.ts';
-import type { Inv } from './messages.ts';
+import { decodeInPlace, encodeKeyMessage } from './codec.ts';
+import { ReusableMessage } from './messages.ts';
 import { HERMES_OPTIONS } from './options.ts';
 import type { CoreHolder } from './invariants.ts';
 import { annotateEvent } from '../membership/annotate-event.ts';
 import { type Core, stateName } from './state.ts';
 import { HERMES_TIMING } from './timing.ts';
 import { formatTs } from './timestamp.ts';
+
+const IN_PLACE: NonNullable<Protocol['inPlace']> = {
+  createMessage: () => new ReusableMessage(),
+  decode: decodeInPlace,
+  encode: encodeKeyMessage,
+  prefetch,
+};
 
 export const COMMON = {
   timing: HERMES_TIMING,
@@ -23,24 +31,25 @@ export const COMMON = {
   hasLeader: true,
   annotate: annotateEvent,
   explainViolation,
-  prefetch,
+  inPlace: IN_PLACE,
   peek: (s: CoreHolder, key: string) => peekCore(s.core, key),
 } satisfies Partial<Protocol>;
 
-/** Prefetches the rows that requests and INVs will load. The key of an ACK or a VAL is normally loaded already. */
+/** Prefetches the rows that the inputs will read. The key of an ACK or a VAL is normally in use already. */
 function prefetch(
   { core }: CoreHolder,
-  inputs: readonly Input<{ readonly kind: string }, unknown, KeyLike>[],
+  inputs: readonly Input<{ readonly kind: string }, unknown, CommandLike>[],
 ): void {
-  const keys: KeyView[] = [];
-  for (const input of inputs) {
-    let key: KeyLike | undefined;
-    if (input.kind === 'request') key = input.command.key;
-    else if (input.kind === 'message' && input.message.kind === 'INV')
-      key = (input.message as Inv).key;
-    if (key instanceof KeyView) keys.push(key);
+  const { keys } = core;
+  let inUseCount = 0;
+  for (let i = 0; i < inputs.length; i++) {
+    const input = inputs[i]!;
+    if (input.kind === 'request') keys.expect(input.command.key);
+    else if (input.kind !== 'message' || !(input.message instanceof ReusableMessage)) continue;
+    else if (input.message.kind === 'INV') keys.expect(input.message.key);
+    else inUseCount++;
   }
-  core.keys.prefetch(keys);
+  keys.prefetch(inUseCount);
 }
 
 /** Returns a node's state for a key, for the divergence check and for display. */

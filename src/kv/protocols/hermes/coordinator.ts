@@ -2,11 +2,13 @@
  * The coordinator of an update (§3.2 of the paper) issues it, counts acknowledgements, retransmits and completes it.
  * Replays follow the same path with the original timestamp.
  */
+import { type BytesLike, retainBytes } from '../../../base/byte-view.ts';
 import type { Bytes, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { cancelOwnedTimer, setOwnedTimer } from '../machine.ts';
 import { DONE } from '../results.ts';
 import { respond, emitEvent } from './responses.ts';
-import type { Ack, Inv } from './messages.ts';
+import { type Ack, type KeyMessage, retainMessage } from './messages.ts';
+import { broadcast, buildInv, buildVal } from './outbox.ts';
 import {
   type Core,
   type InstalledView,
@@ -15,98 +17,152 @@ import {
   type Request,
   setState,
   setValue,
-  broadcast,
   touch,
 } from './state.ts';
-import { type Ts, virtualId } from './timestamp.ts';
+import { type MutableTs, type Ts, ZERO, copyTs, virtualId } from './timestamp.ts';
+import { listClients, setClients } from './update-clients.ts';
 
-/** A value to write, and the requests that wait for it. */
-export interface Update {
-  readonly kind: 'write' | 'rmw';
-  readonly value: Bytes | null;
-  readonly result: Result;
-  readonly clients: Request[];
+/** Issues a blind write on behalf of these requests. The key must have no pending update. */
+export function issueWrite(
+  s: Core,
+  installed: InstalledView,
+  rec: KeyRecord,
+  value: BytesLike,
+  clients: readonly Request[],
+): void {
+  const pending = (rec.spareWrite ??= newPending('write', false, DONE, false));
+  clearAcks(pending);
+  pending.resent = 0;
+  setClients(pending, clients);
+  s.counters.writes++;
+  issue(s, installed, rec, pending, value);
+}
+
+/** Issues a read-modify-write whose clients receive `result` if it commits. The key must have no pending update. */
+export function issueRmw(
+  s: Core,
+  installed: InstalledView,
+  rec: KeyRecord,
+  value: Bytes | null,
+  result: Result,
+  clients: readonly Request[],
+): void {
+  const pending = newPending('rmw', true, result, false);
+  setClients(pending, clients);
+  s.counters.rmws++;
+  issue(s, installed, rec, pending, value);
 }
 
 /** Issues a local update with a new timestamp (R-1.1, R-3.2). */
-export function issue(s: Core, installed: InstalledView, rec: KeyRecord, update: Update): void {
-  const rmw = update.kind === 'rmw';
-  const base = rec.ts;
-  const step = rmw || s.bugs['write-plus-one'] ? 1 : 2;
-  const ts = newTs(s, installed, s.bugs['node-wide-version'] ? s.lastInv : base, step);
-  if (s.bugs['node-wide-version']) s.lastInv = ts;
-  for (const client of update.clients) {
+function issue(
+  s: Core,
+  installed: InstalledView,
+  rec: KeyRecord,
+  pending: PendingUpdate,
+  value: BytesLike | null,
+): void {
+  const step = pending.rmw || s.bugs['write-plus-one'] ? 1 : 2;
+  const ts = nextTs(s, installed, s.bugs['node-wide-version'] ? s.lastInv : rec.ts, step);
+  if (s.bugs['node-wide-version']) s.lastInv = copyTs(ts);
+  for (let client = pending.firstClient; client !== undefined; client = client.nextClient) {
     client.phase = 'issued';
     client.attempts++;
   }
-  if (rmw) s.counters.rmws++;
-  else s.counters.writes++;
-  if (s.out.quiet !== true) {
-    // A command that has failed within a batch is not part of the update.
-    const ops = update.clients
-      .filter(({ result }) => result?.type !== 'mismatch' && result?.type !== 'error')
-      .map((client) => client.id);
-    emitEvent(s, 'issue', rec, ts, ops[0], { base, ts, rmw, value: update.value, ops });
-  }
-  broadcastUpdate(s, installed, rec, newPending(s, update, ts, rmw, false));
+  if (s.out.quiet !== true) emitIssue(s, rec, pending, copyTs(ts), retainBytes(value));
+  rec.ts = ts;
+  setValue(s, rec, value);
+  broadcastUpdate(s, installed, rec, pending);
+}
+
+function emitIssue(
+  s: Core,
+  rec: KeyRecord,
+  pending: PendingUpdate,
+  ts: Ts,
+  value: Bytes | null,
+): void {
+  // A command that has failed within a batch is not part of the update.
+  const ops = listClients(pending)
+    .filter(({ result }) => result?.type !== 'mismatch' && result?.type !== 'error')
+    .map((client) => client.id);
+  emitEvent(s, 'issue', rec, ts, ops[0], {
+    base: copyTs(rec.ts),
+    ts,
+    rmw: pending.rmw,
+    value,
+    ops,
+  });
 }
 
 /** Replays the key's current update with its original timestamp, value and RMW flag. */
 export function replay(s: Core, installed: InstalledView, rec: KeyRecord, eager: boolean): void {
   s.counters.replays++;
-  const originalTs = rec.ts;
-  const ts = s.bugs['replay-new-timestamp'] ? newTs(s, installed, originalTs, 2) : originalTs;
+  const originalTs = copyTs(rec.ts);
+  const ts = s.bugs['replay-new-timestamp']
+    ? copyTs(nextTs(s, installed, originalTs, 2))
+    : originalTs;
   if (s.out.quiet !== true) emitEvent(s, 'replay', rec, ts, undefined, { of: originalTs, ts });
+  const pending = newPending('replay', rec.rmw, DONE, eager);
   // With the injected bug `complete-on-higher-val`, a superseded write completes together with the superseding update.
-  const clients = rec.pend?.clients ?? [];
+  pending.firstClient = rec.pend?.firstClient;
   if (rec.pend !== undefined) cancelRetransmission(s, rec);
-  const update: OutgoingUpdate = { kind: 'replay', value: rec.value, result: DONE, clients };
-  broadcastUpdate(s, installed, rec, newPending(s, update, ts, rec.rmw, eager));
+  rec.ts = ts;
+  broadcastUpdate(s, installed, rec, pending);
 }
 
-type OutgoingUpdate = Omit<Update, 'kind'> & { readonly kind: PendingUpdate['kind'] };
+const NEXT_TS: MutableTs = copyTs(ZERO);
 
-function newTs(s: Core, installed: InstalledView, base: Ts, step: number): Ts {
+/** Returns the timestamp of a new update. The object is valid only until the next call. */
+function nextTs(s: Core, installed: InstalledView, base: Ts, step: number): Ts {
   const k = s.options.o2 && s.random !== undefined ? s.random.below(s.options.virtualIds) : 0;
-  const g = s.bugs['no-generation'] ? 1 : installed.gen;
-  return { v: base.v + step, c: virtualId(s.self.id, k), g };
+  NEXT_TS.v = base.v + step;
+  NEXT_TS.c = virtualId(s.self.id, k);
+  NEXT_TS.g = s.bugs['no-generation'] ? 1 : installed.gen;
+  return NEXT_TS;
 }
 
 function newPending(
-  s: Core,
-  update: OutgoingUpdate,
-  ts: Ts,
+  kind: PendingUpdate['kind'],
   rmw: boolean,
+  result: Result,
   eager: boolean,
 ): PendingUpdate {
   return {
-    kind: update.kind,
-    ts,
-    value: update.value,
+    kind,
+    ts: ZERO,
+    value: undefined,
     rmw,
     ackedLow: 0,
     ackedHigh: 0,
     sup: false,
     resent: 0,
-    sentUs: s.nowUs,
-    result: update.result,
-    clients: update.clients,
+    sentUs: 0,
+    result,
+    firstClient: undefined,
     eager,
   };
 }
 
+function clearAcks(pending: PendingUpdate): void {
+  pending.ackedLow = 0;
+  pending.ackedHigh = 0;
+  pending.sup = false;
+}
+
+/** Makes this node the coordinator of the key's current timestamp and value. */
 function broadcastUpdate(
   s: Core,
   installed: InstalledView,
   rec: KeyRecord,
   pending: PendingUpdate,
 ): void {
-  rec.ts = pending.ts;
-  setValue(s, rec, pending.value);
+  const isReplay = pending.kind === 'replay';
+  pending.ts = rec.ts;
+  pending.sentUs = s.nowUs;
   rec.rmw = pending.rmw;
   rec.lastWriter = s.self;
-  setState(s, rec, pending.kind === 'replay' ? 'R' : 'W', pending);
-  broadcast(s, installed, buildInv(s, installed, rec, pending, pending.kind === 'replay'));
+  setState(s, rec, isReplay ? 'R' : 'W', pending);
+  broadcast(s, installed, buildPendingInv(s, installed, rec, pending, isReplay));
   waitForAcks(s, installed, rec, pending);
 }
 
@@ -125,22 +181,15 @@ function waitForAcks(
   setOwnedTimer(s.out, rec, Math.round(s.config.timing.retransmitUs * factor));
 }
 
-function buildInv(
+function buildPendingInv(
   s: Core,
   installed: InstalledView,
   rec: KeyRecord,
   pending: PendingUpdate,
   re: boolean,
-): Inv {
-  return {
-    kind: 'INV',
-    key: rec.key,
-    epoch: installed.view.epoch,
-    ts: pending.ts,
-    rmw: pending.rmw && !(re && s.bugs['replay-drops-flag']),
-    value: pending.value,
-    re,
-  };
+): KeyMessage<BytesLike> {
+  const rmw = pending.rmw && !(re && s.bugs['replay-drops-flag']);
+  return buildInv(s, installed, rec, pending, rmw, re);
 }
 
 /** Returns the number of members that have not acknowledged the update. */
@@ -226,17 +275,18 @@ function validate(s: Core, installed: InstalledView, rec: KeyRecord): void {
 }
 
 function sendVal(s: Core, installed: InstalledView, rec: KeyRecord, ts: Ts): void {
-  broadcast(s, installed, { kind: 'VAL', key: rec.key, epoch: installed.view.epoch, ts });
+  broadcast(s, installed, buildVal(s, installed, rec, ts));
 }
 
 /** Responds to the clients of an update that has taken effect. `rec.pend` must already be cleared. */
 export function finishUpdate(s: Core, rec: KeyRecord, pending: PendingUpdate): void {
   cancelRetransmission(s, rec);
   if (s.out.quiet !== true) {
-    const ops = pending.clients.map((client) => client.id);
-    emitEvent(s, 'complete', rec, pending.ts, ops[0], { ts: pending.ts, ops });
+    const ops = listClients(pending).map((client) => client.id);
+    emitEvent(s, 'complete', rec, pending.ts, ops[0], { ts: copyTs(pending.ts), ops });
   }
-  for (const client of pending.clients) respond(s, client, client.result ?? pending.result);
+  for (let client = pending.firstClient; client !== undefined; client = client.nextClient)
+    respond(s, client, client.result ?? pending.result);
   touch(s, rec);
 }
 
@@ -254,7 +304,7 @@ export function retransmit(s: Core, installed: InstalledView, rec: KeyRecord): v
   const pending = rec.pend;
   if (pending === undefined) return;
   pending.resent++;
-  const inv = buildInv(s, installed, rec, pending, true);
+  const inv = retainMessage(buildPendingInv(s, installed, rec, pending, true));
   // R-3.5: the coordinator of a read-modify-write ignores replays of it, so a missing ACK for such a replay does not
   // indicate a failure.
   const shouldSuspect =
@@ -282,12 +332,8 @@ export function restartUpdate(
   pending: PendingUpdate,
 ): void {
   pending.resent = 0;
-  if (!(pending.kind === 'rmw' && s.bugs['keep-rmw-acks'])) {
-    pending.ackedLow = 0;
-    pending.ackedHigh = 0;
-    pending.sup = false;
-  }
-  const inv = buildInv(s, installed, rec, pending, true);
+  if (!(pending.kind === 'rmw' && s.bugs['keep-rmw-acks'])) clearAcks(pending);
+  const inv = retainMessage(buildPendingInv(s, installed, rec, pending, true));
   for (const id of installed.others) if (!hasAcknowledged(pending, id)) s.out.send(id, inv, 0);
   waitForAcks(s, installed, rec, pending);
 }

@@ -3,6 +3,7 @@
  * wait on the changed keys. The membership service affects the data path only through `install` and `leaseUntilUs`.
  */
 import type { HermesTiming } from './timing.ts';
+import type { BytesLike } from '../../../base/byte-view.ts';
 import { random } from '../../../base/random.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import { type Config, NO_EFFECTS } from '../machine.ts';
@@ -12,7 +13,8 @@ import { onAck, retransmit } from './coordinator.ts';
 import { onDeadline } from './deadlines.ts';
 import { usesEarlyValidation, recordWitness } from './early-validation.ts';
 import { onInv, onVal } from './follower.ts';
-import type { HermesMessage } from './messages.ts';
+import { type HermesMessage, ReusableMessage, retainMessage } from './messages.ts';
+import { OpenRequests } from './open-requests.ts';
 import { resolveOptions } from './options.ts';
 import { KeyRecords } from './records.ts';
 import { onReplay, onRetry } from './settle.ts';
@@ -25,7 +27,7 @@ import {
   STATE_NAMES,
   getOrCreateRecord,
 } from './state.ts';
-import { ZERO, compareTs, compareVersions } from './timestamp.ts';
+import { ZERO, compareTs, compareVersions, copyTs } from './timestamp.ts';
 import { TRANSFER_TIMER, onChunk, onChunkRequest, onTransferTimer } from './transfer.ts';
 
 /** Creates a node that has no keys and is not in a view. */
@@ -42,8 +44,9 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
     leaseUntilUs: 0,
     lost: false,
     keys: new KeyRecords(),
-    open: [],
-    openDone: 0,
+    open: new OpenRequests(),
+    admitted: [],
+    outgoing: new ReusableMessage(),
     deadlineArmedUs: 0,
     queued: 0,
     eager: [],
@@ -63,10 +66,15 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
 }
 
 /** Dispatches a message. `from` must be a member of the installed view. */
-function handle(s: Core, installed: InstalledView, from: NodeRef, m: HermesMessage): void {
+function handle(
+  s: Core,
+  installed: InstalledView,
+  from: NodeRef,
+  m: HermesMessage<BytesLike>,
+): void {
   switch (m.kind) {
     case 'INV':
-      if (s.bugs['node-wide-version']) s.lastInv = m.ts;
+      if (s.bugs['node-wide-version']) s.lastInv = copyTs(m.ts);
       return onInv(s, installed, from, m, getOrCreateRecord(s, m.key));
     case 'ACK': {
       const existingRecord = s.keys.getInUse(m.key);
@@ -99,10 +107,11 @@ function onBroadcastAck(
 }
 
 /** Handles a peer's message, or drops it unless both its epoch and its sender belong to the installed view (R-2.1). */
-export function onMessage(s: Core, from: NodeRef, m: HermesMessage): void {
+export function onMessage(s: Core, from: NodeRef, m: HermesMessage<BytesLike>): void {
   const { installed } = s;
   const sender = installed === undefined ? undefined : resolveSender(s, installed, from, m);
-  if (installed === undefined || sender === undefined) dropMessage(s, installed, from, m);
+  if (installed === undefined || sender === undefined)
+    dropMessage(s, installed, from, retainMessage(m));
   else handle(s, installed, sender, m);
 }
 
@@ -110,7 +119,7 @@ function resolveSender(
   s: Core,
   installed: InstalledView,
   from: NodeRef,
-  m: HermesMessage,
+  m: HermesMessage<BytesLike>,
 ): NodeRef | undefined {
   const member = installed.members[from.id];
   if (member?.inc === from.inc && m.epoch === installed.view.epoch) return member;

@@ -6,29 +6,18 @@
  */
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
-import { respond, retire } from './responses.ts';
+import { respond } from './responses.ts';
 import { remove, withdraw } from './queue.ts';
 import { type Core, type Request, touch } from './state.ts';
+import { removeClient } from './update-clients.ts';
 
 const TIMER = 'deadline';
 
 /** Tracks a request until it completes. */
 export function track(s: Core, request: Request): void {
-  compact(s);
-  let insertIndex = s.open.length;
-  while (insertIndex > 0 && (s.open[insertIndex - 1] as Request).deadlineUs > request.deadlineUs)
-    insertIndex--;
-  if (insertIndex === s.open.length) s.open.push(request);
-  else s.open.splice(insertIndex, 0, request);
+  s.open.add(request);
   if (request.deadlineUs === Infinity) return;
   if (s.deadlineArmedUs === 0 || request.deadlineUs < s.deadlineArmedUs) arm(s, request.deadlineUs);
-}
-
-/** Removes completed requests once they make up half of the list, which takes amortized constant time. */
-function compact(s: Core): void {
-  if (s.openDone < 64 || s.openDone * 2 < s.open.length) return;
-  s.open = s.open.filter((request) => request.phase !== 'done');
-  s.openDone = 0;
 }
 
 function arm(s: Core, atUs: number): void {
@@ -39,8 +28,7 @@ function arm(s: Core, atUs: number): void {
 /** Handles the `deadline` timer: fails expired requests and rearms the timer for the next one. */
 export function onDeadline(s: Core): void {
   s.deadlineArmedUs = 0;
-  for (const request of s.open) {
-    if (request.phase === 'done') continue;
+  for (let request = s.open.first; request !== undefined; request = s.open.first) {
     if (request.deadlineUs > s.nowUs) {
       if (request.deadlineUs < Infinity) arm(s, request.deadlineUs);
       return;
@@ -64,10 +52,10 @@ function expire(s: Core, request: Request): void {
 
 /** Stops tracking the request of a disconnected client, and drops the request if its update has not been issued. */
 export function onGone(s: Core, id: number): void {
-  const request = s.open.find((open) => open.id === id && open.phase !== 'done');
+  const request = s.open.toArray().find((open) => open.id === id);
   if (request === undefined) return;
   detach(s, request);
-  retire(s, request);
+  s.open.complete(request);
 }
 
 /**
@@ -79,7 +67,7 @@ export function detach(s: Core, request: Request): boolean {
   touch(s, rec);
   switch (request.phase) {
     case 'issued':
-      if (rec.pend !== undefined) remove(rec.pend.clients, request);
+      if (rec.pend !== undefined) removeClient(rec.pend, request);
       return false;
     case 'doomed':
       if (rec.waiting?.doomed === undefined) return false;

@@ -14,7 +14,7 @@ import {
   setState,
   touch,
 } from './state.ts';
-import type { Ts } from './timestamp.ts';
+import { type Ts, copyTs } from './timestamp.ts';
 
 /** Returns whether followers may validate the update without a VAL, under the paper's optimization O3. */
 export function usesEarlyValidation(s: Core, rmw: boolean): boolean {
@@ -37,7 +37,7 @@ export function recordWitness(
   if (order < 0 || (order === 0 && rec.state === 'V')) return;
   let tally = rec.tally;
   if (tally === undefined || s.compare(ts, tally.ts) > 0) {
-    tally = { ts, low: 0, high: 0 };
+    tally = { ts: copyTs(ts), low: 0, high: 0 };
     rec.tally = tally;
   }
   if (s.compare(ts, tally.ts) !== 0) return;

@@ -1,10 +1,12 @@
 /** How a follower handles INV and VAL messages (§3.2 of the paper). */
+import type { BytesLike } from '../../../base/byte-view.ts';
 import type { NodeRef } from '../../../base/operation.ts';
 import { failure } from '../results.ts';
 import { respond, emitEvent } from './responses.ts';
 import { countAck, finishUpdate, cancelRetransmission } from './coordinator.ts';
 import { usesEarlyValidation, recordWitness } from './early-validation.ts';
-import type { Inv, Val } from './messages.ts';
+import { type Inv, type Val, retainMessage } from './messages.ts';
+import { broadcast, buildAck, buildInv, buildVal, send } from './outbox.ts';
 import {
   type Core,
   type InstalledView,
@@ -13,16 +15,16 @@ import {
   setState,
   setValue,
   restartReplayTimer,
-  broadcast,
   touch,
   getWaiters,
 } from './state.ts';
+import { listClients } from './update-clients.ts';
 
 export function onInv(
   s: Core,
   installed: InstalledView,
   from: NodeRef,
-  m: Inv,
+  m: Inv<BytesLike>,
   rec: KeyRecord,
 ): void {
   const order = s.compare(m.ts, rec.ts);
@@ -38,7 +40,13 @@ export function onInv(
 }
 
 /** Adopts a newer update. The key stays Invalid until all members are known to have it. */
-function adopt(s: Core, installed: InstalledView, from: NodeRef, m: Inv, rec: KeyRecord): void {
+function adopt(
+  s: Core,
+  installed: InstalledView,
+  from: NodeRef,
+  m: Inv<BytesLike>,
+  rec: KeyRecord,
+): void {
   const superseded = rec.pend;
   s.counters.adopted++;
   rec.ts = m.ts;
@@ -48,7 +56,7 @@ function adopt(s: Core, installed: InstalledView, from: NodeRef, m: Inv, rec: Ke
   const survivor = survivingUpdate(superseded);
   setState(s, rec, 'I', survivor);
   if (superseded !== undefined) supersede(s, rec, survivor ?? superseded);
-  emitEvent(s, 'adopt', rec, m.ts, undefined, m);
+  if (s.out.quiet !== true) emitEvent(s, 'adopt', rec, m.ts, undefined, retainMessage(m));
   acknowledge(s, installed, from, m, false);
   restartReplayTimer(s, rec);
 }
@@ -58,7 +66,7 @@ function adopt(s: Core, installed: InstalledView, from: NodeRef, m: Inv, rec: Ke
  * injected bug `complete-on-higher-val` can leave a replay with the clients of a write, and that counts as a write too.
  */
 function survivingUpdate(pending: PendingUpdate | undefined): PendingUpdate | undefined {
-  if (pending?.kind === 'replay' && pending.clients.length > 0)
+  if (pending?.kind === 'replay' && pending.firstClient !== undefined)
     return { ...pending, kind: 'write' };
   return pending?.kind === 'write' ? pending : undefined;
 }
@@ -75,7 +83,7 @@ function supersede(s: Core, rec: KeyRecord, pending: PendingUpdate): void {
     return;
   }
   cancelRetransmission(s, rec);
-  const client = pending.clients[0];
+  const client = pending.firstClient;
   if (pending.kind === 'replay' || client === undefined) return;
   s.counters.doomed++;
   emitEvent(s, 'doom', rec, pending.ts, client.id);
@@ -83,11 +91,12 @@ function supersede(s: Core, rec: KeyRecord, pending: PendingUpdate): void {
     rejectAll(s, pending);
     return;
   }
-  for (const request of pending.clients) {
+  const requests = listClients(pending);
+  for (const request of requests) {
     request.phase = 'doomed';
     request.result = undefined;
   }
-  getWaiters(rec).doomed = { ts: pending.ts, requests: pending.clients };
+  getWaiters(rec).doomed = { ts: pending.ts, requests };
 }
 
 /** Ends the pending write without waiting for its acknowledgements. Only injected bugs call this function. */
@@ -104,7 +113,7 @@ function abandon(
 }
 
 function rejectAll(s: Core, pending: PendingUpdate): void {
-  for (const client of pending.clients) respond(s, client, failure('ABORTED', 'overtaken'));
+  for (const client of listClients(pending)) respond(s, client, failure('ABORTED', 'overtaken'));
 }
 
 /** Handles an INV for the current timestamp, which is a retransmission or a replay. */
@@ -112,7 +121,7 @@ function onDuplicateInv(
   s: Core,
   installed: InstalledView,
   from: NodeRef,
-  m: Inv,
+  m: Inv<BytesLike>,
   rec: KeyRecord,
 ): void {
   // R-3.5: only the coordinator decides whether its read-modify-write commits.
@@ -120,8 +129,7 @@ function onDuplicateInv(
   if (isLocal && !s.bugs['ack-own-replay']) return;
   rec.lastWriter = from;
   if (rec.state === 'V' && s.options.x3) {
-    const val: Val = { kind: 'VAL', key: m.key, epoch: installed.view.epoch, ts: rec.ts };
-    s.out.send(from.id, val, 0);
+    send(s, from.id, buildVal(s, installed, rec, rec.ts));
     return;
   }
   acknowledge(s, installed, from, m, false);
@@ -133,7 +141,7 @@ function onStaleInv(
   s: Core,
   installed: InstalledView,
   from: NodeRef,
-  m: Inv,
+  m: Inv<BytesLike>,
   rec: KeyRecord,
 ): void {
   if (m.rmw && !s.bugs['ack-stale-rmw']) {
@@ -151,19 +159,22 @@ function onStaleInv(
   }
 }
 
-function acknowledge(s: Core, installed: InstalledView, from: NodeRef, m: Inv, sup: boolean): void {
-  const epoch = installed.view.epoch;
-  const ack = { kind: 'ACK', key: m.key, epoch, ts: m.ts, sup } as const;
+function acknowledge(
+  s: Core,
+  installed: InstalledView,
+  from: NodeRef,
+  m: Inv<BytesLike>,
+  sup: boolean,
+): void {
+  const ack = buildAck(s, installed, m, sup);
   if (!sup && usesEarlyValidation(s, m.rmw)) broadcast(s, installed, ack);
-  else s.out.send(from.id, ack, 0);
+  else send(s, from.id, ack);
 }
 
 /** Responds to a stale INV with an INV for the local version. */
 function sendLocalVersion(s: Core, installed: InstalledView, to: NodeRef, rec: KeyRecord): void {
   const rmw = rec.rmw && !s.bugs['replay-drops-flag'];
-  const { key, ts, value } = rec;
-  const epoch = installed.view.epoch;
-  s.out.send(to.id, { kind: 'INV', key, epoch, ts, rmw, value, re: false }, 0);
+  send(s, to.id, buildInv(s, installed, rec, undefined, rmw, false));
 }
 
 export function onVal(s: Core, m: Val, rec: KeyRecord): void {

@@ -82,7 +82,7 @@ function resetKey(s: Core, installed: InstalledView, rec: KeyRecord, wasPromoted
 /** Fails all pending requests and discards all data after this node has been removed. */
 export function stop(s: Core): void {
   s.leaseUntilUs = 0;
-  for (const request of s.open) {
+  for (const request of s.open.toArray()) {
     const definite = request.phase === 'waiting' || request.phase === 'backoff';
     respond(
       s,
@@ -97,8 +97,6 @@ export function stop(s: Core): void {
     s.keys.clear();
     s.present = 0;
   }
-  s.open = [];
-  s.openDone = 0;
   s.queued = 0;
   s.eager = [];
   s.transfer = undefined;

@@ -168,7 +168,7 @@ describe('invalid states', () => {
 });
 
 function doom(rec: KeyRecord, v = 1): void {
-  const request = rec.pend?.clients[0] ?? ({} as never);
+  const request = rec.pend?.firstClient ?? ({} as never);
   getWaiters(rec).doomed = { ts: { v, c: 0, g: 1 }, requests: [request] };
 }
 

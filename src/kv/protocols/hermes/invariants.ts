@@ -89,7 +89,7 @@ const wellFormed: Check = (world) =>
 
 function checkRecordShape(rec: KeyRecord, core: Core): string | undefined {
   const violation = describeMalformed(rec);
-  return violation && `${String(rec.key)} at ${nodeName(core.self.id)}: ${violation}`;
+  return violation && `${rec.key} at ${nodeName(core.self.id)}: ${violation}`;
 }
 
 function describeMalformed(rec: KeyRecord): string | undefined {
@@ -130,10 +130,10 @@ const validIsCommitted: Check = (world) => findRecord(world, checkCommitted);
 
 function checkCommitted(rec: KeyRecord, core: Core, g: HermesGhost): string | undefined {
   if (rec.state !== 'V' || compareTs(rec.ts, ZERO) === 0) return undefined;
-  const key = g.keys.get(String(rec.key)) as GhostKey;
+  const key = g.keys.get(rec.key) as GhostKey;
   const update = key?.updates.get(formatTs(rec.ts));
   if (update !== undefined && isClean(g, key, update)) return undefined;
-  return `${String(rec.key)} ${formatTs(rec.ts)} is Valid at ${nodeName(core.self.id)}, but not committed`;
+  return `${rec.key} ${formatTs(rec.ts)} is Valid at ${nodeName(core.self.id)}, but not committed`;
 }
 
 /** I8: a node that may serve reads holds every update that was completed or read. */
@@ -160,7 +160,7 @@ const onlyMembersAct: Check = (world) =>
 
 function checkFullMember(rec: KeyRecord, core: Core): string | undefined {
   if (rec.pend === undefined || core.installed?.full === true) return undefined;
-  return `${nodeName(core.self.id)} is not a full member, but has ${String(rec.key)} in state ${stateName(rec)}`;
+  return `${nodeName(core.self.id)} is not a full member, but has ${rec.key} in state ${stateName(rec)}`;
 }
 
 /** Invariant M2: only full members of the latest chosen view hold a lease. */

@@ -2,11 +2,12 @@
  * The messages of the data path (§3.2 of the paper). Each carries its sender's epoch and is dropped in any other. The
  * sender is identified by the link rather than by a field.
  */
-import type { KeyLike } from '../../../base/key-view.ts';
+import { type BytesLike, ByteView, retainBytes } from '../../../base/byte-view.ts';
+import { type KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
 import type { TransferChunk } from '../state-transfer.ts';
 import { formatValue } from '../script/operation-syntax.ts';
-import { type Ts, formatTs } from './timestamp.ts';
+import { type Ts, ZERO, copyTs, formatTs } from './timestamp.ts';
 
 interface KeyMessageHeader {
   readonly key: KeyLike;
@@ -15,11 +16,11 @@ interface KeyMessageHeader {
 }
 
 /** An invalidation, which carries the new value and stops the receiver from serving older ones. */
-export interface Inv extends KeyMessageHeader {
+export interface Inv<V = Bytes> extends KeyMessageHeader {
   readonly kind: 'INV';
   /** Whether the update is a read-modify-write, which may lose to a concurrent update (R-3.7). */
   readonly rmw: boolean;
-  readonly value: Bytes | null;
+  readonly value: V | null;
   /**
    * Whether the INV is a replay or a retransmission, in which case its sender may need a newer update to make progress.
    */
@@ -62,12 +63,39 @@ export interface ChunkItem {
 export type Chunk = TransferChunk<ChunkItem> & { readonly kind: 'CHUNK'; readonly epoch: number };
 
 /** The messages that concern a single key. */
-export type KeyMessage = Inv | Ack | Val;
+export type KeyMessage<V = Bytes> = Inv<V> | Ack | Val;
 
-export type HermesMessage = KeyMessage | ChunkRequest | Chunk;
+export type HermesMessage<V = Bytes> = KeyMessage<V> | ChunkRequest | Chunk;
+
+/**
+ * An object that holds one INV, ACK or VAL after another. The fields that its current kind lacks are stale. A decoder
+ * overwrites the initial key and timestamp in place.
+ */
+export class ReusableMessage {
+  kind: KeyMessage['kind'] = 'VAL';
+  key: KeyLike = new KeyView();
+  epoch = 0;
+  ts: Ts = copyTs(ZERO);
+  rmw = false;
+  value: BytesLike | null = null;
+  re = false;
+  sup = false;
+  /** The view to which `value` refers after decoding. */
+  readonly valueView = new ByteView();
+}
+
+/** Returns the message in a form that may be stored, which is a copy if it is reusable. */
+export function retainMessage(m: HermesMessage<BytesLike>): HermesMessage {
+  if (!(m instanceof ReusableMessage)) return m as HermesMessage;
+  const { kind, epoch, rmw, re, sup } = m as ReusableMessage;
+  const key = String(m.key);
+  const ts = copyTs(m.ts);
+  if (kind === 'INV') return { kind, key, epoch, ts, rmw, value: retainBytes(m.value), re };
+  return kind === 'ACK' ? { kind, key, epoch, ts, sup } : { kind, key, epoch, ts };
+}
 
 /** Formats a message as its kind, key and timestamp, followed by any flags that are set. */
-export function formatMessage(m: HermesMessage): string {
+export function formatMessage(m: HermesMessage<BytesLike>): string {
   const epoch = m.epoch === 1 ? '' : ` epoch ${m.epoch}`;
   const head =
     'ts' in m
@@ -75,7 +103,7 @@ export function formatMessage(m: HermesMessage): string {
       : `${m.kind} after ${m.cursor ?? 'nothing'}`;
   switch (m.kind) {
     case 'INV':
-      return `${head} =${formatValue(m.value)}${m.rmw ? ' rmw' : ''}${m.re ? ' again' : ''}${epoch}`;
+      return `${head} =${formatValue(retainBytes(m.value))}${m.rmw ? ' rmw' : ''}${m.re ? ' again' : ''}${epoch}`;
     case 'ACK':
       return `${head}${m.sup ? ' sup' : ''}${epoch}`;
     case 'VAL':

@@ -3,14 +3,16 @@ import { cases } from '../../../base/cases.case.ts';
 import { KeyView } from '../../../base/key-view.ts';
 import { toDataView } from '../../../base/memory.ts';
 import { random } from '../../../base/random.ts';
-import { type KeyRecord, KeyRecords } from './records.ts';
+import type { KeyRecord } from './key-record.ts';
+import { KeyRecords } from './records.ts';
+import { copyTs } from './timestamp.ts';
 
 const SELF = { id: 0, inc: 1 };
 
 const toView = (key: string) => new KeyView(toDataView(Buffer.from(` ${key}`)), 1, key.length);
 const describeRecord = (rec: KeyRecord | undefined) =>
   rec &&
-  JSON.stringify([String(rec.key), rec.ts, rec.state, rec.rmw, rec.lastWriter, rec.value?.join()]);
+  JSON.stringify([rec.key, copyTs(rec.ts), rec.state, rec.rmw, rec.lastWriter, rec.value?.join()]);
 
 test('records keep their contents, and only those in use or with a huge timestamp stay loaded', () => {
   for (let seed = 0; seed < cases(20); seed++) {
@@ -22,8 +24,9 @@ test('records keep their contents, and only those in use or with a huge timestam
     for (let step = 1; step <= 1000; step++) {
       const key = `k${source.below(keyCount)}`;
       const form = source.pick([key, toView(key)]);
-      if (form instanceof KeyView) records.prefetch([form]);
-      const found = records[source.pick(['peek', 'get', 'getInUse'] as const)](form);
+      records.expect(form);
+      records.prefetch(source.below(4));
+      const found = records[source.pick(['peek', 'borrow', 'get', 'getInUse'] as const)](form);
       if (describeRecord(found) !== expected.get(key)) expect.fail(`seed ${seed}, step ${step}`);
       const rec = records.get(form) ?? records.add(form, 'V', SELF);
       if (source.chance(1, 2)) {

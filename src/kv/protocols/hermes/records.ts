@@ -3,14 +3,14 @@
  * table. A lookup loads it into a `KeyRecord`, on which the protocol's rules operate, and the end of a step unloads it
  * again once it is idle. The heap therefore holds only the keys in use, and a view change examines only those.
  *
- * Unloading a record invalidates the object, so only a step or a pending request may keep one.
+ * An unloaded record is reused for another key, so only a step or a pending request may keep one.
  */
-import { isSameKey, type KeyLike, type KeyView } from '../../../base/key-view.ts';
-import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
+import type { KeyLike } from '../../../base/key-view.ts';
+import type { Key, NodeRef } from '../../../base/operation.ts';
+import { Pool } from '../../../base/pool.ts';
 import { KeyTable, MAX_CACHED_KEYS, NO_ROW } from '../../table/key-table.ts';
-import { SlotList } from '../../table/slot-list.ts';
-import type { TimerId, TimerOwner } from '../machine.ts';
-import type { KeyState, KeyWaiters, PendingUpdate, WitnessSet } from './state.ts';
+import { KeyRecord } from './key-record.ts';
+import type { KeyState } from './state.ts';
 import { type Ts, ZERO } from './timestamp.ts';
 
 /**
@@ -23,72 +23,18 @@ const GENERATION = 8;
 const WRITER = 12;
 const FIELD_BYTES = 16;
 const MAX_FIELD = 0x7fff_ffff;
-const NOT_LOADED = -1;
-
-export class KeyRecord implements TimerOwner {
-  /** The key, in the form in which it was looked up. */
-  key: KeyLike;
-  readonly row: number;
-  /** The record's number among the loaded records. */
-  slot = NOT_LOADED;
-  /** The slot of the record that was loaded after this one. It is only a hint, because slots are reused. */
-  nextSlot = 0;
-  ts = ZERO;
-  state: KeyState = 'V';
-  pend: PendingUpdate | undefined = undefined;
-  waiting: KeyWaiters | undefined = undefined;
-  /**
-   * Whether the key changed in the current step and is already listed in `unsettled`, so that its waiting requests will
-   * be re-examined.
-   */
-  touched = false;
-  /** Whether the update at `ts` is a read-modify-write. */
-  rmw = false;
-  /** The sender of the latest INV for `ts`, which is its coordinator or a node that replayed it. */
-  lastWriter: NodeRef;
-  replayArmed = false;
-  tally: WitnessSet | undefined = undefined;
-  /** The host's handle of the retransmission timer. */
-  timer: number | undefined = undefined;
-  readonly #table: KeyTable;
-  /** The value is copied out of the table only on demand, because most updates replace it unread. */
-  #value: Bytes | null | undefined = undefined;
-
-  constructor(table: KeyTable, row: number, key: KeyLike, lastWriter: NodeRef) {
-    this.#table = table;
-    this.row = row;
-    this.key = key;
-    this.lastWriter = lastWriter;
-  }
-
-  get timerId(): TimerId {
-    return `retransmit ${String(this.key)}`;
-  }
-
-  get hasValue(): boolean {
-    return this.#table.hasValue(this.row);
-  }
-
-  get value(): Bytes | null {
-    return (this.#value ??= this.#table.value(this.row));
-  }
-
-  set value(value: Bytes | null) {
-    this.#value = value;
-    this.#table.setValue(this.row, value);
-  }
-}
 
 export class KeyRecords {
   #table = new KeyTable(FIELD_BYTES);
-  #loaded = new SlotList<KeyRecord>();
-  #lastLoadedSlot = 0;
+  #loaded = this.#newPool();
+  /** The record that `borrow` returns for every idle key. */
+  #borrowed: KeyRecord | undefined;
   #expectedSlot = 0;
-  /** The slots of the records that were loaded or may have become idle since the end of the last step. */
-  #candidates: number[] = [];
+  /** The records that were loaded or may have become idle since the end of the last step. */
+  #candidates: KeyRecord[] = [];
   /** The incarnations that rows name as their last writer. */
   #writers: NodeRef[] = [];
-  /** The latest record of each key, loaded or not, as long as the table is small and keys are loaded by their strings. */
+  /** The record or a copy of each key, as long as the table is small and keys are loaded by their strings. */
   readonly #latest = new Map<Key, KeyRecord>();
 
   get size(): number {
@@ -96,14 +42,27 @@ export class KeyRecords {
   }
 
   get(key: KeyLike): KeyRecord | undefined {
-    // A cached copy is never loaded again, so that the simulator reads the rows as a server does.
-    const rec = this.#read(this.#findCached(key)?.row ?? this.#table.find(key), key);
-    return rec === undefined || rec.slot !== NOT_LOADED ? rec : this.#load(rec);
+    // A cached copy is never loaded, so that the simulator reads the rows as a server does.
+    const row = this.#findRow(key);
+    if (row === NO_ROW) return undefined;
+    return this.#findLoaded(row) ?? this.#load(this.#read(row, key, this.#loaded.take()), key);
   }
 
   /** Like `get`, but returns only a copy of an idle key, which need not be stored again and must not be changed. */
   peek(key: KeyLike): KeyRecord | undefined {
-    return this.#findCached(key) ?? this.#read(this.#table.find(key), key);
+    const cached = this.#findCached(key);
+    if (cached !== undefined) return cached;
+    const row = this.#table.find(key);
+    if (row === NO_ROW) return undefined;
+    return this.#findLoaded(row) ?? this.#read(row, key, new KeyRecord(this.#table));
+  }
+
+  /** Like `peek`, but the copy is valid only until the next call. */
+  borrow(key: KeyLike): KeyRecord | undefined {
+    const row = this.#findRow(key);
+    if (row === NO_ROW) return undefined;
+    this.#borrowed ??= new KeyRecord(this.#table);
+    return this.#findLoaded(row) ?? this.#read(row, key, this.#borrowed);
   }
 
   /**
@@ -112,25 +71,40 @@ export class KeyRecords {
    */
   getInUse(key: KeyLike): KeyRecord | undefined {
     const expected = this.#loaded.find(this.#expectedSlot);
-    const rec = expected !== undefined && isSameKey(expected.key, key) ? expected : this.get(key);
-    if (rec !== undefined) this.#expectedSlot = rec.nextSlot;
+    const rec = expected?.hasKey(key) === true ? expected : this.get(key);
+    if (rec !== undefined) this.#expectedSlot = rec.slot + 1;
     return rec;
   }
 
-  prefetch(keys: readonly KeyView[]): void {
-    this.#table.prefetch(keys);
+  /** Announces a lookup to the next call of `prefetch`. */
+  expect(key: KeyLike): void {
+    if (typeof key !== 'string') this.#table.expect(key);
+  }
+
+  /** Loads the rows of the expected keys, and those that the next `inUseCount` calls of `getInUse` are likely to read. */
+  prefetch(inUseCount: number): void {
+    for (let i = 0; i < inUseCount; i++) {
+      const rec = this.#loaded.find(this.#expectedSlot + i);
+      if (rec !== undefined) this.#table.expectRow(rec.row);
+    }
+    this.#table.prefetch();
   }
 
   /** Adds a key that has never been written. */
   add(key: KeyLike, state: KeyState, self: NodeRef): KeyRecord {
-    const rec = new KeyRecord(this.#table, this.#table.add(key), key, self);
+    const rec = this.#loaded.take();
+    rec.moveTo(this.#table.add(key), key);
+    rec.ts = ZERO;
+    rec.rmw = false;
+    rec.lastWriter = self;
     rec.state = state;
-    return this.#load(rec);
+    return this.#load(rec, key);
   }
 
   clear(): void {
     this.#table = new KeyTable(FIELD_BYTES);
-    this.#loaded = new SlotList();
+    this.#loaded = this.#newPool();
+    this.#borrowed = undefined;
     this.#candidates = [];
     this.#writers = [];
     this.#latest.clear();
@@ -148,23 +122,21 @@ export class KeyRecords {
 
   /** Returns the loaded records, in no particular order. They include all that are not idle. */
   loaded(): KeyRecord[] {
-    return this.#loaded.values();
+    return this.#loaded.lent();
   }
 
   /** Notes that a change may have made the record idle. */
   mayBeIdle(rec: KeyRecord): void {
-    if (rec.slot === NOT_LOADED) return;
-    if (isIdle(rec)) this.#candidates.push(rec.slot);
-    // A witness set may last until the next view, and its record must not retain a receive buffer for that long.
-    else if (rec.tally !== undefined) rec.key = String(rec.key);
+    if (isIdle(rec)) this.#candidates.push(rec);
   }
 
   /** Unloads the records that have become idle. It must be the last action of a step. */
   storeIdle(): void {
     const candidates = this.#candidates;
     while (candidates.length > 0) {
-      const rec = this.#loaded.find(candidates.pop() as number);
-      if (rec !== undefined && isIdle(rec) && fitsInRow(rec.ts)) this.#unload(rec);
+      const rec = candidates.pop() as KeyRecord;
+      if (this.#loaded.find(rec.slot) === rec && isIdle(rec) && fitsInRow(rec.ts))
+        this.#unload(rec);
     }
   }
 
@@ -172,46 +144,52 @@ export class KeyRecords {
     return typeof key === 'string' && this.#latest.size > 0 ? this.#latest.get(key) : undefined;
   }
 
-  /** Returns the row's loaded record, or else a new record that is not loaded. */
-  #read(row: number, key: KeyLike): KeyRecord | undefined {
-    if (row === NO_ROW) return undefined;
-    const table = this.#table;
-    const writer = table.int(row, WRITER);
-    if (writer < 0) return this.#loaded.at(~writer);
-    const rec = new KeyRecord(table, row, key, this.#writers[writer >> 1] as NodeRef);
+  #findRow(key: KeyLike): number {
+    return this.#findCached(key)?.row ?? this.#table.find(key);
+  }
+
+  #findLoaded(row: number): KeyRecord | undefined {
+    const writer = this.#table.int(row, WRITER);
+    return writer < 0 ? this.#loaded.find(~writer) : undefined;
+  }
+
+  #newPool(): Pool<KeyRecord> {
+    return new Pool((slot) => new KeyRecord(this.#table, slot));
+  }
+
+  /** Reads the row of an idle key into an idle record. */
+  #read(row: number, key: KeyLike, rec: KeyRecord): KeyRecord {
+    const fields = this.#table.fields(row);
+    const at = this.#table.offset(row);
+    const writer = fields.getInt32(at + WRITER, true);
+    rec.v = fields.getInt32(at + VERSION, true);
+    rec.c = fields.getInt32(at + COORDINATOR, true);
+    rec.g = fields.getInt32(at + GENERATION, true);
     rec.rmw = (writer & 1) === 1;
-    rec.ts = {
-      v: table.int(row, VERSION),
-      c: table.int(row, COORDINATOR),
-      g: table.int(row, GENERATION),
-    };
+    rec.lastWriter = this.#writers[writer >> 1] as NodeRef;
+    rec.moveTo(row, key);
     return rec;
   }
 
-  #load(rec: KeyRecord): KeyRecord {
-    const previous = this.#loaded.find(this.#lastLoadedSlot);
-    const slot = (rec.slot = this.#lastLoadedSlot = this.#loaded.add(rec));
-    if (previous !== undefined) previous.nextSlot = slot;
-    this.#table.setInt(rec.row, WRITER, ~slot);
-    this.#candidates.push(slot);
-    this.#cache(rec);
-    return rec;
-  }
-
-  #cache(rec: KeyRecord): void {
-    if (typeof rec.key === 'string' && this.size <= MAX_CACHED_KEYS) this.#latest.set(rec.key, rec);
+  #load(rec: KeyRecord, key: KeyLike): KeyRecord {
+    this.#table.setInt(rec.row, WRITER, ~rec.slot);
+    this.#candidates.push(rec);
+    if (typeof key === 'string' && this.size <= MAX_CACHED_KEYS) this.#latest.set(key, rec);
     else if (this.#latest.size > 0) this.#latest.clear();
+    return rec;
   }
 
   #unload(rec: KeyRecord): void {
-    const table = this.#table;
-    const { row, ts, lastWriter } = rec;
-    table.setInt(row, VERSION, ts.v);
-    table.setInt(row, COORDINATOR, ts.c);
-    table.setInt(row, GENERATION, ts.g);
-    table.setInt(row, WRITER, 2 * this.#writerIndex(lastWriter) + Number(rec.rmw));
-    this.#loaded.remove(rec.slot);
-    rec.slot = NOT_LOADED;
+    const { row, ts } = rec;
+    const fields = this.#table.fields(row);
+    const at = this.#table.offset(row);
+    fields.setInt32(at + VERSION, ts.v, true);
+    fields.setInt32(at + COORDINATOR, ts.c, true);
+    fields.setInt32(at + GENERATION, ts.g, true);
+    fields.setInt32(at + WRITER, 2 * this.#writerIndex(rec.lastWriter) + (rec.rmw ? 1 : 0), true);
+    if (this.#latest.size > 0) this.#latest.set(rec.key, rec.copyIdle());
+    rec.moveTo(NO_ROW, '');
+    this.#loaded.release(rec);
   }
 
   /** The search runs backwards, because the current members are the most recent entries. */
@@ -226,10 +204,7 @@ export class KeyRecords {
 }
 
 export function inKeyOrder(records: readonly KeyRecord[]): KeyRecord[] {
-  return records
-    .map((rec) => [String(rec.key), rec] as const)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, rec]) => rec);
+  return records.toSorted((a, b) => (a.key < b.key ? -1 : 1));
 }
 
 function isIdle(rec: KeyRecord): boolean {

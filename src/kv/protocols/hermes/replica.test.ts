@@ -237,7 +237,7 @@ test('frees completed requests even while the oldest is still pending', () => {
     c.settle();
   }
   expect(c.answers.size).toBe(2000);
-  expect(c.states[0]!.core.open.length).toBeLessThan(200);
+  expect(c.states[0]!.core.open.toArray()).toHaveLength(1);
 });
 
 test('status counts keys by state', () => {

@@ -7,7 +7,7 @@ import { onGone } from './deadlines.ts';
 import { type HermesGhost, hermesGhost } from './ghost.ts';
 import { install, stop } from './install.ts';
 import { INVARIANT_TRIGGERS, hermesInvariants } from './invariants.ts';
-import type { HermesMessage } from './messages.ts';
+import { type HermesMessage, ReusableMessage } from './messages.ts';
 import { loadCore, saveCore } from './save.ts';
 import { settle } from './settle.ts';
 import { type Core, STATE_NAMES, setValue, isOperational, getOrCreateRecord } from './state.ts';
@@ -64,6 +64,7 @@ function inheritKeys(former: Core, core: Core): void {
  * than a set lookup.
  */
 function isDataPathMessage(message: { readonly kind: string }): message is HermesMessage {
+  if (message instanceof ReusableMessage) return true;
   switch (message.kind as HermesMessage['kind']) {
     case 'INV':
     case 'ACK':

@@ -3,6 +3,7 @@ import { DEFINITE } from '../../../base/outcomes.ts';
 import type { Result } from '../../../base/operation.ts';
 import { unavailableErrorFor } from '../in-view.ts';
 import type { ProtocolEvent } from '../machine.ts';
+import { DONE } from '../results.ts';
 import { type Core, type KeyRecord, type Request, stateName } from './state.ts';
 import { type Ts, formatTs } from './timestamp.ts';
 
@@ -18,7 +19,7 @@ export function emitEvent(
   if (s.out.quiet === true) return;
   const event: MutableEvent = {
     type,
-    key: String(rec.key),
+    key: rec.key,
     ts: formatTs(ts),
     state: stateName(rec),
   };
@@ -32,14 +33,8 @@ type MutableEvent = { -readonly [K in keyof ProtocolEvent]: ProtocolEvent[K] };
 /** Responds to a request unless it has already completed. */
 export function respond(s: Core, request: Request, result: Result): void {
   if (request.phase === 'done') return;
-  retire(s, request);
+  s.open.complete(request);
   reply(s, request.id, result);
-}
-
-/** Marks a request as completed, or as abandoned by its client. */
-export function retire(s: Core, request: Request): void {
-  request.phase = 'done';
-  s.openDone++;
 }
 
 /**
@@ -47,8 +42,12 @@ export function retire(s: Core, request: Request): void {
  * the pending list.
  */
 export function reply(s: Core, id: number, result: Result): void {
-  if (s.out.quiet !== true) s.out.event({ type: 'reply', op: id, detail: toReplyDetail(result) });
+  emitReply(s, id, result);
   s.out.reply(id, result, 0);
+}
+
+function emitReply(s: Core, id: number, result: Result): void {
+  if (s.out.quiet !== true) s.out.event({ type: 'reply', op: id, detail: toReplyDetail(result) });
 }
 
 /** Returns the error for a request that this node cannot serve. */
@@ -59,7 +58,9 @@ export function unavailableError(s: Core): Result {
 /** Completes a read with the current value. */
 export function respondToRead(s: Core, rec: KeyRecord, id: number): void {
   emitRead(s, rec, id);
-  reply(s, id, { type: 'value', value: rec.value });
+  if (s.out.replyBorrowed === undefined) return reply(s, id, { type: 'value', value: rec.value });
+  emitReply(s, id, DONE);
+  s.out.replyBorrowed(id, rec.borrowValue());
 }
 
 /** Records that a request read the current value, which applies to reads and to updates that wrote nothing. */

@@ -4,6 +4,7 @@
  */
 import type { HermesTiming } from './timing.ts';
 import type { Reader, Writer } from '../../../base/bytes.ts';
+import type { Bytes, Command } from '../../../base/operation.ts';
 import { readList, readMaybe, writeList, writeMaybe } from '../../codec/compound.ts';
 import {
   BOOL,
@@ -16,6 +17,7 @@ import {
   oneOf,
   struct,
 } from '../../codec/codecs.ts';
+import { retainCommand } from '../../codec/borrowed-command.ts';
 import type { Config } from '../machine.ts';
 import { COMMAND, RESULT, VALUE } from '../message-codec.ts';
 import { REF, VIEW } from '../view-codec.ts';
@@ -34,6 +36,7 @@ import {
   setValue,
   getOrCreateRecord,
 } from './state.ts';
+import { listClients, setClients } from './update-clients.ts';
 
 /** Serializes the state of the data path. It must be called between steps. */
 export function saveCore(s: Core, w: Writer): void {
@@ -45,8 +48,10 @@ export function saveCore(s: Core, w: Writer): void {
   writeMaybe(w, s.random, RANDOM.write);
   w.uint(s.roundTripUs);
   w.uint(s.deadlineArmedUs);
-  const pendingRequests = s.open.filter((request) => request.phase !== 'done');
-  writeList(w, pendingRequests, REQUEST.write);
+  const pendingRequests = s.open.toArray();
+  writeList(w, pendingRequests, (_, request) =>
+    REQUEST.write(w, { ...request, command: retainCommand(request.command) }),
+  );
   // Traces contain saved states, so the fields of batches are saved only if the option is on.
   const { batchRmws } = s.options;
   if (batchRmws) for (const { result } of pendingRequests) writeMaybe(w, result, RESULT.write);
@@ -70,9 +75,10 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   s.random = readMaybe(r, RANDOM.read);
   s.roundTripUs = r.uint();
   s.deadlineArmedUs = r.uint();
-  s.open = readList(r, () => readRequest(r, s));
-  if (s.options.batchRmws) for (const request of s.open) request.result = readMaybe(r, RESULT.read);
-  for (const _ of Array(r.uint()).keys()) readKey(r, s);
+  const requests = readList(r, () => readRequest(r, s));
+  if (s.options.batchRmws)
+    for (const request of requests) request.result = readMaybe(r, RESULT.read);
+  for (const _ of Array(r.uint()).keys()) readKey(r, s, requests);
   s.eager = readList(r, LATIN1.read);
   s.keys.storeIdle();
   s.transfer = readMaybe(r, TRANSFER.read);
@@ -97,7 +103,9 @@ const TIME: Codec<number> = {
   read: (r) => (r.bool() ? Infinity : r.uint()),
 };
 
-const REQUEST = struct<Omit<Request, 'rec' | 'result'>>({
+const REQUEST = struct<
+  Pick<Request, 'id' | 'deadlineUs' | 'phase' | 'attempts' | 'retryAtUs'> & { command: Command }
+>({
   id: UINT,
   command: COMMAND,
   deadlineUs: TIME,
@@ -118,7 +126,7 @@ const KEY = struct<
   replayArmed: BOOL,
 });
 
-const PENDING_UPDATE = struct<Omit<PendingUpdate, 'clients'>>({
+const PENDING_UPDATE = struct<Omit<PendingUpdate, 'firstClient'> & { value: Bytes | null }>({
   kind: oneOf('write', 'rmw', 'replay'),
   ts: TS,
   value: VALUE,
@@ -137,32 +145,35 @@ const WITNESS_SET = struct<WitnessSet>({ ts: TS, low: INT32, high: INT32 });
 type RequestIndexes = ReadonlyMap<Request, number>;
 
 function readRequest(r: Reader, s: Core): Request {
-  const request = REQUEST.read(r);
-  return { ...request, result: undefined, rec: getOrCreateRecord(s, request.command.key) };
+  const { id, command, deadlineUs, ...progress } = REQUEST.read(r);
+  const request = s.open.create(id, command, deadlineUs, getOrCreateRecord(s, command.key));
+  s.open.add(Object.assign(request, progress));
+  return request;
 }
 
 function writeKey(w: Writer, rec: KeyRecord, indexes: RequestIndexes, batchRmws: boolean): void {
   w.key(rec.key);
   KEY.write(w, rec);
   writeMaybe(w, rec.pend, (_, pend) => {
-    PENDING_UPDATE.write(w, pend);
-    writeRequests(w, pend.clients, indexes);
+    PENDING_UPDATE.write(w, { ...pend, value: pend.value === undefined ? rec.value : pend.value });
+    writeRequests(w, listClients(pend), indexes);
   });
   writeMaybe(w, rec.waiting, (_, waiting) => writeWaiting(w, waiting, indexes, batchRmws));
   writeMaybe(w, rec.tally, WITNESS_SET.write);
 }
 
-function readKey(r: Reader, s: Core): void {
+function readKey(r: Reader, s: Core, requests: readonly Request[]): void {
   const keyRecord = getOrCreateRecord(s, r.latin1());
   const { value, state, ...head } = KEY.read(r);
   Object.assign(keyRecord, head);
   setValue(s, keyRecord, value);
   const pendingUpdate = readMaybe(r, () => ({
     ...PENDING_UPDATE.read(r),
-    clients: readRequests(r, s),
+    firstClient: undefined,
   }));
+  if (pendingUpdate !== undefined) setClients(pendingUpdate, readRequests(r, requests));
   setState(s, keyRecord, state, pendingUpdate);
-  keyRecord.waiting = readMaybe(r, () => readWaiting(r, s));
+  keyRecord.waiting = readMaybe(r, () => readWaiting(r, requests, s.options.batchRmws));
   keyRecord.tally = readMaybe(r, WITNESS_SET.read);
   s.queued += (keyRecord.waiting?.reads.length ?? 0) + (keyRecord.waiting?.updates.length ?? 0);
 }
@@ -183,14 +194,14 @@ function writeWaiting(
   });
 }
 
-function readWaiting(r: Reader, s: Core): KeyWaiters {
+function readWaiting(r: Reader, requests: readonly Request[], batchRmws: boolean): KeyWaiters {
   return {
-    reads: readRequests(r, s),
-    updates: readList(r, () => readRequests(r, s)),
-    backoffs: readRequests(r, s),
+    reads: readRequests(r, requests),
+    updates: readList(r, () => readRequests(r, requests)),
+    backoffs: readRequests(r, requests),
     doomed: readMaybe(r, () => ({
       ts: TS.read(r),
-      requests: s.options.batchRmws ? readRequests(r, s) : [s.open[r.uint()] as Request],
+      requests: batchRmws ? readRequests(r, requests) : [requests[r.uint()] as Request],
     })),
   };
 }
@@ -199,6 +210,6 @@ function writeRequests(w: Writer, requests: readonly Request[], indexes: Request
   writeList(w, requests, (_, request) => w.uint(indexes.get(request) as number));
 }
 
-function readRequests(r: Reader, s: Core): Request[] {
-  return readList(r, () => s.open[r.uint()] as Request);
+function readRequests(r: Reader, requests: readonly Request[]): Request[] {
+  return readList(r, () => requests[r.uint()] as Request);
 }

@@ -20,14 +20,12 @@ type State = ReplicaState<unknown>;
 
 const TRANSCRIPT: ScriptDialect<State> = {
   lines: ({ core }) =>
-    new Map(
-      inKeyOrder(core.keys.values()).map((rec) => [String(rec.key), formatBrief(rec)] as const),
-    ),
+    new Map(inKeyOrder(core.keys.values()).map((rec) => [rec.key, formatBrief(rec)] as const)),
   unseen: 'V 0',
   state({ core }, key) {
     const view = core.installed === undefined ? 'no view' : `epoch ${core.installed.view.epoch}`;
-    const keys = core.keys.values().filter((rec) => key === undefined || String(rec.key) === key);
-    const parts = keys.map((rec) => `${String(rec.key)} ${formatFull(rec)}`);
+    const keys = core.keys.values().filter((rec) => key === undefined || rec.key === key);
+    const parts = keys.map((rec) => `${rec.key} ${formatFull(rec)}`);
     return `${view}: ${parts.length === 0 ? 'no keys' : parts.join('; ')}`;
   },
   event: (event) => EVENTS[event.type]?.(event),

@@ -7,7 +7,7 @@ import { admit } from './admission.ts';
 import { canBatch, issueBatch } from './batch.ts';
 import { EXPIRED } from '../in-view.ts';
 import { failure } from '../results.ts';
-import { respond, respondToRead, emitEvent, unavailableError, retire } from './responses.ts';
+import { respond, respondToRead, emitEvent, unavailableError } from './responses.ts';
 import { replay } from './coordinator.ts';
 import { dropIfEmpty, enqueueFirst, hasWaiters, remove, takeReads, takeUpdate } from './queue.ts';
 import {
@@ -57,7 +57,7 @@ function serveReads(s: Core, rec: KeyRecord, waiting: KeyWaiters): void {
   const isServing = isOperational(s);
   for (const read of takeReads(s, waiting)) {
     if (isServing) {
-      retire(s, read);
+      s.open.complete(read);
       respondToRead(s, rec, read.id);
     } else respond(s, read, unavailableError(s));
   }
@@ -128,7 +128,7 @@ function backoffUs(s: Core, attempts: number): number {
 
 function armRetry(s: Core, rec: KeyRecord, waiting: KeyWaiters): void {
   const first = Math.min(...waiting.backoffs.map((request) => request.retryAtUs));
-  s.out.setTimer(`retry ${String(rec.key)}`, Math.max(1, first - s.nowUs));
+  s.out.setTimer(`retry ${rec.key}`, Math.max(1, first - s.nowUs));
 }
 
 /** Handles the `retry` timer, which fires when the backoff of at least one read-modify-write has elapsed. */
@@ -149,7 +149,7 @@ export function onRetry(s: Core, rec: KeyRecord): void {
 /** Keeps the replay timer armed exactly while a request is blocked on an Invalid key. */
 function updateReplayTimer(s: Core, installed: InstalledView, rec: KeyRecord): void {
   const needsReplay = isReplayable(s, installed, rec);
-  if (needsReplay && isOrphan(installed, rec)) s.eager.push(String(rec.key));
+  if (needsReplay && isOrphan(installed, rec)) s.eager.push(rec.key);
   const shouldArm = needsReplay && hasWaiters(s, rec);
   if (shouldArm === rec.replayArmed) return;
   rec.replayArmed = shouldArm;

@@ -4,18 +4,22 @@
  * `out` and `nowUs` belong to the current step. They are kept here to avoid passing them to every function, and are not
  * saved.
  */
+import type { BytesLike } from '../../../base/byte-view.ts';
 import type { Random } from '../../../base/random.ts';
 import type { KeyLike } from '../../../base/key-view.ts';
-import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
+import type { Bytes, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import type { TransferProgress } from '../state-transfer.ts';
+import type { CommandLike } from '../../codec/borrowed-command.ts';
 import type { DataPath } from '../in-view.ts';
 import type { Config, Effects } from '../machine.ts';
 import type { View } from '../membership.ts';
 import type { HermesBugs } from './bugs.ts';
 import type { Listing } from '../listing.ts';
-import type { HermesMessage } from './messages.ts';
+import type { KeyRecord } from './key-record.ts';
+import type { HermesMessage, ReusableMessage } from './messages.ts';
+import type { OpenRequests } from './open-requests.ts';
 import type { HermesOptions } from './options.ts';
-import type { KeyRecord, KeyRecords } from './records.ts';
+import type { KeyRecords } from './records.ts';
 import type { HermesTiming } from './timing.ts';
 import type { Ts } from './timestamp.ts';
 
@@ -32,11 +36,13 @@ export type StateName = (typeof STATE_NAMES)[number];
 
 /** A request that could not be completed immediately. */
 export interface Request {
-  readonly id: number;
-  readonly command: Command<KeyLike>;
+  /** The object's number in the pool of requests. */
+  readonly slot: number;
+  id: number;
+  command: CommandLike;
   /** The deadline in local time, or `Infinity`. */
-  readonly deadlineUs: number;
-  readonly rec: KeyRecord;
+  deadlineUs: number;
+  rec: KeyRecord;
   /**
    * The request's progress. In `waiting` and `backoff`, no INV is outstanding and the request can still fail
    * definitely. In `issued` and `doomed` (superseded), it may take effect. In `done`, it has completed or its client
@@ -49,13 +55,22 @@ export interface Request {
   retryAtUs: number;
   /** The request's own result while it is issued as part of a batch. */
   result: Result | undefined;
+  /** The next client of the same pending update. */
+  nextClient: Request | undefined;
+  /** The neighbours in the list of pending requests. */
+  previous: Request | undefined;
+  next: Request | undefined;
 }
 
 /** A pending local update or replay. Each key has at most one. */
 export interface PendingUpdate {
   readonly kind: 'write' | 'rmw' | 'replay';
-  readonly ts: Ts;
-  readonly value: Bytes | null;
+  /**
+   * Until it is superseded, an update shares the timestamp and the value of its key: `ts` is the same object, and `value`
+   * is undefined.
+   */
+  ts: Ts;
+  value: Bytes | null | undefined;
   /** The RMW flag of the update (R-3.7). It is also set for a replay of a read-modify-write. */
   readonly rmw: boolean;
   /** Bitmasks of the members that have acknowledged, for node ids 0–31 and 32–63. */
@@ -69,11 +84,11 @@ export interface PendingUpdate {
   /** The number of retransmissions in this epoch. */
   resent: number;
   /** The time at which the first INV was sent. */
-  readonly sentUs: number;
+  sentUs: number;
   /** The result that the update's clients receive when it completes. */
   readonly result: Result;
-  /** The waiting requests: one request, coalesced writes, a batch, or none if all have expired or disconnected. */
-  clients: Request[];
+  /** The list of waiting requests: one request, coalesced writes, a batch, or none if all have expired or disconnected. */
+  firstClient: Request | undefined;
   /**
    * Whether the update is a replay that started right after a view change, without a blocked request. The number of
    * such replays is limited.
@@ -144,9 +159,11 @@ export interface Core extends DataPath {
   /** The installed view, or undefined if this node is not in a view. */
   installed: InstalledView | undefined;
   readonly keys: KeyRecords;
-  /** The pending requests, ordered by deadline. Completed ones remain until the list is compacted. */
-  open: Request[];
-  openDone: number;
+  readonly open: OpenRequests;
+  /** A list of one request, which is reused to admit each new update. */
+  readonly admitted: Request[];
+  /** The message that is being sent. */
+  readonly outgoing: ReusableMessage;
   /** The time at which the `deadline` timer fires, or 0 if it is not armed. */
   deadlineArmedUs: number;
   /** The total number of entries in all queues. */
@@ -236,7 +253,7 @@ export function setState(
 /**
  * Sets a key's value. Every such change must use this function, which maintains the count of keys that have a value.
  */
-export function setValue(s: Core, rec: KeyRecord, value: Bytes | null): void {
+export function setValue(s: Core, rec: KeyRecord, value: BytesLike | null): void {
   if (rec.hasValue === (value === null)) s.present += value === null ? -1 : 1;
   rec.value = value;
 }
@@ -264,7 +281,7 @@ export function getWaiters(rec: KeyRecord): KeyWaiters {
 
 /** Returns the name of the timer that triggers a replay of the key. */
 export function replayTimer(rec: KeyRecord): string {
-  return `replay ${String(rec.key)}`;
+  return `replay ${rec.key}`;
 }
 
 /** Restarts the key's replay timeout, because an INV has shown that another node is still driving the update. */
@@ -285,10 +302,4 @@ export function touch(s: Core, rec: KeyRecord): void {
 export function isOperational(s: Core, nowUs: number = s.nowUs): boolean {
   if (s.installed === undefined || !s.installed.full) return false;
   return nowUs < s.leaseUntilUs || s.bugs['no-lease-check'];
-}
-
-/** Sends the same message object to all other members, so that the host encodes it only once. */
-export function broadcast(s: Core, installed: InstalledView, message: HermesMessage): void {
-  const others = installed.others;
-  for (let i = 0; i < others.length; i++) s.out.send(others[i] as NodeId, message, 0);
 }

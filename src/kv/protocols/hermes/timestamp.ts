@@ -14,6 +14,13 @@ export interface Ts {
   readonly g: number;
 }
 
+/** A timestamp that its owner overwrites. Other code must copy it with `copyTs` to keep it. */
+export type MutableTs = { -readonly [K in keyof Ts]: number };
+
+export function copyTs({ v, c, g }: Ts): MutableTs {
+  return { v, c, g };
+}
+
 /** The timestamp of a key that has never been written. */
 export const ZERO: Ts = { v: 0, c: 0, g: 0 };
 

@@ -21,7 +21,7 @@ import {
   getOrCreateRecord,
   touch,
 } from './state.ts';
-import { ZERO } from './timestamp.ts';
+import { ZERO, copyTs } from './timestamp.ts';
 
 export const TRANSFER_TIMER = 'transfer';
 
@@ -73,7 +73,7 @@ export function onChunkRequest(
 
 function toChunkItem(rec: KeyRecord): ChunkItem {
   const { key, ts, value, rmw, lastWriter } = rec;
-  return { key: String(key), ts, value, rmw, valid: rec.state === 'V', lastWriter };
+  return { key, ts: copyTs(ts), value, rmw, valid: rec.state === 'V', lastWriter };
 }
 
 /** Merges a chunk by keeping the higher timestamp of each key, so chunks and INVs may arrive in any order. */

@@ -6,7 +6,7 @@ import type { Bytes } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
 import { MAX_FRAME_BYTES } from '../../../harness/wire/frames.ts';
 import { interpret } from '../resp-interpret.ts';
-import { FastPathReader } from '../resp-fast-path.ts';
+import { FastPathReader, ReusableCommand } from '../resp-fast-path.ts';
 import { encodeRequest, MAX_BULK_BYTES } from '../../../harness/wire/resp.ts';
 import { applyEdits, packEdit, splitReplies } from './edits.ts';
 
@@ -104,7 +104,9 @@ test('never mistakes a string for a collection', () => {
   };
   for (const name of ['set', 'setnx', 'getset', 'mset'])
     expect(send(name, 'k', list)).toEqual(rejected);
-  expect(new FastPathReader().read(encodeRequest(['SET', 'k', list]), 0)).toBeUndefined();
+  expect(
+    new FastPathReader().read(encodeRequest(['SET', 'k', list]), 0, new ReusableCommand()),
+  ).toBe(-1);
   const [get, w] = [send('get', 'k'), new Writer()];
   if (get.kind === 'one') get.write(w, { type: 'value', value: list.subarray(0, 15) }, 2);
   expect(utf8Text(w.view())).toMatch(/^\$15\r\n/);

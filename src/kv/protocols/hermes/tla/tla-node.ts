@@ -12,7 +12,7 @@ import type { HermesMessage } from '../messages.ts';
 import { hermesDataPath } from '../data-path.ts';
 import type { ReplicaState } from '../replica.ts';
 import { stateName } from '../state.ts';
-import { type Ts, ZERO, compareTs } from '../timestamp.ts';
+import { type Ts, ZERO, compareTs, copyTs } from '../timestamp.ts';
 import { plainGhost } from '../../ghosts.ts';
 import { type Config, type Effects, type Input, type Machine, NO_EFFECTS } from '../../machine.ts';
 import { type View, firstView } from '../../membership.ts';
@@ -126,7 +126,8 @@ const STATES = {
 export function specState(s: TlaNode): SpecState {
   const keyRecord = s.inner.core.keys.get(KEY);
   if (keyRecord === undefined) return UNWRITTEN;
-  const { ts, rmw } = keyRecord;
+  const { rmw } = keyRecord;
+  const ts = copyTs(keyRecord.ts);
   const state = STATES[stateName(keyRecord)];
   // The specification treats a write that was resent in a later epoch as a replay, whether or not it was superseded.
   const wasResent = keyRecord.pend !== undefined && keyRecord.pend.resent > 0;

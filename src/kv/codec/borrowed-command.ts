@@ -1,0 +1,19 @@
+/** The commands whose key and value are still in a receive buffer. See `protocols/in-place.ts`. */
+import { type ByteView, retainBytes } from '../../base/byte-view.ts';
+import type { KeyView } from '../../base/key-view.ts';
+import type { Command } from '../../base/operation.ts';
+
+type BorrowedCommand =
+  | { readonly f: 'get'; readonly key: KeyView }
+  | { readonly f: 'set'; readonly key: KeyView; readonly value: ByteView };
+
+export type CommandLike = Command | BorrowedCommand;
+
+/** Returns the command in a form that may be stored, which is a copy if it is borrowed. */
+export function retainCommand(command: CommandLike): Command {
+  if (typeof command.key === 'string') return command as Command;
+  const key = String(command.key);
+  return command.f === 'set'
+    ? { f: 'set', key, value: retainBytes(command.value) }
+    : { f: 'get', key };
+}

@@ -1,0 +1,23 @@
+/**
+ * Lets a server pass requests and messages to a state machine without allocating them. Their keys and values stay in the
+ * receive buffer, and the objects that refer to them are reused. Such an input is *borrowed*: a message is valid until
+ * the end of its step, and a command until its response. The state machine must copy whatever it needs for longer.
+ */
+import type { Writer } from '../../base/bytes.ts';
+import type { CommandLike } from '../codec/borrowed-command.ts';
+import type { Input } from './machine.ts';
+
+/** The methods of a protocol that accepts borrowed inputs. */
+export interface InPlaceInputs<S, M> {
+  /** Creates a message that `decode` can overwrite. */
+  createMessage(): M;
+  /**
+   * Decodes the payload at `data[start … end)` into `message`. It returns false for an invalid frame, and may do so for any
+   * other. The frame is then passed to the protocol's ordinary codec.
+   */
+  decode(message: M, kind: number, data: DataView, start: number, end: number): boolean;
+  /** Encodes a message that was passed to `Effects.sendBorrowed`, and returns the frame kind. */
+  encode(message: M, w: Writer): number;
+  /** Announces the next inputs, so that the rows of their keys can be loaded together. */
+  prefetch(s: S, inputs: readonly Input<M, unknown, CommandLike>[]): void;
+}

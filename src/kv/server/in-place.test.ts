@@ -1,0 +1,122 @@
+import type { HeapProfiler } from 'node:inspector';
+import { Session } from 'node:inspector/promises';
+import { connect } from 'node:net';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { random } from '../../base/random.ts';
+import { encodeRequest } from '../../harness/wire/resp.ts';
+import { hermesDataPath } from '../protocols/hermes/data-path.ts';
+import { startHosts, type TestHosts } from './hosts.case.ts';
+import { eventually } from './replicas.case.ts';
+
+let cluster: TestHosts;
+beforeAll(async () => {
+  cluster = await startHosts(hermesDataPath, [{}, {}, {}]);
+  await eventually(async () => cluster.hosts.every((host) => host.status().links.length === 2));
+});
+afterAll(() => cluster[Symbol.asyncDispose]());
+
+/** A pipeline of requests, and the replies that a sequential store gives. */
+class Pipeline {
+  readonly requests: Uint8Array[] = [];
+  replies = '';
+  readonly #values = new Map<string, string>();
+
+  set(key: string, value: string): void {
+    this.requests.push(encodeRequest(['SET', key, value]));
+    this.#values.set(key, value);
+    this.replies += '+OK\r\n';
+  }
+
+  get(key: string): void {
+    const value = this.#values.get(key);
+    this.requests.push(encodeRequest(['GET', key]));
+    this.replies += value === undefined ? '$-1\r\n' : `$${value.length}\r\n${value}\r\n`;
+  }
+
+  /** Sends the requests that were added since the last call, and checks their replies. */
+  async run(node: number): Promise<void> {
+    await using socket = connect(cluster.hosts[node]?.port as number, '127.0.0.1');
+    socket.write(Buffer.concat(this.requests.splice(0)));
+    let received = '';
+    for await (const piece of socket.setEncoding('latin1').iterator({ destroyOnReturn: false }))
+      if ((received += piece as string).length >= this.replies.length) break;
+    expect(received).toBe(this.replies);
+    this.replies = '';
+  }
+}
+
+test('reused requests keep their keys, values and order, also after other clients disconnect', async () => {
+  const source = random(1);
+  const pipeline = new Pipeline();
+  const keys = Array.from({ length: 200 }, (_, i) =>
+    `${i}`.padEnd(source.pick([3, 28, 29, 200]), 'k'),
+  );
+  for (let round = 0; round < 9; round++) {
+    const abandoned = connect(cluster.hosts[round % 3]?.port as number, '127.0.0.1');
+    const writes = keys.map((key) => encodeRequest(['SET', `other ${key}`, 'abandoned']));
+    abandoned.on('error', () => {}).write(Buffer.concat(writes), () => abandoned.resetAndDestroy());
+    for (let i = 0; i < 1000; i++) {
+      const length = source.pick([0, 3, 20, 256, 257, 4096, 4097]);
+      if (source.chance(2, 3)) pipeline.get(source.pick(keys));
+      else pipeline.set(source.pick(keys), `${round}.${i} `.repeat(length).slice(0, length));
+    }
+    await pipeline.run(round % 3);
+  }
+});
+
+/** The size of a boxed number. Only code that is not optimized yet allocates them, so they are not counted. */
+const NUMBER_BYTES = 16;
+
+/** Returns the number of objects that each function of the sources allocates, including those of built-in functions. */
+async function countAllocations(action: () => Promise<void>): Promise<Map<string, number>> {
+  const session = new Session();
+  session.connect();
+  const parameters = {
+    samplingInterval: 1,
+    includeObjectsCollectedByMinorGC: true,
+    includeObjectsCollectedByMajorGC: true,
+  };
+  await session.post('HeapProfiler.startSampling', parameters);
+  await action();
+  const { profile } = await session.post('HeapProfiler.stopSampling');
+  session.disconnect();
+  const functions = new Map<number, string>();
+  const visit = (node: HeapProfiler.SamplingHeapProfileNode, caller: string): void => {
+    const { url, functionName } = node.callFrame;
+    const name = url === '' ? caller : `${functionName} ${url}`;
+    functions.set((node as unknown as { id: number }).id, name);
+    for (const child of node.children) visit(child, name);
+  };
+  visit(profile.head, '');
+  const counts = new Map<string, number>();
+  for (const { nodeId, size } of (profile as unknown as { samples: Sample[] }).samples) {
+    const name = functions.get(nodeId) ?? '';
+    if (size > NUMBER_BYTES && /\/src\/(?!.*\.test\.ts)/.test(name))
+      counts.set(name, (counts.get(name) ?? 0) + 1);
+  }
+  return counts;
+}
+
+interface Sample {
+  readonly nodeId: number;
+  readonly size: number;
+}
+
+test('three replicas allocate no object per GET, SET or message', async () => {
+  const pipeline = new Pipeline();
+  const KEYS = 400;
+  const addRequests = (): void => {
+    for (let i = 0; i < KEYS; i++) pipeline.get(`key ${i}`);
+    for (let i = 0; i < KEYS; i++) pipeline.set(`key ${i}`, 'v'.repeat(i % 100));
+  };
+  // The first rounds fill the pools.
+  for (let round = 0; round < 10; round++) {
+    addRequests();
+    await pipeline.run(0);
+  }
+  addRequests();
+  const counts = await countAllocations(() => pipeline.run(0));
+  // Each read from a socket and each batch allocates a few objects.
+  expect(counts.size).toBeGreaterThan(0);
+  expect([...counts].filter(([, count]) => count >= KEYS / 2)).toEqual([]);
+});

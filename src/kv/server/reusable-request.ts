@@ -1,0 +1,124 @@
+/**
+ * A GET or a SET from the fast path of the parser. One object is both the request and its command, and is reused,
+ * and the reply is normally written to the connection's buffer as soon as the state machine responds.
+ */
+import { type BytesLike, ByteView, retainBytes } from '../../base/byte-view.ts';
+import { Writer } from '../../base/bytes.ts';
+import type { Result } from '../../base/operation.ts';
+import { Pool } from '../../base/pool.ts';
+import { mayBeCollection } from '../codec/value-kind.ts';
+import { ReusableCommand } from '../resp/resp-fast-path.ts';
+import { asDone, asString } from '../resp/resp-results.ts';
+import { writeBulk, writeNull, writeOk } from '../resp/resp-write.ts';
+import type { RespVersion } from '../../harness/wire/resp.ts';
+import {
+  type ClientRequest,
+  type CompletionListener,
+  ORDER,
+  type OrderingClass,
+  type PendingRequest,
+} from './client-request.ts';
+
+/** A longer value is copied if its reply has to wait, so that idle requests do not hold large buffers. */
+const MAX_HELD_BYTES = 256;
+
+export interface ReplyListener extends CompletionListener {
+  /**
+   * Completes a request if its reply is the next one, and returns the buffer to which the caller must write it. Otherwise,
+   * returns undefined and has no effect.
+   */
+  replyNow(request: PendingRequest): Writer | undefined;
+}
+
+const requests = new Pool((slot) => new ReusableRequest(slot));
+
+export class ReusableRequest extends ReusableCommand implements PendingRequest, ClientRequest {
+  readonly kind = 'request';
+  readonly slot: number;
+  id = 0;
+  deadlineUs = 0;
+  order: OrderingClass = ORDER.read;
+  missing = 0;
+  next: PendingRequest | undefined = undefined;
+  #listener: ReplyListener | undefined = undefined;
+  #version: RespVersion = 2;
+  /** A reply that waits for earlier ones is either a result or already encoded. */
+  #result: Result | undefined = undefined;
+  #held: Writer | undefined = undefined;
+
+  constructor(slot: number) {
+    super();
+    this.slot = slot;
+  }
+
+  /** Returns an idle request. The caller must call either `begin` or `release`. */
+  static take(): ReusableRequest {
+    return requests.take();
+  }
+
+  /** Starts the request after its command has been parsed. */
+  begin(listener: ReplyListener, version: RespVersion): void {
+    this.id = 0;
+    this.order = this.f === 'get' ? ORDER.read : ORDER.write;
+    this.missing = 1;
+    this.#listener = listener;
+    this.#version = version;
+  }
+
+  release(): void {
+    this.next = this.#listener = this.#result = undefined;
+    requests.release(this);
+  }
+
+  /** Gives up a request that the state machine may still refer to, so that it is never reused. */
+  abandon(): void {
+    requests.abandon(this);
+  }
+
+  get requests(): readonly ClientRequest[] {
+    return [this];
+  }
+
+  take(result: Result): void {
+    const listener = this.#listener as ReplyListener;
+    const isWritten = result.type === 'done' && this.order === ORDER.write;
+    const out = isWritten ? listener.replyNow(this) : undefined;
+    if (out === undefined) {
+      this.#result = result;
+      return listener.decided(this);
+    }
+    writeOk(out);
+    this.release();
+  }
+
+  takeValue(value: BytesLike | null): void {
+    if (value !== null && (!(value instanceof ByteView) || mayBeCollection(value)))
+      return this.take({ type: 'value', value: retainBytes(value) });
+    const listener = this.#listener as ReplyListener;
+    const out = listener.replyNow(this);
+    if (out !== undefined) {
+      this.#writeValue(out, value);
+      return this.release();
+    }
+    if (value !== null && value.length > MAX_HELD_BYTES)
+      return this.take({ type: 'value', value: retainBytes(value) });
+    this.#held ??= new Writer(64);
+    this.#held.reset();
+    this.#writeValue(this.#held, value);
+    listener.decided(this);
+  }
+
+  write(w: Writer): void {
+    const result = this.#result;
+    if (result === undefined) w.copy(this.#held!.dataView, 0, this.#held!.length);
+    else (this.order === ORDER.read ? asString : asDone)(w, result, this.#version);
+    // The host fails all requests when an incarnation ends, including those that are still queued for the next one.
+    if (result?.type === 'error') this.abandon();
+    else this.release();
+  }
+
+  #writeValue(w: Writer, value: ByteView | null): void {
+    if (value === null) writeNull(w, this.#version);
+    else writeBulk(w, value);
+  }
+}
