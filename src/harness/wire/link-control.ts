@@ -15,6 +15,8 @@ export interface Hello {
   readonly from: NodeRef;
   /** Fresh random bytes that prevent a proof from being replayed on another link. */
   readonly nonce: Uint8Array;
+  /** The protocol settings that all nodes must share. The field is left out of the frame if it is undefined. */
+  readonly settings?: string | undefined;
 }
 
 /** The sizes of a nonce and of a proof (SHA-256). */
@@ -51,12 +53,14 @@ export function readHello(bytes: Uint8Array, start: number, end: number): Hello 
   const cluster = r.utf8();
   const from = { id: r.u8(), inc: r.uint() };
   const nonce = r.copiedBytes();
+  const settings = r.at < r.end ? r.utf8() : undefined;
   const isValid =
     r.done() &&
     version === LINK_VERSION &&
     nonce.length === NONCE_BYTES &&
+    settings !== '' &&
     cluster.length <= MAX_CLUSTER_CHARS;
-  return isValid ? { cluster, from, nonce } : undefined;
+  return isValid ? { cluster, from, nonce, settings } : undefined;
 }
 
 export function readAuth(bytes: Uint8Array, start: number, end: number): Uint8Array | undefined {
@@ -90,6 +94,7 @@ function writeHello(w: Writer, hello: Hello): void {
   w.u8(hello.from.id);
   w.uint(hello.from.inc);
   w.bytes(hello.nonce);
+  if (hello.settings !== undefined) w.utf8(hello.settings);
 }
 
 function frame(kind: number, write: (w: Writer) => void): Uint8Array {

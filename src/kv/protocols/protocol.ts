@@ -8,7 +8,7 @@ import type { Mode } from '../../base/mode.ts';
 import type { OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
 import type { InPlaceInputs } from './in-place.ts';
-import type { Machine, ProtocolEvent, Timing } from './machine.ts';
+import type { Config, Machine, ProtocolEvent, Timing } from './machine.ts';
 import type { Abstraction, Models } from './model/model.ts';
 import type { ScriptDialect } from './script/script-dialect.ts';
 import type { Annotation } from './annotation.ts';
@@ -97,6 +97,11 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   /** The timing parameters that the state machine receives in `Config.timing`. */
   readonly timing: Readonly<Record<string, TimingParameter>>;
   readonly options: Readonly<Record<string, ProtocolOption>>;
+  /**
+   * Describes the options on which all nodes must agree, or returns undefined if they have their defaults. A server does
+   * not link with a peer whose description differs.
+   */
+  sharedSettings?(config: Config): string | undefined;
   /** The workload operations that the protocol supports. All others are rejected with a definite error. */
   readonly operations: readonly OpName[];
   /** The modes and their consistency guarantees. The first is the default. */

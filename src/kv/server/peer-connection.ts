@@ -6,6 +6,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { Writer } from '../../base/bytes.ts';
+import { nodeName } from '../../base/node-name.ts';
 import type { NodeRef } from '../../base/operation.ts';
 import {
   FrameReader,
@@ -33,6 +34,8 @@ export interface LinkIdentity {
   readonly cluster: string;
   readonly self: NodeRef;
   readonly secret: Uint8Array;
+  /** See `Protocol.sharedSettings`. */
+  readonly settings?: string | undefined;
 }
 
 export interface ConnectionEvents {
@@ -86,6 +89,7 @@ export class PeerConnection {
       cluster: identity.cluster,
       from: identity.self,
       nonce: randomBytes(NONCE_BYTES),
+      settings: identity.settings,
     };
     this.#reader = new FrameReader((kind, bytes, start, end) => {
       if (kind >= PROTOCOL_KIND && this.#state === 'up') this.#onMessage(kind, bytes, start, end);
@@ -184,6 +188,9 @@ export class PeerConnection {
     if (!timingSafeEqual(proof, this.#proof(remoteSide, hello)))
       return this.#fail('authentication failed: wrong cluster secret');
     if (this.side === 'acceptor') this.send(authFrame(this.#proof('acceptor', hello)));
+    // The settings are compared last, so that they are authenticated and both sides report a difference.
+    if (hello.settings !== this.#localHello.settings)
+      return this.#fail(describeMismatch(this.#localHello, hello));
     this.#state = 'up';
     this.#reader.limit(MAX_FRAME_BYTES);
     this.#events.up(this);
@@ -209,4 +216,10 @@ export class PeerConnection {
       .update(proofInput(side, dialler, acceptor))
       .digest();
   }
+}
+
+function describeMismatch(local: Hello, remote: Hello): string {
+  const describe = ({ from, settings }: Hello): string =>
+    `${nodeName(from.id)} has ${settings ?? 'the defaults'}`;
+  return `the protocol options differ: ${describe(remote)}, but ${describe(local)}; start all replicas with the same --option values`;
 }

@@ -53,7 +53,8 @@ export class ReplicaHost implements Replica {
   #self: NodeRef;
 
   private constructor(options: HostOptions) {
-    const { protocol, log } = options;
+    const { protocol, log, cluster, self, secret } = options;
+    const config = toConfig(options);
     this.#options = options;
     this.#protocol = protocol;
     this.#codec = new MachineCodec(protocol);
@@ -61,7 +62,7 @@ export class ReplicaHost implements Replica {
     this.#self = options.self;
     this.#faults = options.faultPoints === true ? this.#faultPoints() : undefined;
     this.#links = new PeerLinks({
-      identity: { cluster: options.cluster, self: options.self, secret: options.secret },
+      identity: { cluster, self, secret, settings: protocol.sharedSettings?.(config) },
       listen: options.peerListen,
       peers: options.peers,
       timeScale: options.timeScale,
@@ -87,7 +88,7 @@ export class ReplicaHost implements Replica {
     });
     this.#loop = new MachineLoop({
       protocol,
-      config: toConfig(options),
+      config,
       clock: this.#clock,
       effects: this.#effects,
       opTimeoutMs: options.opTimeoutMs,

@@ -17,7 +17,7 @@ import {
 } from './messages.ts';
 import { ABSTRACTION, buildWPaxosModel } from './model.ts';
 import { HANDOVER_MARGIN } from './owner.ts';
-import { LARGEST_MINORITY } from './quorums.ts';
+import { LARGEST_MINORITY, buildGrid, formatGrid } from './quorums.ts';
 import { formatPosition } from './snapshot.ts';
 import { type WPaxosState, getRow } from './state.ts';
 
@@ -59,6 +59,10 @@ export const wpaxos: Protocol<WPaxosState, Message, WPaxosRecord, never, WPaxosG
       others: [5, 50],
       about: 'number of records beyond two per key after which the log is compacted',
     },
+  },
+  sharedSettings(config) {
+    const grid = formatGrid(buildGrid(config));
+    return grid === formatGrid(buildGrid({ ...config, options: {} })) ? undefined : grid;
   },
   operations: ['read', 'write', 'cas', 'add', 'getset', 'append', 'delete'],
   modes: [
