@@ -3,6 +3,7 @@
  * runs the host until a signal arrives or, with `--secret-stdin`, until stdin is closed.
  */
 import { randomInt } from 'node:crypto';
+import { setFlagsFromString } from 'node:v8';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -62,6 +63,7 @@ async function serve(
   stdinEnd: Promise<void> | undefined,
 ): Promise<ReplicaExit> {
   const { id, dataDir } = options;
+  if (options.protocol.inPlace !== undefined) avoidFullCollections();
   const log = openLog(nodeName(id), options.verbosity);
   const stopRequested = Promise.race([
     waitForSignal('SIGTERM'),
@@ -108,6 +110,14 @@ async function serve(
   process.off('uncaughtException', onUncaughtException);
   log.flush();
   return { node: nodeName(id), incarnation, stopped: stopReason };
+}
+
+/**
+ * Lets the heap grow to four times its live size, the largest factor that V8 chooses by itself. For a process that hardly
+ * allocates, V8 sets a limit so close to the live size that receive buffers cause a full collection every second or two.
+ */
+function avoidFullCollections(): void {
+  setFlagsFromString('--heap-growing-percent=300');
 }
 
 function waitForSignal(name: 'SIGTERM' | 'SIGINT'): Promise<string> {
