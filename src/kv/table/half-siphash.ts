@@ -14,10 +14,9 @@ export function halfSipHash(key: KeyView, k0: number, k1: number): number {
   let v3 = k1 ^ 0x7465_6462;
   const { data, start } = key;
   const words = key.length >>> 2;
-  // One loop serves the whole words, the last word and the finalization, so that the round is written only once.
-  for (let i = 0; i <= words + FINAL_ROUNDS; i++) {
-    const word = i < words ? data.getInt32(start + 4 * i, true) : i === words ? lastWord(key) : 0;
-    if (i === words + 1) v2 ^= 0xff;
+  // The round is written twice, because a function could not update four local variables.
+  for (let i = 0; i <= words; i++) {
+    const word = i < words ? data.getInt32(start + 4 * i, true) : lastWord(key);
     v3 ^= word;
     v0 = (v0 + v1) | 0;
     v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;
@@ -30,6 +29,19 @@ export function halfSipHash(key: KeyView, k0: number, k1: number): number {
     v1 = ((v1 << 13) | (v1 >>> 19)) ^ v2;
     v2 = (v2 << 16) | (v2 >>> 16);
     v0 ^= word;
+  }
+  v2 ^= 0xff;
+  for (let i = 0; i < FINAL_ROUNDS; i++) {
+    v0 = (v0 + v1) | 0;
+    v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;
+    v0 = (v0 << 16) | (v0 >>> 16);
+    v2 = (v2 + v3) | 0;
+    v3 = ((v3 << 8) | (v3 >>> 24)) ^ v2;
+    v0 = (v0 + v3) | 0;
+    v3 = ((v3 << 7) | (v3 >>> 25)) ^ v0;
+    v2 = (v2 + v1) | 0;
+    v1 = ((v1 << 13) | (v1 >>> 19)) ^ v2;
+    v2 = (v2 << 16) | (v2 >>> 16);
   }
   return v1 ^ v3;
 }
