@@ -92,17 +92,17 @@ export type Bytes = Uint8Array;
  * | edit | apply the commands in `value` to the collection at the key and return their replies | RMW |
  * | session | apply the request in `value` to the table of exactly-once clients; `key` only labels it | RMW |
  */
-export type Command<K = Key> =
-  | { readonly f: 'get'; readonly key: K }
-  | { readonly f: 'set'; readonly key: K; readonly value: Bytes }
-  | { readonly f: 'cas'; readonly key: K; readonly expected: Bytes | null; readonly value: Bytes }
-  | { readonly f: 'setxx'; readonly key: K; readonly value: Bytes }
-  | { readonly f: 'getset'; readonly key: K; readonly value: Bytes }
-  | { readonly f: 'add'; readonly key: K; readonly delta: bigint }
-  | { readonly f: 'append'; readonly key: K; readonly value: Bytes }
-  | { readonly f: 'delete'; readonly key: K }
-  | { readonly f: 'edit'; readonly key: K; readonly value: Bytes }
-  | { readonly f: 'session'; readonly key: K; readonly value: Bytes };
+export type Command =
+  | { readonly f: 'get'; readonly key: Key }
+  | { readonly f: 'set'; readonly key: Key; readonly value: Bytes }
+  | { readonly f: 'cas'; readonly key: Key; readonly expected: Bytes | null; readonly value: Bytes }
+  | { readonly f: 'setxx'; readonly key: Key; readonly value: Bytes }
+  | { readonly f: 'getset'; readonly key: Key; readonly value: Bytes }
+  | { readonly f: 'add'; readonly key: Key; readonly delta: bigint }
+  | { readonly f: 'append'; readonly key: Key; readonly value: Bytes }
+  | { readonly f: 'delete'; readonly key: Key }
+  | { readonly f: 'edit'; readonly key: Key; readonly value: Bytes }
+  | { readonly f: 'session'; readonly key: Key; readonly value: Bytes };
 
 /**
  * The commands on string values, which workloads issue. They exclude `edit` and `session`, which a replica builds from
