@@ -246,7 +246,8 @@ export function receiveChunk<S extends ReplicatedLog & { arriving: IncomingSnaps
   const { place: position, of, term } = m;
   const acknowledge = (at: number, after: number): void =>
     s.out.send(from, { kind: 'PIECED', term, place: position, at }, after);
-  if (position.index <= s.commit) return acknowledge(of, 0);
+  // A committed entry may not be durable here yet, and the leader never resends what was acknowledged.
+  if (position.index <= s.commit) return acknowledge(of, durableLsnFor(s, position.index));
   const { arriving, whole } = addChunk(s.arriving, m);
   s.arriving = arriving;
   if (whole === undefined) return acknowledge(arriving.at, 0);
