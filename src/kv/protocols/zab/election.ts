@@ -88,6 +88,19 @@ export function onNotification(s: ZabState, { id }: NodeRef, m: Notification): v
   sendNotifications(s);
 }
 
+/** The number of election timeouts without a leader after which a non-voter supports a candidate. */
+const STALLED_TIMEOUTS = 4;
+
+/**
+ * ZB-17: returns whether a non-voter should follow the candidate that sent this notification. The candidate's history
+ * may end with a configuration that makes this node a voter, in which case the election needs this node's support.
+ */
+export function shouldSupport(s: ZabState, { id }: NodeRef, m: Notification): boolean {
+  if (s.role !== 'looking' || s.lost || isActiveVoter(s)) return false;
+  const isStalled = s.nowUs - s.heardUs >= STALLED_TIMEOUTS * s.config.timing.electionUs;
+  return isStalled && m.search > 0 && m.vote.id === id && isBetter(s, m.vote, ownVote(s));
+}
+
 /**
  * Returns whether the node that this one follows cannot become leader, because it is no longer a voter (ZB-17) or
  * because its history is less up to date, so that it would always abandon discovery (ZB-5).

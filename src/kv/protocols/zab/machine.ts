@@ -34,6 +34,7 @@ import {
   startElection,
   onNotification,
   onProspectiveFollower,
+  shouldSupport,
 } from './election.ts';
 import { BASE_MEMBERS } from './log.ts';
 import type { ZabMessage, ZabRecord } from './messages.ts';
@@ -69,6 +70,7 @@ export const zabMachine = logMachine<ZabState, ZabMessage, ZabRecord>({
         onAck(s, from, m);
         return onConfirmed(s);
       case 'NOTE':
+        if (shouldSupport(s, from, m)) return startFollowing(s, from.id);
         return onNotification(s, from, m);
       case 'NAMED':
         if (s.role !== 'looking') return;
