@@ -428,7 +428,7 @@ A consistency model in which transactions appear to execute one at a time, in an
 hermes check txns.edn --consistency-models serializable
 
 stuck
-An anomaly in which a simulated node does not resume serving, or a key stays unreadable, after all faults are healed. The run is invalid, because a slow machine cannot cause this in virtual time. On a real cluster, the same situation makes the verdict unknown.
+An anomaly in which a simulated node does not resume serving, a key stays unreadable, or a request without a deadline gets no response, after all faults are healed. The run is invalid, because a slow machine cannot cause this in virtual time. On a real cluster, the same situation makes the verdict unknown.
 hermes fuzz --runtime sim --bug no-help
 
 supervisor, holder-gone, holder

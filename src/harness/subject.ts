@@ -7,6 +7,7 @@ import type { Random } from '../base/random.ts';
 import type { History } from '../history/event.ts';
 import type { RunDirectory } from '../history/store.ts';
 import type { Workload } from './clients/workload.ts';
+import type { MessageTypes } from './nemesis/fault.ts';
 import type { Plan } from './plan/plan.ts';
 import type { SimConditions } from './plan/sim-conditions.ts';
 import type { Capabilities, KnobValue, System, Target } from './target.ts';
@@ -33,6 +34,8 @@ export interface Subject {
   readonly strictWorkloads?: boolean;
   /** Whether each key is replicated on its own, so that the final write says nothing about the other keys. */
   readonly independentKeys?: boolean;
+  /** Whether one replicated log orders the updates of all keys. */
+  readonly sharedLog?: boolean;
   readonly simulator?: Simulator;
   createTarget(plan: Plan, run: RunContext): Target;
   /** Locates the server's executable for a runtime. */
@@ -68,7 +71,10 @@ export interface TracedRun {
 /** Runs the system in virtual time (`--runtime sim`). */
 export interface Simulator {
   readonly capabilities: Capabilities;
-  drawConditions(random: Random, nodes: number): SimConditions;
+  /** Returns the types of the protocol's messages, which faults may select or wait for. */
+  classifyMessages(): MessageTypes;
+  /** `fitted` is set for the runs of `--nemesis fitted`, whose conditions vary more. */
+  drawConditions(random: Random, nodes: number, fitted: boolean): SimConditions;
   open(
     plan: Plan,
     workload: Workload,

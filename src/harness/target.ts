@@ -9,7 +9,7 @@
 import type { Mode } from '../base/mode.ts';
 import type { NodeName, NodeStatus, Op, OpName, Outcome, Value } from '../base/operation.ts';
 import type { Regions } from './regions/regions.ts';
-import type { Fault, FaultKind, FaultReport } from './nemesis/fault.ts';
+import type { Fault, FaultKind, FaultReport, MessageTrigger } from './nemesis/fault.ts';
 import type { FrameFormat } from './wire/frames.ts';
 
 /** The address at which clients reach a node. */
@@ -402,6 +402,13 @@ export interface System {
   inject(fault: Fault, done: (report: FaultReport) => void): void;
   undo(id: number, done: (report: FaultReport) => void): void;
   status(node: NodeName, done: (status: NodeStatus | undefined) => void): void;
+  /**
+   * Calls `fn` once with the trigger's target, right after the next matching message is delivered, and returns a function
+   * that cancels the call. Only simulated systems have it.
+   */
+  onMessage?(trigger: MessageTrigger, fn: (target: NodeName) => void): () => void;
+  /** Readmits the nodes that the system evicted to make room for a node that a fault added. */
+  rejoinEvicted?(): void;
   /** Resolves with the current leader. It is present only if the target has `leader` but no `status`. */
   leader?(): Promise<NodeName | undefined>;
   /** Reads a replica's local copy of a key. It is present only if the target has `peek`. */

@@ -10,7 +10,9 @@ import { encodingForPlan } from './codec/plan-encoding.ts';
 import { getBug } from './protocols/get-bug.ts';
 import type { Protocol } from './protocols/protocol.ts';
 import { resolveProtocol } from './protocols/resolve-protocol.ts';
+import { LOG_PROTOCOLS } from './protocols/rsm/log-protocols.ts';
 import { drawConditions } from './sim/conditions.ts';
+import { classifyMessages } from './sim/message-types.ts';
 import { simCapabilities } from './sim/sim-system.ts';
 import { openSimulated } from './simulate/open-simulated.ts';
 import {
@@ -33,7 +35,13 @@ export default {
       trustedClient: true,
       strictWorkloads: true,
       independentKeys: true,
-      simulator: { capabilities: simCapabilities(protocol), drawConditions, open: openSimulated },
+      sharedLog: LOG_PROTOCOLS.some((name) => name === protocol.name),
+      simulator: {
+        capabilities: simCapabilities(protocol),
+        classifyMessages: () => classifyMessages(protocol),
+        drawConditions,
+        open: openSimulated,
+      },
       createTarget,
       findBug: (name) => getBug(protocol, name),
       warnings: (plan) => [

@@ -18,7 +18,7 @@ import { type RunOutcome, type RunTask, toWasted } from './hunt-task.ts';
 const SIMULATION_LIMIT_MS = 10_000;
 const OVERTIME_LIMIT_MS = 300_000;
 /** A key with many indeterminate operations can take minutes to check, in which time thousands of other runs finish. */
-export const SIMULATION_CHECK: Limits = { steps: 100_000 };
+export const SIMULATION_CHECK: Limits = { steps: 20_000 };
 const CHECK_LIMIT_S = 60;
 /** The machine counts as overloaded if the 99th percentile of the event loop's delay exceeds this. */
 const MAX_LOOP_DELAY_MS = 100;

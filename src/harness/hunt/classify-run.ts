@@ -87,7 +87,9 @@ export function classifyRun(
       nodes: [String(plan.nodes.length)],
       knob: knobs,
       fault: unique(effective.map(({ kind, shape }) => `${kind}:${shape}`)),
-      trigger: unique(effectivePlanned.flatMap(({ after }) => after ?? [])),
+      trigger: unique(
+        effectivePlanned.flatMap(({ after, onMessage }) => after ?? onMessage?.type ?? []),
+      ),
     },
     operations: successes.length,
     faults: {

@@ -13,6 +13,8 @@ export interface SearchSpace {
   /** The user's flags, which every run keeps. */
   readonly fixed: PlanRequest;
   readonly simulated: boolean;
+  /** Whether one log orders the updates of all keys. */
+  readonly sharedLog: boolean;
   readonly failoverMs: number;
   /** The cluster sizes to draw from, with repetitions for weight. It is empty if hermes does not choose the size. */
   readonly nodeCounts: readonly number[];
@@ -34,22 +36,24 @@ export interface WorkloadChoice {
 
 /**
  * The range of a run's duration in failovers, its mean rates in operations per second if they are steady or come in
- * bursts, its clients per node and its keys.
+ * bursts, the share of runs with bursts, its clients per node and its keys.
  */
 const LOADS = {
   // A simulated run costs in proportion to its operations and its duration, so many short ones find more.
   simulated: {
-    failovers: [4, 8],
+    failovers: [4, 6],
     steady: [20, 50],
-    bursts: [50, 100, 150],
-    clients: [1, 1, 2, 2, 4, 8],
-    keys: [1, 1, 1, 2, 4, 4, 30],
+    bursts: [50, 100],
+    burstThirds: 1,
+    clients: [1, 2, 4, 4, 8, 8, 16, 16],
+    keys: [1, 2, 4, 10, 30],
   },
   // Clients of one node may have different roles, and idle ones cost a real system nothing.
   real: {
     failovers: [6, 10],
     steady: [20, 40, 80],
     bursts: [20, 40, 80],
+    burstThirds: 2,
     clients: [2, 4, 8],
     keys: [1, 1, 2, 4, 10, 30],
   },
@@ -60,7 +64,7 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
   const { fixed } = space;
   const workload = drawWorkload(source.split('workload'), space.workloads);
-  const mode = drawMode(source.split('mode'), workload.modes);
+  const mode = drawMode(source.split('mode'), workload.modes, space.simulated);
   const knobs = drawKnobs(source.split('knobs'), space);
   const failoverMs = knobs.find((knob) => knob.failoverMs !== undefined)?.failoverMs;
   // Some bugs need contention rather than faults, and a run without faults is short.
@@ -76,8 +80,11 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
     workload: workload.name,
     mix: drawMix(source.split('mix'), workload.mix),
     keys: sizes.pick<number>(load.keys),
-    // A key that is retired early keeps a lost write visible until the final reads.
-    opsPerKey: sizes.pick([10, 50, 200]),
+    // A key that is retired early keeps a lost write or a blocked request visible until the end. Without a shared log, each
+    // key also runs the protocol on its own, so more keys give more trials.
+    opsPerKey: sizes.pick(
+      space.simulated && !space.sharedLog ? [4, 4, 10, 50, 200] : [10, 50, 200],
+    ),
     maxTxnLength: workload.transactional ? sizes.pick([2, 4, 8]) : undefined,
     concurrency: `${sizes.pick<number>(load.clients)}n`,
     ...drawLoad(source.split('load'), space, hasFaults, failoverMs),
@@ -106,8 +113,12 @@ function drawWorkload(source: Random, workloads: readonly WorkloadChoice[]): Wor
 }
 
 /** Prefers the first mode, which is the default and usually has the strongest guarantee to violate. */
-function drawMode(source: Random, modes: WorkloadChoice['modes']): WorkloadChoice['modes'][number] {
-  return source.pick(source.chance(1, 3) ? modes.slice(0, 1) : modes);
+function drawMode(
+  source: Random,
+  modes: WorkloadChoice['modes'],
+  simulated: boolean,
+): WorkloadChoice['modes'][number] {
+  return source.pick(source.chance(simulated ? 2 : 1, 3) ? modes.slice(0, 1) : modes);
 }
 
 /** Scales each weight or sets it to 0. The most frequent operation always stays, and so does at least one update. */
@@ -142,12 +153,12 @@ function drawLoad(
   knobFailoverMs: number | undefined,
 ): Pick<PlanRequest, 'timeLimitS' | 'ops' | 'rate'> {
   if (!hasFaults) return { timeLimitS: 5, ops: simulated ? 500 : 5000 };
-  const { failovers, steady, bursts } = simulated ? LOADS.simulated : LOADS.real;
+  const { failovers, steady, bursts, burstThirds } = simulated ? LOADS.simulated : LOADS.real;
   const failoverS = fixed.failoverS ?? (knobFailoverMs ?? failoverMs) / 1000;
   const timeLimitS =
     fixed.timeLimitS ?? Math.ceil(failoverS * source.between(failovers[0], failovers[1]));
   if (fixed.rate !== undefined || fixed.ops !== undefined) return { timeLimitS };
-  return source.chance(2, 3)
+  return source.chance(burstThirds, 3)
     ? { timeLimitS, ops: source.pick(bursts) * timeLimitS }
     : { timeLimitS, rate: String(source.pick(steady)) };
 }

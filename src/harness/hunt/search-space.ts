@@ -59,6 +59,7 @@ export async function surveySystem({ request, context }: TestSetup): Promise<Sur
     space: {
       fixed: request,
       simulated: context.runtime === 'sim',
+      sharedLog: context.subject.sharedLog === true,
       failoverMs: planFittedFailover(request, context),
       nodeCounts: isConfigurable ? listNodeCounts(request, context) : [],
       workloads,
@@ -71,8 +72,10 @@ export async function surveySystem({ request, context }: TestSetup): Promise<Sur
 /** Larger clusters cost more, and few bugs need them. Third-party systems may require an odd size. */
 function listNodeCounts(
   { nemesis }: PlanRequest,
-  { usualNodes = 3, subject }: PlanContext,
+  { usualNodes = 3, subject, runtime }: PlanContext,
 ): number[] {
+  // Two nodes have no quorum during a partition or a pause, which most simulated runs have from start to end.
+  if (runtime === 'sim') return [...Array<number>(16).fill(3), 4, 5, 5];
   // Many of the faults that a user may name are impossible with two nodes.
   if (subject.protocol !== undefined)
     return [...(nemesis ? [] : [2]), 3, 3, 3, 3, 3, 3, 3, 4, 4, 5];

@@ -6,11 +6,12 @@ import type { Link } from './selection.ts';
 
 /** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
 export function formatFault(
-  fault: Pick<Fault, 'kind' | 'shape' | 'nodes' | 'links' | 'params'>,
+  fault: Pick<Fault, 'kind' | 'shape' | 'nodes' | 'links' | 'params' | 'messageTypes'>,
   nodes: readonly NodeName[],
 ): string {
+  const types = fault.messageTypes === undefined ? '' : `of ${fault.messageTypes.join(', ')}`;
   const name = fault.shape === '' ? fault.kind : `${fault.kind} ${fault.shape}`;
-  return [name, formatParams(fault.params), formatScope(fault, nodes)]
+  return [name, formatParams(fault.params), types, formatScope(fault, nodes)]
     .filter((part) => part !== '')
     .join(' ');
 }
@@ -20,10 +21,15 @@ export function formatSchedule(schedule: Schedule, nodes: readonly NodeName[]): 
   const lines = schedule.faults.map((fault) => {
     const from = (fault.atNs / 1e9).toFixed(3).padStart(8);
     const to = ((fault.atNs + fault.forNs) / 1e9).toFixed(3).padStart(8);
-    const wait = fault.after === undefined ? '' : `, after the next ${fault.after}`;
-    return `${from} s to ${to} s  ${formatFault(fault, nodes)}${wait}`;
+    return `${from} s to ${to} s  ${formatFault(fault, nodes)}${formatTrigger(fault)}`;
   });
   return [...lines, ...schedule.skipped.map(({ kind, reason }) => `skipped  ${kind}: ${reason}`)];
+}
+
+function formatTrigger({ after, onMessage }: Fault): string {
+  if (onMessage !== undefined)
+    return `, moved to the ${onMessage.target} of the next ${onMessage.type}`;
+  return after === undefined ? '' : `, after the next ${after}`;
 }
 
 function formatParams(params: Fault['params']): string {
@@ -36,6 +42,7 @@ function formatParams(params: Fault['params']): string {
     kbit: (x) => `${x} kbit/s`,
     distribution: (x) => (x === 0 ? '' : parseDistribution(x)),
     survivors: () => '',
+    byType: (x) => (x === 1 ? 'by type' : ''),
     atOnce: (x) => (x === 1 ? 'immediately' : ''),
     offsetMs: (x) => `${x > 0 ? '+' : ''}${x} ms`,
     periodMs: (x) => `every ${x} ms`,

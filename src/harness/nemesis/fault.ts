@@ -12,7 +12,9 @@ export interface Fault extends FaultFields {
   readonly kind: FaultKind;
   /** If set, the fault is injected only after an operation with this name succeeds at or after `atNs`. */
   readonly after?: OpName;
-  /** How long the fault waits for that operation before it is injected anyway. The default is `forNs`. */
+  /** If set, the fault is injected only when such a message is delivered at or after `atNs`. */
+  readonly onMessage?: MessageTrigger;
+  /** How long the fault waits for its trigger before it is injected anyway. The default is `forNs`. */
   readonly waitNs?: number;
   /**
    * Faults with the same sequence number never overlap. If one is healed late, for example because its node restarts
@@ -21,6 +23,23 @@ export interface Fault extends FaultFields {
   readonly sequence?: number;
   /** If set, the gap before the fault begins only when an operation has succeeded again, or after this long. */
   readonly recoveryNs?: number;
+  /**
+   * If set, the fault becomes due this long after the previous one in its sequence was injected, and heals that one when
+   * it starts. The network then changes from one partition to the next without being whole in between.
+   */
+  readonly preemptsAfterNs?: number;
+  /** Restricts a message fault to these types of messages. Only the simulator supports this field. */
+  readonly messageTypes?: readonly string[];
+}
+
+/** The delivery of a protocol message that a fault waits for. Only the simulator supports such triggers. */
+export interface MessageTrigger {
+  /** The type of the message, such as `VOTE`. */
+  readonly type: string;
+  /** The end of the message that takes the place of the fault's first node. */
+  readonly target: 'sender' | 'receiver';
+  /** The time from the delivery until the fault is injected. The default is 0. */
+  readonly delayNs?: number;
 }
 
 export interface Schedule {
@@ -59,4 +78,12 @@ export interface NemesisOptions {
 export interface Nemesis {
   readonly name: string;
   schedule(random: Random, nodes: readonly NodeName[], options: NemesisOptions): readonly Fault[];
+}
+
+/** The types of a protocol's messages, except for heartbeats and the others that an idle cluster exchanges. */
+export interface MessageTypes {
+  /** The types that replicate or serve client requests. */
+  readonly requests: readonly string[];
+  /** The types that occur only after a crash or a restart, such as votes and state transfers. */
+  readonly recovery: readonly string[];
 }

@@ -80,3 +80,40 @@ test('some runs lose messages from start to end, if that fault is among the choi
   );
   expect(schedules(options).flat().filter(isSteady)).toEqual([]);
 });
+
+function simulatedSchedules(nemesis: string, options: Partial<FittedOptions> = {}): Fault[][] {
+  const messageTypes = { requests: ['PUT'], recovery: ['VOTE'] };
+  return Array.from({ length: cases(100) }, (_, seed) =>
+    buildFittedSchedule(random(seed), parseNemesis([nemesis]), ['n1', 'n2', 'n3'], {
+      ...{ ...OPTIONS, durable: false, external: false, real: false, messageTypes },
+      ...options,
+    }),
+  );
+}
+
+test('the faults of a simulated chain wait for one type of message, and its kills spare a copy of the data', () => {
+  const all = simulatedSchedules('partition:one,pause:one,kill:one');
+  const chains = all.map((faults) => faults.filter(({ onMessage }) => onMessage !== undefined));
+  const types = chains.map((faults) => [
+    ...new Set(faults.map(({ onMessage }) => onMessage?.type)),
+  ]);
+  expect(new Set(types.map(String))).toEqual(new Set(['', 'PUT', 'VOTE']));
+  const kills = chains.flat().filter(({ kind }) => kind === 'kill');
+  expect(new Set(kills.map(({ params }) => params['survivors']))).toEqual(new Set([1]));
+  expect(all.flat().filter((fault) => fault.forNs <= 0 || endNs(fault) > 30e9)).toEqual([]);
+});
+
+test.each(['pause:one', 'partition:bridge', 'kill:one', 'messages:lose', 'messages:repeat'])(
+  'a simulated schedule that is restricted to %s has no other fault',
+  (shape) => {
+    const faults = simulatedSchedules(shape).flat();
+    expect(new Set(faults.map((fault) => `${fault.kind}:${fault.shape}`))).toEqual(
+      new Set([shape]),
+    );
+  },
+);
+
+test('an interval that the user chose rules out chains', () => {
+  const faults = simulatedSchedules('pause:one', { intervalNs: 1e9 }).flat();
+  expect(faults.filter(({ onMessage }) => onMessage !== undefined)).toEqual([]);
+});

@@ -8,9 +8,10 @@ import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { killsNodes, REJOIN_NS } from './constraints.ts';
 import { allLinks, linkSelection } from './draw.ts';
-import type { Fault } from './fault.ts';
+import type { Fault, MessageTypes } from './fault.ts';
 import { type FaultKind, KINDS, getSelector, getShapeSpec } from './kinds.ts';
-import type { FaultChoice } from './nemesis.ts';
+import { drawChain, drawDuplicates, drawSelectiveLosses } from './message-schedule.ts';
+import { allowsShape, type FaultChoice } from './nemesis.ts';
 import type { Selection } from './selection.ts';
 import { withStrength } from './swarm.ts';
 
@@ -27,6 +28,8 @@ export interface FittedOptions {
   readonly real: boolean;
   /** The operations that faults may wait for. */
   readonly triggers: readonly OpName[];
+  /** The messages that faults may select or wait for. Only the simulator can tell them apart. */
+  readonly messageTypes?: MessageTypes | undefined;
 }
 
 type Shape = Pick<Fault, 'kind' | 'shape'>;
@@ -85,22 +88,50 @@ export function buildFittedSchedule(
   nodes: readonly NodeName[],
   options: FittedOptions,
 ): Fault[] {
+  const { messageTypes, intervalNs } = options;
+  const simulated = messageTypes && { ...options, messageTypes };
+  // A chain sets its own pace, so it cannot honour an interval that the user chose.
+  const chain =
+    simulated && intervalNs === undefined && random.split('style').chance(2, 3)
+      ? drawChain(random.split('chain'), choices, nodes, simulated)
+      : [];
+  const sequences = [
+    ...(chain.length > 0 ? chain : drawSequences(random, choices, nodes, options)),
+    ...(simulated
+      ? [
+          ...drawSelectiveLosses(random.split('loss'), choices, nodes, simulated),
+          drawDuplicates(random.split('duplicates'), choices, nodes, simulated),
+        ]
+      : [drawLoss(random.split('loss'), choices, nodes, options.durationNs)]),
+  ];
+  return sequences
+    .flatMap((faults, i) => faults.map((fault) => ({ ...fault, sequence: i + 1 })))
+    .sort((a, b) => a.atNs - b.atNs)
+    .map((fault, i) => ({ ...fault, id: i + 1 }));
+}
+
+function drawSequences(
+  random: Random,
+  choices: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  options: FittedOptions,
+): Fault[][] {
   const { durable, external } = options;
   // Without knowing which nodes have the data, only faults that never overlap are certain to spare a copy.
   const count = external && !durable ? 1 : random.pick((external ? EXTERNAL : BUILT_IN).sequences);
-  const faults: Fault[] = [];
+  const recovery = options.real && { recoveryNs: WAIT_FAILOVERS * options.failoverNs };
+  const sequences: Fault[][] = [];
   for (let sequence = 1; sequence <= count; sequence++) {
     const free = choices.filter(
-      ({ kind }) => !external || !faults.some((fault) => shareState(fault.kind, kind)),
+      ({ kind }) => !external || !sequences.flat().some((fault) => shareState(fault.kind, kind)),
     );
-    if (free.length === 0) break;
-    const drawn = drawSequence(random.split(`sequence ${sequence}`), free, nodes, options);
-    const recovery = options.real && { recoveryNs: WAIT_FAILOVERS * options.failoverNs };
-    faults.push(...drawn.map((fault) => ({ ...fault, sequence, ...recovery })));
+    const drawn =
+      free.length === 0
+        ? []
+        : drawSequence(random.split(`sequence ${sequence}`), free, nodes, options);
+    sequences.push(drawn.map((fault) => ({ ...fault, ...recovery })));
   }
-  const loss = drawLoss(random.split('loss'), choices, nodes, options.durationNs);
-  if (loss !== undefined) faults.push({ ...loss, sequence: count + 1 });
-  return faults.sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
+  return sequences;
 }
 
 /**
@@ -112,14 +143,11 @@ function drawLoss(
   choices: readonly FaultChoice[],
   nodes: readonly NodeName[],
   forNs: number,
-): Fault | undefined {
+): Fault[] {
   const shape = { kind: 'messages', shape: 'lose' } as const;
-  const isAllowed = choices.some(
-    ({ kind, shapes }) => kind === shape.kind && shapes.includes(shape.shape),
-  );
-  if (!isAllowed || random.chance(1, 3)) return undefined;
+  if (!allowsShape(choices, shape) || random.chance(1, 3)) return [];
   const params = { percent: random.between(15, 35), seed: random.next() };
-  return { ...shape, ...linkSelection(allLinks(nodes)), id: 0, atNs: 0, forNs, params };
+  return [{ ...shape, ...linkSelection(allLinks(nodes)), id: 0, atNs: 0, forNs, params }];
 }
 
 /** From outside, a node's disk has one setting at a time, which overlapping faults would overwrite. */

@@ -130,3 +130,11 @@ function merge(choices: readonly FaultChoice[]): FaultChoice[] {
     ];
   });
 }
+
+/** Returns whether the shape is among the choices. */
+export function allowsShape(
+  choices: readonly FaultChoice[],
+  { kind, shape }: { readonly kind: FaultKind; readonly shape: string },
+): boolean {
+  return choices.some((choice) => choice.kind === kind && choice.shapes.includes(shape));
+}

@@ -14,6 +14,7 @@ import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
 import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { given } from '../../base/given.ts';
+import { FITTED } from './fitted-faults.ts';
 import type { Plan } from './plan.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
 import { planFailover, planNemesis } from './plan-nemesis.ts';
@@ -133,7 +134,11 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     faults,
     skipped: nemesis.schedule.skipped,
     ...(simulator !== undefined && {
-      sim: simulator.drawConditions(random(seed).split('sim'), nodes.length),
+      sim: simulator.drawConditions(
+        random(seed).split('sim'),
+        nodes.length,
+        nemesis.words.includes(FITTED),
+      ),
     }),
     ...storeWide,
     ...planPanicPatterns(request.panicPatterns),

@@ -176,6 +176,8 @@ function drawFitted(
   const { usable, skipped } = selectFittedFaults(parseNemesis(names), request, nodes, context);
   const failoverNs = planFittedFailover(request, context) * 1e6;
   const mix = planMix(request.mix, workload, context);
+  // With --nemesis-after, every fault waits for that operation instead of a message.
+  const usesMessageTypes = context.runtime === 'sim' && request.nemesisAfter === undefined;
   const faults = buildFittedSchedule(source.split('faults'), usable, nodes, {
     durationNs: durationNs ?? Math.max(DEFAULT_SCHEDULE_NS, DEFAULT_FAILOVERS * failoverNs),
     failoverNs,
@@ -183,6 +185,7 @@ function drawFitted(
     durable: subject.target.survives?.data === 'disk',
     external: subject.target.faults === undefined,
     real: context.runtime !== 'sim',
+    messageTypes: usesMessageTypes ? subject.simulator?.classifyMessages() : undefined,
     triggers: listTriggers(usedOperations(workload, mix, usesTransactions(workload, context)), mix),
   });
   return { schedule: { faults, skipped }, words: [FITTED, ...names] };

@@ -24,4 +24,9 @@ export interface SimConditions {
   readonly startMs: Span;
   /** The clocks of the initial members. Nodes that join later have exact clocks. */
   readonly clocks: readonly ClockModel[];
+  /**
+   * If false, a replica keeps working on a request after its client has timed out, and must respond to it once all
+   * faults are healed.
+   */
+  readonly deadlines?: false;
 }

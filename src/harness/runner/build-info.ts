@@ -9,7 +9,14 @@ export interface BuildInfo {
   readonly commit: string;
 }
 
-export async function buildInfo(): Promise<BuildInfo> {
+let cached: Promise<BuildInfo> | undefined;
+
+/** The files are read only once, because a hunt prepares dozens of simulated runs per second. */
+export function buildInfo(): Promise<BuildInfo> {
+  return (cached ??= readBuildInfo());
+}
+
+async function readBuildInfo(): Promise<BuildInfo> {
   const root = await packageRoot();
   const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as {
     version: string;

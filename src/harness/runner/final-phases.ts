@@ -68,6 +68,7 @@ export class FinalPhases {
     if (run.isDone()) return;
     run.enter('rejoining');
     const { system, plan } = run;
+    system.rejoinEvicted?.();
     const untilNs = system.nowNs() + plan.final.rejoinMs * MS;
     const status: System['status'] = (node, done) =>
       system.status(node, (reported) => {

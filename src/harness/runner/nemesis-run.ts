@@ -6,6 +6,7 @@
 import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Fault, FaultKind, FaultReport, Link } from '../nemesis/fault.ts';
+import { retarget } from '../nemesis/retarget.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
 import type { NemesisEvent } from '../../history/event.ts';
 import type { System } from '../target.ts';
@@ -34,15 +35,17 @@ export interface FaultRecord {
 type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
   /**
-   * What a due fault is waiting for. `operation` is its triggering operation (`--nemesis-after`). `idle` means that the
+   * What a due fault is waiting for. `trigger` is its operation (`--nemesis-after`) or message. `idle` means that the
    * trigger never came, so the fault starts once no other fault is active.
    */
-  waits: 'operation' | 'idle' | undefined;
+  waits: 'trigger' | 'idle' | undefined;
   cutShort: boolean;
+  /** Whether the next fault in the sequence has been scheduled. */
+  continued: boolean;
 };
 
 export interface NemesisRunOptions {
-  readonly system: Pick<System, 'nowNs' | 'at' | 'inject' | 'undo'>;
+  readonly system: Pick<System, 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage'>;
   readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): NemesisEvent };
   readonly faults: readonly Fault[];
   /** Called when an ineffective kind of fault is retried. */
@@ -75,6 +78,7 @@ function initialState(fault: Fault): FaultState {
     state: 'planned',
     waits: undefined,
     cutShort: false,
+    continued: false,
   };
 }
 
@@ -161,12 +165,26 @@ export class NemesisRun {
     for (const cancel of this.#cancels.splice(0)) cancel();
   }
 
-  /** Schedules the next fault in the sequence of one that has just been healed. */
-  #continueSequence({ sequence, atNs, forNs }: Fault): void {
-    const next = this.#entries.find(
+  #findNext({ sequence }: Fault): FaultState | undefined {
+    if (sequence === undefined) return undefined;
+    return this.#entries.find(
       ({ fault, state }) => fault.sequence === sequence && state === 'planned',
     );
-    if (sequence === undefined || next === undefined) return;
+  }
+
+  /** Schedules the next fault in the sequence of one that has just been injected, if it preempts that one. */
+  #schedulePreemption(entry: FaultState): void {
+    const next = this.#findNext(entry.fault);
+    if (next?.fault.preemptsAfterNs === undefined) return;
+    entry.continued = true;
+    this.#scheduleAt(this.#now() + next.fault.preemptsAfterNs, next);
+  }
+
+  /** Schedules the next fault in the sequence of one that has just been healed. */
+  #continueSequence(entry: FaultState): void {
+    const next = entry.continued ? undefined : this.#findNext(entry.fault);
+    if (next === undefined) return;
+    const { atNs, forNs } = entry.fault;
     const { recoveryNs } = next.fault;
     const resume = (): void => {
       if (this.#recovering.delete(resume))
@@ -178,15 +196,23 @@ export class NemesisRun {
   }
 
   /**
-   * From `dueNs` on, waits for the fault's triggering operation, if it has one. The fault is injected anyway if the
-   * operation does not occur in time.
+   * From `dueNs` on, waits for the fault's trigger, if it has one. The fault is injected anyway if the trigger does not
+   * occur in time.
    */
   #scheduleAt(dueNs: number, entry: FaultState): void {
-    const { after, forNs, waitNs = forNs } = entry.fault;
+    const { after, onMessage, forNs, waitNs = forNs } = entry.fault;
     this.#at(dueNs, () => {
-      if (after === undefined) return this.#begin(entry);
-      entry.waits = 'operation';
+      if ((after ?? onMessage) === undefined) return this.#begin(entry);
+      entry.waits = 'trigger';
+      const cancel =
+        onMessage &&
+        this.#options.system.onMessage?.(onMessage, (target) => {
+          if (this.#stopped || entry.waits === undefined) return;
+          Object.assign(entry, initialState(retarget(entry.fault, target)));
+          this.#at(this.#now() + (onMessage.delayNs ?? 0), () => this.#begin(entry));
+        });
       this.#at(dueNs + waitNs, () => {
+        cancel?.();
         if (entry.waits === undefined) return;
         entry.waits = 'idle';
         this.#beginIfIdle(entry);
@@ -205,6 +231,9 @@ export class NemesisRun {
 
   #begin(entry: FaultState): void {
     if (entry.state !== 'planned') return;
+    if (entry.fault.preemptsAfterNs !== undefined)
+      for (const other of this.#entries)
+        if (other.fault.sequence === entry.fault.sequence) this.#end(other);
     entry.waits = undefined;
     entry.state = 'starting';
     const startNs = this.#now();
@@ -218,6 +247,7 @@ export class NemesisRun {
       const fromNs = (after ?? sequence) === undefined ? atNs : startNs;
       if (entry.cutShort) this.#end(entry);
       else this.#at(fromNs + forNs, () => this.#end(entry));
+      this.#schedulePreemption(entry);
     });
   }
 
@@ -241,7 +271,7 @@ export class NemesisRun {
       this.#applyReport(entry, report);
       this.#record('stop', entry);
       this.#options.onChange?.(entry, 'stop');
-      this.#continueSequence(entry.fault);
+      this.#continueSequence(entry);
       const next = this.#entries.find(({ waits }) => waits === 'idle');
       if (next !== undefined && !this.#stopped) this.#beginIfIdle(next);
       this.#checkDone();

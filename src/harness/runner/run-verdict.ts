@@ -158,6 +158,14 @@ function panicText({ node, line, excerpt }: Panic): string {
 }
 
 function internalAnomaly({ kind, name, text, means, timeNs }: InternalViolation): Anomaly {
+  if (kind === 'progress')
+    return {
+      type: 'stuck',
+      form: 'request without a response',
+      why: `${text}, although all faults were healed and every node was serving.`,
+      operations: [],
+      detail: { reason: 'no-response' },
+    };
   const timeText = `${(timeNs / 1e9).toFixed(3)} s into the run`;
   const consequence = means === undefined ? '' : `${capitalize(means)}. `;
   return {

@@ -8,8 +8,11 @@ import type { Span, SimConditions } from '../../harness/plan/sim-conditions.ts';
 /** The maximum baseline clock drift in ppm. Clock faults keep this margin from the protocols' drift bound. */
 const MAX_PPM = 90;
 
-/** Draws conditions that range from a fast local network and disk to slow ones with high variance. */
-export function drawConditions(random: Random, nodes: number): SimConditions {
+/**
+ * Draws conditions that range from a fast local network and disk to slow ones with high variance. Most `fitted` runs
+ * have no deadlines, because a deadline turns a request that is blocked forever into an ordinary timeout.
+ */
+export function drawConditions(random: Random, nodes: number, fitted = false): SimConditions {
   const stream = (label: string): Random => random.split(label);
   const link = stream('link');
   const client = stream('client');
@@ -29,6 +32,7 @@ export function drawConditions(random: Random, nodes: number): SimConditions {
       offsetUs: clocks.below(1_000_000_000),
       ppm: clocks.between(-MAX_PPM, MAX_PPM),
     })),
+    ...(fitted && stream('deadlines').chance(3, 4) && { deadlines: false }),
   };
 }
 

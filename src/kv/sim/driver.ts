@@ -29,6 +29,8 @@ export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
   ordered: Watcher['ordered'] = () => {};
   /** Called for every protocol event. The callback must not start another simulation step. */
   event: Watcher['event'] = () => {};
+  /** Called after the step in which a message was delivered. */
+  received: (envelope: Envelope) => void = () => {};
   /**
    * Called when a node starts an fsync. A handler that overrides the default must call `world.durable` when the fsync
    * completes.
@@ -185,7 +187,9 @@ export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
     if (releaseUs !== undefined && releaseUs > this.world.atUs)
       return this.#queue.push(releaseUs, envelope);
     const isDeliverable = this.network.passes?.(envelope.from.id, envelope.to) !== false;
-    if (isDeliverable && this.world.deliver(envelope, --envelope.copies > 0)) this.delivered++;
-    else this.world.drop(envelope);
+    if (!isDeliverable || !this.world.deliver(envelope, --envelope.copies > 0))
+      return void this.world.drop(envelope);
+    this.delivered++;
+    this.received(envelope);
   }
 }

@@ -21,7 +21,7 @@ import {
 } from '../../harness/nemesis/link-effects.ts';
 import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
 import { oneWayMs, type Regions } from '../../harness/regions/regions.ts';
-import { type NetworkModel, Network } from './network.ts';
+import { getMessageType, type NetworkModel, Network } from './network.ts';
 
 /** The multiplier that maps a link to an index, `from · STRIDE + to`. It equals the maximum number of nodes. */
 const STRIDE = MAX_NODES;
@@ -40,8 +40,14 @@ interface ActivePackets extends ActiveEffect<PacketEffect> {
   left: number;
 }
 
+interface ActiveFrames extends ActiveEffect {
+  readonly messageTypes: Fault['messageTypes'];
+  /** For a fault with `byType`, whether it affects each type that it has seen on this link. */
+  readonly byType: Map<string, boolean> | undefined;
+}
+
 interface LinkFaults {
-  readonly frames: ActiveEffect[];
+  readonly frames: ActiveFrames[];
   readonly packets: ActivePackets[];
 }
 
@@ -109,6 +115,7 @@ export class FaultyNetwork implements NetworkModel {
   /** Applies a fault. Returns false if it is not a link or message fault. */
   apply(fault: Fault): boolean {
     const counters: Record<string, number> = {};
+    const { messageTypes, params } = fault;
     let hasAffectedLink = false;
     for (const link of fault.links) {
       const [from, to] = link;
@@ -119,7 +126,13 @@ export class FaultyNetwork implements NetworkModel {
       // If a fault is defined at both the frame level and the packet level, only the frame-level effect is applied.
       const packets = frames === undefined ? effects.packets : undefined;
       const linkFaults = this.#at(linkIndex(link));
-      if (frames !== undefined) linkFaults.frames.push(activate(fault, frames, link, counters));
+      const byType = params['byType'] === 1 ? new Map<string, boolean>() : undefined;
+      if (frames !== undefined)
+        linkFaults.frames.push({
+          ...activate(fault, frames, link, counters),
+          messageTypes,
+          byType,
+        });
       if (packets !== undefined)
         linkFaults.packets.push({ ...activate(fault, packets, link, counters), left: 0 });
     }
@@ -209,7 +222,7 @@ export class FaultyNetwork implements NetworkModel {
   ): number | undefined {
     for (const active of faults.frames) {
       const { effect } = active;
-      if (!('percent' in effect) || !active.random.chance(effect.percent * 100, 10_000)) continue;
+      if (!('percent' in effect) || !isSelected(active, effect.percent, message)) continue;
       if (effect.kind === 'lose') {
         count(active, 'messagesLost');
         return undefined;
@@ -305,6 +318,18 @@ export class FaultyNetwork implements NetworkModel {
     this.#down(linkNames(link), redialUs);
     return undefined;
   }
+}
+
+/** Decides whether a fault affects a message. With `byType`, it decides once for all messages of the same type. */
+function isSelected(
+  { messageTypes, byType, random }: ActiveFrames,
+  percent: number,
+  message: unknown,
+): boolean {
+  const type = getMessageType(message);
+  if (messageTypes?.includes(type) === false) return false;
+  const draw = (): boolean => random.chance(percent * 100, 10_000);
+  return byType === undefined ? draw() : getOrCreate(byType, type, draw);
 }
 
 function linkIndex([from, to]: Link): number {

@@ -74,3 +74,8 @@ export class Network implements NetworkModel {
 export function occurs(random: Random, [numerator, denominator]: Ratio): boolean {
   return numerator > 0 && random.chance(numerator, denominator);
 }
+
+/** Returns a message's type, which is one of the `kinds` of its protocol's codec. */
+export function getMessageType(message: unknown): string {
+  return (message as { readonly kind: string }).kind;
+}

@@ -9,7 +9,12 @@ import { random, type Random } from '../../base/random.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { decodeValue, encodeKey, type ValueEncoding } from '../codec/translate.ts';
 import { FaultEngine } from '../../harness/nemesis/engine.ts';
-import { FAULT_KINDS, type Fault, type FaultReport } from '../../harness/nemesis/fault.ts';
+import {
+  FAULT_KINDS,
+  type Fault,
+  type FaultReport,
+  type MessageTrigger,
+} from '../../harness/nemesis/fault.ts';
 import { runWork } from '../../harness/nemesis/work.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
@@ -20,10 +25,12 @@ import type { Regions } from '../../harness/regions/regions.ts';
 import { Driver } from './driver.ts';
 import { FaultyNetwork } from './faulty-network.ts';
 import { LivelockDetector } from './livelock.ts';
+import { MessageTriggers } from './message-triggers.ts';
 import { SimulatedMembers } from './simulated-members.ts';
 import { SimulatedNodes } from './simulated-nodes.ts';
 import { SimulatedFaultSite } from './simulated-fault-site.ts';
 import { type SessionTransport, SimulatedSession } from './simulated-session.ts';
+import { NO_DEADLINE } from './step.ts';
 import type { Failure } from './watcher.ts';
 import { World } from './world.ts';
 import type { WorldConfig } from './world-config.ts';
@@ -69,6 +76,11 @@ const WALL_MS = 1_767_225_600_000;
 /** The timeout for a status request, in µs. */
 const STATUS_TIMEOUT_US = 300_000;
 
+/** The interval at which pending requests are polled after all faults were healed, in µs. */
+const POLL_US = 100_000;
+/** The time in µs that they get even if the nodes were slow to recover. */
+const MIN_RESPONSE_WAIT_US = 10_000_000;
+
 const NO_FILES = 'simulated nodes have no files; use disk:lose-unsynced, or a real runtime';
 
 /** Returns the faults that a simulated cluster supports. */
@@ -90,9 +102,13 @@ export class SimSystem implements System {
    * converge.
    */
   readonly peek?: NonNullable<System['peek']>;
+  /** Checks that every request gets a response. It is defined only if requests have no deadlines. */
+  readonly settled?: NonNullable<System['settled']>;
   readonly #options: SimOptions;
+  readonly #triggers: MessageTriggers;
   readonly #driver: Driver<FaultyNetwork>;
   readonly #nodes: SimulatedNodes;
+  readonly #members: SimulatedMembers;
   readonly #faults: FaultEngine;
   readonly #livelock: LivelockDetector;
   readonly #random: Random;
@@ -114,6 +130,8 @@ export class SimSystem implements System {
     this.capabilities = simCapabilities(options.protocol);
     if (options.protocol.converges)
       this.peek = (node, key, done): void => this.#peek(node, key, done);
+    if (options.conditions.deadlines === false)
+      this.settled = (ms, done): void => this.#awaitResponses(ms, done);
     const rootRandom = random(options.seed).split('simulation');
     this.#random = rootRandom.split('clients');
     this.#wire = { ...options.wire, keyPrefix: 'k' };
@@ -147,6 +165,8 @@ export class SimSystem implements System {
       this.#responseHandlers.get(request)?.(outcome);
       this.#responseHandlers.delete(request);
     };
+    this.#triggers = new MessageTriggers(options.nodes);
+    this.#driver.received = (envelope) => this.#triggers.onDelivered(envelope);
     this.#driver.event = (node, event) => {
       const line = options.protocol.notice?.(event);
       if (line !== undefined) this.#nodes.appendLog(node, line);
@@ -159,8 +179,10 @@ export class SimSystem implements System {
       onExit: (exit) => this.#emit({ type: 'exit', ...exit }),
       onDown: (node) => this.#disconnectSessions(node),
     });
-    const members = new SimulatedMembers(this.#driver, this.#nodes);
-    this.#faults = new FaultEngine(new SimulatedFaultSite(this.#driver, this.#nodes, members));
+    this.#members = new SimulatedMembers(this.#driver, this.#nodes);
+    this.#faults = new FaultEngine(
+      new SimulatedFaultSite(this.#driver, this.#nodes, this.#members),
+    );
   }
 
   get nodes(): readonly NodeName[] {
@@ -229,7 +251,8 @@ export class SimSystem implements System {
         this.#sendRequest(id, client, op, onResponse, onAccepted),
       leave: (request) => {
         this.#responseHandlers.delete(request);
-        this.#driver.whenRunning(id, () => void world.gone(request));
+        if (this.#options.conditions.deadlines !== false)
+          this.#driver.whenRunning(id, () => void world.gone(request));
       },
     };
     const session = new SimulatedSession(node, transport, this.#options.clientTimeoutMs * 1000);
@@ -243,6 +266,33 @@ export class SimSystem implements System {
 
   undo(id: number, done: (report: FaultReport) => void): void {
     this.#defer(() => runWork(this.#faults.undo(id), done, fail));
+  }
+
+  onMessage(trigger: MessageTrigger, fn: (target: NodeName) => void): () => void {
+    return this.#triggers.add(trigger, fn);
+  }
+
+  rejoinEvicted(): void {
+    this.#members.rejoinEvicted(this.nodes);
+  }
+
+  /**
+   * Waits for the pending requests while no client is active, so that no later request unblocks them by accident. A
+   * node that is not serving is reported by the runner instead.
+   */
+  #awaitResponses(ms: number, done: (why: string | undefined) => void): void {
+    const { world } = this;
+    const endUs = world.atUs + Math.max(ms * 1000, MIN_RESPONSE_WAIT_US * this.#options.timeScale);
+    const poll = (): void => {
+      const isServing = (node: NodeName): boolean => this.#nodes.status(node)?.state === 'serving';
+      const [pending] = world.ledger.open.values();
+      if (pending === undefined || !this.nodes.every(isServing)) return done(undefined);
+      if (world.atUs < endUs) return this.#driver.at(world.atUs + POLL_US, poll);
+      const { op, node } = pending;
+      const text = `${nodeName(node)} never responded to a ${op.f} of key ${op.key}`;
+      this.#emit({ type: 'broken', name: 'progress', kind: 'progress', text });
+    };
+    this.#defer(poll);
   }
 
   status(node: NodeName, done: (status: NodeStatus | undefined) => void): void {
@@ -357,13 +407,16 @@ export class SimSystem implements System {
     onAccepted: (request: number | undefined) => void,
   ): void {
     const { world } = this;
+    const withinUs =
+      this.#options.conditions.deadlines === false
+        ? NO_DEADLINE
+        : this.#scaleForRegions(OP_TIMEOUT_US);
     this.#driver.whenRunning(node, () => {
       const request = world.stepId + 1;
       this.#livelock.addRequest();
       this.#responseHandlers.set(request, onResponse);
       try {
-        if (world.request(node, client, op, this.#scaleForRegions(OP_TIMEOUT_US)))
-          onAccepted(request);
+        if (world.request(node, client, op, withinUs)) onAccepted(request);
         else this.#responseHandlers.delete(request);
       } catch (error) {
         // A request that cannot be encoded definitely had no effect.

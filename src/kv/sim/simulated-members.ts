@@ -3,7 +3,7 @@ import { nodeId } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus, Result } from '../../base/operation.ts';
 import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../harness/nemesis/kinds/member.ts';
 import type { Members } from '../../harness/nemesis/fault-site.ts';
-import { fromSync, fromCallback, type Work } from '../../harness/nemesis/work.ts';
+import { fromSync, fromCallback, runWork, type Work } from '../../harness/nemesis/work.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
 import type { SimulatedNodes } from './simulated-nodes.ts';
@@ -14,11 +14,17 @@ const RESEND_US = 1_000_000;
 
 type CompletionCallback = (succeeded: boolean) => void;
 
+/** The runner reports a node that fails to rejoin. */
+const ignore = (): void => {};
+
 export class SimulatedMembers implements Members {
   readonly #driver: Driver<FaultyNetwork>;
   readonly #nodes: SimulatedNodes;
   /** The response callbacks of admin commands, by command id. */
   readonly #responseHandlers = new Map<number, (result: Result) => void>();
+  /** The nodes that a fault has asked to leave. */
+  readonly #askedToLeave = new Set<NodeName>();
+  #hasAdded = false;
 
   constructor(driver: Driver<FaultyNetwork>, nodes: SimulatedNodes) {
     this.#driver = driver;
@@ -41,6 +47,7 @@ export class SimulatedMembers implements Members {
   }
 
   leave(node: NodeName): Work<boolean> {
+    this.#askedToLeave.add(node);
     const hasLeft = ({ state }: NodeStatus): boolean => state === 'left';
     return fromCallback((done) =>
       this.#change(node, 'LEAVE', hasLeft, LEAVE_TIMEOUT_MS * 1000, done),
@@ -64,12 +71,27 @@ export class SimulatedMembers implements Members {
       const name = this.#nodes.add();
       if (name === undefined)
         throw new Error('Cannot add a node: the cluster has reached its maximum size');
+      this.#hasAdded = true;
       return name;
     });
   }
 
   remove(node: NodeName): Work<void> {
     return fromSync(() => this.#nodes.remove(node));
+  }
+
+  /**
+   * Makes each of these nodes join again as soon as it learns that it was evicted. A log-based protocol evicts an
+   * unreachable member when a new node joins, and that member stays out until an operator readmits it.
+   */
+  rejoinEvicted(nodes: readonly NodeName[]): void {
+    if (!this.#hasAdded) return;
+    for (const node of nodes.filter((each) => !this.#askedToLeave.has(each)))
+      this.#until(
+        Infinity,
+        () => this.#nodes.status(node)?.state === 'left',
+        () => runWork(this.join(node), ignore, ignore),
+      );
   }
 
   /**

@@ -1,5 +1,6 @@
 /** Plans in virtual time must be deterministic wherever they run, and must expose injected bugs. */
 import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import type { TraceEvent } from '../../base/trace-event.ts';
@@ -10,6 +11,7 @@ import { cases } from '../../base/cases.case.ts';
 import { drawRequest } from '../../harness/hunt/draw-request.ts';
 import { surveySystem } from '../../harness/hunt/search-space.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
+import type { Plan } from '../../harness/plan/plan.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
 import { runSimulatedBatch } from './simulated-batch.ts';
@@ -178,34 +180,6 @@ describe('the runs of a hunt raise no false alarm', () => {
     }
   });
 
-  test('when a restarted node does not yet know that it was removed', async () => {
-    const { verdict } = await run(1722, {
-      ...{ protocol: 'raft', mode: 'local', runtime: 'sim', nodes: 5 },
-      nemesis: ['fitted', 'member:[leave,replace]', 'kill:one', 'partition:one'],
-      ...{ workload: 'append', mix: 'append=240', keys: 2, opsPerKey: 200 },
-      ...{ concurrency: '2n', ops: 80, timeLimitS: 4 },
-    });
-    expect(verdict.valid).toBe(true);
-  });
-
-  test('when a restarted node is the only one that has its own removal', async () => {
-    const { verdict } = await run(1_292_790_972, {
-      ...{ protocol: 'zab', mode: 'linearizable', runtime: 'sim', nodes: 4, nemesis: ['fitted'] },
-      ...{ workload: 'rmw', mix: 'read=120,cas=20,getset=10', keys: 30, opsPerKey: 50 },
-      ...{ concurrency: '2n', rate: '20', timeLimitS: 7 },
-    });
-    expect(verdict.valid).toBe(true);
-  });
-
-  test('when a stale read is the last one, because the cluster lost its data', async () => {
-    const { verdict } = await run(330_334_892, {
-      ...{ protocol: 'craq', mode: 'local', runtime: 'sim', nodes: 3, nemesis: ['fitted'] },
-      ...{ workload: 'set', mix: 'read=120,append=70', keys: 2, opsPerKey: 50 },
-      ...{ concurrency: '8n', ops: 700, timeLimitS: 7 },
-    });
-    expect(verdict.valid).toBe('unknown');
-  });
-
   test('when a replica that may serve stale reads lags at the end', async () => {
     const { verdict } = await run(1_155_916_656, {
       ...{ protocol: 'craq', mode: 'local', runtime: 'sim', nodes: 4, nemesis: ['none'] },
@@ -214,24 +188,39 @@ describe('the runs of a hunt raise no false alarm', () => {
     });
     expect(verdict.valid).toBe(true);
   });
+});
 
-  test('when only a node with a stale configuration is up', async () => {
-    const load = {
-      workload: 'mutex',
-      keys: 2,
-      opsPerKey: 200,
-      concurrency: '1n',
-      timeLimitS: 8,
-      rate: '50',
-    };
-    const raft = { protocol: 'raft', mode: 'lease', options: ['prevote=false,compact=5'] };
-    const { verdict } = await run(2_848_752_509, {
-      ...raft,
-      ...load,
-      runtime: 'sim',
-      nodes: 3,
-      nemesis: ['fitted'],
-    });
+/** These plans were drawn by earlier versions of `--nemesis fitted`, and each once failed without an injected bug. */
+describe('stored plans', () => {
+  const lines = readFileSync(new URL('stored-plans.jsonl', import.meta.url), 'utf8')
+    .trim()
+    .split('\n');
+  const plans = lines.map((line) => JSON.parse(line) as { name: string; plan: Plan });
+  const simulate = (name: string) =>
+    simulatePlan(plans.find((each) => each.name === name)?.plan as Plan);
+
+  test.each([
+    { name: 'unaware-of-removal', valid: true, traceHash: '4c14dae5ee5bea29' },
+    { name: 'only-copy-of-removal', valid: true, traceHash: '8fa22c560747a15a' },
+    { name: 'stale-last-read', valid: 'unknown', traceHash: '12b86a2176eb47e6' },
+    { name: 'stale-configuration', valid: true, traceHash: '0c62c03d5f0bb5d6' },
+  ])('$name replays unchanged and raises no false alarm', async ({ name, valid, traceHash }) => {
+    expect(await simulate(name)).toMatchObject({ verdict: { valid }, traceHash });
+  });
+
+  test('a member that a join evicted is readmitted before the final reads', async () => {
+    const { verdict, runRecord } = await simulate('evicted-member');
+    expect(runRecord.changes).toContainEqual(
+      expect.objectContaining({ node: 'n1', state: 'left' }),
+    );
     expect(verdict.valid).toBe(true);
+  });
+
+  test('a ZAB node that has not received its own addition still helps to elect a leader', async () => {
+    expect((await simulate('voter-without-entry')).verdict.valid).toBe(true);
+  });
+
+  test('a Raft follower that crashes while it persists a snapshot catches up', async () => {
+    expect((await simulate('snapshot-not-durable')).verdict.valid).toBe(true);
   });
 });
