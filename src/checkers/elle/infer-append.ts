@@ -196,13 +196,17 @@ class AppendReads {
     if (next >= 0 && !list.includes(v[next] as number)) edges.add(t, of[next] as number, RW);
   }
 
-  /** Returns the first append after `length` elements of the longest list whose transaction did not abort, or −1. */
+  /**
+   * Returns the first append after `length` elements of the longest list whose transaction did not abort, or −1. The
+   * repetition of an element says nothing about when it was appended.
+   */
   #nextAfter(k: number, length: number): number {
     const { of, type, listStart } = this.#inference.txns;
+    const { position } = this.#inference;
     const end = listStart[k + 1] as number;
     for (let at = (listStart[k] as number) + length; at < end; at++) {
       const w = this.#order.chain[at] as number;
-      if (w >= 0 && type[of[w] as number] !== FAIL) return w;
+      if (w >= 0 && type[of[w] as number] !== FAIL && (position[w] as number) > length) return w;
     }
     return -1;
   }
