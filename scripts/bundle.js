@@ -21,6 +21,10 @@ const OPTIONAL = [
   'socks',
 ];
 
+/** Most entry points import some of these small modules, so each would otherwise become a chunk of its own. */
+const SMALL_MODULES =
+  /\/src\/base\/(file-error|first-where|fold|format|get-or-create|given|nearest|printable|secrets|shell-quote|wrap)\.ts$/;
+
 const root = fileURLToPath(new URL('..', import.meta.url));
 const externalCache = new Map();
 
@@ -46,6 +50,7 @@ const { output } = await build({
         entryFileNames: '[name].js',
         chunkFileNames: 'shared/[name].js',
         topLevelVar: false,
+        codeSplitting: { groups: [{ name: 'base', test: SMALL_MODULES }] },
       },
     },
   },
