@@ -205,6 +205,7 @@ describe('invalid requests', () => {
     ['mix', { mix: 'read=1,fly=2' }, /has no such operation/],
     ['an empty mix', { mix: 'read=0' }, /every operation the weight 0/],
     ['option', { options: ['warp=9'] }, /unknown option/],
+    ['option value', { options: ['o3=maybe'] }, /must be on, off or a whole number/],
     ['ops', { ops: 0 }, /--ops/],
     ['scale', { timeScale: 0 }, /--time-scale/],
   ])('%s', (_, request, message) => {
@@ -264,4 +265,9 @@ test('the repeat command contains the requested flags, quoted for a shell', () =
   expect(formatRepeatCommand({}, 7, manner)).toBe(
     'hermes fuzz --check-time-limit 5 --allow-missing-faults --stop-on-violation --seed 7',
   );
+});
+
+test('options accept on and off, as those of a replica do', () => {
+  const { options } = plan({ options: ['o1=on,o2=off', 'o3, x1=false,chunkKeys=2'] });
+  expect(options).toEqual({ o1: true, o2: false, o3: true, x1: false, chunkKeys: 2 });
 });

@@ -383,14 +383,21 @@ export function planOptions(
     ...bugs.map(({ options }) => options ?? {}),
   );
   for (const part of texts.flatMap((text) => text.split(','))) {
-    const [, name = '', value = 'true'] = /^\s*([\w-]+)(?:=(true|false|\d+))?\s*$/.exec(part) ?? [];
+    const [, name = '', value = 'on'] = /^([^=]*)(?:=(.*))?$/s.exec(part.trim()) ?? [];
     if (!validNames.includes(name)) {
       throw new UserError(
         `--option ${part.trim()}: unknown option.`,
         `Options: ${validNames.join(', ') || 'none for this system'}.`,
       );
     }
-    values[name] = value === 'true' || value === 'false' ? value === 'true' : Number(value);
+    values[name] = parseOptionValue(name, value);
   }
   return values;
+}
+
+function parseOptionValue(name: string, text: string): boolean | number {
+  if (/^\d+$/.test(text)) return Number(text);
+  if (/^(on|true)$/i.test(text)) return true;
+  if (/^(off|false)$/i.test(text)) return false;
+  throw new UserError(`--option ${name}=${text}: the value must be on, off or a whole number.`);
 }
