@@ -75,5 +75,6 @@ export function sendTimeoutNow(s: RaftState): void {
   const { handing: transfer, peers, term } = s;
   if (transfer === null || transfer.told || peers.get(transfer.to)?.match !== lastIndex(s)) return;
   transfer.told = true;
+  s.transferTerm = term;
   s.out.send(transfer.to, { kind: 'NOW', term }, 0);
 }

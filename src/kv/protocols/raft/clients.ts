@@ -30,5 +30,7 @@ export const CLIENTS = new ClientHandler<RaftState>({
  */
 export function onConfirmed(s: RaftState): void {
   const sentUs = releaseConfirmedReads(s, (valueOf) => quorumValue(s.members, valueOf));
-  if (sentUs !== undefined && s.handing === null) s.leaseUntilUs = sentUs + s.config.timing.leaseUs;
+  // A TimeoutNow may arrive after its transfer has timed out, and followers then vote despite the lease.
+  const mayLease = s.handing === null && s.transferTerm !== s.term;
+  if (sentUs !== undefined && mayLease) s.leaseUntilUs = sentUs + s.config.timing.leaseUs;
 }

@@ -96,8 +96,9 @@ function shouldIgnoreVoteRequest(
   { handed: isLeadershipTransfer }: RequestVote,
 ): boolean {
   const { config, nowUs, silentUntilUs, role, leader, heardUs } = s;
+  if (isLeadershipTransfer) return false;
   if (nowUs < silentUntilUs) return true;
-  if (isLeadershipTransfer || config.options['prevote'] === false) return false;
+  if (config.options['prevote'] === false) return false;
   return role === 'leader' || (leader !== null && nowUs - heardUs < config.timing.electionUs);
 }
 

@@ -16,6 +16,7 @@ function acceptLeader(s: RaftState, id: number, term: number): boolean {
   if (s.role !== 'follower' || s.leader !== id) becomeFollower(s, id);
   else resetElectionTimer(s);
   s.heardUs = s.nowUs;
+  if (s.config.mode === 'lease') s.silentUntilUs = s.nowUs + s.config.timing.electionUs;
   return true;
 }
 

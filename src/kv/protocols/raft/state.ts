@@ -12,10 +12,8 @@ export interface RaftState extends MemberLog, LogState {
   readonly config: Config<RaftTiming>;
   out: Effects<RaftMessage, RaftRecord>;
   readonly chance: Random | null;
-  /**
-   * The time in µs before which a restarted node takes no part in elections, because a leader's lease may depend on it.
-   */
-  readonly silentUntilUs: number;
+  /** The time in µs before which the node takes no part in elections, because a leader's lease may depend on it. */
+  silentUntilUs: number;
 
   term: number;
   vote: NodeId | null;
@@ -35,6 +33,8 @@ export interface RaftState extends MemberLog, LogState {
   leaseUntilUs: number;
   /** The leadership transfer in progress: its target and its deadline in µs. */
   handing: { readonly to: NodeId; readonly untilUs: number; told: boolean } | null;
+  /** The last term in which this node sent TimeoutNow. */
+  transferTerm: number;
   /** The index of the last configuration change that this leader has finished processing. */
   settled: number;
 }
@@ -60,6 +60,7 @@ export function newState(boot: BootContext<RaftState>): RaftState {
     begin: 0,
     leaseUntilUs: 0,
     handing: null,
+    transferTerm: 0,
     settled: -1,
   };
 }
