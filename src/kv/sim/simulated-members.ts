@@ -22,7 +22,7 @@ export class SimulatedMembers implements Members {
   readonly #nodes: SimulatedNodes;
   /** The response callbacks of admin commands, by command id. */
   readonly #responseHandlers = new Map<number, (result: Result) => void>();
-  /** The nodes that a fault has asked to leave. */
+  /** The nodes that a fault has asked to leave, and that have not joined since. */
   readonly #askedToLeave = new Set<NodeName>();
   #hasAdded = false;
 
@@ -42,7 +42,10 @@ export class SimulatedMembers implements Members {
   join(node: NodeName): Work<boolean> {
     const isServing = ({ state }: NodeStatus): boolean => state === 'serving';
     return fromCallback((done) =>
-      this.#change(node, 'JOIN', isServing, JOIN_TIMEOUT_MS * 1000, done),
+      this.#change(node, 'JOIN', isServing, JOIN_TIMEOUT_MS * 1000, (hasJoined) => {
+        if (hasJoined) this.#askedToLeave.delete(node);
+        done(hasJoined);
+      }),
     );
   }
 

@@ -208,11 +208,12 @@ describe('stored plans', () => {
     expect(await simulate(name)).toMatchObject({ verdict: { valid }, traceHash });
   });
 
-  test('a member that a join evicted is readmitted before the final reads', async () => {
-    const { verdict, runRecord } = await simulate('evicted-member');
-    expect(runRecord.changes).toContainEqual(
-      expect.objectContaining({ node: 'n1', state: 'left' }),
-    );
+  test.each([
+    { name: 'evicted-member', node: 'n1' },
+    { name: 'evicted-after-return', node: 'n5' },
+  ])('$name: a member that a join evicted is readmitted', async ({ name, node }) => {
+    const { verdict, runRecord } = await simulate(name);
+    expect(runRecord.changes).toContainEqual(expect.objectContaining({ node, state: 'left' }));
     expect(verdict.valid).toBe(true);
   });
 
