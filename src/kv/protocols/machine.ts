@@ -241,6 +241,8 @@ export interface Ghost<G> {
 export interface InvariantTriggers {
   /** For each type of event that involves no key, the invariants that it can affect. */
   readonly events: Readonly<Record<string, readonly string[]>>;
-  /** The invariants that do not involve keys. They are checked only after events that have no key. */
+  /** For each kind of message that has no key, the invariants that the step which sends it can affect. */
+  readonly messages?: Readonly<Record<string, readonly string[]>>;
+  /** The invariants that do not involve keys. They are checked only after events and messages that have no key. */
   readonly keyless: readonly string[];
 }

@@ -66,6 +66,14 @@ export interface Membership<S, M, R, A> {
   standing(s: S, nowUs: number): MembershipStatus;
   save(s: S, w: Writer): void;
   load(r: Reader, config: Config): S;
+  readonly invariants?: MembershipInvariants<S>;
+}
+
+export interface MembershipInvariants<S> {
+  /** Each check receives the states of all running nodes, and describes the violation, if any. */
+  readonly checks: Readonly<Record<string, (nodes: readonly S[]) => string | undefined>>;
+  /** The kinds of message that are sent by the steps which can violate them. */
+  readonly messages: readonly string[];
 }
 
 /** The status of the membership service, for display. */

@@ -19,6 +19,7 @@ import {
   MEMBERSHIP_TIMER,
   type Membership,
   type MembershipHints,
+  type MembershipInvariants,
   type MembershipStatus,
   type View,
   type ViewPort,
@@ -81,8 +82,6 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
   data: DataPathDefinition<C, M, G>,
   membership: Membership<S, MM, R, A>,
 ): Machine<Replica<C, S>, M | MM, R, A, G> {
-  const { ghost, invariants, concerns } = data;
-
   function join(core: C, state: S, config: Config): Replica<C, S> {
     Object.assign(core, { hints: createHints(membership, state, core) });
     const ignoresIncarnations = config.bugs.has('no-incarnation');
@@ -133,9 +132,29 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
 
     status: ({ core, membership: state }, nowUs) =>
       buildStatus(core, data, nowUs, membership.standing(state, nowUs)),
-    ghost,
-    invariants,
-    ...(concerns && { concerns }),
+    ghost: data.ghost,
+    ...combineInvariants<Replica<C, S>, G>(data, membership.invariants),
+  };
+}
+
+type Invariants<S, G> = Pick<Machine<S, Tagged, never, never, G>, 'invariants' | 'concerns'>;
+
+function combineInvariants<R extends { readonly membership: unknown }, G>(
+  { invariants, concerns }: Invariants<R, G>,
+  { checks, messages }: MembershipInvariants<R['membership']> = { checks: {}, messages: [] },
+): Invariants<R, G> {
+  const all = { ...invariants };
+  for (const [name, check] of Object.entries(checks))
+    all[name] = ({ nodes }) => check(nodes.map(({ membership }) => membership));
+  if (concerns === undefined) return { invariants: all };
+  const names = Object.keys(checks);
+  return {
+    invariants: all,
+    concerns: {
+      events: concerns.events,
+      messages: Object.fromEntries(messages.map((kind) => [kind, names])),
+      keyless: [...concerns.keyless, ...names],
+    },
   };
 }
 

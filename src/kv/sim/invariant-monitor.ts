@@ -33,6 +33,7 @@ export class InvariantMonitor {
   readonly #invariants: readonly NamedInvariant[];
   /** For each type of event that involves no key, the invariants that it can violate. */
   readonly #events: Readonly<Record<string, readonly string[]>>;
+  readonly #messages: Readonly<Record<string, readonly string[]>>;
   readonly #all: GlobalState<unknown, unknown, unknown>;
   readonly #changed: GlobalState<unknown, unknown, unknown>;
   /** The states of the nodes that have taken a step since the last check. */
@@ -54,6 +55,7 @@ export class InvariantMonitor {
       ofKeys: concerns?.keyless.includes(name) !== true,
     }));
     this.#events = concerns?.events ?? {};
+    this.#messages = concerns?.messages ?? {};
     this.#all = new LiveGlobalState(view, this.#ghost);
     this.#changed = new LiveGlobalState(view, this.#ghost, this.#sent, {
       nodes: this.#nodes,
@@ -71,8 +73,9 @@ export class InvariantMonitor {
 
   sent(message: unknown): void {
     this.#sent.push(message);
-    const { key } = message as { readonly key?: string };
+    const { key, kind } = message as { readonly key?: string; readonly kind: string };
     if (key !== undefined) this.touchKey(key);
+    else for (const name of this.#messages[kind] ?? []) this.#names.push(name);
   }
 
   /** Records that a step touched this key. */

@@ -2,23 +2,40 @@
 import { nodeName } from '../../../base/node-name.ts';
 import type { Key } from '../../../base/operation.ts';
 import { sameBytes } from '../../../base/memory.ts';
-import { newestVersionGhost } from '../ghosts.ts';
+import { newestVersionGhost, plainGhost } from '../ghosts.ts';
 import type { GlobalState, InvariantTriggers } from '../machine.ts';
+import { M8_EXPLANATION } from '../membership/invariants.ts';
 import { type Core, cleanVersion, newestVersion } from './state.ts';
 import { type Version, compareVersions, formatKeyVersion, type VersionedValue } from './version.ts';
 
-/** The newest version that has been clean on any node, for each key. */
-export type CraqGhost = Map<Key, Version>;
+export interface CraqGhost {
+  /** The newest version that has been clean on any node, for each key. */
+  readonly clean: Map<Key, Version>;
+  /** Describes the first query that a tail accepted without waiting for the newest of these versions. */
+  staleQuery: string | null;
+}
 
 type CraqWorld = GlobalState<{ readonly core: Core }, unknown, CraqGhost>;
 type CraqInvariant = (world: CraqWorld) => string | undefined;
 
-export const CRAQ_GHOST = newestVersionGhost('clean', compareVersions);
+const CLEAN_GHOST = newestVersionGhost('clean', compareVersions);
+
+export const CRAQ_GHOST = plainGhost<CraqGhost>(
+  () => ({ clean: CLEAN_GHOST.init(), staleQuery: null }),
+  (ghost, node, event) => {
+    CLEAN_GHOST.on(ghost.clean, node, event);
+    if (event.type !== 'query') return;
+    const [version, newest] = [event.detail as Version, ghost.clean.get(event.key as Key)];
+    if (newest !== undefined && compareVersions(version, newest) < 0)
+      ghost.staleQuery ??= `${nodeName(node)} reports ${event.key} ${formatKeyVersion(version)} although ${formatKeyVersion(newest)} was clean`;
+  },
+);
 
 export const CRAQ_INVARIANTS: Readonly<Record<string, CraqInvariant>> = {
   'one-value': forEachKey(checkOneValue),
   'chain-order': forEachKey(checkChainOrder),
   'nobody-behind': forEachKey(checkNoStaleNode),
+  'current-tail': ({ ghost }) => ghost.staleQuery ?? undefined,
 };
 
 /** These frequent membership events change no key, view or lease of the node, so they need no check. */
@@ -85,7 +102,7 @@ function checkChainOrder(_world: CraqWorld, cores: readonly Core[], key: Key): s
 
 /** Checks that no serving node treats a version as clean and current after a newer one has been clean anywhere. */
 function checkNoStaleNode(world: CraqWorld, cores: readonly Core[], key: Key): string | undefined {
-  const newest = world.ghost.get(key);
+  const newest = world.ghost.clean.get(key);
   if (newest === undefined) return undefined;
   const staleNode = cores.find(
     (s) =>
@@ -105,4 +122,6 @@ export const CRAQ_EXPLANATIONS: Readonly<Record<string, string>> = {
   'one-value': 'the same write has two different values',
   'chain-order': 'a node has a write that its predecessor lacks, so the write may be lost',
   'nobody-behind': 'a node would return a value older than a committed one',
+  'current-tail': 'a tail responds to a version query with a version older than a committed one',
+  M8: M8_EXPLANATION,
 };

@@ -12,12 +12,7 @@ import {
   isOperational,
   unavailableError,
 } from './state.ts';
-import {
-  INITIAL_VERSION,
-  compareVersions,
-  formatKeyVersion,
-  type VersionedValue,
-} from './version.ts';
+import { compareVersions, formatKeyVersion, type VersionedValue } from './version.ts';
 
 export function read(s: Core, id: number, key: Key, deadlineUs: number): void {
   const { bugs, mode } = s.config;
@@ -58,7 +53,11 @@ export function onVersionQuery(s: Core, from: NodeRef, { key, id }: VersionQuery
   const isSame = ({ task }: Waiter): boolean =>
     task.kind === 'ask' && task.from === from.id && task.id === id;
   if (s.waiting.get(key)?.some(isSame) === true) return;
-  const upTo = bugs.has('dirty-tail-answers') ? INITIAL_VERSION : newestVersion(s, key).version;
+  const { version: upTo } = bugs.has('dirty-tail-answers')
+    ? cleanVersion(s, key)
+    : newestVersion(s, key);
+  if (s.out.quiet !== true)
+    s.out.event({ type: 'query', key, ts: formatKeyVersion(upTo), detail: upTo });
   awaitClean(s, key, { upTo, task: { kind: 'ask', from: from.id, id } });
 }
 

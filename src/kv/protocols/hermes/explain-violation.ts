@@ -1,4 +1,5 @@
 /** Explains invariant violations to readers who do not know the protocol. */
+import { M8_EXPLANATION } from '../membership/invariants.ts';
 
 /** The explanation of each invariant, given the node that the violation message names. */
 const EXPLANATIONS: Readonly<Record<string, (node: string) => string>> = {
@@ -20,6 +21,7 @@ const EXPLANATIONS: Readonly<Record<string, (node: string) => string>> = {
   M3: () => 'the membership changed in a way that can lose data',
   M4: (node) => `${node} uses its lease for longer than it was granted`,
   M6: (node) => `${node} became a member although it is missing completed writes`,
+  M8: () => M8_EXPLANATION,
 };
 
 /**

@@ -30,6 +30,7 @@ import {
 import type { AcceptorRecord } from './codec.ts';
 import { isAlive, newDetector } from './detector.ts';
 import { HEARTBEAT_TIMER, sendHeartbeats, onHeartbeat, onHeartbeatAck } from './heartbeat.ts';
+import { MEMBERSHIP_INVARIANTS } from './invariants.ts';
 import { holdUs, newLease } from './lease.ts';
 import type { MembershipMessage } from './messages.ts';
 import { settleAdminCommands, onAdminCommand } from './admin-commands.ts';
@@ -44,6 +45,8 @@ export const reliableMembership: Membership<
   AcceptorRecord,
   MembershipCommand
 > = {
+  invariants: MEMBERSHIP_INVARIANTS,
+
   init(config: Config<MembershipTiming>, boot, nowUs, out, port) {
     const s = recoverState(config, boot, nowUs);
     const step: MembershipStep = { s, nowUs, out, port };

@@ -85,4 +85,5 @@ export const raftMachine = logMachine<RaftState, RaftMessage, RaftRecord>({
   }),
   leads: ({ role, term }) => (role === 'leader' ? term : undefined),
   isMajority: isMajorityForEntry,
+  leaseUntilUs: ({ config, leaseUntilUs }) => (config.mode === 'lease' ? leaseUntilUs : 0),
 });

@@ -58,6 +58,8 @@ export interface LogRules<S extends ReplicatedLog> {
   readonly nameOf?: EntryIdentifier;
   /** Returns whether the entry at `index` is durable on the node. By default, all entries up to `s.written` are. */
   isOnDisk?(s: S, index: number): boolean;
+  /** Returns the local time until which a leader serves reads without a quorum, if the protocol has such leases. */
+  readonly leaseUntilUs?: (s: S) => number;
 }
 
 type LogWorld<S> = GlobalState<S, unknown, LogGhost>;
@@ -70,6 +72,7 @@ export function logInvariants<S extends ReplicatedLog>(
     'same-entries': ({ ghost }) => ghost.twoEntries ?? undefined,
     'leader-has-all': (world) => checkLeaderCompleteness(world, rules),
     'majority-holds': (world) => checkMajorityHolds(world, rules),
+    ...(rules.leaseUntilUs && { 'exclusive-lease': (world) => checkExclusiveLease(world, rules) }),
   };
 }
 
@@ -79,6 +82,8 @@ export const LOG_EXPLANATIONS: Readonly<Record<string, string>> = {
   'same-entries': 'two nodes applied different updates at the same log index',
   'leader-has-all': 'a leader is missing a committed update',
   'majority-holds': 'a committed update is durable on less than a majority',
+  'exclusive-lease':
+    'a replaced leader may still serve reads, which miss the updates of its successor',
 };
 
 /** Checks leader completeness: the leader of a later term has every committed entry. */
@@ -91,6 +96,22 @@ function checkLeaderCompleteness<S extends ReplicatedLog>(
     const term = leads(s);
     if (term !== undefined && term >= ghost.knownIn && !hasEntry(s, index, ghost, nameOf))
       return `${nodeName(s.config.self)} is the leader of term ${term} but lacks the committed entry ${index}`;
+  }
+  return undefined;
+}
+
+/** Checks that no leader is elected while the lease of an earlier one lasts, measured in true time. */
+function checkExclusiveLease<S extends ReplicatedLog>(
+  world: LogWorld<S>,
+  { leads, leaseUntilUs }: LogRules<S>,
+): string | undefined {
+  for (const s of world.nodes) {
+    const [term, untilUs] = [leads(s), leaseUntilUs?.(s) ?? 0];
+    const { self } = s.config;
+    if (term === undefined || untilUs === 0 || world.trueUs(self, untilUs) <= world.atUs) continue;
+    for (const [later, successor] of world.ghost.leaders)
+      if (later > term)
+        return `${nodeName(self)} holds its lease of term ${term} although ${nodeName(successor)} was elected in term ${later}`;
   }
   return undefined;
 }
