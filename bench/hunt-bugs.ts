@@ -75,12 +75,16 @@ async function search(
 
 const isSelected = (...names: string[]): boolean =>
   flags.only?.split(',').some((name) => names.includes(name)) ?? true;
+const isInvolved = (protocol: string): boolean =>
+  isSelected(protocol, ...(loadProtocol(protocol)?.bugs ?? []).map(({ zoo }) => zoo));
 const fixed = JSON.parse(flags.flags) as PlanRequest;
 const protocols = await Promise.all(
-  PROTOCOL_NAMES.filter((protocol) => protocol !== 'solo').map(async (protocol) => ({
-    protocol,
-    space: (await surveySystem(await prepareTest({ ...fixed, runtime: 'sim', protocol }))).space,
-  })),
+  PROTOCOL_NAMES.filter((protocol) => protocol !== 'solo' && isInvolved(protocol)).map(
+    async (protocol) => ({
+      protocol,
+      space: (await surveySystem(await prepareTest({ ...fixed, runtime: 'sim', protocol }))).space,
+    }),
+  ),
 );
 const bugs = protocols.flatMap(({ protocol, space }) =>
   (loadProtocol(protocol)?.bugs ?? [])

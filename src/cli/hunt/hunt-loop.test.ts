@@ -23,7 +23,7 @@ const WORKLOAD = {
   operations: ['read'],
   mix: {},
   transactional: false,
-  modes: [{ hasFaults: true }],
+  modes: [{ promises: [], hasFaults: true }],
 };
 
 beforeEach(() => void vi.useFakeTimers());

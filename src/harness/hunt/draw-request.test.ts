@@ -103,6 +103,14 @@ test('a mode with stale reads gets only the workloads that tolerate them', async
   ]);
 });
 
+test('the modes that promise as much as the default are drawn more often than weaker ones', async () => {
+  const { space } = await draw({ protocol: 'raft', workload: 'register' }, 0);
+  const modes = Array.from({ length: 3000 }, (_, seed) => drawRequest(seed, space).mode);
+  const count = (name: string) => modes.filter((mode) => mode === name).length;
+  expect(count('local')).toBeGreaterThan(0);
+  expect(count('lease')).toBeGreaterThan(1.3 * count('local'));
+});
+
 test('an operation that affects the whole store is withheld from a running cluster', async () => {
   const request = { system: 'etcd', address: 'a:1', workload: 'watch' };
   const { runs, skipped } = await draw(request, 30, { storeWide: ['compact'] });

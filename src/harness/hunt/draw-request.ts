@@ -31,7 +31,13 @@ export interface WorkloadChoice {
   readonly mix: Readonly<Record<string, number>>;
   readonly transactional: boolean;
   /** The modes whose guarantees the workload can check. A mode without a name needs no `--mode`. */
-  readonly modes: readonly { readonly name?: string; readonly hasFaults: boolean }[];
+  readonly modes: readonly ModeChoice[];
+}
+
+export interface ModeChoice {
+  readonly name?: string;
+  readonly promises: readonly string[];
+  readonly hasFaults: boolean;
 }
 
 /**
@@ -112,13 +118,12 @@ function drawWorkload(source: Random, workloads: readonly WorkloadChoice[]): Wor
   return source.pick(workloads.filter(({ operations }) => operations.includes(operation)));
 }
 
-/** Prefers the first mode, which is the default and usually has the strongest guarantee to violate. */
-function drawMode(
-  source: Random,
-  modes: WorkloadChoice['modes'],
-  simulated: boolean,
-): WorkloadChoice['modes'][number] {
-  return source.pick(source.chance(simulated ? 2 : 1, 3) ? modes.slice(0, 1) : modes);
+/** Prefers the modes that promise as much as the first, which is the default and usually has the strongest guarantee. */
+function drawMode(source: Random, modes: readonly ModeChoice[], simulated: boolean): ModeChoice {
+  const strongest = modes.filter(({ promises }) =>
+    modes[0]?.promises.every((name) => promises.includes(name)),
+  );
+  return source.pick(source.chance(simulated ? 2 : 1, 3) ? strongest : modes);
 }
 
 /** Scales each weight or sets it to 0. The most frequent operation always stays, and so does at least one update. */

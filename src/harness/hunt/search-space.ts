@@ -17,7 +17,7 @@ import {
 import type { TestSetup } from '../plan/test-setup.ts';
 import { loadWorkload, WORKLOADS } from '../plan/user-modules.ts';
 import { canCheck } from '../runner/history-header.ts';
-import type { SearchSpace, WorkloadChoice } from './draw-request.ts';
+import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
 import type { Skipped } from './hunt-result.ts';
 
 export interface Survey {
@@ -26,7 +26,7 @@ export interface Survey {
 }
 
 /** A system without modes has the single mode `undefined`. */
-type ModeChoice = WorkloadChoice['modes'][number] & {
+type SurveyedMode = ModeChoice & {
   readonly mode: Mode | undefined;
   readonly skipped: readonly Skipped[];
 };
@@ -114,7 +114,7 @@ function surveyFaults(
   mode: Mode | undefined,
   request: PlanRequest,
   context: PlanContext,
-): ModeChoice {
+): SurveyedMode {
   const nodes =
     (context.services && placeholderNodes(context.services)) ??
     context.nodes ??
@@ -124,6 +124,7 @@ function surveyFaults(
   return {
     mode,
     ...(isNamed && mode && { name: mode.name }),
+    promises: mode?.promises ?? [],
     hasFaults: faults.usable.length > 0,
     skipped: faults.skipped.map(({ kind, reason }) => ({ what: `fault ${kind}`, reason })),
   };
@@ -132,7 +133,7 @@ function surveyFaults(
 /** Returns undefined for a workload that the hunt does not use. One that the user named is always used. */
 function surveyWorkload(
   name: string,
-  allModes: readonly ModeChoice[],
+  allModes: readonly SurveyedMode[],
   request: PlanRequest,
   context: PlanContext,
   skipped: Skipped[],
