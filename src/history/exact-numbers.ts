@@ -5,8 +5,11 @@
 import { isTooDeep } from './bracket-scanner.ts';
 import { TOO_DEEP } from './limits.ts';
 
-/** Matches a run of more digits than a double is guaranteed to represent exactly. */
-const LONG_NUMBER = /\d{16}/;
+/**
+ * Matches a run of more digits than a double is guaranteed to represent exactly. V8 searches for this form several times
+ * faster than for `\d{16}`.
+ */
+const LONG_NUMBER = new RegExp(String.raw`\d`.repeat(16));
 /** Beyond this many digits, two different fractions may round to the same double. */
 const DIGITS_MAX = 17;
 

@@ -85,6 +85,15 @@ export class HistoryParser implements RecordSink {
     this.#readsHaveResults = !external;
   }
 
+  /** The number of the last line that was consumed. */
+  get lineNumber(): number {
+    return this.#lineNumber;
+  }
+
+  get hasHeader(): boolean {
+    return this.#header !== undefined;
+  }
+
   /** Consumes an event record that the parser of another format has extracted. */
   record(record: Json, text: string, line: number): void {
     this.#setLocation(text, line);
@@ -95,11 +104,15 @@ export class HistoryParser implements RecordSink {
   recordIfRegular(record: Json, line: number, mayBeAmbiguous: boolean): boolean {
     // The record itself becomes the event, to avoid a copy. It is kept only if it passes the checks below.
     const event = record as unknown as HistoryEvent;
-    const { key, value } = event;
+    const { f, key, value } = event;
     if (key !== undefined && typeof key !== 'string' && !Number.isSafeInteger(key)) return false;
-    if (value === undefined || !this.#normalizer.isNormal(record)) return false;
+    const isNormal = this.hasHeader
+      ? typeof f === 'string' && f !== ''
+      : this.#normalizer.isNormal(record);
+    if (value === undefined || !isNormal) return false;
     if (!this.#pairer.isRegular(event) || !this.#clock.assignIfRegular(record)) return false;
     this.#pairer.acceptRegular(event, line);
+    this.#lineNumber = line;
     this.count++;
     this.#events[this.#survey.length] = event;
     this.#survey.add(event, mayBeAmbiguous);
@@ -167,7 +180,7 @@ export class HistoryParser implements RecordSink {
     const { clampedTimes } = this.#clock;
     if (clampedTimes > 0) this.note(clampedTimesNote(clampedTimes));
     this.#validateLogMessages();
-    const hasHeader = this.#header !== undefined;
+    const { hasHeader } = this;
     if (!hasHeader && this.#events.length > 0 && !this.#external)
       this.note('no header line; the model and initial value are taken from the flags');
     const recorded: History = {

@@ -99,7 +99,7 @@ export class EdnEvents {
       if (record === undefined) return at;
       if (
         plain.hasOnlyCoreFields &&
-        this.#fields.sink.recordIfRegular?.(record, this.#line, plain.hasAmbiguousText)
+        this.#fields.sink.recordIfRegular?.(record, this.#line, plain.values.hasAmbiguousText)
       )
         this.#fields.count++;
       else this.#event(record, plain.text.slice(at, plain.at));

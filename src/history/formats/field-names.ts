@@ -1,6 +1,6 @@
 /**
- * Recognizes the field names of EDN events by their bytes. An entry covers a name together with the separators around
- * it, such as `, :process `, so that the value can be read next.
+ * Recognizes the field names of events by their bytes. An entry covers a name together with the punctuation around it,
+ * such as `, :process ` or `"process":`, so that the value can be read next.
  */
 
 /** The fields that an event stores directly. The position of a name is its code. */

@@ -9,6 +9,7 @@ import { JsonObjects } from './json-objects.ts';
 import { readLists } from './list-rows.ts';
 import { LogEvents } from './log-events.ts';
 import { NamedFields } from './named-fields.ts';
+import { PlainJson } from './plain-json.ts';
 import type { Format } from './sniff.ts';
 import { readSnippets } from './snippet-events.ts';
 
@@ -19,6 +20,8 @@ export const SUPPORTED_FORMATS =
 /** The error message for input that contains no event. */
 const NO_EVENTS_MESSAGE = `no events were found: ${SUPPORTED_FORMATS}.`;
 
+const NEWLINE = 0x0a;
+
 export interface FormatReader {
   /**
    * How the reader takes its input. Chunks must end with a line break, except that a reader of `objects` also accepts a
@@ -27,7 +30,7 @@ export interface FormatReader {
   readonly reads: 'lines' | 'objects' | 'whole text';
   push(chunk: string): void;
   /** An optional alternative to `push` for a chunk of ASCII text, which saves decoding it. */
-  pushAscii?(chunk: Uint8Array): void;
+  pushAscii?(chunk: Buffer): void;
   /** Returns the number of events found so far, including those that have not been passed to the parser yet. */
   countEvents(): number;
   /** Consumes the text after the last chunk and returns the history. */
@@ -40,12 +43,15 @@ export function createFormatReader(
   parser: HistoryParser,
   map: ColumnMap | undefined,
 ): FormatReader {
-  if (format === 'jsonl')
+  if (format === 'jsonl') {
+    const plain = new PlainJson();
     return {
       ...byLine(parser),
+      pushAscii: (chunk) => readJsonLines(chunk, plain, parser),
       countEvents: () => parser.count,
       finish: (last) => parser.finish(last),
     };
+  }
   const reader = createExternalReader(format, parser, map);
   return {
     ...reader,
@@ -55,6 +61,29 @@ export function createFormatReader(
       return parser.finish('');
     },
   };
+}
+
+/** Passes whole lines of ASCII text to the parser, and decodes only those that need more than the shortcut. */
+function readJsonLines(chunk: Buffer, plain: PlainJson, parser: HistoryParser): void {
+  plain.load(chunk);
+  for (let at = 0; at < chunk.length;) {
+    const line = parser.lineNumber + 1;
+    const record = plain.read(at);
+    // After a header, no field is normalized, so additional fields cannot change the meaning of an event.
+    if (
+      record !== undefined &&
+      (plain.hasOnlyCoreFields || parser.hasHeader) &&
+      parser.recordIfRegular(record, line, plain.values.hasAmbiguousText)
+    ) {
+      at = plain.at;
+      continue;
+    }
+    const end = record === undefined ? chunk.indexOf(NEWLINE, at) : plain.at - 1;
+    const text = chunk.toString('latin1', at, end);
+    if (record === undefined) parser.line(text);
+    else parser.record(record, text, line);
+    at = end + 1;
+  }
 }
 
 type ExternalReader = Omit<FormatReader, 'finish'> & { finish(): void };

@@ -11,13 +11,16 @@ type Field = Value | undefined;
 /** Takes the fields `index`, `process`, `type`, `f`, `value`, `time`, `key` and `result`. */
 type RecordLiteral = (...fields: Field[]) => Record<string, unknown>;
 
-/** A literal stores its fields in the object itself, whereas a field that is added later needs a second allocation. */
+/**
+ * A literal stores its fields in the object itself, whereas a field that is added later needs a second allocation. The
+ * fields are in the order in which hermes records them.
+ */
 // prettier-ignore
 const RECORDS: readonly RecordLiteral[] = [
   (index, process, type, f, value, time) => ({ index, process, type, f, value, time }),
-  (index, process, type, f, value, time, key) => ({ index, process, type, f, value, time, key }),
+  (index, process, type, f, value, time, key) => ({ index, process, type, f, key, value, time }),
   (index, process, type, f, value, time, _, result) => ({ index, process, type, f, value, time, result }),
-  (index, process, type, f, value, time, key, result) => ({ index, process, type, f, value, time, key, result }),
+  (index, process, type, f, value, time, key, result) => ({ index, process, type, f, key, value, time, result }),
 ];
 
 export function recordLiteral(hasKey: boolean, hasResult: boolean): RecordLiteral {

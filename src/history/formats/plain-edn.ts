@@ -5,9 +5,9 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { isValue } from '../event-values.ts';
-import { isAmbiguousText } from '../survey.ts';
 import { DELIMITER, EXACT_DIGITS, EdnReader, sortPairs } from './edn.ts';
-import { copyRange, recordLiteral } from './long-lived.ts';
+import { recordLiteral } from './long-lived.ts';
+import { RecentValues, SLOTS, SLOT_BITS, mix, toSlot } from './recent-values.ts';
 import {
   F,
   FieldNames,
@@ -38,8 +38,6 @@ const INT32_DIGITS = 9;
 const TAG = /#[a-z][\w.-]*(?=\{)/y;
 /** Matches the first character of a keyword, a symbol or a number. */
 const ATOM_START = /[\w:+-]/;
-const SLOT_BITS = 12;
-const SLOTS = 1 << SLOT_BITS;
 /** The number of 32-bit words that describe a cached token: its length, its last four bytes, and then its text. */
 const TOKEN_WORDS = 8;
 const TOKEN_BYTES_MAX = 4 * (TOKEN_WORDS - 2);
@@ -55,8 +53,7 @@ export class PlainEdn {
   lines = 0;
   /** Whether the last event has no fields other than those that `RecordSink.recordIfRegular` allows. */
   hasOnlyCoreFields = true;
-  /** Whether any string so far satisfies `isAmbiguousText`. */
-  hasAmbiguousText = false;
+  readonly values = new RecentValues();
   #text: string | undefined;
   #length = 0;
   #isAscii = true;
@@ -66,17 +63,10 @@ export class PlainEdn {
   /** The text and the value of recent atoms by hash. An atom that recurs needs no parsing. */
   readonly #tokens = new Int32Array(TOKEN_WORDS * SLOTS);
   readonly #tokenValues = Array.from({ length: SLOTS }, (): Value => null);
-  /** The elements of the collections that are being read. */
-  readonly #stack: Value[] = [null];
-  /** Recent lists by hash. Histories repeat many values and parts of values, and sharing them saves most of the memory. */
-  readonly #lists = Array.from({ length: SLOTS }, (): readonly Value[] => []);
-  readonly #listHashes = new Int32Array(SLOTS);
   /** Recent outermost collections by the hash of their first bytes, each with the range of its text. */
   readonly #recent = Array.from({ length: SLOTS }, (): Value => null);
   readonly #recentStarts = new Int32Array(SLOTS);
   readonly #recentLengths = new Int32Array(SLOTS);
-  /** Recent strings by hash. V8 allocates every string in the young generation, so each new one is copied twice. */
-  readonly #strings = Array.from({ length: SLOTS }, () => '');
   /** The hash of the value that was read last. */
   #hash = 0;
 
@@ -238,14 +228,9 @@ export class PlainEdn {
     }
     this.at = at + 1;
     this.#hash = hash;
-    const slot = toSlot(hash);
-    const recent = this.#strings[slot] as string;
-    if (this.#isAscii && isSpelled(recent, bytes, start, at)) return recent;
-    const text = this.#isAscii
-      ? bytes.toString('latin1', start, at)
-      : copyString(this.text.slice(start, at));
-    this.hasAmbiguousText ||= isAmbiguousText(text);
-    return (this.#strings[slot] = text);
+    return this.#isAscii
+      ? this.values.string(bytes, start, at, hash)
+      : this.values.examine(copyString(this.text.slice(start, at)));
   }
 
   /** Returns the length of the token in a slot if that token occurs at an offset, and otherwise 0. */
@@ -268,7 +253,7 @@ export class PlainEdn {
     const atom = reader.next() as Value;
     if (!isValue(atom)) return undefined;
     this.at = reader.at;
-    this.hasAmbiguousText ||= typeof atom === 'string' && isAmbiguousText(atom);
+    if (typeof atom === 'string') this.values.examine(atom);
     this.#hash = atomHash(this.#bytes, this.at, this.at - at);
     this.#remember(slot, at, atom);
     return atom;
@@ -323,7 +308,7 @@ export class PlainEdn {
   #vector(start: number, depth: number, base: number): Value | undefined {
     if (depth >= DEPTH_MAX) return undefined;
     const bytes = this.#bytes;
-    const stack = this.#stack;
+    const { stack } = this.values;
     let at = start + 1;
     let top = base;
     let hash = 0;
@@ -357,7 +342,7 @@ export class PlainEdn {
 
   #unordered(start: number, depth: number, base: number): Value | undefined {
     const bytes = this.#bytes;
-    const stack = this.#stack;
+    const { stack } = this.values;
     const isSet = bytes[start] === HASH;
     let at = start + 1;
     if (depth >= DEPTH_MAX || (isSet && bytes[at++] !== OPEN_MAP)) return undefined;
@@ -384,19 +369,9 @@ export class PlainEdn {
     return this.#list(base, top, hash);
   }
 
-  /** Returns a range of the stack as a list, which is a recent list if that has the same elements. */
   #list(from: number, to: number, hash: number): readonly Value[] {
-    const stack = this.#stack;
-    const slot = hash >>> (32 - SLOT_BITS);
     this.#hash = hash;
-    if (this.#listHashes[slot] === hash) {
-      const recent = this.#lists[slot] as readonly Value[];
-      let i = recent.length === to - from ? 0 : -1;
-      while (i >= 0 && i < recent.length && Object.is(recent[i], stack[from + i])) i++;
-      if (i === recent.length) return recent;
-    }
-    this.#listHashes[slot] = hash;
-    return (this.#lists[slot] = copyRange(stack, from, to));
+    return this.values.list(from, to, hash);
   }
 }
 
@@ -423,13 +398,6 @@ function copyString(slice: string): string {
   return [slice.slice(0, 1), slice.slice(1)].join('');
 }
 
-/** Returns whether a range of ASCII bytes spells a string. */
-function isSpelled(text: string, bytes: Uint8Array, from: number, to: number): boolean {
-  if (text.length !== to - from) return false;
-  for (let i = 0; i < text.length; i++) if (text.charCodeAt(i) !== bytes[from + i]) return false;
-  return true;
-}
-
 /** Hashes an atom by its length and last character, which is enough to distinguish the few keywords of a history. */
 function atomHash(bytes: Uint8Array, end: number, length: number): number {
   return ~((length << 8) | (bytes[end - 1] as number));
@@ -441,12 +409,4 @@ function isRepeated(words: DataView, earlier: number, at: number, length: number
     if (words.getInt32(at + i, true) !== words.getInt32(earlier + i, true)) return false;
   const last = Math.max(0, length - 4);
   return words.getInt32(at + last, true) === words.getInt32(earlier + last, true);
-}
-
-function mix(hash: number, item: number): number {
-  return Math.imul((hash ^ (hash >>> 15)) + item + 1, 0x9e37_79b1);
-}
-
-function toSlot(hash: number): number {
-  return Math.imul(hash, 0x9e37_79b1) >>> (32 - SLOT_BITS);
 }

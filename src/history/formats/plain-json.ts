@@ -1,0 +1,164 @@
+/**
+ * A shortcut for the client events that make up almost all of a JSON Lines history, like `plain-edn.ts`. It reads only
+ * nulls, integers, unescaped ASCII strings and lists of these, and reports no errors: `JSON.parse` reads whatever it
+ * declines.
+ */
+import type { Value } from '../../base/operation.ts';
+import { EXACT_DIGITS } from './edn.ts';
+import {
+  F,
+  FieldNames,
+  INDEX,
+  KEY,
+  PROCESS,
+  RESULT,
+  TIME,
+  TYPE,
+  VALUE,
+  fieldCode,
+} from './field-names.ts';
+import { recordLiteral } from './long-lived.ts';
+import { RecentValues, mix } from './recent-values.ts';
+
+const [SPACE, NEWLINE, RETURN, COMMA, COLON, QUOTE, BACKSLASH, MINUS] = [
+  0x20, 0x0a, 0x0d, 0x2c, 0x3a, 0x22, 0x5c, 0x2d,
+];
+const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT, ZERO, NINE] = [
+  0x5b, 0x5d, 0x7b, 0x7d, 0x30, 0x39,
+];
+const NULL_WORD = Buffer.from('null').readInt32LE();
+/** The number of zero bytes after the text. They end every loop, and let a comparison read whole words. */
+const PADDING = 16;
+const DEPTH_MAX = 8;
+
+export class PlainJson {
+  /** The offset after the last value that was read, or after the line break of the last event. */
+  at = 0;
+  /** Whether the last event has no fields other than those that `RecordSink.recordIfRegular` allows. */
+  hasOnlyCoreFields = true;
+  readonly values = new RecentValues();
+  #bytes = Buffer.alloc(PADDING);
+  #words = new DataView(this.#bytes.buffer);
+  readonly #names = new FieldNames();
+  /** The hash of the value that was read last. */
+  #hash = 0;
+
+  /** Sets the ASCII text that `read` refers to. */
+  load(bytes: Uint8Array): void {
+    if (this.#bytes.length < bytes.length + PADDING) {
+      this.#bytes = Buffer.alloc(2 * bytes.length + PADDING);
+      this.#words = new DataView(this.#bytes.buffer);
+    }
+    this.#bytes.set(bytes);
+    this.#bytes.fill(0, bytes.length, bytes.length + PADDING);
+  }
+
+  /** Returns the record of the client event on the line at an offset, or undefined if `JSON.parse` must read it. */
+  read(from: number): Record<string, unknown> | undefined {
+    const bytes = this.#bytes;
+    const names = this.#names;
+    if (bytes[from] !== OPEN_OBJECT) return undefined;
+    let at = from;
+    let index, process, type, f, key, value, result, time;
+    let others: Record<string, Value> | undefined;
+    do {
+      if (bytes[++at] === SPACE) at++;
+      const entry = names.find(this.#words, at);
+      const name = entry >= 0 ? names.nameOf(entry) : this.#name(at);
+      if (name === undefined) return undefined;
+      const code = entry >= 0 ? names.codeOf(entry) : fieldCode(name);
+      const found = this.#value(entry >= 0 ? at + names.lengthOf(entry) : this.at, 0, 0);
+      if (found === undefined) return undefined;
+      if (code === PROCESS) process = found;
+      else if (code === TYPE) type = found;
+      else if (code === F) f = found;
+      else if (code === VALUE) value = found;
+      else if (code === TIME) time = found;
+      else if (code === INDEX) index = found;
+      else if (code === KEY) key = found;
+      else if (code === RESULT) result = found;
+      else (others ??= {})[name] = found;
+    } while (bytes[(at = this.at)] === COMMA);
+    if (bytes[at++] !== CLOSE_OBJECT || typeof process !== 'number') return undefined;
+    if (bytes[at] === RETURN) at++;
+    if (bytes[at] !== NEWLINE) return undefined;
+    this.at = at + 1;
+    this.hasOnlyCoreFields = others === undefined;
+    const create = recordLiteral(key !== undefined, result !== undefined);
+    const record = create(index, process, type, f, value, time, key, result);
+    return others === undefined ? record : Object.assign(record, others);
+  }
+
+  /** Reads a field name and its colon. It declines the field of a header, and names that every object inherits. */
+  #name(start: number): string | undefined {
+    const name = this.#bytes[start] === QUOTE ? this.#string(start + 1) : undefined;
+    if (name === undefined || name === 'hermes' || name in Object.prototype) return undefined;
+    if (this.#bytes[this.at++] !== COLON) return undefined;
+    this.#names.add(this.#words, start, this.at, name);
+    return name;
+  }
+
+  /** Reads the value at an offset, after an optional space. `top` is the first unused position of the stack. */
+  #value(start: number, depth: number, top: number): Value | undefined {
+    const at = this.#bytes[start] === SPACE ? start + 1 : start;
+    const c = this.#bytes[at] as number;
+    if (c >= ZERO && c <= NINE) return this.#digits(at);
+    if (c === QUOTE) return this.#string(at + 1);
+    if (c === OPEN_LIST) return depth < DEPTH_MAX ? this.#list(at, depth, top) : undefined;
+    if (c === MINUS) {
+      const magnitude = this.#digits(at + 1);
+      return magnitude === undefined ? undefined : -magnitude;
+    }
+    this.at = at + 4;
+    this.#hash = NULL_WORD;
+    return this.#words.getInt32(at, true) === NULL_WORD ? null : undefined;
+  }
+
+  /** The caller declines a fraction or an exponent, because it expects a comma or a bracket next. */
+  #digits(start: number): number | undefined {
+    const bytes = this.#bytes;
+    let at = start;
+    let number = 0;
+    for (let c; (c = bytes[at] as number) >= ZERO && c <= NINE; at++)
+      number = number * 10 + (c - ZERO);
+    const length = at - start;
+    if (length !== 1 && (length === 0 || length > EXACT_DIGITS || bytes[start] === ZERO))
+      return undefined;
+    this.at = at;
+    this.#hash = number | 0;
+    return number;
+  }
+
+  #string(start: number): string | undefined {
+    const bytes = this.#bytes;
+    let at = start;
+    let hash = 0;
+    for (let c; (c = bytes[at] as number) !== QUOTE; at++) {
+      if (c === BACKSLASH || c < SPACE) return undefined;
+      hash = (Math.imul(hash, 31) + c) | 0;
+    }
+    this.at = at + 1;
+    this.#hash = hash;
+    return this.values.string(bytes, start, at, hash);
+  }
+
+  #list(start: number, depth: number, base: number): Value | undefined {
+    const bytes = this.#bytes;
+    const { stack } = this.values;
+    let at = start;
+    let top = base;
+    let hash = 0;
+    if (bytes[at + 1] === CLOSE_LIST) at++;
+    else
+      do {
+        const item = this.#value(at + 1, depth + 1, top);
+        if (item === undefined) return undefined;
+        stack[top++] = item;
+        hash = mix(hash, this.#hash);
+      } while (bytes[(at = this.at)] === COMMA);
+    if (bytes[at] !== CLOSE_LIST) return undefined;
+    this.at = at + 1;
+    this.#hash = hash;
+    return this.values.list(base, top, hash);
+  }
+}
