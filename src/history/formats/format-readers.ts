@@ -20,7 +20,7 @@ export const SUPPORTED_FORMATS =
 /** The error message for input that contains no event. */
 const NO_EVENTS_MESSAGE = `no events were found: ${SUPPORTED_FORMATS}.`;
 
-const NEWLINE = 0x0a;
+const [NEWLINE, RETURN] = [0x0a, 0x0d];
 
 export interface FormatReader {
   /**
@@ -66,23 +66,19 @@ export function createFormatReader(
 /** Passes whole lines of ASCII text to the parser, and decodes only those that need more than the shortcut. */
 function readJsonLines(chunk: Buffer, plain: PlainJson, parser: HistoryParser): void {
   plain.load(chunk);
-  for (let at = 0; at < chunk.length;) {
+  for (let at = 0, end; at < chunk.length; at = end + 1) {
     const line = parser.lineNumber + 1;
     const record = plain.read(at);
-    // After a header, no field is normalized, so additional fields cannot change the meaning of an event.
-    if (
-      record !== undefined &&
-      (plain.hasOnlyCoreFields || parser.hasHeader) &&
-      parser.recordIfRegular(record, line, plain.values.hasAmbiguousText)
-    ) {
-      at = plain.at;
+    end = chunk[plain.at] === RETURN ? plain.at + 1 : plain.at;
+    if (record === undefined || plain.lines > 0 || chunk[end] !== NEWLINE) {
+      end = chunk.indexOf(NEWLINE, at);
+      parser.line(chunk.toString('latin1', at, end));
       continue;
     }
-    const end = record === undefined ? chunk.indexOf(NEWLINE, at) : plain.at - 1;
-    const text = chunk.toString('latin1', at, end);
-    if (record === undefined) parser.line(text);
-    else parser.record(record, text, line);
-    at = end + 1;
+    // After a header, no field is normalized, so additional fields cannot change the meaning of an event.
+    const mayBeRegular = plain.hasOnlyCoreFields || parser.hasHeader;
+    if (!mayBeRegular || !parser.recordIfRegular(record, line, plain.values.hasAmbiguousText))
+      parser.record(record, chunk.toString('latin1', at, end), line);
   }
 }
 

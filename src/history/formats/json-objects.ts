@@ -8,19 +8,20 @@ import { countKnownFields } from './fields.ts';
 import { unwrapEvents, holdsEvents } from './json-wrappers.ts';
 import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
+import { PlainJson } from './plain-json.ts';
 import { dataClassBracket, isPrinted, parsePrinted } from './printed.ts';
 
 type Json = Record<string, unknown>;
 
 const [QUOTE, APOSTROPHE, BACKSLASH] = [0x22, 0x27, 0x5c];
-const [OPEN, CLOSE, NEWLINE, SPACE] = [0x7b, 0x7d, 0x0a, 0x20];
+const [OPEN, CLOSE, NEWLINE, SPACE, COMMA] = [0x7b, 0x7d, 0x0a, 0x20, 0x2c];
 /** The opening and closing brackets of printed data classes, such as `Op(client=1)` and `Op[client=1]`. */
 const DATA_CLASS_BRACKETS: Readonly<Record<string, readonly [number, number]>> = {
   '(': [0x28, 0x29],
   '[': [0x5b, 0x5d],
 };
-/** Matches a character that may appear between the event objects of a JSON history. */
-const SEPARATOR = /[\s,[\]]/;
+/** Matches a character other than a comma that may appear between the event objects of a JSON history. */
+const SEPARATOR = /[\s[\]]/;
 const COMMENT = /(?:\/\/|#).*/y;
 /**
  * Matches the start of a JSON object that is embedded in other text. The object's first field name may be in the next
@@ -56,6 +57,7 @@ export class JsonObjects {
   readonly #skippedLines: number[] = [];
   /** Whether the objects are embedded in other text, which may also contain unrelated objects. */
   readonly #amongText: boolean;
+  #plain: PlainJson | undefined;
 
   /**
    * Creates a scanner that passes events to `fields`. `line` is the number of the line on which the first chunk starts.
@@ -81,11 +83,14 @@ export class JsonObjects {
     ]);
     if (this.#openQuote !== undefined)
       this.#at = this.#skipString(text, this.#at, this.#openQuote) + 1;
+    let plain: PlainJson | undefined;
     for (; this.#at < text.length; this.#at++) {
       const c = text.charCodeAt(this.#at);
-      if (c === SPACE) continue;
+      if (c === SPACE || c === COMMA) continue;
       if (c === NEWLINE) this.#line++;
       else if (c === open && (this.#depth > 0 || this.#begins(text))) {
+        const mayBePlain = this.#depth === 0 && !this.#amongText && this.#fields.isStandard;
+        if (mayBePlain && this.#readPlain((plain ??= this.#loadPlain(text)))) continue;
         if (this.#depth++ > 0) continue;
         this.#begin = this.#at;
         this.#beginLine = this.#line;
@@ -104,6 +109,26 @@ export class JsonObjects {
     this.#text = text.slice(consumed);
     this.#at -= consumed;
     this.#begin = 0;
+  }
+
+  #loadPlain(text: string): PlainJson {
+    // The shortcut declines an event with a zero byte, and the replacement keeps the offsets of all other events.
+    const ascii =
+      Buffer.byteLength(text) === text.length ? text : text.replaceAll(/[\x80-\uffff]/g, '\0');
+    (this.#plain ??= new PlainJson()).load(Buffer.from(ascii, 'latin1'));
+    return this.#plain;
+  }
+
+  /** Consumes the object at the current offset if the shortcut can read it and it needs no normalization. */
+  #readPlain(plain: PlainJson): boolean {
+    const record = plain.read(this.#at);
+    if (record === undefined || !plain.hasOnlyCoreFields) return false;
+    if (!this.#fields.sink.recordIfRegular?.(record, this.#line, plain.values.hasAmbiguousText))
+      return false;
+    this.#fields.count++;
+    this.#line += plain.lines;
+    this.#at = plain.at - 1;
+    return true;
   }
 
   finish(): void {

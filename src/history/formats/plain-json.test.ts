@@ -7,34 +7,36 @@ import { normalizeHistory } from '../normalize/normalize-history.ts';
 import { parseHistory } from '../read.ts';
 import { PlainJson } from './plain-json.ts';
 
-const ATOMS = ['0', '7', '-3', '-0', '4294967297', 'null', '""', '"Aa"', '"BB"', '"]"', '":ok"'];
+const ATOMS = ['0', '7', '-3', '-0', '4294967297', 'null', '""', '"Aa"', '"BB"', '"]"'];
 const RARE_ATOMS = [
   ...['007', '1.5', '1e3', '-', '--1', '9007199254740993', 'true', 'nil', 'nul', 'nulls'],
-  ...['{}', '"a\\"b"', '"\\u0041"', '"\t"', '[[[[[[[[[1]]]]]]]]]'],
+  ...['{}', '":ok"', '"a\\"b"', '"\\u0041"', '"\t"', '[[[[[[[[[1]]]]]]]]]'],
 ];
 const NAMES = ['type', 'f', 'value', 'time', 'index', 'key', 'result', 'node', 'proXess', ''];
 const RARE_NAMES = ['__proto__', 'toString', 'hermes', 'process', 'a name of many characters'];
 
+const SEPARATORS = [',', ', ', ',\r\n\t', '\n,'];
+
 function value(r: Random, depth: number): string {
   if (depth === 0 || r.below(2) === 0) return r.pick(r.below(40) === 0 ? RARE_ATOMS : ATOMS);
   const items = Array.from({ length: r.below(4) }, () => value(r, depth - 1));
-  return `[${items.join(r.pick([',', ', ']))}]`;
+  return `[${items.join(r.pick(SEPARATORS))}]`;
 }
 
-/** Generates a line, of which every third has one character inserted, replaced or deleted. */
+/** Generates an object, of which every third has one character inserted, replaced or deleted. */
 function line(r: Random): string {
   const fields = Array.from({ length: r.below(6) }, () => {
     const name = r.pick(r.below(20) === 0 ? RARE_NAMES : NAMES);
     return `"${name}":${r.pick(['', ' '])}${value(r, 3)}`;
   });
-  const text = `{${r.shuffle(['"process":1', ...fields]).join(r.pick([',', ', ']))}}`;
+  const text = `{${r.shuffle(['"process":1', ...fields]).join(r.pick(SEPARATORS))}}`;
   if (r.below(3) > 0) return text + r.pick(['', '\r']);
   const at = r.below(text.length + 1);
   const noise = r.pick(['', ',', ' ', ':', '"', '[', ']', '{', '}', '0', '\0', '\r']);
   return text.slice(0, at) + noise + text.slice(at + r.below(2));
 }
 
-test('reads random lines like JSON.parse, or declines them', () => {
+test('reads random objects like JSON.parse, or declines them', () => {
   const plain = new PlainJson();
   let accepted = 0;
   for (let i = 0; i < cases(300); i++) {
@@ -44,20 +46,25 @@ test('reads random lines like JSON.parse, or declines them', () => {
     let from = 0;
     for (const text of lines) {
       const record = plain.read(from);
+      if (record !== undefined) {
+        const read = lines.join('').slice(from, plain.at);
+        expect([record, plain.lines], read).toEqual([
+          parseRecord(read),
+          read.split('\n').length - 1,
+        ]);
+        accepted++;
+      }
       from += text.length;
-      if (record === undefined) continue;
-      expect([record, plain.at], text).toEqual([parseRecord(text), from]);
-      accepted++;
     }
   }
   expect(accepted).toBeGreaterThan(cases(300) * 10);
 });
 
-const VALUES = [null, 1, 2, [1, 2], [['r', 1, null]], 'a'];
+const VALUES = [null, 1, 2, [1, 2], [['r', 1, null]], 'a', ':a'];
 const RARE_FIELDS = [
   ...['READ', 'drain', 'dequeue', '', null, undefined].map((f) => ({ f })),
   ...['info', 'fail', 'ok', 'invoke', 'log', undefined].map((type) => ({ type })),
-  ...[3, '1', ['2', 1], [['read', 1, null]], true, undefined].map((each) => ({ value: each })),
+  ...[3, '1', 'é', ['2', 1], [['read', 1, null]], true, undefined].map((each) => ({ value: each })),
   ...[70_000, -1, 'nemesis'].map((process) => ({ process })),
   ...[1, [1], null, '1'].map((key) => ({ key })),
   ...[{ index: 3 }, { index: null }, { time: 2 }, { time: '9' }, { time: null }],
@@ -88,25 +95,36 @@ function nearlyRegularHistory(r: Random): string[] {
   return [...(r.chance(1, 2) ? [{ hermes: 1 }] : []), ...events].map((x) => JSON.stringify(x));
 }
 
-test('yields the same history or error as the full parser and the normalizer', () => {
-  const outcome = (lines: string[], ending: string): unknown => {
-    try {
-      const read = parseHistory(lines.map((each) => each + ending).join(''));
-      return [read, normalizeHistory(read)];
-    } catch (error) {
-      return (error as Error).message;
+test.each([
+  { layout: 'lines', join: (lines: string[]) => `${lines.join('\n')}\n` },
+  { layout: 'CRLF lines', join: (lines: string[]) => `${lines.join('\r\n')}\r\n` },
+  { layout: 'an array', join: (lines: string[]) => `[${lines.join()}]` },
+  {
+    layout: 'an indented array',
+    join: (lines: string[]) => `[${lines.join().replaceAll(',', ',\n  ')}]\n`,
+  },
+])(
+  'yields the same history or error from $layout as the full parser and the normalizer',
+  ({ join }) => {
+    const outcome = (text: string): unknown => {
+      try {
+        const read = parseHistory(text);
+        return [read, normalizeHistory(read)];
+      } catch (error) {
+        return (error as Error).message;
+      }
+    };
+    let accepted = 0;
+    for (let i = 0; i < cases(250); i++) {
+      const lines = nearlyRegularHistory(random(`regular-lines/${i}`));
+      // The shortcut declines every event with a space before a colon.
+      const expected = outcome(join(lines).replaceAll('"process":', '"process" :'));
+      expect(outcome(join(lines)), `seed ${i}`).toEqual(expected);
+      if (typeof expected !== 'string') accepted++;
     }
-  };
-  let accepted = 0;
-  for (let i = 0; i < cases(500); i++) {
-    const lines = nearlyRegularHistory(random(`regular-lines/${i}`));
-    // The shortcut declines every line that ends with a space.
-    const expected = outcome(lines, ' \n');
-    expect(outcome(lines, '\n'), `seed ${i}`).toEqual(expected);
-    if (typeof expected !== 'string') accepted++;
-  }
-  expect(accepted).toBeGreaterThan(cases(500) / 5);
-});
+    expect(accepted).toBeGreaterThan(cases(250) / 10);
+  },
+);
 
 test('keeps the order of recorded fields, and line numbers across ASCII and other chunks', () => {
   const lines = Array.from({ length: 6000 }, (_, index) =>

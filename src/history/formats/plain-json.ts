@@ -1,5 +1,5 @@
 /**
- * A shortcut for the client events that make up almost all of a JSON Lines history, like `plain-edn.ts`. It reads only
+ * A shortcut for the client events that make up almost all of a JSON history, like `plain-edn.ts`. It reads only
  * nulls, integers, unescaped ASCII strings and lists of these, and reports no errors: `JSON.parse` reads whatever it
  * declines.
  */
@@ -20,8 +20,8 @@ import {
 import { recordLiteral } from './long-lived.ts';
 import { RecentValues, mix } from './recent-values.ts';
 
-const [SPACE, NEWLINE, RETURN, COMMA, COLON, QUOTE, BACKSLASH, MINUS] = [
-  0x20, 0x0a, 0x0d, 0x2c, 0x3a, 0x22, 0x5c, 0x2d,
+const [SPACE, TAB, NEWLINE, RETURN, COMMA, COLON, QUOTE, BACKSLASH, MINUS] = [
+  0x20, 0x09, 0x0a, 0x0d, 0x2c, 0x3a, 0x22, 0x5c, 0x2d,
 ];
 const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT, ZERO, NINE] = [
   0x5b, 0x5d, 0x7b, 0x7d, 0x30, 0x39,
@@ -32,8 +32,10 @@ const PADDING = 16;
 const DEPTH_MAX = 8;
 
 export class PlainJson {
-  /** The offset after the last value that was read, or after the line break of the last event. */
+  /** The offset after the last event or value that was read. */
   at = 0;
+  /** The number of line breaks within the last event. */
+  lines = 0;
   /** Whether the last event has no fields other than those that `RecordSink.recordIfRegular` allows. */
   hasOnlyCoreFields = true;
   readonly values = new RecentValues();
@@ -53,16 +55,17 @@ export class PlainJson {
     this.#bytes.fill(0, bytes.length, bytes.length + PADDING);
   }
 
-  /** Returns the record of the client event on the line at an offset, or undefined if `JSON.parse` must read it. */
+  /** Returns the record of the client event at an offset, or undefined if `JSON.parse` must read it. */
   read(from: number): Record<string, unknown> | undefined {
     const bytes = this.#bytes;
     const names = this.#names;
     if (bytes[from] !== OPEN_OBJECT) return undefined;
+    this.lines = 0;
     let at = from;
     let index, process, type, f, key, value, result, time;
     let others: Record<string, Value> | undefined;
     do {
-      if (bytes[++at] === SPACE) at++;
+      at = this.#skipSpace(at + 1);
       const entry = names.find(this.#words, at);
       const name = entry >= 0 ? names.nameOf(entry) : this.#name(at);
       if (name === undefined) return undefined;
@@ -78,15 +81,23 @@ export class PlainJson {
       else if (code === KEY) key = found;
       else if (code === RESULT) result = found;
       else (others ??= {})[name] = found;
-    } while (bytes[(at = this.at)] === COMMA);
-    if (bytes[at++] !== CLOSE_OBJECT || typeof process !== 'number') return undefined;
-    if (bytes[at] === RETURN) at++;
-    if (bytes[at] !== NEWLINE) return undefined;
+    } while (bytes[(at = this.#skipSpace(this.at))] === COMMA);
+    if (bytes[at] !== CLOSE_OBJECT || typeof process !== 'number') return undefined;
     this.at = at + 1;
     this.hasOnlyCoreFields = others === undefined;
     const create = recordLiteral(key !== undefined, result !== undefined);
     const record = create(index, process, type, f, value, time, key, result);
     return others === undefined ? record : Object.assign(record, others);
+  }
+
+  #skipSpace(from: number): number {
+    const bytes = this.#bytes;
+    let at = from;
+    for (let c; (c = bytes[at] as number) <= SPACE; at++) {
+      if (c === NEWLINE) this.lines++;
+      else if (c !== SPACE && c !== TAB && c !== RETURN) break;
+    }
+    return at;
   }
 
   /** Reads a field name and its colon. It declines the field of a header, and names that every object inherits. */
@@ -98,9 +109,9 @@ export class PlainJson {
     return name;
   }
 
-  /** Reads the value at an offset, after an optional space. `top` is the first unused position of the stack. */
+  /** Reads the value at an offset, after optional whitespace. `top` is the first unused position of the stack. */
   #value(start: number, depth: number, top: number): Value | undefined {
-    const at = this.#bytes[start] === SPACE ? start + 1 : start;
+    const at = this.#skipSpace(start);
     const c = this.#bytes[at] as number;
     if (c >= ZERO && c <= NINE) return this.#digits(at);
     if (c === QUOTE) return this.#string(at + 1);
@@ -129,8 +140,10 @@ export class PlainJson {
     return number;
   }
 
+  /** Declines a string with a leading colon, which may be a converted EDN keyword. */
   #string(start: number): string | undefined {
     const bytes = this.#bytes;
+    if (bytes[start] === COLON) return undefined;
     let at = start;
     let hash = 0;
     for (let c; (c = bytes[at] as number) !== QUOTE; at++) {
@@ -155,7 +168,7 @@ export class PlainJson {
         if (item === undefined) return undefined;
         stack[top++] = item;
         hash = mix(hash, this.#hash);
-      } while (bytes[(at = this.at)] === COMMA);
+      } while (bytes[(at = this.#skipSpace(this.at))] === COMMA);
     if (bytes[at] !== CLOSE_LIST) return undefined;
     this.at = at + 1;
     this.#hash = hash;
