@@ -3,7 +3,7 @@
  * only parses the file into columns.
  *
  *     npm run build && node bench/command.ts [--operations 1000000] [--rounds 5] [--porcupine PATH]
- *     npm run build && node bench/command.ts --models all|NAME,… [--operations 1000000] [--rounds 5]
+ *     npm run build && node bench/command.ts --models all|NAME,… [--operations 1000000] [--rounds 5] [--to jsonl]
  *     npm run build && node bench/command.ts --large FILE --operations 5e7 [--keys 5000] [--at-once KEYS]
  *
  * The table shows the minimum CPU time in seconds over several interleaved rounds, because that is least sensitive to
@@ -12,12 +12,13 @@
  * because it does not finish on one key with 30 clients.
  *
  * `--models` measures a valid and an invalid EDN history of each built-in model and property, including the report.
+ * With `--to`, the history is first converted to that format of `hermes convert`.
  *
  * `--large` instead measures the time and memory for one EDN history with 30 clients. FILE is generated if it does not
  * exist (compressed if it ends in .gz) and kept, because generating it takes longer than checking it. `--at-once` limits
  * the number of active keys, as Jepsen tests do.
  */
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,6 +37,7 @@ const { values: flags } = parseArgs({
   options: {
     operations: { type: 'string', default: '1000000' },
     models: { type: 'string' },
+    to: { type: 'string' },
     large: { type: 'string' },
     keys: { type: 'string', default: '5000' },
     'at-once': { type: 'string' },
@@ -172,6 +174,14 @@ function measureModel(path: string, args: readonly string[], expectedStatus: num
   return [`${cpu.toFixed(2)}, × ${(cpu / ceiling).toFixed(1)}`, `${Math.round(megabytes)} MB`];
 }
 
+/** Returns the path of a copy of the history in the format of `--to`, or its own path without that flag. */
+function convert(path: string): string {
+  if (flags.to === undefined) return path;
+  const copy = `${path}.${flags.to}`;
+  execFileSync(process.execPath, [here('../bin/run.js'), 'convert', path, copy, '--to', flags.to]);
+  return copy;
+}
+
 function measureModels(directory: string, names: readonly string[]): void {
   print(['model or property', 'valid', 'memory', 'invalid', 'memory']);
   const path = join(directory, 'model.edn');
@@ -179,7 +189,7 @@ function measureModels(directory: string, names: readonly string[]): void {
     if (!names.includes('all') && !names.includes(object.flags.at(-1) as string)) continue;
     const cells = (object.hasNoAnomalies === true ? [false] : [false, true]).flatMap((isFaulty) => {
       writeModelHistory(path, object, operations, isFaulty);
-      return measureModel(path, object.flags, Number(isFaulty));
+      return measureModel(convert(path), object.flags, Number(isFaulty));
     });
     print([name, ...cells]);
   }
