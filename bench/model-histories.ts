@@ -11,7 +11,7 @@ interface Pending {
   completion?: { readonly type: string; readonly value: string };
 }
 
-/** Writes one history. If `isFaulty` is set, one response in the last tenth is incorrect. */
+/** Writes one history. If `isFaulty` is set, one response near the end is incorrect. */
 export function writeModelHistory(
   path: string,
   object: BenchObject,
@@ -23,6 +23,8 @@ export function writeModelHistory(
   const out = new LineWriter(path);
   const pending = new Map<number, Pending>();
   let [left, index, isFaultDue] = [operations, 0, isFaulty];
+  // Queues and logs spend their last 1,000 requests on draining, so the fault must come earlier.
+  const faultFrom = Math.max(operations / 10, 1200);
   const emit = (client: number, type: string, f: string, value: string): void =>
     out.line(
       `{:process ${client}, :type :${type}, :f :${f}, :value ${value}, :time ${1000 * index}, :index ${index++}}`,
@@ -39,7 +41,7 @@ export function writeModelHistory(
       emit(client, open.completion.type, open.request.f, open.completion.value);
       pending.delete(client);
     } else if (open !== undefined) {
-      const faults = isFaultDue && left < operations / 10 && open.request.canBeFaulty === true;
+      const faults = isFaultDue && left < faultFrom && open.request.canBeFaulty === true;
       isFaultDue &&= !faults;
       const value = open.request.apply(faults);
       open.completion = {

@@ -1,6 +1,6 @@
 /** Defines the checker names and determines which checkers a history's header requests. */
 import type { HistoryHeader } from '../history/event.ts';
-import { PROPERTIES } from './properties/properties.ts';
+import { PROPERTIES, findProperty } from './properties/properties.ts';
 
 /** The default checkers. Each runs only if the history contains data that it applies to. */
 export const DEFAULT_CHECKERS: readonly string[] = ['linearizable', 'elle', 'divergent'];
@@ -21,4 +21,9 @@ export function requestedCheckers({ checks }: HistoryHeader): readonly string[] 
   return names.every((name) => DEFAULT_CHECKERS.includes(name))
     ? undefined
     : [...new Set([...names, 'divergent'])];
+}
+
+/** Returns whether one of the checkers needs the operations as they were recorded, so that none may be normalized. */
+export function needsRawValues(checkers: readonly string[] = []): boolean {
+  return checkers.some((name) => findProperty(name)?.rawValues);
 }

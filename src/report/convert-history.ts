@@ -1,6 +1,6 @@
 /** Converts a history into the format of another tool. */
 import { statSync } from 'node:fs';
-import { requestedCheckers } from '../checkers/check-names.ts';
+import { needsRawValues, requestedCheckers } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/models/infer.ts';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
@@ -49,7 +49,8 @@ export async function convertHistory(
   const input = await readHistory(located.history, {
     map: map === undefined ? undefined : parseColumnMap(map),
   });
-  const normalized = input.hasHeader ? undefined : normalizeHistory(input);
+  const isLiteral = input.hasHeader || needsRawValues(requestedCheckers(input.history.header));
+  const normalized = isLiteral ? undefined : normalizeHistory(input);
   const converted = normalized === undefined ? input.history : toNativeForm(normalized);
   await writeAtomically(out, serializeHistory(converted, format));
   const notes =

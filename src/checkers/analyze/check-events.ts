@@ -2,12 +2,11 @@
  * The general pipeline for checking a file. It represents events as objects and supports all checkers and models,
  * including custom ones.
  */
-import { requestedCheckers } from '../check-names.ts';
+import { needsRawValues, requestedCheckers } from '../check-names.ts';
 import { type CheckRequest, checkHistory, joinVerdicts } from '../check.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import { inferModel } from '../models/infer.ts';
 import { OPERATIONS } from '../models/models.ts';
-import { findProperty } from '../properties/properties.ts';
 import { runCustomChecker } from '../custom-code.ts';
 import type { Verdict } from '../verdict.ts';
 import type { CheckSettings } from '../walk-anomaly.ts';
@@ -95,9 +94,7 @@ export async function prepareHistory(
   const custom = isCustomModel ? 'model' : job.customCheckers?.length ? 'checker' : undefined;
   const isRaw =
     model === undefined &&
-    (request.checkers ?? requestedCheckers(read.history.header))?.some(
-      (name) => findProperty(name)?.rawValues,
-    ) === true;
+    needsRawValues(request.checkers ?? requestedCheckers(read.history.header));
   const normalized = isRaw
     ? { history: read.history, split: false, nilRead: read.nilRead, notes: [] }
     : normalizeHistory(read, {
