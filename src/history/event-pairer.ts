@@ -1,5 +1,6 @@
 /** Checks that the invocations and completions of each process alternate and agree with each other. */
 import type { Value } from '../base/operation.ts';
+import { Drains } from './drains.ts';
 import type { HistoryEvent } from './event.ts';
 import { describeValue } from './event-values.ts';
 import { matchInvocation } from './normalize/canonical-text.ts';
@@ -18,15 +19,10 @@ interface OpenOperation {
 export class EventPairer {
   /** Whether the history has a hermes header, in which case completions are taken literally. */
   hasHeader = false;
+  readonly drains = new Drains();
   readonly #external: boolean;
   readonly #reject: (why: string) => never;
   readonly #open = new ProcessMap<OpenOperation>();
-  /**
-   * The `drain` operations of a queue whose dequeues were also recorded individually, and the processes that are
-   * running such a drain. These drains are dropped from the history.
-   */
-  readonly #drains = new Set<HistoryEvent>();
-  readonly #draining = new Set<number | string>();
 
   constructor(external: boolean, reject: (why: string) => never) {
     this.#external = external;
@@ -40,7 +36,7 @@ export class EventPairer {
   /** Returns whether `acceptRegular` may take an event, which requires a known process and nothing to repair. */
   isRegular({ process, type, f, key, value }: HistoryEvent): boolean {
     const open = this.#open.get(process);
-    if (open === undefined || this.#draining.size > 0) return false;
+    if (open === undefined || this.drains.isAnyRunning) return false;
     const invocation = open.event;
     if (type === 'invoke') return invocation === undefined;
     if ((type !== 'ok' && type !== 'fail') || invocation === undefined) return false;
@@ -55,14 +51,12 @@ export class EventPairer {
 
   invoke(json: Json, process: Process, line: number): void {
     const open = this.#open.get(process);
-    if (open?.event?.f === 'drain' && json['f'] === 'dequeue') {
-      this.#drains.add(open.event);
-      this.#draining.add(process);
-    } else if (open?.event !== undefined)
+    if (open?.event?.f === 'drain' && json['f'] === 'dequeue') this.drains.start(open.event);
+    else if (open?.event !== undefined)
       this.#reject(
         `an "invoke" for process ${process}, whose "${open.event.f}" on line ${open.line} is still open.`,
       );
-    if (this.#draining.size > 0 && this.#draining.has(process)) json['final'] = true;
+    if (this.drains.isRunning(process)) json['final'] = true;
     if (typeof json['f'] !== 'string' || json['f'] === '')
       this.#reject(
         `"f" is ${describeValue(json['f'])}; expected an operation name such as read or write.`,
@@ -72,8 +66,13 @@ export class EventPairer {
   }
 
   complete(json: Json, process: Process): void {
-    const { event: open, line } = this.#open.get(process) ?? {};
-    if (open === undefined) return this.#reject(noOpenOperationMessage(json));
+    const { event: invocation, line } = this.#open.get(process) ?? {};
+    const completion = json as unknown as HistoryEvent;
+    if (json['f'] === 'drain' && this.drains.isRunning(process)) return this.drains.end(completion);
+    if (invocation === undefined) return this.#reject(noOpenOperationMessage(json));
+    const isDrained = invocation.f === 'drain' && json['f'] === 'dequeue';
+    const open = isDrained ? this.drains.asDequeue(invocation) : invocation;
+    this.drains.observe(completion);
     if (open.f === 'txn' && !this.hasHeader) json['f'] = 'txn';
     json['f'] ??= open.f;
     if (open.key !== undefined) json['key'] ??= open.key;
@@ -101,15 +100,6 @@ export class EventPairer {
       json['value'] = resolvedValue;
     }
     this.#open.set(process, { event: undefined, line: 0 });
-  }
-
-  /** Ends a drain whose dequeues were recorded individually. Returns false if the process is not running one. */
-  endDrain(process: Process): boolean {
-    return this.#draining.delete(process);
-  }
-
-  withoutDrains(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
-    return this.#drains.size === 0 ? events : events.filter((event) => !this.#drains.has(event));
   }
 }
 

@@ -185,7 +185,7 @@ export class HistoryParser implements RecordSink {
       this.note('no header line; the model and initial value are taken from the flags');
     const recorded: History = {
       header: this.#header ?? { hermes: 1 },
-      events: this.#pairer.withoutDrains(this.#events),
+      events: this.#pairer.drains.rewrite(this.#events),
       nemesis: this.#nemesis,
       ...(this.#final.length > 0 && { final: this.#final }),
     };
@@ -206,8 +206,7 @@ export class HistoryParser implements RecordSink {
     const parsed = parseRecord(this.#text);
     // Histories from other programs may have booleans and objects as values, which must be converted to hermes's value
     // types.
-    const isFromOtherProgram =
-      this.#header === undefined && parsed !== undefined && !('hermes' in parsed);
+    const isFromOtherProgram = !this.hasHeader && parsed !== undefined && !('hermes' in parsed);
     const json =
       isFromOtherProgram && Object.values(parsed).some(needsNormalizing)
         ? jsonRecord(parsed)
@@ -220,10 +219,7 @@ export class HistoryParser implements RecordSink {
   #object(json: Json): void {
     this.count++;
     if ('hermes' in json && !('type' in json)) this.#takeHeader(json);
-    else if (
-      this.#header !== undefined ||
-      this.#normalizer.normalize(json, this.#text, this.#lineNumber)
-    )
+    else if (this.hasHeader || this.#normalizer.normalize(json, this.#text, this.#lineNumber))
       this.#event(json);
   }
 
@@ -270,7 +266,6 @@ export class HistoryParser implements RecordSink {
     this.#values(json);
     if (type === 'info' && this.#isLogMessage(json)) return;
     if (type === 'invoke') this.#pairer.invoke(json, process as number | string, this.#lineNumber);
-    else if (json['f'] === 'drain' && this.#pairer.endDrain(process as number | string)) return;
     else if (type === 'ok' || type === 'fail' || type === 'info')
       this.#pairer.complete(json, process as number | string);
     else

@@ -1,5 +1,6 @@
 /** Counts the enqueues and dequeues of each element of one queue, for the `total-queue` checker. */
 import { allocate } from '../../base/array-pool.ts';
+import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
 import { growColumn } from '../../history/columnar/grow-column.ts';
 import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/normalize/empty-dequeues.ts';
@@ -8,7 +9,7 @@ import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
 import { sweep } from './sweep.ts';
 import { ValueIndex } from '../value-index.ts';
 
-/** The elements that were acknowledged before the queue was found empty, but were never dequeued. */
+/** The enqueues that were acknowledged before the queue was found empty, but that no dequeue matches. */
 export interface Shortfall {
   /** The drain or dequeue that found the queue empty. */
   readonly empty: Call;
@@ -41,10 +42,10 @@ export class QueueTotals {
   readonly #surplus = new ValueIndex();
   readonly #surplusDequeues: Call[] = [];
   #lastDrain: Call | undefined;
-  #lastEmptyDequeue: Call | undefined;
+  readonly #emptyDequeues: Call[] = [];
   #indeterminateDequeues = 0;
-  /** The number of failed dequeues that may have left a delivery unacknowledged. */
-  #failedDequeues = 0;
+  /** The invocation ranks of the failed dequeues that may have left a delivery unacknowledged. */
+  readonly #failedDequeues: number[] = [];
 
   constructor(calls: readonly Call[], allowsDuplicates: boolean) {
     this.#calls = calls;
@@ -63,19 +64,35 @@ export class QueueTotals {
     );
   }
 
-  /** Returns the shortfalls at the last drain and at the last empty dequeue, where these exist and count. */
+  /**
+   * Returns the shortfalls at the last drain and at one empty dequeue, where these exist and count. That dequeue is the
+   * last one that proves a loss, or else the last one of all.
+   */
   findShortfalls(isLossy: boolean, onlyDrains: boolean): Shortfall[] {
     const indeterminate = this.#indeterminateDequeues;
-    const shortfallAt = (empty: Call | undefined, explained: number): Shortfall[] =>
-      empty === undefined
-        ? []
-        : [{ empty, missing: this.#missingAt(empty), explained, indeterminate }];
+    const [unmatched, failed] = [this.#findUnmatched(), this.#failedDequeues];
+    const countMissing = ({ call }: Call): number =>
+      firstWhere(unmatched.length, (i) => (unmatched[i] as Call).ret > call);
+    const countExplained = ({ ret }: Call): number =>
+      indeterminate + firstWhere(failed.length, (i) => (failed[i] as number) > ret);
+    const shortfallAt = (empty: Call, explained: number): Shortfall => ({
+      empty,
+      missing: unmatched.slice(0, countMissing(empty)).sort((a, b) => a.call - b.call),
+      explained,
+      indeterminate,
+    });
+    const [drain, dequeues] = [this.#lastDrain, onlyDrains ? [] : this.#emptyDequeues];
+    const dequeue =
+      dequeues.findLast((each) => countMissing(each) > countExplained(each)) ?? dequeues.at(-1);
     return [
-      ...shortfallAt(this.#lastDrain, isLossy ? indeterminate : 0),
-      ...(onlyDrains
-        ? []
-        : shortfallAt(this.#lastEmptyDequeue, indeterminate + this.#failedDequeues)),
+      ...(drain === undefined ? [] : [shortfallAt(drain, isLossy ? indeterminate : 0)]),
+      ...(dequeue === undefined ? [] : [shortfallAt(dequeue, countExplained(dequeue))]),
     ];
+  }
+
+  /** Returns how often the element of an enqueue was removed. */
+  countRemovals({ invoke }: Call): number {
+    return this.#dequeues[this.#elements.find(invoke.value)] ?? 0;
   }
 
   /** Visits each element that was dequeued more often than it had been enqueued, with the first such dequeue. */
@@ -93,14 +110,19 @@ export class QueueTotals {
       .map((_, i) => this.#elements.valueAt(this.#surplus.valueAt(i) as number));
   }
 
-  #missingAt(empty: Call): Call[] {
-    return this.#calls.filter(
-      (call, position) =>
-        this.#dequeues[this.#enqueued[position] as number] === 0 &&
-        call.invoke.f === 'enqueue' &&
-        isOk(call) &&
-        call.ret < empty.call,
-    );
+  /** Returns the acknowledged enqueues that remain, in completion order, if each removal matches the earliest one. */
+  #findUnmatched(): Call[] {
+    const candidates: { readonly call: Call; readonly id: number }[] = [];
+    this.#calls.forEach((call, position) => {
+      const id = this.#enqueued[position] as number;
+      const isShort = (this.#dequeues[id] as number) < (this.#enqueues[id] as number);
+      if (isShort && call.invoke.f === 'enqueue' && isOk(call)) candidates.push({ call, id });
+    });
+    const removals = this.#dequeues.slice();
+    return candidates
+      .sort((a, b) => a.call.ret - b.call.ret)
+      .filter(({ id }) => (removals[id] as number)-- <= 0)
+      .map(({ call }) => call);
   }
 
   #elementId(value: Value): number {
@@ -135,11 +157,11 @@ export class QueueTotals {
     if (foundEmpty(call)) {
       // A drain may also be recorded as individual dequeues that are marked as final.
       if (invoke.f === 'drain' || invoke.final === true) this.#lastDrain = call;
-      else this.#lastEmptyDequeue = call;
+      else this.#emptyDequeues.push(call);
     } else if (invoke.f === 'drain') {
       if (isIndeterminate(call)) this.crashedDrain ??= call;
     } else if (end === undefined || end.type === 'info') this.#indeterminateDequeues++;
-    else if (mayBeUnacknowledged(end)) this.#failedDequeues++;
+    else if (mayBeUnacknowledged(end)) this.#failedDequeues.push(call.call);
   }
 }
 

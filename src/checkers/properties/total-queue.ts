@@ -3,23 +3,24 @@
  * Unlike Jepsen, it rejects duplicates unless the header has `allowDuplicates`, which at-least-once delivery requires.
  *
  * An acknowledged element is lost if it was never dequeued although a later `drain` or dequeue found the queue empty.
- * An element that was enqueued several times is lost only if it was never dequeued at all.
+ * An element that was acknowledged several times must be dequeued as often.
  *
  * A broker withholds a delivered element until it notices that the delivery was not acknowledged, so each dequeue that
- * crashed or failed can explain why one element was missing at an empty dequeue. A drain runs after recovery, when such
+ * crashed, or failed earlier, can explain why one element was missing at an empty dequeue. A drain runs after recovery, when such
  * elements have been redelivered, so every element that is missing then is lost, as in Jepsen. The exception is a queue
  * without redelivery (`lossyDequeues` in the header), where each indeterminate dequeue may have consumed one element.
  */
 import type { Value } from '../../base/operation.ts';
 import { plural } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
+import { meansEmpty } from '../../history/normalize/empty-dequeues.ts';
 import { type Call, groupByKey, isOk, describeInvocation } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import { listUnreadable, unreadableWrite } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
 import { findFinalReads, hasFinalReads } from './final-reads.ts';
 import { Findings, REPORTED_MAX } from './findings.ts';
-import { type Evidence, type Property, withResult, keyAnomaly } from './property.ts';
+import { type Calls, type Evidence, type Property, withResult, keyAnomaly } from './property.ts';
 import {
   QueueTotals,
   type Shortfall,
@@ -43,7 +44,7 @@ export const totalQueue: Property = {
       const { f } = call.invoke;
       if (f === 'enqueue' || f === 'dequeue') return undefined;
       if (f !== 'drain') return unreadableWrite(call, 'is not an enqueue, dequeue or drain');
-      return isOk(call) && asList(call.end?.value) === undefined
+      return isOk(call) && asList(call.end?.value) === undefined && !meansEmpty(call.end?.value)
         ? unreadableWrite(call, 'did not return a list of elements')
         : undefined;
     }),
@@ -74,7 +75,7 @@ export const totalQueue: Property = {
       const isLoss = loss !== undefined && crashedDrain === undefined;
       if (isLoss)
         for (const add of loss.missing)
-          findings.add('lost', loss.empty, () => lostAnomaly(add, loss));
+          findings.add('lost', loss.empty, () => lostAnomaly(add, loss, queue.countRemovals(add)));
       else if (loss !== undefined && crashedDrain !== undefined)
         inapplicable ??= `${plural(missing, 'element')} never left the queue, unless the indeterminate ${describeInvocation(crashedDrain)} removed them.`;
       reportSurplus(calls, queue, findings);
@@ -101,7 +102,8 @@ export const totalQueue: Property = {
     if (anomaly.type === 'lost') {
       if (!isOk(add) || add.invoke.f !== 'enqueue' || !foundEmpty(last) || add.ret > last.call)
         return 'the queue was not found empty after the enqueue';
-      return dequeues.length === 0 ? undefined : 'the element was dequeued';
+      const acknowledged = enqueues.filter((call) => isOk(call) && call.ret < last.call);
+      return dequeues.length < acknowledged.length ? undefined : 'the element was dequeued';
     }
     const isSurplus = dequeues.some(({ ret }, i) => ret < (enqueues[i]?.call ?? Infinity));
     return isSurplus
@@ -110,13 +112,13 @@ export const totalQueue: Property = {
   },
 
   mutations(calls) {
-    const [dequeue, ...more] = calls.all.filter(
-      (call) => call.invoke.f === 'dequeue' && removedElements(call).length > 0,
-    );
-    if (dequeue === undefined) return [];
-    const other = more.find(({ invoke }) => invoke.key === dequeue.invoke.key);
-    const phantom = withResult(calls, dequeue, { value: 'self-check: never enqueued' });
-    const twice = other && withResult(calls, other, { value: removedElements(dequeue)[0] ?? null });
+    const [removal, ...more] = calls.all.filter((call) => removedElements(call).length > 0);
+    if (removal === undefined) return [];
+    const returning = (call: Call, element: Value): Calls =>
+      withResult(calls, call, { value: call.invoke.f === 'drain' ? [element] : element });
+    const other = more.find(({ invoke }) => invoke.key === removal.invoke.key);
+    const phantom = returning(removal, 'self-check: never enqueued');
+    const twice = other && returning(other, removedElements(removal)[0] ?? null);
     const isViolation = twice !== undefined && this.check(twice).anomalies.length > 0;
     return isViolation ? [phantom, twice] : [phantom];
   },
@@ -162,14 +164,22 @@ function reportSurplus(calls: readonly Call[], queue: QueueTotals, findings: Fin
   );
 }
 
-function lostAnomaly(add: Call, { empty, missing, explained, indeterminate }: Shortfall): Anomaly {
+function lostAnomaly(
+  add: Call,
+  { empty, missing, explained, indeterminate }: Shortfall,
+  removals: number,
+): Anomaly {
   const caveat =
     missing.length <= indeterminate
       ? ` (an indeterminate dequeue may have consumed it if the queue does not redeliver; --lossy-dequeues allows that)`
       : explained > 0
         ? ` (${missing.length} are missing, and dequeues without a response may have taken only ${explained})`
         : '';
-  const why = `${describeInvocation(add)} was acknowledged and ${describeInvocation(empty)}, which began later, found the queue empty, but the element was never dequeued${caveat}.`;
+  const fate =
+    removals === 0
+      ? 'never dequeued'
+      : `dequeued only ${plural(removals, 'time')}, which is less often than it had been enqueued`;
+  const why = `${describeInvocation(add)} was acknowledged and ${describeInvocation(empty)}, which began later, found the queue empty, but the element was ${fate}${caveat}.`;
   return keyAnomaly('lost', why, [add, empty], { element: add.invoke.value });
 }
 

@@ -5,16 +5,24 @@
  * A broker withholds a delivered element until the consumer acknowledges it, and redelivers it otherwise. After a
  * dequeue that ended in an error, the queue may therefore appear empty although it is not.
  */
+import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { surveyEvents } from '../survey.ts';
 
-const EMPTY = /empty|exhausted/i;
+/** Matches a whole reason without its punctuation, because errors such as "pool exhausted" say nothing about the queue. */
+const EMPTY = /^(?:the)?(?:queue(?:is|was)?)?(?:empty|exhausted)(?:queue)?(?:error|exception)?$/i;
+
+/** Returns whether an error or a result says that the queue is empty, as `:empty` and `QueueEmpty` do. */
+export function meansEmpty(reason: Value | undefined): boolean {
+  const text = typeof reason === 'string' ? reason : JSON.stringify(reason ?? null);
+  return EMPTY.test(text.replaceAll(/[^a-z]/gi, ''));
+}
 
 /** Returns whether the event completes a dequeue that found no element. */
 export function isEmptyDequeue({ f, type, value, error }: HistoryEvent): boolean {
   if (f !== 'dequeue') return false;
   if (type === 'ok') return value === null;
-  return type === 'fail' && EMPTY.test(error ?? JSON.stringify(value));
+  return type === 'fail' && meansEmpty(error ?? value);
 }
 
 /** Returns whether the event completes a dequeue that may have left a delivery unacknowledged. */
