@@ -1,6 +1,6 @@
 /**
  * Compares the values that a watcher received with the writes. Each value must have been written and must arrive once,
- * in an order that respects real time, and no acknowledged write may be skipped. Values that were written more than
+ * after its write began and in an order that respects real time, and no acknowledged write may be skipped. Values that were written more than
  * once identify no write and are not checked.
  */
 import { minusOnes } from '../../base/int-list.ts';
@@ -47,8 +47,7 @@ export function compareWithWrites(
 ): Anomaly | undefined {
   if (writes.length === 0) return undefined;
   const received = new Uint8Array(values.size);
-  // Of the writes received so far, these are the first one, and the one that was invoked last with its watch.
-  let first: Call | undefined;
+  // Of the writes received so far, this is the one that was invoked last, with its watch.
   let latest: Call | undefined;
   let latestWatch: Call | undefined;
   for (const { watch, log } of deliveries)
@@ -63,6 +62,14 @@ export function compareWithWrites(
         );
       if (writeOf[id] === SEVERAL) continue;
       const write = writes[writeOf[id] as number] as Call;
+      if (watch.ret < write.call)
+        return receivedAnomaly(
+          'unexpected',
+          watch,
+          value,
+          ` before ${describeInvocation(write)} began`,
+          write,
+        );
       if (received[id] === 1)
         return receivedAnomaly(
           'disordered-event',
@@ -76,18 +83,17 @@ export function compareWithWrites(
         return receivedAnomaly('disordered-event', watch, value, problem, write, latest);
       }
       received[id] = 1;
-      first ??= write;
       if (write.call < (latest?.call ?? -1)) continue;
       latest = write;
       latestWatch = watch;
     }
-  if (first === undefined || latest === undefined || latestWatch === undefined) return undefined;
+  if (latest === undefined || latestWatch === undefined) return undefined;
   for (let id = 0; id < values.size; id++) {
     if (received[id] === 1 || writeOf[id] === SEVERAL) continue;
     const skipped = writes[writeOf[id] as number] as Call;
-    if (!isOk(skipped) || skipped.call < first.ret || skipped.ret > latest.call) continue;
-    const why = `${describeInvocation(skipped)} was acknowledged between ${describeInvocation(first)} and ${describeInvocation(latest)}. The watcher of ${nameOperation(latestWatch)} received those two values, but not this one.`;
-    return createAnomaly('lost-event', why, [first, skipped, latest, latestWatch]);
+    if (!isOk(skipped) || skipped.ret > latest.call) continue;
+    const why = `${describeInvocation(skipped)} was acknowledged before ${describeInvocation(latest)} began. The watcher of ${nameOperation(latestWatch)} received the later value, but not the earlier one.`;
+    return createAnomaly('lost-event', why, [skipped, latest, latestWatch]);
   }
   return undefined;
 }
@@ -104,10 +110,11 @@ function receivedAnomaly(
   return createAnomaly(type, why, [...writes, watch], { value });
 }
 
-/** Verifies an anomaly of `compareWithWrites`. `log` holds all values that the watcher received. */
+/** Verifies an anomaly of `compareWithWrites`. `log` holds all values that the watcher received, and `watchLog` those that the cited watch did. */
 export function verifyAgainstWrites(
-  { calls, anomaly, ops }: Evidence,
+  { calls, anomaly, ops, first, last }: Evidence,
   log: readonly Id[],
+  watchLog: readonly Id[],
 ): string | undefined {
   const countWrites = (value: unknown): number =>
     calls.all.filter(
@@ -118,6 +125,10 @@ export function verifyAgainstWrites(
   const values = writes.map(({ invoke }) => valueId(invoke.value));
   if (values.some((value) => countWrites(value) !== 1))
     return 'a value does not identify one write';
+  if (anomaly.type === 'unexpected' && writes.length === 1)
+    return last.ret < first.call && watchLog.includes(values[0] as Id)
+      ? undefined
+      : 'the value was not received before its write';
   if (writes.length < 2) {
     const value = anomaly.detail?.['value'];
     return log.filter((each) => each === value).length > countWrites(value)
@@ -126,7 +137,7 @@ export function verifyAgainstWrites(
   }
   if (writes.some((write, i) => i > 0 && (writes[i - 1] as Call).ret > write.call))
     return 'the writes overlap';
-  const [a = -1, b = -1, c = -1] = values.map((value) => log.indexOf(value));
-  const holds = anomaly.type === 'lost-event' ? a >= 0 && b === -1 && c >= 0 : b >= 0 && b < a;
+  const [a = -1, b = -1] = values.map((value) => log.indexOf(value));
+  const holds = anomaly.type === 'lost-event' ? a === -1 && b >= 0 : b >= 0 && b < a;
   return holds ? undefined : 'the values arrived in the order of the writes';
 }

@@ -64,10 +64,7 @@ function isWrong(all: readonly Call[]): boolean {
   const known = order.filter((write) => write !== undefined);
   if (disagrees || new Set(known).size < order.length) return true;
   const isSkipped = (write: Call): boolean =>
-    isOk(write) &&
-    !known.includes(write) &&
-    (known[0]?.ret ?? Infinity) < write.call &&
-    known.some(({ call }) => write.ret < call);
+    isOk(write) && !known.includes(write) && known.some(({ call }) => write.ret < call);
   return known.some((a, i) => known.slice(i).some((b) => b.ret < a.call)) || writes.some(isSkipped);
 }
 

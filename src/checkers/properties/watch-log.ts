@@ -102,7 +102,8 @@ export const watchLog: Property = {
     if (anomaly.detail?.['rule'] === 'revision')
       return wentBackwards(last) ? undefined : 'the watch reported no error';
     if (anomaly.detail?.['rule'] === 'watchers') return verifyDisagreement(evidence);
-    return verifyAgainstWrites(evidence, receivedBy(evidence.calls, last));
+    const ownLog = parseResult(last)?.log.map(valueId) ?? [];
+    return verifyAgainstWrites(evidence, receivedBy(evidence.calls, last), ownLog);
   },
 
   /** Makes a watch return its first value twice, which is a violation provided that the value was written once. */
