@@ -3,7 +3,8 @@
  * negative balance. A read is a list of balances or of `[account, balance]` pairs.
  *
  * The header may specify `total`, `accounts` and `negativeBalances`. Otherwise, as in elle-cli, the total and accounts
- * are taken from the first read, and negative balances are forbidden. With `allowReadSkew`, only the final reads are
+ * are taken from the first read, and negative balances are forbidden. Some stores delete an empty account, so a read
+ * with the right total may then omit accounts, and may add those that a transfer names. With `allowReadSkew`, only the final reads are
  * checked, because isolation levels such as read committed let other reads observe part of a transfer.
  */
 import type { Value } from '../../base/operation.ts';
@@ -15,7 +16,7 @@ import { listUnreadable, unreadableResult } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
 import { findFinalReads } from './final-reads.ts';
 import { Findings } from './findings.ts';
-import { type Property, countKeys, keyAnomaly, withResult } from './property.ts';
+import { type Calls, type Property, countKeys, keyAnomaly, withResult } from './property.ts';
 import { ValueIndex, hasDistinctKeys } from '../value-index.ts';
 
 export const bank: Property = {
@@ -34,7 +35,7 @@ export const bank: Property = {
   check(calls) {
     const findings = new Findings(calls);
     const first = calls.all.find(isSuccessfulRead);
-    const expected = first && expectedAccounts(calls.header, first);
+    const expected = first && expectedAccounts(calls, first);
     let [reads, transfers] = [0, 0];
     calls.all.forEach((call) => {
       if (call.invoke.f === 'transfer' && !isFailed(call)) transfers++;
@@ -58,10 +59,10 @@ export const bank: Property = {
     return { observed, keys, anomalies, figures: metrics, ...given({ inapplicable: incomplete }) };
   },
 
-  verify({ calls: { header }, anomaly: { type }, first, last }) {
+  verify({ calls, anomaly: { type }, first, last }) {
     if (!hasBalances(first) || !hasBalances(last))
       return 'the anomaly does not refer to a read of balances';
-    const { total, accounts } = expectedAccounts(header, first);
+    const { total, accounts } = expectedAccounts(calls, first);
     const balances = new Map(
       entriesOf(last).map((entry, i) => [valueId(accountOf(entry, i)), balanceOf(entry)]),
     );
@@ -69,7 +70,7 @@ export const bank: Property = {
       case 'negative-balance':
         return [...balances.values()].some((b) => b < 0) ? undefined : 'no balance is negative';
       case 'wrong-total':
-        return totalBalance(last) === total ? 'the total is correct' : undefined;
+        return isSameAmount(totalBalance(last), total) ? 'the total is correct' : undefined;
       default:
         return balances.size === accounts.length &&
           accounts.every((account) => balances.has(valueId(account)))
@@ -110,16 +111,46 @@ interface ExpectedAccounts {
   readonly total: number;
   readonly accounts: readonly Value[];
   readonly index: ValueIndex;
+  /** Returns whether an account may exist although `accounts` lacks it. */
+  mayExist(account: Value): boolean;
 }
 
 /** Takes the expected total and accounts from the history's header, or else from the first read. */
-function expectedAccounts(header: HistoryHeader, firstRead: Call): ExpectedAccounts {
+function expectedAccounts({ header, all }: Calls, firstRead: Call): ExpectedAccounts {
   const { total: stated, accounts: listed } = header;
   const total = typeof stated === 'number' ? stated : totalBalance(firstRead);
   const accounts = Array.isArray(listed)
     ? (listed as Value[])
     : entriesOf(firstRead).map(accountOf);
-  return { header, firstRead, total, accounts, index: ValueIndex.of(accounts) };
+  let named: ValueIndex | undefined;
+  const mayExist = (account: Value): boolean =>
+    (named ??= ValueIndex.of(all.flatMap(accountsOfTransfer))).has(account);
+  return { header, firstRead, total, accounts, index: ValueIndex.of(accounts), mayExist };
+}
+
+/** Returns the accounts of a transfer, which is either a map or a list that ends with the amount. */
+function accountsOfTransfer({ invoke: { f, value } }: Call): readonly Value[] {
+  if (f !== 'transfer') return [];
+  const items = itemsOf(value);
+  if (!items.every(isPair)) return items.slice(0, 2);
+  return items.filter(([name]) => name !== 'amount').map(([, account]) => account);
+}
+
+/** Returns whether a read that lists other accounts than the first one may still be correct. */
+function mayDiffer(read: Call, expected: ExpectedAccounts): boolean {
+  const isKnown = (account: Value): boolean =>
+    expected.index.has(account) || expected.mayExist(account);
+  return (
+    !Array.isArray(expected.header['accounts']) &&
+    isSameAmount(totalBalance(read), expected.total) &&
+    entriesOf(read).every((entry, i) => isPair(entry) && isKnown(accountOf(entry, i)))
+  );
+}
+
+/** Compares whole amounts exactly, and allows for rounding if one has a fraction. */
+function isSameAmount(a: number, b: number): boolean {
+  if (Number.isInteger(a) && Number.isInteger(b)) return a === b;
+  return Math.abs(a - b) <= 1e-9 * Math.max(1, Math.abs(a));
 }
 
 function checkRead(read: Call, expected: ExpectedAccounts, findings: Findings): void {
@@ -131,9 +162,10 @@ function checkRead(read: Call, expected: ExpectedAccounts, findings: Findings): 
     sum += balance;
     isOverdrawn ||= balance < 0;
   }
-  if (known !== expected.index.size || entries.length !== expected.accounts.length)
+  const differs = known !== expected.index.size || entries.length !== expected.accounts.length;
+  if (differs && !mayDiffer(read, expected))
     return findings.add('wrong-accounts', read, () => wrongAccountsAnomaly(read, expected));
-  if (sum !== expected.total)
+  if (!isSameAmount(sum, expected.total))
     findings.add('wrong-total', read, () => wrongTotalAnomaly(read, expected));
   if (isOverdrawn && expected.header['negativeBalances'] !== true)
     findings.add('negative-balance', read, () => negativeBalanceAnomaly(read));
@@ -192,5 +224,6 @@ function balanceOf(entry: Value): number {
 }
 
 function hasBalance(entry: Value): boolean {
-  return Number.isSafeInteger(balanceOf(entry));
+  const balance = balanceOf(entry);
+  return typeof balance === 'number' && Math.abs(balance) <= Number.MAX_SAFE_INTEGER;
 }
