@@ -214,7 +214,7 @@ async function chooseModel(
   if ('why' in inference)
     throw new UserError(
       `${inference.why}.`,
-      `${didYouMean(flag, inference.candidates)}Choose a model with --model: ${inference.candidates.join(', ')}, or a custom one such as --model ./mine.ts.${inference.odd === undefined ? '' : ` Alternatively, map the operation to a known one, as in --map ${shellQuote(`write=${inference.odd}`)}.`}`,
+      `${didYouMean(flag, inference.candidates)}Choose a model with --model: ${inference.candidates.join(', ')}, or a custom one such as --model ./mine.ts.${inference.alternative === undefined ? '' : ` Alternatively, try --${inference.alternative[0]} ${shellQuote(inference.alternative[1])}.`}`,
     );
   const { model, how: reason } = inference;
   return { model, notes: reason === 'named' ? [] : [`model: ${model} (${reason})`] };

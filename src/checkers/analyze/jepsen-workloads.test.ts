@@ -34,6 +34,26 @@ describe('bank', () => {
     expect(await checkText(text, { request: { allowNegativeBalances: true } })).toMatch(/^true/);
   });
 
+  test('lets a read with the right total omit an account, or add one that a transfer names', async () => {
+    const reads = (...balances: readonly string[]): Promise<string> =>
+      checkText(edn(transfer, ...balances.map(read)));
+    expect(await reads('{1 4, 2 5}', '{2 9}')).toMatch(/^true/);
+    expect(await reads('{1 9}', '{1 5, 2 4}')).toMatch(/^true/);
+    expect(await reads('{1 4, 2 5}', '{2 5}')).toMatch(/^false\nwrong-accounts/);
+    expect(await reads('{1 9}', '{1 5, 4 4}')).toMatch(/^false\nwrong-accounts/);
+  });
+
+  test('adds fractional balances without reporting rounding errors', async () => {
+    const first = edn(read('{1 0.3, 2 0.0}'), transfer);
+    expect(await checkText(first + edn(read('{1 0.1, 2 0.2}')))).toMatch(/^true/);
+    expect(await checkText(first + edn(read('{1 0.1, 2 0.19}')))).toMatch(/^false\nwrong-total/);
+  });
+
+  test('checks final reads', async () => {
+    const first = edn(read('{1 6, 2 3}'), transfer);
+    expect(await checkText(first + edn([1, 'final-read', 'nil', '{1 2, 2 3}']))).toMatch(/^false/);
+  });
+
   test('takes the total from the first read that has balances', async () => {
     const text = edn(read('{1 nil, 2 3}'), transfer, read('{1 6, 2 3}'), read('{1 2, 2 3}'));
     expect(await checkText(text)).toContain(
@@ -82,6 +102,51 @@ describe('queue', () => {
     expect(await checkText(before + drain(dequeue(6), dequeue(5), empty))).toMatch(/^true/);
   });
 
+  test("understands the drains of Jepsen's Disque and RabbitMQ tests", async () => {
+    const before = edn(enqueue(5), enqueue(6));
+    const disque = (...elements: readonly number[]): string =>
+      drain(...elements.map(dequeue), [1, 'dequeue', 'nil', 'nil', 'fail']);
+    const rabbit = (...elements: readonly number[]): string =>
+      edn(...elements.map(dequeue), [1, 'drain', 'nil', ':exhausted']).replaceAll(
+        ':invoke, :f :dequeue',
+        ':invoke, :f :drain',
+      );
+    const implicit = (...elements: readonly number[]): string => drain(...elements.map(dequeue));
+    for (const form of [disque, rabbit, implicit]) {
+      expect(await checkText(before + form(6))).toMatch(/^false\nlost enqueue 5/);
+      expect(await checkText(before + form(6, 5))).toMatch(/^true/);
+    }
+    expect(await checkText(before + disque(5, 6), { model: 'queue' })).toMatch(/^true/);
+    expect(
+      await checkText(before + drain(dequeue(5), [1, 'dequeue', 'nil', ':timeout', 'fail'])),
+    ).toMatch(/^true/);
+  });
+
+  test.each([
+    [':retries-exhausted', true],
+    ['"Pool exhausted"', true],
+    ['"Empty reply from server"', true],
+    [':queue-empty', false],
+    ['"The queue is empty."', false],
+    ['[:empty]', false],
+  ])('decides whether the error %s is about the queue', async (error, isValid) => {
+    const failed: Operation = [1, 'dequeue', 'nil', 'nil', 'fail', `:error ${error}`];
+    const verdict = await checkText(edn(enqueue(5), enqueue(6), dequeue(5), failed));
+    expect(verdict.split('\n')[0]).toBe(`${isValid}`);
+  });
+
+  test('does not let a later failure explain an empty dequeue', async () => {
+    expect(await checkText(edn(enqueue(5), empty, timedOut))).toMatch(/^false\nlost/);
+    expect(await checkText(edn(enqueue(5), empty, timedOut, empty))).toMatch(/^false\nlost/);
+  });
+
+  test('requires an element as often as it was acknowledged', async () => {
+    const history = (drained: string): string =>
+      edn(enqueue(5), enqueue(5), [1, 'drain', 'nil', drained]);
+    expect(await checkText(history('[5]'))).toMatch(/^false\nlost .*dequeued only 1 time/);
+    expect(await checkText(history('[5 5]'))).toMatch(/^true/);
+  });
+
   test('lets an indeterminate dequeue explain an element missing after a drain only on request', async () => {
     const crashed: Operation = [2, 'dequeue', 'nil', 'nil', 'info'];
     const history = (drained: string): string =>
@@ -103,7 +168,7 @@ describe('queue', () => {
   });
 });
 
-test.each(['try-lock', 'acquire'])(
+test.each(['try-lock', 'try-acquire', 'acquire'])(
   '%s has not acquired the lock if it returns false',
   async (f) => {
     const twice = (result: string): string =>
@@ -212,6 +277,15 @@ describe('watch', () => {
     expect(await checkText(second('3 4'))).toMatch(/^false\nlost-event/);
   });
 
+  test('reports a value that every watcher missed at the start, or received before its write', async () => {
+    expect(await checkText(edn(...writes, watch(1, 4, '4 5')))).toMatch(
+      /^false\nlost-event write 3/,
+    );
+    expect(await checkText(edn(watch(1, 2, '3'), ...writes))).toMatch(
+      /^false\nunexpected .*before write 3/,
+    );
+  });
+
   test('is unknown if the final watches did not converge', async () => {
     const text = edn(
       ...writes,
@@ -248,4 +322,10 @@ test('monotonic: a key must not go back to a lower value', async () => {
   expect(await checkText(history('{3 0, 4 0}'))).toMatch(
     /^false\nnonmonotonic inc \(event 2\) completed before read/,
   );
+});
+
+test('monotonic: is recognized by its reads if no increment succeeded', async () => {
+  const read = (values: string): Operation => [1, 'read', '{3 nil}', values];
+  const text = edn([0, 'inc', '3', '3', 'info'], read('{3 -1}'), read('{3 0}'));
+  expect(await checkText(text)).toMatch(/^true\n.*checked with monotonic/);
 });

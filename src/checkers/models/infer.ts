@@ -1,4 +1,5 @@
 /** Infers the model for a history when neither the user nor the header specifies one. */
+import { given } from '../../base/given.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { TXN_KINDS, isTxnKind } from '../../history/columnar/txns.ts';
 import { inferKind } from '../elle/txns.ts';
@@ -6,8 +7,33 @@ import { MODEL_NAMES, OPERATIONS, isModelName } from './models.ts';
 
 export type InferredModel =
   | { readonly model: string; readonly how: 'named' | 'inferred from the operations' }
-  /** No model applies. `candidates` lists the plausible ones, and `odd` is an operation that no model supports. */
-  | { readonly why: string; readonly candidates: readonly string[]; readonly odd?: string };
+  /** No model applies. `candidates` lists the plausible ones, and `alternative` holds another flag that may help. */
+  | { readonly why: string; readonly candidates: readonly string[]; readonly alternative?: Flag };
+
+type Flag = readonly [name: string, value: string];
+
+/** The operations that belong to a property instead of a model. */
+const PROPERTY_OPERATIONS: ReadonlyMap<string, string> = new Map([
+  ['transfer', 'bank'],
+  ['drain', 'total-queue'],
+]);
+
+/** Returns a flag that may make the operations checkable. `--map` helps only if it completes a pair of operations. */
+function suggestFlag(names: ReadonlySet<string>, unsupported: readonly string[]): Flag | undefined {
+  for (const [f, checker] of PROPERTY_OPERATIONS) if (names.has(f)) return ['checker', checker];
+  const pair = OPERATION_PAIRS.find((each) => each.filter((f) => names.has(f)).length === 1);
+  const missing = pair?.find((f) => !names.has(f)) ?? (names.size === 1 ? 'write' : undefined);
+  return missing !== undefined && unsupported.length === 1
+    ? ['map', `${missing}=${unsupported[0]}`]
+    : undefined;
+}
+
+const OPERATION_PAIRS = [
+  ['acquire', 'release'],
+  ['enqueue', 'dequeue'],
+  ['push', 'pop'],
+  ['write', 'read'],
+];
 
 /** Returns the named model if it is built in. Without a name, infers a model from the operations. */
 export function inferModel(
@@ -33,12 +59,14 @@ export function inferModel(
           candidates: [...TXN_KINDS, 'multi-register'],
         };
   }
-  const unsupported = fs.find((f) => !Object.values(OPERATIONS).some((known) => known.includes(f)));
-  if (unsupported !== undefined)
+  const unsupported = fs.filter(
+    (f) => !Object.values(OPERATIONS).some((known) => known.includes(f)),
+  );
+  if (unsupported.length > 0)
     return {
-      why: `no built-in model supports the operation "${unsupported}"`,
+      why: `no built-in model supports the operation "${unsupported[0]}"`,
       candidates: MODEL_NAMES,
-      odd: unsupported,
+      ...given({ alternative: suggestFlag(seen, unsupported) }),
     };
   const by = 'inferred from the operations' as const;
   const only = (...names: readonly string[]): boolean =>

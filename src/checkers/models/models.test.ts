@@ -103,3 +103,35 @@ test.each([
 ])('the model for %j, given the name %s, is %j', (text, named, expected) => {
   expect(inferModel(parseEvents(text), named)).toMatchObject(expected);
 });
+
+test.each([
+  [
+    ['upsert', 'read'],
+    ['map', 'write=upsert'],
+  ],
+  [
+    ['write', 'look'],
+    ['map', 'read=look'],
+  ],
+  [
+    ['grab', 'release'],
+    ['map', 'acquire=grab'],
+  ],
+  [['write', 'read', 'expire'], undefined],
+  [['read', 'upsert', 'expire'], undefined],
+  [
+    ['read', 'transfer', 'audit'],
+    ['checker', 'bank'],
+  ],
+])('for the operations %j, suggests the flag %j', (names, flag) => {
+  const events = names.map((f, index) => ({
+    index,
+    time: index,
+    process: index,
+    type: 'invoke' as const,
+    f,
+    value: 1,
+  }));
+  const inferred = inferModel(events, undefined);
+  expect('why' in inferred ? inferred.alternative : inferred).toEqual(flag);
+});

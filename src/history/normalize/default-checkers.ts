@@ -51,7 +51,7 @@ function checkerFor(events: readonly HistoryEvent[]): string | undefined {
     return 'kafka';
   if (isOnly(fs, 'write', 'watch', 'final-watch') && events.some(hasWatchLog)) return 'watch-log';
   if (fs.has('inc') && isOnly(fs, 'inc', 'read') && isMonotonic(events)) return 'monotonic';
-  if (fs.has('transfer') && isOnly(fs, 'transfer', 'read')) return 'bank';
+  if (fs.has('transfer') && isOnly(fs, 'transfer', 'read', 'final-read')) return 'bank';
   if (isOnly(fs, 'read') && events.some(({ type, value }) => type === 'ok' && isBalances(value)))
     return 'bank';
   if (fs.has('drain')) return isOnly(fs, 'enqueue', 'dequeue', 'drain') ? 'total-queue' : undefined;
@@ -79,11 +79,10 @@ function hasWatchLog({ f, key, value }: HistoryEvent): boolean {
   );
 }
 
-/** Returns whether increments name a key and return a map, unlike those of a counter, which return a number. */
+/** Returns whether increments or reads return a map, unlike those of a counter, which return a number. */
 function isMonotonic(events: readonly HistoryEvent[]): boolean {
   return events.some(
-    ({ f, type, value }) =>
-      f === 'inc' && type === 'ok' && Array.isArray(value) && value.every(Array.isArray),
+    ({ type, value }) => type === 'ok' && Array.isArray(value) && value.every(Array.isArray),
   );
 }
 

@@ -14,7 +14,8 @@ import { surveyEvents } from '../survey.ts';
 const SYNONYMS: Readonly<Record<string, string>> = {
   ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
   ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
-  ...{ del: 'delete', lock: 'acquire', trylock: 'acquire', unlock: 'release' },
+  ...{ del: 'delete', lock: 'acquire', unlock: 'release' },
+  ...{ trylock: 'acquire', tryacquire: 'acquire' },
   ...{ compareandset: 'cas', compareandswap: 'cas', compareexchange: 'cas' },
   ...{ getandset: 'getset', swap: 'getset', exchange: 'getset' },
   ...{ offer: 'enqueue', enq: 'enqueue', poll: 'dequeue', deq: 'dequeue' },
