@@ -5,6 +5,7 @@ import { PlumeReader } from '../tools/plume.ts';
 import { CsvEvents } from './csv-events.ts';
 import { EdnEvents } from './edn-events.ts';
 import type { ColumnMap } from './fields.ts';
+import { readJsonLines } from './json-lines.ts';
 import { JsonObjects } from './json-objects.ts';
 import { readLists } from './list-rows.ts';
 import { LogEvents } from './log-events.ts';
@@ -19,8 +20,6 @@ export const SUPPORTED_FORMATS =
 
 /** The error message for input that contains no event. */
 const NO_EVENTS_MESSAGE = `no events were found: ${SUPPORTED_FORMATS}.`;
-
-const [NEWLINE, RETURN] = [0x0a, 0x0d];
 
 export interface FormatReader {
   /**
@@ -61,25 +60,6 @@ export function createFormatReader(
       return parser.finish('');
     },
   };
-}
-
-/** Passes whole lines of ASCII text to the parser, and decodes only those that need more than the shortcut. */
-function readJsonLines(chunk: Buffer, plain: PlainJson, parser: HistoryParser): void {
-  plain.load(chunk);
-  for (let at = 0, end; at < chunk.length; at = end + 1) {
-    const line = parser.lineNumber + 1;
-    const record = plain.read(at);
-    end = chunk[plain.at] === RETURN ? plain.at + 1 : plain.at;
-    if (record === undefined || plain.lines > 0 || chunk[end] !== NEWLINE) {
-      end = chunk.indexOf(NEWLINE, at);
-      parser.line(chunk.toString('latin1', at, end));
-      continue;
-    }
-    // After a header, no field is normalized, so additional fields cannot change the meaning of an event.
-    const mayBeRegular = plain.hasOnlyCoreFields || parser.hasHeader;
-    if (!mayBeRegular || !parser.recordIfRegular(record, line, plain.values.hasAmbiguousText))
-      parser.record(record, chunk.toString('latin1', at, end), line);
-  }
 }
 
 type ExternalReader = Omit<FormatReader, 'finish'> & { finish(): void };

@@ -7,6 +7,7 @@ import type { Value } from '../../base/operation.ts';
 import { isValue } from '../event-values.ts';
 import { DELIMITER, EXACT_DIGITS, EdnReader, sortPairs } from './edn.ts';
 import { recordLiteral } from './long-lived.ts';
+import { PaddedBytes } from './padded-bytes.ts';
 import { RecentValues, SLOTS, SLOT_BITS, mix, toSlot } from './recent-values.ts';
 import {
   F,
@@ -29,8 +30,6 @@ const [OPEN_VECTOR, CLOSE_VECTOR, OPEN_MAP, CLOSE_MAP, ZERO, NINE] = [
 ];
 /** Replaces every character outside ASCII in the bytes, so that they have the same offsets as the text. */
 const NON_ASCII = 0x7f;
-/** The number of zero bytes after the text. They end every loop, and let a comparison read whole words. */
-const PADDING = 512;
 const DEPTH_MAX = 8;
 /** Every number with this many digits is a 32-bit integer. */
 const INT32_DIGITS = 9;
@@ -46,19 +45,17 @@ const HASHED_BYTES = 16;
 
 type Pair = readonly [Value, Value];
 
-export class PlainEdn {
+export class PlainEdn extends PaddedBytes {
   /** The offset after the last event that was read. */
   at = 0;
   /** The number of line breaks that have been passed. The caller may reset it. */
   lines = 0;
-  /** Whether the last event has no fields other than those that `RecordSink.recordIfRegular` allows. */
+  /** Whether the last event has only the fields that `RecordSink.recordIfRegular` always allows. */
   hasOnlyCoreFields = true;
   readonly values = new RecentValues();
   #text: string | undefined;
   #length = 0;
   #isAscii = true;
-  #bytes = Buffer.alloc(PADDING);
-  #words = new DataView(this.#bytes.buffer);
   readonly #names = new FieldNames();
   /** The text and the value of recent atoms by hash. An atom that recurs needs no parsing. */
   readonly #tokens = new Int32Array(TOKEN_WORDS * SLOTS);
@@ -74,39 +71,35 @@ export class PlainEdn {
   load(text: string): void {
     this.#reset(text.length);
     const encoder = new TextEncoder();
-    const { read, written } = encoder.encodeInto(text, this.#bytes);
-    this.#isAscii = read === text.length && written === read;
-    if (!this.#isAscii) encoder.encodeInto(text.replaceAll(/[\x80-\uffff]/g, '\x7f'), this.#bytes);
-    this.#bytes.fill(0, text.length, text.length + PADDING);
+    // Text outside ASCII does not fit, and must not overwrite the padding.
+    const { read } = encoder.encodeInto(text, this.bytes.subarray(0, text.length));
+    this.#isAscii = read === text.length;
+    if (!this.#isAscii) encoder.encodeInto(text.replaceAll(/[\x80-\uffff]/g, '\x7f'), this.bytes);
     this.#text = text;
   }
 
   /** Like `load`, for ASCII text that has not been decoded. Most histories need no decoding. */
   loadAscii(bytes: Uint8Array): void {
     this.#reset(bytes.length);
-    this.#bytes.set(bytes);
-    this.#bytes.fill(0, bytes.length, bytes.length + PADDING);
+    this.bytes.set(bytes);
     this.#isAscii = true;
     this.#text = undefined;
   }
 
   /** The text that `read` refers to. */
   get text(): string {
-    return (this.#text ??= this.#bytes.toString('utf8', 0, this.#length));
+    return (this.#text ??= this.bytes.toString('utf8', 0, this.#length));
   }
 
   #reset(length: number): void {
-    if (this.#bytes.length < length + PADDING) {
-      this.#bytes = Buffer.alloc(2 * length + PADDING);
-      this.#words = new DataView(this.#bytes.buffer);
-    }
+    this.reserve(length);
     this.#length = length;
     this.#recentLengths.fill(0);
   }
 
   /** Returns the record of the client event at an offset, or undefined if the full parser must read it. */
   read(from: number): Record<string, unknown> | undefined {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     let at = from;
     if (bytes[at] === HASH) {
       TAG.lastIndex = at;
@@ -115,7 +108,7 @@ export class PlainEdn {
     if (bytes[at++] !== OPEN_MAP) return undefined;
     let index, process, type, f, key, value, result, time;
     let others: Record<string, Value> | undefined;
-    const words = this.#words;
+    const words = this.words;
     const names = this.#names;
     while (bytes[at] !== CLOSE_MAP) {
       const entry = names.find(words, at);
@@ -170,7 +163,7 @@ export class PlainEdn {
 
   /** Returns the offset of the first character from an offset that is not a separator. */
   skipSeparators(from: number): number {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     let at = from;
     for (let c = bytes[at]; c === SPACE || c === COMMA || c === NEWLINE; c = bytes[++at])
       if (c === NEWLINE) this.lines++;
@@ -181,14 +174,14 @@ export class PlainEdn {
   #name(start: number, at: number): string | undefined {
     const name = this.#atom(at);
     if (typeof name !== 'string') return undefined;
-    if (this.#bytes[this.at] === SPACE && this.#isCacheable(start, this.at))
-      this.#names.add(this.#words, start, ++this.at, name);
+    if (this.bytes[this.at] === SPACE && this.#isCacheable(start, this.at))
+      this.#names.add(this.words, start, ++this.at, name);
     return name;
   }
 
   /** Reads the value that starts at an offset. `top` is the first unused position of the stack. */
   #value(at: number, depth: number, top: number): Value | undefined {
-    const c = this.#bytes[at] as number;
+    const c = this.bytes[at] as number;
     if (c >= ZERO && c <= NINE) return this.#number(at);
     if (c === OPEN_VECTOR || c === OPEN_MAP || c === HASH)
       return depth === 0 ? this.#outerCollection(at) : this.#collection(at, depth, top);
@@ -196,7 +189,7 @@ export class PlainEdn {
   }
 
   #number(start: number): Value | undefined {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     let at = start;
     let number = 0;
     let c;
@@ -209,16 +202,16 @@ export class PlainEdn {
 
   /** Reads a keyword, a symbol or an unusual number. */
   #atom(at: number): Value | undefined {
-    const slot = toSlot(this.#words.getInt32(at, true));
+    const slot = toSlot(this.words.getInt32(at, true));
     const length = this.#matchToken(slot, at);
     if (length === 0) return this.#parseAtom(slot, at);
     this.at = at + length;
-    this.#hash = atomHash(this.#bytes, at + length, length);
+    this.#hash = atomHash(this.bytes, at + length, length);
     return this.#tokenValues[slot];
   }
 
   #string(start: number): string | undefined {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     let at = start;
     let hash = 0;
     for (let c; (c = bytes[at] as number) !== QUOTE; at++) {
@@ -235,7 +228,7 @@ export class PlainEdn {
 
   /** Returns the length of the token in a slot if that token occurs at an offset, and otherwise 0. */
   #matchToken(slot: number, at: number): number {
-    const words = this.#words;
+    const words = this.words;
     const tokens = this.#tokens;
     const entry = slot * TOKEN_WORDS;
     const length = tokens[entry] as number;
@@ -243,7 +236,7 @@ export class PlainEdn {
     if (length > 4 && words.getInt32(at + length - 4, true) !== tokens[entry + 1]) return 0;
     for (let i = 4; i < length - 4; i += 4)
       if (words.getInt32(at + i, true) !== tokens[entry + 2 + (i >> 2)]) return 0;
-    return DELIMITER[this.#bytes[at + length] as number] === 1 ? length : 0;
+    return DELIMITER[this.bytes[at + length] as number] === 1 ? length : 0;
   }
 
   /** Parses the keyword, symbol or unusual number at an offset. It declines numbers that no event may have. */
@@ -254,7 +247,7 @@ export class PlainEdn {
     if (!isValue(atom)) return undefined;
     this.at = reader.at;
     if (typeof atom === 'string') this.values.examine(atom);
-    this.#hash = atomHash(this.#bytes, this.at, this.at - at);
+    this.#hash = atomHash(this.bytes, this.at, this.at - at);
     this.#remember(slot, at, atom);
     return atom;
   }
@@ -262,7 +255,7 @@ export class PlainEdn {
   /** Returns whether the bytes of a range identify its text, and contain no line break that must be counted. */
   #isCacheable(from: number, to: number): boolean {
     for (let i = from; i < to; i++)
-      if (this.#bytes[i] === NON_ASCII || this.#bytes[i] === NEWLINE) return false;
+      if (this.bytes[i] === NON_ASCII || this.bytes[i] === NEWLINE) return false;
     return true;
   }
 
@@ -272,15 +265,15 @@ export class PlainEdn {
     if (length > TOKEN_BYTES_MAX || !this.#isCacheable(start, this.at)) return;
     const entry = slot * TOKEN_WORDS;
     this.#tokens[entry] = length;
-    this.#tokens[entry + 1] = this.#words.getInt32(start + Math.max(0, length - 4), true);
+    this.#tokens[entry + 1] = this.words.getInt32(start + Math.max(0, length - 4), true);
     for (let i = 0; i < length; i += 4)
-      this.#tokens[entry + 2 + (i >> 2)] = this.#words.getInt32(start + i, true);
+      this.#tokens[entry + 2 + (i >> 2)] = this.words.getInt32(start + i, true);
     this.#tokenValues[slot] = value;
   }
 
   /** Reads the value of a field. It needs no parsing if its text occurred recently, as in an invocation. */
   #outerCollection(at: number): Value | undefined {
-    const words = this.#words;
+    const words = this.words;
     let hash = 0;
     for (let i = 0; i < HASHED_BYTES; i += 4) hash = mix(hash, words.getInt32(at + i, true));
     const slot = hash >>> (32 - SLOT_BITS);
@@ -299,7 +292,7 @@ export class PlainEdn {
 
   /** Reads a vector, a map or a set of numbers, and keeps its elements on the stack from position `base`. */
   #collection(start: number, depth: number, base: number): Value | undefined {
-    return this.#bytes[start] === OPEN_VECTOR
+    return this.bytes[start] === OPEN_VECTOR
       ? this.#vector(start, depth, base)
       : this.#unordered(start, depth, base);
   }
@@ -307,7 +300,7 @@ export class PlainEdn {
   /** Most elements are small integers that a space separates, so these are read without a call. */
   #vector(start: number, depth: number, base: number): Value | undefined {
     if (depth >= DEPTH_MAX) return undefined;
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     const { stack } = this.values;
     let at = start + 1;
     let top = base;
@@ -341,7 +334,7 @@ export class PlainEdn {
   }
 
   #unordered(start: number, depth: number, base: number): Value | undefined {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     const { stack } = this.values;
     const isSet = bytes[start] === HASH;
     let at = start + 1;

@@ -18,6 +18,7 @@ import {
   fieldCode,
 } from './field-names.ts';
 import { recordLiteral } from './long-lived.ts';
+import { PaddedBytes } from './padded-bytes.ts';
 import { RecentValues, mix } from './recent-values.ts';
 
 const [SPACE, TAB, NEWLINE, RETURN, COMMA, COLON, QUOTE, BACKSLASH, MINUS] = [
@@ -27,37 +28,29 @@ const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT, ZERO, NINE] = [
   0x5b, 0x5d, 0x7b, 0x7d, 0x30, 0x39,
 ];
 const NULL_WORD = Buffer.from('null').readInt32LE();
-/** The number of zero bytes after the text. They end every loop, and let a comparison read whole words. */
-const PADDING = 16;
 const DEPTH_MAX = 8;
 
-export class PlainJson {
+export class PlainJson extends PaddedBytes {
   /** The offset after the last event or value that was read. */
   at = 0;
   /** The number of line breaks within the last event. */
   lines = 0;
-  /** Whether the last event has no fields other than those that `RecordSink.recordIfRegular` allows. */
+  /** Whether the last event has only the fields that `RecordSink.recordIfRegular` always allows. */
   hasOnlyCoreFields = true;
   readonly values = new RecentValues();
-  #bytes = Buffer.alloc(PADDING);
-  #words = new DataView(this.#bytes.buffer);
   readonly #names = new FieldNames();
   /** The hash of the value that was read last. */
   #hash = 0;
 
   /** Sets the ASCII text that `read` refers to. */
   load(bytes: Uint8Array): void {
-    if (this.#bytes.length < bytes.length + PADDING) {
-      this.#bytes = Buffer.alloc(2 * bytes.length + PADDING);
-      this.#words = new DataView(this.#bytes.buffer);
-    }
-    this.#bytes.set(bytes);
-    this.#bytes.fill(0, bytes.length, bytes.length + PADDING);
+    this.reserve(bytes.length);
+    this.bytes.set(bytes);
   }
 
   /** Returns the record of the client event at an offset, or undefined if `JSON.parse` must read it. */
   read(from: number): Record<string, unknown> | undefined {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     const names = this.#names;
     if (bytes[from] !== OPEN_OBJECT) return undefined;
     this.lines = 0;
@@ -66,7 +59,7 @@ export class PlainJson {
     let others: Record<string, Value> | undefined;
     do {
       at = this.#skipSpace(at + 1);
-      const entry = names.find(this.#words, at);
+      const entry = names.find(this.words, at);
       const name = entry >= 0 ? names.nameOf(entry) : this.#name(at);
       if (name === undefined) return undefined;
       const code = entry >= 0 ? names.codeOf(entry) : fieldCode(name);
@@ -91,7 +84,7 @@ export class PlainJson {
   }
 
   #skipSpace(from: number): number {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     let at = from;
     for (let c; (c = bytes[at] as number) <= SPACE; at++) {
       if (c === NEWLINE) this.lines++;
@@ -102,17 +95,17 @@ export class PlainJson {
 
   /** Reads a field name and its colon. It declines the field of a header, and names that every object inherits. */
   #name(start: number): string | undefined {
-    const name = this.#bytes[start] === QUOTE ? this.#string(start + 1) : undefined;
+    const name = this.bytes[start] === QUOTE ? this.#string(start + 1) : undefined;
     if (name === undefined || name === 'hermes' || name in Object.prototype) return undefined;
-    if (this.#bytes[this.at++] !== COLON) return undefined;
-    this.#names.add(this.#words, start, this.at, name);
+    if (this.bytes[this.at++] !== COLON) return undefined;
+    this.#names.add(this.words, start, this.at, name);
     return name;
   }
 
   /** Reads the value at an offset, after optional whitespace. `top` is the first unused position of the stack. */
   #value(start: number, depth: number, top: number): Value | undefined {
     const at = this.#skipSpace(start);
-    const c = this.#bytes[at] as number;
+    const c = this.bytes[at] as number;
     if (c >= ZERO && c <= NINE) return this.#digits(at);
     if (c === QUOTE) return this.#string(at + 1);
     if (c === OPEN_LIST) return depth < DEPTH_MAX ? this.#list(at, depth, top) : undefined;
@@ -122,12 +115,12 @@ export class PlainJson {
     }
     this.at = at + 4;
     this.#hash = NULL_WORD;
-    return this.#words.getInt32(at, true) === NULL_WORD ? null : undefined;
+    return this.words.getInt32(at, true) === NULL_WORD ? null : undefined;
   }
 
-  /** The caller declines a fraction or an exponent, because it expects a comma or a bracket next. */
+  /** Reads an unsigned integer. If a fraction or an exponent follows, the caller finds no comma or bracket and declines. */
   #digits(start: number): number | undefined {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     let at = start;
     let number = 0;
     for (let c; (c = bytes[at] as number) >= ZERO && c <= NINE; at++)
@@ -140,9 +133,9 @@ export class PlainJson {
     return number;
   }
 
-  /** Declines a string with a leading colon, which may be a converted EDN keyword. */
+  /** Reads a string after its opening quote. It declines a leading colon, which may mark a converted EDN keyword. */
   #string(start: number): string | undefined {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     if (bytes[start] === COLON) return undefined;
     let at = start;
     let hash = 0;
@@ -156,7 +149,7 @@ export class PlainJson {
   }
 
   #list(start: number, depth: number, base: number): Value | undefined {
-    const bytes = this.#bytes;
+    const bytes = this.bytes;
     const { stack } = this.values;
     let at = start;
     let top = base;

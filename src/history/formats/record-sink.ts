@@ -3,9 +3,10 @@ export interface RecordSink {
   /** Receives one event record. `text` is shown if the record is rejected. */
   record(record: Record<string, unknown>, text: string, line: number): void;
   /**
-   * A shortcut for `record`, for a record that has no fields other than `index`, `process`, `type`, `f`, `key`,
-   * `value`, `result` and `time`, each of which satisfies `isValue`. `mayBeAmbiguous` is false only if none of its
-   * strings satisfies `isAmbiguousText`. Returns false, without any effect, if `record` must be called instead.
+   * A shortcut for `record`, for a record whose fields all satisfy `isValue`. Unless the history has a header, these
+   * must be among `index`, `process`, `type`, `f`, `key`, `value`, `result` and `time`. `mayBeAmbiguous` is false only
+   * if none of its strings satisfies `isAmbiguousText`. Returns false, without any effect, if `record` must be called
+   * instead.
    */
   recordIfRegular?(record: Record<string, unknown>, line: number, mayBeAmbiguous: boolean): boolean;
   /** Reports that the input ended inside an event that starts on this line. */

@@ -1,0 +1,24 @@
+/** Reads JSON Lines from ASCII bytes, and decodes only the lines that need more than the shortcut of `plain-json.ts`. */
+import type { HistoryParser } from '../history-parser.ts';
+import type { PlainJson } from './plain-json.ts';
+
+const [NEWLINE, RETURN] = [0x0a, 0x0d];
+
+/** Passes a chunk of whole lines to the parser. */
+export function readJsonLines(chunk: Buffer, plain: PlainJson, parser: HistoryParser): void {
+  plain.load(chunk);
+  for (let at = 0, end; at < chunk.length; at = end + 1) {
+    const line = parser.lineNumber + 1;
+    const record = plain.read(at);
+    end = chunk[plain.at] === RETURN ? plain.at + 1 : plain.at;
+    if (record === undefined || plain.lines > 0 || chunk[end] !== NEWLINE) {
+      end = chunk.indexOf(NEWLINE, at);
+      parser.line(chunk.toString('latin1', at, end));
+      continue;
+    }
+    // After a header, no field is normalized, so additional fields cannot change the meaning of an event.
+    const mayBeRegular = plain.hasOnlyCoreFields || parser.hasHeader;
+    if (!mayBeRegular || !parser.recordIfRegular(record, line, plain.values.hasAmbiguousText))
+      parser.record(record, chunk.toString('latin1', at, end), line);
+  }
+}
