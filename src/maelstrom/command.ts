@@ -1,4 +1,6 @@
 /** The functions that the Maelstrom commands use, including their progress line and final output. */
+import { stripVTControlCharacters } from 'node:util';
+import { printable } from '../base/printable.ts';
 import { trackMessages } from './explain/relevant-messages.ts';
 import { type RunFacts, listCaveats, explainProblems } from './explain/summary.ts';
 import { readJournal, countTraffic } from './network/journal.ts';
@@ -74,11 +76,16 @@ export function liveLine(out: NodeJS.WriteStream): LiveLine {
     out.write(out.isTTY ? `${clear}${text.slice(0, (out.columns || 80) - 1)}` : `${text}\n`);
   };
   return {
-    update: (text) => update(text),
+    update: (text) => update(sanitize(text)),
     show: (at) => update(formatProgress(at), at.phase),
-    note: (text) => void out.write(`${clear}${text}\n`),
+    note: (text) => void out.write(`${clear}${sanitize(text)}\n`),
     close: () => void out.write(clear),
   };
+}
+
+/** Makes the output of a node safe to print. Color codes are common in logs, so they are removed instead of replaced. */
+function sanitize(text: string): string {
+  return printable(stripVTControlCharacters(text));
 }
 
 function formatProgress({ phase, seconds, of, ok, fail, info }: Progress): string {

@@ -100,3 +100,10 @@ test('averages rates over at least half a second and draws a bar for each', () =
   expect(rates.of('n1')).toBe(400);
   expect(rates.spark('n1')).toBe('▃█');
 });
+
+test('escapes control characters in messages, warnings and steps', () => {
+  const text = 'a\u202e\bb';
+  const steps = [{ text, beganMs: 0, endedMs: undefined }];
+  const frame = frameOf({ message: text, warnings: [text], steps });
+  expect(frame.split('a\\u202e\uFFFDb')).toHaveLength(4);
+});

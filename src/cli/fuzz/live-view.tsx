@@ -6,6 +6,7 @@ import { fold } from '../../base/fold.ts';
 import { formatTimeLeft } from '../../base/time-left.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
+import { printable } from '../../base/printable.ts';
 import type { FaultKind } from '../../harness/nemesis/fault.ts';
 import type { Progress } from '../../harness/runner/run-record.ts';
 import { outcomeTexts } from '../../harness/runner/tally.ts';
@@ -102,7 +103,7 @@ export function Live({ state }: { readonly state: LiveState }) {
       <Static items={[...headerLines(plan, state.warnings), ...finishedSteps]}>
         {(item) =>
           typeof item === 'string' ? (
-            <Text key="head">
+            <Text key={item}>
               {item}
               {'\n'}
             </Text>
@@ -123,7 +124,7 @@ export function Live({ state }: { readonly state: LiveState }) {
 
 /** Wraps text to the terminal's width, because Ink's own wrapping would drop the indentation and split commands. */
 function wrapText(text: string): string {
-  return fold(rewriteCommands(text), columns());
+  return fold(rewriteCommands(printable(text)), columns());
 }
 
 function headerLines(plan: Plan, warnings: readonly string[]): string[] {
@@ -132,7 +133,7 @@ function headerLines(plan: Plan, warnings: readonly string[]): string[] {
 
 function StepLine({ step: { text, beganMs, endedMs } }: { readonly step: ShownStep }) {
   const elapsed = endedMs === undefined ? '…' : duration(endedMs - beganMs);
-  const name = text.padEnd(Math.min(48, columns() - 14));
+  const name = printable(text).padEnd(Math.min(48, columns() - 14));
   return <Text>{`  ${endedMs === undefined ? '·' : '✔'} ${name} ${elapsed}`}</Text>;
 }
 

@@ -66,3 +66,9 @@ test('prints the seed, the timed set-up steps, and then periodic progress until 
   expect(lines[3]).toMatch(/^ {2}✔ 3 replicas serving +\S+ ms$/);
   expect(lines.slice(4)).toEqual([progressLine(PLAN, progress()), progressLine(PLAN, progress())]);
 });
+
+test('escapes control characters', () => {
+  const lines: string[] = [];
+  plainView((line) => lines.push(line)).onViolation?.({ ...SEEN, key: 'a\u202e\bb' });
+  expect(lines[0]).toContain('a\\u202e\uFFFDb');
+});

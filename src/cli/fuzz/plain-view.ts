@@ -3,6 +3,7 @@
  * so that stdout carries only the result.
  */
 import { count, duration, plural } from '../../base/format.ts';
+import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { scheduleEndNs } from '../../harness/nemesis/fault-schedule.ts';
 import { formatFault } from '../../harness/nemesis/fault-text.ts';
@@ -25,13 +26,14 @@ export interface View extends FuzzObserver {
 }
 
 /**
- * Creates a view that prints plain lines. `write` receives each line without a line break. `trackChanges` supplies
+ * Creates a view that prints plain lines. `writeLine` receives each line without a line break. `trackChanges` supplies
  * additional lines as events occur.
  */
 export function plainView(
-  write: (line: string) => void,
+  writeLine: (line: string) => void,
   trackChanges?: (plan: Plan) => (progress: Progress) => readonly string[],
 ): View {
+  const write = (line: string): void => writeLine(printable(line));
   let plan: Plan | undefined;
   const timers: NodeJS.Timeout[] = [];
   let step: { readonly text: string; readonly beganMs: number } | undefined;
