@@ -68,10 +68,21 @@ export function possiblyWritten(call: Call): readonly KeyName[] {
   return isFailed(call) ? [] : [call.invoke.key];
 }
 
-/** Returns a function that weakens any list of calls to its readable part. `keysOf` lists the keys that a call uses. */
+/** Describes how the operations of a checker relate to keys, if that is not through their `key` field alone. */
+export interface KeyAccess {
+  /** Returns the keys that an operation uses. */
+  keysOf?(call: Call): readonly KeyName[];
+  /**
+   * Removes an operation's results for the affected keys, and keeps its outcome and its other results. By default, an
+   * operation that uses an affected key becomes indeterminate.
+   */
+  withoutResults?(call: Call, isAffected: (key: KeyName) => boolean): Call;
+}
+
+/** Returns a function that weakens any list of calls to its readable part. */
 export function readablePart(
   unreadable: readonly Unreadable[],
-  keysOf: (call: Call) => readonly KeyName[] = ({ invoke }) => [invoke.key],
+  { keysOf = ({ invoke }) => [invoke.key], withoutResults }: KeyAccess = {},
 ): (calls: readonly Call[]) => readonly Call[] {
   if (unreadable.length === 0) return (calls) => calls;
   const dropped = new Set(unreadable.map(({ call }) => call.invoke.index));
@@ -82,11 +93,14 @@ export function readablePart(
       firstWrite.set(key, Math.min(firstWrite.get(key) ?? Infinity, call.invoke.index));
   const followsWrite = ({ end }: Call, key: KeyName): boolean =>
     (end?.index ?? -1) > (firstWrite.get(key) ?? Infinity);
-  const isAffected = (call: Call): boolean =>
-    firstWrite.size > 0 &&
-    (followsWrite(call, undefined) || keysOf(call).some((key) => followsWrite(call, key)));
-  return (calls) =>
-    calls
-      .filter(({ invoke }) => !dropped.has(invoke.index))
-      .map((call) => (isAffected(call) ? asIndeterminate(call) : call));
+  const weaken = (call: Call): Call => {
+    const isAffected = (key: KeyName): boolean =>
+      followsWrite(call, undefined) || followsWrite(call, key);
+    if (withoutResults !== undefined) return withoutResults(call, isAffected);
+    return isAffected(undefined) || keysOf(call).some(isAffected) ? asIndeterminate(call) : call;
+  };
+  return (calls) => {
+    const kept = calls.filter(({ invoke }) => !dropped.has(invoke.index));
+    return firstWrite.size === 0 ? kept : kept.map(weaken);
+  };
 }

@@ -61,10 +61,11 @@ export function checkProperty(
 /** Returns the part of the history that the property can interpret. */
 function readableCalls(
   { header, all }: Calls,
-  { keysOf, mayRefute }: Property,
+  property: Property,
   unreadable: readonly Unreadable[],
 ): Calls {
-  const readable = { header, all: readablePart(unreadable, keysOf)(all) };
+  const { mayRefute } = property;
+  const readable = { header, all: readablePart(unreadable, property)(all) };
   if (mayRefute === undefined) return readable;
   const byKey = Map.groupBy(unreadable, ({ call }) => call.invoke.key);
   const isRefutable = (type: string, last: Call): boolean =>

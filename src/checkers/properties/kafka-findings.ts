@@ -55,6 +55,7 @@ export class LogFindings {
    * the first few anomalies of each type.
    */
   add(type: LogAnomalyType, numbers: readonly number[], explain: Explanation): void {
+    if (this.#isRefutable(type, numbers.at(-1) as number)) return;
     const found = getOrCreate(this.#byType, type, () => ({ count: 0, explained: [] }));
     if (found.count++ >= EXPLAINED_PER_TYPE) return;
     const records = numbers.map((record) => this.#records.at(record));
@@ -65,9 +66,16 @@ export class LogFindings {
       offset,
     }));
     const calls = [...new Set(records.map(({ call }) => call))];
-    if (this.#calls.isRefutable?.(type, calls.at(-1) as Call) === true) return;
     const why = explain(...(records as Parameters<Explanation>));
     found.explained.push(createAnomaly(type, why, calls, { log: records[0]?.key, records: cited }));
+  }
+
+  /** An operation without a key may use several logs, so it is presented with the log of the record as its key. */
+  #isRefutable(type: LogAnomalyType, record: number): boolean {
+    const { isRefutable } = this.#calls;
+    if (isRefutable === undefined) return false;
+    const { call, key } = this.#records.at(record);
+    return isRefutable(type, { ...call, invoke: { key, ...call.invoke } });
   }
 
   /** Records a dependency cycle. The checker stops at the first cycle, so the count is always 1. */

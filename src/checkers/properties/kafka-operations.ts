@@ -8,8 +8,8 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
-import { type Call, type Id, isOk, valueId } from '../calls.ts';
-import { type Unreadable, unreadableResult, unreadableWrite } from '../unreadable.ts';
+import { type Call, type Id, type KeyName, isOk, valueId } from '../calls.ts';
+import { type Unreadable, unreadableWrite } from '../unreadable.ts';
 import { LogRecords } from './kafka-records.ts';
 import { type Calls, oncePerHistory } from './property.ts';
 import { isSameValue } from '../value-index.ts';
@@ -59,7 +59,7 @@ class RecordParser implements ParsedRecords {
       const result = itemsOf(completed[i]);
       if (micro[0] === 'send') this.#parseSend(call, operation, micro, itemsOf(result[2]));
       else if (!this.#parsePoll(operation, result) && isOk(call))
-        this.unreadable.push(this.#unreadablePoll(call, invoked));
+        this.unreadable.push(unreadableWrite(call, MALFORMED_POLL, sentLogs(call)));
     }
   }
 
@@ -75,7 +75,7 @@ class RecordParser implements ParsedRecords {
       typeof result[0] === 'number' && isSameValue(result[1], message) ? result[0] : null;
     if (this.records.addSend(operation, this.records.keys.add(key), message, offset)) return;
     const problem = `sends ${valueId(message)} to log ${key} again: messages must be unique`;
-    this.unreadable.push(unreadableWrite(call, problem, [undefined]));
+    this.unreadable.push(unreadableWrite(call, problem, sentLogs(call)));
   }
 
   /** Records the messages that a poll returned. Returns false if its result is malformed. */
@@ -94,17 +94,35 @@ class RecordParser implements ParsedRecords {
     }
     return true;
   }
+}
 
-  /**
-   * Describes an operation with a malformed poll result. It is dropped as a whole, so its sends become unknown writes.
-   */
-  #unreadablePoll(call: Call, invoked: readonly Value[]): Unreadable {
-    const hasSend = invoked.some((micro) => itemsOf(micro)[0] === 'send');
-    return (hasSend ? unreadableWrite : unreadableResult)(
-      call,
-      'did not return a map of keys to [offset message] pairs',
-    );
-  }
+const MALFORMED_POLL = 'did not return a map of keys to [offset message] pairs';
+
+/** Returns the logs that an operation sends to. An unreadable one is dropped, so all its sends become unknown writes. */
+function sentLogs({ invoke }: Call): Id[] {
+  const micros = itemsOf(invoke.value).map(itemsOf);
+  return micros.filter(([f]) => f === 'send').map(([, key]) => logKey(key));
+}
+
+/** Returns whether an unreadable operation may have polled from a log, or causes later polls of it to be disregarded. */
+export function mayAffectDelivery({ call, written }: Unreadable, key: KeyName): boolean {
+  const { value } = call.invoke;
+  const isSend = (micro: Value): boolean => isMicroOperation(micro) && itemsOf(micro)[0] === 'send';
+  return !Array.isArray(value) || !value.every(isSend) || written.includes(logKey(key));
+}
+
+/** Removes the polled messages and the offsets of the affected logs from the completion of an operation. */
+export function withoutResults(call: Call, isAffected: (key: KeyName) => boolean): Call {
+  const { invoke, end } = call;
+  if (end === undefined) return call;
+  const isKept = (key: Value | undefined): boolean =>
+    !isAffected(invoke.key) && !isAffected(logKey(key));
+  const value = itemsOf(end.value).map((micro): Value => {
+    const [f, argument = null] = itemsOf(micro);
+    if (f === 'poll') return [f, itemsOf(argument).filter((pair) => isKept(itemsOf(pair)[0]))];
+    return f === 'send' && !isKept(argument) ? [f, argument, null] : micro;
+  });
+  return { ...call, end: { ...end, value } };
 }
 
 function isMicroOperation(micro: Value): boolean {

@@ -74,13 +74,17 @@ export class LogRecords {
     if (invoke.final === true) this.finals.push(operation);
   }
 
-  /** Adds a send to the log with the ID `key`. Returns false if the message was already sent. */
+  /**
+   * Adds a send to the log with the ID `key`. A failed send has no effect, so a message is attributed to its send that
+   * did not fail, if it has one. Returns false if it already has one.
+   */
   addSend(operation: number, key: number, message: Value, offset: number | null): boolean {
     const record = this.#add(operation, key, message, offset);
-    const isNew = this.sendOf(record) === NONE;
-    this.#send.a[this.messageOf(record)] = record;
+    const earlier = this.sendOf(record);
     this.sent.push(record);
-    return isNew;
+    if (earlier !== NONE && !this.isFailed(earlier)) return this.isFailed(record);
+    this.#send.a[this.messageOf(record)] = record;
+    return true;
   }
 
   addPoll(operation: number, key: number, message: Value, offset: number | null): void {

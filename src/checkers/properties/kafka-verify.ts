@@ -78,7 +78,10 @@ class RecordScan {
         );
       case 'G1a':
         return (
-          isDelivered && send !== undefined && isFailed(send.call) && isSameMessage(send, poll)
+          isDelivered &&
+          send !== undefined &&
+          isSameMessage(send, poll) &&
+          sent.every((record) => isFailed(record.call) || !isSameMessage(record, poll))
         );
       case 'unexpected':
         return isDelivered && !sent.some((record) => isSameMessage(record, poll));

@@ -8,13 +8,14 @@
 import type { Value } from '../../base/operation.ts';
 import { given } from '../../base/given.ts';
 import { itemsOf } from '../../history/written.ts';
+import type { KeyAccess } from '../unreadable.ts';
 import { hasFinalReads } from './final-reads.ts';
 import { checkClientOrder } from './kafka-clients.ts';
 import { checkDependencies } from './kafka-cycles.ts';
 import { LogFindings } from './kafka-findings.ts';
 import { Logs } from './kafka-logs.ts';
 import { findLosses, verifyLoss } from './kafka-losses.ts';
-import { parseRecords } from './kafka-operations.ts';
+import { mayAffectDelivery, parseRecords, withoutResults } from './kafka-operations.ts';
 import { selectRelevant } from './kafka-relevant.ts';
 import { verifyLogAnomaly } from './kafka-verify.ts';
 import { type Property, withResult } from './property.ts';
@@ -27,7 +28,7 @@ const MISSING_MESSAGES: ReadonlySet<string> = new Set([
   'poll-skip',
 ]);
 
-export const kafka: Property = {
+export const kafka: Property & KeyAccess = {
   name: 'kafka',
   demands:
     'every acknowledged message is polled, at one offset and in order, and no aborted one is',
@@ -36,7 +37,10 @@ export const kafka: Property = {
 
   findUnreadable: (calls) => parseRecords(calls).unreadable,
 
-  mayRefute: (_, type) => MISSING_MESSAGES.has(type),
+  withoutResults,
+
+  mayRefute: (unreadable, type, last) =>
+    MISSING_MESSAGES.has(type) && mayAffectDelivery(unreadable, last.invoke.key),
 
   check(calls) {
     const { records } = parseRecords(calls);
