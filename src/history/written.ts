@@ -34,6 +34,11 @@ export function contradicts(f: string, invoked: Value, completed: Value): boolea
   return isWriting(f) && !agrees(invoked, completed);
 }
 
+/** Returns whether a transaction completed with a value such as `:timeout` instead of its micro-operations. */
+export function lacksResults(f: string, completed: Value): boolean {
+  return f === 'txn' && completed !== null && !Array.isArray(completed);
+}
+
 /**
  * Returns the outcome if a completion has a status instead of the written value: `:ok`, `true`, or `false` for a cas.
  * Returns `undefined` if the value is not a status, or if such a string was the written value.

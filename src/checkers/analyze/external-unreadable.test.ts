@@ -64,3 +64,54 @@ describe('kafka', () => {
     expect(await check(send(1, 1, 0, 'info'), ok, poll('1 [[0 1]]'))).toMatch(/^unknown/);
   });
 });
+
+describe('transactions', () => {
+  const check = (...operations: Operation[]): Promise<string> =>
+    checkText(asEdn(operations), { request: { consistencyModels: ['serializable'] } });
+  const writes: Operation[] = [
+    ['txn', '[[:w :a 1] [:w :b 1]]'],
+    ['txn', '[[:w :a 2] [:w :b 2]]'],
+  ];
+  const read = (b: number): Operation => [
+    'txn',
+    '[[:r :a nil] [:r :b nil]]',
+    `[[:r :a 2] [:r :b ${b}]]`,
+  ];
+
+  test.each<[string, Operation, mayWrite: boolean]>([
+    ['an unknown operation', ['compact', 'nil'], true],
+    ['an indeterminate unknown operation', ['compact', 'nil', 'nil', 'info'], true],
+    ['a failed unknown operation', ['compact', 'nil', 'nil', 'fail'], false],
+    ['an unknown micro-operation', ['txn', '[[:decrement :b 1]]'], true],
+    ['an unknown micro-operation on another key', ['txn', '[[:decrement :c 1]]'], false],
+    ['a micro-operation without a key', ['txn', '[[:flush]]'], true],
+    ['a transaction that is not a list', ['txn', ':flush'], true],
+    ['a read without results', ['txn', '[[:r :b nil]]', ':timeout'], false],
+    ['a write without results', ['txn', '[[:w :b 3]]', ':timeout'], false],
+  ])('%s hides only the reads that it may explain', async (_, unreadable, mayWrite) => {
+    const invalid = /^false\nnot-read-atomic/;
+    expect(await check(...writes, read(1), unreadable)).toMatch(invalid);
+    expect(await check(...writes, unreadable, read(1))).toMatch(mayWrite ? /^unknown/ : invalid);
+    expect(await check(...writes, read(2), unreadable)).toMatch(/^unknown/);
+  });
+
+  test('a transaction without results may or may not have committed', async () => {
+    const doubtful: Operation = ['txn', '[[:w :b 3]]', ':timeout'];
+    const readB = (b: string): Operation => ['txn', '[[:r :b nil]]', `[[:r :b ${b}]]`];
+    for (const b of ['nil', '3'])
+      expect(await checkText(asEdn([doubtful, readB(b)]))).toMatch(/^unknown/);
+  });
+
+  test('an unknown operation may explain a concurrent read', async () => {
+    const lines = asEdn([...writes, read(1), ['compact', 'nil']]).split('\n');
+    const text = [0, 1, 2, 3, 4, 6, 5, 7].map((i) => lines[i]).join('\n');
+    expect(await checkText(text)).toMatch(/^unknown/);
+  });
+
+  test('a malformed list read hides no anomaly of a later read of its key', async () => {
+    const readX = (list: string): Operation => ['txn', '[[:r :x nil]]', `[[:r :x ${list}]]`];
+    expect(await check(['txn', '[[:append :x 1]]'], readX(':oops'), readX('[1 1]'))).toMatch(
+      /^false\nduplicate-elements/,
+    );
+  });
+});

@@ -15,12 +15,11 @@ export function addPossibleStates(
   settings: CheckSettings,
 ): Verdict {
   if (verdict.valid !== false || history.events.length > EVENTS_MAX) return verdict;
+  if (!verdict.anomalies.some(isGeneric)) return verdict;
   const { all } = toCalls(history);
   const isLock = all.every(({ invoke: { f } }) => f === 'acquire' || f === 'release');
   const anomalies = verdict.anomalies.map((anomaly): Anomaly => {
-    // Only the generic explanation needs the possible states. More specific ones already name the conflicting
-    // operations.
-    if (!anomaly.why.includes('but there is no order in which')) return anomaly;
+    if (!isGeneric(anomaly)) return anomaly;
     const attemptedOrders = walkAnomaly(anomaly, all, settings)?.tried ?? [];
     const states = [...new Set(attemptedOrders.map(({ state }) => state))];
     return states.length === 0 || states.length > STATES_MAX
@@ -31,6 +30,11 @@ export function addPossibleStates(
         };
   });
   return { ...verdict, anomalies };
+}
+
+/** Only the generic explanation needs the possible states. More specific ones already name the conflicting operations. */
+function isGeneric({ why }: Anomaly): boolean {
+  return why.includes('but there is no order in which');
 }
 
 function formatStates(states: readonly string[], isLock: boolean): string {

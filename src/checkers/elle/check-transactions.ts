@@ -18,7 +18,7 @@ import {
   explainUnsupportedModel,
 } from './models.ts';
 import { applyInitialValues } from './initial-values.ts';
-import { withoutUnreadableKeys } from './readable-keys.ts';
+import { readableEvents } from './readable-events.ts';
 import { runTxnSelfCheck } from './self-check.ts';
 import { filterMicros } from './sub-history.ts';
 import { type ProofOptions, checkerBugVerdict, provePass } from './prove-pass.ts';
@@ -58,10 +58,13 @@ export function checkTxnHistory(history: History, request: TransactionsRequest =
     return check(history.events);
   } catch (error) {
     const readable =
-      error instanceof MalformedHistory ? withoutUnreadableKeys(history.events, kind) : undefined;
+      error instanceof MalformedHistory ? readableEvents(history.events, kind) : undefined;
     const verdict = readable && check(readable);
-    if (verdict?.valid === false) return verdict;
-    throw error;
+    if (verdict?.valid !== false) throw error;
+    return {
+      ...verdict,
+      operations: history.events.filter(({ type }) => type === 'invoke').length,
+    };
   }
 }
 

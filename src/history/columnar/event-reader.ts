@@ -160,6 +160,9 @@ export abstract class EventReader {
     );
     if (event === undefined) return false;
     if (valueInPlace && this.txns !== undefined) {
+      // A template would ignore a value that is not a list of micro-operations, which only a failure may have.
+      const isList = Array.isArray(value) && value.every(Array.isArray);
+      if (!isList && event.type !== FAIL && event.type !== INFO) return false;
       this.at = from;
       return this.#learn(from, to, event) && this.matchTemplate() >= 0;
     }
