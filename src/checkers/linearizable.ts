@@ -5,6 +5,7 @@
  */
 import { capitalize } from '../base/format.ts';
 import type { Value } from '../base/operation.ts';
+import { isTxnKind } from '../history/columnar/txns.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import { type Call, type KeyName, isOk, toOp } from './calls.ts';
 import { type KeyCalls, callsByKey, pairCalls } from './pair-calls.ts';
@@ -305,6 +306,8 @@ class LinearizabilityCheck {
         kind: undefined,
         model: requestedModel,
       };
+    if (isTxnKind(requestedModel))
+      return `The linearizable checker does not apply to ${requestedModel} transactions. Use --checker elle, which checks strict serializability by default.`;
     if (requestedModel !== undefined && !isModelName(requestedModel))
       return `Unknown model "${requestedModel}".`;
     // The operations that a named model does not support have already been removed.

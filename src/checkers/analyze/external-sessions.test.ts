@@ -125,3 +125,23 @@ test.each([
   expect(result).toMatch(/^rejected/);
   expect(result.includes('--map')).toBe(suggestsMap);
 });
+
+test('the note on session order names the -biswas models, which enforce it', async () => {
+  const request = { consistencyModels: ['causal-biswas'] };
+  expect(await checkText('w(1,1,0,0)\nr(1,0,0,1)', { request })).toMatch(
+    /^false\n[^]*-biswas models enforce/,
+  );
+});
+
+test('a transaction that writes a value twice is named once', async () => {
+  expect(await checkText('w(1,1,0,0)\nw(1,1,0,0)\nr(1,1,1,1)')).toMatch(
+    /^unknown\nThe transaction at event 0 writes 1 to key 1 twice/,
+  );
+});
+
+test('the linearizability checker refers transactions to elle', async () => {
+  const request = { checkers: ['linearizable'] };
+  expect(await checkText('w(1,1,0,0)\nr(1,1,1,1)', { request })).toMatch(
+    /^unknown\n.*rw-register transactions.*--checker elle/,
+  );
+});

@@ -140,7 +140,12 @@ function explainDuplicateWrite(txns: Txns, [a, b]: readonly [number, number]): s
     txns.kind === 'rw-register'
       ? '; otherwise use --model multi-register, which checks all keys as one linearizable object'
       : '';
-  return `The transactions at events ${events.join(' and ')} both write ${value} to key ${txns.keyNames[txns.key[a] as number]}, so reads of that value are ambiguous. Written values must be unique per key${alternative}.`;
+  const write = `${value} to key ${txns.keyNames[txns.key[a] as number]}`;
+  const problem =
+    events[0] === events[1]
+      ? `The transaction at event ${events[0]} writes ${write} twice`
+      : `The transactions at events ${events.join(' and ')} both write ${write}`;
+  return `${problem}, so reads of that value are ambiguous. Written values must be unique per key${alternative}.`;
 }
 
 /** Explains why the history could not have exhibited an anomaly, or returns undefined if it could have. */

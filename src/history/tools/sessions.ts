@@ -42,6 +42,6 @@ export function recordSessions(
   for (const { record, text, line } of asConcurrentEvents(completions, withoutResults))
     sink.record(record, text, line);
   sink.note(
-    `${format} format: the initial value 0 is shown as nil; there are no times, and only the strong-session and strong models enforce the order of each session`,
+    `${format} format: the initial value 0 is shown as nil; there are no times, and only the strong-session, strong and -biswas models enforce the order of each session`,
   );
 }
