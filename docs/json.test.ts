@@ -46,6 +46,12 @@ async function writeInvalidHistory(): Promise<string> {
   return path;
 }
 
+async function writeUntimedHistory(): Promise<string> {
+  const path = join(dir, 'untimed.edn');
+  await writeFile(path, '{:type :ok :value [[:w 1 1]]}\n{:type :ok :value [[:r 1 1]]}');
+  return path;
+}
+
 test('the page describes exactly the fields that hermes check prints', async () => {
   const examples = 'histories/examples';
   const documents = [
@@ -55,8 +61,17 @@ test('the page describes exactly the fields that hermes check prints', async () 
     await check(`${examples}/valid.jsonl`, { checkers: ['bank'] }),
     await check(await writeInvalidHistory(), { keyAssumptions: ['wfr-keys'] }),
     await check(await writeInvalidHistory(), { consistencyModels: ['read-uncommitted'] }),
+    await check(await writeUntimedHistory()),
   ];
-  expect(documents.map(({ valid }) => valid)).toEqual([true, false, true, 'unknown', false, true]);
+  expect(documents.map(({ valid }) => valid)).toEqual([
+    true,
+    false,
+    true,
+    'unknown',
+    false,
+    true,
+    true,
+  ]);
   const described = await fieldsAfter('For a single history, the document has these fields:');
   const seen = new Set(documents.flatMap((document) => Object.keys(document)));
   // None of the examples is a weak pass.

@@ -37,6 +37,11 @@ export interface HistoryEvent {
    * all overlap in time, but those of one client ran sequentially, in the order of their invocations.
    */
   readonly untimedClient?: number | string;
+  /**
+   * Marks an invocation whose client was not recorded, or whose position among that client's operations is unknown. Its
+   * `process` and `untimedClient` are then placeholders that imply no order.
+   */
+  readonly unknownClient?: true;
   /** The time of the event in nanoseconds since the start of the run, on the recorder's monotonic clock. */
   readonly time: number;
 }

@@ -66,7 +66,11 @@ export function modelLines(consistency: Consistency | undefined): Line[] {
     if (strongestUnrefuted.length > 0) lines.push(['not refuted', strongestUnrefuted.join(', ')]);
   }
   for (const name of incomplete)
-    if (!refuted.includes(name)) lines.push(['not proved', `${name}: ${explainUnproved(name)}`]);
+    if (!refuted.includes(name))
+      lines.push([
+        'not proved',
+        `${name}: ${consistency.missingOrders?.[name] ?? explainUnproved(name)}`,
+      ]);
   return lines;
 }
 

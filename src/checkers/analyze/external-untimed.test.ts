@@ -110,3 +110,80 @@ test('checks that would ignore the order of each client do not pass', async () =
   const registers = rows([{ process: 0, type: 'ok', f: 'write', value: 1 }]);
   expect(await checkText(registers)).toMatch(/^rejected: .*no open operation/);
 });
+
+describe('proofs', () => {
+  const prove = (text: string, model: string, map?: string): Promise<string> =>
+    checkText(text, {
+      request: { consistencyModels: [model], requireProof: true },
+      ...(map !== undefined && { map }),
+    });
+  const completions = MISSED_OWN_WRITE.map(([sid, value]) => ({
+    sid,
+    type: 'ok',
+    f: 'txn',
+    value,
+  }));
+  const withoutClients = completions.map(({ sid: _, ...event }) => event);
+  const SESSION_MODELS = [
+    'strong-session-serializable',
+    'strong-session-read-committed',
+    'causal-biswas',
+  ];
+  const UNKNOWN_CLIENTS = /^unknown\n.*not proved: the history does not record the client/;
+
+  test('each nested JSON list is one client', async () => {
+    const [write, staleRead, read] = withoutClients;
+    for (const model of ['strong-session-serializable', 'causal-biswas']) {
+      expect(await prove(JSON.stringify([[write, staleRead], [read]]), model)).toMatch(/^false/);
+      expect(await prove(JSON.stringify([[write, read], [staleRead]]), model)).toMatch(/^true/);
+    }
+  });
+
+  test.each(
+    Object.entries({
+      'no client field': rows(withoutClients),
+      'one list': JSON.stringify(withoutClients),
+      'an unrecognized client field': rows(completions),
+      'a table': 'txn_id,op,key,value\n1,write,x,1\n1,write,y,1\n2,read,x,\n3,read,x,1',
+      'interleaved rows': 'client,txn_id,op,key,value\n0,1,write,x,1\n0,2,read,x,\n0,1,write,y,1',
+      'a converted history': [
+        ...serializeHistory(parseHistory(rows(withoutClients)).history, 'edn'),
+      ].join(''),
+      'a stale read with invocations': rows(
+        withoutClients.flatMap((event) => [{ ...event, type: 'invoke' }, event]),
+      ),
+      'a stale read with start and end times': rows(
+        withoutClients.map(({ f, value }, i) => ({ f, value, start: 2 * i + 1, end: 2 * i + 2 })),
+      ),
+    }),
+  )('session order is neither proved nor refuted with %s', async (_, text) => {
+    for (const model of SESSION_MODELS) expect(await prove(text, model)).toMatch(UNKNOWN_CLIENTS);
+    expect(await prove(text, 'serializable')).toMatch(/^true/);
+  });
+
+  test('real-time order implies the order of unknown clients', async () => {
+    const text = rows(
+      withoutClients.toSpliced(1, 1).flatMap((event) => [{ ...event, type: 'invoke' }, event]),
+    );
+    for (const model of [...SESSION_MODELS, 'strict-serializable', 'strong-read-committed'])
+      expect(await prove(text, model)).toMatch(/^true/);
+  });
+
+  test.each(Object.entries(FORMS))('real-time order is not proved in %s', async (_, form) => {
+    const text = form(parseTxns('0: w x 1', '1: r x -', '1: r x 1'));
+    for (const model of ['strict-serializable', 'strong-read-committed'])
+      expect(await prove(text, model)).toMatch(/^unknown\n.*not proved: .*no invocation times/);
+    expect(await prove(text, 'strong-session-serializable')).toMatch(/^true/);
+  });
+
+  test('the note proposes --map only if a field is left to map', async () => {
+    const model = 'strong-session-serializable';
+    const table = 'sid,txn_id,op,key,value\n0,1,write,x,1\n0,2,read,x,\n1,3,read,x,1';
+    for (const text of [rows(completions), table]) {
+      expect(await prove(text, model)).toContain('--map process=FIELD');
+      expect(await prove(text, model, 'process=sid')).toMatch(/^false/);
+    }
+    for (const text of [rows(withoutClients), table.replaceAll(/^\w+,/gm, '')])
+      expect(await prove(text, model)).not.toContain('--map process=');
+  });
+});

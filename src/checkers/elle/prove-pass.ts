@@ -9,6 +9,7 @@ import { type ModelDecision, ModelDecider } from './decide-model.ts';
 import { refutationAnomaly } from './explain-refutation.ts';
 import { LEVELS, STRICT } from './levels.ts';
 import { explainUnproved, implies, isListed, summarizeConsistency } from './models.ts';
+import { explainMissingOrder, recordedLevel } from './recorded-orders.ts';
 import { type Counterexample, refute, shrinkCounterexample } from './refutation.ts';
 import { runTxnSelfCheck } from './self-check.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';
@@ -42,12 +43,18 @@ export function provePass(
   const decider = new ModelDecider(analysis, limits?.steps);
   const proofs = new Map<Proof['level'], Proof>();
   const unprovedModels: string[] = [];
+  const missingOrders: Record<string, string> = {};
   for (const model of requestedModels) {
     const decision = decider.decide(model);
     if (decision.outcome === 'refuted')
       return refutedVerdict(txns, requestedModels, decision.counterexample, base);
-    if (decision.outcome === 'open') unprovedModels.push(model);
-    else proofs.set(decision.level, decision);
+    const isProved = decision.outcome === 'proved';
+    const level = isProved ? decision.level && recordedLevel(txns, decision.level) : undefined;
+    const missingOrder = explainMissingOrder(txns, model, level);
+    if (missingOrder !== undefined) missingOrders[model] = missingOrder;
+    if (!isProved || missingOrder !== undefined) unprovedModels.push(model);
+    if (isProved && level !== undefined) proofs.set(level, { ...decision, level });
+    else if (isProved && missingOrder === undefined) proofs.set(undefined, decision);
   }
   for (const { level, order } of proofs.values()) {
     const problem = level && order && verifyCommitOrder(txns, order, level);
@@ -57,14 +64,18 @@ export function provePass(
   const commonFields = {
     ...base,
     checker: [base.checker, ...[...proofs.values()].map(describeProof)].join('; '),
-    consistency: { ...base.consistency, incomplete: unprovedModels },
+    consistency: {
+      ...base.consistency,
+      incomplete: unprovedModels,
+      ...(Object.keys(missingOrders).length > 0 && { missingOrders }),
+    },
   };
   if (requireProof === true && unprovedModels[0] !== undefined)
     return {
       ...commonFields,
       valid: 'unknown',
       reason: 'not-proved',
-      why: `No anomaly was found, but ${unprovedModels[0]} is not proved: ${explainUnproved(unprovedModels[0])}.`,
+      why: `No anomaly was found, but ${unprovedModels[0]} is not proved: ${missingOrders[unprovedModels[0]] ?? explainUnproved(unprovedModels[0])}.`,
     };
   const validVerdict = {
     ...commonFields,

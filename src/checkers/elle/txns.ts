@@ -43,6 +43,7 @@ export function toTxnColumns(events: Iterable<HistoryEvent>, kind: TxnKind): Txn
   const openTxns = new Map<number | string, { t: number; invoke: HistoryEvent }>();
   let lastIndex = -1;
   let untimed = false;
+  const placeholders = new Set<number | string>();
   for (const event of events) {
     if (!(event.index > lastIndex) || !Number.isSafeInteger(event.index))
       throw new MalformedHistory(
@@ -53,11 +54,8 @@ export function toTxnColumns(events: Iterable<HistoryEvent>, kind: TxnKind): Txn
     if (event.type === 'invoke') {
       if (openTxn !== undefined) throw malformed(event, 'already has an open transaction');
       untimed ||= event.untimedClient !== undefined;
-      const t = builder.invoke(
-        event.untimedClient ?? event.process,
-        event.index,
-        parseMicros(builder, event, event),
-      );
+      const client = clientOf(event, placeholders);
+      const t = builder.invoke(client, event.index, parseMicros(builder, event, event));
       openTxns.set(event.process, { t, invoke: event });
       continue;
     }
@@ -72,7 +70,20 @@ export function toTxnColumns(events: Iterable<HistoryEvent>, kind: TxnKind): Txn
       throw malformed(event, 'invoked different micro-operations');
   }
   for (const { t } of openTxns.values()) builder.complete(t, INFO, -1);
-  return { ...builder.finish(), ...(untimed && { untimed }) };
+  return {
+    ...builder.finish(),
+    ...(untimed && { untimed }),
+    ...(placeholders.size > 0 && { hasUnknownClients: true }),
+  };
+}
+
+/** Returns the client of an invocation. A reused placeholder is made unique, because it must not imply a session. */
+function clientOf(invoke: HistoryEvent, placeholders: Set<number | string>): number | string {
+  const client = invoke.untimedClient ?? invoke.process;
+  if (invoke.unknownClient === undefined) return client;
+  if (placeholders.has(client)) return `${client}/${invoke.index}`;
+  placeholders.add(client);
+  return client;
 }
 
 const COMPLETION_TYPES: Readonly<Record<string, number>> = { ok: OK, fail: FAIL, info: INFO };

@@ -126,6 +126,7 @@ export function toScannedEvent(
   const { process, type, f, key, error } = record;
   const indexAndTime = readIndexAndTime(record, history.external, idAssigner.longTimes);
   if (indexAndTime === undefined || 'untimedClient' in record) return undefined;
+  if (f === 'txn' && 'unknownClient' in record) return undefined;
   const event = emptyEvent();
   [event.index, event.time] = indexAndTime;
   const ends = idAssigner.longTimes.read(record['ends']);

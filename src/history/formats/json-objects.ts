@@ -4,12 +4,14 @@
  */
 import { plural } from '../../base/format.ts';
 import { parseJson } from '../exact-numbers.ts';
+import { isMicros } from '../normalize/event-normalizer.ts';
 import { countKnownFields } from './fields.ts';
-import { unwrapEvents, holdsEvents } from './json-wrappers.ts';
+import { unwrapEvents, holdsEvents, lacksClient } from './json-wrappers.ts';
 import { jsonRecord } from './json-events.ts';
 import type { NamedFields } from './named-fields.ts';
 import { PlainJson } from './plain-json.ts';
 import { dataClassBracket, isPrinted, parsePrinted } from './printed.ts';
+import { parseEventType } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 
@@ -58,6 +60,11 @@ export class JsonObjects {
   /** Whether the objects are embedded in other text, which may also contain unrelated objects. */
   readonly #amongText: boolean;
   #plain: PlainJson | undefined;
+  /** The number of lists that enclose the current offset, and the number of lists found directly inside another. */
+  #listDepth = 0;
+  #nestedLists = 0;
+  /** Whether the lists identify the clients, as determined by the first event. */
+  #hasClientLists: boolean | undefined;
 
   /**
    * Creates a scanner that passes events to `fields`. `line` is the number of the line on which the first chunk starts.
@@ -184,7 +191,10 @@ export class JsonObjects {
 
   #skipSeparator(text: string): void {
     if (this.#amongText) return;
-    if (text[this.#at] === '[') this.#fields.runs.nextList();
+    if (text[this.#at] === '[') {
+      this.#fields.runs.nextList();
+      if (++this.#listDepth === 2) this.#nestedLists++;
+    } else if (text[this.#at] === ']') this.#listDepth--;
     if (SEPARATOR.test(text[this.#at] as string)) return;
     COMMENT.lastIndex = this.#at;
     const [comment = ''] = COMMENT.exec(text) ?? [];
@@ -245,10 +255,27 @@ export class JsonObjects {
   }
 
   #event(json: Json, text: string, line: number): void {
-    const record = jsonRecord(json);
+    const record = this.#withClient(jsonRecord(json));
     if (!this.#amongText || this.#fields.isEvent(record)) this.#fields.record(record, text, line);
     else if (countKnownFields(Object.keys(record)) > 2) this.#skippedLines.push(line);
   }
+
+  /** In a list of lists of completed transactions that name no client, each list is the session of one client. */
+  #withClient(record: Json): Json {
+    if (this.#listDepth !== 2) return record;
+    if (this.#hasClientLists === undefined) {
+      const values = Object.values(record);
+      this.#hasClientLists =
+        values.some(isMicros) && !values.some(isInvocationType) && lacksClient(record);
+      if (this.#hasClientLists)
+        this.#fields.sink.note('each list is taken to be one client, numbered from 0');
+    }
+    return this.#hasClientLists ? { process: this.#nestedLists - 1, ...record } : record;
+  }
+}
+
+function isInvocationType(value: unknown): boolean {
+  return parseEventType(value) === 'invoke';
 }
 
 /**

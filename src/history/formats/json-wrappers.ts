@@ -99,18 +99,19 @@ function isWholeOperation(json: Json): boolean {
 function assignClient(list: readonly Json[], id: unknown, name: string): readonly Json[] {
   const client = id ?? (CLIENT_LIST_NAME.test(name) ? name : undefined);
   return list.map((event) =>
-    typeof client === 'object' || client === undefined || !lacksClient(event)
+    typeof client === 'object' ||
+    client === undefined ||
+    !isWholeOperation(event) ||
+    !lacksClient(event)
       ? event
       : { process: client, ...event },
   );
 }
 
-/** Returns whether an object describes an operation but has no field for the client. */
-function lacksClient(event: Json): boolean {
+/** Returns whether an object has no field for the client. */
+export function lacksClient(event: Json): boolean {
   const names = Object.keys(event);
-  return (
-    countKnownFields(names) > 2 && countKnownFields([...names, 'process']) > countKnownFields(names)
-  );
+  return countKnownFields([...names, 'process']) > countKnownFields(names);
 }
 
 /** Extracts the operations from Porcupine's visualization data, in which each partition was checked independently. */

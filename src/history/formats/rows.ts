@@ -3,6 +3,7 @@
  * operation.
  */
 import { plural } from '../../base/format.ts';
+import { CLIENT_FIELD_HINT } from '../normalize/untimed.ts';
 import {
   type ColumnMap,
   type FieldColumns,
@@ -72,6 +73,8 @@ export class Rows {
   #hasJepsenNames = false;
   /** Whether some row has a cell that `--map` could assign to a missing field. */
   #hasSpareColumn = false;
+  /** Whether transactions have no client but an unmapped cell, which matters for models with session order. */
+  #mayHaveClientColumn = false;
   #lastColumns: FieldColumns | undefined;
   /** Whether the table has a transaction ID column, so that its rows may be statements of transactions. */
   #hasStatements = false;
@@ -141,8 +144,11 @@ export class Rows {
     };
     const row = { cellOf, isAbsent: isAbsence(cellOf), cells, columns, text, line };
     this.#hasJepsenNames ||= columns.hasJepsenNames === true;
-    if (columns !== this.#lastColumns)
+    if (columns !== this.#lastColumns) {
       this.#hasSpareColumn ||= countSpareColumns(columns, cells.length) > 0;
+      if (columns.process === undefined && (f === 'txn' || columns.txn !== undefined))
+        this.#mayHaveClientColumn ||= cells.some((_, at) => !Object.values(columns).includes(at));
+    }
     this.#lastColumns = columns;
     if (lacksProcess) this.#withoutClient++;
     this.#hasStatements ||= columns.txn !== undefined && f !== 'txn';
@@ -207,6 +213,7 @@ export class Rows {
       if (note !== undefined) this.#sink.note(note);
     if (this.#withoutClient > 0)
       this.#sink.note('no client is specified, so each operation is assigned to its own client');
+    if (this.#mayHaveClientColumn) this.#sink.note(CLIENT_FIELD_HINT);
     if (this.withoutEndTime > 0)
       this.#sink.note(
         `${plural(this.withoutEndTime, 'operation')} without an end time (marked by 0, −1, or the minimum or maximum time)`,
@@ -304,6 +311,7 @@ export class Rows {
     const type = reportedType ?? (hasError(row) ? 'info' : 'ok');
     const invoke = baseEvent(cellOf, 'invoke');
     invoke['value'] = READ_OPERATIONS.has(f) ? null : rowArgument(row);
+    if (columns.process === undefined) invoke['unknownClient'] = true;
     this.#observe(invoke, row);
     const end = baseEvent(cellOf, type);
     setResult(end, row, true);

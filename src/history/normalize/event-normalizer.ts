@@ -8,7 +8,12 @@ import type { Value } from '../../base/operation.ts';
 import { normalizeOperationName, parseEventType } from '../formats/vocabulary.ts';
 import { NameSet } from '../name-set.ts';
 import { numberIn } from './canonical-text.ts';
-import { type LocatedRecord, asConcurrentEvents, knownOrderNote } from './untimed.ts';
+import {
+  CLIENT_FIELD_HINT,
+  type LocatedRecord,
+  asConcurrentEvents,
+  knownOrderNote,
+} from './untimed.ts';
 import { type TimeoutPolicy, isTimeoutError, timedOutNote } from '../timed-out.ts';
 import { contradicts } from '../written.ts';
 
@@ -25,6 +30,8 @@ export class EventNormalizer {
   #deferred: LocatedRecord[] = [];
   readonly #processAssigner = new ProcessAssigner();
   #hasInvocations = false;
+  /** Whether a transaction without a process has a field that may hold it. */
+  #hasSpareField = false;
   /** The normalized form of each operation name that has occurred. */
   readonly #names = new Map<string, string>();
   /** The names that have occurred and need no normalization. */
@@ -71,12 +78,16 @@ export class EventNormalizer {
       delete json['final?'];
     }
     if (typeof key === 'object' && key !== null) json['key'] = JSON.stringify(key);
+    const lacksProcess = process === undefined || process === null;
+    if (lacksProcess && json['f'] === 'txn')
+      this.#hasSpareField ||= Object.keys(json).some((name) => !EVENT_FIELDS.has(name));
     if (json['type'] === 'invoke') this.#hasInvocations = true;
     else if (!this.#hasInvocations && isMicros(json['value'])) {
       this.#deferred.push({ record: json, text, line });
       return false;
     }
-    if (process === undefined || process === null) json['process'] = this.#processAssigner.of(json);
+    if (lacksProcess) json['process'] = this.#processAssigner.of(json);
+    if (lacksProcess && json['type'] === 'invoke') json['unknownClient'] = true;
     return true;
   }
 
@@ -124,9 +135,12 @@ export class EventNormalizer {
       notes.push(
         `${plural(this.#deferred.length, 'transaction')} without invocations: ${knownOrderNote(this.#deferred)}`,
       );
+    if (this.#hasSpareField) notes.push(CLIENT_FIELD_HINT);
     return notes;
   }
 }
+
+const EVENT_FIELDS = new Set('process type f key value result error index time'.split(' '));
 
 /** Assigns processes to events that have none. A completion belongs to the only pending operation that it matches. */
 class ProcessAssigner {

@@ -3,6 +3,7 @@
  * and commit.
  */
 import type { Value } from '../../base/operation.ts';
+import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { EventType, History, HistoryEvent } from '../event.ts';
 import type { TxnStep } from '../formats/row-record.ts';
@@ -167,13 +168,16 @@ function eventsOf(
     type === 'ok' ? accesses.filter((statement) => typeOf(statement) === 'ok') : accesses;
   if (includedAccesses.length === 0) return [];
   const toJoinedEvent = (
-    { index, time, process, untimedClient }: HistoryEvent,
+    { index, time, process, untimedClient, unknownClient }: HistoryEvent,
     eventType: EventType,
   ): JoinedEvent => {
     const value = includedAccesses.map((statement) => microOf(statement, eventType === 'ok'));
     const event: HistoryEvent = { index, time, process, type: eventType, f: 'txn', value };
-    const isOrdered = untimedClient !== undefined && !interleavedClients.has(untimedClient);
-    return { steps: statements, event: isOrdered ? { ...event, untimedClient } : event };
+    const client =
+      untimedClient !== undefined && interleavedClients.has(untimedClient)
+        ? ({ untimedClient: process, unknownClient: true } as const)
+        : given({ untimedClient, unknownClient });
+    return { steps: statements, event: { ...event, ...client } };
   };
   const events = statements
     .flatMap(({ invocation, completion }) =>

@@ -3,6 +3,7 @@
  * operation of another client, so all operations are made concurrent. A process can have only one open operation, so
  * each operation gets its own process, and `untimedClient` preserves the order of each client's operations.
  */
+import { given } from '../../base/given.ts';
 import type { SourceLocation } from '../formats/order-by-time.ts';
 
 type Json = Record<string, unknown>;
@@ -25,9 +26,10 @@ export function* asConcurrentEvents(
     hasClients ? `${clientOf(record) ?? 'unnamed'}/${i + 1}` : i;
   for (const [i, { record, text, line }] of completions.entries()) {
     const { f, key, txn } = record;
-    const invocation: Json = { process: processOf(record, i), type: 'invoke', f };
-    for (const [name, field] of Object.entries({ key, txn, untimedClient: clientOf(record) }))
-      if (field !== undefined) invocation[name] = field;
+    const [process, client] = [processOf(record, i), clientOf(record)];
+    const invocation: Json = { process, type: 'invoke', f, ...given({ key, txn }) };
+    invocation['untimedClient'] = client ?? process;
+    if (client === undefined) invocation['unknownClient'] = true;
     invocation['value'] = argumentOf(record);
     yield { record: invocation, text, line };
   }
@@ -47,3 +49,7 @@ export function knownOrderNote(completions: readonly LocatedRecord[]): string {
     ? "each client's transactions are taken to be sequential, and the real-time order between clients is unknown"
     : 'the real-time order and the process order are unknown';
 }
+
+/** The note for transactions that have no client, but have a field that may hold it. */
+export const CLIENT_FIELD_HINT =
+  'if a field identifies the client, specify it with --map process=FIELD so that session order is checked';
