@@ -5,7 +5,13 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { readColumnar } from './columnar/read-columnar.ts';
 import { testDirectory } from './directory.case.ts';
-import { GAP_MAX_BYTES, GAP_MAX_LINES, limitingPipeGaps } from './limits.ts';
+import {
+  GAP_MAX_BYTES,
+  GAP_MAX_LINES,
+  GAP_MAX_LISTS,
+  limitingGaps,
+  limitingPipeGaps,
+} from './limits.ts';
 import { parseHistory, readHistory } from './read.ts';
 
 const directory = testDirectory();
@@ -49,6 +55,19 @@ describe.each([readHistory, readColumnar])('%o', (read) => {
     await expect(read(path)).rejects.toThrow('no complete event was found in 128 MB');
   });
 
+  test.each([
+    ['cells', 'process,type,f,value\n', ',', 'values'],
+    ['rows of empty cells', 'process,type,f,value\n', `${','.repeat(255)}\n`, 'values'],
+    ['JSON numbers', `${EVENT}\n{"value":[`, '0,', 'values'],
+    ['JSON lists', `${EVENT}\n{"value":[`, '[], ', 'lists and maps'],
+    ['EDN vectors', '[{:process 0 :type :invoke :f :read} ', '[]', 'lists and maps'],
+    ['lists in a log', '0 :invoke :read [', '[]', 'lists and maps'],
+  ])('refuses too many %s without an event', async (_, start, filler, what) => {
+    await expect(read(writeGzip(start, filler, 48))).rejects.toThrow(
+      new RegExp(`no complete event was found in [\\d,]+ ${what}`),
+    );
+  });
+
   test('refuses endless blank lines', async () => {
     const path = writeGzip(`${EVENT}\n`, '\n', Math.ceil((3 * GAP_MAX_LINES) / MB));
     await expect(read(path)).rejects.toThrow('no complete event was found in 2,000,000 lines');
@@ -71,6 +90,22 @@ test.each([
   const text = `[${values.map((value, process) => format(process, value)).join(',')}]`;
   const { history } = await readHistory(writeGzip(text, ' ', 0));
   expect(history.events.map(({ value }, i) => value === values[i])).toEqual(values.map(() => true));
+});
+
+test('reads a set with millions of elements on one line', async () => {
+  const value = Array.from({ length: 3_000_000 }, (_, i) => i);
+  const read = { process: 0, f: 'read' };
+  const text = [
+    { ...read, type: 'invoke' },
+    { ...read, type: 'ok', value },
+  ].map((event) => JSON.stringify(event));
+  expect(parseHistory(text.join('\n')).history.events[1]?.value).toHaveLength(value.length);
+});
+
+test('the lists of a history that is parsed at once do not count as input without events', () => {
+  const take = limitingGaps(() => 0, { name: 'history', countEvents: () => 0 });
+  const event = `{"process":0,"type":"ok","value":[${'[],'.repeat(999)}[]]},`;
+  expect(take(Buffer.from(event.repeat(GAP_MAX_LISTS / 400)), false)).toBe(0);
 });
 
 test('a pipe is abandoned only if its chunks cannot contain events', async () => {

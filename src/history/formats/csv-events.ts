@@ -321,17 +321,21 @@ export function splitRow(row: string, separator: string): string[] | undefined {
     return row.trim().split(separator === ' ' ? /\s+/ : /\s{2,}/);
   if (!row.includes('"')) return row.split(separator);
   const cells: string[] = [];
-  let cell = '';
+  // Text is appended in runs from the offset `from`, because appending each character takes 32 bytes of memory.
+  let [cell, from] = ['', 0];
   let quoted = false;
   for (let i = 0; i < row.length; i++) {
     const c = row[i] as string;
-    if (quoted && c === '"' && row[i + 1] === '"') cell += row[++i];
-    else if (c === '"' && (quoted || cell.trim() === '')) quoted = !quoted;
-    else if (c === separator && !quoted) {
+    if (c !== '"' && (quoted || c !== separator)) continue;
+    cell += row.slice(from, i);
+    from = i + 1;
+    if (c !== '"') {
       cells.push(cell);
       cell = '';
-    } else cell += c;
+    } else if (quoted && row[i + 1] === '"') from = ++i;
+    else if (quoted || cell.trim() === '') quoted = !quoted;
+    else from = i;
   }
-  cells.push(cell);
+  cells.push(cell + row.slice(from));
   return quoted ? undefined : cells;
 }

@@ -114,13 +114,14 @@ class PrintedParser {
 
   #string(quote: string): string {
     let text = '';
-    for (this.#at++; this.#text[this.#at] !== quote; this.#at++) {
+    let from = ++this.#at;
+    for (; this.#text[this.#at] !== quote; this.#at++) {
       if (this.#at >= this.#text.length) throw new SyntaxError('unterminated string');
-      if (this.#text[this.#at] === '\\') this.#at++;
-      text += this.#text[this.#at] ?? '';
+      if (this.#text[this.#at] !== '\\') continue;
+      text += this.#text.slice(from, this.#at);
+      from = ++this.#at;
     }
-    this.#at++;
-    return text;
+    return text + this.#text.slice(from, this.#at++);
   }
 
   #match(pattern: RegExp): RegExpExecArray | null {
