@@ -8,7 +8,6 @@
 import type { Value } from '../../base/operation.ts';
 import { given } from '../../base/given.ts';
 import { itemsOf } from '../../history/written.ts';
-import type { KeyAccess } from '../unreadable.ts';
 import { hasFinalReads } from './final-reads.ts';
 import { checkClientOrder } from './kafka-clients.ts';
 import { checkDependencies } from './kafka-cycles.ts';
@@ -28,7 +27,7 @@ const MISSING_MESSAGES: ReadonlySet<string> = new Set([
   'poll-skip',
 ]);
 
-export const kafka: Property & KeyAccess = {
+export const kafka: Property = {
   name: 'kafka',
   demands:
     'every acknowledged message is polled, at one offset and in order, and no aborted one is',

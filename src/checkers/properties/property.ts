@@ -5,7 +5,7 @@
 import type { Value } from '../../base/operation.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import type { Call, KeyName } from '../calls.ts';
-import type { Unreadable } from '../unreadable.ts';
+import type { KeyAccess, Unreadable } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
 
 /**
@@ -38,7 +38,7 @@ export function notCheckable(why: string): PropertyOutcome {
   return { observed: 0, keys: 0, anomalies: [], figures: {}, inapplicable: why };
 }
 
-export interface Property {
+export interface Property extends KeyAccess {
   /** The name by which `--checker` selects the property. */
   readonly name: string;
   /** A one-line statement of the property. */
@@ -49,8 +49,6 @@ export interface Property {
   readonly rawValues?: true;
   /** Lists the operations that the property cannot interpret. They prevent a pass, and `check` never receives them. */
   findUnreadable?(calls: Calls): readonly Unreadable[];
-  /** Returns the keys that an operation uses, if they are inside its value. */
-  keysOf?(call: Call): readonly KeyName[];
   /**
    * Returns whether an unreadable operation on the same key could have refuted an anomaly, as a later read refutes
    * the loss of an element by returning it. `last` is the last operation of the anomaly.
