@@ -128,7 +128,9 @@ describe('queue', () => {
     ['"Empty reply from server"', true],
     [':queue-empty', false],
     ['"The queue is empty."', false],
-    ['[:empty]', false],
+    ['[:empty "jobs"]', false],
+    ['{:type :empty, :queue "jobs"}', false],
+    ['[:timeout "empty"]', true],
   ])('decides whether the error %s is about the queue', async (error, isValid) => {
     const failed: Operation = [1, 'dequeue', 'nil', 'nil', 'fail', `:error ${error}`];
     const verdict = await checkText(edn(enqueue(5), enqueue(6), dequeue(5), failed));

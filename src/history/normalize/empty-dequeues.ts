@@ -12,10 +12,12 @@ import { surveyEvents } from '../survey.ts';
 /** Matches a whole reason without its punctuation, because errors such as "pool exhausted" say nothing about the queue. */
 const EMPTY = /^(?:the)?(?:queue(?:is|was)?)?(?:empty|exhausted)(?:queue)?(?:error|exception)?$/i;
 
-/** Returns whether an error or a result says that the queue is empty, as `:empty` and `QueueEmpty` do. */
+/** Returns whether an error or a result says that the queue is empty, as `:empty`, `[:empty "q"]` and `QueueEmpty` do. */
 export function meansEmpty(reason: Value | undefined): boolean {
   const text = typeof reason === 'string' ? reason : JSON.stringify(reason ?? null);
-  return EMPTY.test(text.replaceAll(/[^a-z]/gi, ''));
+  // A structured error reaches this point as JSON text. Its type is the first element of a list, or a field of a map.
+  const type = /(?:^\[|\["type",)"([^"]*)"/.exec(text)?.[1] ?? text;
+  return EMPTY.test(type.replaceAll(/[^a-z]/gi, ''));
 }
 
 /** Returns whether the event completes a dequeue that found no element. */
