@@ -75,6 +75,10 @@ export default class CheckCommand extends HermesCommand {
       description:
         'total-queue: allow an element to be dequeued again, as at-least-once delivery does',
     }),
+    'allow-failed-enqueues': Flags.boolean({
+      description:
+        'total-queue: allow the element of a failed enqueue to be dequeued, as Jepsen does',
+    }),
     'log-pattern': Flags.string({
       multiple: true,
       multipleNonGreedy: true,
@@ -96,7 +100,7 @@ export default class CheckCommand extends HermesCommand {
     'nil-read': Flags.option({
       options: ['any', 'unset'] as const,
       description:
-        'whether a read of nil matches any value or means that the key was unset (default: unset, but any for Jepsen histories and where no read has a result)',
+        'whether a read of nil matches any value or means that the key was unset (default: unset, but any for Jepsen registers and where no read has a result)',
     })(),
     'failed-cas': Flags.option({
       options: ['ignore', 'observed'] as const,

@@ -27,6 +27,8 @@ export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequ
   readonly lossyDequeues?: boolean | undefined;
   /** For `total-queue`, whether an element may be dequeued more than once. */
   readonly allowDuplicates?: boolean | undefined;
+  /** For `total-queue`, whether the element of a failed enqueue may be dequeued. */
+  readonly allowFailedEnqueues?: boolean | undefined;
 }
 
 /**
@@ -78,6 +80,7 @@ function withPropertyOptions(history: History, request: CheckRequest): History {
     negativeBalances: request.allowNegativeBalances,
     lossyDequeues: request.lossyDequeues,
     allowDuplicates: request.allowDuplicates,
+    allowFailedEnqueues: request.allowFailedEnqueues,
   });
   return { ...history, header: { ...history.header, ...options } };
 }

@@ -1,7 +1,7 @@
 /**
- * Rewrites the `drain` operations of Jepsen's older queue tests, which record their dequeues individually while the
- * drain itself is open. The Disque test invokes each dequeue inside one drain. The RabbitMQ test invokes a drain for
- * each element, and completes it as a dequeue.
+ * Rewrites the `drain` operations of Jepsen's older queue tests, which record their dequeues individually. The Disque
+ * test invokes each dequeue inside one drain. The RabbitMQ test invokes a drain for each element and completes it as a
+ * dequeue, and then completes the last of those drains again.
  */
 import type { HistoryEvent } from './event.ts';
 import { isEmptyDequeue, mayBeUnacknowledged } from './normalize/empty-dequeues.ts';
@@ -10,6 +10,8 @@ type Process = HistoryEvent['process'];
 
 interface RunningDrain {
   readonly invoke: HistoryEvent;
+  /** Whether the dequeues have invocations of their own. */
+  readonly isNested: boolean;
   /** The completion of the last dequeue. */
   last?: HistoryEvent;
 }
@@ -28,38 +30,33 @@ export class Drains {
   }
 
   /** Records that a dequeue was invoked inside the drain. */
-  start(invoke: HistoryEvent): void {
-    this.#running.set(invoke.process, { invoke });
+  nest(invoke: HistoryEvent): void {
+    this.#running.set(invoke.process, { invoke, isNested: true });
     this.#replacements.set(invoke, undefined);
-  }
-
-  /** Records the completion of a dequeue, which may be inside a drain. */
-  observe(completion: HistoryEvent): void {
-    const drain = this.#running.get(completion.process);
-    if (drain !== undefined) drain.last = completion;
   }
 
   /** Turns the invocation of a drain that completed as a dequeue into that of a dequeue. */
   asDequeue(invoke: HistoryEvent): HistoryEvent {
     const dequeue: HistoryEvent = { ...invoke, f: 'dequeue', final: true };
+    this.#running.set(invoke.process, { invoke, isNested: false });
     this.#replacements.set(invoke, dequeue);
     return dequeue;
   }
 
-  /**
-   * Ends the running drain of the completion's process. A successful drain found the queue empty, unless its last
-   * dequeue ended in an error. If no dequeue says so, the drain is kept as one that does, in a process of its own.
-   */
+  /** Records an event of a process, which may be running a drain. */
+  observe(event: HistoryEvent): void {
+    const drain = this.#running.get(event.process);
+    if (drain === undefined) return;
+    if (event.type !== 'invoke') drain.last = event;
+    else if (!drain.isNested) this.#running.delete(event.process);
+  }
+
+  /** Ends the running drain of the completion's process. */
   end(completion: HistoryEvent): void {
-    const { invoke, last } = this.#running.get(completion.process) as RunningDrain;
+    const { invoke, isNested, last } = this.#running.get(completion.process) as RunningDrain;
     this.#running.delete(completion.process);
-    this.#replacements.set(completion, undefined);
-    if (completion.type !== 'ok' || last === undefined) return;
-    if (isEmptyDequeue(last) || mayBeUnacknowledged(last)) return;
-    const dequeue = { ...invoke, process: `${invoke.process}/drain`, f: 'dequeue' };
-    const { index, time } = completion;
-    this.#replacements.set(invoke, { ...dequeue, final: true });
-    this.#replacements.set(completion, { ...dequeue, index, time, type: 'fail', error: 'empty' });
+    if (isNested) this.#endNested(invoke, last, completion);
+    else this.#joinLast(invoke, last as HistoryEvent, completion);
   }
 
   rewrite(events: readonly HistoryEvent[]): readonly HistoryEvent[] {
@@ -68,5 +65,30 @@ export class Drains {
     return events.flatMap((event) =>
       replacements.has(event) ? (replacements.get(event) ?? []) : event,
     );
+  }
+
+  /** Restores the last invocation of a drain, which then returns the element of its dequeue. */
+  #joinLast(invoke: HistoryEvent, last: HistoryEvent, completion: HistoryEvent): void {
+    this.#replacements.delete(invoke);
+    this.#replacements.set(last, undefined);
+    const value = last.type === 'ok' ? [last.value] : [];
+    this.#replacements.set(completion, { ...completion, value });
+  }
+
+  /**
+   * A drain is redundant if its last dequeue found the queue empty. Any other is kept as a dequeue in a process of its own,
+   * which finds the queue empty if the drain succeeded, and is indeterminate otherwise.
+   */
+  #endNested(invoke: HistoryEvent, last: HistoryEvent | undefined, completion: HistoryEvent): void {
+    this.#replacements.set(completion, undefined);
+    if (last !== undefined && isEmptyDequeue(last)) return;
+    const dequeue = { ...invoke, process: `${invoke.process}/drain`, f: 'dequeue' };
+    const { index, time, type } = completion;
+    const reachedEnd = type === 'ok' && (last === undefined || !mayBeUnacknowledged(last));
+    const outcome = reachedEnd
+      ? ({ type: 'fail', error: 'empty' } as const)
+      : ({ type: 'info' } as const);
+    this.#replacements.set(invoke, { ...dequeue, final: true });
+    this.#replacements.set(completion, { ...dequeue, index, time, final: true, ...outcome });
   }
 }

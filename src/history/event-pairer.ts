@@ -51,18 +51,20 @@ export class EventPairer {
 
   invoke(json: Json, process: Process, line: number): void {
     const open = this.#open.get(process);
-    if (open?.event?.f === 'drain' && json['f'] === 'dequeue') this.drains.start(open.event);
+    if (open?.event?.f === 'drain' && json['f'] === 'dequeue') this.drains.nest(open.event);
     else if (open?.event !== undefined)
       this.#reject(
         `an "invoke" for process ${process}, whose "${open.event.f}" on line ${open.line} is still open.`,
       );
+    const invocation = json as unknown as HistoryEvent;
+    this.drains.observe(invocation);
     if (this.drains.isRunning(process)) json['final'] = true;
     if (typeof json['f'] !== 'string' || json['f'] === '')
       this.#reject(
         `"f" is ${describeValue(json['f'])}; expected an operation name such as read or write.`,
       );
     // The record itself becomes the event, to avoid a copy. The parser validates its other fields.
-    this.#open.set(process, { event: json as unknown as HistoryEvent, line });
+    this.#open.set(process, { event: invocation, line });
   }
 
   complete(json: Json, process: Process): void {

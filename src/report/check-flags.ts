@@ -31,6 +31,7 @@ export interface CheckFlags extends Partial<Readonly<Record<KeyAssumption, boole
   readonly 'log-pattern'?: readonly string[] | undefined;
   readonly 'total-amount'?: number | undefined;
   readonly 'allow-negative-balances'?: boolean | undefined;
+  readonly 'allow-failed-enqueues'?: boolean | undefined;
   readonly 'lossy-dequeues'?: boolean | undefined;
   readonly 'allow-duplicates'?: boolean | undefined;
   readonly init?: string | undefined;
@@ -60,6 +61,7 @@ export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
       requireProof: flags['require-proof'],
       totalAmount: flags['total-amount'],
       allowNegativeBalances: flags['allow-negative-balances'],
+      allowFailedEnqueues: flags['allow-failed-enqueues'],
       lossyDequeues: flags['lossy-dequeues'],
       allowDuplicates: flags['allow-duplicates'],
       logPatterns: flags['log-pattern'],

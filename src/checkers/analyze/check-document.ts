@@ -64,6 +64,7 @@ function rejectUnusedPropertyFlags(
     ['allow-negative-balances', 'bank', request.allowNegativeBalances],
     ['lossy-dequeues', 'total-queue', request.lossyDequeues],
     ['allow-duplicates', 'total-queue', request.allowDuplicates],
+    ['allow-failed-enqueues', 'total-queue', request.allowFailedEnqueues],
   ] as const;
   for (const [flag, property, value] of flags)
     if (value !== undefined && !verdict.properties?.some((each) => each.name === property))

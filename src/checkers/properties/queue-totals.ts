@@ -3,6 +3,7 @@ import { allocate } from '../../base/array-pool.ts';
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
 import { growColumn } from '../../history/columnar/grow-column.ts';
+import type { HistoryHeader } from '../../history/event.ts';
 import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/normalize/empty-dequeues.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
@@ -32,6 +33,7 @@ export class QueueTotals {
   crashedDrain: Call | undefined;
   readonly #calls: readonly Call[];
   readonly #allowsDuplicates: boolean;
+  readonly #allowsFailedEnqueues: boolean;
   readonly #elements: ValueIndex;
   /** The numbers of possible enqueues and of removals so far, by element ID. */
   #enqueues: Int32Array<ArrayBuffer>;
@@ -42,14 +44,16 @@ export class QueueTotals {
   readonly #surplus = new ValueIndex();
   readonly #surplusDequeues: Call[] = [];
   #lastDrain: Call | undefined;
+  #wasDrainAttempted = false;
   readonly #emptyDequeues: Call[] = [];
   #indeterminateDequeues = 0;
   /** The invocation ranks of the failed dequeues that may have left a delivery unacknowledged. */
   readonly #failedDequeues: number[] = [];
 
-  constructor(calls: readonly Call[], allowsDuplicates: boolean) {
+  constructor(calls: readonly Call[], header: HistoryHeader) {
     this.#calls = calls;
-    this.#allowsDuplicates = allowsDuplicates;
+    this.#allowsDuplicates = header['allowDuplicates'] === true;
+    this.#allowsFailedEnqueues = header['allowFailedEnqueues'] === true;
     this.#elements = new ValueIndex(calls.length);
     this.#enqueues = allocate(Int32Array, calls.length);
     this.#dequeues = allocate(Int32Array, calls.length);
@@ -88,6 +92,13 @@ export class QueueTotals {
       ...(drain === undefined ? [] : [shortfallAt(drain, isLossy ? indeterminate : 0)]),
       ...(dequeue === undefined ? [] : [shortfallAt(dequeue, countExplained(dequeue))]),
     ];
+  }
+
+  /** Returns the number of acknowledged elements that remain because every drain stopped before the end. */
+  countUndrained(): number {
+    return this.#wasDrainAttempted && this.#lastDrain === undefined
+      ? this.#findUnmatched().length
+      : 0;
   }
 
   /** Returns how often the element of an enqueue was removed. */
@@ -136,7 +147,7 @@ export class QueueTotals {
 
   #enqueue(call: Call, position: number): void {
     this.attempted++;
-    if (isFailed(call)) return;
+    if (isFailed(call) && !this.#allowsFailedEnqueues) return;
     if (isOk(call)) this.acknowledged++;
     const id = (this.#enqueued[position] = this.#elementId(call.invoke.value));
     (this.#enqueues[id] as number)++;
@@ -154,9 +165,11 @@ export class QueueTotals {
   /** Records what a dequeue or drain says about the queue, apart from the elements that it removed. */
   #classify(call: Call): void {
     const { invoke, end } = call;
+    // A drain may also be recorded as individual dequeues that are marked as final.
+    const isDrain = invoke.f === 'drain' || invoke.final === true;
+    this.#wasDrainAttempted ||= isDrain;
     if (foundEmpty(call)) {
-      // A drain may also be recorded as individual dequeues that are marked as final.
-      if (invoke.f === 'drain' || invoke.final === true) this.#lastDrain = call;
+      if (isDrain) this.#lastDrain = call;
       else this.#emptyDequeues.push(call);
     } else if (invoke.f === 'drain') {
       if (isIndeterminate(call)) this.crashedDrain ??= call;
@@ -165,8 +178,8 @@ export class QueueTotals {
   }
 }
 
-export function mayEnqueue(call: Call): boolean {
-  return call.invoke.f === 'enqueue' && !isFailed(call);
+export function mayEnqueue(call: Call, header: HistoryHeader): boolean {
+  return call.invoke.f === 'enqueue' && (header['allowFailedEnqueues'] === true || !isFailed(call));
 }
 
 const NO_ELEMENTS: readonly Value[] = [];

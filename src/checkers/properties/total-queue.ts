@@ -65,10 +65,13 @@ export const totalQueue: Property = {
     const queues = groupByKey(history.all);
     let observed = 0;
     let inapplicable = findFinalReads(history, foundEmpty).incomplete;
-    const { allowDuplicates, lossyDequeues } = history.header;
+    const { header } = history;
     for (const calls of queues.values()) {
-      const queue = new QueueTotals(calls, allowDuplicates === true);
-      const shortfalls = queue.findShortfalls(lossyDequeues === true, hasFinalReads(history));
+      const queue = new QueueTotals(calls, header);
+      const shortfalls = queue.findShortfalls(
+        header['lossyDequeues'] === true,
+        hasFinalReads(history),
+      );
       const loss = shortfalls.find(({ missing, explained }) => missing.length > explained);
       const missing = Math.max(0, ...shortfalls.map((each) => each.missing.length));
       const { crashedDrain } = queue;
@@ -78,7 +81,10 @@ export const totalQueue: Property = {
           findings.add('lost', loss.empty, () => lostAnomaly(add, loss, queue.countRemovals(add)));
       else if (loss !== undefined && crashedDrain !== undefined)
         inapplicable ??= `${plural(missing, 'element')} never left the queue, unless the indeterminate ${describeInvocation(crashedDrain)} removed them.`;
-      reportSurplus(calls, queue, findings);
+      const undrained = queue.countUndrained();
+      if (undrained > 0)
+        inapplicable ??= `${plural(undrained, 'element')} never left the queue, but no drain completed, so a loss cannot be ruled out.`;
+      reportSurplus({ header, all: calls }, queue, findings);
       observed += queue.removed + (shortfalls.length === 0 ? 0 : queue.acknowledged);
       count.attempted += queue.attempted;
       count.acknowledged += queue.acknowledged;
@@ -93,12 +99,15 @@ export const totalQueue: Property = {
     return { observed, keys: queues.size, anomalies, figures: count, ...given({ inapplicable }) };
   },
 
-  selectRelevant: ({ all }, evidence) => selectByElement(all, evidence.map(citedElement)),
+  selectRelevant: (calls, evidence) => selectByElement(calls, evidence.map(citedElement)),
 
   verify(evidence) {
     const { calls, anomaly, first: add, last } = evidence;
     const keyCalls = calls.all.filter(({ invoke }) => invoke.key === last.invoke.key);
-    const { enqueues, dequeues } = traceElement(keyCalls, citedElement(evidence));
+    const { enqueues, dequeues } = traceElement(
+      { ...calls, all: keyCalls },
+      citedElement(evidence),
+    );
     if (anomaly.type === 'lost') {
       if (!isOk(add) || add.invoke.f !== 'enqueue' || !foundEmpty(last) || add.ret > last.call)
         return 'the queue was not found empty after the enqueue';
@@ -129,11 +138,13 @@ function citedElement({ anomaly }: Evidence): Value {
 }
 
 /** Selects the operations that may have enqueued, or that removed, any of the elements. */
-function selectByElement(calls: readonly Call[], elements: readonly Value[]): Call[] {
+function selectByElement({ header, all }: Calls, elements: readonly Value[]): Call[] {
   const index = ValueIndex.of(elements);
   const isSelected = (value: Value): boolean => index.has(value);
-  return calls.filter((call) =>
-    mayEnqueue(call) ? isSelected(call.invoke.value) : removedElements(call).some(isSelected),
+  return all.filter((call) =>
+    mayEnqueue(call, header)
+      ? isSelected(call.invoke.value)
+      : removedElements(call).some(isSelected),
   );
 }
 
@@ -143,23 +154,23 @@ interface ElementTrace {
   readonly dequeues: readonly Call[];
 }
 
-function traceElement(calls: readonly Call[], element: Value): ElementTrace {
-  const enqueues = calls.filter(
-    (call) => mayEnqueue(call) && isSameValue(call.invoke.value, element),
+function traceElement({ header, all }: Calls, element: Value): ElementTrace {
+  const enqueues = all.filter(
+    (call) => mayEnqueue(call, header) && isSameValue(call.invoke.value, element),
   );
   const dequeues: Call[] = [];
-  for (const call of calls)
+  for (const call of all)
     for (const value of removedElements(call)) if (isSameValue(value, element)) dequeues.push(call);
   return { enqueues, dequeues: dequeues.sort((a, b) => a.ret - b.ret) };
 }
 
 /** Reports the elements that were dequeued more often than they had been enqueued. */
-function reportSurplus(calls: readonly Call[], queue: QueueTotals, findings: Findings): void {
+function reportSurplus(calls: Calls, queue: QueueTotals, findings: Findings): void {
   let relevant: readonly Call[] | undefined;
   queue.forEachSurplus((element, dequeue, wasEnqueued) =>
     findings.add(wasEnqueued ? 'duplicate' : 'unexpected', dequeue, () => {
       relevant ??= selectByElement(calls, queue.firstSurplus(REPORTED_MAX));
-      return surplusAnomaly(element, traceElement(relevant, element));
+      return surplusAnomaly(element, traceElement({ ...calls, all: relevant }, element));
     }),
   );
 }
@@ -188,7 +199,7 @@ function surplusAnomaly(element: Value, { enqueues, dequeues }: ElementTrace): A
   const listed = [...enqueues.slice(0, LISTED_MAX), ...dequeues.slice(0, LISTED_MAX)];
   const [enqueue] = enqueues;
   if (enqueue === undefined) {
-    const why = `${listCalls(dequeues, ' and ')} returned ${text}, which was never enqueued or whose enqueue failed.`;
+    const why = `${listCalls(dequeues, ' and ')} returned ${text}, which was never enqueued or whose enqueue failed. If a failed enqueue may still be delivered, as after RabbitMQ's negative acknowledgment, pass --allow-failed-enqueues.`;
     return keyAnomaly('unexpected', why, listed, { element });
   }
   // A dequeue that precedes every enqueue is not a redelivery.
