@@ -18,7 +18,7 @@ import type { RecordSink } from './formats/record-sink.ts';
 import { isObject } from './formats/flatten.ts';
 import { isOperation } from './formats/vocabulary.ts';
 import { withDefaultChecker } from './normalize/default-checkers.ts';
-import { Survey, hasAmbiguousString } from './survey.ts';
+import { Survey, hasAmbiguousString, surveyEvents } from './survey.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
 
 export interface ReadHistory {
@@ -193,7 +193,8 @@ export class HistoryParser implements RecordSink {
       ? { history: recorded, notes: [] }
       : withDefaultChecker(recorded);
     for (const note of notes) this.note(note);
-    const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
+    const isNilAResult = this.#readsHaveResults || readsCollectionOrCounter(history);
+    const nilRead = headerNilRead(history.header) ?? (isNilAResult ? 'unset' : 'any');
     return { history, external: this.#external, nilRead, hasHeader, notes: this.#notes };
   }
 
@@ -339,6 +340,16 @@ export class HistoryParser implements RecordSink {
 /** Returns the meaning of a read of nil that the header specifies, or undefined if it specifies no valid one. */
 export function headerNilRead({ nilRead }: HistoryHeader): 'any' | 'unset' | undefined {
   return nilRead === 'any' || nilRead === 'unset' ? nilRead : undefined;
+}
+
+/** Only Knossos's registers let nil match any value. Jepsen's other checkers take it for an empty collection. */
+function readsCollectionOrCounter({ events }: History): boolean {
+  const { names } = surveyEvents(events);
+  return (
+    (names.has('add') || names.has('append')) &&
+    events.findLast(({ type, f, value }) => type === 'ok' && f === 'read' && value !== null) !==
+      undefined
+  );
 }
 
 /** An earlier estimate could reserve far more memory than the events use, and exhaust a small heap at once. */

@@ -16,6 +16,7 @@ import { UserError } from '../../base/user-error.ts';
 import { normalizeHistory } from '../../history/normalize/normalize-history.ts';
 import type { History, HistoryHeader } from '../../history/event.ts';
 import { withInitialWrites } from '../../history/initial-writes.ts';
+import { DEFAULT_CHECKER_NOTE } from '../../history/normalize/default-checkers.ts';
 import { withEmptyDequeues } from '../../history/normalize/empty-dequeues.ts';
 import {
   withAdditions,
@@ -26,7 +27,7 @@ import { type ReadOptions, readHistory } from '../../history/read.ts';
 import { resolveInitialValues } from './initial-values.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
 import { addPossibleStates } from './possible-states.ts';
-import { interpretationNotes, withoutOrder } from './interpretation-notes.ts';
+import { assumptionNotes, interpretationNotes, withoutOrder } from './interpretation-notes.ts';
 import { evidenceOf } from './verdict-document.ts';
 import { isPath, loadChecker, loadModel } from './user-modules.ts';
 import { surveyEvents } from '../../history/survey.ts';
@@ -65,13 +66,17 @@ export async function checkEvents(
     ...logVerdicts,
   ]);
   const checkMs = performance.now() - startTime;
+  const isModelInferred = (job.model ?? history.header.model ?? request.checkers) === undefined;
   const verdict =
     verdictOnly === true
       ? combinedVerdict
       : addPossibleStates(combinedVerdict, history, checkSettings);
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
-    notes,
+    notes: [
+      ...notes,
+      ...(isModelInferred ? assumptionNotes(checkSettings.model, history, verdict) : []),
+    ],
     ...(selectedQueueModel !== undefined && { queueModel: selectedQueueModel }),
     shown: selectEvidence(history, verdict),
   };
@@ -124,6 +129,7 @@ export async function prepareHistory(
   const nilRead = request.nilRead ?? normalized.nilRead;
   const isNilReadInferred = external && request.nilRead === undefined;
   const checkers = request.checkers ?? requestedCheckers(history.header);
+  const isOverridden = model !== undefined || request.checkers !== undefined;
   const queue = queueModel(history, request, model ?? history.header.model, checkers);
   const modelChoice =
     queue ??
@@ -134,7 +140,7 @@ export async function prepareHistory(
     initials,
     queueModel: queue?.model,
     notes: [
-      ...read.notes,
+      ...read.notes.filter((note) => !isOverridden || !note.endsWith(DEFAULT_CHECKER_NOTE)),
       ...normalized.notes,
       ...initialNotes,
       ...(renaming?.notes ?? []),

@@ -34,12 +34,14 @@ describe('bank', () => {
     expect(await checkText(text, { request: { allowNegativeBalances: true } })).toMatch(/^true/);
   });
 
-  test('lets a read with the right total omit an account, or add one that a transfer names', async () => {
+  test('lets a read omit an account, or add one that a transfer names', async () => {
     const reads = (...balances: readonly string[]): Promise<string> =>
       checkText(edn(transfer, ...balances.map(read)));
     expect(await reads('{1 4, 2 5}', '{2 9}')).toMatch(/^true/);
     expect(await reads('{1 9}', '{1 5, 2 4}')).toMatch(/^true/);
-    expect(await reads('{1 4, 2 5}', '{2 5}')).toMatch(/^false\nwrong-accounts/);
+    expect(await reads('{1 4, 2 5}', '{2 5}')).toMatch(/^false\nwrong-total/);
+    expect(await reads('{1 9}', '{1 5, 2 5}')).toMatch(/^false\nwrong-total/);
+    expect(await reads('{nil 4, 2 5}', '{1 4, 2 5}')).toMatch(/^false\nwrong-accounts/);
     expect(await reads('{1 9}', '{1 5, 4 4}')).toMatch(/^false\nwrong-accounts/);
   });
 
@@ -107,19 +109,13 @@ describe('queue', () => {
     const disque = (...elements: readonly number[]): string =>
       drain(...elements.map(dequeue), [1, 'dequeue', 'nil', 'nil', 'fail']);
     const rabbit = (...elements: readonly number[]): string =>
-      edn(...elements.map(dequeue), [1, 'drain', 'nil', ':exhausted']).replaceAll(
-        ':invoke, :f :dequeue',
-        ':invoke, :f :drain',
-      );
+      `${edn(...elements.map(dequeue)).replaceAll(':invoke, :f :dequeue', ':invoke, :f :drain')}{:process 1, :type :ok, :f :drain, :value :exhausted}`;
     const implicit = (...elements: readonly number[]): string => drain(...elements.map(dequeue));
     for (const form of [disque, rabbit, implicit]) {
       expect(await checkText(before + form(6))).toMatch(/^false\nlost enqueue 5/);
       expect(await checkText(before + form(6, 5))).toMatch(/^true/);
     }
     expect(await checkText(before + disque(5, 6), { model: 'queue' })).toMatch(/^true/);
-    expect(
-      await checkText(before + drain(dequeue(5), [1, 'dequeue', 'nil', ':timeout', 'fail'])),
-    ).toMatch(/^true/);
   });
 
   test.each([
@@ -135,6 +131,30 @@ describe('queue', () => {
     const failed: Operation = [1, 'dequeue', 'nil', 'nil', 'fail', `:error ${error}`];
     const verdict = await checkText(edn(enqueue(5), enqueue(6), dequeue(5), failed));
     expect(verdict.split('\n')[0]).toBe(`${isValid}`);
+  });
+
+  test('is unknown if elements remain and no drain completed', async () => {
+    const before = edn(enqueue(5), enqueue(6));
+    const crashed = (...inner: readonly Operation[]): string =>
+      drain(...inner).replace(':ok, :f :drain', ':info, :f :drain');
+    for (const ending of [
+      edn(dequeue(5), [1, 'drain', 'nil', 'nil', 'info']),
+      edn(dequeue(5), [1, 'drain', 'nil', 'nil', 'fail']),
+      crashed(dequeue(5)),
+      drain(dequeue(5), [1, 'dequeue', 'nil', ':timeout', 'fail']),
+    ])
+      expect(await checkText(before + ending)).toMatch(/^unknown\n.*1 element never left/);
+    expect(await checkText(before + crashed(dequeue(6), dequeue(5)))).toMatch(/^true/);
+  });
+
+  test('accepts the element of a failed enqueue only on request', async () => {
+    const text = (drained: string): string =>
+      edn([0, 'enqueue', '5', '5', 'fail'], enqueue(6), [1, 'drain', 'nil', drained]);
+    const request = { allowFailedEnqueues: true };
+    expect(await checkText(text('[5 6]'))).toMatch(/^false\nunexpected .*--allow-failed-enqueues/);
+    expect(await checkText(text('[5 6]'), { request })).toMatch(/^true/);
+    expect(await checkText(text('[6]'), { request })).toMatch(/^true/);
+    expect(await checkText(text('[5 5 6]'), { request })).toMatch(/^false\nduplicate/);
   });
 
   test('does not let a later failure explain an empty dequeue', async () => {
@@ -192,6 +212,45 @@ test('an unsupported operation on one key does not hide an anomaly on another', 
   expect(await checkText(history(4))).toMatch(/^rejected: no built-in model supports/);
 });
 
+describe('sets and counters', () => {
+  const read = (value: string): Operation => [1, 'read', 'nil', value];
+
+  test.each([
+    ['[1]', '--checker set-full'],
+    ['1', '--checker counter'],
+  ])(
+    'a read of nil after %s is a result, and the note names a weaker checker',
+    async (value, advice) => {
+      const text = edn(read('nil'), [0, 'add', '1'], read(value));
+      expect(await checkText(text)).toMatch(/^true/);
+      expect(await checkText(text)).not.toContain(advice);
+      const stale = await checkText(text + edn(read('nil')));
+      expect(stale).toMatch(/^false/);
+      expect(stale).toContain(advice);
+    },
+  );
+
+  test.each(['set', 'set-full'])('%s is unknown if one key was never read', async (checker) => {
+    const text = (type: string): string =>
+      edn(
+        [0, 'add', '[0 7]'],
+        [0, 'add', '[1 7]'],
+        [1, 'read', '[0 nil]', '[0 [7]]'],
+        [1, 'read', '[1 nil]', '[1 [7]]', type],
+      );
+    const request = { checkers: [checker] };
+    expect(await checkText(text('ok'), { request })).toMatch(/^true/);
+    expect(await checkText(text('fail'), { request })).toMatch(/^unknown\n.*no read of key 1/);
+  });
+});
+
+test('notes that the owner and the fencing token of a lock are not checked', async () => {
+  const lock = (f: string): Operation => [0, f, 'nil', '{:client "n1", :fence 1}'];
+  expect(await checkText(edn(lock('acquire'), lock('release')))).toContain(
+    'fencing tokens are not checked',
+  );
+});
+
 describe('kafka', () => {
   const send = (offset: number, message: number, type = 'ok'): Operation => [
     0,
@@ -222,6 +281,7 @@ describe('kafka', () => {
       poll('[2 11]'),
     );
     expect(await checkText(text)).toMatch(/^true\n.*checked with kafka/);
+    expect(await checkText(text, { request: { checkers: ['kafka', 'stats'] } })).toBe('true');
   });
 
   test('reports a poll of an aborted message', async () => {
@@ -295,6 +355,12 @@ describe('watch', () => {
       watch(2, 3, '3 4', 'final-watch'),
     );
     expect(await checkText(text)).toMatch(/^unknown\n.*different revisions \(4, 3\)/);
+    const crashed: Operation = [2, 'final-watch', 'nil', 'nil', 'info'];
+    expect(
+      await checkText(
+        edn(...writes, watch(1, 4, '3 4 5', 'final-watch'), watch(2, 2, '3'), crashed),
+      ),
+    ).toMatch(/^unknown\n.*\(4, 2\)/);
   });
 
   test('reports a revision that went backwards', async () => {
@@ -330,4 +396,9 @@ test('monotonic: is recognized by its reads if no increment succeeded', async ()
   const read = (values: string): Operation => [1, 'read', '{3 nil}', values];
   const text = edn([0, 'inc', '3', '3', 'info'], read('{3 -1}'), read('{3 0}'));
   expect(await checkText(text)).toMatch(/^true\n.*checked with monotonic/);
+});
+
+test('does not mistake a counter with timestamps for a set', async () => {
+  const text = edn([0, 'inc', 'nil', '["t1" 0]'], [1, 'read', 'nil', '["t2" 1]']);
+  expect(await checkText(text)).toMatch(/^rejected: its additions return lists/);
 });

@@ -74,7 +74,11 @@ describe.each(TXN_KINDS)('small %s histories', (kind: TxnKind) => {
 });
 
 test.each([
-  ['monotonic-atomic-view', 'strong-read-committed', HALF_OF_EACH.with(2, 'r a 2, r b 1, r a 2')],
+  [
+    'monotonic-atomic-view',
+    'strong-session-read-committed',
+    HALF_OF_EACH.with(2, 'r a 2, r b 1, r a 2'),
+  ],
   ['read-committed-biswas', 'monotonic-atomic-view', ['w a 1', 'w a 2, r a 1']],
   ['read-atomic', 'read-committed-biswas', HALF_OF_EACH],
   ['read-atomic-biswas', 'serializable', ['0: w a 1', '0: w a 2', '0: r a 1']],
@@ -90,7 +94,7 @@ test.each([
     [INITIAL, 'r a 1, w a 2', 'r b 1, w b 2', 'r a 2, r b 1', 'r a 1, r b 2'],
   ],
   ['snapshot-isolation', 'prefix', [INITIAL, 'r a 1, w b 2, w c 1', 'r b 1, w a 2, w c 2']],
-  ['serializable', 'strong-snapshot-isolation', [INITIAL, 'r a 1, w b 2', 'r b 1, w a 2']],
+  ['serializable', 'strong-session-snapshot-isolation', [INITIAL, 'r a 1, w b 2', 'r b 1, w a 2']],
 ])('a history can violate %s and satisfy %s', (violated, satisfied, txns) => {
   expect(anomalyOf(parse(...txns), violated)?.type).toBe(`not-${violated}`);
   expect(anomalyOf(parse(...txns), satisfied)).toBeUndefined();

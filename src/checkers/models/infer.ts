@@ -16,6 +16,7 @@ type Flag = readonly [name: string, value: string];
 const PROPERTY_OPERATIONS: ReadonlyMap<string, string> = new Map([
   ['transfer', 'bank'],
   ['drain', 'total-queue'],
+  ['watch', 'watch-log'],
 ]);
 
 /** Returns a flag that may make the operations checkable. `--map` helps only if it completes a pair of operations. */
@@ -83,6 +84,14 @@ export function inferModel(
   const readsLists = events.some(
     (e) => e.f === 'read' && e.type === 'ok' && Array.isArray(e.value),
   );
+  if (
+    seen.has('add') &&
+    Array.isArray(events.find((e) => e.f === 'add' && e.type === 'ok')?.result)
+  )
+    return {
+      why: 'its additions return lists, unlike those of a set or a counter',
+      candidates: ['set', 'counter'],
+    };
   if (only('add', 'remove', 'contains') && (readsLists || fs.some((f) => f !== 'add')))
     return { model: 'set', how: by };
   const appends = fs.includes('append');

@@ -4,7 +4,7 @@
  *
  * The header may specify `total`, `accounts` and `negativeBalances`. Otherwise, as in elle-cli, the total and accounts
  * are taken from the first read, and negative balances are forbidden. Some stores delete an empty account, so a read
- * with the right total may then omit accounts, and may add those that a transfer names. With `allowReadSkew`, only the final reads are
+ * may then omit accounts, and may add those that a transfer names. With `allowReadSkew`, only the final reads are
  * checked, because isolation levels such as read committed let other reads observe part of a transfer.
  */
 import type { Value } from '../../base/operation.ts';
@@ -28,7 +28,7 @@ export const bank: Property = {
   findUnreadable: ({ all }) =>
     listUnreadable(all, (call) =>
       isSuccessfulRead(call) && !hasBalances(call)
-        ? unreadableResult(call, 'did not return balances')
+        ? unreadableResult(call, 'did not return a numeric balance for every account')
         : undefined,
     ),
 
@@ -121,7 +121,9 @@ function expectedAccounts({ header, all }: Calls, firstRead: Call): ExpectedAcco
   const total = typeof stated === 'number' ? stated : totalBalance(firstRead);
   const accounts = Array.isArray(listed)
     ? (listed as Value[])
-    : entriesOf(firstRead).map(accountOf);
+    : entriesOf(firstRead)
+        .map(accountOf)
+        .filter((account) => account !== null);
   let named: ValueIndex | undefined;
   const mayExist = (account: Value): boolean =>
     (named ??= ValueIndex.of(all.flatMap(accountsOfTransfer))).has(account);
@@ -142,7 +144,6 @@ function mayDiffer(read: Call, expected: ExpectedAccounts): boolean {
     expected.index.has(account) || expected.mayExist(account);
   return (
     !Array.isArray(expected.header['accounts']) &&
-    isSameAmount(totalBalance(read), expected.total) &&
     entriesOf(read).every((entry, i) => isPair(entry) && isKnown(accountOf(entry, i)))
   );
 }

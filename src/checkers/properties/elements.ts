@@ -10,6 +10,7 @@ import {
   unreadableResult,
   unreadableWrite,
 } from '../unreadable.ts';
+import { findFinalReads } from './final-reads.ts';
 import type { Findings } from './findings.ts';
 import { type Calls, type Evidence, withResult, keyAnomaly } from './property.ts';
 import { NONE, ValueIndex, isSameValue } from '../value-index.ts';
@@ -72,6 +73,16 @@ export class SetHistory {
     this.#firstAdd = firstAdd;
     this.#unmatched = allocate(Int32Array, calls.length);
     this.#unmatched.set(firstAdd);
+  }
+
+  /** Explains why the set cannot pass if it has an acknowledged element but was never read. */
+  explainUnread(): string | undefined {
+    const add =
+      this.reads.length > 0 ? undefined : this.#calls.find((call) => isAdd(call) && isOk(call));
+    const key = add?.invoke.key;
+    return key === undefined
+      ? undefined
+      : `no read of key ${key} succeeded, so a loss cannot be ruled out.`;
   }
 
   /** Returns the first add of an element to be acknowledged, if any was. */
@@ -207,4 +218,16 @@ export function verifyUnexpected({ calls, anomaly, last: read }: Evidence): stri
   return times > added
     ? undefined
     : `the read contains the element ${times} times, and the element was added ${added} times`;
+}
+
+/**
+ * Explains why a set cannot pass, given the result of `explainUnread` for any key. A history in which nothing was
+ * observed has a more specific reason.
+ */
+export function explainIncomplete(
+  calls: Calls,
+  observed: number,
+  unread: string | undefined,
+): string | undefined {
+  return findFinalReads(calls, isOk).incomplete ?? (observed > 0 ? unread : undefined);
 }

@@ -540,7 +540,8 @@ describe.each(REFERENCES)('%s (%#)', (name, shaky, wrong) => {
       const verdict = checkProperty(history, findProperty(name) as Property);
       const expected = wrong(toCalls(history));
       seen[`${expected}`]++;
-      if (verdict.valid === 'unknown') expect(verdict.reason).toBe('nothing-to-check');
+      if (verdict.valid === 'unknown')
+        expect(`${verdict.reason} ${verdict.why}`).toMatch(/^nothing-to-check|no read of key/);
       else expect(verdict.valid, JSON.stringify(history.events)).toBe(!expected);
       if (expected) expect(verdict.valid).toBe(false);
     }

@@ -12,6 +12,7 @@ import { type Call, valueId, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { trackElements } from './element-reads.ts';
 import {
+  explainIncomplete,
   withLostElement,
   readSets,
   containsElement,
@@ -20,7 +21,7 @@ import {
   selectReadsAndAdds,
   verifyUnexpected,
 } from './elements.ts';
-import { canProveLoss, findFinalReads } from './final-reads.ts';
+import { canProveLoss } from './final-reads.ts';
 import { Findings } from './findings.ts';
 import {
   type Calls,
@@ -62,10 +63,12 @@ function checkSetFull(calls: Calls, linearizable: boolean): PropertyOutcome {
   const count = { elements: 0, stable: 0, stale: 0, lost: 0, neverRead: 0 };
   const staleLatencies: number[] = [];
   let keys = 0;
+  let unread: string | undefined;
   for (const set of readSets(calls)) {
     const { firstPresent, lastPresent, lastAbsent, surplus } = trackElements(set, set.reads);
     const readAt = (at = NONE): Call | undefined => (at === NONE ? undefined : set.reads[at]);
     keys++;
+    unread ??= set.explainUnread();
     count.elements += set.elements.size;
     lastPresent.forEach((present, element) => {
       const absence = readAt(lastAbsent[element]);
@@ -96,7 +99,7 @@ function checkSetFull(calls: Calls, linearizable: boolean): PropertyOutcome {
     observed: stable + stale + lost,
     keys,
     anomalies: findings.anomalies,
-    ...given({ inapplicable: findFinalReads(calls, isOk).incomplete }),
+    ...given({ inapplicable: explainIncomplete(calls, stable + stale + lost, unread) }),
     figures: {
       ...count,
       stableMsP50: quantile(latencies, 0.5),

@@ -11,6 +11,7 @@ import { type Call, NEVER, isOk, describeInvocation } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import {
   type SetHistory,
+  explainIncomplete,
   withLostElement,
   readSets,
   containsElement,
@@ -20,7 +21,7 @@ import {
   verifyUnexpected,
 } from './elements.ts';
 import { trackElements } from './element-reads.ts';
-import { canProveLoss, findFinalReads } from './final-reads.ts';
+import { canProveLoss } from './final-reads.ts';
 import { Findings } from './findings.ts';
 import { type Calls, type Property, withResult, keyAnomaly } from './property.ts';
 import { NONE } from '../value-index.ts';
@@ -42,9 +43,11 @@ export const setProperty: Property = {
     const findings = new Findings(calls);
     const count = { elements: 0, acknowledged: 0, lost: 0, unexpected: 0, recovered: 0 };
     let [observed, keys] = [0, 0];
+    let unread: string | undefined;
     for (const set of readSets(calls)) {
       const { acknowledged, recovered } = checkFinalReads(calls, set, findings);
       keys++;
+      unread ??= set.explainUnread();
       if (set.reads.length > 0) observed += acknowledged;
       count.elements += set.elements.size;
       count.acknowledged += acknowledged;
@@ -52,7 +55,7 @@ export const setProperty: Property = {
     }
     count.lost = findings.count('lost');
     count.unexpected = findings.count('unexpected') + findings.count('duplicate');
-    const inapplicable = findFinalReads(calls, isOk).incomplete;
+    const inapplicable = explainIncomplete(calls, observed, unread);
     return {
       observed,
       keys,

@@ -6,6 +6,9 @@ import { isFailed, isOk } from '../calls.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Property, countKeys } from './property.ts';
 
+/** The operations of Jepsen's Kafka workload that need not succeed. A crash is always indeterminate. */
+const EXEMPT: ReadonlySet<string> = new Set(['crash', 'debug-topic-partitions']);
+
 export const stats: Property = {
   name: 'stats',
   demands: 'every operation type succeeded at least once',
@@ -22,7 +25,7 @@ export const stats: Property = {
         Object.entries(kind).map(([type, n]) => [`${f} ${type}`, n]),
       ),
     );
-    const untested = [...kinds].filter(([, { ok }]) => ok === 0);
+    const untested = [...kinds].filter(([f, { ok }]) => ok === 0 && !EXEMPT.has(f));
     const explanation = untested
       .map(
         ([f, { fail, info }]) =>

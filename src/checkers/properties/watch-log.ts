@@ -62,11 +62,13 @@ export const watchLog: Property = {
     const { all } = calls;
     const findings = new Findings(calls);
     const byProcess = new Map<Id, Watcher>();
+    const finals = new Set<Id>();
     const index = new WriteIndex(all.length);
     const { writes } = index;
     forEachCall(all, (call) => {
       if (call.invoke.f === 'write') index.add(call);
       else recordWatch(byProcess, call);
+      if (call.invoke.f === 'final-watch') finals.add(call.invoke.process);
       if (wentBackwards(call)) findings.add('disordered-event', call, () => backwardsAnomaly(call));
     });
     const watchers = [...byProcess.values()].sort((a, b) => b.length - a.length);
@@ -81,7 +83,7 @@ export const watchLog: Property = {
       keys: 1,
       anomalies: [...disagreements, ...findings.anomalies],
       figures: { writes: writes.length, watchers: watchers.length, events },
-      ...given({ inapplicable: explainDivergentFinals(watchers) }),
+      ...given({ inapplicable: explainDivergentFinals(finals, byProcess) }),
     };
   },
 
@@ -216,9 +218,14 @@ function backwardsAnomaly(call: Call): Anomaly {
 }
 
 /** Final watches run until all watchers agree on the revision, so a difference means that some never caught up. */
-function explainDivergentFinals(watchers: readonly Watcher[]): string | undefined {
-  const finals = watchers.filter(({ last }) => last.invoke.f === 'final-watch');
-  const revisions = [...new Set(finals.map(({ revision }) => revision))];
+/** `finals` holds the processes that invoked a final watch. If that watch failed, its process stayed where it was. */
+function explainDivergentFinals(
+  finals: ReadonlySet<Id>,
+  watchers: ReadonlyMap<Id, Watcher>,
+): string | undefined {
+  const revisions = [
+    ...new Set([...finals].map((process) => watchers.get(process)?.revision ?? 0)),
+  ];
   return revisions.length > 1
     ? `the final watches stopped at different revisions (${revisions.join(', ')}).`
     : undefined;

@@ -11,6 +11,10 @@ import { itemsOf } from '../written.ts';
 import { firstUnacknowledged, isEmptyDequeue } from './empty-dequeues.ts';
 import { surveyEvents } from '../survey.ts';
 
+/** The end of the note on the selected checker, which does not apply if the user overrides that choice. */
+export const DEFAULT_CHECKER_NOTE =
+  'as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)';
+
 /**
  * Selects the checker that the original tool would use, and renames the operations for it. Other histories are returned
  * unchanged.
@@ -22,7 +26,7 @@ export function withDefaultChecker(history: History): {
   const { events } = history;
   const check = checkerFor(events);
   if (check === undefined) return { history, notes: [] };
-  const note = `checked with ${check}, as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)`;
+  const note = `checked with ${check}, ${DEFAULT_CHECKER_NOTE}`;
   const header = { ...history.header, checks: [check] };
   if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
   let duplicateReads = 0;
@@ -88,14 +92,15 @@ function isMonotonic(events: readonly HistoryEvent[]): boolean {
 
 /**
  * Returns whether a queue must be checked as a message broker, in which an element may be delivered after a dequeue
- * found none. That is so if its empty dequeues follow Jepsen's convention, or follow an unacknowledged delivery.
+ * found none. That is so if its empty dequeues follow Jepsen's convention, or follow an unacknowledged delivery, or if
+ * a drain crashed.
  */
 function isBrokerQueue(events: readonly HistoryEvent[]): boolean {
   const unacknowledged = firstUnacknowledged(events);
-  return events.some(
-    (event) =>
-      isEmptyDequeue(event) &&
-      (event.type === 'fail' || event.index > (unacknowledged.get(event.key) ?? Infinity)),
+  return events.some((event) =>
+    isEmptyDequeue(event)
+      ? event.type === 'fail' || event.index > (unacknowledged.get(event.key) ?? Infinity)
+      : event.type === 'info' && event.final === true,
   );
 }
 
