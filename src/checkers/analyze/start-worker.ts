@@ -37,12 +37,12 @@ export function startWorker(entry: URL, memoryMb: number | undefined, heapMb?: n
   setInitialHeap(YOUNG_GENERATION_MB / 3, heapMb);
   return createWorker(entry, memoryMb)
     .once('online', () => setInitialHeap(0, 0))
-    .once('message', () => poolExternalMemory(true));
+    .once('message', () => tuneCollector(true));
 }
 
-/** Restores the flag that `startWorker` sets once the worker has loaded its modules and sent a message. */
+/** Restores the flags that `startWorker` sets once the worker has loaded its modules and sent a message. */
 export function restoreFlags(): void {
-  poolExternalMemory(false);
+  tuneCollector(false);
 }
 
 function createWorker(entry: URL, memoryMb: number | undefined): Worker {
@@ -67,9 +67,13 @@ function setInitialHeap(semiSpaceMb: number, oldSpaceMb: number): void {
   setFlagsFromString(`--initial-old-space-size=${oldSpaceMb}`);
 }
 
-/** Counts typed arrays towards the limit of the heap. By default, every 64 MB of them cause a full collection. */
-function poolExternalMemory(isPooled: boolean): void {
-  // Other versions of V8 may lack this flag.
-  if (process.versions.v8.startsWith('13.'))
-    setFlagsFromString(`--${isPooled ? '' : 'no-'}external-memory-accounted-in-global-limit`);
+/**
+ * Counts typed arrays towards the limit of the heap, because by default every 64 MB of them cause a full collection.
+ * It also collects the young generation in one thread, because so little survives that waking others costs more.
+ */
+function tuneCollector(isTuned: boolean): void {
+  // Other versions of V8 may lack these flags.
+  if (!process.versions.v8.startsWith('13.')) return;
+  setFlagsFromString(`--${isTuned ? '' : 'no-'}external-memory-accounted-in-global-limit`);
+  setFlagsFromString(`--${isTuned ? 'no-' : ''}parallel-scavenge`);
 }
