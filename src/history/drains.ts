@@ -76,8 +76,8 @@ export class Drains {
   }
 
   /**
-   * A drain is redundant if its last dequeue found the queue empty. Any other is kept as a dequeue in a process of its own,
-   * which finds the queue empty if the drain succeeded, and is indeterminate otherwise.
+   * A drain is redundant if its last dequeue found the queue empty. Any other is kept as a dequeue in a process of
+   * its own, which finds the queue empty if the drain succeeded, and is indeterminate otherwise.
    */
   #endNested(invoke: HistoryEvent, last: HistoryEvent | undefined, completion: HistoryEvent): void {
     this.#replacements.set(completion, undefined);
