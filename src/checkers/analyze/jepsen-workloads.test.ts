@@ -133,6 +133,18 @@ describe('queue', () => {
     expect(verdict.split('\n')[0]).toBe(`${isValid}`);
   });
 
+  test('reads the type of an error that is a JSON object', async () => {
+    const text = (type: string): string =>
+      rows([
+        { process: 0, type: 'invoke', f: 'enqueue', value: 5 },
+        { process: 0, type: 'ok', f: 'enqueue', value: 5 },
+        { process: 0, type: 'invoke', f: 'dequeue', value: null },
+        { process: 0, type: 'fail', f: 'dequeue', value: null, error: { type, queue: 'jobs' } },
+      ]);
+    expect(await checkText(text('empty'))).toMatch(/^false\nlost/);
+    expect(await checkText(text('pool-exhausted'))).toMatch(/^unknown/);
+  });
+
   test('is unknown if elements remain and no drain completed', async () => {
     const before = edn(enqueue(5), enqueue(6));
     const crashed = (...inner: readonly Operation[]): string =>

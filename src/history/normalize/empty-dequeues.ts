@@ -15,8 +15,9 @@ const EMPTY = /^(?:the)?(?:queue(?:is|was)?)?(?:empty|exhausted)(?:queue)?(?:err
 /** Returns whether an error or a result says that the queue is empty, as `:empty`, `[:empty "q"]` and `QueueEmpty` do. */
 export function meansEmpty(reason: Value | undefined): boolean {
   const text = typeof reason === 'string' ? reason : JSON.stringify(reason ?? null);
-  // A structured error reaches this point as JSON text. Its type is the first element of a list, or a field of a map.
-  const type = /(?:^\[|\["type",)"([^"]*)"/.exec(text)?.[1] ?? text;
+  // A structured error reaches this point as JSON text. Its type is the first element of a list, or the `type` field
+  // of a map, which is a list of pairs if it came from EDN.
+  const type = /(?:^\[|\["type",|"type":)"([^"]*)"/.exec(text)?.[1] ?? text;
   return EMPTY.test(type.replaceAll(/[^a-z]/gi, ''));
 }
 
