@@ -56,20 +56,19 @@ export class EventPairer {
       this.#reject(
         `an "invoke" for process ${process}, whose "${open.event.f}" on line ${open.line} is still open.`,
       );
-    const invocation = json as unknown as HistoryEvent;
+    const invocation = asEvent(json);
     this.drains.observe(invocation);
     if (this.drains.isRunning(process)) json['final'] = true;
     if (typeof json['f'] !== 'string' || json['f'] === '')
       this.#reject(
         `"f" is ${describeValue(json['f'])}; expected an operation name such as read or write.`,
       );
-    // The record itself becomes the event, to avoid a copy. The parser validates its other fields.
     this.#open.set(process, { event: invocation, line });
   }
 
   complete(json: Json, process: Process): void {
     const { event: invocation, line } = this.#open.get(process) ?? {};
-    const completion = json as unknown as HistoryEvent;
+    const completion = asEvent(json);
     if (json['f'] === 'drain' && this.drains.isRunning(process)) return this.drains.end(completion);
     if (invocation === undefined) return this.#reject(noOpenOperationMessage(json));
     const isDrained = invocation.f === 'drain' && json['f'] === 'dequeue';
@@ -103,6 +102,14 @@ export class EventPairer {
     }
     this.#open.set(process, { event: undefined, line: 0 });
   }
+}
+
+/**
+ * The record itself becomes the event, which avoids a copy and lets `Drains` identify it later. The parser has validated
+ * its process, type and values, and the pairer validates its name.
+ */
+function asEvent(json: Json): HistoryEvent {
+  return json as unknown as HistoryEvent;
 }
 
 export function noOpenOperationMessage({ type, process }: Json): string {

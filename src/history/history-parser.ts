@@ -342,7 +342,10 @@ export function headerNilRead({ nilRead }: HistoryHeader): 'any' | 'unset' | und
   return nilRead === 'any' || nilRead === 'unset' ? nilRead : undefined;
 }
 
-/** Only Knossos's registers let nil match any value. Jepsen's other checkers take it for an empty collection. */
+/**
+ * Returns whether the history reads a set, a list or a counter and records the results. A read of nil then means that
+ * the object was empty, because only Knossos's registers let nil match any value.
+ */
 function readsCollectionOrCounter({ events }: History): boolean {
   const { names } = surveyEvents(events);
   return (

@@ -4,7 +4,7 @@ import { liveLine } from './command.ts';
 test.each([true, false])('text from a node cannot control the output (terminal: %s)', (isTTY) => {
   const written: string[] = [];
   const out = { isTTY, write: (text: string) => written.push(text) };
-  const line = liveLine(out as unknown as NodeJS.WriteStream);
+  const line = liveLine(out);
   const text = '\u001b[31mn1\u001b[0m \u202e a\bb';
   line.note(text);
   line.update(text);

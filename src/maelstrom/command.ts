@@ -64,7 +64,11 @@ export interface LiveLine {
 const PROGRESS_INTERVAL_MS = 5000;
 
 /** Returns a progress line that is redrawn on a terminal and printed every few seconds elsewhere. */
-export function liveLine(out: NodeJS.WriteStream): LiveLine {
+export function liveLine(out: {
+  readonly isTTY: boolean;
+  readonly columns?: number;
+  write(text: string): unknown;
+}): LiveLine {
   let last = -Infinity;
   let phase = '';
   const clear = out.isTTY ? '\r\u001b[K' : '';

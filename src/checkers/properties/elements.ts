@@ -221,8 +221,8 @@ export function verifyUnexpected({ calls, anomaly, last: read }: Evidence): stri
 }
 
 /**
- * Explains why a set cannot pass, given the result of `explainUnread` for any key. A history in which nothing was
- * observed has a more specific reason.
+ * Explains why the reads are insufficient for a pass. `unread` is the first result of `explainUnread`. It is ignored if
+ * nothing was observed on any key, because such a history is reported as `nothing-to-check`.
  */
 export function explainIncomplete(
   calls: Calls,

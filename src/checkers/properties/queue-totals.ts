@@ -7,6 +7,7 @@ import type { HistoryHeader } from '../../history/event.ts';
 import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/normalize/empty-dequeues.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
+import { hasFinalReads } from './final-reads.ts';
 import { sweep } from './sweep.ts';
 import { ValueIndex } from '../value-index.ts';
 
@@ -31,9 +32,7 @@ export class QueueTotals {
   redelivered = 0;
   /** The first indeterminate drain. */
   crashedDrain: Call | undefined;
-  readonly #calls: readonly Call[];
-  readonly #allowsDuplicates: boolean;
-  readonly #allowsFailedEnqueues: boolean;
+  readonly #header: HistoryHeader;
   readonly #elements: ValueIndex;
   /** The numbers of possible enqueues and of removals so far, by element ID. */
   #enqueues: Int32Array<ArrayBuffer>;
@@ -49,11 +48,11 @@ export class QueueTotals {
   #indeterminateDequeues = 0;
   /** The invocation ranks of the failed dequeues that may have left a delivery unacknowledged. */
   readonly #failedDequeues: number[] = [];
+  /** The acknowledged enqueues that no removal matches, in completion order. */
+  readonly #unmatched: readonly Call[];
 
   constructor(calls: readonly Call[], header: HistoryHeader) {
-    this.#calls = calls;
-    this.#allowsDuplicates = header['allowDuplicates'] === true;
-    this.#allowsFailedEnqueues = header['allowFailedEnqueues'] === true;
+    this.#header = header;
     this.#elements = new ValueIndex(calls.length);
     this.#enqueues = allocate(Int32Array, calls.length);
     this.#dequeues = allocate(Int32Array, calls.length);
@@ -66,15 +65,18 @@ export class QueueTotals {
         for (const value of removedElements(call)) this.#remove(value, call);
       },
     );
+    this.#unmatched = this.#findUnmatched(calls);
   }
 
   /**
    * Returns the shortfalls at the last drain and at one empty dequeue, where these exist and count. That dequeue is the
    * last one that proves a loss, or else the last one of all.
    */
-  findShortfalls(isLossy: boolean, onlyDrains: boolean): Shortfall[] {
+  findShortfalls(): Shortfall[] {
+    const isLossy = this.#header['lossyDequeues'] === true;
+    const onlyDrains = hasFinalReads({ header: this.#header });
     const indeterminate = this.#indeterminateDequeues;
-    const [unmatched, failed] = [this.#findUnmatched(), this.#failedDequeues];
+    const [unmatched, failed] = [this.#unmatched, this.#failedDequeues];
     const countMissing = ({ call }: Call): number =>
       firstWhere(unmatched.length, (i) => (unmatched[i] as Call).ret > call);
     const countExplained = ({ ret }: Call): number =>
@@ -96,9 +98,7 @@ export class QueueTotals {
 
   /** Returns the number of acknowledged elements that remain because every drain stopped before the end. */
   countUndrained(): number {
-    return this.#wasDrainAttempted && this.#lastDrain === undefined
-      ? this.#findUnmatched().length
-      : 0;
+    return this.#wasDrainAttempted && this.#lastDrain === undefined ? this.#unmatched.length : 0;
   }
 
   /** Returns how often the element of an enqueue was removed. */
@@ -121,10 +121,10 @@ export class QueueTotals {
       .map((_, i) => this.#elements.valueAt(this.#surplus.valueAt(i) as number));
   }
 
-  /** Returns the acknowledged enqueues that remain, in completion order, if each removal matches the earliest one. */
-  #findUnmatched(): Call[] {
+  /** Each removal of an element matches its earliest acknowledged enqueue, which leaves the fewest missing at any time. */
+  #findUnmatched(calls: readonly Call[]): Call[] {
     const candidates: { readonly call: Call; readonly id: number }[] = [];
-    this.#calls.forEach((call, position) => {
+    calls.forEach((call, position) => {
       const id = this.#enqueued[position] as number;
       const isShort = (this.#dequeues[id] as number) < (this.#enqueues[id] as number);
       if (isShort && call.invoke.f === 'enqueue' && isOk(call)) candidates.push({ call, id });
@@ -147,7 +147,7 @@ export class QueueTotals {
 
   #enqueue(call: Call, position: number): void {
     this.attempted++;
-    if (isFailed(call) && !this.#allowsFailedEnqueues) return;
+    if (!mayEnqueue(call, this.#header)) return;
     if (isOk(call)) this.acknowledged++;
     const id = (this.#enqueued[position] = this.#elementId(call.invoke.value));
     (this.#enqueues[id] as number)++;
@@ -157,7 +157,7 @@ export class QueueTotals {
     this.removed++;
     const id = this.#elementId(value);
     if (++(this.#dequeues[id] as number) <= (this.#enqueues[id] as number)) return;
-    if (this.#allowsDuplicates && this.#enqueues[id] !== 0) this.redelivered++;
+    if (this.#header['allowDuplicates'] === true && this.#enqueues[id] !== 0) this.redelivered++;
     else if (this.#surplus.add(id) === this.#surplusDequeues.length)
       this.#surplusDequeues.push(dequeue);
   }

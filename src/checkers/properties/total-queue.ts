@@ -6,9 +6,10 @@
  * An element that was acknowledged several times must be dequeued as often.
  *
  * A broker withholds a delivered element until it notices that the delivery was not acknowledged, so each dequeue that
- * crashed, or failed earlier, can explain why one element was missing at an empty dequeue. A drain runs after recovery, when such
- * elements have been redelivered, so every element that is missing then is lost, as in Jepsen. The exception is a queue
- * without redelivery (`lossyDequeues` in the header), where each indeterminate dequeue may have consumed one element.
+ * crashed, or failed earlier, can explain why one element was missing at an empty dequeue. A drain runs after
+ * recovery, when such elements have been redelivered, so every element that is missing then is lost, as in Jepsen. The
+ * exception is a queue without redelivery (`lossyDequeues` in the header), where each indeterminate dequeue may have
+ * consumed one element.
  */
 import type { Value } from '../../base/operation.ts';
 import { plural } from '../../base/format.ts';
@@ -18,7 +19,7 @@ import { type Call, groupByKey, isOk, describeInvocation } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import { listUnreadable, unreadableWrite } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
-import { findFinalReads, hasFinalReads } from './final-reads.ts';
+import { findFinalReads } from './final-reads.ts';
 import { Findings, REPORTED_MAX } from './findings.ts';
 import { type Calls, type Evidence, type Property, withResult, keyAnomaly } from './property.ts';
 import {
@@ -68,10 +69,7 @@ export const totalQueue: Property = {
     const { header } = history;
     for (const calls of queues.values()) {
       const queue = new QueueTotals(calls, header);
-      const shortfalls = queue.findShortfalls(
-        header['lossyDequeues'] === true,
-        hasFinalReads(history),
-      );
+      const shortfalls = queue.findShortfalls();
       const loss = shortfalls.find(({ missing, explained }) => missing.length > explained);
       const missing = Math.max(0, ...shortfalls.map((each) => each.missing.length));
       const { crashedDrain } = queue;

@@ -1,7 +1,7 @@
 /**
  * Compares the values that a watcher received with the writes. Each value must have been written and must arrive once,
- * after its write began and in an order that respects real time, and no acknowledged write may be skipped. Values that were written more than
- * once identify no write and are not checked.
+ * after its write began and in an order that respects real time, and no acknowledged write may be skipped. Values that
+ * were written more than once identify no write and are not checked.
  */
 import { minusOnes } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
@@ -110,7 +110,10 @@ function receivedAnomaly(
   return createAnomaly(type, why, [...writes, watch], { value });
 }
 
-/** Verifies an anomaly of `compareWithWrites`. `log` holds all values that the watcher received, and `watchLog` those that the cited watch did. */
+/**
+ * Verifies an anomaly of `compareWithWrites`. `log` holds all values that the watcher received, and `watchLog` only
+ * those that the anomaly's watch operation returned.
+ */
 export function verifyAgainstWrites(
   { calls, anomaly, ops, first, last }: Evidence,
   log: readonly Id[],
