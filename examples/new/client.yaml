@@ -3,7 +3,7 @@
 #     hermes fuzz --address http://127.0.0.1:2379 --client ./NAME.yaml
 #
 # Each entry is an operation with one method (get, put, post, patch or delete), and optionally a body and headers.
-# hermes fills in {key}, {value} and {expected}. A 2xx status means success, and any other response that is not listed
+# hermes fills in {key}, {value} and {expected}. A 2xx status except 202 means success, and any other unlisted response
 # leaves the operation indeterminate. List a response as 404, as { status: 200, body: 'some text' }, or in a list.
 
 # These headers go with every request. A variable comes from the environment, and its value is never printed.

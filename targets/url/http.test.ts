@@ -84,6 +84,15 @@ test('does not resend a write when a reused connection is closed', async () => {
   expect(server.requests[1]?.socket).toBe(server.requests[0]?.socket);
 });
 
+test.each([
+  [undefined, 'info'],
+  [[200, 202], 'ok'],
+])('with ok: %j, a write with the response 202 is %s', async (ok, type) => {
+  const { host } = await serve((response) => response.writeHead(202).end());
+  const { invoke } = await open(host, { write: { ...TEMPLATE.write, ok } });
+  expect(await invoke(WRITE)).toMatchObject({ type });
+});
+
 test('a refused connection is a definite failure', async () => {
   const { host, close } = await serve(() => {});
   close();

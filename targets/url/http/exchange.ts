@@ -54,6 +54,9 @@ export function interpret(entry: Entry, response: HttpResponse): Value | undefin
   if (matches(entry.rejected)) throw new Unavailable(describeResponse(response));
   if (matches(entry.mismatch)) throw new Definite('mismatch');
   if (matches(entry.absent)) return entry.value === undefined ? undefined : null;
+  // 202 promises neither completion nor eventual success (RFC 9110, section 15.3.3).
+  if (status === 202 && !matches(entry.ok))
+    throw new Error(`${describeResponse(response)} (accepted, but not known to be complete)`);
   const isOk = entry.ok.length > 0 ? matches(entry.ok) : status >= 200 && status < 300;
   if (!isOk) throw new Error(describeResponse(response));
   if (entry.value === undefined) return undefined;

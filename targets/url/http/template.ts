@@ -38,7 +38,7 @@ export interface Entry {
   readonly body: string | undefined;
   /** The path to the result in a JSON response. An empty path selects the whole body. */
   readonly value: readonly string[] | undefined;
-  /** If there is no pattern, every 2xx status means success. */
+  /** If there is no pattern, every 2xx status except 202 means success. */
   readonly ok: readonly Pattern[];
   readonly absent: readonly Pattern[];
   /** Whether a successful response without a value means that the key is absent. */
