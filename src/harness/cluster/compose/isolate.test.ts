@@ -36,6 +36,9 @@ describe('unsupported projects', () => {
     [{ network_mode: 'container:db' }, 'network_mode: container:db'],
     [{ pid: 'host' }, 'pid: host'],
     [{ privileged: true }, 'privileged'],
+    [{ pre_start: [{ privileged: true }] }, 'pre_start: privileged'],
+    [{ post_start: [{}, { privileged: true }] }, 'post_start: privileged'],
+    [{ pre_stop: [{ privileged: true }] }, 'pre_stop: privileged'],
     [{ devices: [{}] }, 'devices'],
     [{ cap_add: ['IPC_LOCK', 'cap_sys_time'] }, 'cap_add: cap_sys_time'],
     [{ volumes_from: ['container:db'] }, 'volumes_from'],
@@ -59,6 +62,7 @@ describe('unsupported projects', () => {
   test('accepts ordinary settings', () => {
     const db = {
       privileged: false,
+      post_start: [{ command: ['true'], privileged: false }],
       ipc: 'service:a',
       volumes: [bind('/home/me/shop'), bind('/etc/localtime', true)],
     };

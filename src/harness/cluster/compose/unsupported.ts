@@ -7,6 +7,8 @@ const SYSTEM_DIRECTORIES = ['/dev', '/proc', '/run', '/sys', '/var/run', '/var/l
 const NAMESPACES = ['network_mode', 'pid', 'ipc', 'uts', 'cgroup'];
 /** These attributes reach outside the project whatever their value. */
 const OUTSIDE = ['privileged', 'devices', 'external_links', 'use_api_socket', 'provider', 'models'];
+/** A lifecycle hook has its own `privileged`, which Compose passes to the engine. */
+const HOOKS = ['pre_start', 'post_start', 'pre_stop'];
 
 /** These capabilities are not confined to the container. SYS_TIME, for example, sets the host's clock. */
 const HOST_CAPABILITY = /^(?:CAP_)?(?:ALL|SYS_(?:ADMIN|BOOT|MODULE|RAWIO|TIME))$/i;
@@ -44,6 +46,9 @@ function findReasons(service: Service, project: Project, host: HostFacts): strin
       (name) => `${name}: ${String(service[name])}`,
     ),
     ...OUTSIDE.filter((name) => Boolean(service[name])),
+    ...HOOKS.filter((name) =>
+      (service[name] as readonly Service[] | undefined)?.some((hook) => hook['privileged']),
+    ).map((name) => `${name}: privileged`),
     ...(service.cap_add ?? [])
       .filter((name) => HOST_CAPABILITY.test(name))
       .map((name) => `cap_add: ${name}`),
