@@ -7,6 +7,8 @@ export interface DiskFailures {
   /** With `EIO`, fsync fails. With `stall`, it waits until the failures change or its caller is killed. */
   readonly sync?: 'EIO' | 'stall';
   readonly syncDelayMs?: number;
+  /** Announces that the node is about to be killed, so that a signal aborts a waiting fsync instead of completing it. */
+  readonly killPending?: true;
 }
 
 /**

@@ -61,9 +61,11 @@ test.each([
 test('a torn write crashes the node while its fsync is stalled', () => {
   const lab = new Lab();
   lab.respond = () => ({ counters: { syncsStalled: lab.log.length === 2 ? 1 : 0 } });
-  run(lab, { kind: 'disk', shape: 'torn' });
+  // A stalled fsync alone does not prove that any data was lost.
+  expect(run(lab, { kind: 'disk', shape: 'torn' }).bitten).toBe(false);
+  const announce = 'fail {"sync":"stall","killPending":true}';
   const stall = 'fail {"sync":"stall"}';
-  expect(lab.log.join()).toBe(`${stall},${stall},kill n1,cut n1,fail {},heal,start n1`);
+  expect(lab.log.join()).toBe(`${stall},${stall},${announce},kill n1,cut n1,fail {},heal,start n1`);
 });
 
 test('a cluster without disks rejects a power loss and kills nothing', () => {

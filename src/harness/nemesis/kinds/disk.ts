@@ -26,7 +26,6 @@ export const disk: FaultKindSpec = {
     syncsDelayed: 1,
     died: 1,
     bytesDropped: 1,
-    syncsStalled: 1,
   },
   begin: (active, site, coordinator) =>
     (site.disks?.hasFaultPoints === false ? throughFileSystem : insidePrograms)(
@@ -108,6 +107,7 @@ function* throughFileSystem(
       yield* fail({ sync: 'stall' });
       yield* site.sleep(POLL_INTERVAL_MS);
     }
+    yield* fail({ sync: 'stall', killPending: true });
     yield* cutPower(active, site, coordinator, fault.shape === 'torn' ? 'torn' : 'unsynced');
     return yield* fail({});
   }

@@ -62,14 +62,15 @@ export class FailureInjector {
 
   /**
    * Handles a signal to the caller of an fsync. A local file system never returns EINTR to a process that survives, and
-   * the kernel reports only the first signal, so the caller is polled until it is killed. If it is not visible, the
-   * fsync completes early, which is correct whether or not the signal is fatal.
+   * the kernel reports only the first signal, so the caller is polled until it is killed. If it is not visible, as in
+   * another container, the signal counts as fatal once a kill is announced. Otherwise the fsync completes early, which
+   * is correct for any signal.
    */
   interrupt(unique: bigint): void {
     const waiter = this.#waiters.get(unique);
     if (waiter === undefined) return;
     const poll = (): void => {
-      const killed = isKilled(waiter.request.pid);
+      const killed = isKilled(waiter.request.pid) ?? this.#failures.killPending;
       if (killed === undefined) this.#complete(waiter);
       else if (killed) this.#abort(waiter, EINTR);
     };
