@@ -2,8 +2,12 @@
  * Sets the clock errors of every other process in this PID namespace, and prints the counters of `setClocks` as JSON.
  * It runs in a container that shares a node's PID namespace, where no packages are installed.
  *
- *     node main.ts '{"wall":{"offsetMs":10000},"monotonic":{}}'
+ *     node main.ts '{"wall":{"offsetMs":10000},"monotonic":{}}' [--freeze]
+ *
+ * With `--freeze`, it prints `freeze` to have its caller freeze the container, waits for a line on stdin, and prints
+ * `thaw` when the container may continue.
  */
+import { once } from 'node:events';
 import { readdirSync, readlinkSync } from 'node:fs';
 import type { ClockErrors } from './clock-errors.ts';
 import { setClocks } from './set-clocks.ts';
@@ -17,6 +21,16 @@ function listOthers(): number[] {
   return pids.filter((pid) => pid > 0 && pid !== process.pid).sort((a, b) => a - b);
 }
 
+async function whileFrozen<T>(action: () => T): Promise<T> {
+  process.stdout.write('freeze\n');
+  await once(process.stdin.resume(), 'data');
+  try {
+    return action();
+  } finally {
+    process.stdout.write('thaw\n');
+  }
+}
+
 try {
   if (process.arch !== 'x64') throw new Error(`clock faults need x86-64, not ${process.arch}`);
   if (readlinkSync('/proc/self/ns/pid') === HOST_PID_NAMESPACE)
@@ -25,7 +39,11 @@ try {
   if (readlinkSync('/proc/self') !== String(process.pid))
     throw new Error('refusing to set clocks, because /proc belongs to another PID namespace');
   const { wall = {}, monotonic = {} } = JSON.parse(process.argv[2] ?? '') as Partial<ClockErrors>;
-  const processes = { list: listOthers, isPaused: (): boolean => false };
+  const processes = {
+    list: listOthers,
+    isPaused: (): boolean => false,
+    whileFrozen: process.argv[3] === '--freeze' ? whileFrozen : undefined,
+  };
   process.stdout.write(`${JSON.stringify(await setClocks(processes, { wall, monotonic }))}\n`);
 } catch (error) {
   process.stderr.write(`${(error as Error).message}\n`);

@@ -4,15 +4,8 @@
  * A forked child inherits the errors, and exec discards them.
  */
 import type { ClockErrors } from './clock-errors.ts';
-import { installStubs } from './install-stubs.ts';
+import { installStubs, type NodeProcesses } from './install-stubs.ts';
 import { ProcessClock } from './process-clock.ts';
-
-export interface NodeProcesses {
-  /** Returns the current pids, with parents before their children. */
-  list(): readonly number[];
-  /** Returns whether a fault keeps the processes stopped. Those that are found stopped stay stopped in any case. */
-  isPaused(): boolean;
-}
 
 /** The limit applies to a node that starts programs continuously, whose newest process always lacks the errors. */
 const MAX_INSTALLATIONS = 3;
@@ -35,7 +28,7 @@ export async function setClocks(
     const outcomes = pids.map((pid) => ProcessClock.with(pid, (clock) => update(clock, errors)));
     if (outcomes.includes('updated')) continue;
     if (!outcomes.includes('no-stub') || installations++ === MAX_INSTALLATIONS) break;
-    await installStubs(pids, () => processes.isPaused());
+    await installStubs(pids, processes);
   }
   return {
     wallMovedMs: Math.round(Math.max(0, ...measurements.map(({ wallNs }) => wallNs)) / 1e6),

@@ -14,19 +14,28 @@ export function signalOfExitCode(code: number | null): string | null {
   return SIGNALS[code ?? 0] ?? null;
 }
 
-/**
- * Pauses or resumes a container. It makes up to three attempts, because freezing can fail while a process is starting
- * in the container.
- */
-export async function setFrozen(
+/** Pauses or resumes a container. Returns false if its state does not allow that. */
+export function setFrozen(engine: Engine, container: string, paused: boolean): Promise<boolean> {
+  return engine.mutex.run(container, () => sendFreeze(engine, container, paused));
+}
+
+/** Runs `action` while a container is frozen. A container that was already paused stays paused. */
+export function whileFrozen(
   engine: Engine,
   container: string,
-  paused: boolean,
-): Promise<boolean> {
-  const command = paused ? 'pause' : 'unpause';
+  action: () => Promise<unknown>,
+): Promise<void> {
+  return engine.mutex.run(container, async () => {
+    const wasRunning = await sendFreeze(engine, container, true);
+    await action().finally(() => wasRunning && sendFreeze(engine, container, false));
+  });
+}
+
+/** This makes up to three attempts, because freezing can fail while a process is starting in the container. */
+async function sendFreeze(engine: Engine, container: string, paused: boolean): Promise<boolean> {
   for (let tries = 1; ; tries += 1) {
     try {
-      return await engine.mutex.run(container, () => sendCommand(engine, container, command));
+      return await sendCommand(engine, container, paused ? 'pause' : 'unpause');
     } catch (error) {
       if (tries === 3 || !/unable to (un)?freeze|unable to thaw/i.test((error as Error).message))
         throw error;

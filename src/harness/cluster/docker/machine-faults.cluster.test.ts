@@ -116,6 +116,30 @@ describe.skipIf(problem !== undefined)(
       await expect.poll(() => listLeftovers(volumes), POLL).toEqual([]);
     });
 
+    test('a stalled fsync loses its data, and the clock of a busy init process can be set', async () => {
+      const system = await open(dockerRuntime({ image }), freshName());
+      const spin = `for (const start = Date.now(); Date.now() - start < ${HOUR_MS / 2}; ); process.pid`;
+      const spinning = run(spin);
+      const params = { offsetMs: HOUR_MS };
+      const skew = await inject(system, {
+        id: 1,
+        kind: 'clock',
+        shape: 'skew',
+        nodes: ['n1'],
+        params,
+      });
+      expect(skew.error).toBeUndefined();
+      expect(await spinning).toBe('1');
+      await undo(system, 1);
+
+      // The file is synced after every write, so only a write whose fsync is interrupted can be lost.
+      const append = `fs.appendFileSync('${INSIDE.data}/log', 'x', { flush: true })`;
+      await run(`void setImmediate(() => { for (;;) ${append}; })`);
+      await inject(system, { id: 2, kind: 'disk', shape: 'lose-unsynced', nodes: ['n1'] });
+      expect(await undo(system, 2)).toMatchObject({ bitten: true, counters: { bytesDropped: 1 } });
+      await system.stop();
+    });
+
     test.skipIf(!hasCompose)(
       'a power loss affects only the volumes of one service, and killing the supervisor removes them',
       async () => {
