@@ -23,7 +23,17 @@ const OPTIONAL = [
 
 /** Most entry points import some of these small modules, so each would otherwise become a chunk of its own. */
 const SMALL_MODULES =
-  /\/src\/base\/(file-error|first-where|fold|format|get-or-create|given|nearest|printable|secrets|shell-quote|wrap)\.ts$/;
+  /\/src\/base\/(file-error|first-where|fold|format|get-or-create|given|nearest|printable|shell-quote|wrap)\.ts$/;
+
+/** These must exist once in a process: a class that is compared by identity, and process-wide state. */
+const SINGLETONS = /\/base\/(user-error|invocation|secrets)\.ts$/;
+
+/** Matches the declaration of a variable or an empty collection at the top level of a module. */
+const MODULE_STATE = /^(?:let |const \w+(?:: [^=]+)? = new (?:Weak)?(?:Set|Map)(?:<.*>)?\(\))/m;
+
+/** The state of these modules is only a cache, a buffer or part of a browser script, so each bundle may have its own copy. */
+const CACHES =
+  /\/(array-pool|memory|verify-columns|multi-register|prefetch|block-feeder|survey|enforce-constraints|page-parts|drop-root)\.ts$/;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const externalCache = new Map();
@@ -56,6 +66,7 @@ const { output } = await build({
   },
 });
 const modules = output.flatMap(({ moduleIds = [] }) => moduleIds);
+rejectDuplicatedState(modules);
 await writeFile(`${root}dist/libraries.md`, formatLicenses(modules));
 const emitted = new Set(output.map(({ fileName }) => fileName));
 const existing = (await readdir(`${root}dist/shared`)).map((name) => `shared/${name}`);
@@ -64,6 +75,20 @@ const stale = [
   ...BUNDLED.map((file) => `${file}.js.map`),
 ];
 await Promise.all(stale.map((name) => rm(`${root}dist/${name}`, { force: true })));
+
+/** A bundled module also exists as the compiler's output, and the two copies would not share their state. */
+function rejectDuplicatedState(ids) {
+  const own = ids.filter(
+    (id) => id.startsWith(root) && !id.includes('/node_modules/', root.length - 1),
+  );
+  const stateful = own.filter(
+    (id) => !CACHES.test(id) && MODULE_STATE.test(readFileSync(id, 'utf8')),
+  );
+  if (stateful.length > 0)
+    throw new Error(
+      `add these modules to SINGLETONS or to CACHES, because they have state: ${stateful.join(', ')}`,
+    );
+}
 
 function findSource(file) {
   const path = `${root}${file}.ts`;
@@ -74,16 +99,13 @@ function findSource(file) {
  * Returns whether a module must stay out of the bundles. The result is cached because each file is imported many times.
  */
 function isExternal(id) {
-  if (!externalCache.has(id)) {
-    const byIdentity = /\/base\/(user-error|invocation)\.ts$/.test(id);
-    externalCache.set(id, byIdentity || readFileSync(id, 'utf8').includes('import.meta'));
-  }
+  if (!externalCache.has(id))
+    externalCache.set(id, SINGLETONS.test(id) || readFileSync(id, 'utf8').includes('import.meta'));
   return externalCache.get(id);
 }
 
 /**
- * Keeps two kinds of modules external: those that locate other files relative to `import.meta`, and those that must be
- * singletons, such as a class compared by identity or the record of how the program was started.
+ * Keeps two kinds of modules external: those that locate other files relative to `import.meta`, and the singletons.
  */
 async function resolveExternal(specifier, importer) {
   if (importer === undefined || !specifier.startsWith('.')) return null;
