@@ -1,6 +1,6 @@
 /** Runs `hermes check` as a process to test its exit codes and output streams. */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../src/history/directory.case.ts';
@@ -34,6 +34,26 @@ test('exits with 2 for an empty history', async () => {
   const { code, stdout } = await check(join(dir, 'empty.jsonl'), '--json');
   expect(code).toBe(2);
   expect(JSON.parse(stdout)).toMatchObject({ valid: 'unknown', reason: 'nothing-to-check' });
+});
+
+test.each([
+  [VALID, { valid: false, anomalies: [{ type: 'panic', why: 'A panic.', operations: [] }] }, 1, 0],
+  [VALID, { valid: 'unknown', reason: 'fault-not-applied', why: 'No effect.' }, 2, 0],
+  [VALID, { valid: 'unknown', reason: 'time', why: 'The check timed out.' }, 0, 0],
+  [VALID, { valid: false, anomalies: [{ type: 'G2', why: 'A cycle.', operations: [] }] }, 0, 0],
+  [INVALID, { valid: 'unknown', reason: 'beyond-promise', why: 'Damaged files.' }, 2, 1],
+  [INVALID, { valid: 'unknown', reason: 'not-recovered', why: 'No leader.' }, 1, 1],
+])('adds what a run found outside its history (%#)', async (history, results, ofRun, ofHistory) => {
+  const run = mkdtempSync(join(dir, 'run-'));
+  copyFileSync(history, join(run, 'history.jsonl'));
+  writeFileSync(join(run, 'plan.json'), '{}');
+  writeFileSync(join(run, 'results.json'), JSON.stringify(results));
+  const [whole, alone] = await Promise.all(
+    [run, join(run, 'history.jsonl')].map((path) => check(path, '--no-report')),
+  );
+  expect([whole?.code, alone?.code]).toEqual([ofRun, ofHistory]);
+  expect(whole?.stdout.includes('results.json')).toBe(ofRun !== ofHistory);
+  expect(alone?.stdout.includes('the run was')).toBe(ofRun !== ofHistory);
 });
 
 test('exits with 254 for a user error, and prints the cause and the fix', async () => {

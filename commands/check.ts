@@ -8,7 +8,7 @@ export default class CheckCommand extends HermesCommand {
   static override aliases = ['analyze'];
   static override summary = 'check recorded histories for anomalies';
   static override description =
-    "HISTORY is a run directory or a file in it, a seed, a history file, or - for standard input; the default is the latest run. Supported formats are JSON Lines, Jepsen's EDN, elle-cli's JSON, Jepsen and Porcupine logs, and CSV, optionally gzipped. Exits with 0 if all histories are valid, 1 if any is invalid, and 2 if any is unknown. A history never causes code to be loaded.";
+    "HISTORY is a run directory or a file in it, a seed, a history file, or - for standard input; the default is the latest run. The verdict on a run includes what happened outside its history, such as a panic, unless the history file is named. Supported formats are JSON Lines, Jepsen's EDN, elle-cli's JSON, Jepsen and Porcupine logs, and CSV, optionally gzipped. Exits with 0 if all histories are valid, 1 if any is invalid, and 2 if any is unknown. A history never causes code to be loaded.";
   static override examples = [
     '<%= config.bin %> check histories/examples/valid.jsonl',
     '<%= config.bin %> check histories/examples/*.jsonl --verdict-only',

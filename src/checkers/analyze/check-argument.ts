@@ -1,6 +1,6 @@
 /** Implements `hermes check`: locates the given histories and checks each one in a worker thread. */
 import { availableParallelism } from 'node:os';
-import { basename, relative } from 'node:path';
+import { basename, relative, resolve } from 'node:path';
 import { mapConcurrently } from '../../base/in-order.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -14,6 +14,7 @@ import {
 } from './check-document.ts';
 import { type CheckLimits, FileChecker, checkFile, timeLimitFor } from './check-in-worker.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
+import { addRunFindings } from './run-findings.ts';
 
 export interface CheckOptions extends Omit<CheckJob, 'path'> {
   readonly store: string;
@@ -55,9 +56,11 @@ export async function checkArgument(
   const location = await locate(argument, store);
   const path = location.history;
   const job = { ...jobOptions, path };
-  const result = await (checker === undefined ? checkFile(job, limits) : checker.check(job));
-  const { verdict } = result;
-  rejectInapplicableFlags(job, result, displayPath(path));
+  const ofHistory = await (checker === undefined ? checkFile(job, limits) : checker.check(job));
+  const { verdict } = ofHistory;
+  rejectInapplicableFlags(job, ofHistory, displayPath(path));
+  const isHistoryNamed = argument !== undefined && resolve(argument) === path;
+  const result = await addRunFindings(ofHistory, location.run, isHistoryNamed);
   const file = location.pipe ?? path;
   const command = `hermes check ${file === '/dev/stdin' ? '-' : shellQuote(file)}`;
   const again = [command, ...typed].join(' ');
