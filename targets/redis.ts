@@ -219,7 +219,7 @@ async function connect(node: NodeInfo, wait: boolean, signal: AbortSignal): Prom
   if ((await sendCommand(address, ['ROLE'], signal))[0] !== 'master')
     throw new Error(`${name} is not the primary yet`);
   const client = await RespClient.open(address, signal);
-  const locks = new RedisLocks(client);
+  const locks = new RedisLocks(client.closed, (use) => use(client));
   return {
     async invoke(op) {
       const key = keyName(node, op.key);

@@ -1,7 +1,7 @@
 /** Locks on a single Redis primary, as Redis documents them: a key with a random value and an expiry time. */
 import { randomUUID } from 'node:crypto';
-import { Definite, type Op, type Outcome, type RespClient } from '../../src/harness/target-api.ts';
-import { flattenReply, request } from './operations.ts';
+import { Definite, type Op, type Outcome } from '../../src/harness/target-api.ts';
+import { type Commands, flattenReply, request, type RunCommands } from './operations.ts';
 
 const TTL_MS = 3_000;
 const RENEWAL_INTERVAL_MS = 500;
@@ -11,15 +11,15 @@ const RENEWAL_INTERVAL_MS = 500;
  * Comparisons use WATCH instead of the documented Lua script, which would stay in the server's script cache.
  */
 export class RedisLocks {
-  readonly #client: RespClient;
+  readonly #run: RunCommands;
   readonly #owner = randomUUID();
   readonly #renewals = new Map<string, NodeJS.Timeout>();
   /** Commands run one after another, because a renewal shares the connection and its transaction state. */
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(client: RespClient) {
-    this.#client = client;
-    void client.closed.then(() => this.#renewals.forEach((timer) => clearInterval(timer)));
+  constructor(closed: Promise<void>, run: RunCommands) {
+    this.#run = run;
+    void closed.then(() => this.#renewals.forEach((timer) => clearInterval(timer)));
   }
 
   /**
@@ -27,40 +27,44 @@ export class RedisLocks {
    * release finds that the lock was lost.
    */
   async invoke(key: string, { f }: Op): Promise<Outcome> {
-    await this.#enqueue(() => (f === 'acquire' ? this.#acquire(key) : this.#release(key)));
+    await this.#enqueue((client) =>
+      f === 'acquire' ? this.#acquire(client, key) : this.#release(client, key),
+    );
     return { type: 'ok', value: null };
   }
 
-  async #acquire(key: string): Promise<void> {
-    const reply = await request(this.#client, ['SET', key, this.#owner, 'NX', 'PX', `${TTL_MS}`]);
+  async #acquire(client: Commands, key: string): Promise<void> {
+    const reply = await request(client, ['SET', key, this.#owner, 'NX', 'PX', `${TTL_MS}`]);
     if (reply.type !== 'simple') throw new Definite('held');
     const renew = (): void =>
-      void this.#enqueue(() => this.#ifOwned(key, ['PEXPIRE', key, `${TTL_MS}`])).catch(() => {});
+      void this.#enqueue((current) =>
+        this.#ifOwned(current, key, ['PEXPIRE', key, `${TTL_MS}`]),
+      ).catch(() => {});
     clearInterval(this.#renewals.get(key));
     this.#renewals.set(key, setInterval(renew, RENEWAL_INTERVAL_MS).unref());
   }
 
-  async #release(key: string): Promise<void> {
+  async #release(client: Commands, key: string): Promise<void> {
     clearInterval(this.#renewals.get(key));
     this.#renewals.delete(key);
-    if (!(await this.#ifOwned(key, ['DEL', key]))) throw new Definite('not held');
+    if (!(await this.#ifOwned(client, key, ['DEL', key]))) throw new Definite('not held');
   }
 
   /** Executes a command if this client owns the lock, and returns whether it did. */
-  async #ifOwned(key: string, command: readonly string[]): Promise<boolean> {
-    await request(this.#client, ['WATCH', key]);
-    const [owner] = flattenReply(await request(this.#client, ['GET', key]));
+  async #ifOwned(client: Commands, key: string, command: readonly string[]): Promise<boolean> {
+    await request(client, ['WATCH', key]);
+    const [owner] = flattenReply(await request(client, ['GET', key]));
     if (owner !== this.#owner) {
-      await request(this.#client, ['UNWATCH']);
+      await request(client, ['UNWATCH']);
       return false;
     }
-    await request(this.#client, ['MULTI']);
-    await request(this.#client, command);
-    return flattenReply(await request(this.#client, ['EXEC']))[0] === '1';
+    await request(client, ['MULTI']);
+    await request(client, command);
+    return flattenReply(await request(client, ['EXEC']))[0] === '1';
   }
 
-  #enqueue<T>(action: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(action);
+  #enqueue<T>(action: (client: Commands) => Promise<T>): Promise<T> {
+    const result = this.#queue.then(() => this.#run(action));
     this.#queue = result.catch(() => {});
     return result;
   }

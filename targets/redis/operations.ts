@@ -3,7 +3,6 @@ import {
   Definite,
   type Op,
   type Outcome,
-  type RespClient,
   type RespReply,
   Unavailable,
   type Value,
@@ -28,7 +27,16 @@ const REJECTED: ReadonlySet<string> = new Set(['NOAUTH', 'NOPERM', 'WRONGTYPE', 
 
 const WAIT_MS = 1_000;
 
-export async function invoke(client: RespClient, key: string, { f, value }: Op): Promise<Outcome> {
+/** The part of a connection that the operations use. */
+export interface Commands {
+  request(args: readonly string[]): Promise<RespReply>;
+  close(): void;
+}
+
+/** Runs the commands of one operation on the server that has its key. */
+export type RunCommands = <T>(use: (commands: Commands) => Promise<T>) => Promise<T>;
+
+export async function invoke(client: Commands, key: string, { f, value }: Op): Promise<Outcome> {
   if (f === 'read') return { type: 'ok', value: await read(client, key) };
   if (f === 'cas') {
     await compareAndSet(client, key, value as readonly [Value, Value]);
@@ -43,7 +51,7 @@ export async function invoke(client: RespClient, key: string, { f, value }: Op):
 }
 
 /** Reads a register, a counter or a list. */
-export async function read(client: RespClient, key: string): Promise<Value> {
+export async function read(client: Commands, key: string): Promise<Value> {
   const reply = await client.request(['GET', key]);
   const isList = reply.type === 'error' && reply.code === 'WRONGTYPE';
   return decode(
@@ -55,7 +63,7 @@ export async function read(client: RespClient, key: string): Promise<Value> {
  * Implements compare-and-set with WATCH, because a Lua script would stay in the server's script cache after the run.
  */
 async function compareAndSet(
-  client: RespClient,
+  client: Commands,
   key: string,
   [expected, next]: readonly [Value, Value],
 ): Promise<void> {
@@ -75,14 +83,14 @@ async function compareAndSet(
 /**
  * Waits until a replica has the client's writes. The primary has already applied them, so any error is indeterminate.
  */
-export async function awaitReplica(client: RespClient): Promise<void> {
+export async function awaitReplica(client: Commands): Promise<void> {
   const reply = await client.request(['WAIT', '1', String(WAIT_MS)]);
   if (reply.type === 'error') throw new Error(`WAIT failed: ${reply.code} ${reply.message}`);
   if (decode(reply) === 0)
     throw new Error(`no replica acknowledged the write within ${WAIT_MS} ms`);
 }
 
-export async function deleteMatching(client: RespClient, pattern: string): Promise<void> {
+export async function deleteMatching(client: Commands, pattern: string): Promise<void> {
   let cursor = '0';
   do {
     const page = await request(client, ['SCAN', cursor, 'MATCH', pattern, 'COUNT', '1000']);
@@ -93,11 +101,11 @@ export async function deleteMatching(client: RespClient, pattern: string): Promi
 }
 
 /** Sends a command. Rejects if the reply is an error, with `Definite` if the command certainly had no effect. */
-export async function request(client: RespClient, args: readonly string[]): Promise<RespReply> {
+export async function request(client: Commands, args: readonly string[]): Promise<RespReply> {
   return throwIfError(client, await client.request(args));
 }
 
-function throwIfError(client: RespClient, reply: RespReply): RespReply {
+function throwIfError(client: Commands, reply: RespReply): RespReply {
   if (reply.type !== 'error') return reply;
   // Closing the connection discards an open transaction and makes the client look up the primary again.
   client.close();

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { Value } from '../../src/base/operation.ts';
 import { freePorts } from '../../src/harness/cluster/testbed/ports.ts';
 import { untilReady } from '../../src/harness/cluster/until-ready.ts';
 import { findProgram } from '../../src/harness/target/find-program.ts';
@@ -98,6 +99,36 @@ describe.runIf(findProgram({ program: SERVER, package: SERVER }))('redis', () =>
     const read = await writeAndRead(`${url([replica, primary])}/3`, 'replica');
     await expect.poll(read, POLL).toEqual({ type: 'ok', value: 7 });
     expect(await send(replica, 'INFO commandstats keyspace')).toMatch(/cmdstat_get:.*db3:/s);
+  });
+
+  test('follows ASK while the slot migrates, and removes its keys from both nodes', async () => {
+    const [importer = 0, owner = 0] = members;
+    const { target, nodes } = await loadUrl({ address: url(members) });
+    for (const node of nodes) await untilReady(target, node, signal);
+    const early = await target.connect(nodes[0], signal);
+    await early.invoke({ f: 'write', key: 1, value: 7 }, signal);
+    await early.close();
+    const slot = `CLUSTER SETSLOT ${await send(owner, 'CLUSTER KEYSLOT {slot}')}`;
+    await send(importer, `${slot} IMPORTING ${await send(owner, 'CLUSTER MYID')}`);
+    await send(owner, `${slot} MIGRATING ${await send(importer, 'CLUSTER MYID')}`);
+    await target.setup?.(nodes, signal);
+    const client = await target.connect(nodes[0], signal);
+    const invoke = (f: string, key: number, value: Value = null) =>
+      client.invoke({ f, key, value }, signal);
+    await invoke('cas', 1, [7, 8]);
+    await invoke('cas', 2, [null, 1]);
+    await expect(invoke('cas', 2, [null, 2])).rejects.toThrow('mismatch');
+    await invoke('acquire', 3);
+    await invoke('release', 3);
+    expect([await invoke('read', 1), await invoke('read', 2)]).toMatchObject([
+      { value: 8 },
+      { value: 1 },
+    ]);
+    expect(await send(importer, 'KEYS *')).toMatch(/:2\b/);
+    await client.close();
+    await target.teardown?.(nodes, signal);
+    for (const port of members) await send(port, `${slot} STABLE`);
+    expect([await send(owner, 'KEYS *'), await send(importer, 'KEYS *')]).toEqual(['', '']);
   });
 
   test('rejects settings that cannot work', async () => {

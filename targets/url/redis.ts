@@ -11,7 +11,15 @@ import {
 } from '../../src/harness/target-api.ts';
 import { isLockOperation, RedisLocks } from '../redis/locks.ts';
 import { MODES as PRIMARY_MODES, OPERATIONS } from '../redis/modes.ts';
-import { awaitReplica, deleteMatching, invoke, read, request } from '../redis/operations.ts';
+import {
+  awaitReplica,
+  type Commands,
+  deleteMatching,
+  invoke,
+  read,
+  request,
+  type RunCommands,
+} from '../redis/operations.ts';
 import { rethrowCertificateAlert } from '../shared/dial-tls.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
 import { Discovery, keyName } from './redis/discovery.ts';
@@ -46,9 +54,11 @@ export default function redis(given: UrlSettings, mode = 'primary'): Target {
     },
     async teardown([first], signal) {
       const node = first as NodeInfo;
-      await withPrimary(node, settings, signal, (client) =>
-        deleteMatching(client, keyName(node, '*')),
-      );
+      await withPrimary(node, settings, signal, async (client) => {
+        await deleteMatching(client, keyName(node, '*'));
+        // While the slot migrates, this is redirected, so the keys on the importing node are deleted too.
+        await request(client, ['DEL', keyName(node, 'absent')]);
+      });
     },
     connect: (node, signal) => connect(node, settings, mode, signal),
   };
@@ -123,22 +133,26 @@ async function connect(
 ): Promise<Client> {
   const primary = await new Discovery(node, settings).primary(signal);
   const openOwn = (): Promise<RespClient> => openSynchronized(node, settings, signal);
-  const reader = mode === 'replica' ? await closeOnFailure(primary, signal, openOwn) : primary;
-  const locks = new RedisLocks(primary);
+  const replica = mode === 'replica' ? await closeOnFailure(primary, signal, openOwn) : undefined;
+  /** WAIT concerns the writes of one connection, so it must follow the last operation. */
+  let lastUsed: Commands;
+  const run: RunCommands = (use) => primary.run((client) => use((lastUsed = client)));
+  const locks = new RedisLocks(primary.closed, run);
   return {
     async invoke(op) {
       const key = keyName(node, op.key);
+      if (replica !== undefined && op.f === 'read') return invoke(replica, key, op);
       const outcome = await (isLockOperation(op)
         ? locks.invoke(key, op)
-        : invoke(op.f === 'read' ? reader : primary, key, op));
-      if (mode === 'wait' && op.f !== 'read') await awaitReplica(primary);
+        : run((client) => invoke(client, key, op)));
+      if (mode === 'wait' && op.f !== 'read') await awaitReplica(lastUsed);
       return outcome;
     },
     async close() {
       primary.close();
-      reader.close();
+      replica?.close();
     },
-    closed: Promise.race([primary.closed, reader.closed]),
+    closed: Promise.race([primary.closed, (replica ?? primary).closed]),
   };
 }
 
@@ -146,8 +160,8 @@ async function withPrimary<T>(
   node: NodeInfo,
   settings: UrlSettings,
   signal: AbortSignal,
-  use: (client: RespClient) => Promise<T>,
+  use: (client: Commands) => Promise<T>,
 ): Promise<T> {
-  const client = await new Discovery(node, settings).primary(signal);
-  return closeOnFailure(client, signal, () => use(client)).finally(() => client.close());
+  const primary = await new Discovery(node, settings).primary(signal);
+  return closeOnFailure(primary, signal, () => primary.run(use)).finally(() => primary.close());
 }

@@ -13,11 +13,13 @@ import {
 import { flattenReply, request } from '../../redis/operations.ts';
 import { type Address, dialTls } from '../../shared/dial-tls.ts';
 import { keyPrefix } from '../../shared/key-prefix.ts';
+import { parseRedirection, Primary } from './primary.ts';
 
 /** How long the client's own node has to lead it to the primary before the other nodes are asked too. */
 const HEAD_START_MS = 300;
 /** A sentinel names a server, and a member of Redis Cluster may name another with MOVED. */
 const MAX_REFERRALS = 2;
+const IMPORTER_TIMEOUT_MS = 1_000;
 const LOGIN_REJECTED = /^(?:WRONGPASS|NOAUTH|NOPERM|DENIED|ERR invalid password)/;
 
 /** An open connection and the role of its server. A referrer, such as a sentinel, names the primary. */
@@ -45,7 +47,7 @@ export class Discovery {
    * Connects to the primary. The client's own node is asked first, so that during a partition the clients see the
    * views of both sides.
    */
-  async primary(signal: AbortSignal): Promise<RespClient> {
+  async primary(signal: AbortSignal): Promise<Primary> {
     const found = new AbortController();
     const searching = AbortSignal.any([signal, found.signal]);
     const own = this.#primaryFrom(this.#node, searching);
@@ -81,11 +83,15 @@ export class Discovery {
     return (await attempt(true)) ?? ((await attempt(false)) as Server);
   }
 
-  async #primaryFrom(via: Endpoint, signal: AbortSignal): Promise<RespClient> {
+  async #primaryFrom(via: Endpoint, signal: AbortSignal): Promise<Primary> {
     let to = advertisedAddress(via);
     for (let referrals = 0; ; referrals++) {
       const server = await this.open(via, signal, to);
-      if (server.role === 'primary') return server.client;
+      if (server.role === 'primary')
+        return new Primary(server.client, async ({ host, port }) => {
+          const importer = { host: host || to.host, port };
+          return (await this.open(via, AbortSignal.timeout(IMPORTER_TIMEOUT_MS), importer)).client;
+        });
       server.client.close();
       if (server.role === 'replica' || referrals === MAX_REFERRALS)
         throw new Error(`${to.host}:${to.port} is not the primary`);
@@ -114,10 +120,11 @@ export class Discovery {
     const probe = [role === undefined ? 'DEL' : 'EXISTS', keyName(this.#node, 'absent')];
     const reply = await client.request(probe);
     checkLogin(reply, to);
-    const error = errorText(reply);
-    const [, host, port] = /^MOVED \d+ (.*):(\d+)$/.exec(error) ?? [];
-    if (port !== undefined)
-      return { client, role: 'referrer', primary: { host: host || to.host, port: Number(port) } };
+    const owner = parseRedirection(reply, 'MOVED');
+    if (owner !== undefined)
+      return { client, role: 'referrer', primary: { ...owner, host: owner.host || to.host } };
+    // Only the owner of a migrating slot responds with ASK.
+    const error = parseRedirection(reply, 'ASK') === undefined ? errorText(reply) : '';
     if (error !== '' && !error.startsWith('READONLY')) throw new Error(error);
     const isPrimary = error === '' && role !== 'slave';
     return isPrimary ? { client, role: 'primary' } : { client, role: 'replica', link: details[2] };
