@@ -97,6 +97,14 @@ describe('errors', () => {
     expect(sql.said.at(-1)).toBe('ROLLBACK');
   });
 
+  test.each([
+    'Operation expired: Heartbeat: Transaction 1f expired or aborted by a conflict',
+    'Transaction 1f expired or aborted by a conflict',
+  ])("at COMMIT, YugabyteDB's %s is indeterminate", async (message) => {
+    const sql = session({ COMMIT: new SqlError('40001', message) });
+    expect(await send(sql, write)).toMatchObject({ type: 'info' });
+  });
+
   test.each(['40001', '40P01'])('at COMMIT, %s is definite', async (state) => {
     const sql = session({ COMMIT: new SqlError(state, 'try again') });
     expect(await send(sql, write)).toEqual({ type: 'fail', error: 'conflict' });

@@ -17,6 +17,8 @@ export interface SqlKeys {
   readonly table: string;
   /** The name of the run, which prefixes each key. */
   readonly run: string;
+  /** A comment that precedes each SELECT, to tell a proxy where to send it. */
+  readonly routing?: string;
 }
 
 export interface Dialect extends SqlKeys {
@@ -42,6 +44,9 @@ export const LONG_FORK_CAVEAT =
  * follow a commit that took effect, such as a PostgreSQL PANIC or Galera's loss of its primary component.
  */
 const CONFLICTS: ReadonlySet<string> = new Set(['40001', '40P01']);
+
+/** YugabyteDB also gives these the state 40001, although its own Jepsen tests treat the commit as indeterminate. */
+const POSSIBLY_COMMITTED = /operation expired|expired or aborted/i;
 
 /**
  * The SQLSTATE classes for connection exceptions (08) and operator intervention (57), after which the client should
@@ -83,10 +88,11 @@ export async function invokeSql(
   try {
     await session.query('COMMIT');
   } catch (error) {
-    if (isConflict(error)) throw new Definite('conflict');
+    const { message } = error as Error;
+    if (isConflict(error) && !POSSIBLY_COMMITTED.test(message)) throw new Definite('conflict');
     // The state of the transaction is unknown, so the session cannot be reused.
     session.close();
-    throw new Error(`COMMIT failed: ${(error as Error).message}`);
+    throw new Error(`COMMIT failed: ${message}`);
   }
   // An append returns a full outcome, because hermes would interpret a bare number as the length of the list, which the
   // server does not return.
@@ -138,10 +144,12 @@ function isConflict(error: unknown): boolean {
 /** Reads a register or a list. An absent key reads as null. */
 export async function selectKey(
   session: SqlSession,
-  { table, run }: SqlKeys,
+  { table, run, routing = '' }: SqlKeys,
   key: number,
 ): Promise<Value> {
-  const { rows } = await session.query(`SELECT val FROM ${table} WHERE id = ${rowId(run, key)}`);
+  const { rows } = await session.query(
+    `${routing}SELECT val FROM ${table} WHERE id = ${rowId(run, key)}`,
+  );
   return decodeValue(rows[0]?.[0]);
 }
 

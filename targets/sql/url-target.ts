@@ -2,7 +2,6 @@
 import {
   closeOnFailure,
   type Endpoint,
-  LoginError,
   type Mode,
   type NodeInfo,
   type Target,
@@ -32,8 +31,14 @@ export interface SqlSystem extends Pick<Target, 'name' | 'failoverMs'> {
   readonly fix: (error: SqlError) => string | undefined;
   /** A query whose values are all `off` or 0 on a node that accepts writes. */
   readonly readOnlyQuery: string;
+  /** Returns whether a server that accepts writes nevertheless replicates another one. */
+  readonly isReplica?: (session: SqlSession) => Promise<boolean | undefined>;
+  /** Throws if a run would harm the deployment. It receives a session on each writable node, by name. */
+  readonly checkNodes?: (writable: ReadonlyMap<string, SqlSession>) => Promise<void>;
+  /** Throws if writing to the run's new table would harm the deployment. */
+  readonly checkTable?: (session: SqlSession, table: string) => Promise<void>;
   readonly tableOptions?: string;
-  readonly dialect: (level: string) => Omit<Dialect, 'table' | 'run'>;
+  readonly dialect: (level: string, readsReplicas: boolean) => Omit<Dialect, 'table' | 'run'>;
   /** Configures the session of a client. */
   readonly prepare?: (session: SqlSession, level: string, readsReplicas: boolean) => Promise<void>;
 }
@@ -103,12 +108,15 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
     async setup(nodes, signal) {
       const node = nodes[0] as NodeInfo;
       const table = runNamespace(node);
+      await checkWritableNodes(system, nodes, signal);
       await administer(system, node, signal, async (session) => {
         // The first and last statements check the privileges that the teardown and the workload need.
         await session.query(`DROP TABLE IF EXISTS ${table}`);
         runsWithTable.add(node.run);
         await session.query(`CREATE TABLE ${table} ${SQL_COLUMNS} ${system.tableOptions ?? ''}`);
-        const { onConflictIgnore } = system.dialect('');
+        // A Compose project is a copy, which the run cannot harm.
+        if (node.service === undefined) await system.checkTable?.(session, table);
+        const { onConflictIgnore } = system.dialect('', false);
         await session.query(`INSERT INTO ${table} VALUES ('setup', '') ${onConflictIgnore}`);
       });
       if (mode === 'replica') await awaitReplication(connect, nodes, signal);
@@ -149,10 +157,30 @@ async function openWritable(
     // A proxy that splits reads from writes would send the query to a replica if it were not in a transaction.
     await session.query('BEGIN');
     const { rows } = await session.query(system.readOnlyQuery);
+    const isWritable = rows.flat().every((value) => /^(?:off|0)$/i.test(value ?? ''));
+    const isReplica = isWritable && (await system.isReplica?.(session)) === true;
     await session.query('ROLLBACK');
-    if (rows.flat().every((value) => /^(?:off|0)$/i.test(value ?? ''))) return session;
-    throw new Error(`${node.name} is read-only`);
+    if (isWritable && !isReplica) return session;
+    throw new Error(`${node.name} ${isReplica ? 'has a replication channel' : 'is read-only'}`);
   });
+}
+
+async function checkWritableNodes(
+  system: SqlSystem,
+  nodes: readonly NodeInfo[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (system.checkNodes === undefined || nodes.length === 1) return;
+  const writable = new Map<string, SqlSession>();
+  try {
+    for (const node of nodes) {
+      const session = await openWritable(system, node, signal).catch(() => undefined);
+      if (session !== undefined) writable.set(node.name, session);
+    }
+    await system.checkNodes(writable);
+  } finally {
+    for (const session of writable.values()) session.close();
+  }
 }
 
 /** Runs idempotent statements on a writable node, and waits for one if necessary. */
@@ -167,7 +195,7 @@ function administer(
     await withConnection(opening, signal, (session) =>
       use(session).catch((error: Error) => {
         const explained = explain(system, node, error);
-        if (explained instanceof LoginError || !isUnavailable(error)) throw explained;
+        if (explained instanceof UserError || !isUnavailable(error)) throw explained;
         throw new Unavailable(error.message);
       }),
     );
@@ -194,6 +222,10 @@ async function connectInMode(
   const reader = readsReplicas
     ? await closeOnFailure(writer, signal, async () => prepare(await logIn(system, node, signal)))
     : writer;
-  const dialect = { ...system.dialect(level), table: runNamespace(node), run: node.run };
+  const dialect = {
+    ...system.dialect(level, readsReplicas),
+    table: runNamespace(node),
+    run: node.run,
+  };
   return sqlClient(dialect, writer, reader);
 }

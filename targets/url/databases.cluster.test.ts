@@ -13,6 +13,7 @@ import { MysqlClient } from '../mysql/client.ts';
 import postgres from '../postgres.ts';
 import { PostgresClient } from '../postgres/client.ts';
 import { withConnection } from '../shared/message-client.ts';
+import { runNamespace } from '../shared/run-namespace.ts';
 import { loadUrl, PASSWORD, type ServerContext, testUrlClient } from './url-client.case.ts';
 
 const { signal } = new AbortController();
@@ -92,6 +93,34 @@ describe.runIf(findServer(postgres))('postgres', () => {
     expect(await rejection({ address: address(user, database) })).toMatch(expected);
   });
 
+  test('writes no row to a table that a publication includes', async () => {
+    await query('CREATE PUBLICATION everything FOR ALL TABLES', 'shop');
+    const { target, nodes } = await loadUrl({ address: address(`app:${PASSWORD}`, 'shop') });
+    await expect(target.setup?.(nodes, signal)).rejects.toThrow('publication everything');
+    const table = runNamespace(nodes[0]);
+    expect(await query(`SELECT * FROM ${table}`, 'shop')).toMatchObject({ rows: [] });
+    await target.teardown?.(nodes, signal);
+    await query('DROP PUBLICATION everything', 'shop');
+  });
+
+  test("marks reads for Pgpool-II's primary, except in replica mode", async () => {
+    const { target: base, nodes } = await loadUrl({ address: address(`app:${PASSWORD}`, 'shop') });
+    const table = runNamespace(nodes[0]);
+    // The view returns the length of the comment before the statement that reads it.
+    const val = "(strpos(current_query(), 'SELECT') - 1)::text AS val";
+    await query(`CREATE VIEW ${table} AS SELECT '${nodes[0].run}:1' AS id, ${val}`, 'shop');
+    await query(`GRANT SELECT ON ${table} TO app`, 'shop');
+    const readIn = async (mode: string): Promise<unknown> => {
+      const client = await (base.inMode?.(mode) as Target).connect(nodes[0], signal);
+      return client
+        .invoke({ f: 'read', key: 1, value: null }, signal)
+        .finally(() => client.close());
+    };
+    expect(await readIn('read-committed')).toBe('/*NO LOAD BALANCE*/ '.length);
+    expect(await readIn('replica')).toBe(0);
+    await query(`DROP VIEW ${table}`, 'shop');
+  });
+
   test('logs in with a client certificate', async () => {
     const { ca, cert, key } = context;
     const { target, nodes } = await loadUrl({ address: address('server', 'shop'), ca, cert, key });
@@ -103,8 +132,8 @@ describe.runIf(findServer(mariadb))('mysql', () => {
   let context: ServerContext;
   const address = (user: string, database: string): string =>
     `mysql://${user}@127.0.0.1:${context.ports[0]}/${database}`;
-  const query = (statement: string): Promise<unknown> =>
-    withConnection(MysqlClient.open(endpoint(context), signal), signal, (client) =>
+  const query = (statement: string, port = context.ports[0]): Promise<unknown> =>
+    withConnection(MysqlClient.open({ ...endpoint(context), port }, signal), signal, (client) =>
       client.query(statement),
     );
 
@@ -118,10 +147,16 @@ describe.runIf(findServer(mariadb))('mysql', () => {
       const common = ['--no-defaults', `--datadir=${dir}/db`];
       const install = '--skip-test-db --debug-no-sync --auth-root-authentication-method=normal';
       context.run(findServer(mariadb, 1), ...common, ...install.split(' '));
+      context.run('cp', '-r', 'db', 'replica');
       context.spawn(
         findServer(mariadb),
         ...[...common, `--port=${ports[0]}`, '--bind-address=127.0.0.1', `--socket=${dir}/s`],
-        ...[`--ssl-cert=${cert}`, `--ssl-key=${key}`, '--innodb-flush-log-at-trx-commit=0'],
+        ...[
+          `--ssl-cert=${cert}`,
+          `--ssl-key=${key}`,
+          '--innodb-flush-log-at-trx-commit=0',
+          '--log-bin',
+        ],
       );
       await vi.waitFor(() => query('CREATE DATABASE shop'), STARTUP);
       await query(
@@ -143,6 +178,41 @@ describe.runIf(findServer(mariadb))('mysql', () => {
     [`guest:${PASSWORD}`, 'shop', /DROP command denied.*Grant/],
   ])('explains a rejected login (%#)', async (user, database, expected) => {
     expect(await rejection({ address: address(user, database) })).toMatch(expected);
+  });
+
+  test('never writes to a replica, although it is writable', async () => {
+    const { dir, ports } = context;
+    const [source, replica] = ports;
+    const settings = [`--datadir=${dir}/replica`, `--port=${replica}`, `--socket=${dir}/r`];
+    context.spawn(
+      findServer(mariadb),
+      '--no-defaults',
+      ...settings,
+      '--bind-address=127.0.0.1',
+      '--server-id=2',
+    );
+    const channel = `MASTER_HOST='127.0.0.1', MASTER_PORT=${source}, MASTER_USER='root'`;
+    await vi.waitFor(() => query(`CHANGE MASTER TO ${channel}`, replica), STARTUP);
+    await query('START SLAVE', replica);
+    const load = (user: string) =>
+      loadUrl({ address: `mysql://${user}@127.0.0.1:${replica},127.0.0.1:${source}/shop` });
+    const writeAs = async (user: string): Promise<unknown> => {
+      const { target, nodes } = await load(user);
+      await vi.waitFor(() => target.ready(nodes[0], signal), STARTUP);
+      await target.setup?.(nodes, signal);
+      const client = await target.connect(nodes[0], signal);
+      await client.invoke({ f: 'write', key: 1, value: 7 }, signal);
+      await client.close();
+      const written = await query(`SELECT val FROM shop.${runNamespace(nodes[0])} WHERE val = '7'`);
+      await target.teardown?.(nodes, signal);
+      return written;
+    };
+    for (const user of ['root', `app:${PASSWORD}`])
+      expect(await writeAs(user)).toMatchObject({ rows: [['7']] });
+    // Without privileges, a replica whose applier has stopped looks like any other server.
+    await query('STOP SLAVE', replica);
+    expect(await writeAs('root')).toMatchObject({ rows: [['7']] });
+    await expect(writeAs(`app:${PASSWORD}`)).rejects.toThrow('n1 and n2 accept writes');
   });
 
   test('disconnects from a server that turns read-only, and waits for a writable one', async () => {

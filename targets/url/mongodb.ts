@@ -37,6 +37,7 @@ const PARAMETERS = {
   authMechanism: ['SCRAM-SHA-256', 'SCRAM-SHA-1', X509, 'PLAIN'],
   replicaSet: [],
   appName: [],
+  sharded: BOOLEAN,
   directConnection: ['true'],
   retryReads: ['false'],
   retryWrites: ['false'],
@@ -45,12 +46,15 @@ const PARAMETERS = {
 const [UNAUTHORIZED, AUTHENTICATION_FAILED, NAMESPACE_NOT_FOUND, NAMESPACE_EXISTS] = [
   13, 18, 26, 48,
 ];
+const [ILLEGAL_OPERATION, ALREADY_SHARDED] = [20, 23];
 /** NotWritablePrimary, InterruptedDueToReplStateChange, PrimarySteppedDown and the two errors of a shutdown. */
 const FAILOVER: readonly unknown[] = [10_107, 11_602, 189, 91, 11_600];
 
 interface Deployment extends MongoLogin {
   readonly database: string;
   readonly replicaSet: string | undefined;
+  /** Whether the run's collection is spread over all shards, if the URL names routers. */
+  readonly sharded: boolean;
 }
 
 export default function mongodb(settings: UrlSettings): Target {
@@ -78,6 +82,7 @@ function parseSettings({ user, password, path, parameters, tls }: UrlSettings): 
     ...{ user, replicaSet },
     password: authMechanism === X509 ? undefined : password,
     database: path || 'test',
+    sharded: given.sharded !== 'false',
     tls: wantsTls === 'true' || tls !== undefined ? { ...tls, verify } : undefined,
     options: {
       ...((user ?? authMechanism) !== undefined && { authSource }),
@@ -115,6 +120,9 @@ function createTarget(deployment: Deployment, mode: string): Target {
         runsWithCollection.add(node.run);
         await primary.runCommand({ create: runNamespace(node), writeConcern }, database);
       });
+      await administer(deployment, node, signal, ALREADY_SHARDED, (primary) =>
+        shardCollection(deployment, primary, node),
+      );
     },
     async teardown(nodes, signal) {
       const node = nodes[0] as NodeInfo;
@@ -131,6 +139,24 @@ function createTarget(deployment: Deployment, mode: string): Target {
     leader: (nodes) => findLeader((node, signal) => openWritable(deployment, node, signal), nodes),
     connect,
   };
+}
+
+/** An unsharded collection lives on one shard, so no transaction would span shards and faults on the others would test nothing. */
+async function shardCollection(
+  { database, sharded }: Deployment,
+  router: MongoClient,
+  node: NodeInfo,
+): Promise<void> {
+  if (!sharded || router.hello['msg'] !== 'isdbgrid') return;
+  const command = { shardCollection: `${database}.${runNamespace(node)}`, key: { _id: 'hashed' } };
+  await router.runCommand(command, 'admin').catch((error: Error) => {
+    const code = error instanceof MongoError ? error.code : undefined;
+    if (code !== UNAUTHORIZED && code !== ILLEGAL_OPERATION) throw error;
+    throw new UserError(
+      `the run's collection cannot be sharded: ${error.message}`,
+      'Grant the user the role enableSharding (before MongoDB 6.0, also enable sharding on the database), or add ?sharded=false to the URL to test only one shard.',
+    );
+  });
 }
 
 function mongoKeys({ database }: Deployment, node: NodeInfo): MongoKeys {
@@ -203,6 +229,7 @@ function administer(
     const opening = openAnyWritable((each, s) => openWritable(deployment, each, s), node, signal);
     await withConnection(opening, signal, (primary) =>
       use(primary).catch((error: Error) => {
+        if (error instanceof UserError) throw error;
         if (!(error instanceof MongoError) || FAILOVER.includes(error.code))
           throw new Unavailable(error.message);
         if (error.code !== doneCode) throw explain(node, error);

@@ -2,6 +2,7 @@
 import { userInfo } from 'node:os';
 import { type Target, type UrlSettings, UserError } from '../../src/harness/target-api.ts';
 import { MYSQL_DIALECT, MysqlClient } from '../mysql/client.ts';
+import { isReplica, rejectPossibleReplicas } from '../mysql/replication.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
 import type { SqlError, SqlSession } from '../sql/connection.ts';
@@ -53,6 +54,8 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
     fix: ({ state, number }: SqlError) =>
       state === '28000' ? `${CREDENTIALS_HINT} MYSQL_PWD.` : FIXES[number],
     readOnlyQuery: 'SELECT @@read_only, @@innodb_read_only',
+    isReplica,
+    checkNodes: rejectPossibleReplicas,
     tableOptions: 'ENGINE = InnoDB', // The default engine might not support transactions.
     dialect: () => MYSQL_DIALECT,
     prepare,

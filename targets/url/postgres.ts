@@ -1,13 +1,16 @@
 /** The client for `postgres://` URLs. It also serves proxies and compatible systems such as CockroachDB. */
 import { userInfo } from 'node:os';
-import type { Target, UrlSettings } from '../../src/harness/target-api.ts';
+import { type Target, type UrlSettings, UserError } from '../../src/harness/target-api.ts';
 import { PostgresClient, POSTGRES_UPSERT } from '../postgres/client.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
-import type { SqlError } from '../sql/connection.ts';
+import { SqlError, type SqlSession } from '../sql/connection.ts';
 import { isolationMode, replicaMode, resolveTls, sqlUrlTarget } from '../sql/url-target.ts';
 
 const SSL_MODES = ['disable', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
+
+/** Pgpool-II otherwise sends the reads before a transaction's first write to a standby. */
+const ON_PRIMARY = '/*NO LOAD BALANCE*/ ';
 
 const PARAMETERS = {
   sslmode: SSL_MODES,
@@ -44,10 +47,31 @@ export default function postgres({ user, password, path, parameters, tls }: UrlS
     failoverMs: 30_000, // PostgreSQL has no failover of its own. This is Patroni's default `ttl`.
     open: (node, signal) => PostgresClient.open(node, signal, login),
     fix,
-    readOnlyQuery: 'SHOW transaction_read_only',
-    // The level is set for each transaction, because PgBouncer does not preserve the settings of a session.
-    dialect: (level) => ({ ...POSTGRES_UPSERT, begin: `BEGIN ISOLATION LEVEL ${level}` }),
+    readOnlyQuery: `${ON_PRIMARY}SHOW transaction_read_only`,
+    checkTable: rejectPublishedTable,
+    dialect: (level, readsReplicas) => ({
+      ...POSTGRES_UPSERT,
+      // The level is set for each transaction, because PgBouncer does not preserve the settings of a session.
+      begin: `BEGIN ISOLATION LEVEL ${level}`,
+      routing: readsReplicas ? '' : ON_PRIMARY,
+    }),
   });
+}
+
+/** DDL is not replicated, so the first row of a published table would stop every subscriber for good. */
+async function rejectPublishedTable(session: SqlSession, table: string): Promise<void> {
+  const { rows } = await session
+    .query(`SELECT pubname FROM pg_catalog.pg_publication_tables WHERE tablename = '${table}'`)
+    .catch((error: unknown) => {
+      // Some compatible systems lack the view, and have no publications.
+      if (error instanceof SqlError && error.state === '42P01') return { rows: [] };
+      throw error;
+    });
+  if (rows.length > 0)
+    throw new UserError(
+      `the publication ${rows.flat().join(', ')} includes every new table, so a run would stop logical replication on its subscribers.`,
+      'Name a database without such a publication in the URL. No rows were written.',
+    );
 }
 
 function fix({ state, message }: SqlError): string | undefined {
