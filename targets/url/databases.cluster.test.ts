@@ -111,7 +111,7 @@ describe.runIf(findServer(postgres))('postgres', () => {
     await query(`CREATE VIEW ${table} AS SELECT '${nodes[0].run}:1' AS id, ${val}`, 'shop');
     await query(`GRANT SELECT ON ${table} TO app`, 'shop');
     const readIn = async (mode: string): Promise<unknown> => {
-      const client = await (base.inMode?.(mode) as Target).connect(nodes[0], signal);
+      const client = await (base.inMode?.(mode) ?? base).connect(nodes[0], signal);
       return client
         .invoke({ f: 'read', key: 1, value: null }, signal)
         .finally(() => client.close());

@@ -47,7 +47,7 @@ export default function postgres({ user, password, path, parameters, tls }: UrlS
     failoverMs: 30_000, // PostgreSQL has no failover of its own. This is Patroni's default `ttl`.
     open: (node, signal) => PostgresClient.open(node, signal, login),
     fix,
-    readOnlyQuery: `${ON_PRIMARY}SHOW transaction_read_only`,
+    readOnlyQuery: `${ON_PRIMARY}SELECT current_setting('transaction_read_only')`,
     checkTable: rejectPublishedTable,
     dialect: (level, readsReplicas) => ({
       ...POSTGRES_UPSERT,
@@ -61,7 +61,9 @@ export default function postgres({ user, password, path, parameters, tls }: UrlS
 /** DDL is not replicated, so the first row of a published table would stop every subscriber for good. */
 async function rejectPublishedTable(session: SqlSession, table: string): Promise<void> {
   const { rows } = await session
-    .query(`SELECT pubname FROM pg_catalog.pg_publication_tables WHERE tablename = '${table}'`)
+    .query(
+      `${ON_PRIMARY}SELECT pubname FROM pg_catalog.pg_publication_tables WHERE tablename = '${table}'`,
+    )
     .catch((error: unknown) => {
       // Some compatible systems lack the view, and have no publications.
       if (error instanceof SqlError && error.state === '42P01') return { rows: [] };
