@@ -31,6 +31,7 @@ const SLOW = [
   'src/checkers/linearizability/frontier/depth-first.test.ts',
   'src/checkers/linearizability/frontier/tiers.test.ts',
   'src/checkers/linearizability/self-check.test.ts',
+  'src/checkers/linearizable-updates.test.ts',
   'src/checkers/models/in-place.test.ts',
   'src/checkers/online/memory.test.ts',
   'src/checkers/online/online-checker.test.ts',
@@ -63,6 +64,7 @@ const SLOW = [
   'src/kv/simulate/simulated-batch.test.ts',
   'src/kv/target/replica-admin.test.ts',
   'src/report/check-report.test.ts',
+  'targets/promises.test.ts',
 ];
 const SMOKE = 'commands/smoke.cluster.test.ts';
 /** These run each protocol mode with 10 seeds in `npm test` and with 60 to 100 otherwise. */

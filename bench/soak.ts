@@ -172,8 +172,19 @@ function buildRow(
     first === undefined ? unknownReason : `${first.type} ${first.key ?? ''}: ${first.why}`;
   const viewChanges = epochs === null ? 0 : epochs.last - epochs.first;
   // With a caveat, the check demands more than the vendor promises, so a violation is expected.
-  const isExpected = valid === expectedValid || (valid === false && results.caveat !== undefined);
+  const isExcused = results.caveat !== undefined || isKnownNatsBug(results);
+  const isExpected = valid === expectedValid || (valid === false && isExcused);
   return { name, seed, good: isExpected, valid, why, ops, seconds, viewChanges, faults, skipped };
+}
+
+/** NATS up to 2.9.20, which includes Debian 12's, loses updates (`hermes findings nats-lost-update`). */
+function isKnownNatsBug({ system, build, anomalies }: FuzzResult['results']): boolean {
+  const isAffected = build?.version?.localeCompare('2.9.21', 'en', { numeric: true }) === -1;
+  return (
+    system === 'nats' &&
+    isAffected &&
+    anomalies.every(({ type }) => type === 'nonlinearizable-updates')
+  );
 }
 
 async function printRow(row: SoakRow, result: FuzzResult | undefined): Promise<void> {

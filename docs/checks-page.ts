@@ -44,6 +44,7 @@ const MAIN_CHECKERS = [
     '`linearizable`',
     'for each key, some order of the operations respects real time and explains every response',
   ],
+  ['`linearizable-updates`', 'the same for the updates, while a read may return any earlier state'],
   ['`elle`', 'the transactions satisfy every model in `--consistency-models`'],
   ['`divergent`', 'all replicas hold the same values at the end of the run'],
 ];

@@ -10,6 +10,7 @@ import { renderBugTable } from './bugs-page.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
 import { renderCommandReference } from '../src/cli/commands-page.ts';
 import { withDiagrams } from './diagrams.ts';
+import { promisesPage } from './promises-page.ts';
 import { withFileContents } from './fenced-blocks.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -50,6 +51,7 @@ if (import.meta.main) {
   writeFileSync(new URL('reference/glossary.md', import.meta.url), wordsPage());
   writeFileSync(new URL('reference/bugs.md', import.meta.url), await bugsDoc());
   writeFileSync(new URL('reference/findings.md', import.meta.url), await findingsDoc());
+  writeFileSync(new URL('reference/promises.md', import.meta.url), await promisesPage());
   for (const name of ['checkers.md', 'workloads.md']) {
     const page = new URL(`reference/${name}`, import.meta.url);
     writeFileSync(page, withTables(readFileSync(page, 'utf8'), await builtInWorkloads()));

@@ -29,16 +29,28 @@ import { onAnyNode } from './shared/run-namespace.ts';
 const LOCK_CAVEAT =
   'The lock workload checks mutual exclusion, which etcd does not promise: a lease can expire while its client still uses the lock.';
 
+const GUARANTEES = 'https://etcd.io/docs/v3.6/learning/api_guarantees/';
+
 const MODES: readonly Mode[] = [
   {
     name: 'linearizable',
     promises: ['linearizable'],
+    documented: {
+      linearizable: `[linearizability](${GUARANTEES})`,
+      'strict-serializable': 'strict serializability',
+      watch: `[watches are ordered, unique, reliable, atomic and resumable](${GUARANTEES}#watch-apis)`,
+    },
     about: "reads are confirmed by a quorum (etcd's default)",
     workloadCaveats: { lock: LOCK_CAVEAT },
   },
   {
     name: 'serializable',
-    promises: ['session-guarantees', 'serializable'],
+    promises: ['linearizable-updates', 'session-guarantees', 'serializable'],
+    documented: {
+      'linearizable-updates': `[only reads may be stale](${GUARANTEES})`,
+      'session-guarantees': 'not documented',
+    },
+    unconditional: ['linearizable-updates'],
     about: "reads are served from the member's own copy and may be stale",
     caveat:
       'etcd documents no session guarantees for serializable reads; hermes expects them because each client stays on one member.',

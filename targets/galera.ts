@@ -39,20 +39,33 @@ const QUORUM_CAVEATS = underFaults(
   'After most of its nodes crash, a Galera cluster may stay unavailable until an operator bootstraps it; this is documented behaviour.',
 );
 
+const MANUAL =
+  'https://github.com/mariadb-corporation/mariadb-docs/blob/97b0d93e244bf89115e2b642578c1690c2395ee8/galera-cluster';
+
 const MODES = [
   {
     name: 'sync',
     promises: ['linearizable', 'read-committed'],
+    documented: {
+      linearizable: `[reads see all earlier commits](${MANUAL}/reference/mariadb-galera-cluster-known-limitations.md#consistency-and-isolation-anomalies)`,
+      'long-fork': 'the reads of a transaction use one snapshot',
+    },
     about: 'each statement waits until the node has applied all earlier commits (wsrep_sync_wait)',
     faultCaveats: QUORUM_CAVEATS,
   },
   {
     name: 'local',
-    promises: ['monotonic-reads', 'read-committed'],
+    promises: ['linearizable-updates', 'read-your-writes', 'monotonic-reads', 'read-committed'],
+    documented: {
+      'linearizable-updates': 'writes are replicated synchronously',
+      'read-your-writes': `[session-level causality](${MANUAL}/galera-management/installation-and-deployment/tips-on-converting-to-galera.md)`,
+      'monotonic-reads': 'session-level causality',
+    },
+    unconditional: ['linearizable-updates'],
     about: "reads are served from the node's own copy and may be stale (Galera's default)",
     faultCaveats: underFaults(
       CRASHES,
-      'MariaDB documents causality only within a session, whereas hermes also expects monotonic reads after a client reconnects to a restarted node.',
+      'MariaDB documents causality only within a session, whereas hermes also expects it after a client reconnects to a restarted node.',
     ),
   },
 ] as const;

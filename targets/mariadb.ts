@@ -10,16 +10,23 @@ const faultCaveats = underFaults(
   'InnoDB makes a commit visible before it is durable, so a crash may undo an unacknowledged write that clients have read. This is by design; --mode binlog avoids it.',
 );
 
+const MANUAL =
+  'https://github.com/mariadb-corporation/mariadb-docs/blob/97b0d93e244bf89115e2b642578c1690c2395ee8/server';
+
 const MODES = [
   {
     name: 'serializable',
     promises: ['linearizable', 'serializable'],
+    documented: {
+      serializable: `[serializability](${MANUAL}/reference/sql-statements/transactions/set-transaction.md)`,
+    },
     about: 'SERIALIZABLE transactions',
     faultCaveats,
   },
   {
     name: 'repeatable-read',
     promises: ['linearizable', 'read-committed'],
+    documented: { 'long-fork': 'the reads of a transaction use one snapshot' },
     about: "REPEATABLE READ, MariaDB's default",
     faultCaveats,
   },

@@ -32,7 +32,11 @@ const BIN_DIRECTORIES = [
   '/home/linuxbrew/.linuxbrew/opt/postgresql@*/bin',
 ];
 
+const MANUAL = 'https://www.postgresql.org/docs/15';
+
 const STANDBY_CAVEATS = {
+  // The primary is never replaced, and a standby receives only what the primary has synced.
+  unconditional: ['linearizable-updates'],
   workloadCaveats: {
     'long-fork':
       'PostgreSQL documents standbys only as eventually consistent: a standby may show concurrent commits in a different order than the primary.',
@@ -47,6 +51,7 @@ const MODES = [
   {
     name: 'serializable',
     promises: ['linearizable', 'serializable'],
+    documented: { serializable: `[serializability](${MANUAL}/transaction-iso.html)` },
     about: 'SERIALIZABLE transactions on the primary',
   },
   {
@@ -62,13 +67,24 @@ const MODES = [
   },
   {
     name: 'standby',
-    promises: ['monotonic-reads', 'parallel-snapshot-isolation'],
+    promises: ['linearizable-updates', 'monotonic-reads', 'parallel-snapshot-isolation'],
+    documented: {
+      'monotonic-reads': `[eventual consistency](${MANUAL}/hot-standby.html#HOT-STANDBY-USERS)`,
+    },
     about: "REPEATABLE READ; read-only transactions go to the client's own node, which may lag",
     ...STANDBY_CAVEATS,
   },
   {
     name: 'synchronous',
-    promises: ['monotonic-reads', 'parallel-snapshot-isolation'],
+    promises: [
+      'linearizable-updates',
+      'read-your-writes',
+      'monotonic-reads',
+      'parallel-snapshot-isolation',
+    ],
+    documented: {
+      'read-your-writes': `[causal consistency "in simple cases"](${MANUAL}/warm-standby.html#SYNCHRONOUS-REPLICATION)`,
+    },
     about: 'like standby, but a commit waits until all standbys have applied it (remote_apply)',
     ...STANDBY_CAVEATS,
   },

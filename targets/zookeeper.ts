@@ -17,19 +17,34 @@ import { keyPrefix } from './shared/key-prefix.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
 import { onServerError, ZooKeeper } from './zookeeper/client.ts';
 
-/** ZooKeeper promises sequential consistency, which Elle calls strong session serializability. */
-const SEQUENTIAL = ['session-guarantees', 'strong-session-serializable'];
+const GUARANTEES =
+  'https://github.com/apache/zookeeper/blob/release-3.9.4/zookeeper-docs/src/main/resources/markdown/zookeeperInternals.md#consistency-guarantees';
+
+/** Elle calls sequential consistency strong session serializability. */
+const SEQUENTIAL = {
+  promises: ['linearizable-updates', 'session-guarantees', 'strong-session-serializable'],
+  documented: {
+    'linearizable-updates': `[writes are linearizable](${GUARANTEES})`,
+    'session-guarantees': 'reads are sequentially consistent',
+    'strong-session-serializable': 'reads are sequentially consistent',
+  },
+};
 
 const MODES: readonly Mode[] = [
-  { name: 'linearizable', promises: ['linearizable'], about: 'a write precedes each read' },
+  {
+    name: 'linearizable',
+    promises: ['linearizable'],
+    documented: { linearizable: `[a read after a write is linearizable](${GUARANTEES})` },
+    about: 'a write precedes each read',
+  },
   {
     name: 'sync',
-    promises: SEQUENTIAL,
+    ...SEQUENTIAL,
     about: 'sync precedes each read, which may still be stale after a leader change',
   },
   {
     name: 'local',
-    promises: SEQUENTIAL,
+    ...SEQUENTIAL,
     about: "reads are served from the server's own copy and may be stale (ZooKeeper's default)",
   },
 ];

@@ -10,6 +10,13 @@ export interface Mode {
    * `monotonic-reads` and so on. It is a list because some guarantees do not imply each other.
    */
   readonly promises: readonly string[];
+  /**
+   * The vendor's statement of each promise in Markdown, keyed by the check that tests it. It may also name the checks of
+   * single workloads, such as `kafka`.
+   */
+  readonly documented?: Readonly<Record<string, string>>;
+  /** The promises that no caveat of this mode excuses. */
+  readonly unconditional?: readonly string[];
   /** A one-line description for `--help` and tables. */
   readonly about: string;
   /** The first version of the system that has this mode. */

@@ -218,6 +218,10 @@ write 9 ──┘ok
                 read ──┘ 9      linearizable
                 read ──┘ 4      not linearizable: 4 was already overwritten
 
+linearizable-updates, nonlinearizable-updates
+The guarantee of a system that orders its writes but serves stale reads: the updates are linearizable, and a read may return any earlier state. A failed comparison counts as a read. It forbids lost updates, such as two successful compare-and-sets from the same value, and reads of values that the key never held. It is checked in addition to a mode's session guarantees.
+hermes fuzz --target nats --expect linearizable-updates,monotonic-reads
+
 link, delay
 A fault that delays, rate-limits, reorders, duplicates or corrupts the packets between nodes. Most of its shapes use the kernel's netem, so they need network namespaces or containers. TCP hides most of these effects, and the application sees only higher latency.
 hermes fuzz --runtime netns --nemesis link:delay

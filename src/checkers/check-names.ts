@@ -5,9 +5,13 @@ import { PROPERTIES, findProperty } from './properties/properties.ts';
 /** The default checkers. Each runs only if the history contains data that it applies to. */
 export const DEFAULT_CHECKERS: readonly string[] = ['linearizable', 'elle', 'divergent'];
 
+/** The checker for systems that order their updates but serve stale reads. */
+export const LINEARIZABLE_UPDATES = 'linearizable-updates';
+
 /** The names that `--checker` accepts. */
 export const CHECKER_NAMES: readonly string[] = [
   ...DEFAULT_CHECKERS,
+  LINEARIZABLE_UPDATES,
   ...PROPERTIES.map(({ name }) => name),
 ];
 

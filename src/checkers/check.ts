@@ -6,11 +6,17 @@
 import { given } from '../base/given.ts';
 import type { History } from '../history/event.ts';
 import { MalformedHistory } from './calls.ts';
-import { CHECKER_NAMES, DEFAULT_CHECKERS, requestedCheckers } from './check-names.ts';
+import {
+  CHECKER_NAMES,
+  DEFAULT_CHECKERS,
+  LINEARIZABLE_UPDATES,
+  requestedCheckers,
+} from './check-names.ts';
 import { checkDivergence } from './divergence.ts';
 import { type TransactionsRequest, checkTxnHistory } from './elle/check-transactions.ts';
 import { isTxnKind } from '../history/columnar/txns.ts';
 import { type LinearizableRequest, checkLinearizability } from './linearizable.ts';
+import { checkUpdates } from './linearizable-updates.ts';
 import { checkProperty } from './properties/check-property.ts';
 import { findProperty } from './properties/properties.ts';
 import { unknownVerdict } from './undecided.ts';
@@ -51,9 +57,12 @@ export function checkHistory(history: History, request: CheckRequest = {}): Verd
     );
   if (checkers.includes('linearizable') && !(isTransactional && checkers.includes('elle')))
     checks.push(() => checkLinearizability(history, request));
+  if (checkers.includes(LINEARIZABLE_UPDATES)) checks.push(() => checkUpdates(history, request));
   for (const property of checkers.map(findProperty))
     if (property !== undefined)
-      checks.push(() => checkProperty(withPropertyOptions(history, request), property, request));
+      checks.push(() =>
+        checkProperty(withPropertyOptions(history, request, checkers), property, request),
+      );
   if (checkers.includes('divergent')) checks.push(() => checkReplicas(history));
   const verdicts = checks.flatMap((check) => runChecker(check) ?? []);
   return verdicts.length === 0
@@ -73,9 +82,14 @@ function runChecker(check: () => Verdict | undefined): Verdict | undefined {
   }
 }
 
-/** Overrides the header fields that the `bank` and `total-queue` checkers read. */
-function withPropertyOptions(history: History, request: CheckRequest): History {
+/** Overrides the header fields that the `bank`, `total-queue` and session checkers read. */
+function withPropertyOptions(
+  history: History,
+  request: CheckRequest,
+  checkers: readonly string[],
+): History {
   const options = given({
+    linearizableUpdates: checkers.includes(LINEARIZABLE_UPDATES),
     total: request.totalAmount,
     negativeBalances: request.allowNegativeBalances,
     lossyDequeues: request.lossyDequeues,

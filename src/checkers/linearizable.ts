@@ -87,9 +87,16 @@ export interface CheckProgress {
   readonly found?: Invalid;
 }
 
+/** Weakens the operations of one key, so that the same algorithms check a guarantee that is weaker. */
+type Relaxation = (calls: readonly Call[]) => readonly Call[];
+
 /** Checks all keys. For a history that a reader accepted, this throws only if a custom model does. */
-export function checkLinearizability(history: History, request: LinearizableRequest = {}): Verdict {
-  const check = new LinearizabilityCheck(history, request);
+export function checkLinearizability(
+  history: History,
+  request: LinearizableRequest = {},
+  relax: Relaxation = (calls) => calls,
+): Verdict {
+  const check = new LinearizabilityCheck(history, request, relax);
   check.checkAllKeys();
   return check.verdict();
 }
@@ -98,6 +105,7 @@ type CallSource = Pick<KeyCalls, 'calls'>;
 
 class LinearizabilityCheck {
   readonly #request: LinearizableRequest;
+  readonly #relax: Relaxation;
   readonly #initial: Value;
   /** A model or the name of a built-in one. */
   readonly #model: string | Model<unknown> | undefined;
@@ -112,7 +120,8 @@ class LinearizabilityCheck {
   #ignoredReads = 0;
   #observed = false;
 
-  constructor(history: History, request: LinearizableRequest) {
+  constructor(history: History, request: LinearizableRequest, relax: Relaxation) {
+    this.#relax = relax;
     const model = request.model ?? history.header.model;
     this.#request = request;
     this.#initial = request.initial ?? history.header.initial ?? null;
@@ -194,10 +203,11 @@ class LinearizabilityCheck {
     source: CallSource,
     done: number,
   ): void {
-    const { calls, silent } =
+    const { calls: interpreted, silent } =
       hasNilRead || names.has('cas')
         ? interpretCalls(recorded, this.#request)
         : { calls: recorded, silent: 0 };
+    const calls = this.#relax(interpreted);
     this.#ignoredReads += silent;
     if (this.#countsReads)
       recorded.forEach((call) => {

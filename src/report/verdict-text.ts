@@ -149,6 +149,8 @@ export function headline({ type, key, detail }: Anomaly): string {
   switch (type) {
     case 'nonlinearizable':
       return `${of}no order of its operations explains what clients saw`;
+    case 'nonlinearizable-updates':
+      return `${of}no order of its updates explains what clients saw`;
     case 'divergent':
       return `${of}the replicas differ after all faults were healed`;
     case 'invariant':
@@ -227,7 +229,7 @@ function indented(text: string): string[] {
 function helpLine(verdict: Verdict): Line[] {
   const terms =
     verdict.valid === false
-      ? verdict.anomalies.map(({ type }) => (type === 'nonlinearizable' ? 'linearizable' : type))
+      ? verdict.anomalies.map(({ type }) => type.replace(/^non(?=linearizable)/, ''))
       : verdict.valid === 'unknown'
         ? ['unknown', verdict.reason]
         : [];

@@ -1,5 +1,5 @@
 /** The modes of MongoDB and their clients, for both a replica set that hermes starts and a URL. */
-import type { NodeInfo, Target } from '../../src/harness/target-api.ts';
+import type { Mode, NodeInfo, Target } from '../../src/harness/target-api.ts';
 import { isExternal } from '../shared/run-namespace.ts';
 import { type Document, type MongoClient, ServerTimes } from './mongodb-client.ts';
 import { type Concerns, invokeMongo, type MongoKeys } from './mongodb-operations.ts';
@@ -8,15 +8,27 @@ export const OPERATIONS = ['read', 'write', 'cas', 'getset', 'add', 'append', 't
 
 /** The guarantees of a single server, which the modes `local` and `w1` keep only until a failover. */
 const SINGLE_SERVER = ['linearizable', 'snapshot-isolation'];
-export const MODES = [
+const MANUAL = 'https://www.mongodb.com/docs/manual';
+const SNAPSHOTS =
+  '[read concern `snapshot`](https://mongodb.com/docs/v4.4/reference/read-concern-snapshot)';
+export const MODES: readonly Mode[] = [
   {
     name: 'linearizable',
     promises: ['linearizable', 'snapshot-isolation'],
+    documented: {
+      linearizable: `[linearizability of single documents](${MANUAL}/reference/read-concern-linearizable/)`,
+      'snapshot-isolation': SNAPSHOTS,
+    },
     about: 'linearizable reads, majority writes, snapshot transactions',
   },
   {
     name: 'majority',
-    promises: ['session-guarantees', 'snapshot-isolation'],
+    promises: ['linearizable-updates', 'session-guarantees', 'snapshot-isolation'],
+    documented: {
+      'linearizable-updates': 'majority writes are ordered by the primary and never rolled back',
+      'session-guarantees': `[all four session guarantees](${MANUAL}/core/causal-consistency-read-write-concerns/)`,
+      'snapshot-isolation': SNAPSHOTS,
+    },
     about: "majority reads from the client's own node, in causally consistent sessions",
   },
   {

@@ -16,9 +16,17 @@ import {
   type Streams,
 } from './streams.ts';
 
-/** NATS promises monotonic reads, but not that a client reads its own writes. */
-export const GUARANTEES: Pick<Mode, 'promises' | 'workloadCaveats'> = {
-  promises: ['monotonic-reads'],
+/** NATS promises linearizable writes and monotonic reads, but not that a client reads its own writes. */
+export const GUARANTEES: Pick<Mode, 'promises' | 'documented' | 'workloadCaveats'> = {
+  promises: ['linearizable-updates', 'monotonic-reads'],
+  documented: {
+    'linearizable-updates':
+      '[writes are linearizable](https://docs.nats.io/nats-concepts/jetstream)',
+    'monotonic-reads':
+      '[monotonic reads](https://docs.nats.io/nats-concepts/jetstream/key-value-store)',
+    kafka: 'a stream keeps acknowledged messages in one order',
+    'total-queue': 'at-least-once delivery',
+  },
   workloadCaveats: {
     'rw-register':
       'The rw-register workload checks strict serializability, whereas NATS allows stale reads.',

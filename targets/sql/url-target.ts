@@ -61,7 +61,7 @@ export function isolationMode(name: string, model: string): Mode {
 export function replicaMode(model: string): Mode {
   return {
     name: 'replica',
-    promises: ['monotonic-reads', model],
+    promises: ['linearizable-updates', 'monotonic-reads', model],
     about: "REPEATABLE READ; read-only transactions go to the client's own node, which may lag",
     caveat:
       'Replicas are only eventually consistent: a client may read an older state than before if a replica restarts ' +

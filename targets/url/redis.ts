@@ -28,10 +28,11 @@ const MODES: readonly Mode[] = [
   ...PRIMARY_MODES,
   {
     name: 'replica',
-    promises: ['monotonic-reads'],
+    promises: ['linearizable-updates', 'monotonic-reads'],
+    documented: { 'monotonic-reads': 'not documented' },
     about: "reads go to the client's own server, which may lag",
     caveat:
-      'Redis does not promise monotonic reads; hermes expects them because each client reads from one server. A failover or a restart may undo writes that were already read.',
+      'Redis does not promise monotonic reads; hermes expects them because each client reads from one server. A failover or a restart may undo writes that were acknowledged or read.',
   },
 ];
 

@@ -297,7 +297,7 @@ function modelOfReadableKeys(
 }
 
 const FIFO_ASSUMED_NOTE = 'FIFO order is assumed; use --model unordered-queue otherwise';
-const MODEL_BASED_CHECKERS: readonly string[] = ['linearizable', 'elle'];
+const MODEL_BASED_CHECKERS: readonly string[] = ['linearizable', 'linearizable-updates', 'elle'];
 
 /** Returns the part of the history that a report shows: the faults and the operations that the verdict refers to. */
 function selectEvidence({ header, events, nemesis }: History, verdict: Verdict): History {

@@ -10,12 +10,13 @@ import { plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { isTxnKind } from '../../history/columnar/txns.ts';
-import { DEFAULT_CHECKERS, requestedCheckers } from '../check-names.ts';
+import { DEFAULT_CHECKERS, LINEARIZABLE_UPDATES, requestedCheckers } from '../check-names.ts';
 import { requestedModels } from '../elle/models.ts';
 import { isModelName, kindOfModel } from '../models/models.ts';
 import { OnlineKeys } from './online-keys.ts';
 import { OnlineProperty, isWatched } from './online-property.ts';
 import { OnlineTransactions } from './online-transactions.ts';
+import { OnlineUpdates } from './online-updates.ts';
 import type { FoundViolation, OnlineCheck, Deferral } from './online-check.ts';
 
 export interface OnlineProgress {
@@ -107,10 +108,10 @@ function createOnlineCheck(check: string, header: HistoryHeader): OnlineCheck | 
   if (check === 'elle') return isTransactional ? new OnlineTransactions(model) : undefined;
   if (isWatched(check)) return new OnlineProperty(check, header);
   if (check === 'divergent') return undefined;
-  if (check !== 'linearizable') return 'checking requires the whole history';
+  if (check !== 'linearizable' && check !== LINEARIZABLE_UPDATES)
+    return 'checking requires the whole history';
   if (isTransactional) return undefined;
-  if (model === undefined) return new OnlineKeys('register', initial);
-  return isModelName(model)
-    ? new OnlineKeys(kindOfModel(model), initial)
-    : `unknown model "${model}"`;
+  const Keys = check === 'linearizable' ? OnlineKeys : OnlineUpdates;
+  if (model === undefined) return new Keys('register', initial);
+  return isModelName(model) ? new Keys(kindOfModel(model), initial) : `unknown model "${model}"`;
 }

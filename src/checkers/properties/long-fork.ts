@@ -98,15 +98,23 @@ export const longFork: Property = {
     for (const call of calls.all) {
       const readOps = multiKeyReads(call);
       if (readOps === undefined) continue;
-      const group = readOps.map(([, key]) => valueId(key)).join();
+      // Each read lists the keys of its group in a random order.
+      const group = readOps
+        .map(([, key]) => String(valueId(key)))
+        .toSorted()
+        .join();
       const earlier = groups.get(group);
       groups.set(group, call);
       const [a, b] = readOps.filter(([, key]) => writtenTo(writes, key) !== undefined);
       if (earlier === undefined || a === undefined || b === undefined) continue;
-      const resultWithOnly = (key: Value): Value =>
-        readOps.map((m) => ['r', m[1], m[1] === key ? (writtenTo(writes, key) as Value) : null]);
-      const first = withResult(calls, call, { value: resultWithOnly(a[1]) });
-      return [withResult(first, earlier, { value: resultWithOnly(b[1]) })];
+      const resultWithOnly = (read: Call, key: Value): Value =>
+        microOps(read).map((m) => [
+          'r',
+          m[1],
+          m[1] === key ? (writtenTo(writes, key) as Value) : null,
+        ]);
+      const first = withResult(calls, call, { value: resultWithOnly(call, a[1]) });
+      return [withResult(first, earlier, { value: resultWithOnly(earlier, b[1]) })];
     }
     return [];
   },

@@ -10,6 +10,8 @@
  * The order of a list also shows whether a session's writes were applied in order (monotonic writes) and after what
  * that session had read (writes follow reads). A read is counted under the weakest guarantee that it violates.
  *
+ * If `linearizable-updates` is checked too, real time and read-modify-writes also tell which of two values is older.
+ *
  * Linearizable keys cannot violate any of these guarantees and are skipped (`session-keys.ts`).
  */
 import type { Value } from '../../base/operation.ts';
@@ -27,7 +29,7 @@ import {
 } from './session-history.ts';
 import { suspectKeys } from './session-keys.ts';
 import { SessionPass, WORK_MAX } from './session-pass.ts';
-import { visitSessions } from './session-steps.ts';
+import { countsOnlyReads, visitSessions } from './session-steps.ts';
 import { GUARANTEES, type Guarantee, sessionAnomaly } from './session-violation.ts';
 import { selectWrites, verifySession } from './session-verify.ts';
 import { mutateSessions } from './session-mutations.ts';
@@ -104,6 +106,7 @@ function checkSessions(
   const unexpected = new Findings(calls);
   const steps: SessionStep[] = [];
   const totals = visitSessions(calls, keys, {
+    onlyReads: countsOnlyReads(calls, included),
     step(step) {
       counter.add(step);
       if (suspects.size > 0) steps.push(step);
@@ -111,7 +114,13 @@ function checkSessions(
     unexpectedRead: (call, value) =>
       unexpected.add('unexpected', call, () => unexpectedAnomaly(call, value)),
   });
-  const pass = new SessionPass({ ...totals, steps }, keys.objects, included, suspects);
+  const pass = new SessionPass(
+    { ...totals, steps },
+    keys.objects,
+    included,
+    suspects,
+    calls.header['linearizableUpdates'] === true,
+  );
   pass.run();
   const metrics: Record<string, number> = {
     sessions: totals.count,

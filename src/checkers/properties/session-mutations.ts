@@ -12,7 +12,7 @@ import {
   isSessionRead,
   classifyKeys,
 } from './session-history.ts';
-import { visitSessions } from './session-steps.ts';
+import { countsOnlyReads, visitSessions } from './session-steps.ts';
 import type { Guarantee } from './session-violation.ts';
 
 /**
@@ -31,7 +31,10 @@ const GUARANTEES_BY_SOURCE: Readonly<Record<KnowledgeSource, readonly Guarantee[
 /** Returns one mutated history for each way in which a session can know of a write that it must then observe. */
 export function mutateSessions(calls: Calls, included: readonly Guarantee[]): readonly Calls[] {
   const steps: SessionStep[] = [];
-  visitSessions(calls, classifyKeys(calls), { step: (step) => steps.push(step) });
+  visitSessions(calls, classifyKeys(calls), {
+    onlyReads: countsOnlyReads(calls, included),
+    step: (step) => steps.push(step),
+  });
   const sources = (['own', 'seen', 'indirect'] as const).filter((source) =>
     GUARANTEES_BY_SOURCE[source].some((guarantee) => included.includes(guarantee)),
   );

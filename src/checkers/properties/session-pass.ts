@@ -33,6 +33,7 @@ export class SessionPass {
     objects: SessionKeys['objects'],
     included: readonly Guarantee[],
     suspects: ReadonlySet<KeyName>,
+    areUpdatesLinearizable: boolean,
   ) {
     this.#sessions = sessions;
     this.#knowledge = new Knowledge(sessions, suspects);
@@ -40,10 +41,9 @@ export class SessionPass {
     for (const key of suspects)
       this.#suspects.set(
         key,
-        new (objects.get(key)?.kind === 'list' ? ListChecker : RegisterChecker)(
-          this.#knowledge,
-          isIncluded,
-        ),
+        objects.get(key)?.kind === 'list'
+          ? new ListChecker(this.#knowledge, isIncluded)
+          : new RegisterChecker(this.#knowledge, isIncluded, areUpdatesLinearizable),
       );
   }
 

@@ -1,7 +1,7 @@
 /** Finds the weakest session guarantee that a read of a register violates. */
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { NONE, ValueIndex } from '../value-index.ts';
-import type { SessionRead, Write } from './session-history.ts';
+import { NONE, ValueIndex, isSameValue } from '../value-index.ts';
+import { type SessionRead, type Write, seenBy } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
 import type { Guarantee, SessionViolation } from './session-violation.ts';
 
@@ -11,6 +11,7 @@ export class RegisterChecker {
   work = 0;
   readonly #knowledge: Knowledge;
   readonly #isIncluded: (type: Guarantee) => boolean;
+  readonly #areUpdatesLinearizable: boolean;
   /** The acknowledged writes in invocation order, overall and per session. */
   readonly #acknowledged: Write[] = [];
   readonly #writesBySession = new Map<number, Write[]>();
@@ -20,7 +21,12 @@ export class RegisterChecker {
   readonly #seen = new ValueIndex();
   readonly #seenBy: SessionRead[] = [];
 
-  constructor(knowledge: Knowledge, isIncluded: (type: Guarantee) => boolean) {
+  constructor(
+    knowledge: Knowledge,
+    isIncluded: (type: Guarantee) => boolean,
+    areUpdatesLinearizable: boolean,
+  ) {
+    this.#areUpdatesLinearizable = areUpdatesLinearizable;
     this.#knowledge = knowledge;
     this.#isIncluded = isIncluded;
   }
@@ -63,7 +69,28 @@ export class RegisterChecker {
           through: [this.#seenBy[again] as SessionRead, last],
         };
     }
-    return this.#findMissed(read, 'pram', before) ?? this.#findMissed(read, 'causal', before);
+    return (
+      this.#findOverwritten('read-your-writes', observed, ownWrite, undefined) ??
+      this.#findOverwritten('monotonic-reads', observed, before, last) ??
+      this.#findMissed(read, 'pram', before) ??
+      this.#findMissed(read, 'causal', before)
+    );
+  }
+
+  /** Finds a read of a value that precedes `write` in every linearization of the updates. `via` observed `write`. */
+  #findOverwritten(
+    type: Guarantee,
+    observed: Write | undefined,
+    write: Write | undefined,
+    via: SessionRead | undefined,
+  ): SessionViolation | undefined {
+    if (!this.#areUpdatesLinearizable || !this.#isIncluded(type) || !observed || !write)
+      return undefined;
+    const replaced = seenBy(write.call);
+    const isReplaced = replaced !== undefined && isSameValue(replaced, observed.value);
+    return isReplaced || observed.call.ret < write.call.call
+      ? { type, write, instead: observed, rule: 'overwritten', through: via ? [via] : [] }
+      : undefined;
   }
 
   /** `before` is the write that the session's previous read observed, if that is a different one. */

@@ -14,13 +14,24 @@ import {
   seenBy,
   writtenBy,
 } from './session-history.ts';
+import type { Guarantee } from './session-violation.ts';
 import { sweep } from './sweep.ts';
 import { NONE, isSameValue } from '../value-index.ts';
 
 export interface SessionVisitor {
+  /** Whether the values that updates find, such as the expected value of a compare-and-set, do not count as reads. */
+  readonly onlyReads: boolean;
   step(step: SessionStep): void;
   /** Receives a read of a value that had not been written yet or whose write failed. */
   unexpectedRead?(call: Call, value: Value): void;
+}
+
+/**
+ * Returns the `onlyReads` of a check. A system that orders its updates on a primary but serves reads from replicas
+ * keeps its reads monotonic only among themselves: what an update found there, a replica may not have yet.
+ */
+export function countsOnlyReads({ header }: Calls, included: readonly Guarantee[]): boolean {
+  return header['linearizableUpdates'] === true && !included.includes('read-your-writes');
 }
 
 /** Visits the steps of all sessions in an order in which every read follows the write that it observed. */
@@ -101,6 +112,7 @@ class SessionBuilder {
 
   #read(call: Call): void {
     const { key } = call.invoke;
+    if (this.#visitor.onlyReads && call.invoke.f !== 'read') return;
     const value = seenBy(call);
     const object = value === undefined ? undefined : this.#keys.objects.get(key);
     if (value === undefined || object === undefined) return;

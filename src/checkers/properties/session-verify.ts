@@ -29,6 +29,8 @@ export function verifySession({ calls, anomaly, ops, last: read }: Evidence): st
       return verifyUnexpected(calls, read, anomaly.detail?.['element'] as Value);
     case 'missing':
       return verifyMissing(calls, ops, at);
+    case 'overwritten':
+      return verifyOverwritten(calls, ops);
     case 'again': {
       const [a, b, c] = ops as [Call, Call, Call];
       const order =
@@ -71,6 +73,19 @@ function verifyMissing(calls: Calls, ops: readonly Call[], at: number): string |
       : 'the read does not return the initial value';
   const [older] = ops as [Call];
   return observes(read, older) && sameKey(older, write) && older !== write
+    ? undefined
+    : 'the read does not return an older value';
+}
+
+/** Verifies that a read returned a value that linearizable updates order before a write that its session knew of. */
+function verifyOverwritten({ header }: Calls, ops: readonly Call[]): string | undefined {
+  const [older, newer] = ops as [Call, Call];
+  const [known, read] = ops.slice(-2) as [Call, Call];
+  if (header['linearizableUpdates'] !== true) return 'the updates need not be linearizable';
+  if (!ops.every((op) => sameKey(op, read))) return 'the operations are on different keys';
+  if (!followsInProcess(known, read) || !(known === newer ? isOk(newer) : observes(known, newer)))
+    return 'the session did not know of the newer write';
+  return observes(read, older) && (older.ret < newer.call || observes(newer, older))
     ? undefined
     : 'the read does not return an older value';
 }

@@ -22,7 +22,7 @@ export interface SessionViolation {
   readonly write: Write;
   /** The older write that the read observed instead, if any. */
   readonly instead?: Write | undefined;
-  readonly rule: 'missing' | 'again' | 'order' | 'follow';
+  readonly rule: 'missing' | 'overwritten' | 'again' | 'order' | 'follow';
   readonly through?: readonly SessionRead[];
 }
 
@@ -37,6 +37,7 @@ export function sessionAnomaly(
   const between = through.map(({ call }) => call);
   const calls = {
     missing: () => [...before.slice(0, -1), ...chains.between(write, read)],
+    overwritten: () => [(instead as Write).call, write.call, ...between, read.call],
     again: () => [...between, read.call],
     order: () => [write.call, (instead as Write).call, read.call],
     follow: () => [write.call, ...between, (instead as Write).call, read.call],
@@ -62,6 +63,7 @@ function explainViolation(
       return `${describeInvocation(write.call)} preceded ${describeInvocation(instead?.call as SessionRead['call'])} in its session, but ${readText} contains the second without the first before it.`;
     case 'follow':
       return `${describeInvocation(instead?.call as SessionRead['call'])} was invoked after ${describeInvocation(through[0]?.call as SessionRead['call'])} had observed ${JSON.stringify(write.value)}, but ${readText} contains the new element without that one before it.`;
+    case 'overwritten':
     case 'missing':
       if (type === 'read-your-writes')
         return `${reader} had completed ${describeInvocation(write.call)}, but its ${readText} ${outcome}.`;

@@ -3,6 +3,7 @@ import { given } from '../../base/given.ts';
 import { getSignature } from '../../checkers/signature.ts';
 import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
+import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { FaultResult } from '../runner/results.ts';
 import type { Features, GroupStatus, RunClass } from './hunt-result.ts';
@@ -111,8 +112,8 @@ function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
   const bySignature = Map.groupBy(anomalies, getSignature);
   return [...bySignature].map(([signature, [first]]): RunFailure => {
     const { type, why } = first as Anomaly;
-    const { caveat, expect } = plan;
-    const isPromised = caveat === undefined || expect !== undefined || CRASHES.has(type);
+    const caveat = findCaveat(plan, [{ type }]);
+    const isPromised = caveat === undefined || plan.expect !== undefined || CRASHES.has(type);
     return { signature, why, status: isPromised ? 'new' : 'unpromised', ...given({ caveat }) };
   });
 }

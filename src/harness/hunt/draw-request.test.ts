@@ -94,9 +94,11 @@ test('some runs leave out an operation, and what is skipped has a reason', async
 test('a mode with stale reads gets only the workloads that tolerate them', async () => {
   const { space } = await draw({ protocol: 'raft', mode: 'local' }, 0);
   expect(space.workloads.map(({ name }) => name)).toEqual([
+    'rmw',
     'register',
     'append',
     'set',
+    'counter',
     'unique-ids',
     'mutex',
     'session',

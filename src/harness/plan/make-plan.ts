@@ -9,7 +9,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import { CHECKER_NAMES } from '../../checkers/check-names.ts';
+import { CHECKER_NAMES, LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
 import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
 import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
@@ -214,7 +214,13 @@ export function planMode(
   const isDefaultLinearizable =
     mode === modes[0] && mode?.promises.every((name) => name === 'linearizable') === true;
   if (mode === undefined || isDefaultLinearizable) return {};
-  return { mode: { name: mode.name, promises: mode.promises } };
+  return {
+    mode: {
+      name: mode.name,
+      promises: mode.promises,
+      ...given({ unconditional: mode.unconditional }),
+    },
+  };
 }
 
 /**
@@ -229,7 +235,10 @@ function planCaveat(
   const mode = findMode(request.mode, context);
   if (mode === undefined) return undefined;
   const { promises } = mode;
-  const extraChecks = request.expect?.filter((check) => !promises.includes(check)) ?? [];
+  const implied = promises.includes('linearizable')
+    ? [...promises, LINEARIZABLE_UPDATES]
+    : promises;
+  const extraChecks = request.expect?.filter((check) => !implied.includes(check)) ?? [];
   const expectCaveat =
     extraChecks.length > 0 &&
     `--expect asks for ${extraChecks.join(', ')}; in ${mode.name} mode, ${context.system} is expected to provide only ${promises.join(', ')}.`;

@@ -18,7 +18,7 @@ export interface Plan {
   readonly seed: number;
   readonly protocol: string;
   /** The consistency mode and its guarantees. If it is omitted, every operation must be linearizable. */
-  readonly mode?: Pick<Mode, 'name' | 'promises'>;
+  readonly mode?: Pick<Mode, 'name' | 'promises' | 'unconditional'>;
   /** The checkers and consistency models that replace the mode's guarantees. */
   readonly expect?: readonly string[];
   /** A caveat that explains where the check demands more than the vendor promises. */

@@ -6,6 +6,18 @@ import { buildHeader } from './history-header.ts';
 const mode = { name: 'local', promises: ['session-guarantees'] };
 
 test.each([
+  ['rmw', ['linearizable-updates', 'monotonic-reads']],
+  ['counter', ['linearizable-updates', 'stats']],
+  ['unique-ids', ['linearizable-updates', 'unique-ids', 'stats']],
+  ['watch', ['watch', 'stats']],
+  ['lock', ['linearizable', 'stats']],
+])('with linearizable updates, %s is checked for %j', async (name, checks) => {
+  const { value } = await loadWorkload(name);
+  const promises = ['linearizable-updates', 'monotonic-reads'];
+  expect(buildHeader({ mode: { promises } } as unknown as Plan, value)['checks']).toEqual(checks);
+});
+
+test.each([
   ['register', undefined, ['session-guarantees']],
   ['counter', undefined, ['session-guarantees', 'stats']],
   ['counter', ['counter'], ['counter', 'stats']],

@@ -1,4 +1,5 @@
 /** Builds the first line of a history, which lets a checker work without the plan. */
+import { LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
 import { implies, isConsistencyModel } from '../../checkers/elle/models.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { HistoryHeader } from '../../history/event.ts';
@@ -18,7 +19,7 @@ const STALE_READ_CHECKERS: ReadonlySet<string> = new Set([
  */
 function selectChecks(
   { mode, expect }: Pick<Plan, 'mode' | 'expect'>,
-  { checks, needs }: Workload,
+  { checks, needs, model }: Workload,
 ): Pick<HistoryHeader, 'checks' | 'consistencyModels'> {
   const expected = expect ?? mode?.promises;
   if (expected === undefined) return { checks };
@@ -27,13 +28,18 @@ function selectChecks(
     return { checks, ...(models.length > 0 && { consistencyModels: models }) };
   if (expected.includes('linearizable')) return { checks };
   const remaining = checks.filter((name) => !STALE_READ_CHECKERS.has(name));
-  // Session guarantees apply only to reads, so a workload without reads keeps its own checks.
-  if (expect === undefined && !needs.includes('read'))
-    return { checks: remaining.some((name) => name !== 'stats') ? remaining : checks };
-  const promisedChecks = expected.filter((name) => !isConsistencyModel(name));
-  return {
-    checks: [...new Set([...promisedChecks, ...remaining])],
-  };
+  const promised = expected.filter((name) => !isConsistencyModel(name));
+  if (expect !== undefined) return { checks: [...new Set([...promised, ...remaining])] };
+  const hasReads = needs.includes('read');
+  // Stale reads cannot affect a workload without reads, so it keeps its only check.
+  if (!hasReads && remaining.every((name) => name === 'stats')) return { checks };
+  const updates = promised.filter(
+    (name) => name === LINEARIZABLE_UPDATES && checks.includes('linearizable'),
+  );
+  // Session guarantees apply only to reads that identify their writes, which those of a counter do not.
+  const hasSessions = hasReads && (model !== 'counter' || updates.length === 0);
+  const sessions = hasSessions ? promised.filter((name) => name !== LINEARIZABLE_UPDATES) : [];
+  return { checks: [...new Set([...updates, ...sessions, ...remaining])] };
 }
 
 /** Whether the workload checks something under these guarantees, and nothing beyond them. */
@@ -45,7 +51,8 @@ export function canCheck(workload: Workload, promises: readonly string[]): boole
   );
   // Without a model, transactions are checked for strict serializability.
   if (checks.includes('elle')) return consistencyModels !== undefined;
-  // The checkers of weak guarantees cannot tell which additions a read of a counter has observed.
+  if (checks.includes(LINEARIZABLE_UPDATES)) return true;
+  // The checkers of session guarantees cannot tell which additions a read of a counter has observed.
   if (workload.needs.includes('add') && workload.needs.includes('read')) return false;
   return checks.some((name) => name !== 'stats') && !checks.includes('linearizable');
 }

@@ -10,6 +10,7 @@ import type { RunDirectory } from '../../history/store.ts';
 import type { RunRecord } from './run-record.ts';
 import type { FaultRecord } from './nemesis-run.ts';
 import { given } from '../../base/given.ts';
+import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
 import {
   type FaultAvailability,
@@ -145,7 +146,7 @@ export function makeResults(parts: ResultParts): Results {
   return {
     ...verdictPart(verdict),
     evidence: verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [],
-    ...given({ caveat: plan.caveat }),
+    ...given({ caveat: findCaveat(plan, verdict.valid === false ? verdict.anomalies : []) }),
     seed: plan.seed,
     workload: plan.workload.name,
     system: plan.system,

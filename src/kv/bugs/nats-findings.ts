@@ -1,4 +1,4 @@
-/** Published anomalies of NATS JetStream under disk faults. */
+/** Published anomalies of NATS JetStream. */
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { shellQuote } from '../../base/shell-quote.ts';
@@ -17,7 +17,22 @@ const DAMAGE_NEMESIS = fileURLToPath(
   new URL(`nats-late-damage${extname(import.meta.url)}`, import.meta.url),
 );
 
+const CAS_FLAGS =
+  '--target nats --workload rmw --mix cas=60,read=40 --keys 1 --concurrency 10 --ops 1500 --rate max --nemesis none';
+
 export const NATS_FINDINGS: readonly Finding[] = [
+  {
+    name: 'nats-lost-update',
+    system: 'NATS 2.9.10',
+    promise: 'writes are linearizable, so only one of the writes that expect a revision succeeds',
+    seen: 'two compare-and-sets from the same value both succeed in a replicated bucket, without any fault',
+    status: 'bug',
+    anomaly: 'nonlinearizable-updates',
+    source: 'https://github.com/nats-io/nats-server/issues/4320',
+    run: CAS_FLAGS,
+    holds: `${CAS_FLAGS} --nodes 1`,
+    found: '10 of 10 runs',
+  },
   {
     name: 'nats-power-loss',
     system: 'NATS 2.10.27',

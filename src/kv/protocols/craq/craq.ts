@@ -27,7 +27,7 @@ const COMMON = {
     LINEARIZABLE,
     {
       name: 'local',
-      promises: ['monotonic-writes', 'writes-follow-reads'],
+      promises: ['linearizable-updates', 'monotonic-writes', 'writes-follow-reads'],
       about: 'reads return the local clean version without querying the tail, and may be stale',
     },
   ],

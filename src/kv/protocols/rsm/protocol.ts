@@ -60,7 +60,7 @@ export const CONFIRMED_READS: Mode = {
 
 export const LOCAL_READS: Mode = {
   name: 'local',
-  promises: ['session-guarantees'],
+  promises: ['linearizable-updates', 'session-guarantees'],
   about: "reads return the node's local state and may be stale",
 };
 

@@ -41,7 +41,7 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
     CONFIRMED_READS,
     {
       name: 'sync',
-      promises: ['session-guarantees'],
+      promises: ['linearizable-updates', 'session-guarantees'],
       about:
         "ZooKeeper's sync before each read: the leader responds without confirming its leadership",
     },

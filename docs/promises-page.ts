@@ -1,0 +1,103 @@
+/** Lists what every mode of every system promises, and generates `promises.md` from that list. */
+import { readdirSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import type { Mode } from '../src/base/mode.ts';
+import { isConsistencyModel } from '../src/checkers/elle/models.ts';
+import { findProperty } from '../src/checkers/properties/properties.ts';
+import { loadTarget, TARGETS } from '../src/harness/plan/user-modules.ts';
+import { loadUrlTarget } from '../src/harness/target/url-target.ts';
+import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
+import { table } from './checks-page.ts';
+
+export interface System {
+  /** The flag that selects the system. */
+  readonly flag: 'target' | 'address' | 'protocol';
+  readonly name: string;
+  readonly modes: readonly Mode[];
+}
+
+const HTTP_TEMPLATE = fileURLToPath(
+  new URL('../examples/compose/etcd/quorum-reads.json', import.meta.url),
+);
+
+export async function listSystems(): Promise<System[]> {
+  const clients = readdirSync(new URL('../targets/url', import.meta.url)).flatMap(
+    (file) => /^[\da-z]+(?=\.ts$)/.exec(file) ?? [],
+  );
+  const systems = [
+    ...TARGETS.map(async (name) => toSystem('target', name, (await loadTarget(name)).value)),
+    ...clients.map(async (name) => toSystem('address', name, await loadClient(name))),
+    ...PROTOCOL_NAMES.map(async (name) => toSystem('protocol', name, loadProtocol(name) ?? {})),
+  ];
+  return Promise.all(systems);
+}
+
+function toSystem(
+  flag: System['flag'],
+  name: string,
+  { modes = [] }: { readonly modes?: readonly Mode[] },
+): System {
+  return { flag, name, modes };
+}
+
+/** Some schemes require a path, and others reject one. */
+function loadClient(scheme: string): ReturnType<typeof loadUrlTarget> {
+  const client = scheme === 'http' ? HTTP_TEMPLATE : undefined;
+  const load = (path: string) => loadUrlTarget({ address: `${scheme}://db${path}`, client });
+  return load('').catch(() => load('/app'));
+}
+
+/** Returns the checks that test the promises of a mode. */
+export function listChecks({ promises, documented = {} }: Mode): string[] {
+  return [...new Set([...promises, ...Object.keys(documented)])];
+}
+
+const INTRODUCTION = `# Promises
+
+<!-- npm run docs generates this page from the modes in targets/ and src/kv/protocols. -->
+
+Each row names a promise of a mode and the [check](checkers.md) that tests it. The first mode is the default. Consistency
+models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\` and \`long-fork\` to their own. A *caveat*
+marks where the check demands more than the vendor promises, and is printed with the verdict.
+
+For every row, \`targets/promises.test.ts\` breaks the promise in a valid recorded history and requires that check to reject it.`;
+
+export async function promisesPage(): Promise<string> {
+  const sections = (await listSystems()).flatMap(({ flag, name, modes }) => {
+    const caveats: string[] = [];
+    const rows = modes.flatMap((mode) => {
+      const numbers = listCaveats(mode).map(
+        (text) => caveats.indexOf(text) + 1 || caveats.push(text),
+      );
+      return listChecks(mode).map((check) => [
+        `\`${mode.name}\``,
+        mode.documented?.[check] ?? describeCheck(check),
+        `\`${check}\``,
+        mode.unconditional?.includes(check) === true ? '' : numbers.join(', '),
+      ]);
+    });
+    return [
+      `## \`--${flag} ${name}${flag === 'address' ? '://' : ''}\``,
+      table(['Mode', 'Promise', 'Check', 'Caveats'], rows).join('\n'),
+      caveats.map((text, i) => `${i + 1}. ${text}`).join('\n'),
+    ];
+  });
+  return `${[INTRODUCTION, ...sections].filter(Boolean).join('\n\n')}\n`;
+}
+
+function listCaveats({ caveat, workloadCaveats = {}, faultCaveats = {} }: Mode): string[] {
+  const byFault = Map.groupBy(Object.keys(faultCaveats), (fault) => faultCaveats[fault]);
+  return [
+    ...(caveat === undefined ? [] : [caveat]),
+    ...Object.entries(workloadCaveats).map(
+      ([name, text]) => `With \`--workload ${name}\`: ${text}`,
+    ),
+    ...[...byFault].map(([text, faults]) => `Under \`${faults.join('`, `')}\`: ${text}`),
+  ];
+}
+
+function describeCheck(check: string): string {
+  if (isConsistencyModel(check)) return `transactions: ${check.replaceAll('-', ' ')}`;
+  if (check === 'linearizable') return 'single operations are linearizable';
+  return findProperty(check)?.demands ?? 'updates are linearizable, and reads may be stale';
+}
