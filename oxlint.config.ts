@@ -21,7 +21,7 @@ const TESTS = ['**/*.{test,case,bench}.{ts,tsx}'];
 const PURE = [
   'src/base/**',
   'src/checkers/**',
-  'src/harness/{clients,nemesis,wire}/**',
+  'src/harness/{clients,nemesis,roles,wire}/**',
   'src/harness/hunt/{classify-run,draw-request,hunt-tally,hunt-verdict}.ts',
   'src/kv/{codec,protocols,resp,scene,sim,table,trace}/**',
   'workloads/**',

@@ -231,6 +231,41 @@ describe.skipIf(problem !== undefined)(
       await expect.poll(listLeftovers, POLL).toEqual([]);
     });
 
+    test('takes its flags from x-hermes, unless they would run code or lift a guard', async () => {
+      const plan = (block: object, ...flags: string[]) => {
+        const file = join(dir, 'flags.yaml');
+        writeFileSync(
+          file,
+          JSON.stringify({ 'x-hermes': { address: 'http://kv*', client: 'kv.json', ...block } }),
+        );
+        return hermes(['fuzz', ...FLAGS.slice(0, 2), '--compose', file, '--print-plan', ...flags])
+          .ended;
+      };
+      const block = {
+        workload: 'register',
+        faults: ['pause:all'],
+        ops: 5,
+        groups: { one: 'kv-1' },
+      };
+      const { stdout, stderr } = await plan(block, '--ops', '70', '--json');
+      expect(JSON.parse(stdout), stderr).toMatchObject({
+        ops: 70,
+        nemesis: ['pause:all'],
+        services: { groups: [['kv-1'], ['kv-2']] },
+      });
+      const unsafe = [
+        { setup: 'true' },
+        { allowOutbound: true },
+        { client: './run.sh' },
+        { faults: 'kill,./x.ts' },
+      ];
+      for (const each of unsafe)
+        expect(await plan(each)).toMatchObject({
+          code: 254,
+          stderr: expect.stringContaining('x-hermes cannot'),
+        });
+    });
+
     test('reports a failed job with its log, and refuses the Docker socket before anything starts', async () => {
       const attempt = async (override: string) => {
         writeFileSync(join(dir, 'override.yaml'), `services: { init: ${override} }`);

@@ -69,11 +69,20 @@ export async function readConfigArguments(
     if (canonical in invocation.flags && !flagValues.has(canonical))
       flagValues.set(canonical, value);
   }
-  return [...flagValues].flatMap(([name, value]) => {
+  return toDefaultArguments(file, flagValues, invocation);
+}
+
+/** Returns the arguments for those values that the command accepts and that its command line does not override. */
+export function toDefaultArguments(
+  source: string,
+  values: ReadonlyMap<string, unknown>,
+  invocation: Invocation,
+): string[] {
+  return [...values].flatMap(([name, value]) => {
     const flag = invocation.flags[name];
     return flag === undefined || isOverridden(name, invocation)
       ? []
-      : toArguments(name, flag, value, configError);
+      : toArguments(name, flag, value, (message) => new UserError(`${source}: ${message}`));
   });
 }
 
@@ -92,14 +101,14 @@ async function readConfig(file: string): Promise<Section> {
   return content;
 }
 
-function isSection(value: unknown): value is Section {
+export function isSection(value: unknown): value is Section {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /**
  * Converts a key of the config file to a flag name. Keys may be written in camel case: `timeLimit` is `--time-limit`.
  */
-function toFlagName(key: string): string {
+export function toFlagName(key: string): string {
   return key.replaceAll(/(?<=[a-z])[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 

@@ -49,16 +49,19 @@ export abstract class HermesCommand extends Command {
     }),
   };
 
-  /** Lists the flags that the config file added, so that an error can explain a flag that the user did not type. */
+  /** Lists the flags that files added, so that an error can explain a flag that the user did not type. */
   #added: string | undefined;
   protected verbosity: 'quiet' | 'normal' | 'verbose' = 'normal';
 
-  /** Parses the command line together with the config file. */
+  /** Parses the command line together with the config file and the `x-hermes` block of a Compose project. */
   protected override async parse<F extends Values, B extends Values, A extends Values>(
     options?: Interfaces.Input<F, B, A>,
     argv = this.argv,
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
-    const parsed = await super.parse(options, await this.#withConfig(argv));
+    const parsed = await super.parse(
+      options,
+      await this.#withComposeFlags(await this.#withConfig(argv)),
+    );
     const { quiet, verbose }: Values = parsed.flags;
     this.verbosity = quiet === true ? 'quiet' : verbose === true ? 'verbose' : 'normal';
     if (this.verbosity === 'verbose' && this.#added !== undefined) this.progress(this.#added);
@@ -76,8 +79,29 @@ export abstract class HermesCommand extends Command {
     const { readConfigArguments } = await import('./config-file.ts');
     const flags = { ...this.ctor.baseFlags, ...this.ctor.flags };
     const added = await readConfigArguments(file, { id: this.ctor.id, argv, flags }, this.config);
-    if (added.length > 0)
-      this.#added = `${file} adds ${redactFlags(added).map(shellQuote).join(' ')}`;
+    return this.#addArguments(argv, file, added);
+  }
+
+  async #withComposeFlags(argv: string[]): Promise<string[]> {
+    const flags = { ...this.ctor.baseFlags, ...this.ctor.flags };
+    const files = argv.flatMap(
+      (word, i) => (word === '--compose' ? argv[i + 1] : /^--compose=(.+)/.exec(word)?.[1]) ?? [],
+    );
+    if (files.length === 0 || !('address' in flags)) return argv;
+    const { readComposeFlags } = await import('./compose-flags.ts');
+    const { toDefaultArguments } = await import('./config-file.ts');
+    const added = toDefaultArguments('x-hermes', await readComposeFlags(files), {
+      id: this.ctor.id,
+      argv,
+      flags,
+    });
+    return this.#addArguments(argv, 'x-hermes', added);
+  }
+
+  #addArguments(argv: string[], source: string, added: readonly string[]): string[] {
+    if (added.length === 0) return argv;
+    const text = `${source} adds ${redactFlags(added).map(shellQuote).join(' ')}`;
+    this.#added = this.#added === undefined ? text : `${this.#added}\n${text}`;
     const end = argv.indexOf('--');
     return argv.toSpliced(end === -1 ? argv.length : end, 0, ...added);
   }

@@ -125,6 +125,12 @@ export const FUZZ_FLAGS = {
       description:
         'faults to inject: kind[:shape],… (such as partition, kill, power, clock), none, all, swarm, fitted, or a file such as ./faults.ts',
     }),
+    group: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      description:
+        "with --compose, services that replicate each other, instead of the inferred groups: shard1='shard1*'",
+    }),
     aim: Flags.string({
       multiple: true,
       description: "with --compose, aim faults only at these services or groups: db,'etcd*'",

@@ -21,6 +21,7 @@ export function toPlanRequest(flags: RequestFlags): PlanRequest {
     hosts: flags.hosts === undefined ? undefined : parseHosts(flags.hosts),
     expect: flags.expect?.flatMap((names) => names.split(',')),
     nemesisIntervalS: parseNumber('nemesis-interval', flags['nemesis-interval']),
+    groups: flags.group,
     aim: flags.aim?.flatMap((names) => names.split(',')),
     spare: flags.spare?.flatMap((names) => names.split(',')),
     failoverS: parseNumber('failover', flags.failover),

@@ -28,13 +28,20 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
 /** Describes how hermes understood a cluster that the user brought: its groups of services, and what is checked. */
 export function describeUserCluster({ flags, services, mode, expect }: Plan): string[] {
   if ((flags ?? services) === undefined) return [];
-  const { groups = [], aimed = [], spared = [], jobs = [], copied = [] } = services ?? {};
+  const {
+    groups = [],
+    aimed = [],
+    spared = [],
+    jobs = [],
+    copied = [],
+    reasons = {},
+  } = services ?? {};
   const isAimed = aimed.length < groups.flat().length;
   const promises = (mode?.promises ?? ['linearizable']).join(', ');
   const rows: [label: string, text: string][] = [
     ['groups', groups.map((group) => `{${group.join(' ')}}`).join(' ')],
     ['aim', isAimed ? aimed.join(' ') : ''],
-    ['spared', spared.join(' ')],
+    ['spared', describeSpared(spared, reasons)],
     ['jobs', jobs.join(' ')],
     ['copied', copied.length === 0 ? '' : `${copied.join(' ')} (the originals stay unchanged)`],
     ['expects', expect?.join(', ') ?? `${promises} (change with --expect)`],
@@ -42,4 +49,14 @@ export function describeUserCluster({ flags, services, mode, expect }: Plan): st
   return rows
     .filter(([, text]) => text !== '')
     .map(([label, text]) => `  ${label.padEnd(8)}${text}`);
+}
+
+function describeSpared(
+  spared: readonly string[],
+  reasons: Readonly<Record<string, string>>,
+): string {
+  const parts = [...Map.groupBy(spared, (node) => reasons[node])].map(
+    ([reason, nodes]) => `${nodes.join(' ')}${reason === undefined ? '' : ` (${reason})`}`,
+  );
+  return `${parts.join(', ')}${Object.keys(reasons).length > 0 ? '; --aim includes them' : ''}`;
 }

@@ -16,7 +16,13 @@ export interface NodeGroups {
   readonly aimed: readonly NodeName[];
   /** The nodes that are never faulted and keep all their links. */
   readonly spared: readonly NodeName[];
+  /** The reasons why nodes are spared although the user did not ask for it. Plans of earlier versions have none. */
+  readonly reasons?: Readonly<Record<NodeName, SpareReason>>;
+  /** The nodes that presumably store what the clients write. Plans of earlier versions have none. */
+  readonly data?: readonly NodeName[];
 }
+
+export type SpareReason = 'proxy' | 'set-up' | 'bystander';
 
 /** The partitions that separate a smaller side from the rest. */
 const SPLITS: ReadonlySet<string> = new Set(['halves', 'one', 'majority']);
@@ -37,7 +43,7 @@ export function placeholderNodes(layout: NodeGroups): NodeName[] {
 
 /**
  * Moves each fault to a group whose size suits its shape. The group with the fewest faults per node goes first, so that
- * a short run reaches as many groups as it can, beginning with the nodes that clients connect to.
+ * a short run reaches as many groups as it can, beginning with those that hold the data and those that clients connect to.
  */
 export function aimAtGroups(
   random: Random,
@@ -49,6 +55,7 @@ export function aimAtGroups(
   const counts = new Map(groups.map((group) => [group, 0]));
   const rank = (group: NodeName[]): number =>
     (counts.get(group) ?? 0) / group.length -
+    (group.some((node) => layout.data?.includes(node)) ? 0.02 : 0) -
     (group.some((node) => endpoints.includes(node)) ? 0.01 : 0);
   return faults.map((fault) => {
     const source = random.split(`${fault.kind} ${fault.id}`);
@@ -65,7 +72,10 @@ export function aimAtGroups(
 }
 
 /** Returns the aimed nodes of the groups that no fault is aimed at. */
-export function listUnfaulted(faults: readonly Fault[], layout: NodeGroups): NodeName[] {
+export function listUnfaulted(
+  faults: readonly Pick<Fault, 'nodes' | 'links'>[],
+  layout: NodeGroups,
+): NodeName[] {
   const faulted = new Set(
     faults.flatMap(({ nodes, links }) => (nodes.length > 0 ? nodes : links.map(([from]) => from))),
   );
@@ -95,7 +105,9 @@ function moveFault(
   const selection = getSelector(fault, true)?.(random, group);
   if (selection === undefined || selection.nodes === 'leader') {
     const suitsOneNode =
-      group.length === 1 && fault.shape !== 'minority' && fault.kind !== 'corrupt';
+      group.length === 1 &&
+      !['minority', 'majority'].includes(fault.shape) &&
+      fault.kind !== 'corrupt';
     return suitsOneNode ? onOneNode(fault, group[0] as NodeName, layout) : undefined;
   }
   const { nodes, params } = selection;

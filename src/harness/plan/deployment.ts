@@ -8,9 +8,9 @@ import {
   parseAddresses,
   openUnmanaged,
 } from '../cluster/open-unmanaged.ts';
-import { groupNodes } from '../cluster/compose/layout.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
 import { listNodes } from '../nemesis/groups.ts';
+import { applyScope } from '../roles/scope.ts';
 import { withSupervisor } from '../cluster/supervisor/with-supervisor.ts';
 import { attachCluster } from '../cluster/open-cluster.ts';
 import { resolveRuntime } from '../cluster/runtimes.ts';
@@ -154,7 +154,7 @@ async function runningCluster(
     nodes,
     ...(layout !== undefined && {
       services: {
-        ...groupNodes(listNodes(layout), request, layout.jobs),
+        ...applyScope(layout, request, layout.jobs),
         jobs: layout.jobs,
         copied: [],
       },

@@ -51,6 +51,8 @@ export interface PlanRequest {
   /** Patterns of the services that faults are aimed at, and of those that they never affect. */
   readonly aim?: readonly string[] | undefined;
   readonly spare?: readonly string[] | undefined;
+  /** The groups of services that replace the inferred ones, each as `NAME=PATTERN,…`. */
+  readonly groups?: readonly string[] | undefined;
   /** The time that the system needs to replace a leader, which faults are made to outlast. */
   readonly failoverS?: number | undefined;
   /** The name of a running cluster to test. */
@@ -127,6 +129,7 @@ export const FLAGS = {
   timeLimitS: 'time-limit',
   rate: 'rate',
   nemesis: 'nemesis',
+  groups: 'group',
   aim: 'aim',
   spare: 'spare',
   failoverS: 'failover',
@@ -193,7 +196,12 @@ export function formatFlags(
     // The "=" form is needed because most server arguments start with a dash.
     if (field === 'args')
       for (const arg of request.args ?? []) args.push(shellQuote(`--arg=${arg}`));
-    else if (field === 'panicPatterns' || field === 'compose' || field === 'profiles')
+    else if (
+      field === 'panicPatterns' ||
+      field === 'compose' ||
+      field === 'profiles' ||
+      field === 'groups'
+    )
       for (const each of request[field] ?? []) add(`--${flag}`, each);
     else if (typeof value === 'boolean') args.push(...(value ? [`--${flag}`] : []));
     else add(`--${flag}`, typeof value === 'object' ? value.join(',') : value);

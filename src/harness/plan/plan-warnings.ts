@@ -1,4 +1,4 @@
-import { listUnfaulted } from '../nemesis/groups.ts';
+import { listUnfaulted, type NodeGroups } from '../nemesis/groups.ts';
 import type { Subject } from '../subject.ts';
 import type { Plan } from './plan.ts';
 
@@ -8,11 +8,13 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
   const unfaulted =
     services === undefined || faults.length === 0 ? [] : listUnfaulted(faults, services);
   return [
+    ...(services?.warnings ?? []),
     ...(unfaulted.length > 0
       ? [
           `no fault of this run is aimed at ${unfaulted.join(', ')}; use --aim, --spare or a longer --time-limit`,
         ]
       : []),
+    ...(services === undefined || faults.length === 0 ? [] : warnOfRoles(plan.nemesis, services)),
     ...(subject.target.faults === undefined && faults.some(({ kind }) => kind === 'clock')
       ? ['clock faults distort timed waits, so a stall in this run says nothing about the system']
       : []),
@@ -23,5 +25,24 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
     ...(plan.withheld ?? []).map(
       (f) => `${f} is left out because it affects the whole store; --allow-store-wide permits it`,
     ),
+  ];
+}
+
+function warnOfRoles(nemesis: Plan['nemesis'], { groups, aimed, data = [] }: NodeGroups): string[] {
+  const areAllAlone =
+    groups.length > 1 &&
+    groups.every((group) => group.filter((node) => aimed.includes(node)).length <= 1);
+  const quorumFaults = nemesis.filter((word) => /:.*\b(?:all|majority|halves)\b/.test(word));
+  return [
+    ...(data.length > 0 && !data.some((node) => aimed.includes(node))
+      ? [
+          `--aim or --spare keeps all faults away from ${data.join(', ')}, where the data seems to be`,
+        ]
+      : []),
+    ...(areAllAlone && quorumFaults.length > 0
+      ? [
+          `every group has one service, so ${quorumFaults.join(', ')} affects one service at a time; join replicas with --group NAME=PATTERN`,
+        ]
+      : []),
   ];
 }

@@ -56,6 +56,7 @@ export interface Plan {
   readonly services?: NodeGroups & {
     readonly jobs: readonly string[];
     readonly copied: readonly string[];
+    readonly warnings?: readonly string[];
   };
   /** The nodes that clients connect to. In a Compose project, faults may also affect other services. */
   readonly nodes: readonly NodeName[];

@@ -58,9 +58,12 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
   rejectUnplacedNodes(request);
   const workload = await resolveWorkload(request, subject);
   const deployment = await resolveDeployment(request, subject, workload.value);
-  if (deployment.services === undefined && (request.aim ?? request.spare) !== undefined)
+  if (
+    deployment.services === undefined &&
+    (request.aim ?? request.spare ?? request.groups) !== undefined
+  )
     throw new UserError(
-      '--aim and --spare select services, so they need a Compose project.',
+      '--aim, --spare and --group select services, so they need a Compose project.',
       'Add --compose FILE, or remove them.',
     );
   const isRunning = (request.cluster ?? request.address) !== undefined;

@@ -181,6 +181,7 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     allowMissingFaults: options.allowMissingFaults || options.several === true,
     mustServe: mustServe(plan),
     panics: panics ?? [],
+    services: plan.services,
   });
   const { context } = run.setup;
   // With --expect, the user names the guarantee, so it does not matter what the system promises.

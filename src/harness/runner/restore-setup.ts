@@ -2,6 +2,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { UNKNOWN_SYSTEM } from './client-program.ts';
 import type { Plan } from '../plan/plan.ts';
+import { toScope } from '../roles/scope.ts';
 import { isUrl } from '../target/address.ts';
 import { TARGETS } from '../plan/user-modules.ts';
 import { prepareTest, type TestSetup } from '../plan/test-setup.ts';
@@ -34,6 +35,7 @@ export async function restoreSetup(plan: Plan, system: string | undefined): Prom
     [plan.runtime === 'docker' ? 'image' : 'bin']: plan.build?.path,
     client: plan.client,
     ...plan.flags,
+    ...(plan.services && toScope(plan.services)),
     // The plan already contains its faults.
     nemesis: ['none'],
   });

@@ -189,3 +189,31 @@ test('failed final reads explain why a checker that needs them is inconclusive',
   expect(decideRunVerdict(inconclusive, quiet, strict)).toBe(inconclusive);
   expect(decideRunVerdict(UNKNOWN, run, strict)).toBe(UNKNOWN);
 });
+
+test('a run whose faults missed the data is unknown, unless the user aimed them elsewhere', () => {
+  const services = {
+    groups: [['db'], ['etcd']],
+    aimed: ['db', 'etcd'],
+    spared: [],
+    data: ['db'],
+    jobs: [],
+    copied: [],
+  };
+  const decide = (nodes: string[], aimed = services.aimed) => {
+    const faults = [
+      { ...record('kill', true), nodes },
+      { ...record('kill', false), nodes: ['db'] },
+    ];
+    return decideRunVerdict(
+      VALID,
+      { ...quiet, faults },
+      { ...strict, services: { ...services, aimed } },
+    );
+  };
+  expect(decide(['etcd'])).toMatchObject({
+    reason: 'fault-not-applied',
+    detail: { unfaulted: ['db'] },
+  });
+  expect(decide(['db'])).toBe(VALID);
+  expect(decide(['etcd'], ['etcd'])).toBe(VALID);
+});

@@ -14,6 +14,7 @@ import type { InternalViolation, Crash } from './run-record.ts';
 import {
   allLost,
   checkersDisagree,
+  dataNotFaulted,
   type RunEvents,
   supervisorExited,
   livelock,
@@ -41,6 +42,7 @@ export interface RunVerdictOptions {
   readonly mustServe?: boolean;
   /** The panics found in the nodes' logs. */
   readonly panics?: readonly Panic[];
+  readonly services?: Plan['services'];
 }
 
 /**
@@ -104,7 +106,9 @@ export function decideRunVerdict(
     notWritable(run) ??
     notServed(run) ??
     notReplicated(run) ??
-    (options.allowMissingFaults ? undefined : notApplied(run));
+    (options.allowMissingFaults
+      ? undefined
+      : (notApplied(run) ?? dataNotFaulted(run, options.services)));
   return reason === undefined ? historyVerdict : { ...common, valid: 'unknown', ...reason };
 }
 

@@ -3,6 +3,7 @@ import { count } from '../../base/format.ts';
 import type { Unknown } from '../../checkers/verdict.ts';
 import { reportsPortInUse } from '../cluster/port-in-use.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
+import { listUnfaulted, type NodeGroups } from '../nemesis/groups.ts';
 import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-record.ts';
 
 type UnknownReason = Pick<Unknown, 'reason' | 'why' | 'detail'>;
@@ -174,5 +175,24 @@ export function notApplied(runRecord: FaultEvents): UnknownReason | undefined {
     reason: 'fault-not-applied',
     why: `${missing.join(' and ')} ${missing.length === 1 ? 'was' : 'were'} requested but never took effect${error === undefined ? '' : ` (${error})`}, so the run did not test what it was meant to. Try another seed, a longer --time-limit, or --allow-missing-faults.`,
     detail: { missing },
+  };
+}
+
+/** Faults on coordinators and routers alone say little about the store. */
+export function dataNotFaulted(
+  { faults, interrupted }: FaultEvents,
+  roles: NodeGroups | undefined,
+): UnknownReason | undefined {
+  if (roles === undefined || faults.length === 0 || interrupted) return undefined;
+  const data = roles.aimed.filter((node) => roles.data?.includes(node));
+  const unfaulted = listUnfaulted(
+    faults.filter(({ bitten }) => bitten),
+    roles,
+  );
+  if (data.length === 0 || !data.every((node) => unfaulted.includes(node))) return undefined;
+  return {
+    reason: 'fault-not-applied',
+    why: `No fault took effect on ${data.join(', ')}, where the data seems to be, so the run did not test what it was meant to. Try --aim, a longer --time-limit, or --allow-missing-faults.`,
+    detail: { missing: [], unfaulted: data },
   };
 }

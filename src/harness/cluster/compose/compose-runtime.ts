@@ -3,6 +3,7 @@ import { realpathSync } from 'node:fs';
 import { relative } from 'node:path';
 import { listSecrets } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
+import type { FaultScope } from '../../roles/scope.ts';
 import type { Runtime } from '../../target.ts';
 import { parseAddressList } from '../../target/address.ts';
 import { computeCapabilities } from '../capabilities.ts';
@@ -13,7 +14,7 @@ import { createRuntime } from '../open-cluster.ts';
 import { findCompose, INSTALL_COMPOSE, readProject } from './compose-command.ts';
 import { mayHaveVolumes } from './data-directories.ts';
 import { listCopiedPaths } from './isolate.ts';
-import { type FaultScope, type Layout, planLayout } from './layout.ts';
+import { type Layout, planLayout } from './layout.ts';
 import { expandReplicas, findNetworkOwner, type Project, type Service } from './project.ts';
 import { rejectUnsupported } from './unsupported.ts';
 

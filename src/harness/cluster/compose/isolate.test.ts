@@ -39,6 +39,7 @@ describe('unsupported projects', () => {
     [{ pre_start: [{ privileged: true }] }, 'pre_start: privileged'],
     [{ post_start: [{}, { privileged: true }] }, 'post_start: privileged'],
     [{ pre_stop: [{ privileged: true }] }, 'pre_stop: privileged'],
+    [{ pre_start: [{}] }, 'pre_start hook'],
     [{ devices: [{}] }, 'devices'],
     [{ cap_add: ['IPC_LOCK', 'cap_sys_time'] }, 'cap_add: cap_sys_time'],
     [{ volumes_from: ['container:db'] }, 'volumes_from'],
@@ -94,9 +95,9 @@ test('the copy keeps no name, port, label or driver that reaches outside it', ()
       },
     ),
   );
-  expect(text).not.toMatch(/5432|traefik|awslogs|prod-lan|external|macvlan|10\.9|prod-data|srv/);
+  expect(text).not.toMatch(/5432|traefik|awslogs|"prod-lan|external|macvlan|10\.9|prod-data|srv/);
   // Peers may still address the service by its container name.
-  expect(text.match(/"[^"]*":\[?[^:]*prod-db/g)).toEqual([expect.stringContaining('"aliases"')]);
+  expect(text.match(/"[^"]*":\[?[^:]*prod-db"/g)).toEqual([expect.stringContaining('"aliases"')]);
 });
 
 test('writable host paths are copied, with the read-only mounts above and below them', () => {
@@ -140,6 +141,39 @@ test("an image is built once, and never under the user's tag", () => {
   ]);
 });
 
+test('a dependency on a service whose profile is not active is dropped', () => {
+  const db = { depends_on: { metrics: { condition: 'service_started', required: false } } };
+  expect(copy({ db }).services['db']?.depends_on).toEqual({});
+});
+
+test('references to a service with replicas lead to its first replica', () => {
+  const backup = { volumes_from: ['db:ro'], network_mode: 'service:db', pid: 'service:db' };
+  expect(copy({ db: { scale: 2 }, backup }).services['backup']).toMatchObject({
+    volumes_from: ['db-1:ro'],
+    network_mode: 'service:hermes-net-db-1',
+    pid: 'service:db-1',
+  });
+});
+
+test.each([
+  ['10.0.0.0/8', true],
+  ['10.5.1.0/24', false],
+])('the subnet %s is kept only if a service has an address in it', (subnet, isKept) => {
+  const db = { networks: { lan: { ipv4_address: '10.5.0.2' } } };
+  const { networks } = copy({ db }, { networks: { lan: { ipam: { config: [{ subnet }] } } } });
+  expect(networks?.['lan']?.ipam !== undefined).toBe(isKept);
+});
+
+test("a service keeps the host name that includes its network's name", () => {
+  const { services } = copy({ db: {} }, { networks: { default: { name: 'backend' } } });
+  expect(services['hermes-net-db']?.networks?.['default']?.aliases).toContain('db.backend');
+});
+
+test('a network with IPv6 gives a warning', () => {
+  const dual = project({ db: {} }, { networks: { lan: { enable_ipv6: true } } });
+  expect(planLayout(dual, [], {}).warnings).toEqual([expect.stringContaining('lan has no IPv6')]);
+});
+
 describe('layout', () => {
   const shop = expandReplicas(
     project({
@@ -155,7 +189,7 @@ describe('layout', () => {
   );
   const layout = (host: string, scope = {}) => planLayout(shop, [{ host, port: 1 }], scope);
 
-  test('groups the services by name, without jobs and spared services', () => {
+  test('groups the services, without jobs and spared services', () => {
     expect(layout('db*', { spare: ['graf*'], aim: ['db'] })).toEqual({
       groups: [
         ['cache-1', 'cache-2'],
@@ -163,6 +197,9 @@ describe('layout', () => {
       ],
       aimed: ['db2', 'db10'],
       spared: ['grafana'],
+      reasons: { grafana: 'bystander' },
+      data: ['cache-1', 'cache-2', 'db2', 'db10'],
+      warnings: [],
       jobs: ['init'],
       endpoints: ['db2', 'db10'].map((name) => ({ name, host: name, port: 1 })),
     });

@@ -6,6 +6,7 @@
  * and its image needs no tools. One more container, the gateway, joins every network and carries the clients'
  * connections, so no port is published.
  */
+import { BlockList, isIPv4 } from 'node:net';
 import { fromKeys } from '../../../base/from-keys.ts';
 import { getOrCreate } from '../../../base/get-or-create.ts';
 import {
@@ -137,15 +138,21 @@ function selectSysctls({ sysctls = {} }: Service, network: boolean): Record<stri
 }
 
 /** Returns the networks of a service's sandbox, on which it has all names of the service. */
-function attach({ services }: Project, name: string): Record<string, Attachment> {
+function attach(
+  { services, networks: declared }: Project,
+  name: string,
+): Record<string, Attachment> {
   const service = services[name] as Service;
   if (service.network_mode === 'none') return { [`hermes-none-${name}`]: {} };
   const { networks = {} } = service;
   const ownNames = listHostNames(name, omit(service, ['networks']));
-  return fromKeys(Object.keys(networks), (network) => ({
-    ...networks[network],
-    aliases: [...new Set([...ownNames, ...(networks[network]?.aliases ?? [])])],
-  }));
+  return fromKeys(Object.keys(networks), (network) => {
+    const names = [...new Set([...ownNames, ...(networks[network]?.aliases ?? [])])];
+    // Docker also resolves `name.network`, but the copy's networks have other names.
+    const suffix = declared?.[network]?.name;
+    const qualified = suffix === undefined ? [] : names.map((each) => `${each}.${suffix}`);
+    return { ...networks[network], aliases: [...names, ...qualified] };
+  });
 }
 
 function isolateNetwork(
@@ -155,10 +162,8 @@ function isolateNetwork(
 ): ProjectNetwork {
   const { ipam, internal } = networks?.[name] ?? {};
   // A fixed subnet conflicts with the running original, so it is kept only if the services name addresses in it.
-  const text = JSON.stringify(services);
-  const config = (ipam?.config ?? []).filter(({ subnet = ':' }) =>
-    text.includes(`${subnet.split('.', 2).join('.')}.`),
-  );
+  const addresses = JSON.stringify(services).match(/\d+\.\d+\.\d+\.\d+/g) ?? [];
+  const config = (ipam?.config ?? []).filter(({ subnet = '' }) => containsAny(subnet, addresses));
   const isClosed = internal === true || !allowOutbound;
   // An internal network can still reach the host, unless its bridge has no address.
   const closed = {
@@ -167,6 +172,14 @@ function isolateNetwork(
   };
   const common = { labels, enable_ipv6: false };
   return { ...common, ...(config.length > 0 && { ipam: { config } }), ...(isClosed && closed) };
+}
+
+function containsAny(subnet: string, addresses: readonly string[]): boolean {
+  const [base = '', bits] = subnet.split('/');
+  if (!isIPv4(base)) return false;
+  const range = new BlockList();
+  range.addSubnet(base, Number(bits ?? 32));
+  return addresses.some((address) => range.check(address));
 }
 
 /** Builds each image once, under a temporary tag, so that the user's tags keep pointing to their images. */

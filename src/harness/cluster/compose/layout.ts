@@ -1,22 +1,20 @@
 /** Decides the role of each service of a Compose project: job, node, endpoint for clients, or spared. */
-import { didYouMean } from '../../../base/nearest.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { NodeGroups } from '../../nemesis/groups.ts';
+import { gatherEvidence } from '../../roles/evidence.ts';
+import { inferRoles } from '../../roles/infer-roles.ts';
+import { applyScope, type FaultScope, matchNodes } from '../../roles/scope.ts';
 import type { HostPort } from '../../target/address.ts';
+import { describeServices } from './describe-services.ts';
 import { listHostNames, type Project, type Service } from './project.ts';
 
 export interface Layout extends NodeGroups {
   /** The services that another one waits for to complete. They run once and are not nodes. */
   readonly jobs: readonly string[];
+  readonly warnings: readonly string[];
   /** The services that clients connect to, each with the host name that the user gave. */
   readonly endpoints: readonly (HostPort & { readonly name: NodeName })[];
-}
-
-/** The patterns of `--aim` and `--spare`. */
-export interface FaultScope {
-  readonly aim?: readonly string[] | undefined;
-  readonly spare?: readonly string[] | undefined;
 }
 
 const BY_NUMBER = new Intl.Collator('en', { numeric: true });
@@ -48,7 +46,24 @@ export function planLayout(
   if (repeated !== undefined)
     throw new UserError(`--address names the service ${repeated.name} more than once.`);
   for (const { name, port } of endpoints) rejectPublishedPort(name, project.services[name], port);
-  return { ...groupNodes(nodes, scope, jobs), jobs, endpoints };
+  const members = describeServices({ ...project, services: Object.fromEntries(running) }).map(
+    gatherEvidence,
+  );
+  const inferred = inferRoles(
+    members,
+    endpoints.map(({ name }) => name),
+  );
+  return { ...applyScope(inferred, scope, jobs), jobs, endpoints, warnings: warnOfIpv6(project) };
+}
+
+/** Most projects with IPv6 also work without it, so they are not rejected. */
+function warnOfIpv6({ networks = {} }: Project): string[] {
+  return Object.keys(networks)
+    .filter((name) => networks[name]?.enable_ipv6 === true)
+    .map(
+      (name) =>
+        `the copy of the network ${name} has no IPv6, so a service that listens only on IPv6 is unreachable`,
+    );
 }
 
 function rejectPublishedPort(name: string, service: Service | undefined, port: number): void {
@@ -58,45 +73,5 @@ function rejectPublishedPort(name: string, service: Service | undefined, port: n
   throw new UserError(
     `--address: ${port} is the port that ${name} publishes on the host.`,
     `Give the port inside the container: ${name}:${mapping.target}.`,
-  );
-}
-
-/** Groups the nodes whose names differ only in a trailing number. */
-export function groupNodes(
-  nodes: readonly NodeName[],
-  { aim, spare = [] }: FaultScope,
-  jobs: readonly string[] = [],
-): NodeGroups {
-  const toSpare = spare.flatMap((pattern) => matchNodes('--spare', pattern, [...nodes, ...jobs]));
-  const spared = nodes.filter((node) => toSpare.includes(node));
-  const rest = nodes.filter((node) => !spared.includes(node));
-  if (rest.length === 0)
-    throw new UserError(
-      '--spare excludes every service.',
-      'For a run without faults, use --nemesis none.',
-    );
-  const aimed = aim?.flatMap((pattern) => matchNodes('--aim', pattern, rest)) ?? rest;
-  const groups = [...Map.groupBy(rest, groupName).values()];
-  return { groups, aimed: rest.filter((node) => aimed.includes(node)), spared };
-}
-
-function groupName(node: NodeName): string {
-  return node.replace(/(?<=.)[-_.]?\d+$/, '');
-}
-
-/** Returns the nodes that a pattern selects. It is a name, a group's name, or a name with `*` wildcards. */
-function matchNodes(flag: string, pattern: string, nodes: readonly NodeName[]): NodeName[] {
-  if (nodes.includes(pattern)) return [pattern];
-  const source = pattern.replaceAll(/[^\w*]/g, '\\$&').replaceAll(/\*+/g, '.*');
-  const wildcard = new RegExp(`^${source}$`);
-  const matches = nodes.filter((node) => wildcard.test(node) || groupName(node) === pattern);
-  if (matches.length > 0) return matches;
-  const advice =
-    flag === '--address'
-      ? 'Name a service and its port inside the container, not a published port. '
-      : '';
-  throw new UserError(
-    `${flag}: no service matches "${pattern}".`,
-    `${didYouMean(pattern, nodes)}${advice}Choose from: ${nodes.join(', ')}.`,
   );
 }

@@ -1,3 +1,5 @@
+import { fromKeys } from '../../../base/from-keys.ts';
+
 /**
  * The parts of a Compose project that hermes reads, in the normalized form that `docker compose config` prints. In
  * every string, `$$` stands for `$`. A project contains passwords, so it is never written to disk.
@@ -5,6 +7,7 @@
 export interface Project {
   readonly name: string;
   readonly services: Readonly<Record<string, Service>>;
+  readonly 'x-hermes'?: unknown;
   readonly networks?: Readonly<Record<string, ProjectNetwork | null>>;
   readonly volumes?: Readonly<Record<string, Resource | null>>;
   readonly secrets?: Readonly<Record<string, Resource>>;
@@ -15,6 +18,7 @@ export interface Service {
   readonly [attribute: string]: unknown;
   readonly image?: string;
   readonly build?: Readonly<Record<string, unknown>>;
+  readonly entrypoint?: readonly string[] | null;
   readonly command?: readonly string[] | null;
   readonly environment?: Readonly<Record<string, string | null>>;
   readonly cap_add?: readonly string[];
@@ -52,6 +56,8 @@ export interface Mount {
 }
 
 export interface ProjectNetwork {
+  readonly name?: string;
+  readonly enable_ipv6?: boolean;
   readonly internal?: boolean;
   readonly ipam?: { readonly config?: readonly { readonly subnet?: string }[] };
 }
@@ -96,10 +102,17 @@ export function isWithin(path: string, directory: string): boolean {
  */
 export function expandReplicas(project: Project): Project {
   const replicaNames = (name: string): string[] => {
-    const { scale, deploy } = project.services[name] ?? {};
-    const count = scale ?? deploy?.replicas ?? 1;
+    const service = project.services[name];
+    // An optional dependency may name a service whose profile is not active.
+    const count = service === undefined ? 0 : (service.scale ?? service.deploy?.replicas ?? 1);
     return count === 1 ? [name] : Array.from({ length: count }, (_, i) => `${name}-${i + 1}`);
   };
+  // As in Compose, a service shares the volumes or a namespace of the first replica.
+  const toFirstReplica = (reference: string): string =>
+    reference.replace(
+      /^(service:)?([^:]+)/,
+      (_, prefix = '', name: string) => `${prefix}${replicaNames(name)[0] ?? name}`,
+    );
   const entries = Object.entries(project.services).flatMap(([name, service]) =>
     replicaNames(name).map((replica, i): [string, Service] => {
       const aliases = [name, `${project.name}-${name}-${i + 1}`, ...linkAliases(project, name)];
@@ -112,10 +125,15 @@ export function expandReplicas(project: Project): Project {
           { ...attachment, aliases: [...(attachment?.aliases ?? []), ...aliases] },
         ],
       );
+      const shared = ['network_mode', 'pid', 'ipc'].filter((key) =>
+        String(service[key]).startsWith('service:'),
+      );
       return [
         replica,
         {
           ...service,
+          ...fromKeys(shared, (key) => toFirstReplica(String(service[key]))),
+          ...(service.volumes_from && { volumes_from: service.volumes_from.map(toFirstReplica) }),
           depends_on: Object.fromEntries(dependencies),
           networks: Object.fromEntries(networks),
         },

@@ -65,6 +65,11 @@ function findReasons(service: Service, project: Project, host: HostFacts): strin
     ...attributes.map((attribute) => `uses "${attribute}", which reaches outside the project`),
     ...mounts,
     ...(usesIpv6 ? ['has an IPv6 address, and faults are injected only into IPv4'] : []),
+    ...(service['pre_start'] === undefined
+      ? []
+      : [
+          'has a pre_start hook, whose container cannot join the network of the copy; a job can do the same',
+        ]),
     ...findRouteThroughHost(service, project),
   ];
 }
