@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../src/harness/cluster/testbed/ports.ts';
+import { freePorts } from '../src/harness/cluster/ports.ts';
 
 export const HOST = '127.0.0.1';
 const REPLICAS = 3;

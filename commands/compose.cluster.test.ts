@@ -192,7 +192,9 @@ describe.skipIf(problem !== undefined)(
       await expect
         .poll(() => evaluate('monitor', get(`http://${second.listen.host}/jobs`)), POLL)
         .toBe('200');
-      expect(await evaluate('kv-2', get('http://kv-1/jobs', SHORT_MS))).toBe('TimeoutError');
+      // Unlike fetch, which first loads its client, this sends a packet before its timer starts.
+      const connect = `events.once(net.connect(80, '${nodes[0]?.listen.host}'), 'connect', { signal: AbortSignal.timeout(${SHORT_MS}) })`;
+      expect(await evaluate('kv-2', connect)).toBe('AbortError');
       expect(await cluster('heal')).toMatch(/[1-9]\d* packets/);
       expect(await evaluate('kv-2', `fetch('http://kv-1/jobs').then((r) => r.text())`)).toBe(
         'original run setup',

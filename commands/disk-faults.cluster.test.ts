@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
-import { probeLocalMachine } from '../src/harness/cluster/local-machine.ts';
+import { probeLocalMachine } from '../src/harness/cluster/local/machine-support.ts';
 import type { Results } from '../src/harness/runner/results.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 

@@ -7,7 +7,7 @@ import type { Outcome, Value } from '../src/base/operation.ts';
 import type { ClusterSystem } from '../src/harness/cluster/cluster-system.ts';
 import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
 import { parseAddresses } from '../src/harness/cluster/open-unmanaged.ts';
-import { processRuntime } from '../src/harness/cluster/runtimes.ts';
+import { processRuntime } from '../src/harness/cluster/local/local-runtime.ts';
 import { b64, call } from './etcd/client.ts';
 import { resolveBuild, findProgram } from '../src/harness/target/find-program.ts';
 import { keyPrefix } from './shared/key-prefix.ts';

@@ -84,7 +84,7 @@ export default class ClusterUpCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterUpCommand);
-    const { startCluster, formatStartedCluster } = await import('../../src/cli/cluster/up.ts');
+    const { chooseRuntime, startCluster } = await import('../../src/cli/cluster/up.ts');
     const { resolveClusterTarget } = await import('../../src/cli/cluster/resolve-target.ts');
     const { parseHosts } = await import('../../src/harness/cluster/hosts/host-names.ts');
     const { name, links, image } = flags;
@@ -96,13 +96,6 @@ export default class ClusterUpCommand extends ChangeCommand {
       memory: flags.memory,
       image,
     };
-    const bugs = flags.bug?.split(',') ?? [];
-    const target = await resolveClusterTarget({
-      ...flags,
-      ...{ runtime, placement, bugs, args: flags.arg, timeScale: flags['time-scale'] },
-    });
-    const nodes = flags.nodes ?? target.usualNodes ?? 3;
-    const basePort = flags['base-port'];
     const compose = flags.compose && {
       ...{
         compose: flags.compose,
@@ -112,10 +105,17 @@ export default class ClusterUpCommand extends ChangeCommand {
       },
       ...{ allowOutbound: flags['allow-outbound'], dockerHost: placement.dockerHost },
     };
-    const request = { name, nodes, runtime, basePort, links, target, placement, compose };
-    return this.show(`cluster ${name}`, async ({ onPhase, signal }) => {
-      const cluster = await startCluster(request, onPhase, signal);
-      return { ...cluster, lines: [formatStartedCluster(cluster)] };
+    const chosen = await chooseRuntime(runtime, placement, compose);
+    const bugs = flags.bug?.split(',') ?? [];
+    const target = await resolveClusterTarget({
+      ...flags,
+      ...{ runtime: chosen.runtime, bugs, args: flags.arg, timeScale: flags['time-scale'] },
     });
+    const nodes = flags.nodes ?? target.usualNodes ?? 3;
+    const basePort = flags['base-port'];
+    const request = { ...chosen, name, nodes, basePort, links, target };
+    return this.show(`cluster ${name}`, ({ onPhase, signal }) =>
+      startCluster(request, onPhase, signal),
+    );
   }
 }

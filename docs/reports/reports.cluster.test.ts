@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { freePorts } from '../../src/harness/cluster/testbed/ports.ts';
+import { freePorts } from '../../src/harness/cluster/ports.ts';
 import { findProgram } from '../../src/harness/target/find-program.ts';
 import postgres from '../../targets/postgres.ts';
 

@@ -6,10 +6,10 @@ import {
   findSupervisor,
   type SupervisorClient,
 } from '../harness/cluster/supervisor/supervisor-client.ts';
-import { processRuntime } from '../harness/cluster/runtimes.ts';
+import { processRuntime } from '../harness/cluster/local/local-runtime.ts';
 import type { NodeInfo, System, Target } from '../harness/target.ts';
 import type { CpuGroup } from './cpu-limit.ts';
-import type { Address } from '../harness/cluster/testbed/network.ts';
+import type { Address } from '../harness/cluster/driver.ts';
 import { tmpfsDirectory, withStateDirectory } from './tmpfs.ts';
 import { listProcessGroup } from './processes.ts';
 import type { ClusterSettings, Subject } from './subject.ts';

@@ -10,7 +10,7 @@ import type { Workload } from './clients/workload.ts';
 import type { MessageTypes } from './nemesis/fault.ts';
 import type { Plan } from './plan/plan.ts';
 import type { SimConditions } from './plan/sim-conditions.ts';
-import type { Capabilities, KnobValue, System, Target } from './target.ts';
+import type { Capabilities, KnobValue, Runtime, System, Target } from './target.ts';
 import type { Build } from './target/find-program.ts';
 
 export interface Subject {
@@ -39,7 +39,7 @@ export interface Subject {
   readonly simulator?: Simulator;
   createTarget(plan: Plan, run: RunContext): Target;
   /** Locates the server's executable for a runtime. */
-  findBuild?(runtime: string): Promise<Build | undefined>;
+  findBuild?(runtime: Runtime): Promise<Build | undefined>;
   /** Looks up the argument of `--bug`. Throws a `UserError` for an unknown name. */
   findBug?(name: string): InjectableBug;
   /** Returns a sentence for each limitation of the plan that is specific to this system. */

@@ -330,8 +330,27 @@ export interface RuntimeOptions {
   readonly clientTimeoutMs?: number;
 }
 
+/** Identifies the build of a system that was tested. */
+export interface Build {
+  /** The path of the executable, or the name of the container image. */
+  readonly path: string;
+  /** The version that the program reports, if any. */
+  readonly version?: string;
+  readonly sha256: string;
+}
+
 export interface Runtime {
+  /** The name that plans record. Code that depends on a property of the runtime tests that property instead. */
   readonly name: string;
+  /** Whether a build is a container image, in which the target locates its own executable. */
+  readonly usesImages: boolean;
+  /** Resolves with whether the nodes run on other machines, whose clocks differ from this one's. */
+  isRemote(): Promise<boolean>;
+  /**
+   * Returns the build that would run, or undefined if the target names no executables. `bin` overrides the installed
+   * program. Throws a `UserError` if the build does not exist.
+   */
+  findBuild(target: Target, bin: string | undefined): Promise<Build | undefined>;
   /** Determines which faults this machine can inject into the target, without starting a cluster. */
   probe(target: Target): Promise<Capabilities>;
   open(

@@ -77,9 +77,9 @@ export function formatDirectory(dir: string): string {
 }
 
 function describeTest(results: Results): string {
-  const { system, build, nodes, runtime, workload, clients, durationMs } = results;
+  const { system, build, nodes, services, workload, clients, durationMs } = results;
   const where =
-    runtime === 'compose' ? 'a Compose project' : describePlacement(nodes.length, results.regions);
+    services === undefined ? describePlacement(nodes.length, results.regions) : 'a Compose project';
   const name = [system, build?.version].filter(Boolean).join(' ');
   return `${name}, ${where}, ${workload} workload, ${plural(clients, 'client')}, ${duration(durationMs)}`;
 }

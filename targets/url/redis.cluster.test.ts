@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Value } from '../../src/base/operation.ts';
-import { freePorts } from '../../src/harness/cluster/testbed/ports.ts';
+import { freePorts } from '../../src/harness/cluster/ports.ts';
 import { untilReady } from '../../src/harness/cluster/until-ready.ts';
 import { findProgram } from '../../src/harness/target/find-program.ts';
 import { LoginError } from '../../src/harness/target/login-error.ts';

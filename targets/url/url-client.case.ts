@@ -13,7 +13,7 @@ import { outcomeFromError, outcomeFromResponse } from '../../src/base/client-out
 import type { Op, Outcome } from '../../src/base/operation.ts';
 import { type Ended, start } from '../../src/cli/start.case.ts';
 import { parseAddresses } from '../../src/harness/cluster/open-unmanaged.ts';
-import { freePorts } from '../../src/harness/cluster/testbed/ports.ts';
+import { freePorts } from '../../src/harness/cluster/ports.ts';
 import { untilReady } from '../../src/harness/cluster/until-ready.ts';
 import type { NodeInfo, Target } from '../../src/harness/target.ts';
 import { LoginError } from '../../src/harness/target/login-error.ts';

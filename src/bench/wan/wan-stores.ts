@@ -1,6 +1,6 @@
 /** The stores of the wide-area comparison, and how each is started in the simulator or on real sockets. */
 import { nodeName } from '../../base/node-name.ts';
-import { processRuntime } from '../../harness/cluster/runtimes.ts';
+import { processRuntime } from '../../harness/cluster/local/local-runtime.ts';
 import type { SimConditions } from '../../harness/plan/sim-conditions.ts';
 import { regionOptions, regionTimeScale, type Regions } from '../../harness/regions/regions.ts';
 import type { System } from '../../harness/target.ts';

@@ -1,10 +1,8 @@
 /** Selects the system that `hermes cluster up` starts: the built-in store or an external target. */
 import { UserError } from '../../base/user-error.ts';
-import type { PlacementSettings } from '../../harness/cluster/runtimes.ts';
 import { clusterDir, FILES } from '../../harness/cluster/state/state-directory.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
-import type { Target } from '../../harness/target.ts';
-import { buildFor, configureForRuntime } from '../../harness/plan/resolve-build.ts';
+import type { Runtime, Target } from '../../harness/target.ts';
 import { planMode } from '../../harness/plan/make-plan.ts';
 import { resolveProtocol } from '../../kv/protocols/resolve-protocol.ts';
 import { loadTarget } from '../../harness/plan/user-modules.ts';
@@ -18,8 +16,7 @@ export interface ClusterTargetOptions extends Pick<PlanRequest, 'compose' | keyo
   /** The cluster name. */
   readonly name: string;
   readonly mode: string | undefined;
-  readonly runtime: string;
-  readonly placement: PlacementSettings;
+  readonly runtime: Runtime;
   /** The name or path of an external target. The fields from `protocol` onward apply only to the built-in store. */
   readonly target: string | undefined;
   readonly bin: string | undefined;
@@ -62,11 +59,12 @@ async function resolveExternalTarget(
   nameOrPath: string,
   options: ClusterTargetOptions,
 ): Promise<Target> {
-  const { bin, placement, runtime } = options;
+  const { bin, runtime } = options;
   const { value } = await loadTarget(nameOrPath);
   const { mode } = planMode(options.mode, { modes: value.modes ?? [], system: value.name });
-  const build = await buildFor(runtime, value, { ...placement, bin });
-  return configureForRuntime(runtime, value, { mode: mode?.name, build, args: options.args });
+  const found = await runtime.findBuild(value, bin);
+  const build = runtime.usesImages ? undefined : found;
+  return configureTarget(value, { mode: mode?.name, build, args: options.args });
 }
 
 function resolveBuiltInTarget({

@@ -2,16 +2,36 @@
 import { fromKeys } from '../../base/from-keys.ts';
 import type { Requirement } from '../nemesis/kind.ts';
 import { FAULT_KINDS, KINDS } from '../nemesis/kinds.ts';
+import type { FaultKind } from '../nemesis/fault.ts';
 import type { Capabilities, RuntimeOptions, Target } from '../target.ts';
 import { linkCapabilities } from './netns/link-capabilities.ts';
 import type { NetnsProbe } from './netns/probe.ts';
-import { resolveLinks } from './open-cluster.ts';
 
 /** The kernel features that packet faults require. */
 export const PACKET_FEATURES = ['loss', 'disconnect', 'netem', 'rate', 'copies'] as const;
 
 /** Maps each kernel feature that packet faults need to true, or to the reason why the feature is unavailable. */
 export type PacketSupport = Readonly<Record<(typeof PACKET_FEATURES)[number], true | string>>;
+
+/** What a runtime can do to its nodes from outside their processes. Each field is true, or the reason why not. */
+export interface MachineSupport {
+  /** Data directories can be put on hermes's FUSE file system. */
+  readonly mount: true | string;
+  /** The files of a stopped node can be damaged. */
+  readonly files: true | string;
+  /** The clocks of a node's processes can be set. */
+  readonly clock: true | string;
+}
+
+/** What a runtime's probes found. */
+export interface Support {
+  /** The packet features, or the reason why there are none. It is omitted if the nodes share this machine's loopback. */
+  readonly packets?: PacketSupport | string;
+  /** This is omitted if the runtime cannot reach the nodes' disks and clocks. */
+  readonly machine?: MachineSupport;
+  /** Further unsupported kinds and shapes of faults, each with the reason. */
+  readonly limits?: Readonly<Record<string, string>>;
+}
 
 /** The reasons why packet faults are unavailable when nodes share one network stack. */
 const LOOPBACK_PACKET_SUPPORT: Omit<PacketSupport, 'disconnect'> = {
@@ -31,54 +51,67 @@ export function getPacketSupport({ abilities }: NetnsProbe): PacketSupport {
   });
 }
 
-/**
- * Returns, for every kind of fault, true or the reason why it is unsupported.
- * @param packets The available packet features, or undefined if nodes share one network stack.
- * @param noPacketsReason The reason why remote nodes have no network namespaces.
- */
+/** Returns, for every kind of fault, true or the reason why it is unsupported. */
 export function computeCapabilities(
   target: Target,
   links: RuntimeOptions['links'],
-  packets: PacketSupport | undefined,
-  noPacketsReason?: string,
+  { packets, machine, limits }: Support,
 ): Capabilities {
-  const proxySupport: true | string =
-    resolveLinks(target, links) === 'proxy' ||
+  const { name, unable } = target;
+  const kernel = typeof packets === 'object' ? packets : undefined;
+  const features =
+    typeof packets === 'string'
+      ? fromKeys(PACKET_FEATURES, () => packets)
+      : (packets ?? LOOPBACK_PACKET_SUPPORT);
+  const proxy: true | string =
+    links === 'proxy' ||
     (target.ports === undefined
       ? 'the link proxy is disabled (--links direct)'
-      : `the nodes of ${target.name} connect to each other directly${packets === undefined ? '; use --runtime netns to partition them' : ''}`);
-  const program: true | string = target.program !== undefined || 'hermes did not start the nodes';
-  const faultPoints: true | string =
-    target.faults !== undefined || `${target.name} has no fault injection points`;
-  const fallback =
-    noPacketsReason === undefined
-      ? LOOPBACK_PACKET_SUPPORT
-      : fromKeys(PACKET_FEATURES, () => noPacketsReason);
-  const { link, ...linkShapes } = linkCapabilities(packets ?? fallback, proxySupport);
+      : `the nodes of ${name} connect to each other directly${kernel === undefined ? '; use --runtime netns to partition them' : ''}`);
+  const { link, ...linkShapes } = linkCapabilities(features, proxy);
   const support: Readonly<Record<Requirement, true | string>> = {
-    program,
-    cut: packets === undefined ? proxySupport : true,
-    reset: packets?.disconnect === true ? true : proxySupport,
-    loss: (packets ?? fallback).loss,
+    program: target.program !== undefined || 'hermes did not start the nodes',
+    cut: kernel === undefined ? proxy : true,
+    reset: kernel?.disconnect === true ? true : proxy,
+    loss: features.loss,
     link,
-    messages:
-      target.frames === undefined
-        ? `${target.name} does not describe its message framing`
-        : proxySupport,
-    faultPoints,
-    // A runtime that can reach the nodes' disks replaces these with `machineCapabilities`.
-    mountedDisks: NO_DISKS,
-    dataFiles: NO_DISKS,
-    members: target.members !== undefined || `${target.name} does not support membership changes`,
+    messages: target.frames === undefined ? `${name} does not describe its message framing` : proxy,
+    faultPoints: target.faults !== undefined || `${name} has no fault injection points`,
+    mountedDisks: machine?.mount ?? NO_DISKS,
+    dataFiles: machine?.files ?? NO_DISKS,
+    members: target.members !== undefined || `${name} does not support membership changes`,
   };
-  const kinds = fromKeys(
-    FAULT_KINDS,
-    (kind) => target.unable?.[kind] ?? support[KINDS[kind].needs],
-  );
+  const kinds = fromKeys(FAULT_KINDS, (kind) => unable?.[kind] ?? support[KINDS[kind].needs]);
+  const monotonic = `${name} does not declare that its monotonic clock may move`;
   return {
     ...kinds,
     ...(kinds.kill !== true && { 'partition:restart': kinds.kill }),
     ...linkShapes,
-    ...(target.leader === undefined && { 'partition:leader': `${target.name} has no leader` }),
+    ...(target.leader === undefined && { 'partition:leader': `${name} has no leader` }),
+    // Without injection points, these faults are injected from outside the processes.
+    ...(machine !== undefined &&
+      target.faults === undefined && {
+        disk: unable?.disk ?? machine.mount,
+        clock: unable?.clock ?? machine.clock,
+        ...(target.monotonicJumps !== true && {
+          'clock:bump': monotonic,
+          'clock:drift': monotonic,
+        }),
+      }),
+    ...limits,
   };
+}
+
+/** Marks the faults as unsupported whose disks a cluster did not open when it started. */
+export function withoutClosedDisks(
+  capabilities: Capabilities,
+  { faults }: Target,
+  disks: RuntimeOptions['disks'],
+): Capabilities {
+  const reason = 'it needs a cluster that hermes fuzz starts for this fault';
+  const closed: FaultKind[] = [];
+  if (disks !== 'mounted') closed.push('power', ...(faults === undefined ? ['disk' as const] : []));
+  if (disks === undefined) closed.push('corrupt');
+  const supported = closed.filter((kind) => capabilities[kind] === true);
+  return { ...capabilities, ...fromKeys(supported, () => reason) };
 }

@@ -9,7 +9,7 @@ import { targetError } from '../../base/client-error.ts';
 import { plural } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { NodeInfo, Runtime, RuntimeOptions, Target } from '../target.ts';
+import type { NodeInfo, RuntimeOptions, Target } from '../target.ts';
 import { ClusterSystem } from './cluster-system.ts';
 import type { SupervisorConfig } from './supervisor/supervisor-config.ts';
 import { requireSupervisor, startSupervisor } from './supervisor/supervisor-client.ts';
@@ -18,106 +18,63 @@ import { clusterDir, FILES } from './state/state-directory.ts';
 import { buildNodeCommands } from '../target/node-commands.ts';
 import { reportsPortInUse } from './port-in-use.ts';
 import { getFramesSpec, getSecret, getSpec } from '../target/target-spec.ts';
-import type { Programs } from './testbed/testbed.ts';
+import type { Programs } from './driver.ts';
 import { clientNodes } from './find-node.ts';
-import { withoutClosedDisks } from './machine-faults.ts';
+import { withoutClosedDisks } from './capabilities.ts';
 import { setUp, tearDown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
 
 /** The timeout of each startup step in milliseconds. The timeouts are generous because the machine may be busy. */
 const STEP_TIMEOUTS_MS = { network: 30_000, start: 30_000, ready: 60_000 };
-/** A Compose project may have to pull or build images, and to wait for health checks. */
-const COMPOSE_TIMEOUTS_MS = { network: 3_600_000, start: 600_000, ready: 120_000 };
 /** How long a starting Compose project may reject the login, because a script may still be creating the user. */
 const LOGIN_GRACE_MS = 10_000;
-/** Compose starts the services, so they need no command. */
-const NO_PROGRAMS: Programs = {
-  first: { command: '', args: [] },
-  again: { command: '', args: [] },
-};
 /** The number of start attempts when a port turns out to be in use. */
 const MAX_ATTEMPTS = 3;
 
-/** The settings that a runtime derives from probing the machine. */
-export type RuntimeSettings = Pick<
+/** The settings with which a kind of cluster starts. */
+export interface StartupSettings extends Pick<
   SupervisorConfig,
-  'runtime' | 'capabilities' | 'privilege' | 'iptables' | 'docker' | 'compose' | 'hosts'
->;
+  'driver' | 'options' | 'location' | 'layout'
+> {
+  /** The name of the first step, if it does more than create a network. */
+  readonly firstPhase?: string;
+  readonly timeoutsMs?: typeof STEP_TIMEOUTS_MS;
+}
 
-const LOCATIONS = {
-  process: 'on loopback',
-  netns: 'in namespaces',
-  docker: 'in containers',
-} as const;
+type ProbedSettings = StartupSettings &
+  Pick<SupervisorConfig, 'runtime' | 'capabilities' | 'noPacketsReason'>;
 
 /** Thrown when a port was free when it was chosen but in use when it was bound. */
 class PortTakenError extends UserError {}
 
-/**
- * Creates a runtime. `find` probes the machine for the given target and link mode, and reports slow steps through
- * `onStep`.
- */
-export function createRuntime(
-  name: string,
-  find: (
-    target: Target,
-    links: RuntimeOptions['links'],
-    onStep: (text: string) => void,
-  ) => RuntimeSettings | Promise<RuntimeSettings>,
-): Runtime {
-  return {
-    name,
-    probe: async (target) => (await find(target, 'proxy', logToStderr)).capabilities,
-    open: async (target, options, onPhase, signal) =>
-      openCluster(await find(target, options.links, onPhase), target, options, onPhase, signal),
-  };
-}
-
-export function logToStderr(text: string): void {
-  process.stderr.write(`${text}\n`);
-}
-
 /** Starts a cluster. On failure, throws a `UserError` that names the node and the step. */
-async function openCluster(
-  settings: RuntimeSettings,
+export async function openCluster(
+  settings: ProbedSettings,
   target: Target,
   options: RuntimeOptions,
   onPhase: (phase: string) => void,
   signal: AbortSignal,
 ): Promise<ClusterSystem> {
-  if (process.platform === 'win32') {
-    throw new UserError(
-      'clusters require Linux or macOS.',
-      'On Windows, use WSL for clusters. hermes check works natively.',
-    );
-  }
-  if (options.regions !== undefined) requireLinkDelays(settings, target);
+  const { name, nodes, basePort, links, disks, regions } = options;
+  const dir = clusterDir(name);
+  const config = {
+    ...{ ...settings, name, dir, nodes, basePort, links, disks, regions },
+    ports: settings.layout === undefined ? target.ports : undefined,
+    // The path must be absolute, because the supervisor has a different working directory.
+    logDir: resolve(options.logDir ?? FILES.logs(dir)),
+    capabilities: withoutClosedDisks(settings.capabilities, target, disks),
+    dataFiles: target.dataFiles,
+    hasFaultPoints: target.faults !== undefined,
+    ...{ frames: getFramesSpec(target), target: getSpec(target), secret: getSecret(target) },
+  };
   for (let attempt = 1; ; attempt++) {
-    const config = buildSupervisorConfig(
-      settings,
-      target,
-      options,
-      attempt === 1 ? 0 : randomInt(1, 40),
-    );
+    const skipBlocks = attempt === 1 ? 0 : randomInt(1, 40);
     try {
-      return await open(config, target, options, onPhase, signal);
+      return await open({ ...config, skipBlocks }, target, options, onPhase, signal);
     } catch (error) {
       if (!(error instanceof PortTakenError) || attempt === MAX_ATTEMPTS) throw error;
     }
   }
-}
-
-function requireLinkDelays({ runtime, capabilities }: RuntimeSettings, target: Target): void {
-  const support = capabilities['link:delay'] ?? capabilities.link;
-  if (support === true) return;
-  const cause =
-    runtime === 'process'
-      ? 'its nodes connect to each other directly, and netem cannot delay them on loopback'
-      : support;
-  throw new UserError(
-    `--regions cannot delay the links of ${target.name}: ${cause}.`,
-    'Run hermes fuzz with --runtime netns or docker on a kernel with netem (modprobe sch_netem), or remove --regions.',
-  );
 }
 
 /**
@@ -152,21 +109,15 @@ export async function attachCluster(
 }
 
 async function open(
-  config: SupervisorConfig,
+  config: SupervisorConfig & StartupSettings,
   target: Target,
   options: RuntimeOptions,
   onPhase: (phase: string) => void,
   signal: AbortSignal,
 ): Promise<ClusterSystem> {
   const count = options.nodes.length;
-  const isCompose = config.compose !== undefined;
-  const timeouts = isCompose ? COMPOSE_TIMEOUTS_MS : STEP_TIMEOUTS_MS;
-  const hostList = config.hosts?.map(({ name }) => name).join(', ');
-  onPhase(
-    config.runtime === 'compose'
-      ? 'images, networks and containers of the copy'
-      : `network for ${plural(count, 'node')} ${hostList === undefined ? LOCATIONS[config.runtime] : `on ${hostList}`}`,
-  );
+  const { layout, timeoutsMs: timeouts = STEP_TIMEOUTS_MS } = config;
+  onPhase(config.firstPhase ?? `network for ${plural(count, 'node')} ${config.location}`);
   const supervisor = await startSupervisor(config);
   let system: ClusterSystem | undefined;
   const abortedPromise = aborted(signal);
@@ -189,22 +140,12 @@ async function open(
       capabilities: config.capabilities,
       clientTimeoutMs: options.clientTimeoutMs,
     });
-    onPhase(`${plural(count, isCompose ? 'service' : 'replica')} serving`);
+    onPhase(`${plural(count, layout === undefined ? 'replica' : 'service')} serving`);
     const unexpectedExit = rejectOnExit(system);
     const stop = Promise.race([abortedPromise, unexpectedExit]);
     stop.catch(() => {});
-    const programsByNode = Object.fromEntries(
-      allInfos.map((info) => [
-        info.name,
-        isCompose ? NO_PROGRAMS : nodePrograms(target, info, options.nodes),
-      ]),
-    );
-    await runStep(
-      timeouts.start,
-      'starting the nodes',
-      stop,
-      client.call('start', { programs: programsByNode }),
-    );
+    const programs = layout === undefined ? buildPrograms(target, infos) : {};
+    await runStep(timeouts.start, 'starting the nodes', stop, client.call('start', { programs }));
     await waitUntilAllReady(target, infos, timeouts.ready, stop);
     if (target.setup !== undefined) {
       onPhase('set-up of the target');
@@ -229,55 +170,15 @@ async function open(
   }
 }
 
-function nodePrograms(
-  target: Target,
-  info: NodeInfo,
-  initialMembers: readonly NodeName[],
-): Programs {
+function buildPrograms(target: Target, infos: readonly NodeInfo[]): Record<NodeName, Programs> {
+  const names = infos.map(({ name }) => name);
   try {
-    return buildNodeCommands(target, info, initialMembers);
+    return Object.fromEntries(
+      infos.map((info) => [info.name, buildNodeCommands(target, info, names)]),
+    );
   } catch (error) {
     throw targetError('program', error);
   }
-}
-
-function buildSupervisorConfig(
-  settings: RuntimeSettings,
-  target: Target,
-  options: RuntimeOptions,
-  skipBlocks: number,
-): SupervisorConfig {
-  const dir = clusterDir(options.name);
-  return {
-    ...settings,
-    name: options.name,
-    dir,
-    nodes: options.nodes,
-    basePort: options.basePort ?? null,
-    skipBlocks,
-    links: settings.compose === undefined ? resolveLinks(target, options.links) : 'direct',
-    ports: settings.compose === undefined ? target.ports : undefined,
-    // The path must be absolute, because the supervisor has a different working directory.
-    logDir: resolve(options.logDir ?? FILES.logs(dir)),
-    capabilities: withoutClosedDisks(settings.capabilities, target, options.disks),
-    disks: options.disks,
-    regions: options.regions,
-    dataFiles: target.dataFiles,
-    hasFaultPoints: target.faults !== undefined,
-    frames: getFramesSpec(target),
-    target: getSpec(target),
-    secret: getSecret(target),
-  };
-}
-
-/**
- * Returns the effective link mode. The nodes of a target with `ports` always connect directly, without link proxies.
- */
-export function resolveLinks(
-  { ports }: Pick<Target, 'ports'>,
-  requested: RuntimeOptions['links'] = 'proxy',
-): RuntimeOptions['links'] {
-  return ports === undefined ? requested : 'direct';
 }
 
 /** Rejects if a node or the supervisor exits before the cluster is up. */

@@ -5,7 +5,7 @@ import { withSession } from '../clients/send.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { Target } from '../target.ts';
 import { usePrivateStateDirectory } from './lab.case.ts';
-import { processRuntime } from './runtimes.ts';
+import { processRuntime } from './local/local-runtime.ts';
 
 const state = usePrivateStateDirectory();
 afterAll(() => state.remove());

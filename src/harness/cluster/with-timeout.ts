@@ -5,3 +5,8 @@ export function withTimeout<T>(ms: number, work: Promise<T>, createError: () => 
     void work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
+
+/** Resolves when `work` settles, or after `ms` milliseconds. */
+export function waitAtMost(ms: number, work: Promise<unknown>): Promise<unknown> {
+  return withTimeout(ms, work, () => new Error('timeout')).catch(() => {});
+}

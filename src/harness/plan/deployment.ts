@@ -34,6 +34,8 @@ export interface OpenOptions {
 /** Describes where a run's nodes are deployed and which faults can be injected there. */
 export interface Deployment {
   readonly runtime: string;
+  /** The runtime that starts real nodes for each run, if any. */
+  readonly starter?: Runtime;
   readonly capabilities: Capabilities;
   /** The nodes that clients connect to, unless the plan chooses them. */
   readonly nodes: readonly NodeName[] | undefined;
@@ -113,6 +115,7 @@ async function deployOn(
 ): Promise<Deployment> {
   return {
     runtime: runtime.name,
+    starter: runtime,
     capabilities: await runtime.probe(target),
     nodes: undefined,
     open: (plan, runTarget, { run, logDir, onPhase, signal }) => {

@@ -6,7 +6,7 @@ import type { Target } from '../target.ts';
 import { loadBuiltInStore } from '../target/built-in-store.ts';
 import { isUrl } from '../target/address.ts';
 import { loadUrlTarget } from '../target/url-target.ts';
-import { buildFor, configureForRuntime } from './resolve-build.ts';
+import { configureTarget } from '../target/configure-target.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
 import { loadTarget } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
@@ -39,9 +39,9 @@ function wrapTarget({ value: target, module }: Loaded<Target>, request: PlanRequ
     target,
     module,
     modes: target.modes ?? [],
-    findBuild: (runtime) => buildFor(runtime, target, request),
+    findBuild: (runtime) => runtime.findBuild(target, request.bin),
     createTarget: (plan) =>
-      configureForRuntime(plan.runtime, target, {
+      configureTarget(target, {
         ...plan,
         args: request.args ?? plan.args,
         mode: plan.mode?.name,

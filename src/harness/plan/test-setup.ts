@@ -6,11 +6,10 @@ import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { MASK, redactAddresses, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
-import { resolveEngine, isLocalEngine } from '../cluster/docker/engine.ts';
 import type { Build } from '../target/find-program.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
-import type { System } from '../target.ts';
+import type { Runtime, System } from '../target.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
 import { type BuildInfo, buildInfo } from '../runner/build-info.ts';
 import { given } from '../../base/given.ts';
@@ -67,7 +66,8 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
       'Add --compose FILE, or remove them.',
     );
   const isRunning = (request.cluster ?? request.address) !== undefined;
-  const program = isRunning ? undefined : await subject.findBuild?.(deployment.runtime);
+  const { starter } = deployment;
+  const program = isRunning ? undefined : starter && (await subject.findBuild?.(starter));
   const client =
     request.client === undefined || isTemplate(request.client)
       ? undefined
@@ -88,13 +88,13 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
     open: async (plan, options) => {
       rejectMaskedSecrets(request.args ?? plan.args ?? []);
       rejectStoreWide(plan, context);
-      const traced =
-        options.trace !== false && (await canTrace(subject, plan, request, options.trace));
+      const traced = options.trace !== false && (await canTrace(subject, starter, options.trace));
       const traceDir = traced ? resolve(options.logDir) : undefined;
       // The run name gets a random suffix on a shared cluster, because earlier runs or runs from other machines may
       // have the same process id.
       const run = isRunning ? `${options.run}-${randomBytes(4).toString('hex')}` : options.run;
-      const runTarget = subject.createTarget(plan, {
+      const { build: _, ...withoutBuild } = plan;
+      const runTarget = subject.createTarget(starter?.usesImages === true ? withoutBuild : plan, {
         name: run,
         workload: workload.value,
         traceDir,
@@ -223,13 +223,10 @@ async function loadNemeses(texts: readonly string[]): Promise<ReadonlyMap<string
 /** Whether the nodes can be traced. Traces use this machine's clock, so the nodes must run locally. */
 async function canTrace(
   subject: Subject,
-  { runtime, hosts }: Plan,
-  { dockerHost }: PlanRequest,
+  runtime: Runtime | undefined,
   wanted: true | 'if possible',
 ): Promise<boolean> {
-  const isRemote =
-    hosts !== undefined ||
-    (runtime === 'docker' && !isLocalEngine((await resolveEngine(dockerHost)).address));
+  const isRemote = (await runtime?.isRemote()) === true;
   if (!isRemote && subject.gatherTrace !== undefined) return true;
   if (wanted === 'if possible') return false;
   const why = isRemote

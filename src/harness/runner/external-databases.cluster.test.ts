@@ -4,7 +4,7 @@ import type { Op } from '../../base/operation.ts';
 import { usePrivateStateDirectory } from '../cluster/lab.case.ts';
 import type { ClusterSystem } from '../cluster/cluster-system.ts';
 import { parseAddresses } from '../cluster/open-unmanaged.ts';
-import { processRuntime } from '../cluster/runtimes.ts';
+import { processRuntime } from '../cluster/local/local-runtime.ts';
 import { resolveBuild } from '../target/find-program.ts';
 import { withConnection } from '../../../targets/shared/message-client.ts';
 import { MongoClient } from '../../../targets/mongodb/mongodb-client.ts';

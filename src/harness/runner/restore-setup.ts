@@ -1,5 +1,6 @@
 /** Restores the setup that a recorded plan describes, so that the plan can run again. */
 import { UserError } from '../../base/user-error.ts';
+import { usesImages } from '../cluster/runtimes.ts';
 import { UNKNOWN_SYSTEM } from './client-program.ts';
 import type { Plan } from '../plan/plan.ts';
 import { toScope } from '../roles/scope.ts';
@@ -32,7 +33,7 @@ export async function restoreSetup(plan: Plan, system: string | undefined): Prom
     nodes: plan.nodes.length,
     workload: plan.workload.module ?? plan.workload.name,
     system: system ?? plan.target?.path ?? builtIn,
-    [plan.runtime === 'docker' ? 'image' : 'bin']: plan.build?.path,
+    [usesImages(plan.runtime) ? 'image' : 'bin']: plan.build?.path,
     client: plan.client,
     ...plan.flags,
     ...(plan.services && toScope(plan.services)),

@@ -68,6 +68,7 @@ type PlanFields =
   | 'bugs'
   | 'runtime'
   | 'hosts'
+  | 'services'
   | 'nodes'
   | 'regions';
 
@@ -156,6 +157,7 @@ export function makeResults(parts: ResultParts): Results {
     runtime: plan.runtime,
     ...(plan.hosts !== undefined && { hosts: plan.hosts }),
     nodes: plan.nodes,
+    ...given({ services: plan.services }),
     ...(plan.regions !== undefined && { regions: plan.regions }),
     clients: plan.clients.count,
     durationMs: Math.round(runRecord.durationNs / 1e6),

@@ -3,7 +3,7 @@ import { createReadStream, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
-import { lastLines } from '../cluster/testbed/node-process.ts';
+import { lastLines } from '../cluster/local/node-process.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { findPanic, type Panic } from './panics.ts';
 

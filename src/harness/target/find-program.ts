@@ -6,17 +6,10 @@ import { delimiter, dirname, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { UserError } from '../../base/user-error.ts';
-import type { NeededProgram, Program, Target } from '../target.ts';
+import type { Build, NeededProgram, Program, Target } from '../target.ts';
 import { findTool, isTool } from '../cluster/netns/tool.ts';
 
-/** Identifies the build of a system that was tested. */
-export interface Build {
-  /** The path of the executable, or the name of the container image. */
-  readonly path: string;
-  /** The version that the program reports, if any. */
-  readonly version?: string;
-  readonly sha256: string;
-}
+export type { Build };
 
 const VERSION_TIMEOUT_MS = 10_000;
 

@@ -3,7 +3,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo, Target } from '../target.ts';
 import { exposeDataDirectory } from '../cluster/state/data-directory.ts';
-import type { Programs } from '../cluster/testbed/testbed.ts';
+import type { Programs } from '../cluster/driver.ts';
 import { toSingleCommand } from './shell-program.ts';
 
 /** Builds the commands that start and restart a node. Throws a `UserError` if the target defines no `program`. */

@@ -4,7 +4,7 @@
  */
 import { shellQuote } from '../../base/shell-quote.ts';
 import type { NodeInfo, Program } from '../target.ts';
-import type { Command } from '../cluster/testbed/node-handle.ts';
+import type { Command } from '../cluster/driver.ts';
 
 /** This marker file exists once the set-up commands have succeeded. */
 const SETUP_MARKER = '.hermes-made';

@@ -4,7 +4,7 @@
  */
 import type { Target } from '../target.ts';
 import { FRAME_FORMAT } from '../wire/frames.ts';
-import type { Frames } from '../cluster/testbed/testbed.ts';
+import type { DriverConfig } from '../cluster/driver.ts';
 import type { Build } from './find-program.ts';
 
 /** Identifies a target so that another process can recreate it. It contains no secrets. */
@@ -78,7 +78,7 @@ export function getSpec(target: Target): TargetSpec {
 }
 
 /** Describes the target's frame format for a link proxy in another process. */
-export function getFramesSpec(target: Target): Frames {
+export function getFramesSpec(target: Target): DriverConfig['frames'] {
   if (target.frames === undefined) return null;
   if (target.frames === FRAME_FORMAT) return 'replica';
   const spec = getSpec(target);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { extract } from 'tar';
 import { describe, expect, test, vi } from 'vitest';
 import { Definite } from '../../base/operation.ts';
-import { freePorts } from '../../harness/cluster/testbed/ports.ts';
+import { freePorts } from '../../harness/cluster/ports.ts';
 import { RespClient } from '../../harness/target/resp-client.ts';
 import { MAX_UNACKNOWLEDGED } from '../protocols/rsm/client-table.ts';
 import { COMPACT_AFTER } from '../protocols/rsm/log.ts';

@@ -8,7 +8,7 @@ import { beginFrame, endFrame } from '../../harness/wire/frames.ts';
 import { openLog } from './log.ts';
 import { PeerConnection } from './peer-connection.ts';
 import { MAX_UNSENT_BYTES, PeerLinks } from './peer-links.ts';
-import { freePorts } from '../../harness/cluster/testbed/ports.ts';
+import { freePorts } from '../../harness/cluster/ports.ts';
 import { eventually } from './replicas.case.ts';
 
 const SECRET = Buffer.from('word');

@@ -9,7 +9,7 @@ import { ledger, ledgers, type LedgerState } from './ledger-protocol.case.ts';
 import { openLog } from './log.ts';
 import { encodeGroup } from './log-file.ts';
 import { ReplicaHost } from './replica-host.ts';
-import { freePorts } from '../../harness/cluster/testbed/ports.ts';
+import { freePorts } from '../../harness/cluster/ports.ts';
 import { Connection, eventually, show } from './replicas.case.ts';
 
 let dir: string;

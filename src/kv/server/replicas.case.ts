@@ -1,5 +1,5 @@
 /** Test helpers that run replicas as real processes and talk to them over a plain RESP connection. */
-import { freePorts } from '../../harness/cluster/testbed/ports.ts';
+import { freePorts } from '../../harness/cluster/ports.ts';
 import { utf8Text } from '../../base/encodings.ts';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** Defines the errors that a testbed imposes on the clocks of a node's processes. */
+/** Defines the errors that a driver imposes on the clocks of a node's processes. */
 
 export interface ClockError {
   readonly offsetMs?: number;

@@ -6,7 +6,7 @@
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
-import type { Counters } from '../testbed/network.ts';
+import type { Counters } from '../../nemesis/fault-site.ts';
 import type { ClockErrors } from './clock-errors.ts';
 import { combineFaults, isMonotonic, totalBumpMs } from './combine-faults.ts';
 

@@ -52,7 +52,7 @@ export async function installStubs(
   }
 }
 
-/** This function is synchronous, so that the testbed cannot resume the process between the check and the write. */
+/** This function is synchronous, so that the driver cannot resume the process between the check and the write. */
 function tryInstall(pid: number): Outcome {
   // A thread may wake up during the first pass, before another thread has acted on the signal.
   const counters = programCounters(pid) && programCounters(pid);

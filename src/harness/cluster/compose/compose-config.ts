@@ -2,7 +2,7 @@ import type { EngineAddress } from '../docker/engine.ts';
 import type { Layout } from './layout.ts';
 import type { Project } from './project.ts';
 
-/** The JSON-serializable configuration of a Compose testbed, created by the process that starts the cluster. */
+/** The JSON-serializable configuration of a Compose driver, created by the process that starts the cluster. */
 export interface ComposeConfig {
   readonly engine: EngineAddress;
   /** The tag of the hermes image. */

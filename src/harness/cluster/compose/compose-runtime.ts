@@ -6,12 +6,11 @@ import { UserError } from '../../../base/user-error.ts';
 import type { FaultScope } from '../../roles/scope.ts';
 import type { Runtime } from '../../target.ts';
 import { parseAddressList } from '../../target/address.ts';
-import { computeCapabilities } from '../capabilities.ts';
+import { createRuntime } from '../create-runtime.ts';
 import { resolveEngine } from '../docker/engine.ts';
 import { prepareEngine } from '../docker/prepare-engine.ts';
-import { machineCapabilities } from '../machine-faults.ts';
-import { createRuntime } from '../open-cluster.ts';
 import { findCompose, INSTALL_COMPOSE, readProject } from './compose-command.ts';
+import type { ComposeConfig } from './compose-config.ts';
 import { mayHaveVolumes } from './data-directories.ts';
 import { listCopiedPaths } from './isolate.ts';
 import { type Layout, planLayout } from './layout.ts';
@@ -38,6 +37,9 @@ export interface ComposeRuntime {
 const NO_VOLUME =
   'the services keep their data in the containers themselves; mount a volume on each data directory';
 
+/** A project may have to pull or build images, and to wait for health checks. */
+const TIMEOUTS_MS = { network: 3_600_000, start: 600_000, ready: 120_000 };
+
 /** Reads and checks the project without starting anything. Throws a `UserError` if it cannot be tested. */
 export async function composeRuntime(settings: ComposeSettings): Promise<ComposeRuntime> {
   const [engine, command] = await Promise.all([resolveEngine(settings.dockerHost), findCompose()]);
@@ -53,28 +55,24 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
       `For example: --address 'postgres://app@db*:5432/shop'. The services are: ${Object.keys(project.services).join(', ')}.`,
     );
   const layout = planLayout(project, parseAddressList(settings.address).hosts, settings);
-  const runtime = createRuntime('compose', async (target, _links, onStep) => {
+  const runtime = createRuntime({ name: 'compose', usesImages: true }, async (_target, onStep) => {
     const aimed = layout.aimed.map((node) => project.services[node] as Service);
-    const [{ image, features, machine }, hasVolumes] = await Promise.all([
+    const [{ image, packets, machine }, hasVolumes] = await Promise.all([
       prepareEngine(engine, onStep),
       mayHaveVolumes(engine, aimed),
     ]);
-    const support = hasVolumes ? machine : { ...machine, mount: NO_VOLUME, files: NO_VOLUME };
-    // Compose starts the services, and they connect to each other directly.
-    const system = { ...target, ports: [], program: () => ({ command: '', args: [] }) };
     return {
-      runtime: 'compose',
-      capabilities: {
-        ...computeCapabilities(system, 'direct', features),
-        ...machineCapabilities(system, support),
-        ...listLimits(project, layout),
-      },
-      compose: {
+      ...{ driver: 'compose/compose-driver', layout, packets, timeoutsMs: TIMEOUTS_MS },
+      location: 'in an isolated copy of the project',
+      firstPhase: 'images, networks and containers of the copy',
+      machine: hasVolumes ? machine : { ...machine, mount: NO_VOLUME, files: NO_VOLUME },
+      limits: listLimits(project, layout),
+      options: {
         ...{ engine: engine.address, image, command, project, layout, cwd: process.cwd() },
         allowOutbound: settings.allowOutbound === true,
         setup: settings.setup,
         secrets: listSecrets(),
-      },
+      } satisfies ComposeConfig,
     };
   });
   return { runtime, layout, copied: listCopiedPaths(project).map(shortenPath) };

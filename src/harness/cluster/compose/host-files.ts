@@ -4,7 +4,7 @@
  */
 import { UserError } from '../../../base/user-error.ts';
 import { type Engine, getStderr } from '../docker/engine.ts';
-import { INSIDE } from '../docker/inside-paths.ts';
+import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
 import { labelFlags } from '../docker/labels.ts';
 import { outputTail } from './compose-command.ts';
 import { type IsolationOptions, listCopiedPaths } from './isolate.ts';
@@ -46,7 +46,7 @@ export async function copyHostFiles(
         '--mount',
         `type=bind,readonly,${field(`src=${root}`)},${field(`dst=/from${root}`)}`,
       ]),
-      ...[image, `${INSIDE.source}/harness/cluster/docker/inside/copy-files.js`, ...new Set(paths)],
+      ...[image, insideEntry('copy-files'), ...new Set(paths)],
     ];
     try {
       output = await engine.call(args, { timeoutMs: COPY_TIMEOUT_MS, signal });

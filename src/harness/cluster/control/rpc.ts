@@ -1,5 +1,5 @@
 /**
- * RPC over a stream of JSON lines, used on a supervisor's control socket and on the pipe to its testbed. Either side
+ * RPC over a stream of JSON lines, used on a supervisor's control socket and on the pipes to its agents. Either side
  * may make calls. A response carries the id of its request.
  *
  *     {"id":1,"op":"inject","args":{…}}   {"id":1,"result":{…}}   {"id":1,"error":{"message":"…"}}
@@ -37,21 +37,34 @@ export function createHandler<C extends Record<keyof C, Call>>(
   };
 }
 
-type Functions = Readonly<Record<string, (...args: unknown[]) => unknown>>;
+/** An object in another process, whose methods therefore return promises. */
+export type Remote<T> = {
+  readonly [K in keyof T]: T[K] extends (...args: infer A) => infer R
+    ? (...args: A) => Promise<Awaited<R>>
+    : Remote<T[K]>;
+};
 
-/** Builds a handler that dispatches calls to an object's methods. The other side calls them through `createRemote`. */
+/** Builds a handler that dispatches calls to the methods of an object, or of its properties as in `proxy.undo`. */
 export function createObjectHandler(object: object): Handler {
   return (op, args) => {
-    const method = (object as Functions)[op];
-    if (method === undefined) throw new Error(`unknown call "${op}"`);
-    return method.apply(object, args as unknown[]);
+    const path = op.split('.');
+    const owner = path.slice(0, -1).reduce((parent, key) => Reflect.get(parent, key), object);
+    return Reflect.apply(Reflect.get(owner, path.at(-1) as string), owner, args as unknown[]);
   };
 }
 
-/** Returns a factory of stubs, each of which forwards its arguments to the remote method of the same name. */
-export function createRemote<T>(rpc: () => Rpc): <K extends keyof T & string>(name: K) => T[K] {
-  return <K extends keyof T & string>(name: K) =>
-    ((...args: unknown[]) => rpc().call(name, args)) as T[K];
+/** Returns a stub for the object that the peer serves with `createObjectHandler`. `local` overrides its properties. */
+export function createRemote<T>(
+  rpc: () => Rpc,
+  local: object = {},
+  path: string[] = [],
+): Remote<T> {
+  const call = async (...args: unknown[]): Promise<unknown> => rpc().call(path.join('.'), args);
+  // Without this, `await` would take the stub for a promise.
+  const isRemote = (key: string): boolean => key !== 'then' && !Object.hasOwn(local, key);
+  const get = (_: unknown, key: string): unknown =>
+    isRemote(key) ? createRemote(rpc, {}, [...path, key]) : Reflect.get(local, key);
+  return new Proxy(call, { get }) as Remote<T>;
 }
 
 /** Thrown when the connection has closed or the peer sent a malformed message. */

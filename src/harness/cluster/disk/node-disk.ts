@@ -1,4 +1,4 @@
-/** Defines a testbed's handle on a node's data directories. */
+/** Defines a driver's handle on a node's data directories. */
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
 
 /** With `mounted`, the directories are on hermes's FUSE file system. With `plain`, only `copy` and `damage` work. */

@@ -3,16 +3,12 @@
  * to expose them to its whole network, and old engines let neighbouring machines reach even ports published on
  * loopback.
  */
-import type { Socket } from 'node:net';
 import { readOutput } from '../run-program.ts';
 import { forward } from '../proxy/forward.ts';
-import type { Address } from '../testbed/network.ts';
+import type { Tunnel } from './tunnel.ts';
 
-export interface ClientRoute {
-  /** Forwards a client's connection to an address in the cluster's network. */
-  forward(client: Socket, to: Address): void;
-  close(): void;
-}
+/** Forwards a client's connection to an address in the cluster's network. */
+export type ClientRoute = Pick<Tunnel, 'forward'>;
 
 /**
  * Returns a direct route if the network's bridge is on this machine, which is not the case if the engine is remote,
@@ -26,6 +22,5 @@ export async function directRoute(id: string, gateway: string): Promise<ClientRo
   return {
     // Binding to the bridge's address fails once the bridge is gone, so no traffic leaks through the default route.
     forward: (client, to) => forward(client, [{ ...to, localAddress: gateway, noDelay: true }]),
-    close: () => {},
   };
 }

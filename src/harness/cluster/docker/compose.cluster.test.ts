@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { freePorts } from '../testbed/ports.ts';
+import { freePorts } from '../ports.ts';
 import { dockerSkipReason } from '../lab.case.ts';
 import { RespClient } from '../../target/resp-client.ts';
 import { type Engine, resolveEngine } from './engine.ts';

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClockErrors } from '../clock/clock-errors.ts';
-import type { Counters } from '../testbed/network.ts';
+import type { Counters } from '../../nemesis/fault-site.ts';
 import { whileFrozen } from './container-commands.ts';
 import { clientEnv, type Engine, EngineError } from './engine.ts';
 import { INSIDE } from './inside-paths.ts';

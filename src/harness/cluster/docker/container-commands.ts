@@ -2,18 +2,6 @@
 import { UserError } from '../../../base/user-error.ts';
 import { type Engine, getStderr } from './engine.ts';
 
-/** Maps the exit code of a killed process, 128 plus the signal number, to the signal. */
-const SIGNALS: Readonly<Record<number, string>> = {
-  137: 'SIGKILL',
-  143: 'SIGTERM',
-  139: 'SIGSEGV',
-  134: 'SIGABRT',
-};
-
-export function signalOfExitCode(code: number | null): string | null {
-  return SIGNALS[code ?? 0] ?? null;
-}
-
 /** Pauses or resumes a container. Returns false if its state does not allow that. */
 export function setFrozen(engine: Engine, container: string, paused: boolean): Promise<boolean> {
   return engine.mutex.run(container, () => sendFreeze(engine, container, paused));
@@ -35,7 +23,7 @@ export function whileFrozen(
 async function sendFreeze(engine: Engine, container: string, paused: boolean): Promise<boolean> {
   for (let tries = 1; ; tries += 1) {
     try {
-      return await sendCommand(engine, container, paused ? 'pause' : 'unpause');
+      return await sendCommand(engine, container, [paused ? 'pause' : 'unpause']);
     } catch (error) {
       if (tries === 3 || !/unable to (un)?freeze|unable to thaw/i.test((error as Error).message))
         throw error;
@@ -47,10 +35,10 @@ async function sendFreeze(engine: Engine, container: string, paused: boolean): P
 export async function sendCommand(
   engine: Engine,
   container: string,
-  command: 'pause' | 'unpause' | 'kill',
+  command: readonly string[],
 ): Promise<boolean> {
   try {
-    await engine.call([command, container]);
+    await engine.call([...command, container]);
     return true;
   } catch (error) {
     if (/is not running|is not paused|already paused|No such container/i.test(getStderr(error)))

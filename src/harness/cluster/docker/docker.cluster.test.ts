@@ -15,7 +15,7 @@ import {
 } from '../lab.case.ts';
 import { isClean } from '../netns/rules.ts';
 import { clusterDir } from '../state/state-directory.ts';
-import { dockerRuntime } from '../runtimes.ts';
+import { dockerRuntime } from './docker-runtime.ts';
 import { replicaTarget } from '../../../kv/target/replica.ts';
 import { type Engine, resolveEngine } from './engine.ts';
 import { ensureImage } from './image/program-image.ts';
@@ -82,11 +82,11 @@ describe.skipIf(problem !== undefined)(`a cluster in containers${skipNote}`, () 
   afterAll(() => system?.stop());
   const container = (node: string): string => `hermes-${name}-${node}`;
   const readRules = (node: string): Promise<string> =>
-    engine.call(['exec', '--user', '0:0', container(node), 'iptables-save']);
+    engine.call(['exec', '--user', '0:0', container(`${node}-sandbox`), 'iptables-save']);
 
-  test('grants containers only network capabilities and enforces their limits', async () => {
-    const output = await engine.call(['inspect', container('n1')]);
-    const [{ HostConfig, Config, Args, NetworkSettings }] = JSON.parse(output);
+  test('grants a capability only to the sandbox, and enforces the limits', async () => {
+    const output = await engine.call(['inspect', container('n1'), container('n1-sandbox')]);
+    const [{ HostConfig, Config, Args }, sandbox] = JSON.parse(output);
     expect(HostConfig).toMatchObject({
       Privileged: false,
       CapDrop: ['ALL'],
@@ -94,11 +94,12 @@ describe.skipIf(problem !== undefined)(`a cluster in containers${skipNote}`, () 
       ReadonlyRootfs: true,
       NanoCpus: 1.5e9,
       Memory: 256 * 2 ** 20,
+      CapAdd: null,
       Binds: null,
       PidMode: '',
     });
-    const added: string[] = HostConfig.CapAdd.map((cap: string) => cap.replace('CAP_', ''));
-    expect(added.toSorted()).toEqual(['CHOWN', 'NET_ADMIN', 'SETGID', 'SETUID']);
+    const added: string[] = sandbox.HostConfig.CapAdd.map((cap: string) => cap.replace('CAP_', ''));
+    expect(added).toEqual(['NET_ADMIN']);
     const status = ['/usr/local/bin/node', '-p', "fs.readFileSync('/proc/1/status', 'utf8')"];
     expect(await engine.call(['exec', container('n1'), ...status])).toMatch(
       /^Uid:(\t65534){4}$.*^CapPrm:\t0+$/ms,
@@ -110,7 +111,7 @@ describe.skipIf(problem !== undefined)(`a cluster in containers${skipNote}`, () 
     });
     // The command line and the secret are passed over stdin.
     expect(JSON.stringify([Config.Env, Config.Cmd, Args])).not.toMatch(/secret|--id|listen/);
-    const [network] = Object.values(NetworkSettings.Networks) as { IPAddress: string }[];
+    const [network] = Object.values(sandbox.NetworkSettings.Networks) as { IPAddress: string }[];
     expect(network?.IPAddress).toMatch(/^10\.219\.\d+\.1$/);
     const touch = [
       'exec',
@@ -149,7 +150,7 @@ describe.skipIf(problem !== undefined)(`a cluster in containers${skipNote}`, () 
     expect(isClean(await readRules('n2'))).toBe(true);
     const killed = await inject(system, { id: 2, kind: 'kill', nodes: ['n3'] });
     expect(killed).toMatchObject({ bitten: true, nodes: ['n3'] });
-    // This fault is injected while the container is down and has no network stack.
+    // This fault is injected while the container is down.
     const loss = await inject(system, { id: 3, kind: 'loss', links, params: { percent: 50 } });
     expect(loss.error).toBeUndefined();
     expect((await undo(system, 2)).counters['restarted']).toBe(1);

@@ -2,6 +2,7 @@
  * Drives a Docker engine through the `docker` client, so every transport of the client works: Unix sockets, TCP, SSH
  * and contexts with certificates.
  */
+import type { ChildProcess, StdioOptions } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { findTool, toolEnv } from '../netns/tool.ts';
 import { toEngineError } from './engine-errors.ts';
 import { readOutput, type RunOptions, runProgram } from '../run-program.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
+import { spawnGroup } from '../watchdog.ts';
 
 /** The JSON-serializable address of a Docker engine. */
 export interface EngineAddress {
@@ -60,10 +62,7 @@ const DEFAULT_SOCKET = 'unix:///var/run/docker.sock';
 
 export class Engine {
   readonly address: EngineAddress;
-  /**
-   * Serializes freezing a container and starting processes in it. Freezing a half-started process hangs, and so does
-   * every later command for that container.
-   */
+  /** Serializes the freezing and thawing of each container. */
   readonly mutex = new KeyedMutex();
   #info: Promise<EngineInfo> | undefined;
 
@@ -74,6 +73,11 @@ export class Engine {
   /** Returns the full command line of a `docker` command on this engine. */
   argv(args: readonly string[]): string[] {
     return ['docker', ...this.address.flags, ...args];
+  }
+
+  /** Starts a long-running `docker` command, which does not outlive this process. */
+  spawn(args: readonly string[], stdio: StdioOptions = 'pipe'): ChildProcess {
+    return spawnGroup(this.argv(args), { stdio, env: clientEnv() });
   }
 
   /** Runs a `docker` command and returns its stdout. Throws `EngineError` on failure. */

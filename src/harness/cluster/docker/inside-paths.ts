@@ -11,6 +11,14 @@ export const INSIDE = {
   output: '/dev/stdout',
 } as const;
 
+/** Returns the path in the image of an entry point in `inside/`. */
+export function insideEntry(name: string): string {
+  return `${INSIDE.source}/harness/cluster/docker/inside/${name}.js`;
+}
+
+/** The arguments of Node that run `inside/launch.ts`. */
+export const LAUNCHER = ['--disable-warning=ExperimentalWarning', insideEntry('launch')];
+
 /**
  * Maps a hermes source file to its JavaScript copy in the image. Returns undefined if the path is outside `source`, the
  * local directory that corresponds to `INSIDE.source`.

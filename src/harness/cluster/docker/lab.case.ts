@@ -4,7 +4,7 @@ import type { NodeName, Outcome } from '../../../base/operation.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { System } from '../../target.ts';
 import { replicaTarget } from '../../../kv/target/replica.ts';
-import { dockerRuntime } from '../runtimes.ts';
+import { dockerRuntime } from './docker-runtime.ts';
 import type { DockerSettings } from './docker-settings.ts';
 
 export const NODES = ['n1', 'n2', 'n3'] as const;

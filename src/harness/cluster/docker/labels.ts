@@ -11,7 +11,7 @@ export const LABEL = {
   cluster: 'hermes.cluster',
   /** A random id that is unique to each start of a cluster. */
   id: 'hermes.id',
-  /** The label that holds the node's name, or `hub` or `tunnel` for a helper container. */
+  /** The label that holds the node's name, or the role of a helper container, such as `hub`. */
   node: 'hermes.node',
   /** The label that marks a disk container. It holds the disk's mode. */
   disk: 'hermes.disk',

@@ -13,7 +13,7 @@ import {
   listEngineResources,
   usePrivateStateDirectory,
 } from '../lab.case.ts';
-import { dockerRuntime } from '../runtimes.ts';
+import { dockerRuntime } from './docker-runtime.ts';
 import { listClusters } from '../supervisor/supervisor-client.ts';
 import { type Engine, resolveEngine } from './engine.ts';
 import target, { evaluate, serverScript } from './evaluator.case.ts';

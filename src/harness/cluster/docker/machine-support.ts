@@ -1,7 +1,7 @@
 /** Determines which disk and clock faults an engine supports. It starts no container, so it costs a run no time. */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import type { MachineSupport } from '../machine-faults.ts';
+import type { MachineSupport } from '../capabilities.ts';
 import type { EngineInfo } from './engine.ts';
 
 export function findMachineSupport(info: EngineInfo): MachineSupport {

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Engine } from './engine.ts';
 import { baseTag } from './image/base-image.ts';
 import { cacheDirectory } from './image/image-lock.ts';
-import { INSIDE } from './inside-paths.ts';
+import { INSIDE, insideEntry } from './inside-paths.ts';
 import type { PacketFeatures } from './inside/measure.ts';
 
 const PROBE_TIMEOUT_MS = 30_000;
@@ -27,7 +27,7 @@ export async function probePacketFeatures(
 ): Promise<PacketFeatures> {
   onStep('network: probing which faults the engine supports');
   const output = await engine.step('run a container', runArgs(image), {
-    input: `${JSON.stringify({ command: INSIDE.node, args: [ENTRY] })}\n`,
+    input: `${JSON.stringify({ command: INSIDE.node, args: [insideEntry('measure')] })}\n`,
     timeoutMs: PROBE_TIMEOUT_MS,
   });
   const features = JSON.parse(output) as PacketFeatures;
@@ -63,7 +63,7 @@ async function cacheFile(engine: Engine): Promise<string> {
   return join(cacheDirectory(), `packets-${key}.json`);
 }
 
-/** Returns the `docker run` arguments of the probe, which has the same privileges as a node's container. */
+/** Returns the `docker run` arguments of the probe, which has the same privileges as a sandbox. */
 function runArgs(image: string): string[] {
   return [
     ...['run', '--rm', '--interactive', '--network', 'none', '--user', '0:0', '--read-only'],
@@ -71,8 +71,6 @@ function runArgs(image: string): string[] {
     ...['--security-opt', 'no-new-privileges', image],
   ];
 }
-
-const ENTRY = `${INSIDE.source}/harness/cluster/docker/inside/measure.js`;
 
 function readCache(file: string): PacketFeatures | undefined {
   try {

@@ -1,5 +1,5 @@
 import { UserError } from '../../../base/user-error.ts';
-import type { MachineSupport } from '../machine-faults.ts';
+import type { MachineSupport } from '../capabilities.ts';
 import type { Engine } from './engine.ts';
 import { ensureImage } from './image/program-image.ts';
 import type { PacketFeatures } from './inside/measure.ts';
@@ -9,7 +9,7 @@ import { cachedPacketFeatures, probePacketFeatures } from './packet-features.ts'
 export interface PreparedEngine {
   /** The tag of the hermes image. */
   readonly image: string;
-  readonly features: PacketFeatures;
+  readonly packets: PacketFeatures;
   readonly machine: MachineSupport;
 }
 
@@ -24,7 +24,7 @@ export async function prepareEngine(
   ]);
   const features = cached ?? (await probePacketFeatures(engine, image, onStep));
   if (features.drop === true)
-    return { image, features, machine: findMachineSupport(await engine.info()) };
+    return { image, packets: features, machine: findMachineSupport(await engine.info()) };
   throw new UserError(
     `the Docker host's kernel cannot drop packets in a container: ${features.drop}.`,
     'On the Docker host, run as root: modprobe -a nf_tables ip_tables. Or use --runtime process.',

@@ -9,7 +9,7 @@ import {
 } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { Duplex, type Readable, type Writable } from 'node:stream';
-import type { Address } from '../testbed/network.ts';
+import type { Address } from '../driver.ts';
 
 /**
  * The HTTP/2 session's default memory limit of 10 MB would reject new connections while a few hundred others have data

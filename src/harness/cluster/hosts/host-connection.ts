@@ -7,13 +7,12 @@ import { rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
-import { Rpc } from '../control/rpc.ts';
+import { createRemote, Rpc } from '../control/rpc.ts';
 import { withTimeout } from '../with-timeout.ts';
 import { forward } from '../proxy/forward.ts';
-import type { OnGroup } from '../testbed/spawn-group.ts';
 import type { RemoteHost } from './remote-host.ts';
-import type { AgentCalls, AgentEvent, InboundLabel, OutboundLabel } from './inside/agent-calls.ts';
-import { readLabel, writeLabel } from './label.ts';
+import type { AgentEvent, HostMachine } from './inside/host-machine.ts';
+import { type InboundLabel, type OutboundLabel, readLabel, writeLabel } from './label.ts';
 import { missingSshError } from './run-ssh.ts';
 import { agentCommand } from './shell-commands.ts';
 import { sshCommand } from './ssh-command.ts';
@@ -37,18 +36,22 @@ export interface HostConnectionOptions {
   readonly onEvent: (event: AgentEvent) => void;
   /** Called when the host is lost, together with everything that ran on it. */
   readonly onLost: (reason: string) => void;
-  readonly onGroup: OnGroup;
 }
 
 export class HostConnection {
   readonly host: RemoteHost;
   /** The cluster's directory on the host. */
   readonly directory = `/tmp/hermes-host-${randomBytes(6).toString('hex')}`;
+  /** The agent's interface. Its calls reject once the host is lost. */
+  readonly machine = createRemote<HostMachine>(() => {
+    if (this.#rpc === undefined) throw new Error(`the connection to ${this.host.name} was lost`);
+    return this.#rpc;
+  });
   readonly #options: HostConnectionOptions;
   readonly #ssh: SshProcess;
   readonly #server: Server;
-  #rpc: Rpc<AgentCalls> | undefined;
-  readonly #agent = Promise.withResolvers<Rpc<AgentCalls>>();
+  #rpc: Rpc | undefined;
+  readonly #agent = Promise.withResolvers<Rpc>();
   #heartbeat: NodeJS.Timeout | undefined;
   #closed = false;
 
@@ -62,7 +65,7 @@ export class HostConnection {
       up: { here: this.#socket('up'), there: `${this.directory}.up` },
     };
     const command = sshCommand(host.name, agentCommand(host, this.directory), tunnel);
-    this.#ssh = new SshProcess(command, options.onGroup);
+    this.#ssh = new SshProcess(command);
   }
 
   /** Connects to the host. Throws a `UserError` that describes the failure. */
@@ -79,16 +82,6 @@ export class HostConnection {
 
   get gone(): boolean {
     return this.#rpc === undefined;
-  }
-
-  /** Calls the agent. Rejects with the agent's error, or if the host is lost. */
-  call<K extends keyof AgentCalls>(
-    op: K,
-    args: AgentCalls[K]['args'],
-  ): Promise<AgentCalls[K]['result']> {
-    if (this.#rpc === undefined)
-      return Promise.reject(new Error(`the connection to ${this.host.name} was lost`));
-    return this.#rpc.call(op, args);
   }
 
   /** Connects to an address from the host. */
@@ -126,7 +119,7 @@ export class HostConnection {
     );
     this.#rpc.onEvent = (event) => this.#options.onEvent(event as AgentEvent);
     this.#heartbeat = setInterval(
-      () => void this.call('beat', {}).catch(() => {}),
+      () => void this.machine.beat().catch(() => {}),
       HEARTBEAT_INTERVAL_MS,
     );
     void this.#rpc.closed.then(() => this.#onLost());

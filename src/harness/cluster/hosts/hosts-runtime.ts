@@ -2,15 +2,11 @@
 import { fromKeys } from '../../../base/from-keys.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Runtime } from '../../target.ts';
-import {
-  computeCapabilities,
-  PACKET_FEATURES,
-  type PacketSupport,
-  getPacketSupport,
-} from '../capabilities.ts';
+import { getPacketSupport, PACKET_FEATURES, type PacketSupport } from '../capabilities.ts';
+import { createRuntime, logToStderr } from '../create-runtime.ts';
 import { findNetnsBlocker } from '../netns/probe.ts';
-import { createRuntime, logToStderr } from '../open-cluster.ts';
 import { prepareHosts, type ProbedHost } from './prepare-hosts.ts';
+import { buildOnHosts } from './remote-build.ts';
 
 const HOST_RUNTIMES = ['auto', 'process', 'netns'] as const;
 type HostRuntimeName = (typeof HOST_RUNTIMES)[number];
@@ -37,38 +33,36 @@ export async function hostsRuntime(
       `On ${first.name}: ${first.fix} Alternatively, use --runtime process, which needs no privileges.`,
     );
   if (requested === 'process')
-    return { runtime: createHostsRuntime(hosts, undefined, NO_PACKETS_REASON), why: 'as asked' };
+    return { runtime: createHostsRuntime(hosts, NO_PACKETS_REASON), why: 'as asked' };
   if (first === undefined)
     return {
       runtime: createHostsRuntime(hosts, commonPacketSupport(hosts)),
       why: 'all hosts support network namespaces',
     };
   const reason = `no network namespaces on ${first.name}: ${first.reason}`;
-  return { runtime: createHostsRuntime(hosts, undefined, reason), why: reason };
+  return { runtime: createHostsRuntime(hosts, reason), why: reason };
 }
 
 /** The reason why packet faults are unavailable for plain processes on remote hosts. */
 const NO_PACKETS_REASON =
   'the connections between hosts cannot separate the packets of individual nodes; use --runtime netns';
 
-/**
- * Creates the runtime for the probed hosts. `noPacketsReason` explains why packet faults are unavailable, if they are.
- */
+/** If `packets` is a string, it is the reason why the nodes run without namespaces. */
 function createHostsRuntime(
   probed: readonly ProbedHost[],
-  packets: PacketSupport | undefined,
-  noPacketsReason?: string,
+  packets: PacketSupport | string,
 ): Runtime {
-  const runtime = packets === undefined ? 'process' : 'netns';
-  const hosts = probed.map(({ host: { netns, ...plain } }) => ({
-    ...plain,
-    ...(packets !== undefined && netns !== undefined && { netns }),
-  }));
-  return createRuntime(runtime, (target, links) => ({
-    runtime,
-    capabilities: computeCapabilities(target, links, packets, noPacketsReason),
-    hosts,
-  }));
+  const isolated = typeof packets !== 'string';
+  const hosts = probed.map(({ host }) => (isolated ? host : { ...host, netns: undefined }));
+  const location = `on ${hosts.map(({ name }) => name).join(', ')}`;
+  return createRuntime(
+    {
+      name: isolated ? 'netns' : 'process',
+      isRemote: async () => true,
+      findBuild: (target, bin) => buildOnHosts(hosts, target, bin),
+    },
+    async () => ({ driver: 'hosts/hosts-driver', options: hosts, location, packets }),
+  );
 }
 
 function findNetnsProblem({

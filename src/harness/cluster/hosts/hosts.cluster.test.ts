@@ -12,11 +12,11 @@ import {
   findProcesses,
   findClusterProcesses,
 } from '../lab.case.ts';
+import { driverConforms } from '../driver.case.ts';
 import { resolveRuntime } from '../runtimes.ts';
 import { clusterNames } from '../state/state-directory.ts';
 import { replicaTarget } from '../../../kv/target/replica.ts';
-import { expectRootDropped } from '../testbed/drop-root.case.ts';
-import { buildOnHosts } from './remote-build.ts';
+import { expectRootDropped } from '../local/drop-root.case.ts';
 import { type Machines, machinesSkipReason, startMachines } from './machines.case.ts';
 
 const HOSTS = ['m1', 'm2', 'm3'];
@@ -107,6 +107,14 @@ conforms({
   unavailable: reason,
 });
 
+driverConforms({
+  name: 'hosts',
+  runtime: async () => (await resolveRuntime('netns', { hosts: ['m1', 'm2'] })).runtime,
+  node: process.execPath,
+  leftovers: () => onHosts(HOSTS),
+  unavailable: reason,
+});
+
 describe.skipIf(reason !== undefined)(
   `hosts${reason === undefined ? '' : ` (skipped: ${reason})`}`,
   () => {
@@ -153,9 +161,10 @@ describe.skipIf(reason !== undefined)(
         name: 'theirs',
         needs: [{ program, package: 'some-package' }],
       });
-      const build = await buildOnHosts(['m1', 'm2'], needing('sh'), undefined);
+      const { runtime } = await resolveRuntime('process', { hosts: ['m1', 'm2'] });
+      const build = await runtime.findBuild(needing('sh'), undefined);
       expect(build).toMatchObject({ path: expect.stringMatching(/bin\/sh$/) });
-      const missing = buildOnHosts(['m1', 'm2'], needing('no-such-program'), undefined);
+      const missing = runtime.findBuild(needing('no-such-program'), undefined);
       await expect(missing).rejects.toMatchObject({
         message: expect.stringMatching(/^m\d: theirs needs no-such-program/),
         hint: expect.stringMatching(/^On m\d: apt-get install some-package/),

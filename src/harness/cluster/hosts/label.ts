@@ -1,6 +1,21 @@
 /** The first line of a tunnelled connection is a JSON label that names its destination. */
 import type { Socket } from 'node:net';
 
+/** The label of a connection to a host, which names the address to connect to there. */
+export interface InboundLabel {
+  readonly host: string;
+  readonly port: number;
+  /** The source address to bind to, if any. */
+  readonly localAddress?: string;
+}
+
+/** The label of a connection from a host. `way` names its route, and is omitted for the agent's RPC connection. */
+export interface OutboundLabel {
+  readonly way?: string;
+  /** The address of the process that opened the connection. */
+  readonly by?: string;
+}
+
 const NEWLINE = 10;
 
 export function writeLabel(socket: Socket, label: object): void {

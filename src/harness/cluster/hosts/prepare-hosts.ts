@@ -82,9 +82,6 @@ async function prepareHost(
 /** The timeout for probing a host, which normally takes a second or two, but much longer on a busy machine. */
 const PROBE_TIMEOUT_MS = 60_000;
 
-/** The hosts that have been probed, by name. */
-const probedHosts = new Map<string, RemoteHost>();
-
 /** Probes one host without installing anything. Throws a `UserError` on an unexpected response. */
 export async function queryHost(
   name: string,
@@ -100,16 +97,7 @@ export async function queryHost(
       `Try: ssh ${name} uname`,
     );
   if (probeJson === undefined) return missingSoftware as MissingSoftware;
-  const probed = toProbedHost(name, JSON.parse(probeJson) as HostProbe);
-  probedHosts.set(name, probed.host);
-  return probed;
-}
-
-/** Returns the hosts with these names, probing only those that `prepareHosts` has not seen. */
-export async function getRemoteHosts(names: readonly string[]): Promise<readonly RemoteHost[]> {
-  const missing = names.filter((name) => !probedHosts.has(name));
-  await prepareHosts(missing, false, () => {});
-  return names.map((name) => probedHosts.get(name) as RemoteHost);
+  return toProbedHost(name, JSON.parse(probeJson) as HostProbe);
 }
 
 function parseMissingSoftware(response: string): MissingSoftware | undefined {

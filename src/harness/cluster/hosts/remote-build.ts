@@ -4,7 +4,6 @@ import type { Target } from '../../target.ts';
 import type { Build } from '../../target/find-program.ts';
 import type { RemoteHost } from './remote-host.ts';
 import type { BuildResponse } from './inside/build.ts';
-import { getRemoteHosts } from './prepare-hosts.ts';
 import { runSsh } from './run-ssh.ts';
 import { buildInfoCommand } from './shell-commands.ts';
 
@@ -13,11 +12,10 @@ import { buildInfoCommand } from './shell-commands.ts';
  * program with a path on the hosts. Throws a `UserError` if a host lacks the program or has a different build.
  */
 export async function buildOnHosts(
-  names: readonly string[],
+  hosts: readonly RemoteHost[],
   target: Target,
   bin: string | undefined,
 ): Promise<Build | undefined> {
-  const hosts = await getRemoteHosts(names);
   const builds = await Promise.all(hosts.map((host) => buildOn(host, target, bin)));
   const [first] = builds;
   const mismatch = builds.findIndex(
@@ -25,7 +23,7 @@ export async function buildOnHosts(
   );
   if (first === undefined || mismatch < 0) return first;
   throw new UserError(
-    `${names[0]} and ${names[mismatch]} have different builds of ${target.name}: ${formatBuild(first)} and ${formatBuild(builds[mismatch])}.`,
+    `${hosts[0]?.name} and ${hosts[mismatch]?.name} have different builds of ${target.name}: ${formatBuild(first)} and ${formatBuild(builds[mismatch])}.`,
     'Install the same build on all hosts, or use --bin PATH to select one that they all have.',
   );
 }

@@ -13,10 +13,12 @@ export interface RemoteHost {
   /** The directory on the host that is the root of the files from `programFiles`. */
   readonly program: string;
   /** How network namespaces are created on the host. If it is omitted, nodes run as plain processes. */
-  readonly netns?: {
-    readonly privilege: Privilege;
-    /** Whether namespaces are created through `sudo -n`. */
-    readonly sudo: boolean;
-    readonly iptables: IptablesName;
-  };
+  readonly netns?:
+    | {
+        readonly privilege: Privilege;
+        /** Whether namespaces are created through `sudo -n`. */
+        readonly sudo: boolean;
+        readonly iptables: IptablesName;
+      }
+    | undefined;
 }

@@ -46,7 +46,12 @@ export function unpackCommand(name: string): string {
 
 /** Returns a command that runs the agent and removes its files afterwards, however it exits. */
 export function agentCommand({ node, program, netns }: RemoteHost, directory: string): string {
-  const agent = [node, `${program}${INSIDE}/agent.js`, directory];
+  const agent = [
+    node,
+    `${program}${INSIDE}/agent.js`,
+    directory,
+    ...(netns ? [netns.iptables] : []),
+  ];
   const command = netns === undefined ? agent : unshareCommand(netns.privilege, agent);
   const steps = [
     command.map(shellQuote).join(' '),

@@ -1,6 +1,6 @@
 /** Wraps a long-running `ssh` process and collects its error output. */
 import type { ChildProcess } from 'node:child_process';
-import { type OnGroup, spawnGroup } from '../testbed/spawn-group.ts';
+import { spawnGroup } from '../watchdog.ts';
 
 /** The number of trailing stderr characters that are kept to explain an exit. */
 const STDERR_LIMIT = 4_000;
@@ -12,8 +12,8 @@ export class SshProcess {
   readonly #child: ChildProcess;
   #stderr = '';
 
-  constructor(command: readonly string[], onGroup: OnGroup) {
-    const child = spawnGroup(command, { stdio: ['pipe', 'ignore', 'pipe'] }, onGroup);
+  constructor(command: readonly string[]) {
+    const child = spawnGroup(command, { stdio: ['pipe', 'ignore', 'pipe'] });
     this.#child = child;
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-STDERR_LIMIT);

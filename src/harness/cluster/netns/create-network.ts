@@ -17,62 +17,40 @@ export function insideNode(node: NodeName): string[] {
   return ['nsenter', `--net=/run/netns/${node}`, '--'];
 }
 
-/** Creates the bridge, namespaces, interfaces and addresses. Throws `ToolError` on failure. */
-export async function createNetwork(nodes: readonly NodeName[]): Promise<void> {
-  await runTool(['ip', '-batch', '-'], { input: hubBatch(nodes) });
-  await Promise.all(
-    nodes.map((node) => runTool(['ip', '-n', node, '-batch', '-'], { input: nodeBatch(node) })),
-  );
-}
-
-/** Returns the `ip` batch for everything that can be configured from the hub's namespace. */
-function hubBatch(nodes: readonly NodeName[]): string {
-  const lines = [
+/** Creates the bridge, and the namespaces of the nodes. Throws `ToolError` on failure. */
+export function createNetwork(nodes: readonly NodeName[]): Promise<void> {
+  return addNodes(nodes, [
     'link set lo up',
     // The MAC address is fixed. Otherwise the bridge adopts the lowest address of its ports, and a change invalidates
     // the neighbours' ARP entries.
     'link add br0 address 02:48:52:4d:53:fe type bridge forward_delay 0',
     'link set br0 up',
     `addr add ${NETNS.gateway}/24 dev br0`,
-  ];
-  for (const node of nodes) lines.push(...hubLines(node));
-  return lines.join('\n');
+  ]);
 }
 
-/** Returns the commands that create a node's namespace, its veth pair and its proxy address. */
-function hubLines(node: NodeName): string[] {
-  return [
+/** Creates each node's namespace, veth pair and proxy address, after running the `ip` commands in `first`. */
+export async function addNodes(nodes: readonly NodeName[], first: string[] = []): Promise<void> {
+  const hub = nodes.flatMap((node) => [
     `netns add ${node}`,
     `link add p-${node} type veth peer name eth0 netns ${node}`,
     `link set p-${node} master br0 up`,
     `addr add ${NETNS.proxy(node)}/24 dev br0`,
-  ];
-}
-
-function nodeBatch(node: NodeName): string {
-  const address = `${NETNS.node(node)}/24`;
-  return ['link set lo up', `addr add ${address} dev eth0`, 'link set eth0 up'].join('\n');
-}
-
-/** Adds a node to an existing network. On failure, rolls back and throws `ToolError`. */
-export async function createNodeNamespace(node: NodeName): Promise<void> {
-  try {
-    await runTool(['ip', '-batch', '-'], { input: hubLines(node).join('\n') });
-    await runTool(['ip', '-n', node, '-batch', '-'], { input: nodeBatch(node) });
-  } catch (error) {
-    await removeNode(node).catch(() => {});
-    throw error;
-  }
+  ]);
+  await runBatch([...first, ...hub]);
+  await Promise.all(
+    nodes.map((node) => {
+      const address = `addr add ${NETNS.node(node)}/24 dev eth0`;
+      return runBatch(['link set lo up', address, 'link set eth0 up'], '-n', node);
+    }),
+  );
 }
 
 /** Removes a node's namespace and proxy address. Its process must have exited. */
-export async function removeNode(node: NodeName): Promise<void> {
-  const lines = [`netns del ${node}`, `addr del ${NETNS.proxy(node)}/24 dev br0`];
-  await runTool(['ip', '-force', '-batch', '-'], { input: lines.join('\n') });
+export function removeNode(node: NodeName): Promise<void> {
+  return runBatch([`netns del ${node}`, `addr del ${NETNS.proxy(node)}/24 dev br0`], '-force');
 }
 
-/** Removes the network. All processes must have exited, because a running one keeps its namespace alive. */
-export async function removeNetwork(nodes: readonly NodeName[]): Promise<void> {
-  const lines = [...nodes.map((node) => `netns del ${node}`), 'link del br0'];
-  await runTool(['ip', '-batch', '-'], { input: lines.join('\n') });
+export async function runBatch(lines: readonly string[], ...flags: string[]): Promise<void> {
+  await runTool(['ip', ...flags, '-batch', '-'], { input: lines.join('\n') });
 }

@@ -7,7 +7,7 @@ import { UserError } from '../../../base/user-error.ts';
 import { disconnect, FaultRules } from './fault-rules.ts';
 import { insideNode } from './create-network.ts';
 import { FakeIptables } from './fake-iptables.case.ts';
-import { NetnsNetwork } from './netns-network.ts';
+import { Machine } from '../local/machine.ts';
 import { unshareCommand } from './unshare.ts';
 
 const PATH = process.env['PATH'];
@@ -109,14 +109,10 @@ describe('fault rules', () => {
     expect(rules.has(5)).toBe(false);
   });
 
-  test('are restored exactly once in a recreated network', async () => {
+  test('can be removed after a node has lost them', async () => {
     const site = new FakeIptables();
     const rules = new FaultRules('iptables', site);
     await rules.apply(6, [['n1', 'n2']], drop);
-    const before = site.rules('n1');
-    site.reset('n1');
-    await Promise.all([rules.renew('n1'), rules.renew('n1')]);
-    expect(site.rules('n1')).toEqual(before);
     site.reset('n1');
     await rules.undo(6);
     expect([...site.rules('n1'), ...site.rules('n2')]).toEqual([]);
@@ -153,29 +149,25 @@ test('resets connections once per node, matching every address of its peers', as
 });
 
 describe('the network', () => {
-  test('provides addresses and the command that enters a namespace', () => {
-    const network = new NetnsNetwork();
-    expect(network.host('n2')).toBe('10.219.7.2');
-    expect(network.proxy('n2')).toBe('10.219.7.102');
-    expect(network.command('n1', ['ls', '-l'])).toEqual([
-      'nsenter',
-      '--net=/run/netns/n1',
-      '--',
-      'ls',
-      '-l',
-    ]);
+  test('has its own namespaces, and a user namespace unless it is created by root', () => {
     expect(unshareCommand('root', ['x']).slice(0, 2)).toEqual(['unshare', '-nmpf']);
     expect(unshareCommand('user-namespace', ['x']).slice(0, 2)).toEqual(['unshare', '-Urnmpf']);
   });
 
   test('reports the failed step and a hint if it cannot be created', async () => {
     writeFileSync(join(directory, 'refuse'), 'tmpfs /run');
-    const error = await new NetnsNetwork().create(['n1']).catch((thrown: unknown) => thrown);
+    const machine = new Machine(
+      { dataRoot: directory, logDir: directory, iptables: 'iptables' },
+      () => {},
+    );
+    const error = await machine
+      .create([{ node: 'n1', ports: [] }])
+      .catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(UserError);
     expect((error as UserError).message).toMatch(
-      /^could not mount a private \/run for the namespaces: mount .* no such place/,
+      /^could not create the network namespaces: mount .* no such place/,
     );
     expect((error as UserError).hint).toContain('hermes doctor');
-    expect(await new NetnsNetwork().destroy()).toEqual([]);
+    expect(await machine.destroy()).toEqual([]);
   });
 });

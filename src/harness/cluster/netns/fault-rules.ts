@@ -93,17 +93,6 @@ export class FaultRules {
     this.#mutex.forget(node);
   }
 
-  /** Reinstalls the rules in a node's recreated network, as after a container restart. */
-  async renew(node: NodeName): Promise<void> {
-    for (const [id, nodes] of this.#applied) {
-      const lines = nodes.get(node);
-      if (lines === undefined) continue;
-      await this.#mutex.run(node, async () =>
-        this.#restore(node, formatInstall(id, lines, await this.#save(node))),
-      );
-    }
-  }
-
   /** Removes a fault's rules from one node and returns their counters. */
   async #remove(id: number, node: NodeName): Promise<RuleCounters> {
     const saved = await this.#save(node);

@@ -8,11 +8,12 @@ import { fileURLToPath } from 'node:url';
 import { LAB_PORT, type FromAgent, type ToAgent } from './lab-agent.case.ts';
 import { NETNS } from './addresses.ts';
 import type { IptablesName } from './fault-rules.ts';
-import { NetnsNetwork } from './netns-network.ts';
+import { NodePackets } from './node-packets.ts';
+import { prepareMounts } from './unshare.ts';
 import { isClean } from './rules.ts';
-import { insideNode } from './create-network.ts';
+import { createNetwork, insideNode, removeNode } from './create-network.ts';
 import { runTool } from './tool.ts';
-import type { Counters } from '../testbed/network.ts';
+import type { Counters } from '../../nemesis/fault-site.ts';
 import type { Link } from '../../nemesis/fault.ts';
 
 export type LabCommand =
@@ -33,15 +34,15 @@ export type LabCommand =
 export type Received = Record<string, FromAgent[]>;
 
 async function lab(iptables: IptablesName, nodes: readonly string[]): Promise<void> {
-  const network = new NetnsNetwork({ iptables });
-  await network.create(nodes);
+  await prepareMounts([]);
+  await createNetwork(nodes);
+  const packets = new NodePackets(iptables);
   const agents = new Map<string, ChildProcess>();
   const received: Received = {};
-  for (const node of nodes)
-    agents.set(node, await startAgent(network, node, (received[node] = [])));
+  for (const node of nodes) agents.set(node, await startAgent(node, (received[node] = [])));
   const sockets = await forwarders(nodes);
   process.on('message', ({ number, order }: { number: number; order: LabCommand }) => {
-    execute(network, iptables, agents, received, order)
+    execute(packets, iptables, agents, received, order)
       .then((response) => process.send?.({ number, answer: response ?? null }))
       .catch((error: Error) => process.send?.({ number, error: error.message }));
   });
@@ -50,14 +51,12 @@ async function lab(iptables: IptablesName, nodes: readonly string[]): Promise<vo
 }
 
 async function execute(
-  network: NetnsNetwork,
+  packets: NodePackets,
   iptables: IptablesName,
   agents: ReadonlyMap<string, ChildProcess>,
   received: Received,
   order: LabCommand,
 ): Promise<Counters | number | boolean | Received | readonly string[] | void> {
-  const { packets } = network;
-  if (typeof packets === 'string') throw new Error(packets);
   switch (order.do) {
     case 'cut':
       return packets.apply(order.id, order.links, { type: 'cut' });
@@ -87,7 +86,8 @@ async function execute(
       return;
     case 'destroy':
       for (const agent of agents.values()) await ended(agent);
-      return network.destroy();
+      for (const node of agents.keys()) await removeNode(node);
+      return [];
   }
 }
 
@@ -99,13 +99,9 @@ function ended(child: ChildProcess): Promise<void> {
   });
 }
 
-function startAgent(
-  network: NetnsNetwork,
-  node: string,
-  received: FromAgent[],
-): Promise<ChildProcess> {
+function startAgent(node: string, received: FromAgent[]): Promise<ChildProcess> {
   const entry = fileURLToPath(new URL('./lab-agent.case.ts', import.meta.url));
-  const [command, ...args] = network.command(node, [process.execPath, entry, network.host(node)]);
+  const [command, ...args] = [...insideNode(node), process.execPath, entry, NETNS.node(node)];
   const child = spawn(command as string, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   return new Promise((resolve) => {
     child.on('message', (message: FromAgent) => {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { random, type Random } from '../../../base/random.ts';
 import type { Link } from '../../nemesis/fault.ts';
-import type { LinkShaping } from '../testbed/network.ts';
+import type { LinkShaping } from './shaping.ts';
 import { NETNS } from './addresses.ts';
 import { LinkQueues } from './link-queues.ts';
 import { FakeTc } from './fake-tc.case.ts';
@@ -149,12 +149,10 @@ describe('queues', () => {
     await queues.undo(1);
   });
 
-  test('restores faults in a recreated network and tolerates a removed node', async () => {
+  test('tolerates a removed node', async () => {
     const tc = new FakeTc();
     const queues = new LinkQueues(tc);
     await queues.apply(1, [A, ['n2', 'n1']], delay(10));
-    tc.reset('n1');
-    await queues.renew('n1');
     expect(tc.pass('n1', '10.219.7.2')).toEqual([qdiscArgs(delay(10))]);
     queues.forget('n1');
     tc.refuse = (node) => (node === 'n1' ? 'no such node' : undefined);

@@ -9,7 +9,7 @@
 import type { NodeName } from '../../../base/operation.ts';
 import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
-import type { Counters, LinkShaping } from '../testbed/network.ts';
+import type { Counters } from '../../nemesis/fault-site.ts';
 import type { Site } from './site.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import {
@@ -26,6 +26,7 @@ import {
   removeFilterLine,
   ROOT,
   ROOT_LINE,
+  type LinkShaping,
   type QueueCount,
 } from './shaping.ts';
 
@@ -132,15 +133,6 @@ export class LinkQueues {
       const links = fault.links.filter(([from]) => from !== node);
       this.#faults.set(id, { ...fault, links });
     }
-  }
-
-  /** Reapplies the faults in a node's recreated network, as after a container restart. */
-  async renew(node: NodeName): Promise<void> {
-    await this.#mutex.run(node, async () => {
-      this.#trees.delete(node);
-      this.#dirty.delete(node);
-    });
-    await this.#reconcile(node);
   }
 
   /** Reconciles every node that sends on these links, and then throws the first error, if any. */

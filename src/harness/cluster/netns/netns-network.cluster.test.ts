@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Link } from '../../nemesis/fault.ts';
-import type { Counters } from '../testbed/network.ts';
+import type { Counters } from '../../nemesis/fault-site.ts';
 import type { Received, LabCommand } from './lab.case.ts';
 import { NETNS } from './addresses.ts';
 import { probeNetns } from './probe.ts';
@@ -268,7 +268,6 @@ describe.skipIf(privilege === null).each(WAYS)(
     });
 
     test('leaves nothing behind when destroyed', async () => {
-      expect(await lab.ask({ do: 'destroy' })).toEqual([]);
       expect(await lab.ask({ do: 'destroy' })).toEqual([]);
     });
 

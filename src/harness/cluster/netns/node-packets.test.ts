@@ -109,19 +109,11 @@ describe('node packets', () => {
     expect([...site.tc.lines, ...site.calls]).toEqual([]);
   });
 
-  test('restore rules and queues in a recreated network and forget those of a removed node', async () => {
+  test('forget the rules and queues of a removed node', async () => {
     const site = new FakeSite();
     const packets = new NodePackets('iptables', site);
     await packets.apply(1, LINKS, { type: 'cut' });
     await packets.apply(2, LINKS, { type: 'rate', kbit: 64 });
-    site.tc.reset('n1');
-    site.calls.length = 0;
-    await packets.renew('n1');
-    expect(site.calls).toEqual([
-      'n1: iptables-save -c -t filter',
-      'n1: iptables-restore --noflush --wait 5',
-    ]);
-    expect(site.tc.kernel('n1').root).toBe(true);
     packets.forget('n1');
     site.calls.length = 0;
     site.tc.lines.length = 0;

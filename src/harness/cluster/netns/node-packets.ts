@@ -1,18 +1,21 @@
 /**
  * Implements packet faults for every runtime in which nodes have their own networks. iptables drops and duplicates
  * packets, and tc does the rest. Each kernel feature is probed once, on first use.
+ *
+ * Links are directed: a packet belongs to `a → b` if node `a` sends it, or the proxy sends it on behalf of `a`.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
-import type { Counters, LinkShape, PacketFaults } from '../testbed/network.ts';
+import type { Counters } from '../../nemesis/fault-site.ts';
+import type { LinkShaping } from './shaping.ts';
 import { disconnect, FaultRules, type IptablesName } from './fault-rules.ts';
 import { LinkQueues } from './link-queues.ts';
 import { isTransient, probeDuplication, probeNetem, probeRate } from './shaping-probes.ts';
 import { NETNS_SITE, type Site } from './site.ts';
 
-export class NodePackets implements PacketFaults {
+export class NodePackets {
   readonly #site: Site;
   readonly #iptables: IptablesName;
   readonly #rules: FaultRules;
@@ -29,7 +32,9 @@ export class NodePackets implements PacketFaults {
     this.#queues = new LinkQueues(site);
   }
 
-  async apply(id: number, links: readonly Link[], effect: PacketEffect): Promise<void> {
+  /** Several effects on one link apply in sequence. Throws if the kernel does not support the effect (see `can`). */
+  async apply(id: number, requested: readonly Link[], effect: PacketEffect): Promise<void> {
+    const links = this.#betweenStacks(requested);
     if (effect.type === 'cut' || effect.type === 'lose')
       return this.#rules.apply(id, links, effect);
     if (this.#rules.has(id)) throw new RangeError(`fault ${id} is already active`);
@@ -44,13 +49,19 @@ export class NodePackets implements PacketFaults {
     } else await this.#queues.apply(id, links, effect);
   }
 
-  async can(shape: LinkShape, node: NodeName): Promise<true | string> {
+  /** Returns true if the shape is supported on `node`, or else the reason why not. */
+  async can(shape: LinkShaping['type'], node: NodeName): Promise<true | string> {
     if (shape === 'rate') return this.#probeOnce('rate', () => probeRate(this.#site, node));
     const netem = await this.#probeOnce('netem', () => probeNetem(this.#site, node));
     if (netem === true || shape !== 'duplicate') return netem;
     return (await this.#probeDuplication(node)) === true ? true : netem;
   }
 
+  /**
+   * Heals a fault, after sending its queued packets for at most 2 s. An unknown id is ignored. In the counters,
+   * `packets` and `bytes` count drops, `packetsDiscarded` counts queue overflows, and `packetsExposed` counts all traffic
+   * when the randomly affected packets cannot be counted.
+   */
   async undo(id: number): Promise<Counters> {
     if (this.#queues.has(id)) return this.#queues.undo(id);
     const { packets, bytes } = await this.#rules.undo(id);
@@ -58,7 +69,7 @@ export class NodePackets implements PacketFaults {
   }
 
   disconnect(links: readonly Link[]): Promise<number> {
-    return disconnect(links, this.#site);
+    return disconnect(this.#betweenStacks(links), this.#site);
   }
 
   /** Forgets the packet faults of a node that was removed together with its network. */
@@ -67,12 +78,12 @@ export class NodePackets implements PacketFaults {
     this.#queues.forget(node);
   }
 
-  /**
-   * Reapplies all active faults in a node's recreated network, as after a container restart. Throws if a command fails.
-   */
-  async renew(node: NodeName): Promise<void> {
-    await this.#rules.renew(node);
-    await this.#queues.renew(node);
+  /** Nodes that share a network stack have the same links, and none between them. */
+  #betweenStacks(links: readonly Link[]): Link[] {
+    const owner = (node: NodeName): NodeName => this.#site.networkOwner?.(node) ?? node;
+    const mapped = links.map(([from, to]): Link => [owner(from), owner(to)]);
+    const unique = new Map(mapped.map((link) => [link.join(' '), link]));
+    return [...unique.values()].filter(([from, to]) => from !== to);
   }
 
   #probeDuplication(node: NodeName): Promise<true | string> {

@@ -4,7 +4,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { NETWORK_FEATURES, probeFeatures, type FeatureProbe } from './abilities.ts';
-import { createNetwork, removeNetwork } from './create-network.ts';
+import { createNetwork } from './create-network.ts';
 import { findNetnsBlocker, probeNetns } from './probe.ts';
 
 const real = { path: process.env['PATH'], platform: process.platform };
@@ -96,16 +96,14 @@ test('skips the other probes if the network cannot be created', async () => {
 test('creates a network with one command for the hub and one per node', async () => {
   program('ip', `{ echo "ip $*"; cat; echo; } >> ${directory}/called.$$`);
   await createNetwork(['n1', 'n2']);
-  await removeNetwork(['n1', 'n2']);
   const calls = new Set(
     readdirSync(directory)
       .filter((name) => name.startsWith('called.'))
       .map((name) => readFileSync(join(directory, name), 'utf8')),
   );
-  expect(calls.size).toBe(4);
+  expect(calls.size).toBe(3);
   const text = [...calls].join('\n');
   expect(text).toContain('link add p-n2 type veth peer name eth0 netns n2\n');
   expect(text).toContain('addr add 10.219.7.102/24 dev br0');
   expect(text).toMatch(/^ip -n n1 -batch -\nlink set lo up\naddr add 10.219.7.1\/24 dev eth0\n/m);
-  expect(text).toContain('netns del n1\nnetns del n2\nlink del br0');
 });

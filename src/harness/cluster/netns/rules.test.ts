@@ -84,7 +84,6 @@ describe('fault rules', () => {
       '-D OUTPUT -j HERMES-12-OUTPUT',
     ]);
     expect(formatRemoval(1, saved)).toBeUndefined();
-    expect(formatInstall(12, [], saved)).not.toMatch(/^-I/m);
     // The kernel limits chain names to 28 characters.
     expect(formatInstall(2 ** 31, []).match(/HERMES-\S+/)?.[0].length).toBeLessThanOrEqual(28);
   });

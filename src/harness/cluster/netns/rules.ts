@@ -64,21 +64,16 @@ function conditions(effect: RuleEffect): string[] {
   );
 }
 
-/**
- * Returns the input for `iptables-restore --noflush` that installs a fault's chains in one namespace.
- * @param saved The output of `iptables-save`. Jumps that already exist are not added again.
- */
-export function formatInstall(id: number, rules: readonly string[], saved = ''): string {
+/** Returns the input for `iptables-restore --noflush` that installs a fault's chains in one namespace. */
+export function formatInstall(id: number, rules: readonly string[]): string {
   const chains = HOOKS.map((hook) => `:${chain(id, hook)} - [0:0]`);
-  const jumps = HOOKS.filter((hook) => countJumps(saved, id, hook) === 0).map(
-    (hook) => `-I ${hook} -j ${chain(id, hook)}`,
-  );
+  const jumps = HOOKS.map((hook) => `-I ${hook} -j ${chain(id, hook)}`);
   return ['*filter', ...chains, ...rules, ...jumps, 'COMMIT', ''].join('\n');
 }
 
 /**
  * Returns the input for `iptables-restore --noflush` that removes a fault's rules. Returns undefined if `iptables-save`
- * shows none, as in a restarted container.
+ * shows none, as after a failed installation.
  */
 export function formatRemoval(id: number, saved: string): string | undefined {
   const lines = HOOKS.flatMap((hook) => {

@@ -8,12 +8,12 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { LinkShape, LinkShaping } from '../testbed/network.ts';
+import type { LinkShaping } from './shaping.ts';
 import { NETNS } from './addresses.ts';
 import { Listener, type Arrival, type Burst } from './shaping-agent.case.ts';
-import { insideNode } from './create-network.ts';
-import { NetnsNetwork } from './netns-network.ts';
-import type { NodePackets } from './node-packets.ts';
+import { createNetwork, insideNode } from './create-network.ts';
+import { prepareMounts } from './unshare.ts';
+import { NodePackets } from './node-packets.ts';
 import { runTool } from './tool.ts';
 
 /** The result of a burst at one receiver. */
@@ -32,7 +32,7 @@ export interface Measurement {
 }
 
 export interface LabReport {
-  readonly can: Readonly<Record<LinkShape, true | string>>;
+  readonly can: Readonly<Record<LinkShaping['type'], true | string>>;
   /** The baseline without faults. */
   readonly before: Receptions;
   readonly measured: Readonly<Record<string, Measurement>>;
@@ -134,10 +134,10 @@ class Lab {
 const QUIET_MS = 350;
 
 async function lab(names: readonly string[]): Promise<LabReport> {
-  const network = new NetnsNetwork();
-  await network.create(NODES);
-  const { packets } = network;
-  const [n1, n2, n3] = await Promise.all(NODES.map((node) => startAgent(network, node)));
+  await prepareMounts([]);
+  await createNetwork(NODES);
+  const packets = new NodePackets('iptables');
+  const [n1, n2, n3] = await Promise.all(NODES.map((node) => startAgent(node)));
   const hub = await Listener.open(NETNS.proxy('n2'));
   const receivers = { n2: n2 as ChildProcess, n3: n3 as ChildProcess };
   const it = new Lab(packets, n1 as ChildProcess, receivers, hub);
@@ -201,12 +201,12 @@ async function refused(lab: Lab): Promise<NonNullable<LabReport['refused']>> {
   return { said: output, other };
 }
 
-function startAgent(network: NetnsNetwork, node: string): Promise<ChildProcess> {
+function startAgent(node: string): Promise<ChildProcess> {
   const entry = fileURLToPath(
     new URL(`./shaping-agent.case${extname(import.meta.url)}`, import.meta.url),
   );
-  const [execPath, ...execArgv] = network.command(node, [process.execPath]);
-  const child = fork(entry, [network.host(node)], {
+  const [execPath, ...execArgv] = [...insideNode(node), process.execPath];
+  const child = fork(entry, [NETNS.node(node)], {
     execPath: execPath as string,
     execArgv,
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],

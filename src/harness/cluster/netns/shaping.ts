@@ -5,7 +5,10 @@
  * packets of an affected link by destination. Under that class, each fault has its own qdisc in a chain: a tbf for a
  * rate limit and a netem for everything else.
  */
-import type { LinkShaping } from '../testbed/network.ts';
+import type { PacketEffect } from '../../nemesis/link-effects.ts';
+
+/** The packet effects that tc applies on the sending node. */
+export type LinkShaping = Exclude<PacketEffect, { readonly type: 'cut' | 'lose' }>;
 
 /** tc writes handles and class ids in hexadecimal. */
 const hex = (n: number): string => n.toString(16);

@@ -1,6 +1,6 @@
 /**
  * Gives packet faults access to nodes: it runs commands in a node's network and provides the node's addresses. The
- * netns runtime uses `NETNS_SITE`, and other runtimes have their own implementations.
+ * supervisor implements this with its driver.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { NETNS } from './addresses.ts';
@@ -15,6 +15,8 @@ export interface Site {
   run(node: NodeName, argv: readonly string[], input?: string): Promise<string>;
   /** Returns the IPv4 addresses that represent a node to its peers, as both source and destination. */
   addresses(node: NodeName): readonly string[];
+  /** Returns the node whose network stack this one shares, if any. */
+  networkOwner?(node: NodeName): NodeName | undefined;
 }
 
 /** Runs commands in the nodes' namespaces. It must be used from the namespace that holds the cluster's bridge. */

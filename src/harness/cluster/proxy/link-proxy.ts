@@ -5,6 +5,7 @@
  * A connection from `a` to `b` carries the links `a → b` and `b → a`. While they are cut, new connections are refused
  * and a close on one side is hidden from the other, as in a real partition.
  */
+import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
 import { getOrCreate } from '../../../base/get-or-create.ts';
@@ -14,15 +15,10 @@ import { Direction } from './direction.ts';
 import { onLink } from '../../nemesis/kinds.ts';
 import { activate, count, type ActiveEffect } from '../../nemesis/link-effects.ts';
 
-/** How the proxy reaches a peer. */
-export interface Route {
-  readonly host: string;
-  readonly port: number;
-  /** The source address to bind to, if any. */
-  readonly source: string | undefined;
-  /** Opens the connection to a peer that has no directly reachable address. */
-  readonly dial?: () => Socket;
-}
+/** How the proxy reaches a peer: at an address, optionally from a given source, or through a function that connects. */
+export type Route =
+  | { readonly host: string; readonly port: number; readonly source: string | undefined }
+  | (() => Socket);
 
 interface Connection {
   readonly from: NodeName;
@@ -55,10 +51,7 @@ export class LinkProxy {
     const server = createServer({ noDelay: true }, (incoming) =>
       this.#accept(from, to, incoming, route),
     );
-    await new Promise<void>((resolve, reject) => {
-      server.once('error', reject);
-      server.listen({ host, port: 0 }, resolve);
-    });
+    await once(server.listen({ host, port: 0 }), 'listening');
     this.#servers.set(linkName(from, to), server);
     return (server.address() as AddressInfo).port;
   }
@@ -147,7 +140,7 @@ export class LinkProxy {
       reset(incoming);
       return;
     }
-    const outgoing = route.dial?.() ?? dial(route);
+    const outgoing = dial(route);
     outgoing.on('error', ignore);
     const directions = [
       new Direction(incoming, outgoing, this.#effectsOn(from, to), this.#format),
@@ -174,7 +167,9 @@ export class LinkProxy {
   }
 }
 
-function dial({ host, port, source }: Route): Socket {
+function dial(route: Route): Socket {
+  if (typeof route === 'function') return route();
+  const { host, port, source } = route;
   const from = source === undefined ? {} : { localAddress: source };
   return connect({ host, port, noDelay: true, ...from });
 }

@@ -17,7 +17,11 @@ test('falls back to a stable short directory if the path is too long for sockets
 test('keeps every socket path under 100 bytes', () => {
   for (let length = 1; length < 120; length++) {
     const dir = clusterDir('n'.repeat(24), { HERMES_STATE: `/${'d'.repeat(length)}` });
-    for (const path of [FILES.control(dir), FILES.socket(dir, 'n64'), FILES.forward(dir, 'n64')])
+    for (const path of [
+      FILES.control(dir),
+      FILES.socket(dir, 'n64'),
+      FILES.forward(dir, 'n64', 7101),
+    ])
       expect(Buffer.byteLength(path)).toBeLessThan(100);
   }
 });

@@ -92,8 +92,7 @@ export const FILES = {
   /** The replica's client socket. */
   socket: (dir: string, node: string) => join(dir, `${node}.sock`),
   /** The socket that forwards to a node's TCP port when that port is not directly reachable. */
-  forward: (dir: string, node: string, port?: number) =>
-    join(dir, `${node}${port === undefined ? '' : `.${port}`}.fwd`),
+  forward: (dir: string, node: string, port: number) => join(dir, `${node}.${port}.fwd`),
   data: (dir: string, node: string) => join(dir, 'data', node),
   logs: (dir: string) => join(dir, 'nodes'),
   faults: (dir: string) => join(dir, 'faults.json'),

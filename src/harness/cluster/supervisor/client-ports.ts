@@ -1,12 +1,12 @@
 /**
  * Allocates the client ports of a cluster in blocks of 20, with node n at base + n. hermes binds the ports as soon as
- * it chooses them. It keeps them if it forwards connections to the nodes (`forwardsClientPorts`), and otherwise
+ * it chooses them. It keeps them if it forwards connections to the nodes (`Driver.forward`), and otherwise
  * releases them just before the nodes bind them. It holds the unused base port for the cluster's lifetime, so that no
  * other cluster takes the block in between.
  */
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { UserError } from '../../../base/user-error.ts';
-import { findPortOwner } from '../testbed/ports.ts';
+import { findPortOwner } from '../ports.ts';
 
 const FIRST_BASE = 7_100;
 const LAST_BASE = 9_900;
@@ -52,10 +52,14 @@ export async function reservePorts(
 }
 
 /** Listens on the requested port or, if it is in use, on any free one. */
-export async function reservePort(requested: number): Promise<{ port: number; server: Server }> {
+export async function reservePort(requested: number): Promise<Server> {
   const server = (await tryListen(requested)) ?? (await tryListen(0));
   if (server === undefined) throw new Error(`no free port on ${HOST}`);
-  return { port: (server.address() as AddressInfo).port, server };
+  return server;
+}
+
+export function portOf(server: Server): number {
+  return (server.address() as AddressInfo).port;
 }
 
 /** Closes the listeners on the nodes' ports, and resolves when the nodes can bind them. */

@@ -3,16 +3,24 @@
  * process is gone, so the supervisor cleans up and exits unless the cluster was detached. It prints one line on stdout
  * to report that it is listening, or why it failed.
  */
+import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
+import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { CreateDriver } from '../driver.ts';
 import { Supervisor } from './supervisor.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
 
 const lines = createInterface({ input: process.stdin });
+const closed = once(lines, 'close');
 lines.once('line', (line) => void main(JSON.parse(line) as SupervisorConfig));
 process.stdout.on('error', () => {});
 
 async function main(config: SupervisorConfig): Promise<void> {
+  const path = `../${config.driver}${extname(import.meta.url)}`;
+  const { default: createDriver } = (await import(path)) as { default: CreateDriver<unknown> };
+  // The driver is created first, so that a failure leaves no directory behind.
+  const driver = await createDriver(config, (event) => supervisor.handleEvent(event));
   try {
     // mkdir fails if the directory exists, which ensures that two supervisors never share a cluster name.
     mkdirSync(config.dir, { mode: 0o700 });
@@ -20,7 +28,7 @@ async function main(config: SupervisorConfig): Promise<void> {
     report({ error: (error as NodeJS.ErrnoException).code ?? String(error) });
     process.exit(1);
   }
-  const supervisor = new Supervisor(config);
+  const supervisor: Supervisor = new Supervisor(config, driver);
   const exitWith = (code: number) => (): void =>
     void supervisor.stop().then(
       () => process.exit(code),
@@ -35,7 +43,7 @@ async function main(config: SupervisorConfig): Promise<void> {
     process.stderr.write(`${error.stack ?? error.message}\n`);
     exitWith(1)();
   });
-  lines.once('close', () => {
+  void closed.then(() => {
     if (!supervisor.kept) exitWith(0)();
   });
   try {

@@ -179,7 +179,7 @@ test('does not reapply a fault to the node that is restarted when the fault is h
     down: async (node) => down.has(node),
     setClocks: async () => ({}),
     keptDown: () => false,
-    // Like a real testbed, this reports the start before it returns.
+    // Like a real driver, this reports the start before it returns.
     restart: async (node) => {
       down.delete(node);
       await program.restarted(node);

@@ -1,7 +1,7 @@
 /**
  * Injects and heals in-process faults (clock and disk) through the target, and reapplies them when a node restarts. A
  * node that exits because of a disk fault is restarted when the fault is healed, and its exit counts as an effect of
- * the fault rather than as a crash. If the target has no injection points, clock faults go through the testbed.
+ * the fault rather than as a crash. If the target has no injection points, clock faults go through the driver.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';

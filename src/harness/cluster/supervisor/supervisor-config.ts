@@ -1,34 +1,35 @@
 /** Defines a supervisor's configuration, its description of the cluster and the calls on its control socket. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
-import type { Capabilities, NodeInfo } from '../../target.ts';
-import type { ComposeConfig } from '../compose/compose-config.ts';
-import type { Layout } from '../compose/layout.ts';
-import type { DockerConfig } from '../docker/docker-config.ts';
-import type { Privilege } from '../netns/unshare.ts';
-import type { TestbedConfig, TestbedNode, Programs } from '../testbed/testbed.ts';
+import type { Capabilities, NodeInfo, RuntimeOptions } from '../../target.ts';
 import type { TargetSecret, TargetSpec } from '../../target/target-spec.ts';
+import type { Layout } from '../compose/layout.ts';
+import type { DriverConfig, Placement, ProcessState, Programs } from '../driver.ts';
 
 /**
  * The configuration that a supervisor reads from the first line of its stdin. When stdin closes, the supervisor cleans
  * up and exits, unless `keep` was called.
  */
-export interface SupervisorConfig extends Omit<TestbedConfig, 'clientPorts'> {
-  readonly name: string;
-  /** The base of the client port block, or null to let the supervisor find one. */
-  readonly basePort: number | null;
+export interface SupervisorConfig
+  extends DriverConfig, Pick<RuntimeOptions, 'name' | 'nodes' | 'basePort' | 'regions'> {
+  /** The runtime's name, which is only displayed. */
+  readonly runtime: string;
+  /** The module that exports the `CreateDriver` function, relative to the cluster directory and without an extension. */
+  readonly driver: string;
+  /** Where the members run, such as `in containers`. */
+  readonly location: string;
+  /** The roles of the members, if the user's own deployment defines them and their programs. */
+  readonly layout?: Layout | undefined;
+  /** The reason why the members have no networks of their own, and hence no packet faults. */
+  readonly noPacketsReason: string | undefined;
+  /** The names of each member's additional ports. */
+  readonly ports: readonly string[] | undefined;
   /** The number of port blocks to skip while searching, because other clusters may be about to take them. */
   readonly skipBlocks: number;
   readonly capabilities: Capabilities;
   /** The target's `dataFiles`, and whether it has `faults`. The supervisor cannot reload every target. */
   readonly dataFiles?: readonly string[] | undefined;
-  readonly hasFaultPoints?: boolean;
-  /** The privilege with which the netns runtime creates namespaces. */
-  readonly privilege?: Privilege | undefined;
-  /** The engine and image of the Docker runtime. */
-  readonly docker?: DockerConfig;
-  /** The project of the Compose runtime. It is never disclosed. */
-  readonly compose?: ComposeConfig;
+  readonly hasFaultPoints: boolean;
   /** Describes how the supervisor and later commands can reload the target. */
   readonly target: TargetSpec;
   /** The secret that the supervisor needs to start additional nodes. It is never disclosed. */
@@ -36,28 +37,39 @@ export interface SupervisorConfig extends Omit<TestbedConfig, 'clientPorts'> {
 }
 
 /** A supervisor's description of its cluster, as returned by `describe`. */
-export interface ClusterDescription {
-  readonly name: string;
-  readonly runtime: SupervisorConfig['runtime'];
-  readonly links: SupervisorConfig['links'];
-  readonly target: TargetSpec;
-  readonly capabilities: Capabilities;
-  readonly dir: string;
-  readonly logDir: string;
+export interface ClusterDescription extends Pick<
+  SupervisorConfig,
+  | 'name'
+  | 'runtime'
+  | 'location'
+  | 'layout'
+  | 'links'
+  | 'target'
+  | 'capabilities'
+  | 'dir'
+  | 'logDir'
+> {
   readonly pid: number;
   /** The start time in milliseconds since the Unix epoch. */
   readonly startedAt: number;
   /** Whether the cluster outlives the process that started it. */
   readonly kept: boolean;
   readonly basePort: number;
-  readonly nodes: readonly (NodeInfo & TestbedNode)[];
+  readonly nodes: readonly MemberDescription[];
   /** The initial members, including any that were replaced since. */
   readonly founders: readonly NodeName[];
   /** The nodes that left the cluster and whose process was then stopped. */
   readonly left: readonly NodeName[];
   readonly faults: readonly Fault[];
-  /** The roles of the services, if the cluster is a Compose project. */
-  readonly layout?: Layout;
+}
+
+export interface MemberDescription extends NodeInfo, Pick<Placement, 'addresses' | 'machine'> {
+  readonly state: ProcessState;
+  readonly pid: number | null;
+  /** The number of times that the member has started. */
+  readonly starts: number;
+  /** Whether the member's host was lost. */
+  readonly lost?: boolean;
 }
 
 /** The calls on the control socket, with their arguments and results. */
@@ -69,6 +81,8 @@ export interface ControlCalls {
   /** Makes everything on the nodes' mounted disks durable. */
   flush: { args: Record<never, never>; result: void };
   keep: { args: Record<never, never>; result: void };
+  /** Runs a command in a member's network namespace, and returns its stdout. */
+  exec: { args: { node: NodeName; argv: readonly string[] }; result: string };
   /** Injects a fault. If its id is 0, the supervisor assigns one and returns it in the report. */
   inject: { args: { fault: Fault }; result: FaultReport };
   undo: { args: { id: number }; result: FaultReport };
@@ -87,12 +101,4 @@ export interface ControlCalls {
   /** Subscribes this connection to the cluster's events. */
   events: { args: Record<never, never>; result: void };
   down: { args: Record<never, never>; result: { left: readonly string[] } };
-}
-
-/** Returns whether the supervisor listens on the client ports itself and forwards connections to the nodes. */
-export function forwardsClientPorts({
-  runtime,
-  hosts,
-}: Pick<SupervisorConfig, 'runtime' | 'hosts'>): boolean {
-  return runtime !== 'process' || hosts !== undefined;
 }

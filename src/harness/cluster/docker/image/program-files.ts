@@ -83,7 +83,7 @@ export function programFiles(
 }
 
 /** The version of the transformation applied to the image's files. Increment it when the transformation changes. */
-const RECIPE = 1;
+const RECIPE = 2;
 
 function toTarEntry(path: string, text: string): TarEntry {
   return { path: path.slice(1), content: { bytes: Buffer.from(text, 'utf8') } };

@@ -5,7 +5,7 @@
 import { UserError } from '../../../../base/user-error.ts';
 import { type Engine, engineVersion, getStderr } from '../engine.ts';
 import { toEngineError } from '../engine-errors.ts';
-import { INSIDE } from '../inside-paths.ts';
+import { INSIDE, LAUNCHER } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { baseTag, ensureBase, hasImage } from './base-image.ts';
 import { withImageLock } from './image-lock.ts';
@@ -58,10 +58,12 @@ async function addProgram(
   try {
     const { createArchive } = await import('./archive.ts');
     const copy = ['cp', '--archive', '-', `${container}:/`];
-    await engine.step('copy hermes into an image', copy, { input: createArchive(entries()) });
-    const launch = `${INSIDE.source}/harness/cluster/docker/inside/launch.js`;
+    // A new volume inherits this mode, which lets a program that runs as `nobody` write to it.
+    const data = { path: INSIDE.data.slice(1), content: { directory: true }, mode: 0o777 } as const;
+    const input = createArchive([...entries(), data]);
+    await engine.step('copy hermes into an image', copy, { input });
     const changes = [
-      `ENTRYPOINT ["${INSIDE.node}","--disable-warning=ExperimentalWarning","${launch}"]`,
+      `ENTRYPOINT ${JSON.stringify([INSIDE.node, ...LAUNCHER])}`,
       'CMD []',
       'ENV NODE_ENV=production',
       'WORKDIR /',

@@ -8,9 +8,9 @@ import { createObjectHandler, Rpc } from '../../control/rpc.ts';
 import { runTool } from '../../netns/tool.ts';
 import { LinkProxy } from '../../proxy/link-proxy.ts';
 
-class Hub extends LinkProxy {
+export class Hub extends LinkProxy {
   /** Adds an address to the interface on the cluster's network. */
-  async address(address: string): Promise<void> {
+  async addAddress(address: string): Promise<void> {
     await runTool(['ip', 'addr', 'add', address, 'dev', 'eth0']);
   }
 }

@@ -1,7 +1,6 @@
 /**
  * The entry point of every container. It reads one JSON line from stdin that names a command, and then execs that
- * command. This allows a container's network to be prepared before its process runs, and hides arguments and secrets
- * from the engine.
+ * command. This hides arguments and secrets from the engine. A sandbox never receives the line.
  *
  *     {"command":"/usr/local/bin/node","args":["…"],"env":{}}
  *

@@ -4,25 +4,21 @@
  * closes, the agent stops everything that it started and exits.
  */
 import { chmodSync, chownSync, mkdirSync, rmSync } from 'node:fs';
-import { connect, createServer, type AddressInfo } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
-import { createHandler, Rpc } from '../../control/rpc.ts';
-import { freePorts } from '../../testbed/ports.ts';
-import { removeNode } from '../../netns/create-network.ts';
-import { runTool } from '../../netns/tool.ts';
+import { createObjectHandler, Rpc } from '../../control/rpc.ts';
+import type { IptablesName } from '../../netns/fault-rules.ts';
 import { forward } from '../../proxy/forward.ts';
 import { makeTraversable, removeTree } from '../../state/data-directory.ts';
-import { readLabel, writeLabel } from '../label.ts';
-import type { AgentCalls, InboundLabel } from './agent-calls.ts';
-import { setUpHostNetwork, releaseAddresses } from './host-network.ts';
-import { Programs } from './programs.ts';
+import { killGroups } from '../../watchdog.ts';
+import { type InboundLabel, readLabel, writeLabel } from '../label.ts';
+import { HostMachine } from './host-machine.ts';
 
 /** After this many ticks without a call, the agent considers the SSH connection dead. sshd may not notice for hours. */
 const SILENT_TICKS = 6;
 const TICK_MS = 5_000;
-const LOOPBACK = '127.0.0.1';
 
-const directory = process.argv[2] as string;
+const [directory, iptables] = process.argv.slice(2) as [string, IptablesName?];
 const upstreamSocket = `${directory}.up`;
 mkdirSync(directory, { mode: 0o700 });
 /** The data directories lie outside the private directory, so that programs that run as `nobody` can reach them. */
@@ -37,19 +33,9 @@ const chownToUser = (path: string): void => {
 };
 chownToUser(directory);
 
-const handle = createHandler<AgentCalls>('the agent', {
-  beat: () => {},
-  lay: ({ own, others }) => setUpHostNetwork(own, others),
-  clear: ({ node, own }) => (own ? removeNode(node) : releaseAddresses(node)),
-  run: ({ argv, input }) => runTool(argv, { input }),
-  ports: ({ count }) => freePorts(LOOPBACK, count),
-  listen: ({ host, port, way }) => listen(host, port, way),
-  start: (args) => programs.start(args),
-  hold: ({ node, paused }) => programs.hold(node, paused),
-  kill: ({ node }) => programs.kill(node),
-  stop: ({ node, graceMs }) => programs.stop(node, graceMs),
-  empty: (args) => removeTree(args.directory),
-});
+const options = { dataRoot: data, logDir: directory, iptables };
+const machine = new HostMachine(options, upstreamSocket, (event) => rpc.emit(event));
+const handle = createObjectHandler(machine);
 
 const connection = connect(upstreamSocket);
 connection.on('error', (error) => {
@@ -58,11 +44,10 @@ connection.on('error', (error) => {
   );
 });
 writeLabel(connection, {});
-const rpc = new Rpc(connection, connection, (op, args) => {
+const rpc: Rpc = new Rpc(connection, connection, (op, args) => {
   silentTicks = 0;
   return handle(op, args);
 });
-const programs = new Programs(directory, (event) => rpc.emit(event));
 
 let silentTicks = 0;
 setInterval(() => {
@@ -84,26 +69,9 @@ inboundServer.listen(join(directory, 'in'), () => {
   chownToUser(join(directory, 'in'));
 });
 
-/** Forwards connections from the processes on this host to the controlling machine. */
-async function listen(host: string, port: number, way: string): Promise<number> {
-  const server = createServer({ noDelay: true }, (incoming) => {
-    forward(incoming, [
-      () => {
-        const outgoing = connect(upstreamSocket);
-        writeLabel(outgoing, { way, by: incoming.remoteAddress });
-        return outgoing;
-      },
-    ]);
-  });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen({ host, port }, resolve);
-  });
-  return (server.address() as AddressInfo).port;
-}
-
 async function shutDown(): Promise<void> {
-  await programs.killAll();
+  await machine.destroy();
+  await killGroups();
   rmSync(directory, { recursive: true, force: true });
   removeTree(data);
   rmSync(upstreamSocket, { force: true });

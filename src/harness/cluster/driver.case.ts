@@ -1,0 +1,169 @@
+/** The conformance suite that every kind of cluster must pass. It reaches the `Driver` through a real supervisor. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { NodeName } from '../../base/operation.ts';
+import type { Endpoint, Runtime, System, SystemEvent, Target } from '../target.ts';
+import { dial } from '../target/dial.ts';
+import { freshName, inject, undo } from './docker/lab.case.ts';
+import { findClusterProcesses } from './lab.case.ts';
+import { clusterNames } from './state/state-directory.ts';
+import type { ClusterDescription, MemberDescription } from './supervisor/supervisor-config.ts';
+import { withSupervisor } from './supervisor/with-supervisor.ts';
+
+export interface ClusterKind {
+  readonly name: string;
+  /** Returns a runtime with the members n1 and n2. If it defines their programs, they must run `memberScript`. */
+  runtime(): Runtime | Promise<Runtime>;
+  /** The path of Node where the members run. */
+  readonly node: string;
+  /** The roles that the kind must report, if it knows any. */
+  readonly layout?: Partial<NonNullable<ClusterDescription['layout']>>;
+  /** Lists the kind's own resources that remain, such as containers. */
+  leftovers?(): readonly string[] | Promise<readonly string[]>;
+  /** The reason why this machine cannot run the suite, if any. */
+  readonly unavailable?: string | undefined;
+}
+
+const POLL = { timeout: 60_000, interval: 50 };
+
+/** A server that logs each request, and responds with a value that identifies its incarnation. */
+export function memberScript(host: string, port: number): string {
+  return `
+    const incarnation = String(Math.random());
+    net.createServer((s) => readline.createInterface(s).on('error', () => {}).on('line', (line) => {
+      console.log('received', line);
+      const [op, host, port] = line.split(' ');
+      if (op === 'exit') process.exit(3);
+      if (op !== 'dial') return s.end(incarnation);
+      const peer = net.connect({ host, port, timeout: 1000 }).on('error', () => {});
+      peer.on('connect', () => s.end('reached')).on('timeout', () => peer.destroy()).on('close', () => s.end());
+    })).listen(${port}, '${host}')`;
+}
+
+async function request(member: Endpoint, line: string, timeoutMs = 10_000): Promise<string> {
+  const socket = await dial(member, AbortSignal.timeout(timeoutMs));
+  socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout'))).write(`${line}\n`);
+  return text(socket);
+}
+
+function createTarget(command: string): Target {
+  return {
+    name: 'member',
+    operations: [],
+    ports: [],
+    program: ({ listen }) => ({ command, args: ['-e', memberScript(listen.host, listen.port)] }),
+    ready: async (node) => expect(await request(node, 'ready')).not.toBe(''),
+    connect: () => Promise.reject(new Error('unused')),
+  };
+}
+
+/** Registers the suite, whose tests share one cluster. The state directory must be private. */
+export function driverConforms(kind: ClusterKind): void {
+  const skipNote = kind.unavailable === undefined ? '' : ` (skipped: ${kind.unavailable})`;
+  describe.skipIf(kind.unavailable !== undefined)(`the driver of ${kind.name}${skipNote}`, () => {
+    const name = freshName();
+    const events: SystemEvent[] = [];
+    let system: System;
+    const describeCluster = (): Promise<ClusterDescription> =>
+      withSupervisor(name, async (_, description) => description);
+    const member = async (node: NodeName): Promise<MemberDescription> =>
+      (await describeCluster()).nodes.find((each) => each.name === node) as MemberDescription;
+    const ask = async (node: NodeName, line = 'hello', timeoutMs?: number): Promise<string> =>
+      request(await member(node), line, timeoutMs).catch(() => '');
+    const exec = (node: NodeName, ...argv: string[]): Promise<string> =>
+      withSupervisor(name, (supervisor) => supervisor.call('exec', { node, argv }));
+
+    beforeAll(async () => {
+      const options = { name, nodes: ['n1', 'n2'], links: 'direct' } as const;
+      const { signal } = new AbortController();
+      system = await (
+        await kind.runtime()
+      ).open(createTarget(kind.node), options, () => {}, signal);
+      system.onEvent((event) => events.push(event));
+    }, 180_000);
+    afterAll(() => system?.stop());
+
+    test('lists the members and their roles', async () => {
+      const { nodes, layout } = await describeCluster();
+      expect(nodes).toMatchObject(
+        ['n1', 'n2'].map((node) => ({ name: node, state: 'running', starts: 1 })),
+      );
+      if (kind.layout === undefined) expect(layout).toBeUndefined();
+      else expect(layout).toMatchObject(kind.layout);
+    });
+
+    test("connects a client to each member's own port", async () => {
+      const incarnations = await Promise.all([ask('n1'), ask('n2'), ask('n1')]);
+      expect(incarnations).not.toContain('');
+      expect(new Set(incarnations).size).toBe(2);
+    });
+
+    test('pauses and resumes a member', async () => {
+      const before = await ask('n1');
+      expect(await inject(system, { id: 1, kind: 'pause', nodes: ['n1'] })).toMatchObject({
+        nodes: ['n1'],
+      });
+      expect([(await member('n1')).state, await ask('n1', 'hello', 300)]).toEqual(['paused', '']);
+      await undo(system, 1);
+      expect(await ask('n1')).toBe(before);
+    });
+
+    test("runs a command in a member's network, or says that it has none", async () => {
+      const { addresses, listen, service } = await member('n2');
+      if (addresses.length === 0) {
+        expect(system.capabilities.loss).not.toBe(true);
+        return expect(exec('n2', 'ss', '-Hltn')).rejects.toThrow('no network namespace');
+      }
+      expect(await exec('n2', 'ip', '-4', 'addr')).toContain(`inet ${listen.host}/`);
+      expect(await exec('n1', 'ss', '-Hltn')).toContain(
+        `:${(service ?? (await member('n1')).listen).port} `,
+      );
+      await expect(exec('n2', 'ip', 'link', 'show', 'dev', 'absent')).rejects.toThrow('absent');
+    });
+
+    test('kills and restarts a member, which keeps its address and its packet faults', async () => {
+      const { listen, service, addresses } = await member('n2');
+      const dialPeer = (): Promise<string> =>
+        ask('n1', `dial ${listen.host} ${(service ?? listen).port}`);
+      const before = await ask('n1');
+      await inject(system, { id: 2, kind: 'kill', nodes: ['n1'] });
+      expect([(await member('n1')).state, await ask('n1')]).toEqual(['down', '']);
+      if (addresses.length > 0)
+        await inject(system, { id: 3, kind: 'partition', links: [['n1', 'n2']] });
+      expect(await undo(system, 2)).toMatchObject({ counters: { killed: 1, restarted: 1 } });
+      expect([before, '']).not.toContain(await ask('n1'));
+      expect(await member('n1')).toMatchObject({ state: 'running', starts: 2 });
+      if (addresses.length > 0) {
+        expect(await dialPeer()).toBe('');
+        expect(await undo(system, 3)).toMatchObject({ bitten: true });
+      }
+      await expect.poll(dialPeer, POLL).toBe('reached');
+      expect(events).toEqual([]);
+    });
+
+    test('keeps the log of every incarnation, and reports an unexpected exit with its end', async () => {
+      await ask('n1', 'exit');
+      const exit = {
+        type: 'exit',
+        node: 'n1',
+        code: 3,
+        log: expect.arrayContaining(['received exit']),
+      };
+      await expect.poll(() => events, POLL).toMatchObject([exit]);
+      expect((await member('n1')).state).toBe('down');
+      const log = readFileSync(join((await describeCluster()).logDir, 'n1.log'), 'utf8');
+      expect(log).toMatch(/received ready.*received hello.*received ready.*received exit/s);
+    });
+
+    test('removes everything, even a paused member', async () => {
+      await inject(system, { id: 4, kind: 'pause', nodes: ['n2'] });
+      expect(await system.stop()).toEqual({ left: [] });
+      expect([...clusterNames(), ...((await kind.leftovers?.()) ?? [])]).toEqual([]);
+      await expect
+        .poll(() => findClusterProcesses(process.env['HERMES_STATE'] as string), POLL)
+        .toEqual([]);
+    });
+  });
+}

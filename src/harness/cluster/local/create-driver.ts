@@ -1,0 +1,69 @@
+/**
+ * Runs the `LocalDriver` in the supervisor or, if it creates networks or mounts, in a child of `unshare`. When that
+ * exits, the kernel kills the child and removes everything that it created.
+ */
+import { extname } from 'node:path';
+import type { Readable, Writable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { createRemote, Rpc } from '../control/rpc.ts';
+import type { Driver, DriverConfig, DriverEvent, Emit, MemberSpec } from '../driver.ts';
+import { currentPrivilege, unshareCommand } from '../netns/unshare.ts';
+import { createProxy } from '../proxy/create-proxy.ts';
+import { forward } from '../proxy/forward.ts';
+import { FILES } from '../state/state-directory.ts';
+import { spawnGroup } from '../watchdog.ts';
+import { waitAtMost } from '../with-timeout.ts';
+import { LocalDriver, type LocalOptions } from './local-driver.ts';
+
+/** How long the child may take to exit gracefully. */
+const GRACE_MS = 1_000;
+
+export default async function createDriver(
+  config: DriverConfig<LocalOptions>,
+  emit: Emit,
+): Promise<Driver> {
+  const { dir, logDir, links, frames, disks, options } = config;
+  const ownNetwork = options.iptables !== undefined;
+  if (!ownNetwork && disks !== 'mounted')
+    return new LocalDriver(config, emit, await createProxy(config));
+  const entry = fileURLToPath(new URL(`./main${extname(import.meta.url)}`, import.meta.url));
+  // Every user can read a command line, so it holds only the fields that have no secrets.
+  const argv = [
+    process.execPath,
+    entry,
+    JSON.stringify({ dir, logDir, links, frames, disks, options }),
+  ];
+  const command = unshareCommand(options.privilege ?? currentPrivilege(), argv, ownNetwork);
+  const child = spawnGroup(command, { stdio: ['pipe', 'pipe', 'inherit'] });
+  const rpc = new Rpc(child.stdout as Readable, child.stdin as Writable);
+  rpc.onEvent = (event) => emit(event as DriverEvent);
+  const gone = new Promise((resolve) => child.once('error', resolve).once('exit', resolve));
+  child.once('exit', (code, signal) =>
+    emit({
+      type: 'lost',
+      reason: `the process that owns the namespaces exited (${signal ?? `code ${code}`})`,
+    }),
+  );
+  const clientPorts = new Set<number | undefined>();
+  const remote = createRemote<LocalDriver>(() => rpc);
+  const forwardBySocket: Driver['forward'] = (client, node, port) => {
+    // A member's own socket saves a hop.
+    const direct = clientPorts.has(port) ? [{ path: FILES.socket(dir, node) }] : [];
+    forward(client, [...direct, { path: FILES.forward(dir, node, port) }]);
+  };
+  return createRemote<LocalDriver>(() => rpc, {
+    forward: ownNetwork ? forwardBySocket : undefined,
+    create(members: readonly MemberSpec[]) {
+      for (const { ports } of members) clientPorts.add(ports[0]);
+      return remote.create(members);
+    },
+    async destroy() {
+      await remote.destroy().catch(() => {});
+      rpc.close();
+      await waitAtMost(GRACE_MS, gone);
+      child.kill('SIGKILL');
+      await gone;
+      return [];
+    },
+  }) as Driver;
+}

@@ -1,0 +1,76 @@
+/**
+ * The last resort for cleaning up a cluster. A shell waits for this process to exit and then kills the registered
+ * process groups. It covers what a SIGKILL of the supervisor would leave behind: processes that do not watch their
+ * stdin, and processes paused by a fault.
+ */
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { waitAtMost } from './with-timeout.ts';
+
+/** A POSIX shell script that maintains a list of process groups and kills those still listed when its input closes. */
+const SCRIPT = `
+groups=
+while read -r op pid; do
+  others=
+  for group in $groups; do
+    [ "$group" = "$pid" ] || others="$others $group"
+  done
+  groups=$others
+  [ "$op" = add ] && groups="$groups $pid"
+done
+for group in $groups; do
+  kill -s KILL -- "-$group" 2>/dev/null
+done
+`;
+
+const EXIT_TIMEOUT_MS = 500;
+
+/** A shell script that outlives this process, whose exit it detects by the end of its input. */
+export class Watchdog {
+  readonly #shell: ChildProcess;
+  readonly #exited: Promise<unknown>;
+
+  constructor(script: string, args: readonly string[] = [], env = process.env) {
+    const shell = spawn('/bin/sh', ['-c', `trap '' HUP INT TERM${script}`, 'sh', ...args], {
+      ...{ detached: true, env, cwd: '/' },
+      stdio: ['pipe', 'ignore', 'ignore'],
+    });
+    this.#exited = new Promise((resolve) => shell.on('error', resolve).on('exit', resolve));
+    (shell.stdin as Socket).on('error', () => {}).unref();
+    shell.unref();
+    this.#shell = shell;
+  }
+
+  send(line: string): void {
+    this.#shell.stdin?.write(`${line}\n`);
+  }
+
+  /** Ends the script's input and waits briefly for it to exit. */
+  async close(): Promise<void> {
+    this.#shell.stdin?.end();
+    await waitAtMost(EXIT_TIMEOUT_MS, this.#exited);
+  }
+}
+
+let groups: Watchdog | undefined;
+
+/** Starts a program in its own process group, which does not outlive this process, however that exits. */
+export function spawnGroup(
+  [command = '', ...args]: readonly string[],
+  options: SpawnOptions,
+): ChildProcess {
+  const watchdog = (groups ??= new Watchdog(SCRIPT));
+  const child = spawn(command, args, { ...options, detached: true });
+  // Spawn errors are ignored, because the caller detects a failure through the process's exit or a timeout.
+  child.on('error', () => {});
+  child.stdin?.on('error', () => {});
+  const { pid } = child;
+  if (pid === undefined) return child;
+  watchdog.send(`add ${pid}`);
+  return child.once('exit', () => watchdog.send(`drop ${pid}`));
+}
+
+/** Kills the groups that are still running. It is called just before this process exits. */
+export async function killGroups(): Promise<void> {
+  await groups?.close();
+}
