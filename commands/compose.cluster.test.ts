@@ -193,7 +193,7 @@ describe.skipIf(problem !== undefined)(
         .poll(() => evaluate('monitor', get(`http://${second.listen.host}/jobs`)), POLL)
         .toBe('200');
       // Unlike fetch, which first loads its client, this sends a packet before its timer starts.
-      const connect = `events.once(net.connect(80, '${nodes[0]?.listen.host}'), 'connect', { signal: AbortSignal.timeout(${SHORT_MS}) })`;
+      const connect = `events.once(net.connect(80, '${nodes[0]?.listen.host}'), 'connect', { signal: AbortSignal.timeout(${SHORT_MS}) }).catch((e) => e.name)`;
       expect(await evaluate('kv-2', connect)).toBe('AbortError');
       expect(await cluster('heal')).toMatch(/[1-9]\d* packets/);
       expect(await evaluate('kv-2', `fetch('http://kv-1/jobs').then((r) => r.text())`)).toBe(
