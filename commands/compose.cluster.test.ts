@@ -43,6 +43,8 @@ require('node:http').createServer(({ method, url }, response) => {
   if (!fs.existsSync(data + key)) return response.writeHead(404).end();
   response.end(fs.readFileSync(data + key, 'utf8'));
 }).listen(80);
+const dial = () => require('node:net').connect(80, process.env.PEER).on('error', () => setTimeout(dial, 20));
+if (process.env.PEER) dial();
 `;
 
 const project = (image: string): string => `
@@ -219,6 +221,12 @@ describe.skipIf(problem !== undefined)(
       const faults = '--nemesis kill:one --failover 0.5 --time-limit 3 --ops 60 --seed 1'.split(
         ' ',
       );
+      // This service has another command, so only its connection shows that it is a peer of the others.
+      const peer =
+        'extends: { file: compose.yaml, service: kv }, deploy: { replicas: 1 }, environment: { PEER: kv-1 }';
+      const script = 'command: [peer], working_dir: /, volumes: [./server.cjs:/peer:ro]';
+      writeFileSync(join(dir, 'peer.yaml'), `services: { kvcopy: { ${peer}, ${script} } }`);
+      faults.push('--compose', join(dir, 'peer.yaml'));
       const { code, stdout } = await hermes(['fuzz', ...FLAGS, ...faults, ...STORE, '--json'], {
         STALE: '1',
       }).ended;
@@ -226,6 +234,9 @@ describe.skipIf(problem !== undefined)(
       expect([code, result.anomalies?.[0]?.type], stdout).toEqual([1, 'nonlinearizable']);
       expect(result.faults[0]).toMatchObject({ kind: 'kill', bitten: true });
       const runDir = join(result.files.history, '..');
+      const { services } = JSON.parse(readFileSync(join(runDir, 'plan.json'), 'utf8'));
+      expect(services.groups).toEqual([['kv-1', 'kv-2', 'kvcopy']]);
+      expect(result.notes.join()).toContain('the connections between the services');
       await expect(run('grep', '-rF', PASSWORD, runDir)).rejects.toMatchObject({ code: 1 });
 
       const replayed = await hermes(['replay', runDir, ...STORE], { STALE: '1' }).ended;

@@ -1,5 +1,5 @@
 import { count, plural } from '../../base/format.ts';
-import { listNodes } from '../../harness/nemesis/groups.ts';
+import { formatGroups, listNodes } from '../../harness/nemesis/groups.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { describePlacement } from '../../harness/regions/regions.ts';
 
@@ -39,7 +39,7 @@ export function describeUserCluster({ flags, services, mode, expect }: Plan): st
   const isAimed = aimed.length < groups.flat().length;
   const promises = (mode?.promises ?? ['linearizable']).join(', ');
   const rows: [label: string, text: string][] = [
-    ['groups', groups.map((group) => `{${group.join(' ')}}`).join(' ')],
+    ['groups', formatGroups(groups)],
     ['aim', isAimed ? aimed.join(' ') : ''],
     ['spared', describeSpared(spared, reasons)],
     ['jobs', jobs.join(' ')],

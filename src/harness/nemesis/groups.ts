@@ -32,6 +32,10 @@ export function listNodes({ groups, spared }: NodeGroups): NodeName[] {
   return [...groups.flat(), ...spared];
 }
 
+export function formatGroups(groups: NodeGroups['groups']): string {
+  return groups.map((group) => `{${group.join(' ')}}`).join(' ');
+}
+
 /** Returns stand-ins for the largest group, on which the schedule is drawn before `aimAtGroups`. */
 export function placeholderNodes(layout: NodeGroups): NodeName[] {
   const sizes = aimedGroups(layout).map((group) => group.length);

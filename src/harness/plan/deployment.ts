@@ -9,7 +9,7 @@ import {
   openUnmanaged,
 } from '../cluster/open-unmanaged.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
-import { listNodes } from '../nemesis/groups.ts';
+import { listNodes, type NodeGroups } from '../nemesis/groups.ts';
 import { applyScope } from '../roles/scope.ts';
 import { withSupervisor } from '../cluster/supervisor/with-supervisor.ts';
 import { attachCluster } from '../cluster/open-cluster.ts';
@@ -17,6 +17,7 @@ import { resolveRuntime } from '../cluster/runtimes.ts';
 import type { Capabilities, Runtime, RuntimeOptions, System, Target } from '../target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
+import { observeGroups } from './observe-groups.ts';
 import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { Subject } from '../subject.ts';
@@ -42,6 +43,8 @@ export interface Deployment {
   /** The services of a Compose project. */
   readonly services?: Plan['services'];
   open(plan: Plan, target: Target, options: OpenOptions): Promise<System>;
+  /** Returns other groups than the planned ones if the run's started cluster shows that those are wrong. */
+  readonly observeGroups?: (run: string) => Promise<NodeGroups['groups'] | undefined>;
 }
 
 /** Returns the deployment that the request selects. Throws a `UserError` if the runtime or cluster is unavailable. */
@@ -98,12 +101,13 @@ async function composeCluster(
   target: Target,
 ): Promise<Deployment> {
   const { composeRuntime } = await import('../cluster/compose/compose-runtime.ts');
-  const { runtime, layout, copied } = await composeRuntime({ ...request, compose });
+  const { runtime, layout, evidence, copied } = await composeRuntime({ ...request, compose });
   const { endpoints, ...services } = layout;
   return {
     ...(await deployOn(runtime, target, listNodes(layout))),
     nodes: endpoints.map(({ name }) => name),
     services: { ...services, copied },
+    observeGroups: (run) => observeGroups(run, layout, evidence, request.groups),
   };
 }
 

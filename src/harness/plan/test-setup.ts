@@ -35,6 +35,7 @@ export interface TestSetup {
   readonly context: PlanContext;
   /** Starts a new cluster, or attaches to the running one that the request names. */
   open(plan: Plan, options: OpenOptions): Promise<System>;
+  readonly observeGroups?: Deployment['observeGroups'];
 }
 
 /** Resolves the target, workload and runtime of a request. Throws a `UserError` for unknown names. */
@@ -82,17 +83,19 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
     client,
   };
   const context = await buildContext(request, resolved);
+  // The run name gets a random suffix on a shared cluster, because earlier runs or runs from other machines may have the
+  // same process id.
+  const suffix = isRunning ? `-${randomBytes(4).toString('hex')}` : '';
   return {
     request,
     context,
+    observeGroups: async (run) => deployment.observeGroups?.(run + suffix),
     open: async (plan, options) => {
       rejectMaskedSecrets(request.args ?? plan.args ?? []);
       rejectStoreWide(plan, context);
       const traced = options.trace !== false && (await canTrace(subject, starter, options.trace));
       const traceDir = traced ? resolve(options.logDir) : undefined;
-      // The run name gets a random suffix on a shared cluster, because earlier runs or runs from other machines may
-      // have the same process id.
-      const run = isRunning ? `${options.run}-${randomBytes(4).toString('hex')}` : options.run;
+      const run = options.run + suffix;
       const { build: _, ...withoutBuild } = plan;
       const runTarget = subject.createTarget(starter?.usesImages === true ? withoutBuild : plan, {
         name: run,

@@ -44,14 +44,14 @@ export function regroup(
     return clusters.every(({ length }) => length > 1) ? clusters : [[...group]];
   });
   const describe = (names: readonly NodeName[]): Evidence[] =>
-    members.filter(({ name }) => names.includes(name));
+    names.flatMap((node) => members.filter(({ name }) => name === node));
   // Unrelated servers share ports such as 8080, so different published images are never peers.
   const mayBePeers = (a: Evidence, b: Evidence): boolean =>
     !areDeclaredApart(a, b) && (a.image === b.image || (a.isBuilt && b.isBuilt));
   parts = join(parts, links, (a, b) =>
     describe(a).every((x) => describe(b).every((y) => mayBePeers(x, y))),
   );
-  return parts.map((part) => describe(part).map(({ name }) => name));
+  return parts.map((part) => groups.flat().filter((name) => part.includes(name)));
 }
 
 function join(

@@ -27,6 +27,7 @@ import { type LogExcerpt, readLogExcerpt } from './log-excerpt.ts';
 import { LogWatcher } from './log-times.ts';
 import { explainStartError, explainVerdict } from './ports-hint.ts';
 import { findPanics, logTails, redactLogs } from './run-logs.ts';
+import { formatGroups } from '../nemesis/groups.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
 import { makePlan } from '../plan/make-plan.ts';
 import { checkNodeLogs } from '../../checkers/analyze/node-logs.ts';
@@ -114,7 +115,7 @@ export async function fuzzRun(
   const directory =
     options.directory ??
     (await createRun({ store, workload: plan.workload.name, seed, startedAt: new Date() }));
-  await writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
+  await writePlan(directory, plan);
   const warnings = listWarnings(plan, setup.context.subject);
   observer.onPlan?.(plan, directory, warnings);
   const startupSignal = AbortSignal.any([options.interrupt, options.abort]);
@@ -130,16 +131,8 @@ export async function fuzzRun(
       onPhase: (phase) => observer.onPhase?.(phase),
       signal: startupSignal,
     });
-    return await runOn(system, {
-      name: run,
-      setup,
-      plan,
-      warnings,
-      directory,
-      options,
-      observer,
-      logWatcher,
-    });
+    const started = { name: run, setup, plan, warnings, directory, options, observer, logWatcher };
+    return await runOn(system, options.plan === undefined ? await replan(started) : started);
   } catch (error) {
     await system?.stop();
     await logWatcher?.save().catch(() => {});
@@ -157,6 +150,24 @@ interface Run {
   readonly options: FuzzRunOptions;
   readonly observer: FuzzObserver;
   readonly logWatcher: LogWatcher | undefined;
+}
+
+function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {
+  return writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
+}
+
+/** Plans the faults again if the started cluster has other groups than its files suggested. */
+async function replan(run: Run): Promise<Run> {
+  const { request, context, observeGroups } = run.setup;
+  const groups = run.plan.faults.length === 0 ? undefined : await observeGroups?.(run.name);
+  if (groups === undefined || context.services === undefined) return run;
+  const plan = makePlan(request, run.plan.seed, {
+    ...context,
+    services: { ...context.services, groups },
+  });
+  await writePlan(run.directory, plan);
+  const change = `the connections between the services show the groups ${formatGroups(groups)}, so the faults use those`;
+  return { ...run, plan, warnings: [change, ...listWarnings(plan, context.subject)] };
 }
 
 async function runOn(system: System, run: Run): Promise<FuzzResult> {

@@ -3,6 +3,7 @@ import { realpathSync } from 'node:fs';
 import { relative } from 'node:path';
 import { listSecrets } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
+import type { Evidence } from '../../roles/evidence.ts';
 import type { FaultScope } from '../../roles/scope.ts';
 import type { Runtime } from '../../target.ts';
 import { parseAddressList } from '../../target/address.ts';
@@ -12,6 +13,7 @@ import { prepareEngine } from '../docker/prepare-engine.ts';
 import { findCompose, INSTALL_COMPOSE, readProject } from './compose-command.ts';
 import type { ComposeConfig } from './compose-config.ts';
 import { mayHaveVolumes } from './data-directories.ts';
+import { gatherServiceEvidence } from './describe-services.ts';
 import { listCopiedPaths } from './isolate.ts';
 import { type Layout, planLayout } from './layout.ts';
 import { expandReplicas, findNetworkOwner, type Project, type Service } from './project.ts';
@@ -30,6 +32,7 @@ export interface ComposeSettings extends FaultScope {
 export interface ComposeRuntime {
   readonly runtime: Runtime;
   readonly layout: Layout;
+  readonly evidence: readonly Evidence[];
   /** The host paths that the services see a copy of, relative to the working directory where possible. */
   readonly copied: readonly string[];
 }
@@ -54,7 +57,8 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
       '--compose needs --address, which says where clients connect.',
       `For example: --address 'postgres://app@db*:5432/shop'. The services are: ${Object.keys(project.services).join(', ')}.`,
     );
-  const layout = planLayout(project, parseAddressList(settings.address).hosts, settings);
+  const evidence = gatherServiceEvidence(project);
+  const layout = planLayout(project, parseAddressList(settings.address).hosts, settings, evidence);
   const runtime = createRuntime({ name: 'compose', usesImages: true }, async (_target, onStep) => {
     const aimed = layout.aimed.map((node) => project.services[node] as Service);
     const [{ image, packets, machine }, hasVolumes] = await Promise.all([
@@ -75,7 +79,7 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
       } satisfies ComposeConfig,
     };
   });
-  return { runtime, layout, copied: listCopiedPaths(project).map(shortenPath) };
+  return { runtime, layout, evidence, copied: listCopiedPaths(project).map(shortenPath) };
 }
 
 /** Returns the faults that do not work on this project, each with the reason. */

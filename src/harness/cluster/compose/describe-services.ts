@@ -1,14 +1,14 @@
 /** Describes the services of a Compose project for the inference of their roles. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { MemberDescription } from '../../roles/evidence.ts';
+import { type Evidence, gatherEvidence, type MemberDescription } from '../../roles/evidence.ts';
 import { hostPath, isWithin, listHostNames, type Project, type Service } from './project.ts';
 
 const CONFIG_FILE = /\.(?:conf|cnf|cfg|json|hcl|toml|ya?ml|xml|properties|ini)$/;
 const MAX_CONFIG_BYTES = 256 * 1024;
 const MAX_CONFIG_FILES = 20;
 
-export function describeServices({ services }: Project): MemberDescription[] {
+export function gatherServiceEvidence({ services }: Project): Evidence[] {
   const entries = Object.entries(services);
   return entries.map(([name, service]) => {
     const { environment = {}, volumes = [], depends_on = {} } = service;
@@ -29,7 +29,7 @@ export function describeServices({ services }: Project): MemberDescription[] {
           other !== name && listHostNames(other, its).some((host) => words.has(host)),
       )
       .map(([other]) => other);
-    return { name, ...identifyImage(service), command: argv, settings, references };
+    return gatherEvidence({ name, ...identifyImage(service), command: argv, settings, references });
   });
 }
 

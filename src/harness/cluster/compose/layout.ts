@@ -2,11 +2,10 @@
 import type { NodeName } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { NodeGroups } from '../../nemesis/groups.ts';
-import { gatherEvidence } from '../../roles/evidence.ts';
 import { inferRoles } from '../../roles/infer-roles.ts';
 import { applyScope, type FaultScope, matchNodes } from '../../roles/scope.ts';
 import type { HostPort } from '../../target/address.ts';
-import { describeServices } from './describe-services.ts';
+import { gatherServiceEvidence } from './describe-services.ts';
 import { listHostNames, type Project, type Service } from './project.ts';
 
 export interface Layout extends NodeGroups {
@@ -24,6 +23,7 @@ export function planLayout(
   project: Project,
   hosts: readonly HostPort[],
   scope: FaultScope,
+  evidence = gatherServiceEvidence(project),
 ): Layout {
   const services = Object.entries(project.services).toSorted(([a], [b]) => BY_NUMBER.compare(a, b));
   const jobs = services
@@ -46,9 +46,7 @@ export function planLayout(
   if (repeated !== undefined)
     throw new UserError(`--address names the service ${repeated.name} more than once.`);
   for (const { name, port } of endpoints) rejectPublishedPort(name, project.services[name], port);
-  const members = describeServices({ ...project, services: Object.fromEntries(running) }).map(
-    gatherEvidence,
-  );
+  const members = nodes.flatMap((node) => evidence.filter(({ name }) => name === node));
   const inferred = inferRoles(
     members,
     endpoints.map(({ name }) => name),
