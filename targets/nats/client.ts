@@ -90,11 +90,15 @@ export function natsClient(mode: string, login: Login, replicas?: number): Targe
       onAnyNode(nodes, (node) => withStreams(node, signal, deleteStreams)),
     leader(nodes) {
       const signal = AbortSignal.timeout(LEADER_TIMEOUT_MS);
-      const leaders = nodes.map((node) => withStreams(node, signal, findLeader));
-      return Promise.any(leaders).then(
-        (leader) => nodes.find(({ name }) => name === leader)?.name,
-        () => undefined,
+      // A server's name may differ from that of its node, so each server is asked whether it is the leader.
+      const claims = nodes.map((node) =>
+        withStreams(node, signal, async (connection, streams) => {
+          const leader = await findLeader(connection, streams);
+          if (leader !== undefined && leader === connection.info?.server_name) return node.name;
+          throw new Error(`${node.name} is not the leader`);
+        }),
       );
+      return Promise.any(claims).catch(() => undefined);
     },
     settled: async (nodes, signal) =>
       void (await Promise.all(nodes.map((node) => withStreams(node, signal, requireCurrent)))),

@@ -9,7 +9,7 @@ import {
 
 /** How long a client waits for its own node before it also tries the others. */
 const OWN_NODE_MS = 300;
-const LEADER_TIMEOUT_MS = 500;
+const LEADER_TIMEOUT_MS = 1_500;
 const POLL_MS = 200;
 
 interface Closable {

@@ -2,6 +2,7 @@
 import {
   type Client,
   closeOnFailure,
+  type Endpoint,
   type Mode,
   type NodeInfo,
   type RespClient,
@@ -22,6 +23,7 @@ import {
 } from '../redis/operations.ts';
 import { rethrowCertificateAlert } from '../shared/dial-tls.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
+import { findLeader } from '../shared/writable-node.ts';
 import { Discovery, keyName } from './redis/discovery.ts';
 
 const MODES: readonly Mode[] = [
@@ -35,6 +37,8 @@ const MODES: readonly Mode[] = [
       'Redis does not promise monotonic reads; hermes expects them because each client reads from one server. A failover or a restart may undo writes that were acknowledged or read.',
   },
 ];
+
+const REFERRAL_TIMEOUT_MS = 1_000;
 
 export default function redis(given: UrlSettings, mode = 'primary'): Target {
   const settings = { ...given, parameters: parseParameters(given.parameters, { master: [] }) };
@@ -61,8 +65,33 @@ export default function redis(given: UrlSettings, mode = 'primary'): Target {
         await request(client, ['DEL', keyName(node, 'absent')]);
       });
     },
+    leader: (nodes) => leader(nodes, settings),
     connect: (node, signal) => connect(node, settings, mode, signal),
   };
+}
+
+/** A former primary keeps its role for seconds after a failover, so the node that a sentinel names takes precedence. */
+async function leader(
+  nodes: readonly NodeInfo[],
+  settings: UrlSettings,
+): Promise<string | undefined> {
+  const first = nodes[0] as NodeInfo;
+  const discovery = new Discovery(first, settings);
+  const addressed = await discovery
+    .open(first.endpoints?.[0] ?? first, AbortSignal.timeout(REFERRAL_TIMEOUT_MS))
+    .catch(() => undefined);
+  addressed?.client.close();
+  const host = addressed?.role === 'referrer' && addressed.primary.host;
+  const named = nodes.find(
+    ({ service, listen }) => service && (service.host === host || listen.host === host),
+  );
+  const openPrimary = async (node: Endpoint, signal: AbortSignal): Promise<RespClient> => {
+    const { client, role } = await discovery.open(node, signal);
+    if (role === 'primary') return client;
+    client.close();
+    throw new Error(`${node.name} is not the primary`);
+  };
+  return named?.name ?? findLeader(openPrimary, nodes);
 }
 
 /** A node is ready when it responds and its primary accepts writes, which may require a connected replica. */

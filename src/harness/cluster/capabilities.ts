@@ -87,7 +87,8 @@ export function computeCapabilities(
     ...kinds,
     ...(kinds.kill !== true && { 'partition:restart': kinds.kill }),
     ...linkShapes,
-    ...(target.leader === undefined && { 'partition:leader': `${name} has no leader` }),
+    ...(target.leader === undefined &&
+      fromKeys(['partition:leader', 'kill:leader'], () => `${name} has no leader`)),
     // Without injection points, these faults are injected from outside the processes.
     ...(machine !== undefined &&
       target.faults === undefined && {

@@ -216,7 +216,7 @@ export class ClusterSystem implements System {
 
   async #inject(fault: Fault): Promise<FaultReport> {
     const { client, target } = this.#options;
-    return client.call('inject', { fault: await resolveLeader(fault, target, this.infos) });
+    return client.call('inject', { fault: await resolveLeader(fault, target, this.infos, client) });
   }
 
   /** Heals a fault. After a kill, waits until the nodes respond again, though they may not be serving yet. */

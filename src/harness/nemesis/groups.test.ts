@@ -74,3 +74,11 @@ test('a network fault on two standbys always includes a link to their primary', 
   for (const { links } of draw('partition:[links,one-way,one],disconnect,loss', layout))
     expect(links.flat()).toContain('primary');
 });
+
+test('a leader fault is resolved later, and a restart or a rolling kill stays in one group', () => {
+  for (const { nodes } of draw('partition:leader,kill:leader')) expect(nodes).toBe('leader');
+  for (const { nodes, links, shape, params } of draw('partition:restart,kill:rolling')) {
+    expect([DB, ETCD]).toContainEqual([...new Set([nodes, ...links].flat())].toSorted());
+    expect(params['inGroup']).toBe(shape === 'restart' ? 1 : undefined);
+  }
+});

@@ -27,6 +27,9 @@ export type SpareReason = 'proxy' | 'set-up' | 'bystander';
 /** The partitions that separate a smaller side from the rest. */
 const SPLITS: ReadonlySet<string> = new Set(['halves', 'one', 'majority']);
 
+/** The shapes that mean nothing in a group of one. */
+const NEEDS_SEVERAL: ReadonlySet<string> = new Set(['minority', 'majority', 'rolling', 'restart']);
+
 /** Returns all nodes, including the spared ones. */
 export function listNodes({ groups, spared }: NodeGroups): NodeName[] {
   return [...groups.flat(), ...spared];
@@ -62,6 +65,8 @@ export function aimAtGroups(
     (group.some((node) => layout.data?.includes(node)) ? 0.02 : 0) -
     (group.some((node) => endpoints.includes(node)) ? 0.01 : 0);
   return faults.map((fault) => {
+    // The leader and its group are known only when the fault starts.
+    if (fault.nodes === 'leader') return fault;
     const source = random.split(`${fault.kind} ${fault.id}`);
     const order = source.shuffle(groups).toSorted((a, b) => rank(a) - rank(b));
     const moves = order.map((group) => moveFault(source, fault, group, layout));
@@ -81,7 +86,10 @@ export function listUnfaulted(
   layout: NodeGroups,
 ): NodeName[] {
   const faulted = new Set(
-    faults.flatMap(({ nodes, links }) => (nodes.length > 0 ? nodes : links.map(([from]) => from))),
+    faults.flatMap(({ nodes, links }) => {
+      if (nodes === 'leader') return layout.data ?? layout.aimed;
+      return nodes.length > 0 ? nodes : links.map(([from]) => from);
+    }),
   );
   return aimedGroups(layout)
     .filter((group) => !group.some((node) => faulted.has(node)))
@@ -109,16 +117,15 @@ function moveFault(
   const selection = getSelector(fault, true)?.(random, group);
   if (selection === undefined || selection.nodes === 'leader') {
     const suitsOneNode =
-      group.length === 1 &&
-      !['minority', 'majority'].includes(fault.shape) &&
-      fault.kind !== 'corrupt';
+      group.length === 1 && !NEEDS_SEVERAL.has(fault.shape) && fault.kind !== 'corrupt';
     return suitsOneNode ? onOneNode(fault, group[0] as NodeName, layout) : undefined;
   }
   const { nodes, params } = selection;
   const senders = nodes.length > 0 ? nodes : [...new Set(selection.links.map(([from]) => from))];
   const reachesOthers = isSplit || (!isPartition && selection.links.length > 0);
   const links = [...selection.links, ...(reachesOthers ? cut(senders, others) : [])];
-  return { ...fault, nodes, links, params: { ...fault.params, ...params } };
+  const scope = isPartition && fault.shape === 'restart' && { inGroup: 1 };
+  return { ...fault, nodes, links, params: { ...fault.params, ...params, ...scope } };
 }
 
 /** Aims a fault at a single node, and at all its links if it affects links. */

@@ -67,6 +67,8 @@ function isCandidate(
 ): boolean {
   // Few systems claim to survive the loss of directory entries, because common file systems keep them.
   if (kind === 'power' && shape === 'entries') return false;
+  // Drawing this shape would change the schedules of existing seeds.
+  if (kind === 'kill' && shape === 'leader') return false;
   return services === undefined || !['leader', 'rolling', 'restart'].includes(shape);
 }
 

@@ -240,7 +240,7 @@ function sortAndNumber(faults: Schedule['faults']): Schedule['faults'] {
   return [...faults].sort((a, b) => a.atNs - b.atNs).map((fault, i) => ({ ...fault, id: i + 1 }));
 }
 
-/** Omits the shapes that no Compose project supports, so that they are not reported as skipped in every run. */
+/** In a Compose project, the shapes that depend on the state of the services run only if the user names them. */
 function forServices(choice: FaultChoice): FaultChoice {
   const shapes = choice.shapes.filter((shape) => shape !== 'leader' && shape !== 'rolling');
   return choice.shapesNamed ? choice : { ...choice, shapes };

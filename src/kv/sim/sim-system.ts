@@ -90,7 +90,10 @@ export function simCapabilities({ name, members, hasLeader }: Protocol): Capabil
     power: NO_FILES,
     corrupt: NO_FILES,
     ...(members === undefined && { member: `${name} does not support membership changes` }),
-    ...(!hasLeader && { 'partition:leader': `${name} has no leader` }),
+    ...(!hasLeader && {
+      'partition:leader': `${name} has no leader`,
+      'kill:leader': `${name} has no leader`,
+    }),
   };
 }
 

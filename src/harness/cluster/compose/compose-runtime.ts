@@ -90,9 +90,6 @@ function listLimits(project: Project, { aimed }: Layout): Readonly<Record<string
   );
   const [sharesPids] = Object.entries(project.services).find(([, { pid }]) => Boolean(pid)) ?? [];
   return {
-    'partition:leader': 'hermes does not know which service is the leader',
-    'partition:restart': 'hermes does not know which services hold the data',
-    'kill:rolling': 'hermes cannot tell when a service has recovered',
     member: 'a Compose project has a fixed set of services',
     ...(multiHomed !== undefined && {
       link: `tc shapes only one interface, and ${multiHomed} is on several networks`,

@@ -7,7 +7,8 @@ import type { FaultSite, Members } from '../../nemesis/fault-site.ts';
 import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member.ts';
 import { fromPromise, type Work } from '../../nemesis/work.ts';
 import type { MemberChanges, Target } from '../../target.ts';
-import { findNode } from '../find-node.ts';
+import { clientNodes, findNode } from '../find-node.ts';
+import { LIST_SOCKETS, parseListeningPorts } from '../listening-ports.ts';
 import type { Cluster } from './cluster.ts';
 import type { ProgramFaults } from './program-faults.ts';
 import { retryUntil } from './retry.ts';
@@ -112,13 +113,29 @@ async function fetchStatuses(
 /** A node is assumed to be ready if the target cannot be reloaded, for example because its file changed. */
 async function isServing(context: FaultSiteContext, node: NodeName): Promise<boolean> {
   const target = await context.target().catch(() => undefined);
+  const info = findNode(context.cluster.infos, node);
   try {
-    await target?.ready(
-      findNode(context.cluster.infos, node),
-      AbortSignal.timeout(READY_TIMEOUT_MS),
-    );
-    return true;
+    if (clientNodes([info]).length > 0)
+      await target?.ready(info, AbortSignal.timeout(READY_TIMEOUT_MS));
+    return await listensLikeGroup(context, node);
   } catch {
     return false;
   }
+}
+
+/**
+ * Returns whether a restarted service has opened as many ports as the other members of its group. The client cannot ask
+ * every service, and a supervising process such as Patroni opens its own port long before the database does.
+ */
+async function listensLikeGroup(
+  { cluster, config }: FaultSiteContext,
+  node: NodeName,
+): Promise<boolean> {
+  const group = config.layout?.groups.find((each) => each.includes(node)) ?? [];
+  const peers = group.filter((each) => each !== node && !cluster.isDown(each));
+  if (peers.length === 0) return true;
+  const countPorts = async (member: NodeName): Promise<number> =>
+    parseListeningPorts(await cluster.driver.exec(member, LIST_SOCKETS)).length;
+  const [own = 0, ...others] = await Promise.all([node, ...peers].map(countPorts));
+  return own >= Math.min(...others);
 }

@@ -8,6 +8,7 @@ import type { Fault, FaultReport, Link } from '../../nemesis/fault.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { parseNemesis } from '../../nemesis/nemesis.ts';
 import type { SupervisorClient } from './supervisor-client.ts';
+import { clientNodes } from '../find-node.ts';
 import { resolveLeader } from '../resolve-leader.ts';
 import { nameOfSpec, restoreTarget } from '../../target/restore-target.ts';
 
@@ -90,7 +91,7 @@ export async function resolveFaultLeader(
   const target = await restoreTarget(spec);
   try {
     if (target === undefined) throw new Error(`cannot query ${nameOfSpec(spec)} for its leader`);
-    return await resolveLeader(fault, target, nodes);
+    return await resolveLeader(fault, target, clientNodes(nodes), supervisor);
   } catch (error) {
     throw new UserError(`${(error as Error).message}.`, 'Specify the nodes explicitly.');
   }

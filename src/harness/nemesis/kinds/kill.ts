@@ -48,6 +48,11 @@ export const kill: FaultKindSpec = {
           : { ...nodeSelection(random.shuffle(nodes), { survivors: 1 }), forNs: ROLLING_KILL_NS },
     },
     all: { draw: GROUPS.all, onlyByName: true },
+    leader: {
+      draw: (_, nodes) =>
+        nodes.length < 2 ? undefined : nodeSelection('leader', { survivors: 1 }),
+      onlyByName: true,
+    },
   },
 };
 

@@ -27,12 +27,13 @@ export function* killOthers(
   site: FaultSite,
   coordinator: FaultCoordinator,
 ): Work<void> {
-  const { links, forNs } = active.fault;
+  const { links, forNs, params } = active.fault;
   const healLinks = active.undo;
   let [healed, busy] = [false, false];
   let onKilled = (): void => {};
   const isCut = (a: NodeName, b: NodeName): boolean => links.some(([x, y]) => x === a && y === b);
-  const nodes = site.nodes();
+  // In a cluster with several groups, the fault names the members of one.
+  const nodes = params['inGroup'] === 1 ? active.nodes : site.nodes();
   const others = nodes.filter((a) => nodes.some((b) => a !== b && !isCut(a, b)));
   active.nodes = others;
   active.undo = function* () {
