@@ -12,6 +12,7 @@ import { findCompose } from '../../src/harness/cluster/compose/compose-command.t
 import { resolveEngine } from '../../src/harness/cluster/docker/engine.ts';
 import { systemImage } from '../../src/harness/cluster/docker/image/system-image.ts';
 import { dockerSkipReason, usePrivateStateDirectory } from '../../src/harness/cluster/lab.case.ts';
+import type { Results } from '../../src/harness/runner/results.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 
 const source = fileURLToPath(new URL('.', import.meta.url));
@@ -47,6 +48,28 @@ describe.skipIf(problem !== undefined).each(names)(
     test('has a safe and an unsafe command', () => {
       expect(commands.map(({ exit }) => exit)).toEqual([0, 1]);
     });
+
+    test.runIf(name === 'etcd')(
+      'kill:leader finds the leader among the members that --address omits',
+      { timeout: TIMEOUT_MS },
+      () => {
+        const flags = '--address etcd://kv1 --nemesis kill:leader --time-limit 6 --seed 1 --json';
+        const argv = `fuzz --compose examples/compose/etcd/compose.yaml ${flags}`.split(' ');
+        const { stdout, stderr } = spawnSync(
+          process.execPath,
+          [join(source, '../../bin/run.js'), ...argv],
+          { cwd: root, encoding: 'utf8' },
+        );
+        const [fault] = (JSON.parse(stdout) as Results).faults;
+        expect(fault, stdout + stderr).toMatchObject({ shape: 'leader', bitten: true });
+        // The log of the victim's first incarnation must show that it had won an election.
+        const log = readFileSync(
+          join(root, `histories/latest/nodes/${fault?.nodes[0]}.log`),
+          'utf8',
+        );
+        expect(log.split('restarting member')[0]).toContain('became leader');
+      },
+    );
 
     test.each(commands)(
       'the command that exits with $exit',

@@ -20,8 +20,9 @@ export const partition: FaultKindSpec = {
   costs: (shape) => (shape === 'restart' ? 'memory' : 'contact'),
   proof: { framesLost: 1, connectionsRefused: 1, bytesHeld: 1, packets: 1 },
   *begin(active, site, coordinator) {
+    const startUs = site.nowUs();
     yield* cutLinks.begin(active, site, coordinator);
-    if (active.fault.shape === 'restart') yield* killOthers(active, site, coordinator);
+    if (active.fault.shape === 'restart') yield* killOthers(active, site, coordinator, startUs);
   },
   shapes: {
     halves: { draw: (random, nodes) => split(random, nodes, Math.floor(nodes.length / 2)) },

@@ -26,6 +26,7 @@ export function* killOthers(
   active: ActiveFault,
   site: FaultSite,
   coordinator: FaultCoordinator,
+  startUs: number,
 ): Work<void> {
   const { links, forNs, params } = active.fault;
   const healLinks = active.undo;
@@ -54,7 +55,9 @@ export function* killOthers(
     }
   };
   const killLater = function* (): Work<void> {
-    yield* site.sleep((forNs * 3) / 4 / 1e6);
+    // In containers, cutting the links can take longer than the last quarter of the fault.
+    const elapsedMs = (site.nowUs() - startUs) / 1000;
+    yield* site.sleep(Math.max(0, (forNs * 3) / 4 / 1e6 - elapsedMs));
     if (!healed) yield* killNow();
   };
   if (forNs > 0) return runInBackground(active, killLater());
