@@ -24,7 +24,8 @@ const names = process.argv.slice(2);
 
 for (const system of await listSystems()) {
   const { flag, name, modes } = system;
-  if (flag === 'address' || (names.length > 0 && !names.includes(name))) continue;
+  if (flag === 'address' || flag === 'client' || (names.length > 0 && !names.includes(name)))
+    continue;
   const subject =
     flag === 'target' ? { system: name } : { protocol: name, runtime: 'sim', nodes: 3 };
   for (const mode of modes)

@@ -13,7 +13,7 @@
  *   --bugs                    search for every injectable bug that real runs can expose
  *   --findings                count how often each of `hermes findings` reproduces locally
  *   --ext4                    cut the power of ext4 on a loop device instead of FUSE, to cross-check a loss (needs root)
- *   --compose                 run the three examples in examples/compose, which need the packages that they name
+ *   --compose                 run all the examples in examples/compose, which need the packages that they name
  *   --only NAMES              comma-separated bugs or findings, by name or number
  *   --tries N                 seeds per bug or finding (default 5)
  *   --limit S                 timeout per run in seconds (default 600)
@@ -74,7 +74,7 @@ if (flags.findings) {
 }
 
 if (flags.compose || process.argv.length === 2) {
-  const env = { ...process.env, HERMES_EXAMPLES: 'etcd,patroni,sentinel' };
+  const env = { ...process.env, HERMES_EXAMPLES: 'all' };
   const args = ['run', 'test:cluster', '--', 'examples/compose'];
   const { status } = spawnSync('npm', args, { env, stdio: 'inherit' });
   if (flags.compose || status !== 0) process.exit(status ?? 1);

@@ -7,11 +7,12 @@ import { findProperty } from '../src/checkers/properties/properties.ts';
 import { loadTarget, TARGETS } from '../src/harness/plan/user-modules.ts';
 import { loadUrlTarget } from '../src/harness/target/url-target.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
+import { BUILT_IN_TEMPLATES } from '../targets/url/http/built-in.ts';
 import { table } from './checks-page.ts';
 
 export interface System {
   /** The flag that selects the system. */
-  readonly flag: 'target' | 'address' | 'protocol';
+  readonly flag: 'target' | 'address' | 'client' | 'protocol';
   readonly name: string;
   readonly modes: readonly Mode[];
 }
@@ -27,6 +28,7 @@ export async function listSystems(): Promise<System[]> {
   const systems = [
     ...TARGETS.map(async (name) => toSystem('target', name, (await loadTarget(name)).value)),
     ...clients.map(async (name) => toSystem('address', name, await loadClient(name))),
+    ...[...BUILT_IN_TEMPLATES].map(async ([name, template]) => toSystem('client', name, template)),
     ...PROTOCOL_NAMES.map(async (name) => toSystem('protocol', name, loadProtocol(name) ?? {})),
   ];
   return Promise.all(systems);
@@ -42,6 +44,9 @@ function toSystem(
 
 /** Some schemes require a path, and others reject one. */
 function loadClient(scheme: string): ReturnType<typeof loadUrlTarget> {
+  // The S3 client does not load without credentials. Nothing is sent with them.
+  for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'])
+    process.env[name] ||= 'placeholder';
   const client = scheme === 'http' ? HTTP_TEMPLATE : undefined;
   const load = (path: string) => loadUrlTarget({ address: `${scheme}://db${path}`, client });
   return load('').catch(() => load('/app'));
@@ -57,8 +62,8 @@ const INTRODUCTION = `# Promises
 <!-- npm run docs generates this page from the modes in targets/ and src/kv/protocols. -->
 
 Each row names a promise of a mode and the [check](checkers.md) that tests it. The first mode is the default. Consistency
-models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\` and \`long-fork\` to their own. A *caveat*
-marks where the check demands more than the vendor promises, and is printed with the verdict.
+models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\`, \`long-fork\` and \`list-after-write\` to their
+own. A *caveat* marks where the check demands more than the vendor promises, and is printed with the verdict.
 
 For every row, \`targets/promises.test.ts\` breaks the promise in a valid recorded history and requires that check to reject it.`;
 

@@ -15,6 +15,7 @@ const URLS = [
   'redis://db',
   'etcd://db',
   'nats://db',
+  'amqp://db',
 ];
 
 describe.each([...TARGETS, ...URLS])('%s', (name) => {

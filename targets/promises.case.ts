@@ -13,6 +13,7 @@ export const RECORDINGS = fileURLToPath(new URL('../histories/promises/', import
 const WORKLOADS: Readonly<Record<string, string>> = {
   'monotonic-writes': 'append',
   'writes-follow-reads': 'append',
+  'list-after-write': 'listing',
   'long-fork': 'long-fork',
   kafka: 'log',
   'total-queue': 'queue',

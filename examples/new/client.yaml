@@ -25,7 +25,8 @@ write:
   # The body may also be an object, which is sent as JSON.
   body: 'value={value}'
 
-# The remaining entries are optional. The template may also have getset, add and append.
+# The remaining entries are optional. The template may also have getset, add, append and leader.
+# If the store compares a version, add `version: PATH` or `version: { header: ETag }` to read, and use {version} here.
 cas:
   put: '/v2/keys/{key}?prevValue={expected}'
   body: 'value={value}'

@@ -171,12 +171,18 @@ export interface Target {
   readonly needs?: readonly NeededProgram[];
   /** The number of nodes to start if the user does not pass `--nodes`. The default is 5. */
   readonly usualNodes?: number;
+  /** The workload to run if the user does not pass `--workload`. The default is `rmw`. */
+  readonly usualWorkload?: string;
+  /** Returns a sentence for each part of a workload that the client cannot perform. `mix` holds the planned weights. */
+  warnings?(workload: { name: string; mix: Readonly<Record<string, number>> }): string[];
   /**
    * The modes that `--mode` can select, with the default first. A target without modes is expected to be linearizable.
    */
   readonly modes?: readonly Mode[];
   /** Returns the target configured for a mode. Omit it if the target is the same in every mode. */
   inMode?(name: string): Target;
+  /** Returns the target for a run that invokes only these operations, so that `setup` requires no more than they do. */
+  forOperations?(operations: readonly OpName[]): Target;
   /**
    * Returns the command that starts a node. Omit it for a system that is already running at `--address`, in which case
    * no faults can be injected.

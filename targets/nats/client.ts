@@ -1,9 +1,9 @@
 /** The part of the NATS target that does not depend on who started the cluster. */
 import type { NatsConnection } from '@nats-io/transport-node';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { LoginError, type Mode, type NodeInfo, type Target } from '../../src/harness/target-api.ts';
 import { POWER_LOSSES, underFaults } from '../shared/fault-caveats.ts';
 import type { Login } from '../shared/login.ts';
+import { retry } from '../shared/retry.ts';
 import { onAnyNode } from '../shared/run-namespace.ts';
 import { openConnection, requestJson, withConnection } from './connection.ts';
 import { invoke } from './operations.ts';
@@ -56,7 +56,6 @@ export const MODES: readonly Mode[] = [
 
 /** The largest replication factor that JetStream supports. */
 const MAX_REPLICAS = 5;
-const RETRY_MS = 100;
 const LEADER_TIMEOUT_MS = 1_500;
 
 /** `replicas` is the replication factor of the streams. The default is one replica per node. */
@@ -77,6 +76,7 @@ export function natsClient(mode: string, login: Login, replicas?: number): Targe
     ready: (node, signal) => withStreams(node, signal, requireJetStream),
     async setup(nodes, signal) {
       const factor = replicas ?? Math.min(nodes.length, MAX_REPLICAS);
+      // Streams can be created only after the servers have elected a leader for their metadata.
       await retry(signal, () =>
         withStreams(nodes[0] as NodeInfo, signal, async (connection, streams) => {
           // A request that arrives before the election is dropped, and this one has the shorter timeout.
@@ -117,20 +117,4 @@ export function natsClient(mode: string, login: Login, replicas?: number): Targe
 async function requireJetStream({ info }: NatsConnection): Promise<void> {
   if (info?.jetstream !== true)
     throw new LoginError('the NATS server has JetStream disabled.', 'Start it with --jetstream.');
-}
-
-/** Streams can be created only after the servers have found each other and elected a leader for their metadata. */
-async function retry(signal: AbortSignal, attempt: () => Promise<void>): Promise<void> {
-  let cause: unknown;
-  do {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (error instanceof LoginError) throw error;
-      // An attempt that the deadline cut short says nothing about why the others failed.
-      if (!signal.aborted || cause === undefined) cause = error;
-      await sleep(RETRY_MS);
-    }
-  } while (!signal.aborted);
-  throw cause;
 }

@@ -1,6 +1,8 @@
 /** Implements the operations with the JetStream API. Every value is stored as JSON. */
 import type { MsgHdrs, NatsConnection } from '@nats-io/transport-node';
 import { Definite, type Op, Unavailable, type Value } from '../../src/harness/target-api.ts';
+import { asDefinite } from '../shared/as-definite.ts';
+import { decodeValue } from '../shared/decode-value.ts';
 import { hasCode, request, REQUEST_TIMEOUT_MS, requestJson } from './connection.ts';
 import { CONSUMER, describeConsumer, QUEUE_KEY, type Stream, type Streams } from './streams.ts';
 
@@ -40,11 +42,6 @@ export async function invoke(context: Context, op: Op, signal: AbortSignal): Pro
     default:
       throw new Definite(`NATS does not support ${op.f}`);
   }
-}
-
-/** Classifies the error of a request that changes nothing. */
-function asDefinite(error: Error): never {
-  throw error instanceof Definite ? error : new Unavailable(error.message);
 }
 
 /** Returns the sequence number that the stream assigned to the message. */
@@ -101,7 +98,7 @@ async function dequeue(context: Context, { final }: Op, signal: AbortSignal): Pr
   if (message.data.length > 0) {
     signal.throwIfAborted();
     message.respond('+ACK');
-    return decode(message.string());
+    return decodeValue(message.string());
   }
   if (!NO_MESSAGE.includes(message.headers?.code)) throw new Error(message.headers?.description);
   if (final === true) await requireEmpty(context);
@@ -141,7 +138,7 @@ async function getMessage(
     const { headers } = message;
     if (headers?.code === 404) return undefined;
     if (headers?.has('Nats-Sequence') !== true) throw new Error(headers?.description);
-    return [Number(headers.get('Nats-Sequence')), decode(message.string())];
+    return [Number(headers.get('Nats-Sequence')), decodeValue(message.string())];
   }
   try {
     type Response = { readonly message: { readonly seq: number; readonly data?: string } };
@@ -150,18 +147,9 @@ async function getMessage(
       `$JS.API.STREAM.MSG.GET.${name}`,
       query,
     );
-    return [message.seq, decode(Buffer.from(message.data ?? '', 'base64').toString())];
+    return [message.seq, decodeValue(Buffer.from(message.data ?? '', 'base64').toString())];
   } catch (error) {
     if (hasCode(error, 'noMessage')) return undefined;
     throw error;
-  }
-}
-
-/** Returns a damaged message as text, so that the checker reports it instead of the client hiding it in an error. */
-function decode(text: string): Value {
-  try {
-    return JSON.parse(text) as Value;
-  } catch {
-    return text;
   }
 }

@@ -59,6 +59,11 @@ export class HttpClient {
     }
   }
 
+  /** The `Host` header of a request that is not redirected. */
+  get host(): string {
+    return new URL(this.#origin(advertisedAddress(this.#node))).host;
+  }
+
   close(): void {
     this.#agent.destroy();
   }

@@ -163,3 +163,121 @@ test.each([
   await target.ready(node, signal);
   await expect(target.setup?.([node], AbortSignal.timeout(1_000))).rejects.toThrow(message);
 });
+
+const VERSIONED = {
+  read: { get: '/{key}', absent: 404, version: { header: 'ETag' } },
+  cas: { put: '/{key}?v={value}', headers: { 'If-Match': '{version}' }, mismatch: 412 },
+  create: { put: '/{key}?v={value}', headers: { 'If-None-Match': '*' }, mismatch: 412 },
+  delete: { delete: '/{key}', headers: { 'If-Match': '{version}' }, mismatch: 412 },
+};
+
+/** Serves a store with ETags, which disregards the header `ignored`. `afterRead` can interleave another client. */
+async function serveVersions(
+  ignored?: string,
+): Promise<Server & { values: Map<string, string>; afterRead?: () => void }> {
+  const values = new Map<string, string>();
+  const store: Awaited<ReturnType<typeof serveVersions>> = {
+    values,
+    ...(await serve((response, { method, url = '', headers }) => {
+      const { pathname, searchParams } = new URL(url, 'http://store');
+      const value = values.get(pathname);
+      const etag = `"${value}"`;
+      if (method === 'GET') {
+        store.afterRead?.();
+        return response.writeHead(value === undefined ? 404 : 200, { etag }).end(value);
+      }
+      if (ignored !== undefined) headers[ignored] = undefined;
+      const { 'if-match': match = etag, 'if-none-match': none } = headers;
+      if (match !== etag || (none && value !== undefined)) return response.writeHead(412).end();
+      if (method === 'DELETE') values.delete(pathname);
+      else values.set(pathname, searchParams.get('v') as string);
+      return response.end();
+    })),
+  };
+  return store;
+}
+
+test('a versioned compare-and-set compares the value, and then writes if the version is unchanged', async () => {
+  const store = await serveVersions();
+  const { target, node, invoke } = await open(store.host, VERSIONED);
+  const cas = (expected: number | null, next: number): Promise<Outcome> =>
+    invoke({ f: 'cas', key: 1, value: [expected, next] });
+  const mismatch = { type: 'fail', error: 'mismatch' };
+  expect([
+    await cas(1, 2),
+    await cas(null, 1),
+    await cas(null, 2),
+    await cas(1, 2),
+    await cas(1, 3),
+  ]).toMatchObject([mismatch, { type: 'ok' }, mismatch, { type: 'ok' }, mismatch]);
+  store.afterRead = () => store.values.forEach((_, key) => store.values.set(key, '9'));
+  expect(await cas(2, 4)).toEqual({ type: 'fail', error: 'conflict' });
+  delete store.afterRead;
+  await target.setup?.([node], signal);
+  expect(store.values.size).toBe(2);
+  await target.teardown?.([node], signal);
+  expect(store.values.size).toBe(0);
+});
+
+test.each<[string, (response: ServerResponse) => unknown]>([
+  ['HTTP 500', (r) => r.writeHead(500).end()],
+  ['no etag in HTTP 200 1', (r) => r.end('1')],
+])(
+  'a versioned update fails without being sent if its read yields "%s"',
+  async (error, respond) => {
+    const { host, requests } = await serve(respond);
+    const outcome = await (await open(host, VERSIONED)).invoke({ f: 'cas', key: 1, value: [1, 2] });
+    expect(outcome).toEqual({ type: 'fail', error: `NOTSERVING ${error}` });
+    expect(requests.map(({ method }) => method)).toEqual(['GET']);
+  },
+);
+
+test.each([
+  ['if-match', '"cas" succeeded with an outdated version'],
+  ['if-none-match', '"create" succeeded although the key existed'],
+])('setup rejects a store that ignores %s', async (header, message) => {
+  const { target, node } = await open((await serveVersions(header)).host, VERSIONED);
+  await expect(target.setup?.([node], signal)).rejects.toThrow(message);
+});
+
+test('a template with create but without cas creates keys, and names what it cannot test', async () => {
+  const fields = { ...VERSIONED, write: undefined, cas: undefined };
+  const { target, node, invoke } = await open((await serveVersions()).host, fields);
+  await target.setup?.([node], signal);
+  expect(await invoke({ f: 'cas', key: 1, value: [null, 1] })).toMatchObject({ type: 'ok' });
+  expect(target.warnings?.({ name: 'rmw', mix: { read: 1, write: 0, cas: 1, add: 0 } })).toEqual([
+    'the template has no entry for write, add, cas, so that part of the workload rmw is not tested',
+  ]);
+  expect(target.warnings?.({ name: 'crud', mix: { read: 1, delete: 1, cas: 0 } })).toEqual([]);
+});
+
+test.each<[object, number, string, string]>([
+  [{}, 503, '', ''],
+  [{ value: 'raft.self' }, 200, '{"raft":{"self":false}}', '{"raft":{"self":"true"}}'],
+  [{ value: 'state', equals: 'Leader' }, 200, '{"state":"Follower"}', '{"state":"Leader"}'],
+])('finds the leader with %j', async (fields, followerStatus, followerBody, leaderBody) => {
+  const follower = await serve((r) => r.writeHead(followerStatus).end(followerBody));
+  const leader = await serve((r) => r.end(leaderBody));
+  const hosts = `${follower.host},${leader.host}`;
+  const { target } = await open(hosts, { leader: { get: '/status', ...fields } });
+  const nodes = parseAddresses(`http://${hosts}`, 'run', target);
+  expect(await target.leader?.(nodes)).toBe('n2');
+  expect(await target.leader?.(nodes.slice(0, 1))).toBeUndefined();
+});
+
+test('a built-in template sends the token of its environment variable, and the mode selects its reads', async () => {
+  vi.stubEnv('CONSUL_HTTP_TOKEN', 'consul-token');
+  const { host, requests } = await serve((r) => r.writeHead(404).end());
+  const address = `http://${host}`;
+  const target = await loadUrlTarget({ address, client: 'consul' });
+  const [node] = parseAddresses(address, 'run', target) as [NodeInfo];
+  await target.ready(node, signal);
+  await target.inMode?.('stale').ready(node, signal);
+  expect(
+    requests.map(({ url, headers }) => [url?.split('?')[1], headers['x-consul-token']]),
+  ).toEqual([
+    ['consistent', 'consul-token'],
+    ['stale', 'consul-token'],
+  ]);
+  await expect(loadUrlTarget({ address, client: 'consol' })).rejects.toThrow('no such template');
+});

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createServer as createTlsServer } from 'node:tls';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { outcomeFromError, outcomeFromResponse } from '../../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../../src/base/operation.ts';
@@ -55,6 +56,8 @@ export interface UrlClientCase {
   readonly rejection: RegExp;
   /** Matches the request that makes a write take effect, and no request of a login. */
   readonly commitRequest: RegExp;
+  /** Whether the system is a queue, which has `enqueue` and `dequeue` instead of `write` and `read`. */
+  readonly isQueue?: boolean;
   /** Pass `bin/run.js` to run the build instead of the sources. */
   readonly script?: string;
 }
@@ -164,11 +167,15 @@ export function testUrlClient(subject: UrlClientCase): void {
     await target.ready(nodes[0], signal);
     await target.setup?.(nodes, signal);
     proxy.dropResponseTo = subject.commitRequest;
-    expect(await invoke({ f: 'write', key: 1, value: 7 })).toMatchObject({ type: 'info' });
+    expect(
+      await invoke({ f: subject.isQueue ? 'enqueue' : 'write', key: 1, value: 7 }),
+    ).toMatchObject({ type: 'info' });
     await sleep(200); // A driver might resend the request in the background.
     expect(proxy.attempts).toBe(1);
     proxy.dropResponseTo = undefined;
-    expect(await invoke({ f: 'read', key: 1, value: null })).toEqual({ type: 'ok', value: 7 });
+    expect(await invoke({ f: subject.isQueue ? 'dequeue' : 'read', key: 1, value: null })).toEqual(
+      subject.isQueue ? { type: 'ok', value: null, result: 7 } : { type: 'ok', value: 7 },
+    );
     await target.teardown?.(nodes, signal);
   });
 }
@@ -189,6 +196,18 @@ async function createContext(processes: ChildProcess[]): Promise<ServerContext> 
       processes.push(spawn(command, args, { ...options, stdio: 'ignore', detached: true }));
     },
   };
+}
+
+/** Accepts TLS on a port and forwards it to a plain one, for servers that cannot offer both. It ends with the process. */
+export async function terminateTls(
+  { cert, key }: Certificates,
+  port: number,
+  plainPort: number,
+): Promise<void> {
+  const server = createTlsServer({ cert: readFileSync(cert), key: readFileSync(key) }, (client) =>
+    pipeline(client, connect(plainPort, '127.0.0.1'), client, () => {}),
+  );
+  await once(server.listen(port, '127.0.0.1').unref(), 'listening');
 }
 
 /** Serves `dial` on a Unix socket, and connects every request to one port whatever address it names. */

@@ -10,7 +10,7 @@ import { pnCounter } from './pn-counter.ts';
 import type { Property } from './property.ts';
 import { sessionProperties } from './session-guarantees.ts';
 import { setProperty } from './set.ts';
-import { setFull, setFullLinearizable } from './set-full.ts';
+import { listAfterWrite, setFull, setFullLinearizable } from './set-full.ts';
 import { stats } from './stats.ts';
 import { totalQueue } from './total-queue.ts';
 import { uniqueIds } from './unique-ids.ts';
@@ -21,6 +21,7 @@ export const PROPERTIES: readonly Property[] = [
   setProperty,
   setFull,
   setFullLinearizable,
+  listAfterWrite,
   counter,
   pnCounter,
   totalQueue,

@@ -172,9 +172,10 @@ const hasUnexpected = (calls: Calls): boolean =>
   );
 
 /** Detects a read that misses an element that was acknowledged or read before it began. */
-function misses(calls: Calls, alsoLater: boolean): boolean {
+function misses(calls: Calls, alsoLater: boolean, knownByReads = true): boolean {
   return some(calls, (known, read) => {
     if (!ok(known) || !readOf(read) || known.ret > read.call) return false;
+    if (!knownByReads && known.invoke.f !== 'append') return false;
     const elements = known.invoke.f === 'append' ? [known.invoke.value] : list(known);
     return elements.some((e) => {
       const tried = calls.all.some(
@@ -208,6 +209,7 @@ const REFERENCES: readonly (readonly [
   ['causal', lists, (calls) => listsBreak(calls, 'causal')],
   ['set-full', lists, (calls) => hasUnexpected(calls) || misses(calls, false)],
   ['set-full-linearizable', lists, (calls) => hasUnexpected(calls) || misses(calls, true)],
+  ['list-after-write', lists, (calls) => hasUnexpected(calls) || misses(calls, true, false)],
   ['counter', counters, outOfBounds],
   [
     'unique-ids',

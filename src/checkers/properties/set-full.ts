@@ -58,7 +58,15 @@ export const setFullLinearizable: Property = {
   mutations: (calls) => [...injectMissing(calls, true), ...injectMissing(calls, false)],
 };
 
-function checkSetFull(calls: Calls, linearizable: boolean): PropertyOutcome {
+/** An object store promises nothing about a write that it has not acknowledged, even if a listing has shown it. */
+export const listAfterWrite: Property = {
+  ...setFullLinearizable,
+  name: 'list-after-write',
+  demands: 'every read contains every element that was acknowledged when it began',
+  check: (calls) => checkSetFull(calls, true, false),
+};
+
+function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true): PropertyOutcome {
   const findings = new Findings(calls);
   const count = { elements: 0, stable: 0, stale: 0, lost: 0, neverRead: 0 };
   const staleLatencies: number[] = [];
@@ -72,8 +80,8 @@ function checkSetFull(calls: Calls, linearizable: boolean): PropertyOutcome {
     count.elements += set.elements.size;
     lastPresent.forEach((present, element) => {
       const absence = readAt(lastAbsent[element]);
-      const known =
-        absence && firstKnownBy(set.acknowledgment(element), readAt(firstPresent[element]));
+      const firstRead = knownByReads ? readAt(firstPresent[element]) : undefined;
+      const known = absence && firstKnownBy(set.acknowledgment(element), firstRead);
       if (known === undefined || absence === undefined || absence.call < known.ret) {
         if (present === NONE) count.neverRead++;
         else count.stable++;

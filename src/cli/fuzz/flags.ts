@@ -41,7 +41,7 @@ export const FUZZ_FLAGS = {
     }),
     client: Flags.string({
       description:
-        'a JSON or YAML template that describes an HTTP store, or a program that sends the requests',
+        'an HTTP template (consul, nomad, vault, or a JSON or YAML file), or a program that sends the requests',
     }),
   }),
   ...group('YOUR CLUSTER', yourClusterFlags(['cluster', 'node', 'against', 'runtime'])),
@@ -91,7 +91,7 @@ export const FUZZ_FLAGS = {
     workload: Flags.string({
       char: 'w',
       description:
-        'rmw (default), register, append, list-append, rw-register, set, counter, unique-ids, mutex, session, lock, long-fork, watch, or a file such as ./mine.ts',
+        'rmw (default), register, append, list-append, rw-register, set, counter, unique-ids, mutex, session, lock, long-fork, watch, bank, queue, log, crud, listing, or a file such as ./mine.ts',
     }),
     concurrency: Flags.string({ description: 'number of clients: 5, or 2n for two per node' }),
     ops: Flags.integer({

@@ -10,8 +10,10 @@ import { getSpec } from '../target/target-spec.ts';
 import { ClusterSystem, type ClusterSystemOptions } from './cluster-system.ts';
 import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
+import { waitAtMost } from './with-timeout.ts';
 
 const READY_TIMEOUT_MS = 10_000;
+const SETUP_GRACE_MS = 2_000;
 const NO_FAULTS_REASON = 'hermes did not start the nodes (--address), so it cannot inject faults';
 
 export const UNMANAGED_CAPABILITIES: Capabilities = fromKeys(FAULT_KINDS, () => NO_FAULTS_REASON);
@@ -68,9 +70,12 @@ export async function openUnmanaged(
     },
   );
   const teardown = (): Promise<string[]> => tearDown(target, infos);
+  const setup = setUp(target, infos);
   try {
-    await Promise.race([setUp(target, infos), aborted(signal)]);
+    await Promise.race([setup, aborted(signal)]);
   } catch (error) {
+    // After an interrupt, `setup` could otherwise create data that `teardown` has already looked for.
+    await waitAtMost(SETUP_GRACE_MS, setup);
     await teardown();
     throw error;
   }

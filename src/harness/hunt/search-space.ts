@@ -143,7 +143,7 @@ function surveyWorkload(
   if (
     !isNamed &&
     !(
-      supportsWorkload(workload, { name: context.system, operations }) &&
+      supportsWorkload(workload, { ...context.subject.target, operations }) &&
       fitsFlags(request, context)
     )
   )

@@ -62,11 +62,16 @@ export function usedOperations(
   return [...new Set([...needs, ...Object.keys(mix)])].filter((f) => mix[f] !== 0);
 }
 
-/** Whether the system can run the workload. */
+/** Whether the system can run the workload without the user naming it. */
 export function supportsWorkload(
   workload: Workload,
-  { name: system, operations }: Pick<Target, 'name' | 'operations'>,
+  {
+    name: system,
+    operations,
+    usualWorkload,
+  }: Pick<Target, 'name' | 'operations' | 'usualWorkload'>,
 ): boolean {
+  if (workload.optIn === true && workload.name !== usualWorkload) return false;
   const context = { system, operations, workload } as PlanContext;
   try {
     checkNeeds(workload, context);

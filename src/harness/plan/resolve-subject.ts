@@ -8,6 +8,7 @@ import { isUrl } from '../target/address.ts';
 import { loadUrlTarget } from '../target/url-target.ts';
 import { configureTarget } from '../target/configure-target.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
+import { usedOperations } from './plan-workload.ts';
 import { loadTarget } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
 
@@ -40,11 +41,17 @@ function wrapTarget({ value: target, module }: Loaded<Target>, request: PlanRequ
     module,
     modes: target.modes ?? [],
     findBuild: (runtime) => runtime.findBuild(target, request.bin),
-    createTarget: (plan) =>
+    warnings: (plan) => target.warnings?.(plan.workload) ?? [],
+    createTarget: (plan, { workload }) =>
       configureTarget(target, {
         ...plan,
         args: request.args ?? plan.args,
         mode: plan.mode?.name,
+        operations: usedOperations(
+          workload,
+          plan.workload.mix,
+          plan.workload.txnLength !== undefined,
+        ),
       }),
   };
 }

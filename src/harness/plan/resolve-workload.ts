@@ -19,7 +19,7 @@ export async function resolveWorkload(
   const bugWorkloads = planBugs(request.bugs ?? [], subject).flatMap(
     ({ run }) => run?.workload ?? [],
   );
-  const name = request.workload ?? bugWorkloads[0];
+  const name = request.workload ?? bugWorkloads[0] ?? subject.target.usualWorkload;
   if (subject.strictWorkloads !== true) return loadWorkload(name ?? (WORKLOADS[0] as string));
   const isSupported = (f: string): boolean => subject.target.operations.includes(f);
   if (name === undefined) return firstSupported(isSupported);

@@ -70,7 +70,7 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
   const { starter } = deployment;
   const program = isRunning ? undefined : starter && (await subject.findBuild?.(starter));
   const client =
-    request.client === undefined || isTemplate(request.client)
+    request.client === undefined || getSpec(subject.target).kind === 'url'
       ? undefined
       : await resolveBin(request.client, '--client');
   const resolved = {

@@ -26,6 +26,8 @@ export const WORKLOADS: readonly string[] = [
   'bank',
   'queue',
   'log',
+  'crud',
+  'listing',
 ];
 
 /** The built-in targets for third-party systems. */

@@ -45,6 +45,7 @@ const WRITES: ReadonlySet<string> = new Set([
   'acquire',
   'enqueue',
   'send',
+  'insert',
 ]);
 
 /**

@@ -48,6 +48,10 @@ const SCHEMES: ReadonlyMap<string, Scheme> = new Map<string, Scheme>([
   ['tls', { ...NATS, tls: true }],
   ['http', { client: 'http', port: 80 }],
   ['https', { client: 'http', port: 443, tls: true }],
+  ['s3', { client: 's3', port: 80 }],
+  ['s3s', { client: 's3', port: 443, tls: true }],
+  ['amqp', { client: 'amqp', port: 5672 }],
+  ['amqps', { client: 'amqp', port: 5671, tls: true }],
 ]);
 
 export interface HostPort {

@@ -7,15 +7,22 @@ interface TargetChoices {
   readonly mode?: string | undefined;
   readonly build?: Build | undefined;
   readonly args?: readonly string[] | undefined;
+  readonly operations?: readonly string[] | undefined;
 }
 
 /**
  * Returns the target in the chosen mode, with the chosen build and extra arguments. The choices are recorded in its
  * spec, so that later processes can reproduce them.
  */
-export function configureTarget(target: Target, { mode, build, args }: TargetChoices): Target {
+export function configureTarget(
+  target: Target,
+  { mode, build, args, operations }: TargetChoices,
+): Target {
   const inMode = mode === undefined ? target : (target.inMode?.(mode) ?? target);
-  const targetWithBuild = withBuild(inMode, build);
+  const targetWithBuild = withBuild(
+    (operations && inMode.forOperations?.(operations)) ?? inMode,
+    build,
+  );
   const configured =
     args === undefined
       ? targetWithBuild

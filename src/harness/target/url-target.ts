@@ -27,7 +27,7 @@ export interface UrlSettings {
   readonly parameters: Readonly<Record<string, string>>;
   /** The TLS settings, if the scheme or one of `--ca`, `--cert` and `--key` asks for TLS. */
   readonly tls: TlsSettings | undefined;
-  /** The path of the file that describes an HTTP store. */
+  /** The path of the file that describes an HTTP store, or the name of a built-in template. */
   readonly template: string | undefined;
 }
 
@@ -37,16 +37,16 @@ export type UrlClient = (settings: UrlSettings) => Target | Promise<Target>;
 /** The variable that supplies the password for any scheme. */
 const PASSWORD_VARIABLE = 'HERMES_PASSWORD';
 
-/** Returns whether `--client` names an HTTP template rather than a program. */
-export function isTemplate(client: string | undefined): client is string {
-  return client !== undefined && /\.(?:json|ya?ml)$/i.test(client);
+/** Returns whether `--client` names an HTTP template, built in or in a file, rather than a program. */
+export function isTemplate(client: string | undefined): boolean {
+  return client !== undefined && /^(?:consul|nomad|vault)$|\.(?:json|ya?ml)$/i.test(client);
 }
 
 /** Loads the client that the URL's scheme names. Throws a `UserError` for settings that cannot work. */
 export async function loadUrlTarget(flags: UrlFlags): Promise<Target> {
   const url = parseAddressList(flags.address).url as AddressUrl;
   const { scheme, path, parameters } = url;
-  const template = isTemplate(flags.client) ? flags.client : undefined;
+  const template = isTemplate(flags.client) || isName(flags.client) ? flags.client : undefined;
   if (flags.client !== undefined && (template === undefined || scheme.client !== 'http'))
     throw new UserError(
       `--client ${flags.client} cannot be used with this URL, which selects the ${scheme.client} client.`,
@@ -69,7 +69,13 @@ export function toStoredFlags(flags: UrlFlags): UrlFlags {
     ['client', 'ca', 'cert', 'key'] as const,
     (flag) => flags[flag] && resolve(flags[flag]),
   );
-  return { address: redactAddresses(flags.address), ...given(paths) };
+  const client = isName(flags.client) ? flags.client : paths.client;
+  return { address: redactAddresses(flags.address), ...given({ ...paths, client }) };
+}
+
+/** With an HTTP URL, any plain name is taken for a built-in template, so that a misspelled one gets a suggestion. */
+function isName(client: string | undefined): boolean {
+  return client !== undefined && /^[\w-]+$/.test(client);
 }
 
 /** The URL takes precedence over the environment. A stored URL has a mask where its password was. */

@@ -1,4 +1,5 @@
 /** Builds the request for an entry of a template, and interprets the response. */
+import type { IncomingHttpHeaders } from 'node:http';
 import { isDeepStrictEqual } from 'node:util';
 import { Definite, Unavailable, type Value } from '../../../src/harness/target-api.ts';
 import { excerpt, type HttpRequest } from '../../shared/http-client.ts';
@@ -9,7 +10,7 @@ export type Placeholders = Readonly<Record<string, Value>>;
 export interface HttpResponse {
   readonly status: number;
   readonly body: string;
-  readonly location?: string | undefined;
+  readonly headers?: IncomingHttpHeaders;
 }
 
 /** Throws `Definite` for a value that the request cannot carry. */
@@ -18,11 +19,12 @@ export function buildRequest(
   placeholders: Placeholders,
   variables: Template['variables'],
 ): HttpRequest {
+  // A version is opaque, so it is sent exactly as it was received.
+  const format = (name: string): string =>
+    name === 'version' ? (placeholders[name] as string) : encode(placeholders[name] ?? null);
   const fill = (text: string, escape: (text: string) => string): string =>
     text.replaceAll(SUBSTITUTION, (_, variable: string | undefined, name: string) =>
-      escape(
-        variable === undefined ? encode(placeholders[name] ?? null) : `${variables[variable]}`,
-      ),
+      escape(variable === undefined ? format(name) : `${variables[variable]}`),
     );
   const filled = Object.entries(headers).map(([name, text]) => [name, fill(text, escapeHeader)]);
   return {
@@ -47,12 +49,16 @@ function escapeHeader(text: string): string {
  * Returns the result of a successful operation, which is null for an absent key. Throws `Definite` for a listed
  * failure, and a plain error, which leaves the operation indeterminate, for anything else.
  */
-export function interpret(entry: Entry, response: HttpResponse): Value | undefined {
+export function interpret(
+  entry: Entry,
+  response: HttpResponse,
+  mismatch = 'mismatch',
+): Value | undefined {
   const { status, body } = response;
   const matches = (patterns: readonly Pattern[]): boolean =>
     patterns.some((each) => each.status === status && body.includes(each.body));
   if (matches(entry.rejected)) throw new Unavailable(describeResponse(response));
-  if (matches(entry.mismatch)) throw new Definite('mismatch');
+  if (matches(entry.mismatch)) throw new Definite(mismatch);
   if (matches(entry.absent)) return entry.value === undefined ? undefined : null;
   // 202 promises neither completion nor eventual success (RFC 9110, section 15.3.3).
   if (status === 202 && !matches(entry.ok))
@@ -67,9 +73,38 @@ export function interpret(entry: Entry, response: HttpResponse): Value | undefin
     if (entry.missingIsAbsent && (typeof document === 'object' || body === '')) return null;
     throw new Error(`no ${entry.value.join('.') || 'value'} in ${describeResponse(response)}`);
   }
-  const value = decode(found);
+  const value = decode(
+    entry.isBase64 ? decodeBase64(entry.value.length > 0 ? found : body, response) : found,
+  );
   if (value !== undefined) return value;
   throw new Error(`"value" selects no number, text or list in ${describeResponse(response)}`);
+}
+
+/** Returns the version of the key in the response to a successful read. */
+export function selectVersion({ version = [] }: Entry, response: HttpResponse): string {
+  const found =
+    typeof version === 'string'
+      ? response.headers?.[version]
+      : version.reduce(selectField, parseJson(response.body));
+  if (typeof found === 'number' || (typeof found === 'string' && found !== ''))
+    return String(found);
+  throw new Error(`no ${[version].flat().join('.')} in ${describeResponse(response)}`);
+}
+
+/** Returns whether the response to the `leader` entry says that its sender is the leader. */
+export function showsLeader(entry: Entry, response: HttpResponse): boolean {
+  interpret({ ...entry, value: undefined }, response);
+  const found =
+    entry.value?.reduce(selectField, parseJson(response.body)) ?? entry.value === undefined;
+  return typeof found !== 'object' && String(found as string) === entry.equals;
+}
+
+/** Buffer skips invalid characters, which would turn an error page into a value. */
+function decodeBase64(found: unknown, response: HttpResponse): unknown {
+  if (found === null) return null;
+  if (typeof found === 'string' && /^[\w+/-]+=*\s*$/.test(found))
+    return Buffer.from(found, 'base64').toString();
+  throw new Error(`"value" selects no base64 text in ${describeResponse(response)}`);
 }
 
 function selectField(parent: unknown, name: string): unknown {
@@ -77,7 +112,11 @@ function selectField(parent: unknown, name: string): unknown {
   return hasField ? (parent as Record<string, unknown>)[name] : undefined;
 }
 
-export function describeResponse({ status, body, location }: HttpResponse): string {
+export function describeResponse({
+  status,
+  body,
+  headers: { location } = {},
+}: HttpResponse): string {
   const detail = location !== undefined && status >= 300 ? `redirect to ${location}` : body;
   return `HTTP ${status} ${excerpt(detail)}`.trim();
 }

@@ -37,6 +37,24 @@ test.each<[object | string, string, string?]>([
   ['&a { read: *a }', 'is not valid JSON or YAML'],
   [{ write }, '"read" is missing'],
   [{ read, cas }, '"write" is missing'],
+  [{ read, write, cas: { ...cas, put: '/{key}?v={version}' } }, '"read.version" is missing'],
+  [
+    { read: { ...read, version: 'v' }, write: { ...write, put: '/{key}?v={version}' } },
+    '"write.mismatch" must list',
+  ],
+  [
+    {
+      read: { ...read, version: 'v' },
+      write: { ...write, put: '/{key}?v={version}', mismatch: 409 },
+    },
+    '"create" is missing',
+  ],
+  [
+    { read: { ...read, version: { haeder: 'ETag' } }, write },
+    '"read.version.haeder" is not a known field',
+  ],
+  [{ read: { ...read, encoding: 'hex' }, write }, '"read.encoding" must be base64'],
+  [{ read, write, leader: { get: '/{key}' } }, '"leader.get" cannot use {key}'],
   [{ read, wirte: write }, '"wirte" is not a known field', 'Did you mean "write"?'],
   [{ read: { GET: '/{key}' }, write }, '"read.GET" is not a known field', 'Did you mean "get"?'],
   [{ read: { ...read, put: '/' }, write }, '"read" must have exactly one of the fields get,'],
@@ -94,6 +112,9 @@ test.each<[object, number, string, unknown]>([
   [{ value: 'v', absent: 'missing' }, 200, '<html>', /^no v in/],
   [{ absent: { status: 200, body: 'no key' } }, 200, 'error: no key', null],
   [{ ok: { status: 200, body: '"ok"' }, value: 'v' }, 200, '{"v": 1}', /^HTTP 200/],
+  [{ value: '0.v', encoding: 'base64' }, 200, '[{"v": "NQ=="}]', 5],
+  [{ encoding: 'base64' }, 200, 'MTIz\n', 123],
+  [{ encoding: 'base64' }, 200, '<html>', /selects no base64 text/],
   [{ rejected: 503 }, 503, 'no leader', /^NOTSERVING HTTP 503 no leader$/],
 ])('with %j, a read interprets %i %j as %s', (fields, status, body, expected) => {
   const entry = parse({ read: { ...read, ...fields }, write }).entries.read as Entry;
@@ -122,9 +143,10 @@ test('a value is either read back unchanged or not sent', () => {
 
 test('a damaged template either yields requests or is rejected with a message', () => {
   const valid = { read, write, cas, headers: { A: '${TOKEN}' } };
-  const names = 'get put body headers value absent mismatch rejected ok status __proto__'.split(
-    ' ',
-  );
+  const names =
+    'get put body headers value version encoding absent mismatch rejected ok status __proto__'.split(
+      ' ',
+    );
   const withField = fc
     .tuple(fc.constantFrom('read', 'write', 'cas'), fc.constantFrom(...names), fc.jsonValue())
     .map(([entry, name, value]) =>

@@ -5,15 +5,19 @@ import { parse } from './yaml.ts';
 
 /** The placeholders that each entry must use, and the fields that it may have besides the common ones. */
 const ENTRIES = {
-  read: { placeholders: ['key'], fields: ['value', 'absent'] },
-  write: { placeholders: ['key', 'value'], fields: [] },
+  read: { placeholders: ['key'], fields: ['value', 'absent', 'version', 'encoding'] },
+  write: { placeholders: ['key', 'value'], fields: ['mismatch'] },
   cas: { placeholders: ['key', 'value', 'expected'], fields: ['mismatch'] },
   create: { placeholders: ['key', 'value'], fields: ['mismatch'] },
-  getset: { placeholders: ['key', 'value'], fields: ['value', 'absent'] },
+  getset: { placeholders: ['key', 'value'], fields: ['value', 'absent', 'encoding'] },
   add: { placeholders: ['key', 'value'], fields: ['value'] },
   append: { placeholders: ['key', 'value'], fields: [] },
-  delete: { placeholders: ['key'], fields: ['absent'] },
-};
+  delete: { placeholders: ['key'], fields: ['absent', 'mismatch'] },
+  purge: { placeholders: ['key'], fields: ['absent'] },
+  leader: { placeholders: [], fields: ['value', 'equals'] },
+} satisfies Record<string, Record<'placeholders' | 'fields', string[]>>;
+/** The entries that may use `{version}`, which in `cas` takes the place of `{expected}`. */
+const VERSIONED: readonly string[] = ['write', 'cas', 'delete'];
 const METHODS = ['get', 'put', 'post', 'patch', 'delete'];
 const SHARED_FIELDS = ['headers', 'rejected'];
 const HINT = 'hermes new client writes a commented template.';
@@ -38,6 +42,13 @@ export interface Entry {
   readonly body: string | undefined;
   /** The path to the result in a JSON response. An empty path selects the whole body. */
   readonly value: readonly string[] | undefined;
+  readonly isBase64: boolean;
+  /** Where the response has the key's version: in the header of this name, or at this path in the JSON body. */
+  readonly version: string | readonly string[] | undefined;
+  /** Whether the request uses `{version}`, so that a read must precede it. */
+  readonly isVersioned: boolean;
+  /** The text that `value` selects in the response of the leader. */
+  readonly equals: string;
   /** If there is no pattern, every 2xx status except 202 means success. */
   readonly ok: readonly Pattern[];
   readonly absent: readonly Pattern[];
@@ -82,7 +93,12 @@ export function parseTemplate(file: string, bytes: Uint8Array, env: Environment)
       'In YAML, put quotes around text that contains a placeholder.',
     );
   }
-  return new TemplateParser(file, env).parse(document);
+  return buildTemplate(file, document, env);
+}
+
+/** Validates a parsed document. `source` names it in errors. */
+export function buildTemplate(source: string, document: unknown, env: Environment): Template {
+  return new TemplateParser(source, env).parse(document);
 }
 
 class TemplateParser {
@@ -101,14 +117,20 @@ class TemplateParser {
     const present = names.filter((name) => name in root);
     const entries = Object.fromEntries(present.map((name) => [name, this.#entry(name, root)]));
     if (!('read' in root)) this.#fail('read', 'is missing');
-    if ('create' in root && !('cas' in root)) this.#fail('create', 'needs a "cas" entry');
-    if (present.every((name) => ['read', 'cas', 'delete'].includes(name)))
-      this.#fail('write', 'is missing, and no other entry can create a key');
+    const versioned = present.find((name) => entries[name]?.isVersioned);
+    if (versioned !== undefined && entries['read']?.version === undefined)
+      this.#fail('read.version', `is missing, but "${versioned}" uses {version}`);
+    if (findCreatingEntry(entries) === undefined)
+      this.#fail(
+        versioned === 'write' ? 'create' : 'write',
+        'is missing, and no other entry can create a key',
+      );
     return { entries, variables: this.#variables };
   }
 
   #entry(name: EntryName, root: Fields): Entry {
-    const { placeholders, fields: own } = ENTRIES[name];
+    const { placeholders: required, fields: own } = ENTRIES[name];
+    const placeholders = VERSIONED.includes(name) ? [...required, 'version'] : required;
     const known = [...METHODS, 'body', ...own, 'ok', ...SHARED_FIELDS];
     const fields = this.#fields(name, root[name], known);
     const [method, second] = METHODS.filter((each) => each in fields);
@@ -125,12 +147,26 @@ class TemplateParser {
     };
     const request = [path, body, ...Object.values(headers)].join(' ');
     const used = Array.from(request.matchAll(SUBSTITUTION), (match) => match[2]);
-    for (const placeholder of placeholders.filter((each) => !used.includes(each)))
+    const isVersioned = used.includes('version');
+    if (isVersioned) used.push('expected');
+    for (const placeholder of required.filter((each) => !used.includes(each)))
       this.#fail(name, `must use {${placeholder}} in its path, body or headers`);
+    const {
+      value = name === 'read' || name === 'getset' ? '.' : undefined,
+      encoding,
+      equals = true,
+    } = fields;
+    if (encoding !== undefined && encoding !== 'base64')
+      this.#fail(`${name}.encoding`, 'must be base64');
+    if (typeof equals === 'object')
+      this.#fail(`${name}.equals`, 'must be text, a number or a boolean');
     const absent = [fields['absent'] ?? []].flat();
     const entry = {
-      ...{ method: method.toUpperCase(), path, headers, body },
-      value: this.#valuePath(name, fields['value']),
+      ...{ method: method.toUpperCase(), path, headers, body, isVersioned },
+      value: this.#valuePath(`${name}.value`, value),
+      isBase64: encoding !== undefined,
+      version: this.#version(`${name}.version`, fields['version']),
+      equals: String(equals as string),
       ok: this.#patterns(`${name}.ok`, fields['ok']),
       absent: this.#patterns(
         `${name}.absent`,
@@ -144,7 +180,7 @@ class TemplateParser {
       ],
     };
     // Without the pattern, a store that reports a mismatch with status 200 would appear to have accepted the write.
-    if (known.includes('mismatch') && entry.mismatch.length === 0)
+    if ((name === 'cas' || name === 'create' || isVersioned) && entry.mismatch.length === 0)
       this.#fail(`${name}.mismatch`, 'must list the responses to a failed comparison, such as 412');
     for (const field of ['absent', 'mismatch', 'rejected'] as const)
       if (entry.ok.length === 0 && entry[field].some((each) => each.status === 200 && !each.body))
@@ -157,7 +193,7 @@ class TemplateParser {
     if (typeof body !== 'object' || body === null) return this.#text(field, body, placeholders);
     const json = JSON.stringify(body);
     // YAML reads an unquoted {value} as an object with one empty field.
-    const [, unquoted] = /\{"(key|value|expected)":null\}/.exec(json) ?? [];
+    const [, unquoted] = /\{"(key|value|expected|version)":null\}/.exec(json) ?? [];
     if (unquoted !== undefined) this.#fail(field, `needs quotes around {${unquoted}}`);
     return this.#text(field, json, placeholders);
   }
@@ -177,10 +213,16 @@ class TemplateParser {
     return Object.fromEntries(pairs);
   }
 
-  #valuePath(name: EntryName, path: unknown): Entry['value'] {
-    if (path === undefined) return name === 'read' || name === 'getset' ? [] : undefined;
+  #version(field: string, version: unknown): Entry['version'] {
+    if (typeof version !== 'object') return this.#valuePath(field, version);
+    const { header } = this.#fields(field, version, ['header']);
+    return this.#text(`${field}.header`, header, []).toLowerCase();
+  }
+
+  #valuePath(field: string, path: unknown): Entry['value'] {
+    if (path === undefined) return undefined;
     if (typeof path !== 'string' || /[{}*]/.test(path))
-      this.#fail(`${name}.value`, 'must be a path into the response, such as rows.0.value');
+      this.#fail(field, 'must be a path into the response, such as rows.0.value');
     return path
       .replace(/^\$(?=[.[]|$)/, '')
       .split(/[.[\]]/)
@@ -232,6 +274,12 @@ class TemplateParser {
     const subject = field === '' ? 'the template' : JSON.stringify(field);
     throw new UserError(`${this.#file}: ${subject} ${reason}.`, hint);
   }
+}
+
+/** Returns the first entry that can give an absent key a value. */
+export function findCreatingEntry(entries: Template['entries']): EntryName | undefined {
+  const names = ['write', 'getset', 'add', 'append', 'create'] as const;
+  return names.find((name) => entries[name]?.isVersioned === false);
 }
 
 function guessContentType(body: string): string {

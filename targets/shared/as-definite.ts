@@ -1,0 +1,6 @@
+import { Definite, Unavailable } from '../../src/harness/target-api.ts';
+
+/** Classifies the error of a request that changes nothing. */
+export function asDefinite(error: Error): never {
+  throw error instanceof Definite ? error : new Unavailable(error.message);
+}
