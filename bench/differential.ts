@@ -69,6 +69,9 @@ const NAMES: Readonly<Record<ObjectKind, string>> = {
   stack: 'stack',
   set: 'set',
   mutex: 'mutex',
+  reentrant: 'reentrant-mutex',
+  versioned: 'versioned-register',
+  revised: 'revision-register',
   text: 'append-kv',
   'multi-register': 'multi-register',
 };

@@ -27,7 +27,7 @@ export default class CheckCommand extends HermesCommand {
   static override flags = {
     model: Flags.string({
       description:
-        'register, cas-register, counter, append-list, multi-register, mutex, set, queue, unordered-queue, stack, append-kv, or a file such as ./mine.ts; for transactions, list-append or rw-register',
+        'register, cas-register, counter, versioned-register, revision-register, append-list, multi-register, mutex, reentrant-mutex, set, queue, unordered-queue, stack, append-kv, or a file such as ./mine.ts; for transactions, list-append or rw-register',
     }),
     checker: Flags.string({
       multiple: true,
@@ -95,7 +95,13 @@ export default class CheckCommand extends HermesCommand {
     })(),
     map: Flags.string({
       description:
-        'CSV columns by name or number, as in process=client,f=op (default: from the header row); also renames operations, as in read=0,write=1',
+        'CSV columns by name or number, as in process=client,f=op (default: from the header row); also renames operations, as in read=0,write=1, and disregards fields, as in ignore=Term',
+    }),
+    assume: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      description:
+        'what an outcome in the file means (ok, failed, unknown, absent or mismatch), as in ErrNoKey=absent or get:Ok:false=failed; also selects one of several readings that an unknown verdict lists',
     }),
     'nil-read': Flags.option({
       options: ['any', 'unset'] as const,
@@ -104,8 +110,8 @@ export default class CheckCommand extends HermesCommand {
     })(),
     'failed-cas': Flags.option({
       options: ['ignore', 'observed'] as const,
-      default: 'ignore',
-      description: 'whether a failed cas is ignored or shows that the key held a different value',
+      description:
+        'whether a failed cas is ignored or shows that the key held a different value (default: ignore, unless the file reports a mismatch)',
     })(),
     'timed-out': Flags.option({
       options: ['failed', 'unknown'] as const,

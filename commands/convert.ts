@@ -22,6 +22,11 @@ export default class ConvertCommand extends HermesCommand {
     map: Flags.string({
       description: 'CSV columns, as in process=client,f=op (default: from the header row)',
     }),
+    assume: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      description: 'what an outcome in the file means, as in ErrNoKey=absent (see hermes check)',
+    }),
     store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 

@@ -50,7 +50,10 @@ const MAIN_CHECKERS = [
 ];
 
 function modelRow(name: (typeof MODEL_NAMES)[number]): string[] {
-  return [`\`${name}\``, OPERATIONS[kindOfModel(name)].filter((f) => f !== 'not').join(', ')];
+  return [
+    `\`${name}\``,
+    OPERATIONS[kindOfModel(name)].filter((f) => !f.startsWith('not')).join(', '),
+  ];
 }
 
 function workloadRow({ name, about = '', needs, checks }: Workload): string[] {

@@ -51,6 +51,16 @@ export interface Model<S = unknown> {
   foresee?(history: readonly Foreseen[]): Foresight<S>;
 }
 
+/** A specification in which an operation can lead to several states, such as a write that may or may not persist. */
+export interface NondeterministicModel<S = unknown> extends Pick<
+  Model<S>,
+  'name' | 'init' | 'key' | 'partition'
+> {
+  readonly nondeterministic: true;
+  /** Returns the possible states after `op`, or none if the operation cannot produce `result` in this state. */
+  step(s: S, op: Op, result: Outcome): readonly S[];
+}
+
 export interface Foresight<S> {
   /**
    * Returns true only if no linearization can be completed after applying the operation in this state. With such

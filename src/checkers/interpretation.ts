@@ -23,15 +23,16 @@ export function interpretCalls(
   calls: readonly Call[],
   { nilRead = 'unset', failedCas = 'ignore' }: Interpretation,
 ): { readonly calls: readonly Call[]; readonly silent: number } {
-  if (failedCas === 'ignore' && (nilRead === 'unset' || !calls.some(isNilRead)))
-    return { calls, silent: 0 };
+  const applies = (call: Call): boolean =>
+    call.end?.mismatch === true || (nilRead === 'any' && isNilRead(call));
+  if (failedCas === 'ignore' && !calls.some(applies)) return { calls, silent: 0 };
   let silent = 0;
   const read = calls.map((call) => {
     if (nilRead === 'any' && isNilRead(call)) {
       silent++;
       return asIgnored(call);
     }
-    return failedCas === 'observed' ? (asNot(call) ?? call) : call;
+    return failedCas === 'observed' || call.end?.mismatch === true ? (asNot(call) ?? call) : call;
   });
   return { calls: read, silent };
 }
@@ -49,12 +50,13 @@ function asIgnored(call: Call): Call {
 /** Converts a failed cas to a `not` operation, which asserts that the register did not hold the expected value. */
 function asNot(call: Call): Call | undefined {
   const { invoke, end } = call;
-  if (invoke.f !== 'cas' || end?.type !== 'fail' || isDefinite(call)) return undefined;
+  const f = invoke.f === 'cas' ? 'not' : invoke.f === 'cas-version' ? 'not-version' : undefined;
+  if (f === undefined || end?.type !== 'fail' || isDefinite(call)) return undefined;
   if (!Array.isArray(invoke.value)) return undefined;
   const value = invoke.value[0] as Value;
   return {
     ...call,
-    invoke: { ...invoke, f: 'not', value },
-    end: { ...end, f: 'not', type: 'ok', value },
+    invoke: { ...invoke, f, value },
+    end: { ...end, f, type: 'ok', value },
   };
 }

@@ -204,7 +204,7 @@ class LinearizabilityCheck {
     done: number,
   ): void {
     const { calls: interpreted, silent } =
-      hasNilRead || names.has('cas')
+      hasNilRead || names.has('cas') || names.has('cas-version')
         ? interpretCalls(recorded, this.#request)
         : { calls: recorded, silent: 0 };
     const calls = this.#relax(interpreted);

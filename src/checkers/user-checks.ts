@@ -2,10 +2,11 @@
 import type { Value } from '../base/operation.ts';
 import type { History } from '../history/event.ts';
 import { checkHistory } from './check.ts';
-import type { Model } from './checker.ts';
+import type { Model, NondeterministicModel } from './checker.ts';
 import type { TransactionsRequest } from './elle/check-transactions.ts';
 import type { ConsistencyModel } from './elle/models.ts';
 import type { ModelName } from './models/models.ts';
+import { determinize } from './models/nondeterministic.ts';
 import { findProperty } from './properties/properties.ts';
 import type { Interpretation } from './interpretation.ts';
 import { unknownVerdict } from './undecided.ts';
@@ -25,11 +26,17 @@ export interface CheckLinearizableOptions extends Limits, Interpretation {
  */
 export function checkLinearizable(
   history: History,
-  model: ModelName | Model,
+  model: ModelName | Model | NondeterministicModel,
   options: CheckLinearizableOptions = {},
 ): Verdict {
   const { init: initial, nilRead, failedCas, ...limits } = options;
-  const request = { model, initial, nilRead, failedCas, limits };
+  const request = {
+    model: typeof model === 'object' ? determinize(model) : model,
+    initial,
+    nilRead,
+    failedCas,
+    limits,
+  };
   return checkHistory(history, { checkers: ['linearizable'], ...request });
 }
 

@@ -26,6 +26,7 @@ export type UnknownReason =
   | 'time'
   | 'nothing-to-check'
   | 'not-applicable'
+  | 'ambiguous'
   | 'fault-not-applied'
   | 'beyond-promise'
   | 'initial-check'

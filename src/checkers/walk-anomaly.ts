@@ -12,6 +12,7 @@ import { findUnsoundReduction } from './linearizability/confirm.ts';
 import { makeBlind, makeOptional, replacedValues } from './linearizability/weaken.ts';
 import { type ObjectKind, builtInModel, isModelName, objectKind } from './models/models.ts';
 import { type Stack, elementsOfStack } from './models/stack.ts';
+import type { VersionedState } from './models/versioned-register.ts';
 import { registerModel } from './models/register.ts';
 import { type Interpretation, interpretCalls } from './interpretation.ts';
 import type { Anomaly } from './verdict.ts';
@@ -161,6 +162,13 @@ function stateFormatter(kind: ObjectKind): (state: unknown) => string {
     case 'queue':
     case 'set':
       return (state) => elements(state as Iterable<string>);
+    case 'versioned':
+    case 'revised':
+      return (state) => {
+        const { value, min, max } = state as VersionedState;
+        const version = min === max ? min : `${min} or later`;
+        return value === null ? 'the key absent' : `${formatState(value)} with version ${version}`;
+      };
     case 'stack':
       return (state) => elements(elementsOfStack(state as Stack));
     case 'multi-register':

@@ -32,6 +32,12 @@ export class EventClock {
     return true;
   }
 
+  /** Returns whether an event's index decreases, or its time if it has no index. */
+  goesBack({ index, time }: Json): boolean {
+    if (typeof index === 'number') return index <= this.#index;
+    return Number(this.#sinceFirst(time) ?? Infinity) < this.#time;
+  }
+
   /** Sets the index and time of an event. Either may be missing in the input, but neither may decrease. */
   assign(json: Json): void {
     json['time'] = this.#sinceFirst(json['time']);

@@ -94,6 +94,7 @@ export class EventPairer {
             ? matchInvocation(open.f, invoked, completed)
             : undefined;
       json['type'] = outcome ?? 'ok';
+      if (outcome === 'fail') json['result'] = completed;
       if (resolvedValue === undefined)
         return this.#reject(
           `an "ok" of "${open.f}" with ${describeValue(completed)}, but process ${process} invoked it with ${describeValue(invoked)} on line ${line}; the written value must be the same in both.`,

@@ -28,6 +28,10 @@ export interface HistoryEvent {
    * that value.
    */
   readonly observed?: Value;
+  /** Marks a failed conditional update whose condition did not hold, as opposed to one that failed for any reason. */
+  readonly mismatch?: true;
+  /** In a history from another tool, the fields that are neither standard nor metadata, by their names in the file. */
+  readonly fields?: Readonly<Record<string, unknown>>;
   readonly error?: string;
   readonly node?: NodeName;
   /** Marks a final read made after the network has recovered, like Maelstrom's `:final?`. */

@@ -18,7 +18,10 @@ import type { RecordSink } from './formats/record-sink.ts';
 import { isObject } from './formats/flatten.ts';
 import { isOperation } from './formats/vocabulary.ts';
 import { withDefaultChecker } from './normalize/default-checkers.ts';
-import { Survey, hasAmbiguousString, surveyEvents } from './survey.ts';
+import type { Row } from './formats/order-by-time.ts';
+import { parseTimestamp } from './formats/timestamps.ts';
+import { type Order, OutOfOrder, reorder } from './reorder.ts';
+import { Survey, hasAmbiguousString } from './survey.ts';
 import type { TimeoutPolicy } from './timed-out.ts';
 
 export interface ReadHistory {
@@ -46,12 +49,16 @@ export interface ParserOptions {
   readonly name: string;
   /**
    * Enables lenient parsing for histories from other tools. Out-of-order indices are reassigned, decreasing times are
-   * raised to the previous time with a note, and no header is expected. The order of the lines defines the order of
-   * events.
+   * raised to the previous time with a note, and no header is expected.
    */
   readonly external?: boolean;
   /** How to interpret a failure caused by a timeout in a history without a header. Defaults to `failed`. */
   readonly timedOut?: TimeoutPolicy | undefined;
+  /**
+   * Applies to histories without a header. With `detect`, the parser throws `OutOfOrder` if the lines are not in order.
+   * With a function, it sorts the events (`reorder`). By default, the lines define the order.
+   */
+  readonly order?: 'detect' | (() => Order);
 }
 
 /** Builds a history from events that arrive one at a time, and throws a `UserError` for invalid input. */
@@ -69,6 +76,9 @@ export class HistoryParser implements RecordSink {
   readonly #normalizer: EventNormalizer;
   /** For each name, the first `info` event that belongs to no operation and may therefore be only a log message. */
   readonly #logMessages = new Map<string, LocatedRecord>();
+  readonly #order: ParserOptions['order'];
+  /** The events that are held back until they can be sorted. */
+  readonly #unsorted: Row[] = [];
   #header: HistoryHeader | undefined;
   /** The text and number of the line being parsed, for error messages. */
   #text = '';
@@ -76,7 +86,8 @@ export class HistoryParser implements RecordSink {
   /** The number of records consumed so far. */
   count = 0;
 
-  constructor({ name, external = false, timedOut = 'failed' }: ParserOptions) {
+  constructor({ name, external = false, timedOut = 'failed', order }: ParserOptions) {
+    this.#order = order;
     this.#normalizer = new EventNormalizer(timedOut);
     this.#clock = new EventClock(external, (why) => this.#reject(why));
     this.#pairer = new EventPairer(external, (why) => this.#reject(why));
@@ -164,6 +175,13 @@ export class HistoryParser implements RecordSink {
       if (parseRecord(last) === undefined && !isTooDeep(last)) this.truncated(this.#lineNumber);
       else this.#object(this.#json());
     }
+    if (typeof this.#order === 'function')
+      for (const { record, text, line } of reorder(this.#unsorted, () =>
+        this.#external ? (this.#order as () => Order)() : 'time',
+      )) {
+        this.#setLocation(text, line);
+        if (this.#normalizer.normalize(record, text, line)) this.#event(record);
+      }
     const { firstUnpaired } = this.#normalizer;
     if (firstUnpaired !== undefined)
       this.reject(
@@ -193,8 +211,7 @@ export class HistoryParser implements RecordSink {
       ? { history: recorded, notes: [] }
       : withDefaultChecker(recorded);
     for (const note of notes) this.note(note);
-    const isNilAResult = this.#readsHaveResults || readsCollectionOrCounter(history);
-    const nilRead = headerNilRead(history.header) ?? (isNilAResult ? 'unset' : 'any');
+    const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
     return { history, external: this.#external, nilRead, hasHeader, notes: this.#notes };
   }
 
@@ -218,10 +235,22 @@ export class HistoryParser implements RecordSink {
   }
 
   #object(json: Json): void {
+    const [text, line] = [this.#text, this.#lineNumber];
     this.count++;
     if ('hermes' in json && !('type' in json)) this.#takeHeader(json);
-    else if (this.hasHeader || this.#normalizer.normalize(json, this.#text, this.#lineNumber))
+    else if (this.hasHeader) this.#event(json);
+    else if (typeof this.#order === 'function')
+      this.#unsorted.push({
+        record: json,
+        at: parseTimestamp(json['time']),
+        run: null,
+        text,
+        line,
+      });
+    else if (this.#normalizer.normalize(json, text, line)) {
+      if (this.#order === 'detect' && this.#clock.goesBack(json)) throw new OutOfOrder();
       this.#event(json);
+    }
   }
 
   #event(json: Json): void {
@@ -340,19 +369,6 @@ export class HistoryParser implements RecordSink {
 /** Returns the meaning of a read of nil that the header specifies, or undefined if it specifies no valid one. */
 export function headerNilRead({ nilRead }: HistoryHeader): 'any' | 'unset' | undefined {
   return nilRead === 'any' || nilRead === 'unset' ? nilRead : undefined;
-}
-
-/**
- * Returns whether the history reads a set, a list or a counter and records the results. A read of nil then means that
- * the object was empty, because only Knossos's registers let nil match any value.
- */
-function readsCollectionOrCounter({ events }: History): boolean {
-  const { names } = surveyEvents(events);
-  return (
-    (names.has('add') || names.has('append')) &&
-    events.findLast(({ type, f, value }) => type === 'ok' && f === 'read' && value !== null) !==
-      undefined
-  );
 }
 
 /** An earlier estimate could reserve far more memory than the events use, and exhaust a small heap at once. */

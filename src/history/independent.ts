@@ -134,23 +134,10 @@ export function asPair(value: Value): readonly [Value, Value] | undefined {
 }
 
 /**
- * Removes the versions from the `[version value]` pairs of Jepsen's etcd tests, in which the version is unknown at
- * invocation. Returns `undefined` if there are no versions.
- */
-export function withoutVersions(history: History): History | undefined {
-  if (!isVersioned(history.events)) return undefined;
-  const events = history.events.map((event) => {
-    const pair = asPair(event.value);
-    return pair === undefined ? event : { ...event, value: pair[1] };
-  });
-  return { ...history, events };
-}
-
-/**
  * Returns whether every invocation has a value of the form `[nil value]`, in which nil stands for a version that is not
  * known yet. For a cas, the form is `[nil [old new]]`.
  */
-function isVersioned(events: readonly HistoryEvent[]): boolean {
+export function isVersioned(events: readonly HistoryEvent[]): boolean {
   return everyInvocation(events, ({ f, value }) => {
     const pair = asPair(value);
     return pair?.[0] === null && (f !== 'cas' || asPair(pair[1]) !== undefined);

@@ -20,8 +20,9 @@ import {
   createFormatReader,
 } from './formats/format-readers.ts';
 import { type Format, detectFileFormat } from './formats/sniff.ts';
-import { HistoryParser, type ReadHistory } from './history-parser.ts';
+import { HistoryParser, type ParserOptions, type ReadHistory } from './history-parser.ts';
 import { limitingGaps } from './limits.ts';
+import { type Order, OutOfOrder } from './reorder.ts';
 import { etcdOperationFiles } from './tools/etcd-directory.ts';
 import { readEtcdReport } from './tools/etcd-report.ts';
 import { isEtcdOperations } from './tools/etcd-requests.ts';
@@ -34,6 +35,8 @@ export interface ReadOptions {
   readonly map?: ColumnMap | undefined;
   /** How to interpret a failure that reports a timeout. By default, it is a definite failure. */
   readonly timedOut?: TimeoutPolicy | undefined;
+  /** Called if both the lines and the times may give the order of events. By default, the lines do. */
+  readonly chooseOrder?: () => Order;
   /** A progress callback that receives the number of bytes read so far and the size of the file. */
   readonly onRead?: ReadProgress | undefined;
 }
@@ -61,14 +64,20 @@ async function readWithEncoding(
   path: string,
   options: ReadOptions,
   legacy: boolean,
+  order: ParserOptions['order'] = 'detect',
 ): Promise<ReadHistory> {
-  const { take, reserve, found } = createReader(path, options);
+  const { take, reserve, found } = createReader(path, options, order);
   const onProgress: ReadProgress = (read, of) => {
     reserve(read / of);
     options.onRead?.(read, of);
   };
-  await eachText(path, take, { legacy, onProgress });
-  return found();
+  try {
+    await eachText(path, take, { legacy, onProgress });
+    return found();
+  } catch (error) {
+    if (!(error instanceof OutOfOrder)) throw error;
+    return readWithEncoding(path, options, legacy, options.chooseOrder ?? (() => 'lines'));
+  }
 }
 
 /** Parses a history from a string, as if it were a file with the given name. Throws a `UserError`. */
@@ -98,14 +107,23 @@ interface TextReader {
   readonly found: () => ReadHistory;
 }
 
-function createReader(path: string, { map, timedOut }: ReadOptions): TextReader {
+function createReader(
+  path: string,
+  { map, timedOut }: ReadOptions,
+  order?: ParserOptions['order'],
+): TextReader {
   let parser: HistoryParser | undefined;
   let reader: FormatReader | undefined;
   let history: ReadHistory | undefined;
   const take: BlockConsumer = (bytes, last) => {
     if (reader === undefined) {
       const format = detectFormat(bytes.toString('utf8', 0, SNIFF_BYTES), path, map);
-      parser = new HistoryParser({ name: basename(path), external: format !== 'jsonl', timedOut });
+      parser = new HistoryParser({
+        name: basename(path),
+        external: format !== 'jsonl',
+        timedOut,
+        ...(order && { order }),
+      });
       reader = createFormatReader(format, parser, map);
     }
     let end = bytes.lastIndexOf(NEWLINE) + 1;

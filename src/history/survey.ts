@@ -29,6 +29,8 @@ export class Survey {
   mayBeAmbiguous = false;
   /** Whether some event has one of the rare fields `final`, `txn` and `untimedClient`. */
   hasRareField = false;
+  /** Whether some event has a `result` or further `fields`. */
+  hasDetails = false;
 
   /** Creates the survey that `surveyEvents` returns for the list, once all of its events have been added. */
   constructor(events: readonly HistoryEvent[]) {
@@ -47,6 +49,7 @@ export class Survey {
     if (typeof value === 'string') this.hasStringValue = true;
     else if (value !== null) this.hasOtherValue = true;
     this.mayBeAmbiguous ||= mayBeAmbiguous;
+    this.hasDetails ||= (event.result ?? event.fields) !== undefined;
     this.hasRareField ||= (event.final ?? event.txn ?? event.untimedClient) !== undefined;
   }
 

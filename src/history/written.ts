@@ -93,7 +93,8 @@ function sameMicro(invoked: readonly Value[], completed: readonly Value[]): bool
   if (!agrees(invoked[1] ?? null, completed[1] ?? null)) return false;
   const value = invoked[2] ?? null;
   const other = completed[2] ?? null;
-  if (value === other || isRead(f)) return true;
+  // A micro-operation that is invoked without a value only reads, as a predicate read does.
+  if (value === other || isRead(f) || (value === null && f !== 'w' && f !== 'append')) return true;
   return (f === 'send' && agrees(value, itemsOf(other)[1] ?? null)) || agrees(value, other);
 }
 

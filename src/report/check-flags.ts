@@ -34,6 +34,7 @@ export interface CheckFlags extends Partial<Readonly<Record<KeyAssumption, boole
   readonly 'allow-failed-enqueues'?: boolean | undefined;
   readonly 'lossy-dequeues'?: boolean | undefined;
   readonly 'allow-duplicates'?: boolean | undefined;
+  readonly assume?: readonly string[] | undefined;
   readonly init?: string | undefined;
   readonly independent?: CheckJob['independent'];
   readonly 'nil-read'?: Request['nilRead'];
@@ -51,6 +52,7 @@ export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
     model,
     independent: flags.independent,
     timedOut: flags['timed-out'],
+    assumptions: parseAssumptions(flags.assume),
     initials,
     customCheckers: checkerFiles(checkers),
     request: {
@@ -70,6 +72,16 @@ export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
       ...(initial !== undefined && { initial }),
     },
   };
+}
+
+/** Parses the arguments of `--assume`. The subject may be an error message, which can itself contain an equals sign. */
+export function parseAssumptions(texts: readonly string[] | undefined): CheckJob['assumptions'] {
+  const pairs = texts?.map((text) => {
+    const [, subject, answer] = /^(.+)=([\w-]+)$/.exec(text) ?? [];
+    if (subject !== undefined) return [subject, answer];
+    throw new UserError(`--assume ${text}: expected SUBJECT=ANSWER, as in ErrNoKey=absent.`);
+  });
+  return pairs && Object.fromEntries(pairs);
 }
 
 /** Resolves an algorithm name, including Knossos's aliases. */

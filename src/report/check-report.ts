@@ -66,6 +66,7 @@ export function reportText(
 ): string {
   const { verdict, shown } = checked;
   const extraLines: Line[] = document.notes.map((note): Line => ['note', note]);
+  if (document.reading !== undefined) extraLines.unshift(['read as', document.reading]);
   if (verbose)
     extraLines.push([
       'fast path',

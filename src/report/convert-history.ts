@@ -14,7 +14,13 @@ import { type OutputFormat, serializeHistory } from '../history/formats/write-hi
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
-import { normalizeOperations } from '../checkers/analyze/check-events.ts';
+import { chooseOrder, normalizeOperations } from '../checkers/analyze/check-events.ts';
+import type { CheckJob } from '../checkers/analyze/check-types.ts';
+import { withConditions, withOutcomes } from '../checkers/analyze/interpret-operations.ts';
+import { Reading } from '../checkers/analyze/reading.ts';
+import { given } from '../base/given.ts';
+import type { ReadHistory } from '../history/history-parser.ts';
+import { parseAssumptions } from './check-flags.ts';
 
 export interface ConversionResult {
   readonly file: string;
@@ -32,11 +38,13 @@ export async function convertHistory(
     to,
     store,
     map,
+    assume,
   }: {
     readonly to?: OutputFormat | undefined;
     readonly store: string;
     /** The argument of `--map`, which maps the input's columns to event fields. */
     readonly map?: string | undefined;
+    readonly assume?: readonly string[] | undefined;
   },
 ): Promise<ConversionResult> {
   const format = to ?? inferFormat(out);
@@ -46,18 +54,45 @@ export async function convertHistory(
       `${out} is the input history, which is never overwritten.`,
       'Choose another output file.',
     );
-  const input = await readHistory(located.history, {
+  const job = {
+    path: located.history,
+    request: {},
     map: map === undefined ? undefined : parseColumnMap(map),
+  };
+  const reading = new Reading(parseAssumptions(assume));
+  const input = await readHistory(job.path, {
+    map: job.map,
+    chooseOrder: () => chooseOrder(reading),
   });
   const isLiteral = input.hasHeader || needsRawValues(requestedCheckers(input.history.header));
-  const normalized = isLiteral ? undefined : normalizeHistory(input);
+  const normalized = isLiteral ? undefined : interpret(input, job, reading);
   const converted = normalized === undefined ? input.history : toNativeForm(normalized);
   await writeAtomically(out, serializeHistory(converted, format));
-  const notes =
-    format === 'jsonl'
-      ? input.notes
-      : [...input.notes, ...noteLostSettings(out, converted, normalized ?? input)];
+  const notes = [
+    ...input.notes,
+    ...[...reading.choices.values()].map(
+      ({ id, answer, answers }) =>
+        `assumed ${id}=${answer}; use --assume to choose among ${answers.join(', ')}`,
+    ),
+    ...(format === 'jsonl' ? [] : noteLostSettings(out, converted, normalized ?? input)),
+  ];
   return { file: located.history, out, format, events: converted.events.length, notes };
+}
+
+/** Interprets the operations as a check would. Throws a `UserError` if the output would lose the meaning of a field. */
+function interpret(input: ReadHistory, job: CheckJob, reading: Reading): NormalizedHistory {
+  const normalized = normalizeHistory({
+    ...input,
+    history: withOutcomes(input.history, job, reading, false),
+  });
+  const { history, models } = withConditions(normalized.history, job, reading);
+  const [gap] = reading.gaps;
+  if (gap !== undefined) throw new UserError(`cannot convert ${job.path}: ${gap}`);
+  const model = models && reading.choose({ id: 'model', answers: models });
+  return {
+    ...normalized,
+    history: { ...history, header: { ...history.header, ...given({ model }) } },
+  };
 }
 
 /**

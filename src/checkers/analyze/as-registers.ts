@@ -43,6 +43,13 @@ export function asRegisters(history: ColumnarHistory, model?: string): ColumnarH
   return { ...history, operationNames: history.operationNames.map(canonicalName) };
 }
 
+/** Returns the names under which the operations are checked. */
+export function asRegisterNames(history: ColumnarHistory, model?: string): Set<string> {
+  return new Set(
+    history.operationNames.map((f) => (isStringKv(history, model) ? f : canonicalName(f))),
+  );
+}
+
 /** Infers the model from the operation names. */
 export function inferRegisterModel(history: ColumnarHistory): string {
   if (isStringKv(history)) return 'append-kv';

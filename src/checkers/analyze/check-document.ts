@@ -12,6 +12,8 @@ export interface CheckDocument extends VerdictDocument {
   readonly file: string;
   /** The number of threads that took part in the check. */
   readonly workers: number;
+  /** How a file from another tool was understood. */
+  readonly reading?: string;
   readonly notes: readonly string[];
   readonly files: Readonly<Record<string, string>>;
 }
@@ -127,7 +129,7 @@ function mayInvolveInitialValue(verdict: Verdict, { events }: CheckResult['shown
  */
 export function buildDocument(
   file: string,
-  { verdict, notes, shown }: CheckResult,
+  { verdict, notes, shown, reading }: CheckResult,
   choices: readonly string[],
   files: CheckDocument['files'],
 ): CheckDocument {
@@ -138,6 +140,7 @@ export function buildDocument(
     workers,
     checkMs: checkMs === undefined ? null : Math.round(checkMs * 100) / 100,
     evidence: shown.events,
+    ...(reading !== undefined && { reading }),
     notes: [...notes, ...choices],
     files,
   };

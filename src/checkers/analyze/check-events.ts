@@ -14,37 +14,46 @@ import { didYouMean } from '../../base/nearest.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { normalizeHistory } from '../../history/normalize/normalize-history.ts';
-import type { History, HistoryHeader } from '../../history/event.ts';
+import type { History, HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { withInitialWrites } from '../../history/initial-writes.ts';
 import { DEFAULT_CHECKER_NOTE } from '../../history/normalize/default-checkers.ts';
 import { withEmptyDequeues } from '../../history/normalize/empty-dequeues.ts';
-import {
-  withAdditions,
-  withFailedLocks,
-  withKnownNames,
-} from '../../history/normalize/known-names.ts';
+import { withAdditions, withKnownNames } from '../../history/normalize/known-names.ts';
 import { type ReadOptions, readHistory } from '../../history/read.ts';
-import { resolveInitialValues } from './initial-values.ts';
+import { mayStartAtZero, resolveInitialValues } from './initial-values.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
 import { addPossibleStates } from './possible-states.ts';
-import { assumptionNotes, interpretationNotes, withoutOrder } from './interpretation-notes.ts';
+import { withConditions, withOutcomes } from './interpret-operations.ts';
+import { chooseCheck, chooseZero, forModel } from './plausible-checks.ts';
+import { type Reading, checkReadings } from './reading.ts';
+import { determinize } from '../models/nondeterministic.ts';
+import { describeReading, interpretationNotes, withoutOrder } from './interpretation-notes.ts';
 import { evidenceOf } from './verdict-document.ts';
 import { isPath, loadChecker, loadModel } from './user-modules.ts';
+import type { Order } from '../../history/reorder.ts';
 import { surveyEvents } from '../../history/survey.ts';
 
-/** Reads and checks the history. Throws a `UserError` for invalid input. */
-export async function checkEvents(
+/** Checks every plausible reading of the history. Throws a `UserError` for invalid input. */
+export function checkEvents(job: CheckJob, onProgress: OnProgress): Promise<CheckResult> {
+  return checkReadings(job.assumptions, (reading) => checkReading(job, reading, onProgress));
+}
+
+type OnProgress = (progress: CheckProgress) => void;
+
+async function checkReading(
   job: CheckJob,
-  onProgress: (progress: CheckProgress) => void,
+  reading: Reading,
+  report: OnProgress,
 ): Promise<CheckResult> {
-  const { request, verdictOnly } = job;
-  const {
-    history,
-    notes,
-    checkSettings,
-    initials,
-    queueModel: selectedQueueModel,
-  } = await prepareHistory(job, (read, of) => onProgress({ done: 0, of: 0, read: read / of }));
+  const { verdictOnly } = job;
+  const { history, notes, checkSettings, initials, request, summary } = await prepareHistory(
+    job,
+    reading,
+    (read, of) => report({ done: 0, of: 0, read: read / of }),
+  );
+  // An anomaly under one of several readings must not become the verdict if the check then reaches its time limit.
+  const onProgress: OnProgress = ({ found, ...progress }) =>
+    report({ ...progress, ...(found && reading.choices.size === 0 && { found }) });
   const custom = await Promise.all((job.customCheckers ?? []).map(loadChecker));
   const logVerdicts =
     request.logPatterns === undefined
@@ -66,18 +75,14 @@ export async function checkEvents(
     ...logVerdicts,
   ]);
   const checkMs = performance.now() - startTime;
-  const isModelInferred = (job.model ?? history.header.model ?? request.checkers) === undefined;
   const verdict =
     verdictOnly === true
       ? combinedVerdict
       : addPossibleStates(combinedVerdict, history, checkSettings);
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
-    notes: [
-      ...notes,
-      ...(isModelInferred ? assumptionNotes(checkSettings.model, history, verdict) : []),
-    ],
-    ...(selectedQueueModel !== undefined && { queueModel: selectedQueueModel }),
+    notes,
+    reading: summary,
     shown: selectEvidence(history, verdict),
   };
 }
@@ -87,13 +92,24 @@ export async function checkEvents(
  */
 export async function prepareHistory(
   job: CheckJob,
+  reading: Reading,
   onRead?: ReadOptions['onRead'],
 ): Promise<
-  Pick<CheckResult, 'notes' | 'queueModel'> &
-    Pick<CheckJob, 'initials'> & { history: History; checkSettings: CheckSettings }
+  Pick<CheckResult, 'notes'> &
+    Pick<CheckJob, 'initials' | 'request'> & {
+      history: History;
+      checkSettings: CheckSettings;
+      summary: string | undefined;
+    }
 > {
-  const { path, request, model, independent, map, timedOut } = job;
-  const read = await readHistory(path, { map, timedOut, onRead });
+  const { path, model, independent, map, timedOut } = job;
+  let { request } = job;
+  const read = await readHistory(path, {
+    map,
+    timedOut,
+    onRead,
+    chooseOrder: () => chooseOrder(reading),
+  });
   const { hasHeader, external } = read;
   const isCustomModel = model !== undefined && isPath(model);
   const custom = isCustomModel ? 'model' : job.customCheckers?.length ? 'checker' : undefined;
@@ -102,13 +118,21 @@ export async function prepareHistory(
     needsRawValues(request.checkers ?? requestedCheckers(read.history.header));
   const normalized = isRaw
     ? { history: read.history, split: false, nilRead: read.nilRead, notes: [] }
-    : normalizeHistory(read, {
-        independent,
-        model,
-        custom,
-        initial: job.initials ?? request.initial,
-      });
-  const { history: normalizedHistory, split } = normalized;
+    : normalizeHistory(
+        hasHeader
+          ? read
+          : { ...read, history: withOutcomes(read.history, job, reading, custom !== undefined) },
+        {
+          independent,
+          model,
+          custom,
+          initial: job.initials ?? request.initial,
+        },
+      );
+  const isLiteral = hasHeader || isRaw || custom !== undefined;
+  const { history: normalizedHistory, models } = isLiteral
+    ? { ...normalized, models: undefined }
+    : withConditions(normalized.history, job, reading);
   const {
     initial,
     initials,
@@ -125,27 +149,59 @@ export async function prepareHistory(
       : { ...initializedHistory, header: EMPTY_HEADER };
   const renaming =
     hasHeader || isCustomModel || isRaw ? undefined : normalizeOperations(selectedHistory, model);
-  const history = renaming?.history ?? selectedHistory;
-  const nilRead = request.nilRead ?? normalized.nilRead;
-  const isNilReadInferred = external && request.nilRead === undefined;
+  let history = renaming?.history ?? selectedHistory;
+  const { names, microNames } = surveyEvents(history.events);
+  if (names.has('txn') && microNames.size > 0 && request.checkers?.includes('causal') === true) {
+    // The property `causal` applies to single operations, and this model is its counterpart for transactions.
+    const checkers = new Set(request.checkers.map((name) => (name === 'causal' ? 'elle' : name)));
+    request = {
+      ...request,
+      checkers: [...checkers],
+      consistencyModels: [...(request.consistencyModels ?? []), 'causal-biswas'],
+    };
+  }
+  const isOpen =
+    !isLiteral &&
+    model === undefined &&
+    request.consistencyModels === undefined &&
+    requestedCheckers(history.header) === undefined;
+  const choice =
+    isOpen && (request.checkers === undefined || request.checkers.includes('linearizable'))
+      ? chooseCheck(history, reading, models, request.checkers === undefined)
+      : {};
+  if (choice.checkers !== undefined) request = { ...request, checkers: choice.checkers };
+  if (!hasHeader) history = forModel(history, model ?? choice.model);
   const checkers = request.checkers ?? requestedCheckers(history.header);
-  const isOverridden = model !== undefined || request.checkers !== undefined;
-  const queue = queueModel(history, request, model ?? history.header.model, checkers);
+  const nilRead = request.nilRead ?? chooseNilRead(history, normalized.nilRead, reading);
+  if (nilRead === 'any' && names.has('add') && !hasHeader) history = withoutNilReads(history);
+  const mayBeZero =
+    !isLiteral && initials === undefined && mayStartAtZero(read, { initial }) && !names.has('add');
+  const start = mayBeZero ? chooseZero(history, reading) : { history, initial };
+  history = start.history;
+  const settings = { nilRead, failedCas: request.failedCas, initial: start.initial };
+  const isNilReadInferred = external && request.nilRead === undefined;
+  const isOverridden = model !== undefined || job.request.checkers !== undefined;
   const modelChoice =
-    queue ??
-    modelOfReadableKeys(history, { ...request, nilRead, initial }, model, checkers) ??
-    (await chooseModel(history, model, checkers));
+    modelOfReadableKeys(history, { ...request, ...settings }, model, checkers) ??
+    (await chooseModel(history, model ?? choice.model, checkers));
+  const checkName =
+    typeof modelChoice.model === 'object'
+      ? modelChoice.model.name
+      : (modelChoice.model ?? checkers?.[0] ?? 'a history');
   return {
     history,
     initials,
-    queueModel: queue?.model,
+    request,
+    summary: hasHeader
+      ? undefined
+      : describeReading(checkName, surveyEvents(history.events).names, reading.facts),
     notes: [
       ...read.notes.filter((note) => !isOverridden || !note.endsWith(DEFAULT_CHECKER_NOTE)),
       ...normalized.notes,
       ...initialNotes,
       ...(renaming?.notes ?? []),
       ...interpretationNotes(
-        split,
+        normalized.split,
         nilRead,
         surveyEvents(history.events).nilReads,
         isNilReadInferred,
@@ -153,12 +209,44 @@ export async function prepareHistory(
       ...modelChoice.notes,
     ],
     checkSettings: {
-      nilRead,
-      failedCas: request.failedCas,
-      initial,
+      ...settings,
       ...(modelChoice.model !== undefined && { model: modelChoice.model }),
     },
   };
+}
+
+export function chooseOrder(reading: Reading): Order {
+  return reading.choose({ id: 'order', answers: ['lines', 'time'] });
+}
+
+/**
+ * Only Knossos's registers let nil match any value. From a set, a list or a counter, nil means either that it was empty
+ * or that the client recorded no result.
+ */
+function chooseNilRead(
+  { events }: History,
+  byFormat: 'any' | 'unset',
+  reading: Reading,
+): 'any' | 'unset' {
+  const { names, nilReads } = surveyEvents(events);
+  if (byFormat === 'unset' || !(names.has('add') || names.has('append'))) return byFormat;
+  const answers = nilReads === 0 ? (['unset'] as const) : (['unset', 'any'] as const);
+  return reading.choose({
+    id: 'nil-read',
+    answers,
+    isStrictFirst: true,
+    flag: (answer) => `--nil-read ${answer}`,
+  });
+}
+
+/** Marks the reads of nil as failed, for the property checkers, which would take them for empty results. */
+function withoutNilReads(history: History): History {
+  const events = history.events.map((event): HistoryEvent =>
+    event.type === 'ok' && event.f === 'read' && event.value === null
+      ? { ...event, type: 'fail' }
+      : event,
+  );
+  return { ...history, events };
 }
 
 /** Renames operations to the names that the models use, and returns notes about the changes. */
@@ -168,7 +256,7 @@ export function normalizeOperations(
 ): { readonly history: History; readonly notes: readonly string[] } {
   const notes: string[] = [];
   let normalized = history;
-  for (const step of [standardizeNames, withAdditions, withFailedLocks, withEmptyDequeues]) {
+  for (const step of [standardizeNames, withAdditions, withEmptyDequeues]) {
     const conversion = step(normalized, model);
     normalized = conversion?.history ?? normalized;
     if (conversion !== undefined) notes.push(conversion.note);
@@ -211,7 +299,7 @@ async function chooseModel(
 ): Promise<{ model?: CheckRequest['model']; notes: readonly string[] }> {
   if (flag !== undefined && isPath(flag)) {
     const { value } = await loadModel(flag);
-    return { model: value as CheckRequest['model'], notes: [] };
+    return { model: determinize(value), notes: [] };
   }
   if (history.events.length === 0) return { notes: [] };
   if (flag === undefined && !checkers.some((name) => MODEL_BASED_CHECKERS.includes(name)))
@@ -224,39 +312,6 @@ async function chooseModel(
     );
   const { model, how: reason } = inference;
   return { model, notes: reason === 'named' ? [] : [`model: ${model} (${reason})`] };
-}
-
-/**
- * Selects a model for a queue whose ordering is unspecified. A valid FIFO queue is valid under both models, and an
- * invalid unordered queue is invalid under both. Returns undefined if the history is not of a queue or if the verdict
- * depends on the model.
- */
-function queueModel(
-  history: History,
-  request: CheckRequest,
-  specifiedModel: string | undefined,
-  checkers: readonly string[] = MODEL_BASED_CHECKERS,
-): { model: string; notes: readonly string[] } | undefined {
-  const { events } = history;
-  const isQueue =
-    events.length > 0 &&
-    [...surveyEvents(events).names].every((f) => /^(?:enqueue|dequeue)$/.test(f));
-  if (specifiedModel !== undefined || !isQueue || !checkers.includes('linearizable'))
-    return undefined;
-  const checkAs = (model: string): Verdict['valid'] =>
-    checkHistory(history, { ...request, model, checkers: ['linearizable'], verdictOnly: true })
-      .valid;
-  const fifoVerdict = checkAs('queue');
-  if (fifoVerdict !== false) {
-    const reason =
-      fifoVerdict === true
-        ? 'the history is FIFO, although no ordering was specified'
-        : FIFO_ASSUMED_NOTE;
-    return { model: 'queue', notes: [`model: queue (${reason})`] };
-  }
-  return checkAs('unordered-queue') === false
-    ? { model: 'unordered-queue', notes: ['model: unordered-queue (invalid in any order)'] }
-    : undefined;
 }
 
 /**
@@ -296,7 +351,6 @@ function modelOfReadableKeys(
   return valid === false ? { model, notes } : undefined;
 }
 
-const FIFO_ASSUMED_NOTE = 'FIFO order is assumed; use --model unordered-queue otherwise';
 const MODEL_BASED_CHECKERS: readonly string[] = ['linearizable', 'linearizable-updates', 'elle'];
 
 /** Returns the part of the history that a report shows: the faults and the operations that the verdict refers to. */

@@ -13,7 +13,7 @@ import type { CheckJob, CheckResult } from './check-types.ts';
 import { type Txns, isTxnKind } from '../../history/columnar/txns.ts';
 import { RegisterCheck, modelNote } from './check-registers.ts';
 import type { Helpers } from './parallel-keys.ts';
-import { withoutOrder } from './interpretation-notes.ts';
+import { describeReading, withoutOrder } from './interpretation-notes.ts';
 import { isPath } from './user-modules.ts';
 import { decline, Declined } from '../decline.ts';
 
@@ -52,6 +52,7 @@ async function checkFast(
 ): Promise<CheckResult> {
   const { path, request, model, independent, customCheckers = [] } = job;
   if (request.logPatterns !== undefined) decline('--log-pattern was given');
+  if (job.assumptions !== undefined) decline('--assume was given');
   if (customCheckers.length > 0) decline('a custom checker was given');
   if (model !== undefined && isPath(model)) decline('a custom model was given');
   if (model !== undefined && !isTxnKind(model) && !REGISTER_MODELS.includes(model))
@@ -99,6 +100,12 @@ async function checkTransactions(
   const { initial } = request;
   if (initial !== undefined && converterFor(shown)(initial) !== initial)
     decline('--init differs in type from the values in the history');
+  if (
+    !history.hasHeader &&
+    verdict.valid === false &&
+    (await import('./plausible-checks.ts')).fitsLongFork(events, false)
+  )
+    decline('the transactions may be a long-fork test');
   const modelName = model ?? history.header.model;
   return {
     verdict: withoutOrder({ ...verdict, checkMs }),
@@ -106,6 +113,7 @@ async function checkTransactions(
       ...history.notes.map((note) => `${basename(path)}: ${note}`),
       ...(modelName === undefined ? [modelNote(txns.kind)] : []),
     ],
+    reading: history.hasHeader ? undefined : describeReading(txns.kind, ['txn']),
     shown,
   };
 }

@@ -18,6 +18,7 @@ import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts
 import type { PartConsumer } from '../../history/columnar/read-columnar.ts';
 import { canonicalize, numbersNote } from '../../history/normalize/canonical-text.ts';
 import {
+  asRegisterNames,
   asRegisters,
   isRegisterOperation,
   isStringKv,
@@ -27,7 +28,8 @@ import {
 import type { CheckJob, CheckResult } from './check-types.ts';
 import { selectExplainable } from './explainable.ts';
 import { type Helpers, checkKeysInParallel } from './parallel-keys.ts';
-import { interpretationNotes } from './interpretation-notes.ts';
+import { describeReading, interpretationNotes } from './interpretation-notes.ts';
+import { mayStartAtZero, observesZero } from './initial-values.ts';
 import { decline } from '../decline.ts';
 
 export class RegisterCheck implements PartConsumer {
@@ -71,8 +73,13 @@ export class RegisterCheck implements PartConsumer {
     const baseVerdict = buildVerdict(...(await this.#checkPart(rest, this.#summary !== undefined)));
     const verdict = { ...baseVerdict, checkMs: this.#elapsedMs, workers: this.#workers };
     const { header, hasHeader, nemesis, split } = rest;
-    const result = { verdict, notes: this.#notes(rest) };
+    const model = this.#job.model ?? inferRegisterModel(rest);
+    const reading = hasHeader
+      ? undefined
+      : describeReading(model, asRegisterNames(rest, this.#job.model));
+    const result = { verdict, reading, notes: this.#notes(rest) };
     if (verdict.valid !== false) return { ...result, shown: { header, events: [], nemesis } };
+    if (rest.mayBeMisread) decline('a more lenient reading may be valid');
     const { explainSuspects } = await import('./explain-suspects.ts');
     const historyInfo = {
       header,
@@ -86,6 +93,8 @@ export class RegisterCheck implements PartConsumer {
       ...this.#buildRequest(rest),
     };
     const explanation = await explainSuspects(this.#job, historyInfo, verdict, checkRequest);
+    if (mayStartAtZero(rest, checkRequest) && explanation.shown.events.some(observesZero))
+      decline('0 may stand for an absent key');
     return { ...result, ...explanation };
   }
 

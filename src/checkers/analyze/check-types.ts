@@ -7,6 +7,9 @@ import type { Independent } from '../../history/independent.ts';
 import type { Initials } from '../../history/initial-writes.ts';
 import type { TimeoutPolicy } from '../../history/timed-out.ts';
 
+/** The answers to questions about a file, by the names that `--assume` uses. */
+export type Assumptions = Readonly<Record<string, string>>;
+
 export interface CheckJob {
   readonly path: string;
   /** The options of the check. They must not contain functions, because they are cloned into a worker thread. */
@@ -25,6 +28,7 @@ export interface CheckJob {
   readonly independent?: Independent | undefined;
   /** The mapping from operation fields to the file's columns. */
   readonly map?: ColumnMap | undefined;
+  readonly assumptions?: Assumptions | undefined;
   /** The initial values of individual keys. */
   readonly initials?: Initials | undefined;
   /** How to interpret an operation that failed with a timeout. By default, it counts as failed. */
@@ -40,11 +44,10 @@ export interface CheckResult {
   readonly verdict: Verdict;
   /** Notes on how the file was read and how the model was chosen. */
   readonly notes: readonly string[];
-  /**
-   * The queue model that was selected. Selecting it requires a search, so callers that reread the history pass it back
-   * in.
-   */
-  readonly queueModel?: string | undefined;
+  /** A summary of how a file from another tool was understood. It is absent if the file has a hermes header. */
+  readonly reading?: string | undefined;
+  /** The answers that select the reading that the verdict shows, for callers that read the history again. */
+  readonly answers?: Assumptions;
   /**
    * The reason why the history could not be checked in columnar form (the fast path). It is absent if the fast path was
    * used.

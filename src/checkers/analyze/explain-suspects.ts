@@ -7,7 +7,7 @@ import { type CheckRequest, checkHistory } from '../check.ts';
 import type { Anomaly, Invalid } from '../verdict.ts';
 import type { History } from '../../history/event.ts';
 import { readsReturnLists, withKnownNames } from '../../history/normalize/known-names.ts';
-import { splitKeys, withoutVersions } from '../../history/independent.ts';
+import { isVersioned, splitKeys } from '../../history/independent.ts';
 import { withoutNilPlaceholders } from '../../history/normalize/not-found.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { readOperations } from '../../history/read-operations.ts';
@@ -44,7 +44,7 @@ export async function explainSuspects(
     hasHeader || initial === undefined
       ? request
       : { ...request, initial: converterFor(history)(initial) };
-  if (readsReturnLists(history.events) || withoutVersions(history) !== undefined)
+  if (readsReturnLists(history.events) || isVersioned(history.events))
     decline('the values may be lists or carry versions');
   const secondVerdict = checkHistory(history, { ...checkRequest, checkers: ['linearizable'] });
   const annotatedVerdict = addPossibleStates(secondVerdict, history, checkRequest);

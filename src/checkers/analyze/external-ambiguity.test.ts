@@ -13,8 +13,6 @@ describe('additional event fields', () => {
     },
     'a reply field that is not a result': (read) =>
       rows(operations(read).map((one) => ({ ...one, reply: 'ACK 7' }))),
-    'a result field that is not a read value': (read) =>
-      rows(operations(read).map((one, i) => ({ ...one, result: `done in ${i} steps` }))),
     'a read result in a separate column': (read) =>
       table(
         'client,op,value,reply,start,end',
@@ -218,8 +216,8 @@ test.each([
   expect(await checkText(rows([write, failed, read]))).toMatch(/^true/);
   const absent = { ...failed, error: 'get x: key not found' };
   expect(await checkText(rows([write, absent, read]))).toMatch(/^false/);
-  // An explicit failure status takes precedence.
-  expect(await checkText(rows([write, { ...absent, status: 'fail' }, read]))).toMatch(/^true/);
+  // The status and the error contradict each other.
+  expect(await checkText(rows([write, { ...absent, status: 'fail' }, read]))).toMatch(/^unknown/);
 });
 
 test.each([

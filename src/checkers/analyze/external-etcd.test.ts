@@ -107,5 +107,14 @@ test("never checks one client's operations without the others", async () => {
   for (const path of [report, join(report, 'client-1'), join(report, 'client-1/operations.json')])
     expect(await locate(path)).toEqual({ history: report });
   expect(await checkText(files[0] as string)).toMatch(/^rejected: .*only one client/);
-  await expect(checkFiles(files.slice(1))).rejects.toThrow('the report is incomplete');
+});
+
+test('accepts a report without a response at revision 1 if its updates account for all revisions', async () => {
+  const withoutFirstRead = (...exchanges: readonly Exchange[]): Promise<unknown> => {
+    const [first = '', ...others] = operationFiles(exchanges);
+    return checkFiles([first.slice(first.indexOf('\n{') + 1), ...others]);
+  };
+  expect(await withoutFirstRead(A1, A2, range('a', [['a', '2', 3]], {}, 3))).toBe(true);
+  expect(await withoutFirstRead(A1, A2, range('a', [['a', '1', 2]], {}, 3))).toBe(false);
+  await expect(withoutFirstRead(A2, READ_2)).rejects.toThrow('the report is incomplete');
 });

@@ -173,6 +173,8 @@ test.each(Object.entries(FORMATS))('%s', async (name, format) => {
     const columnar = await readColumnar(path, { timedOut });
     const which = `${i}: ${text.slice(0, 600)}`;
     for (const each of [columnar, blocksToColumns(blocks(r, text), { timedOut })]) {
+      // If a failed write may be indeterminate, only the general checker reports an anomaly.
+      if (each?.mayBeMisread === true && !(sound && timedOut === 'unknown')) continue;
       const fast = each && (await new RegisterCheck(job, () => {}, undefined).finish(each));
       expect(fast?.verdict.valid, which).toBe(sound && timedOut === 'unknown');
       expect(fast && summarize(fast), which).toEqual(summarize(await checkEvents(job, () => {})));

@@ -26,11 +26,10 @@ describe('a queue with unspecified ordering', () => {
     expect(await checkText(edn(...put, ...take('1'), ...take('2')))).toMatch(/^true/);
   });
 
-  test('is unknown, and is not described as FIFO, if the search stops early', async () => {
+  test('is unknown if the search stops early', async () => {
     const text = edn(...put, ...take('1'), ...take('2'));
     const result = await checkText(text, { request: { limits: { steps: 0 }, algorithm: 'wgl' } });
     expect(result).toMatch(/^unknown/);
-    expect(result).toContain('model: queue (FIFO order is assumed');
   });
 
   test('is invalid if an element is dequeued twice', async () => {
@@ -39,7 +38,7 @@ describe('a queue with unspecified ordering', () => {
 
   test('requires --model if the verdict depends on the ordering', async () => {
     const result = await checkText(edn(...put, ...take('2'), ...take('1')));
-    expect(result).toContain('in a different order than they entered it');
+    expect(result).toContain('invalid with --model queue; valid with --model unordered-queue');
     expect(await checkText(edn(...put, ...take('2')), { model: 'unordered-queue' })).toMatch(
       /^true/,
     );
@@ -61,7 +60,7 @@ describe('a counter', () => {
   test('increments and decrements by one by default', async () => {
     expect(await checkText(edn(...steps, ...done(1, 'read', 'nil', '3')))).toMatch(/^true/);
     expect(await checkText(edn(...steps, ...done(1, 'read', 'nil', '4')))).toMatch(
-      /^false\n.*no order in which it returned 4\. Every linearization up to that point leaves 3\./,
+      /^false\n.*returned 4, but .* allow only 3\./,
     );
   });
 

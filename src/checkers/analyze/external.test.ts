@@ -255,7 +255,7 @@ describe('outcome columns with arbitrary names', () => {
       `client,op,value,start,end,${name}\n1,write,1,1,2,${write}\n1,write,2,3,4,${read}\n2,read,2,5,6,${write}`,
     );
   test.each([
-    ['ok', 'true', 'false'],
+    ['applied', 'true', 'false'],
     ['status', '200', '409'],
   ])('%s: %s or %s', async (name, good, bad) => {
     expect(await checkWith(name, good, good)).toMatch(/^true/);

@@ -3,10 +3,11 @@
  * with the history.
  */
 import type { Value } from '../../base/operation.ts';
-import type { History } from '../../history/event.ts';
+import type { History, HistoryEvent } from '../../history/event.ts';
 import { EdnMap, ednValue, parseFormAt } from '../../history/formats/edn.ts';
 import { type Initials, keysOf } from '../../history/initial-writes.ts';
 import { converterFor, containsText } from '../../history/normalize/canonical-text.ts';
+import { itemsOf } from '../../history/written.ts';
 import type { CheckJob } from './check-types.ts';
 
 interface InitialValues {
@@ -62,6 +63,21 @@ export function parseAlternativeSyntax(text: Value | undefined): InitialValues |
   const value = ednValue(parsed.form);
   if (!(parsed.form instanceof EdnMap)) return { initial: value };
   return { initials: Object.fromEntries(value as readonly (readonly Value[])[]) as Initials };
+}
+
+/** Returns whether a 0 may be the zero value that a program records for a key that was never written. */
+export function mayStartAtZero(
+  { external, nilRead }: { readonly external: boolean; readonly nilRead: 'any' | 'unset' },
+  { initial }: { readonly initial?: Value | undefined },
+): boolean {
+  return external && nilRead === 'unset' && initial === undefined;
+}
+
+export function observesZero({ type, f, value, result }: HistoryEvent): boolean {
+  return (
+    type === 'ok' &&
+    (f === 'read' ? value : f === 'cas' ? itemsOf(value)[0] : f === 'getset' && result) === 0
+  );
 }
 
 function hasKeys(history: History, { initials }: InitialValues): boolean {

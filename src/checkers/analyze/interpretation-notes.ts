@@ -1,7 +1,5 @@
 /** Builds the notes that accompany a verdict, and strips the parts of a verdict that are too large to return. */
 import { plural } from '../../base/format.ts';
-import type { History } from '../../history/event.ts';
-import { surveyEvents } from '../../history/survey.ts';
 import type { Verdict } from '../verdict.ts';
 
 /**
@@ -28,22 +26,22 @@ export function interpretationNotes(
   return notes;
 }
 
-/** The checkers that ask less of an object than its model does. Jepsen and Maelstrom usually use these. */
-const WEAKER_CHECKERS: Readonly<Record<string, string>> = {
-  set: 'if the set only has to converge, as in most tests of Jepsen and Maelstrom, use --checker set-full',
-  counter:
-    'use --checker counter for the bounds that Jepsen checks, or --checker pn-counter if the counter only has to converge',
-};
-
-/** Returns notes on what an inferred model assumes, where that may have decided the verdict. */
-export function assumptionNotes(model: unknown, { events }: History, { valid }: Verdict): string[] {
-  if (model === 'mutex' && surveyEvents(events).hasNestedValue)
-    return [
-      'the lock is assumed not to be reentrant, and owners and fencing tokens are not checked; use --model ./mine.ts otherwise',
-    ];
-  const advice = typeof model === 'string' && valid === false ? WEAKER_CHECKERS[model] : undefined;
-  return advice === undefined ? [] : [`linearizability was assumed; ${advice}`];
+/** Summarizes how a file from another tool was understood, in one or two lines. */
+export function describeReading(
+  check: string,
+  names: Iterable<string>,
+  facts: Iterable<string> = [],
+): string {
+  const shown = [...facts];
+  const more = shown.splice(FACTS_MAX).length;
+  return [
+    `${check} (${[...names].toSorted().join(', ') || 'no operations'})`,
+    ...shown,
+    ...(more > 0 ? [`${more} more`] : []),
+  ].join('; ');
 }
+
+const FACTS_MAX = 3;
 
 /** Removes the linearization or serial order from a verdict, because it is as long as the history. */
 export function withoutOrder(verdict: Verdict): Verdict {

@@ -230,17 +230,14 @@ describe('sets and counters', () => {
   test.each([
     ['[1]', '--checker set-full'],
     ['1', '--checker counter'],
-  ])(
-    'a read of nil after %s is a result, and the note names a weaker checker',
-    async (value, advice) => {
-      const text = edn(read('nil'), [0, 'add', '1'], read(value));
-      expect(await checkText(text)).toMatch(/^true/);
-      expect(await checkText(text)).not.toContain(advice);
-      const stale = await checkText(text + edn(read('nil')));
-      expect(stale).toMatch(/^false/);
-      expect(stale).toContain(advice);
-    },
-  );
+  ])('a read of nil after %s may or may not be a result', async (value, advice) => {
+    const text = edn(read('nil'), [0, 'add', '1'], read(value));
+    expect(await checkText(text)).toMatch(/^true/);
+    expect(await checkText(text)).not.toContain(advice);
+    const stale = await checkText(text + edn(read('nil')));
+    expect(stale).toMatch(/^unknown\n.*invalid with .*--nil-read unset/);
+    expect(stale).toContain(advice);
+  });
 
   test.each(['set', 'set-full'])('%s is unknown if one key was never read', async (checker) => {
     const text = (type: string): string =>
@@ -256,10 +253,10 @@ describe('sets and counters', () => {
   });
 });
 
-test('notes that the owner and the fencing token of a lock are not checked', async () => {
+test('does not pass a lock whose fencing tokens are not checked', async () => {
   const lock = (f: string): Operation => [0, f, 'nil', '{:client "n1", :fence 1}'];
   expect(await checkText(edn(lock('acquire'), lock('release')))).toContain(
-    'fencing tokens are not checked',
+    'such as fencing tokens, were not interpreted',
   );
 });
 

@@ -38,5 +38,7 @@ function isGeneric({ why }: Anomaly): boolean {
 }
 
 function formatStates(states: readonly string[], isLock: boolean): string {
-  return isLock ? `the lock ${states[0] === 'true' ? 'held' : 'free'}` : states.join(' or ');
+  return isLock
+    ? `the lock ${/^false$|\b0\]$/.test(states[0] ?? '') ? 'free' : 'held'}`
+    : states.join(' or ');
 }

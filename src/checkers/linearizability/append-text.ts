@@ -31,7 +31,7 @@ export function textPositions(calls: readonly Call[], initial: Value): Positions
     const call = calls[row] as Call;
     const { f, value } = call.invoke;
     if (isFailed(call) && call.end?.observed === undefined) continue;
-    if (f === 'put' || isFailed(call)) return NOT_A_LIST;
+    if (f === 'put' || f === 'getappend' || isFailed(call)) return NOT_A_LIST;
     const text = asString(f === 'get' ? (call.end?.value ?? null) : value);
     if (f === 'append') {
       if (text === '' || ids.size > ids.add(text)) return NOT_A_LIST;

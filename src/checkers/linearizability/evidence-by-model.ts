@@ -14,7 +14,7 @@ import {
 } from './evidence-parts.ts';
 import { checkFrontier } from './frontier/check-frontier.ts';
 import { modelTask } from './frontier/model-task.ts';
-import { possibleInitialStates } from './initial-states.ts';
+import { mayFollowStart, possibleInitialStates } from './initial-states.ts';
 import { type KeyResult, type KeyTask, checkPositions } from './check-key.ts';
 import { shrinkByModel, weakeningRules } from './shrink-by-model.ts';
 import { shrink } from './shrink.ts';
@@ -54,14 +54,24 @@ export function evidenceFromModel(
 /** Finds a window of the history that is not linearizable from any initial state, if there is one. */
 export function evidenceFromAnyState(task: KeyTask, culprit: number): Evidence | undefined {
   const { calls, model, kind } = task;
-  for (const { rows, window, whole } of windowsBefore(calls, culprit)) {
+  const isVersioned = kind === 'versioned' || kind === 'revised';
+  for (const { whole, ...full } of windowsBefore(calls, culprit)) {
+    const isKept = isVersioned && !whole ? mayFollowStart(full.window) : () => true;
+    const window = full.window.filter(isKept);
+    const rows = full.rows.filter((_, i) => isKept(full.window[i] as Call));
     const initialStates = whole ? [model.init] : possibleInitialStates(kind, window);
     if (initialStates === undefined) continue;
-    const models = initialStates.map((init) => ({ ...model, init }));
+    // The versioned models look ahead, and must not draw on operations that the evidence omits.
+    const modelsFor = (part: readonly Call[]): Model<unknown>[] => {
+      const base =
+        isVersioned ? builtInModel(kind, part, task.initial) : model;
+      return initialStates.map((init) => ({ ...base, init }));
+    };
+    const models = modelsFor([]);
     const limits = { steps: 2000 + 20 * window.length };
     const check = (candidate: readonly Call[]): SearchResult =>
       checkFromAllStates(
-        models,
+        modelsFor(candidate),
         (startModel) =>
           checkAsCounter(candidate, startModel.init) ??
           checkByFrontier(candidate, startModel, limits),

@@ -233,8 +233,9 @@ export function describeCall(call: Call): string {
 export function describeOperation({ invoke: { f, value } }: Call): string {
   if (value === null || f === 'delete') return f;
   if (f === 'not') return `failed cas from ${formatValue(value)}`;
-  if (f === 'cas' && Array.isArray(value))
-    return `cas ${formatValue(value[0] as Value)} → ${formatValue(value[1] as Value)}`;
+  if (f === 'not-version') return `failed cas from version ${formatValue(value)}`;
+  if (f.startsWith('cas') && Array.isArray(value))
+    return `cas ${f === 'cas' ? '' : 'version '}${formatValue(value[0] as Value)} → ${formatValue(value[1] as Value)}`;
   return `${f} ${formatValue(value)}`;
 }
 
@@ -244,6 +245,9 @@ export function describeOutcome(call: Call): string {
   if (isIndeterminate(call)) return 'took effect';
   if (end?.type === 'fail') return `found ${formatValue(end.observed ?? null)} instead`;
   if (invoke.f === 'not') return `showed that the value was not ${formatValue(invoke.value)}`;
+  if (invoke.f === 'not-version') return 'showed that the key had another version';
+  if (invoke.f === 'read' && typeof end?.result === 'number')
+    return `returned ${formatValue(end.value)} with version ${end.result}`;
   if (['read', 'get', 'dequeue', 'pop', 'txn'].includes(invoke.f))
     return `returned ${formatValue(end?.value ?? null)}`;
   if (end?.result !== undefined) return `returned ${formatValue(end.result)}`;

@@ -5,6 +5,8 @@
 import type { Value } from '../../base/operation.ts';
 import { type Call, isDefinite } from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
+import type { VersionedState } from '../models/versioned-register.ts';
+import { itemsOf } from '../../history/written.ts';
 import { microOps } from '../models/multi-register.ts';
 
 /** A window of the history is not used as evidence if it has more possible initial states than this limit. */
@@ -36,13 +38,58 @@ function candidateStates(
       return window.some(({ invoke: { f } }) => f === 'add')
         ? counterStates(window)
         : registerStates(window);
+    case 'versioned':
+    case 'revised':
+      return versionedStates(window);
     case 'text':
-      return stringStates(window);
+      return window.some(({ invoke: { f } }) => f === 'getappend')
+        ? undefined
+        : stringStates(window);
     case 'multi-register':
       return multiRegisterStates(window);
     default:
       return undefined;
   }
+}
+
+/** Returns each value with any version and, because a read must not change the state, with the version that was read. */
+function versionedStates(window: readonly Call[]): VersionedState[] {
+  const state = (value: Value, min: number, max: number): VersionedState => ({
+    value,
+    min,
+    max,
+    excluded: [],
+  });
+  const states = window.flatMap(({ invoke: { f, value }, end }) => {
+    if (f === 'read' && typeof end?.result === 'number')
+      return state(end.value, end.result, end.result);
+    return state(
+      f === 'cas' ? (itemsOf(value)[0] ?? null) : f === 'read' ? (end?.value ?? null) : null,
+      0,
+      Infinity,
+    );
+  });
+  const all = [
+    ...states,
+    state(null, 0, 0),
+    state(null, 0, Infinity),
+    state(OTHER_VALUE, 0, Infinity),
+  ];
+  return [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
+}
+
+/**
+ * Returns a filter that drops the indeterminate updates of versions older than any that the window mentions. Unless a
+ * delete resets the version, they could only come first, and the initial states cover their effect.
+ */
+export function mayFollowStart(window: readonly Call[]): (call: Call) => boolean {
+  const required = ({ invoke: { f, value } }: Call): number =>
+    Number(f === 'cas-version' ? itemsOf(value)[0] : f === 'not-version' ? value : Infinity);
+  const definite = window.filter(isDefinite);
+  const oldest = Math.min(...definite.flatMap((call) => [required(call), Number(call.end?.result ?? Infinity) - 1]));
+  const read = new Set(definite.map(({ end }) => JSON.stringify(end?.value)));
+  const hasDeletes = window.some(({ invoke: { f, value } }) => f === 'delete' || itemsOf(value)[1] === null);
+  return (call) => hasDeletes || required(call) >= oldest || read.has(JSON.stringify(itemsOf(call.invoke.value)[1]));
 }
 
 function registerStates(window: readonly Call[]): Value[] {

@@ -35,7 +35,7 @@ export function appendKvModel(
     key: (s) => (s === DEAD ? 0 : `"${s}`),
     traits(op) {
       if (op.f === 'get') return { pure: true };
-      return op.f === 'put' ? { reset: true } : { total: true };
+      return op.f === 'put' ? { reset: true } : { total: op.f === 'append' };
     },
     viable(s, op, result) {
       if (blind || op.f !== 'get' || result.type !== 'ok') return true;
@@ -51,6 +51,10 @@ export function appendKvModel(
         case 'put':
           return alive(asString(op.value));
         case 'append':
+        case 'getappend':
+          // Only `getappend` has a result, which is the previous string.
+          if (op.f === 'getappend' && result.type === 'ok' && s !== asString(result.result ?? null))
+            return undefined;
           return s === DEAD ? DEAD : alive(s + asString(op.value));
         default:
           throw new TypeError(`the append-kv model does not support the operation "${op.f}"`);
@@ -64,6 +68,7 @@ function textPut({ invoke: { f, value } }: Call): string[] {
 }
 
 function textRead(call: Call): string[] {
+  if (call.invoke.f === 'getappend') return [asString(call.end?.result ?? null)];
   return call.invoke.f === 'get' && isDefinite(call) ? [asString(call.end?.value ?? null)] : [];
 }
 

@@ -73,14 +73,11 @@ export function inferModel(
   const only = (...names: readonly string[]): boolean =>
     fs.length > 0 && fs.every((f) => names.includes(f));
   if (only('acquire', 'release')) return { model: 'mutex', how: by };
-  if (only('get', 'put', 'append') && (fs.length > 1 || fs[0] !== 'append'))
+  if (only('get', 'put', 'append', 'getappend') && (fs.length > 1 || fs[0] !== 'append'))
     return { model: 'append-kv', how: by };
   if (only('push', 'pop')) return { model: 'stack', how: by };
-  if (only('enqueue', 'dequeue'))
-    return {
-      why: 'elements leave this queue in a different order than they entered it, and the history does not say whether that is allowed',
-      candidates: ['queue', 'unordered-queue'],
-    };
+  if (only('enqueue', 'dequeue')) return { model: 'queue', how: by };
+  if (seen.has('cas-version')) return { model: 'revision-register', how: by };
   const readsLists = events.some(
     (e) => e.f === 'read' && e.type === 'ok' && Array.isArray(e.value),
   );

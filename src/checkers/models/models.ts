@@ -10,20 +10,24 @@ import type { Interpretation } from '../interpretation.ts';
 import { appendKvModel } from './append-kv.ts';
 import { appendListModel } from './append-list.ts';
 import { multiRegisterModel } from './multi-register.ts';
-import { mutexModel } from './mutex.ts';
+import { mutexModel, reentrantMutexModel } from './mutex.ts';
 import { bagModel, queueModel } from './queue.ts';
 import { registerModel } from './register.ts';
 import { setModel } from './set.ts';
 import { stackModel } from './stack.ts';
+import { versionedModel } from './versioned-register.ts';
 
 /** The kind of object that each model describes. The register variants differ only in which operations they expect. */
 const KINDS = {
   register: 'register',
   'cas-register': 'register',
   counter: 'register',
+  'versioned-register': 'versioned',
+  'revision-register': 'revised',
   'append-list': 'list',
   'multi-register': 'multi-register',
   mutex: 'mutex',
+  'reentrant-mutex': 'reentrant',
   set: 'set',
   queue: 'queue',
   'unordered-queue': 'bag',
@@ -35,16 +39,29 @@ export type ModelName = keyof typeof KINDS;
 export type ObjectKind = (typeof KINDS)[ModelName];
 export const MODEL_NAMES = Object.keys(KINDS) as readonly ModelName[];
 
+const VERSIONED_OPERATIONS = [
+  'read',
+  'write',
+  'cas',
+  'cas-version',
+  'delete',
+  'not',
+  'not-version',
+];
+
 export const OPERATIONS: Readonly<Record<ObjectKind, readonly string[]>> = {
   register: ['read', 'write', 'cas', 'add', 'getset', 'delete', 'not'],
   list: ['append', 'read'],
+  versioned: VERSIONED_OPERATIONS,
+  revised: VERSIONED_OPERATIONS,
   mutex: ['acquire', 'release'],
+  reentrant: ['acquire', 'release'],
   set: ['add', 'remove', 'contains', 'read'],
   queue: ['enqueue', 'dequeue'],
   bag: ['enqueue', 'dequeue'],
   stack: ['push', 'pop'],
   'multi-register': ['txn'],
-  text: ['get', 'put', 'append'],
+  text: ['get', 'put', 'append', 'getappend'],
 };
 
 export function kindOfModel(name: ModelName): ObjectKind {
@@ -81,14 +98,15 @@ export function findUnsupported(
 ): { readonly call: Call; readonly unfit: string }[] {
   const kind = resolveKind(calls, name);
   const supported = OPERATIONS[kind];
-  const hasArguments = kind === 'register' && (names.has('cas') || names.has('add'));
+  const isRegister = supported.includes('cas');
+  const hasArguments = isRegister && ['cas', 'cas-version', 'add'].some((f) => names.has(f));
   if (!hasArguments && [...names].every((f) => supported.includes(f))) return [];
   const found: { call: Call; unfit: string }[] = [];
   calls.forEach((call) => {
     const { f, index } = call.invoke;
     const unfit = !supported.includes(f)
       ? `the ${name ?? kind} model does not support the operation "${f}" (event ${index}); it supports ${supported.join(', ')}`
-      : kind === 'register'
+      : isRegister
         ? validateRegisterArgument(call.invoke)
         : undefined;
     if (unfit !== undefined) found.push({ call, unfit });
@@ -102,7 +120,7 @@ function resolveKind(calls: readonly Call[], name: ModelName | undefined): Objec
 
 /** Describes what is wrong with the argument of a register operation: a cas needs two values and an add a number. */
 function validateRegisterArgument({ f, value, index }: HistoryEvent): string | undefined {
-  if (f === 'cas' && !(Array.isArray(value) && value.length === 2))
+  if (f.startsWith('cas') && !(Array.isArray(value) && value.length === 2))
     return `a cas takes [old, new], but event ${index} has ${JSON.stringify(value)}`;
   if (f === 'add' && typeof value !== 'number')
     return `an add to a register takes a number, but event ${index} has ${JSON.stringify(value)}`;
@@ -123,7 +141,10 @@ function kindByCalls(calls: readonly Call[]): ObjectKind {
 const MODELS: Readonly<Record<ObjectKind, (initial: Value, calls: readonly Call[]) => object>> = {
   register: (initial, calls) => registerModel({ initial, nullIsZero: containsAdd(calls) }),
   list: appendListModel,
+  versioned: (initial, calls) => versionedModel(true, initial, calls),
+  revised: (initial, calls) => versionedModel(false, initial, calls),
   mutex: () => mutexModel,
+  reentrant: () => reentrantMutexModel,
   set: setModel,
   queue: queueModel,
   bag: bagModel,

@@ -15,3 +15,16 @@ export const mutexModel: Model<boolean> = {
     throw new TypeError(`the mutex model does not support the operation "${op.f}"`);
   },
 };
+
+/** A lock that its holder may acquire again. An operation's value names its client, and the state counts the holds. */
+export const reentrantMutexModel: Model<readonly [holder: string, holds: number]> = {
+  name: 'reentrant-mutex',
+  init: ['', 0],
+  key: (s) => s.join(),
+  step([holder, holds], { f, value }) {
+    const client = JSON.stringify(value);
+    if (holds === 0 ? f !== 'acquire' : client !== holder) return undefined;
+    const next = holds + (f === 'acquire' ? 1 : -1);
+    return [next === 0 ? '' : client, next];
+  },
+};

@@ -79,6 +79,9 @@ const FALLBACK_CHAINS: Readonly<Record<ObjectKind, FallbackChain>> = {
   ],
   stack: modelSearchChain('stack'),
   mutex: modelSearchChain('mutex'),
+  reentrant: modelSearchChain('reentrant'),
+  versioned: modelSearchChain('versioned'),
+  revised: modelSearchChain('revised'),
   'multi-register': modelSearchChain('multi-register'),
   text: modelSearchChain('text'),
 };

@@ -5,6 +5,7 @@
 import type { Value } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FinalSample, HistoryHeader, NemesisEvent } from '../event.ts';
+import { isSuccessWord, isTransient } from '../formats/field-roles.ts';
 import { isOutcome } from '../formats/row-record.ts';
 import { normalizeOperationName } from '../formats/vocabulary.ts';
 import { type Independent, asKey } from '../independent.ts';
@@ -73,6 +74,8 @@ export class ColumnBuilder {
    * file again.
    */
   reordered = false;
+  /** Whether the history has a more lenient reading, which the general checker has to try if this one is invalid. */
+  mayBeMisread = false;
   /** Notes for the user on how the file was interpreted. */
   readonly notes: string[] = [];
   header: HistoryHeader | undefined;
@@ -192,12 +195,29 @@ export class ColumnBuilder {
       return false;
     this.#normalizeValues(event);
     if (event.type === OK && !this.#matchesInvocation(ops, at, nameId, event)) return false;
+    if (event.result !== NONE && !this.#hasPlainResult(nameId, event)) return false;
     this.#open.close(event.process);
     ops[at + KIND] = 4 * nameId + event.type;
     if (event.type === INFO) return true;
     ops[at + RET] = this.#rank(key);
     ops[at + RESULT] = event.type === FAIL ? event.observed : this.#resultId(nameId, event);
     return true;
+  }
+
+  /** Returns whether the register model accounts for a result, or the result says nothing. */
+  #hasPlainResult(nameId: number, { type, value, result }: ScannedEvent): boolean {
+    const f = this.#standardNames[nameId];
+    if (this.header !== undefined || f === 'read' || f === 'getset') return true;
+    if (f !== 'delete' && result === value) return true;
+    const returned = this.values.of(result);
+    if (typeof returned === 'string' && returned !== '')
+      return type === OK
+        ? f !== 'delete' && isSuccessWord(returned)
+        : type === INFO && isTransient(returned);
+    this.mayBeMisread ||= f !== 'write';
+    return (
+      returned === 0 || returned === '' || returned === null || (f === 'delete' && returned === 1)
+    );
   }
 
   /** Whether values that look like `[key value]` tuples are automatically split into a key and a value. */
@@ -245,6 +265,7 @@ export class ColumnBuilder {
       stringsOnly: this.#valueNormalizer.textsOnly,
       numbersAsText: this.#valueNormalizer.numbersAsText,
       reordered: this.reordered,
+      mayBeMisread: this.mayBeMisread,
       nilRead: this.readsHaveResults ? 'unset' : 'any',
       split: this.#hasKeyTuples === true && keys.length > 0,
       notes: this.notes,

@@ -29,6 +29,8 @@ export interface ColumnarHistory {
    * absent.
    */
   readonly nilRead: 'any' | 'unset';
+  /** Whether the history has a more lenient reading, which the general checker has to try if this one is invalid. */
+  readonly mayBeMisread: boolean;
   /** Whether the keys were extracted from `[key value]` tuples. */
   readonly split: boolean;
   /** The reader's notes, for example about a truncated line or decreasing times. */

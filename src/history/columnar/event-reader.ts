@@ -7,6 +7,7 @@
 import type { FinalSample, HistoryHeader } from '../event.ts';
 import { clampedTimesNote } from '../event-clock.ts';
 import { isValue } from '../event-values.ts';
+import { significantFields } from '../formats/field-roles.ts';
 import { isSample, nemesisEvent } from '../nemesis-records.ts';
 import { timedOutNote } from '../timed-out.ts';
 import { valueEnd } from './characters.ts';
@@ -149,6 +150,7 @@ export abstract class EventReader {
     const { process, value = null } = record;
     this.#count++;
     if (process === 'nemesis' || process === 'final') return this.#consumeNonClient(record);
+    if (this.builder.header === undefined && significantFields(record) !== undefined) return false;
     // The value is omitted here if it is a transaction, which is read directly from the bytes, or if the reader is only
     // selecting events.
     const valueInPlace =
@@ -230,12 +232,12 @@ export abstract class EventReader {
   #advanceClock(index: number, time: number): boolean {
     const { external } = this.builder;
     if (index > this.#lastIndex) this.#lastIndex = index;
-    else if (index === -1 || external) this.#lastIndex++;
+    else if (index === -1) this.#lastIndex++;
     else return false;
     if (time >= this.#lastTime) this.#lastTime = time;
     else if (!Number.isNaN(time)) {
-      // A table whose times decrease has to be sorted, which only the general reader does.
-      if (!external || this.#isTable) return false;
+      // Without indices, events whose times decrease have to be sorted, which only the general reader does.
+      if (!external || this.#isTable || index === -1) return false;
       this.#clampedTimes++;
     }
     return true;

@@ -100,12 +100,13 @@ export function learnTemplate(
 
 /**
  * Returns whether a number or identifier in a table row may vary within one template. A status code such as 200 or 404
- * determines the outcome, so it must stay literal text.
+ * determines the outcome, so it must stay literal text, as must any field that is not known to be metadata.
  */
 function mayChange(text: Buffer, hole: Hole, { parse }: FormatParser): boolean {
-  const { error, ...event } = parse(substituteMarkers(text, [hole], 0)) ?? {};
+  const { error, fields, ...event } = parse(substituteMarkers(text, [hole], 0)) ?? {};
   const placeholder = String(marker(hole, 0));
-  if (event['type'] === undefined || String(error).includes(placeholder)) return false;
+  if (event['type'] === undefined || JSON.stringify([error, fields]).includes(placeholder))
+    return false;
   if (hole.kind === LABEL) return event['f'] !== placeholder;
   return hole.to - hole.from > 3 || JSON.stringify(event).includes(placeholder);
 }

@@ -7,7 +7,7 @@ import { plural } from '../../base/format.ts';
 import { IntList } from '../../base/int-list.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { orderByTime } from '../formats/order-by-time.ts';
-import { READ_OPERATIONS } from '../formats/row-record.ts';
+import { isRead } from '../formats/row-record.ts';
 import { INVOKE, NO_END, type ScannedEvent, emptyEvent } from './scanned.ts';
 import { NIL, NONE } from './values.ts';
 
@@ -151,7 +151,7 @@ export class OperationRows {
     this.#notes.push(...notes);
     // 64-bit times are relative to the first row, so earlier rows can have negative times.
     this.#timeOrigin ??= Math.min(0, begins[(events[0] as number) >> 1] as number);
-    const isReadByName = this.#receiver.words.map((f) => READ_OPERATIONS.has(f));
+    const isReadByName = this.#receiver.words.map(isRead);
     for (const event of events) {
       const i = event >> 1;
       const isEnd = (event & 1) === 1;

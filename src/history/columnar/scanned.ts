@@ -125,7 +125,8 @@ export function toScannedEvent(
   const record = withCasPair(raw);
   const { process, type, f, key, error } = record;
   const indexAndTime = readIndexAndTime(record, history.external, idAssigner.longTimes);
-  if (indexAndTime === undefined || 'untimedClient' in record) return undefined;
+  if (indexAndTime === undefined || 'untimedClient' in record || 'mismatch' in record)
+    return undefined;
   if (f === 'txn' && 'unknownClient' in record) return undefined;
   const event = emptyEvent();
   [event.index, event.time] = indexAndTime;

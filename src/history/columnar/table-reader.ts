@@ -3,10 +3,13 @@
  * rows with that layout match a learned template. Tables with decreasing event times or multi-line strings are left to
  * the general reader.
  */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { canonicalName } from '../normalize/known-names.ts';
 import type { Operation, Row } from '../formats/order-by-time.ts';
 import type { Timestamp } from '../formats/timestamps.ts';
 import type { RecordSink } from '../formats/record-sink.ts';
-import { READ_OPERATIONS } from '../formats/row-record.ts';
+import { type Fields, isIncidental, isTransient, isZero, roleOf } from '../formats/field-roles.ts';
+import { FAILURE, isRead } from '../formats/row-record.ts';
 import type { Rows } from '../formats/rows.ts';
 import type { EventPicker } from './event-picker.ts';
 import { LineReader } from './line-reader.ts';
@@ -49,6 +52,8 @@ export class TableReader extends LineReader {
   /** Whether rows have a node or an error message, which the columns do not store. */
   #hasExtraFields = false;
   readonly #capacity: number;
+  /** The remaining fields of the first row with each operation name and type, as JSON. */
+  readonly #firstFields = new Map<string, string>();
 
   /** Creates a reader that buffers up to `capacity` whole-operation rows before it emits their events. */
   constructor(
@@ -111,8 +116,38 @@ export class TableReader extends LineReader {
     const record = this.#toRecord(parsedRow);
     this.#hasExtraFields ||= 'node' in record || 'error' in record;
     // Whether an empty string is a value or means nil can be decided only from the whole table.
+    if (record['value'] === '' || this.#table.rows.needsAllRows) return false;
+    return this.#hasPlainFields(record) && this.record(record, from, to);
+  }
+
+  /** Returns whether the remaining fields of a row can be ignored, which otherwise only the general checker can tell. */
+  #hasPlainFields({ f, type, key, fields = {} }: Json): boolean {
+    const isWrite = canonicalName(String(f)) === 'write';
+    const entries = Object.entries(fields as Fields).filter(([name, value]) => {
+      // An update that is recorded as failed may be indeterminate instead, and without a key, another field may be one.
+      const isCause =
+        type === 'fail' &&
+        !isRead(f) &&
+        (isWrite
+          ? /success|error|status/.test(roleOf(name) ?? '')
+          : isTransient(String(value)) && value !== 'false');
+      this.builder.mayBeMisread ||= isCause || (value === null && key === undefined);
+      return !isCause;
+    });
+    const isUnset = ([name, value]: [string, unknown]): boolean =>
+      isZero(value) &&
+      (isWrite ? /^(?!version|success)/ : /expected|unknown|error|status|missing/).test(
+        roleOf(name) ?? '',
+      );
+    const isPlain = ([name, value]: [string, unknown]): boolean =>
+      roleOf(name) === undefined && !FAILURE.test(String(value));
+    // A field beside the operation is metadata only if every row has it, whatever the operation.
+    const text = JSON.stringify(entries.filter(([, value]) => value !== null));
+    const incidental = entries.filter(([, value]) => value === null).join();
     return (
-      record['value'] !== '' && !this.#table.rows.needsAllRows && this.record(record, from, to)
+      entries.every((entry) => isPlain(entry) || isUnset(entry)) &&
+      getOrCreate(this.#firstFields, `${String(f)} ${type === 'invoke'}`, () => text) === text &&
+      getOrCreate(this.#firstFields, `${type === 'invoke'}`, () => incidental) === incidental
     );
   }
 
@@ -155,10 +190,15 @@ export class TableReader extends LineReader {
    */
   #toRecord(parsedRow: Row | Operation): Json {
     if (!('begins' in parsedRow))
-      return { ...withEmptyReadAsNil(parsedRow.record), ...this.#time('time', parsedRow.at) };
-    const { begins, ends, end } = parsedRow;
+      return {
+        ...withEmptyReadAsNil(parsedRow.record),
+        fields: maskFields(parsedRow.record),
+        ...this.#time('time', parsedRow.at),
+      };
+    const { begins, ends, invoke, end } = parsedRow;
     return {
       ...(end && withEmptyReadAsNil(end)),
+      fields: { ...maskFields(invoke), ...maskFields(end ?? {}) },
       ...this.#time('time', begins),
       ...this.#time('ends', ends),
     };
@@ -188,9 +228,13 @@ function isSameRepresentation(first: Timestamp | undefined, time: Timestamp | un
 
 /** Treats an empty string returned by a read as nil, because some languages use it for an absent value. */
 function withEmptyReadAsNil(event: Json): Json {
-  return event['value'] === '' && READ_OPERATIONS.has(String(event['f']))
-    ? { ...event, value: null }
-    : event;
+  return event['value'] === '' && isRead(event['f']) ? { ...event, value: null } : event;
+}
+
+/** Returns an event's remaining fields, with null for the values that may vary within a template. */
+function maskFields({ fields = {} }: Json): Fields {
+  const entries = Object.entries(fields as Fields);
+  return Object.fromEntries(entries.map(([name, x]) => [name, isIncidental(name, x) ? null : x]));
 }
 
 function isNonClientEvent({ process }: Json): boolean {

@@ -174,7 +174,7 @@ export class CsvEvents {
       if (isCacheable && this.#cellCache.size < CELL_CACHE_MAX) this.#cellCache.set(cell, value);
       return value;
     });
-    this.rows.take(columns, values, row, this.#line);
+    this.rows.take(columns, values, row, this.#line, names);
   }
 
   /**
@@ -298,8 +298,8 @@ function headerlessColumns(cells: readonly string[], map: ColumnMap): FieldColum
     ...others,
     ...(outcome !== undefined && { [others.type === undefined ? 'type' : 'outcome']: outcome }),
   };
-  const { process, f = -1, type = -1, start } = columns;
-  if ((process ?? start) === undefined || cells[f] === undefined) return undefined;
+  const { process, f, type = -1, start, result } = columns;
+  if ((process ?? start) === undefined || cells[f ?? result ?? -1] === undefined) return undefined;
   const firstRowMatches =
     start === undefined
       ? parseOutcome(cells[type]) !== undefined

@@ -7,7 +7,7 @@ import { isOperation, parseEventType } from './vocabulary.ts';
 
 /** The event fields, each with the column names that identify it. */
 const FIELD_COLUMN_NAMES = {
-  process: ['process', 'p', 'client', 'thread', 'worker', 'session'],
+  process: ['process', 'p', 'client', 'thread', 'worker', 'session', 'proc'],
   type: ['type', 'event', 'eventtype', 'phase'],
   outcome: ['status', 'outcome', 'success'],
   f: ['f', 'op', 'operation', 'function', 'action', 'command', 'cmd', 'method'],
@@ -24,6 +24,9 @@ const FIELD_COLUMN_NAMES = {
   error: ['error'],
   index: ['index'],
   run: ['run'],
+  version: [],
+  ifversion: [],
+  unknown: [],
   txn: [],
   date: [],
 } as const;
@@ -95,6 +98,11 @@ export function mappedColumns(map: ColumnMap): readonly (readonly [Field, string
   );
 }
 
+/** Returns the indices of the columns that `--map ignore=COLUMN` names. */
+export function ignoredColumns({ ignore }: ColumnMap, names: readonly string[]): number[] {
+  return ignore?.split(',').map((column) => findColumn(column, names)) ?? [];
+}
+
 /** Returns the operations that `--map` renames, keyed by their name in the file. */
 export function mappedOperations(map: ColumnMap): ReadonlyMap<unknown, string> {
   return new Map(
@@ -119,14 +127,15 @@ export type FieldColumns = Readonly<Partial<Record<Field, number>>> & {
 export function parseColumnMap(text: string): ColumnMap {
   const pairs = text.split(',').map((part) => {
     const [, field = '', column = ''] = /^\s*(\w+)\s*=\s*(.+?)\s*$/.exec(part) ?? [];
-    if (Object.hasOwn(FIELD_COLUMN_NAMES, field) || isOperation(field))
+    if (Object.hasOwn(FIELD_COLUMN_NAMES, field) || isOperation(field) || field === 'ignore')
       return [field, column] as const;
     throw new UserError(
       `--map ${part}: ${field === '' ? 'expected FIELD=COLUMN' : `unknown field "${field}"`}.`,
-      `The fields are ${FIELD_NAMES.join(', ')}. A column is given by name or by number, starting at 1. Operations can be mapped too, as in read=0.`,
+      `The fields are ${FIELD_NAMES.join(', ')}. A column is given by name or by number, starting at 1. Operations can be mapped too, as in read=0, and ignore=COLUMN disregards a column.`,
     );
   });
-  return Object.fromEntries(pairs);
+  const ignore = pairs.flatMap(([field, column]) => (field === 'ignore' ? column : [])).join();
+  return { ...Object.fromEntries(pairs), ...(ignore !== '' && { ignore }) };
 }
 
 /**
@@ -154,7 +163,7 @@ export function resolveColumns(
       return `there is no column "${column}" for --map ${field}=${column}; the columns are ${names.join(', ')}.`;
     columns[field] = at;
   }
-  const mappedIndices = new Set(Object.values(columns));
+  const mappedIndices = new Set([...Object.values(columns), ...ignoredColumns(map, names)]);
   const columnsByField = guessFields(names, values);
   // A file with the fields `process`, `type` and `f` is assumed to follow Jepsen's conventions.
   const isJepsen = CORE_FIELDS.every((name) => names.includes(name));
@@ -191,7 +200,7 @@ export function resolveColumns(
     if (uncertain.has('outcome')) uncertain.add('type');
   }
   return (
-    findMissingField(columns, names, mayOmitOperation) ?? {
+    findMissingField(columns, names, mayOmitOperation || ('value' in map && 'result' in map)) ?? {
       ...columns,
       uncertain,
       hasJepsenNames: isJepsen,
@@ -271,6 +280,11 @@ function guessFields(
     );
     if (field !== undefined) (columnsByField[field] ??= []).push(at);
   }
+  // A field such as `action` is the event type if it holds a word such as `call` and another field is the operation.
+  const { f: candidates = [] } = columnsByField;
+  const phase = candidates.find((at) => /^(?:call|invoke|return)$/i.test(String(values[at])));
+  if (phase !== undefined && columnsByField.type === undefined)
+    columnsByField.type = candidates.splice(candidates.indexOf(phase), 1);
   const typeColumn = POSSIBLE_TYPE_COLUMNS.map((name) => normalizedNames.indexOf(name)).find((at) =>
     parseEventType(values[at]),
   );

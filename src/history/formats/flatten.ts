@@ -25,7 +25,7 @@ const RESPONSE_FIELD = /^(output|response|result|ret|res|reply|answer)$/i;
  */
 const VALUE_FIELD =
   /^(?:k|key|object|v|val|value|old|new|expected|from|to|arg|argument|body|payload|data)$/i;
-const EVENT_FIELDS = ['op', 'f', 'ok', 'value'];
+const EVENT_FIELD = /^(?:op|f|ok|value)$/i;
 const TYPE_WRAPPER = /^(?:\$\w+|(?:int|double|string|bool)Value)$/;
 const NUMERIC_TYPE_WRAPPER = /^(?:\$number|int|double)/;
 /** Matches the fields in which tracing systems such as OpenTelemetry store the attributes of a span. */
@@ -90,7 +90,8 @@ function flattenField(name: string, raw: unknown): Entries {
   const time = parseSecondsAndNanos(x);
   if (time !== undefined) return [[name, time]];
   // An object in a value field is flattened only if it has event fields of its own.
-  const holdsEvent = EVENT_FIELDS.some((field) => field in x) || Object.keys(x).join() === 'key';
+  const holdsEvent =
+    Object.keys(x).some((field) => EVENT_FIELD.test(field)) || Object.keys(x).join() === 'key';
   return VALUE_FIELD.test(name) && !holdsEvent ? [[name, x]] : prefixFields(name, x);
 }
 

@@ -56,7 +56,7 @@ export class NamedFields {
   /** Returns whether the object is an event. A completion may omit the operation name. */
   isEvent(record: Json): boolean {
     const names = Object.keys(record);
-    if (this.#map !== undefined)
+    if (this.#map !== undefined && mappedColumns(this.#map).length > 0)
       return mappedColumns(this.#map).some(([, name]) => findColumn(name, names) !== -1);
     if (isMicros(record['value'])) return true;
     const values = Object.values(record);
@@ -82,8 +82,8 @@ export class NamedFields {
     const values = Object.values(record);
     if (this.runs.goesBackInTime(columns, values)) this.rejectMultipleRuns(text, line);
     const call = findCall(columns, values, names);
-    if (call === undefined) return this.rows.take(columns, values, text, line);
-    this.rows.take(...withCall(columns, values, call), text, line);
+    if (call === undefined) return this.rows.take(columns, values, text, line, names);
+    this.rows.take(...withCall(columns, values, call), text, line, names);
   }
 
   rejectMultipleRuns(text: string, line: number): never {
@@ -129,6 +129,7 @@ export class NamedFields {
     const effectiveMap = {
       ...(txnField !== undefined && { value: txnField }),
       ...Object.fromEntries(presentMappings),
+      ...(map['ignore'] !== undefined && { ignore: map['ignore'] }),
     };
     const columns = resolveColumns(names, effectiveMap, {
       values,

@@ -18,6 +18,8 @@ const PRINTED_OBJECT_START = /^\[?\s*(?:&?\w[\w.]*\s*)?\{\s*(?:'|[A-Za-z_]\w*\s*
 const RUBY_HASH_START = /^\[?\s*\{\s*(?::\w+|"\w+")\s*=>/;
 /** Matches an unquoted string, which ends where the next field name starts. */
 const UNQUOTED_STRING = /(?:(?!\s+[A-Za-z_]\w*:)[^,{}[\]()\n])*/y;
+/** Matches an empty string as Go prints it, which is directly followed by the next field name. */
+const EMPTY_STRING = /(?<=\w:)(?= [A-Za-z_]\w*:(?!:))/y;
 const FIELD_NAME = /\s*:?(?:'([^']*)'|"([^"]*)"|([\w.$-]+))\s*(?:=>|[:=])/y;
 /** Matches, without consuming it, a bracket followed by `name=`, which starts the fields of a printed data class. */
 const DATA_CLASS_FIELDS_START = /(?=[([]\s*[A-Za-z_]\w*=)/y;
@@ -60,6 +62,7 @@ class PrintedParser {
 
   value(depth: number): unknown {
     if (depth > NESTING_MAX) throw new SyntaxError(TOO_DEEP);
+    if (this.#match(EMPTY_STRING)) return '';
     const c = /[ \t]/.test(this.#text[this.#at] ?? '') ? this.peek() : this.#text[this.#at];
     if (c === '{') return this.#object(depth);
     if (c === '[' || c === '(')

@@ -5,7 +5,7 @@
 import { plural } from '../../base/format.ts';
 import { deriveKeysFromUrls } from './url-keys.ts';
 import type { SourceLocation } from './order-by-time.ts';
-import { READ_OPERATIONS, cellText } from './row-record.ts';
+import { cellText, isRead } from './row-record.ts';
 import { parseOutcome } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
@@ -19,8 +19,8 @@ const OPERATIONS_WITH_VALUE = new Set(['write', 'w', 'put', 'set', 'append', 'en
 const STRING_OPERATIONS = new Set(['get', 'put', 'append']);
 
 /** Returns whether the event is a read with a result, which shows that it did not fail. */
-export function isReadWithResult({ f, value }: Json): boolean {
-  return READ_OPERATIONS.has(String(f)) && (value ?? '') !== '';
+function isReadWithResult({ f, value }: Json): boolean {
+  return isRead(f) && (value ?? '') !== '';
 }
 
 export class RowConventions {
@@ -63,14 +63,13 @@ export class RowConventions {
   observe(record: Json, location: SourceLocation, isExplicit: boolean): void {
     const { type, value } = record;
     const f = String(record['f']);
-    if (type === 'invoke' && !READ_OPERATIONS.has(f)) this.#updates.push(record);
+    if (type === 'invoke' && !isRead(f)) this.#updates.push(record);
     if (type === 'invoke' && OPERATIONS_WITH_VALUE.has(f))
       this.#valuelessWrite =
         value === null && this.#valuelessWrite !== null ? (this.#valuelessWrite ?? location) : null;
-    if (type === 'ok' && READ_OPERATIONS.has(f))
-      this.readsHaveResults ||= value !== null || isExplicit;
-    if (value === '' && READ_OPERATIONS.has(f)) this.#emptyResults.push(record);
-    else if (value === '') this.#wroteEmpty = true;
+    if (type !== 'invoke' && isRead(f)) this.readsHaveResults ||= value !== null || isExplicit;
+    if (value === '' && isRead(f)) this.#emptyResults.push(record);
+    else if (value === '' && OPERATIONS_WITH_VALUE.has(f)) this.#wroteEmpty = true;
     this.#stringsOnly &&= STRING_OPERATIONS.has(f) && (value === null || typeof value === 'string');
   }
 
@@ -84,7 +83,7 @@ export class RowConventions {
    * that was read.
    */
   observeResult(completion: Json, result: unknown, valueCell: unknown): void {
-    if (completion['type'] !== 'ok' || !READ_OPERATIONS.has(String(completion['f']))) return;
+    if (completion['type'] !== 'ok' || !isRead(completion['f'])) return;
     if (completion['value'] !== valueCell) this.#ambiguousReads.push([completion, valueCell]);
     else this.#resultConfirmed ||= result === valueCell;
   }
@@ -202,12 +201,8 @@ export class RowConventions {
   #resolveKeys(): string[] {
     if (this.#withUncertainKey.length === 0) return [];
     const notes = deriveKeysFromUrls(this.#withUncertainKey);
-    const keysOf = (isRead: boolean): Set<unknown> =>
-      new Set(
-        this.#withUncertainKey.flatMap(({ f, key }) =>
-          READ_OPERATIONS.has(String(f)) === isRead ? [key] : [],
-        ),
-      );
+    const keysOf = (ofReads: boolean): Set<unknown> =>
+      new Set(this.#withUncertainKey.flatMap(({ f, key }) => (isRead(f) === ofReads ? [key] : [])));
     const [writtenKeys, readKeys] = [keysOf(false), keysOf(true)];
     const hasSharedKey =
       writtenKeys.size === 0 ||

@@ -1,17 +1,11 @@
 /** Sorts the parsed rows into events in time order. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { asConcurrentEvents, knownOrderNote } from '../normalize/untimed.ts';
+import { inTimeOrder } from '../reorder.ts';
 import type { TimedRow } from './clock-wraparound.ts';
-import {
-  type Operation,
-  type SourceLocation,
-  type Row,
-  orderByTime,
-  pairByTime,
-} from './order-by-time.ts';
-import { type Timestamp, compareTimestamps, elapsedBetween, sinceFirst } from './timestamps.ts';
+import { type Operation, type SourceLocation, type Row, pairByTime } from './order-by-time.ts';
+import { type Timestamp, compareTimestamps, sinceFirst } from './timestamps.ts';
 import type { RecordSink } from './record-sink.ts';
-import { READ_OPERATIONS, type TxnStep } from './row-record.ts';
+import { isRead, type TxnStep } from './row-record.ts';
 import { type RunRow, type RunColumn, areIndependentRuns, separateRuns } from './row-runs.ts';
 import type { RowTimes } from './row-times.ts';
 
@@ -40,15 +34,15 @@ export class RowOrder {
     const [first] = this.operations;
     if (first !== undefined) {
       this.#validateEnds(first, hasSpareColumn);
-      this.#emitInTimeOrder(this.operations);
+      this.#emit(inTimeOrder(this.operations, (note) => this.#sink.note(note)));
     }
     const firstDecrease = this.events.find(({ at }, i) => isBefore(at, this.events[i - 1]?.at));
     const paired = firstDecrease === undefined ? undefined : pairByTime(this.events);
-    if (firstDecrease === undefined || paired === undefined) return this.#emitInFileOrder();
+    if (firstDecrease === undefined || paired === undefined) return this.#emit(this.events);
     this.#sink.note(
       `the times decrease on line ${firstDecrease.line}, so events were sorted by time`,
     );
-    this.#emitInTimeOrder(paired);
+    this.#emit(inTimeOrder(paired, (note) => this.#sink.note(note)));
   }
 
   #validateEnds(first: Operation, hasSpareColumn: boolean): void {
@@ -140,47 +134,18 @@ export class RowOrder {
     for (const [row, { record }] of events.entries())
       if ('txn' in record) record['txn'] = { ...(record['txn'] as TxnStep), row };
     this.#sink.note(`no row has a start time: ${knownOrderNote(events)}`);
-    const argumentOf = ({ f, value }: Json): unknown =>
-      READ_OPERATIONS.has(String(f)) ? null : value;
+    const argumentOf = ({ f, value }: Json): unknown => (isRead(f) ? null : value);
     for (const { record, text, line } of asConcurrentEvents(events, argumentOf))
       this.#sink.record(record, text, line);
   }
 
-  #emitInFileOrder(): void {
-    const first = this.events.find(({ at }) => at !== undefined)?.at;
-    for (const { record, at, text, line } of this.events) {
-      if (at !== undefined) record['time'] = this.#nanoseconds(at, first as Timestamp);
+  #emit(events: Iterable<Row>): void {
+    let first: Timestamp | undefined;
+    for (const { record, at, text, line } of events) {
+      if (at !== undefined)
+        record['time'] = sinceFirst(at, (first ??= at)) * this.#times.tick(first);
       this.#sink.record(record, text, line);
     }
-  }
-
-  #emitInTimeOrder(unsorted: readonly Operation[]): void {
-    const operations = unsorted.toSorted((a, b) => a.line - b.line);
-    const origin = (operations[0] as Operation).begins;
-    const processes = new Map<unknown, number>();
-    const { events, lanes, notes } = orderByTime({
-      begins: Float64Array.from(operations, ({ begins }) => elapsedBetween(origin, begins)),
-      ends: Float64Array.from(operations, ({ ends }) =>
-        ends ? elapsedBetween(origin, ends) : Number.NaN,
-      ),
-      process: Int32Array.from(operations, ({ invoke }) =>
-        getOrCreate(processes, invoke['process'], () => processes.size),
-      ),
-    });
-    const first = operations[(events[0] as number) >> 1]?.begins as Timestamp;
-    for (const event of events) {
-      const { begins, ends, invoke, end, text, line } = operations[event >> 1] as Operation;
-      const [record, at] = (event & 1) === 0 ? [invoke, begins] : [end as Json, ends as Timestamp];
-      const lane = lanes[event >> 1] as number;
-      if (lane > 0) record['process'] = `${String(record['process'])}/${lane + 1}`;
-      record['time'] = this.#nanoseconds(at, first);
-      this.#sink.record(record, text, line);
-    }
-    for (const note of notes) this.#sink.note(note);
-  }
-
-  #nanoseconds(at: Timestamp, first: Timestamp): number {
-    return sinceFirst(at, first) * this.#times.tick(first);
   }
 
   #reject({ text, line }: SourceLocation, why: string): never {

@@ -1,4 +1,6 @@
 /** Converts the cells of one row to an event, with its argument, result and outcome. */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { canonicalName } from '../normalize/known-names.ts';
 import type { FieldColumns, Field } from './fields.ts';
 import { parseEventType } from './vocabulary.ts';
 
@@ -19,13 +21,22 @@ export interface TxnStep {
 /** A table row together with the mapping from event fields to its columns. */
 export interface ParsedRow {
   readonly cellOf: Cells;
+  readonly cells: readonly unknown[];
+  /** The names of the columns, if the table has a header. */
+  readonly names: readonly string[];
   /** Whether the row is a read of an absent key. */
   readonly isAbsent: boolean;
   readonly columns: FieldColumns;
 }
 
-/** The operations that take no argument and return a value, such as `read` and `dequeue`. */
-export const READ_OPERATIONS = new Set(['read', 'r', 'get', 'dequeue', 'pop', 'generate']);
+const READ_OPERATIONS = new Set(['read', 'dequeue', 'pop', 'generate']);
+const readNames = new Map<unknown, boolean>();
+
+/** Returns whether an operation takes no argument and returns a value, as `get` and `dequeue` do. */
+export function isRead(f: unknown): boolean {
+  return getOrCreate(readNames, f, () => READ_OPERATIONS.has(canonicalName(String(f))));
+}
+
 /** Matches the contents of an error column that mean that there was no error, such as `none` or `0`. */
 export const NO_ERROR = /^(?:|false|no|none|null|nil|<nil>|ok|success|0+|\[\]|\{\})$/i;
 /** Matches words that mark a message as an error rather than a comment. */
@@ -49,7 +60,7 @@ const KEY_NOT_FOUND_ERROR =
  * the error text.
  */
 export function isAbsence(cellOf: Cells): boolean {
-  if (!READ_OPERATIONS.has(cellText(cellOf('f')).trim().toLowerCase())) return false;
+  if (!isRead(cellOf('f'))) return false;
   const outcome = [cellOf('type'), cellOf('outcome')];
   const succeeded = outcome.every((x) => x === null || parseEventType(x) === 'ok');
   if (outcome.some((x) => NOT_FOUND_RESPONSE.test(cellText(x)))) return true;
@@ -68,8 +79,7 @@ export function isAbsence(cellOf: Cells): boolean {
  */
 export function outcomeInResult(result: unknown, f: string): string | undefined {
   const type = parseEventType(result);
-  if (READ_OPERATIONS.has(f))
-    return /^(error|fail|timeout)/i.test(String(result)) ? type : undefined;
+  if (isRead(f)) return /^(error|fail|timeout)/i.test(String(result)) ? type : undefined;
   // The result `false` means failure only for a cas or a lock operation. An add, for example, may return `false`
   // because the element was already present.
   const meansFailure = result !== 'false' || /^(cas|compare|acquire|release|lock)/i.test(f);
@@ -113,14 +123,23 @@ export function setResult(record: Json, row: ParsedRow, isCompletion: boolean): 
   // A column with an ambiguous name, such as `reply`, may not hold the operation's result.
   const isResultUncertain = columns.uncertain?.has('result') === true;
   const result = cellOf('result');
-  const isRead = READ_OPERATIONS.has(String(record['f']));
+  const reads = isRead(record['f']);
   const argument = rowArgument(row);
   const isResult = !isOutcome(result, argument) && (argument === null || !isResultUncertain);
-  const resultIsReadValue = result !== null && isCompletion && isRead && isResult;
+  const resultIsReadValue = result !== null && isCompletion && reads && isResult;
   // A read's invocation has no value, unless it is a key-value tuple.
-  const hasNoValue = isAbsent || (isRead && !isCompletion && !Array.isArray(argument));
-  record['value'] = hasNoValue ? null : resultIsReadValue ? result : argument;
-  if (result !== null && !resultIsReadValue && !isResultUncertain) record['result'] = result;
+  const hasNoValue = isAbsent || (reads && !isCompletion && !Array.isArray(argument));
+  // In the response to a write, a zero is an unused field rather than the written value.
+  const isUnused =
+    isCompletion && !reads && columns.start === undefined && (argument === 0 || argument === '');
+  record['value'] =
+    hasNoValue || (isUnused && columns.hasJepsenNames !== true)
+      ? null
+      : resultIsReadValue
+        ? result
+        : argument;
+  if (result !== null && !resultIsReadValue && !(reads && isResultUncertain))
+    record['result'] = result;
 }
 
 const STATUS_WORD = /^(?:ok|success|succeeded|successful|error|fail|failed|failure|timeout)$/i;

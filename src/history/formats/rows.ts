@@ -16,10 +16,9 @@ import type { Operation, SourceLocation, Row } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
 import type { RecordSink } from './record-sink.ts';
 import {
-  READ_OPERATIONS,
+  isRead,
   type Cells,
   ERROR,
-  FAILURE,
   NO_ERROR,
   type ParsedRow,
   setResult,
@@ -31,7 +30,8 @@ import {
   outcomeInResult,
   cellText,
 } from './row-record.ts';
-import { RowConventions, isReadWithResult } from './row-conventions.ts';
+import { addRemainingFields } from './remaining-fields.ts';
+import { RowConventions } from './row-conventions.ts';
 import { RowOrder } from './row-order.ts';
 import { RowRuns } from './row-runs.ts';
 import { RowTimes, type LocatedRow } from './row-times.ts';
@@ -55,17 +55,14 @@ const SUCCESS_STATUS = /^:?(?:ok|success|true|2\d\d$)/i;
 
 const TOTAL_LABEL = /^(?:(?:grand )?total|sum|average):?$/i;
 
-interface SourceRow extends LocatedRow, ParsedRow {
-  readonly cells: readonly unknown[];
-}
+type SourceRow = LocatedRow & ParsedRow;
 
 /** Collects the rows of a table, and emits their events once all rows have been read and their order is known. */
 export class Rows {
   readonly #sink: RecordSink;
   /** The standard operation names, keyed by their names in the file. */
   readonly aliases: ReadonlyMap<unknown, string>;
-  /** Whether `--map` specifies the result column. */
-  readonly #hasMappedResult: boolean;
+  readonly #map: ColumnMap;
   readonly #times: RowTimes;
   readonly #order: RowOrder;
   /** The name of each process's current operation, which is needed because a completion row may omit it. */
@@ -86,10 +83,6 @@ export class Rows {
   withoutEndTime = 0;
   /** The note for the user that shows how the first operation in call syntax, such as `get(x)`, was parsed. */
   #callNote: string | undefined;
-  /**
-   * The note for the user about the first failure that was reported in a column that is not mapped to any event field.
-   */
-  #failureNote: string | undefined;
   readonly #conventions = new RowConventions();
   readonly runs = new RowRuns();
 
@@ -98,7 +91,7 @@ export class Rows {
     this.#times = new RowTimes(sink);
     this.#order = new RowOrder(sink, this.#times);
     this.aliases = mappedOperations(map);
-    this.#hasMappedResult = 'result' in map;
+    this.#map = map;
   }
 
   /** Receives the column names of the table, which may reveal time units, a run column and how success is encoded. */
@@ -110,8 +103,18 @@ export class Rows {
   }
 
   /** Consumes one table row, in which empty cells are null. */
-  take(columns: FieldColumns, cells: readonly unknown[], text: string, line: number): void {
-    const name = cells[columns.f ?? -1];
+  take(
+    columns: FieldColumns,
+    cells: readonly unknown[],
+    text: string,
+    line: number,
+    names: readonly string[] = [],
+  ): void {
+    // Without an operation column, a row is a write if it has an argument.
+    const isUnnamed =
+      columns.f === undefined && columns.start !== undefined && 'result' in this.#map;
+    const hasArgument = !/^(?:null|<nil>|-|)$/.test(String(cells[columns.value ?? -1] ?? null));
+    const name = isUnnamed ? (hasArgument ? 'write' : 'read') : cells[columns.f ?? -1];
     const call = this.aliases.has(name) ? undefined : parseCall(name);
     const valueCell = cells[columns.value ?? -1] ?? null;
     // An operation name such as `write value` is not call syntax if the row's value column holds something else.
@@ -121,7 +124,7 @@ export class Rows {
       )
         .map(([field, reported]) => `${field}=${cellText(reported)}`)
         .join(',')}; use --map read=NAME if it is an operation name`;
-      return this.take(...withCall(columns, cells, call), text, line);
+      return this.take(...withCall(columns, cells, call), text, line, names);
     }
     const client = cells[columns.process ?? -1];
     const cell: unknown =
@@ -142,7 +145,7 @@ export class Rows {
         return { name: JSON.stringify([client, cell]), row: rowNumber };
       return field === 'error' && NO_ERROR.test(cellText(cell)) ? null : cell;
     };
-    const row = { cellOf, isAbsent: isAbsence(cellOf), cells, columns, text, line };
+    const row = { cellOf, isAbsent: isAbsence(cellOf), cells, names, columns, text, line };
     this.#hasJepsenNames ||= columns.hasJepsenNames === true;
     if (columns !== this.#lastColumns) {
       this.#hasSpareColumn ||= countSpareColumns(columns, cells.length) > 0;
@@ -209,8 +212,7 @@ export class Rows {
         valuelessWrite,
         `no write has a value${this.#hasSpareColumn ? ': specify the field with --map value=FIELD' : ''}.`,
       );
-    for (const note of [this.#callNote, this.#failureNote])
-      if (note !== undefined) this.#sink.note(note);
+    if (this.#callNote !== undefined) this.#sink.note(this.#callNote);
     if (this.#withoutClient > 0)
       this.#sink.note('no client is specified, so each operation is assigned to its own client');
     if (this.#mayHaveClientColumn) this.#sink.note(CLIENT_FIELD_HINT);
@@ -242,22 +244,9 @@ export class Rows {
     this.#conventions.observe(record, row, hasResult || isAbsent);
   }
 
-  /** Marks an operation as indeterminate if a column that is not mapped to any event field reports a failure. */
-  #checkUnmappedFields(end: Json, { cells, columns, line }: SourceRow): void {
-    const mappedColumns = Object.entries(columns).flatMap(([field, at]) =>
-      field !== 'key' && columns.uncertain?.has(field as Field) === true ? [] : [at],
-    );
-    const failureText = cells.find(
-      (cell, i) => typeof cell === 'string' && FAILURE.test(cell) && !mappedColumns.includes(i),
-    );
-    if (failureText === undefined) return;
-    end['type'] = 'info';
-    this.#failureNote ??= `line ${line} has ${quoteCell(failureText)} in an unmapped field: such operations are treated as indeterminate; use --map type=FIELD if that field is the outcome`;
-  }
-
   #observeResult(end: Json, cellOf: Cells): void {
     const valueCell = cellOf('value');
-    if (valueCell !== null && valueCell !== '' && !this.#hasMappedResult)
+    if (valueCell !== null && valueCell !== '' && !('result' in this.#map))
       this.#conventions.observeResult(end, cellOf('result'), valueCell);
   }
 
@@ -266,7 +255,10 @@ export class Rows {
     if (cell === null) return undefined;
     return (
       parseOutcome(cell, this.#hasSuccessColumn) ??
-      (row.columns.uncertain?.has(field) === true
+      // The check interprets other outcomes, but an event's type must be known.
+      (row.columns.uncertain?.has(field) === true ||
+      field === 'outcome' ||
+      row.columns.start !== undefined
         ? undefined
         : this.#reject(
             row,
@@ -281,7 +273,7 @@ export class Rows {
     const reportedType = hasTypeColumn ? this.#type(row) : 'ok';
     const isExplicitOutcome =
       reportedType !== 'ok' || SUCCESS_STATUS.test(cellText(cellOf('outcome') ?? cellOf('type')));
-    const type = isExplicitOutcome || !hasError(row) ? reportedType : 'info';
+    const type = isExplicitOutcome || row.isAbsent || !hasError(row) ? reportedType : 'info';
     const index = cellOf('index');
     const at = this.#times.of(row, 'time');
     const record = baseEvent(cellOf, type);
@@ -289,6 +281,7 @@ export class Rows {
     this.#observeResult(record, cellOf);
     this.#observe(record, row);
     if (index !== null) record['index'] = index;
+    addRemainingFields(row, this.#map, record, record);
     this.#order.events.push({ record, at, run: cellOf('run'), text, line });
   }
 
@@ -310,17 +303,15 @@ export class Rows {
     const reportedType = this.#type(row) ?? outcomeInResult(cellOf('result'), f);
     const type = reportedType ?? (hasError(row) ? 'info' : 'ok');
     const invoke = baseEvent(cellOf, 'invoke');
-    invoke['value'] = READ_OPERATIONS.has(f) ? null : rowArgument(row);
+    invoke['value'] = isRead(f) ? null : rowArgument(row);
     if (columns.process === undefined) invoke['unknownClient'] = true;
     this.#observe(invoke, row);
     const end = baseEvent(cellOf, type);
     setResult(end, row, true);
     this.#observeResult(end, cellOf);
     this.#observe(end, row);
-    if (reportedType === undefined && type === 'ok') {
-      this.#conventions.observeMessage(end);
-      if (!isReadWithResult(end)) this.#checkUnmappedFields(end, row);
-    }
+    addRemainingFields(row, this.#map, invoke, end);
+    if (reportedType === undefined && type === 'ok') this.#conventions.observeMessage(end);
     const statusCodeField = (['type', 'outcome'] as const).find((field) =>
       columns.uncertain?.has(field),
     );

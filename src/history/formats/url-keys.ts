@@ -1,5 +1,5 @@
 /** Derives keys from request URLs. For example, `http://n1:80/kv?key=a&quorum=true` becomes `/kv?key=a`. */
-import { READ_OPERATIONS } from './row-record.ts';
+import { isRead as isReadName } from './row-record.ts';
 
 type Json = Record<string, unknown>;
 
@@ -26,7 +26,7 @@ export function deriveKeysFromUrls(events: readonly Json[]): string[] {
     (isRead) =>
       new Set(
         requests
-          .filter(({ event }) => READ_OPERATIONS.has(String(event['f'])) === isRead)
+          .filter(({ event }) => isReadName(event['f']) === isRead)
           .flatMap(({ parameters }) => parameters),
       ),
   );

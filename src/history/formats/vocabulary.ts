@@ -43,7 +43,7 @@ export function parseEventType(word: unknown): EventType | undefined {
 const STANDARD_OPERATIONS = new Set([
   ...['read', 'write', 'cas', 'add', 'getset', 'append', 'delete', 'txn', 'remove', 'contains'],
   ...['enqueue', 'dequeue', 'drain', 'push', 'pop', 'acquire', 'release', 'get', 'put'],
-  ...['transfer', 'generate', 'broadcast'],
+  ...['transfer', 'generate', 'broadcast', 'getappend'],
 ]);
 
 /** Returns whether the word is a standard operation name. */

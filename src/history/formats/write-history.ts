@@ -92,7 +92,7 @@ function isNemesisEvent(event: HistoryEvent | NemesisEvent): event is NemesisEve
  */
 function exportFields(event: HistoryEvent, hasKeys: boolean) {
   const { index, type, process, f, key = null, value, time, node, final } = event;
-  const { result, observed, error, untimedClient, unknownClient } = event;
+  const { result, observed, mismatch, error, untimedClient, unknownClient } = event;
   const exportedValue: Value = hasKeys && f !== 'txn' ? [key, value] : value;
   return {
     process,
@@ -101,6 +101,7 @@ function exportFields(event: HistoryEvent, hasKeys: boolean) {
     value: exportedValue,
     result,
     observed,
+    mismatch,
     error,
     node,
     untimedClient,

@@ -5,6 +5,7 @@
 import { plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
+import { significantFields } from '../formats/field-roles.ts';
 import { normalizeOperationName, parseEventType } from '../formats/vocabulary.ts';
 import { NameSet } from '../name-set.ts';
 import { numberIn } from './canonical-text.ts';
@@ -53,6 +54,9 @@ export class EventNormalizer {
     const { process, error } = json;
     if (process === 'nemesis' || process === 'final') return true;
     const { type, f } = json;
+    const fields = significantFields(json);
+    if (fields !== undefined) json['fields'] = fields;
+    if (json['mismatch'] === 'true') json['mismatch'] = true;
     if (type !== 'invoke' && type !== 'ok') json['type'] = parseEventType(type) ?? type;
     if (typeof f === 'string')
       json['f'] = getOrCreate(this.#names, f, () => normalizeOperationName(f));

@@ -14,6 +14,7 @@ import { surveyEvents } from '../survey.ts';
 const SYNONYMS: Readonly<Record<string, string>> = {
   ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
   ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
+  ...{ lookup: 'read', getdata: 'read', setdata: 'write' },
   ...{ del: 'delete', lock: 'acquire', unlock: 'release' },
   ...{ trylock: 'acquire', tryacquire: 'acquire' },
   ...{ compareandset: 'cas', compareandswap: 'cas', compareexchange: 'cas' },
@@ -159,28 +160,6 @@ function counterConverter(): (event: HistoryEvent) => Partial<HistoryEvent> {
     const returnsPrevious = RETURNS_PREVIOUS.test(name) && typeof returnedValue === 'number';
     return { value: delta, result: returnsPrevious ? returnedValue + delta : returnedValue };
   };
-}
-
-/**
- * Treats an acquire or release that returned false as failed. A try-lock may fail spuriously, so its failure does not
- * show that the lock was held. Returns `undefined` if there is no such operation.
- */
-export function withFailedLocks(
-  history: History,
-): { readonly history: History; readonly note: string } | undefined {
-  const isRejected = ({ f, type, value, result }: HistoryEvent): boolean =>
-    (f === 'acquire' || f === 'release') &&
-    type === 'ok' &&
-    typeof (result ?? value) === 'string' &&
-    /^false$/i.test((result ?? value) as string);
-  const { names } = surveyEvents(history.events);
-  if (!(names.has('acquire') || names.has('release')) || !history.events.some(isRejected))
-    return undefined;
-  const events = history.events.map((event): HistoryEvent =>
-    isRejected(event) ? { ...event, type: 'fail' } : event,
-  );
-  const note = 'a lock operation that returned false is checked as failed';
-  return { history: { ...history, events }, note };
 }
 
 /**

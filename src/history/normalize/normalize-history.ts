@@ -1,7 +1,7 @@
 /** Normalizes the keys and values of a parsed history to the form in which it is checked and converted. */
 import type { History } from '../event.ts';
 import type { ReadHistory } from '../history-parser.ts';
-import { type Independent, splitKeys, withoutVersions } from '../independent.ts';
+import { type Independent, splitKeys } from '../independent.ts';
 import { surveyEvents } from '../survey.ts';
 import { rejectMapsOfSets, withKeyPairs } from './key-forms.ts';
 import { withReadResults, withShortNames } from './known-names.ts';
@@ -52,7 +52,7 @@ export function normalizeHistory(
   read: ReadHistory,
   { independent, model, initial, custom }: NormalizeOptions = {},
 ): NormalizedHistory {
-  const { hasHeader, external } = read;
+  const { hasHeader } = read;
   const { mayBeAmbiguous, hasRareField } = surveyEvents(read.history.events);
   const notes: string[] = [];
   let { history, nilRead } = read;
@@ -84,13 +84,6 @@ export function normalizeHistory(
   });
   if (mayReinterpret) rejectMapsOfSets(history);
   if (custom !== 'checker') rejectUntimedRegisters(history, model);
-  const unversioned = external ? withoutVersions(history) : undefined;
-  applyStep(
-    unversioned && {
-      history: unversioned,
-      note: 'values are [version value]: the versions are not checked',
-    },
-  );
   const placeholderStep = mayReinterpret
     ? withoutNilPlaceholders(history, JSON.stringify(initial))
     : undefined;

@@ -9,7 +9,7 @@ import { canonicalName } from './known-names.ts';
 import { surveyEvents } from '../survey.ts';
 
 const NIL_PLACEHOLDER =
-  /^[(<#]?(?:nil|null|none|undefined|absent|missing|empty|n\/a|-|(?:err|key)?[ _-]?not[ _-]?found|(?:err)?no[ _-]?(?:such[ _-]?)?(?:key|value))[)>]?$/i;
+  /^[(<#]?(?:nil|null|none|undefined|absent|miss(?:ing)?|empty|n\/a|-|(?:err|key)?[ _-]?not[ _-]?found|(?:err)?no[ _-]?(?:such[ _-]?)?(?:key|value))[)>]?$/i;
 
 /**
  * Returns whether the value is a string such as `(nil)` or `not-found`, which denotes an absent key unless a client

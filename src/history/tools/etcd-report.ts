@@ -18,11 +18,15 @@ export async function readEtcdReport(
 ): Promise<ReadHistory> {
   const requests: EtcdRequest[] = [];
   for (const file of files) await readRequests(file, relative(dirname(directory), file), requests);
-  // The register model starts with no keys, so the report must show that etcd was empty. etcd's own validator requires
-  // the same evidence.
-  if (!requests.some(({ revision }) => revision === 1))
+  // The register model starts with no keys, so the report must show that etcd was empty: either a response has the
+  // first revision, or the report has enough updates to account for every later one.
+  const updates = requests.filter(({ steps }) =>
+    steps.some(({ type }) => /put|delete|revoke/.test(type)),
+  );
+  const revisions = requests.map(({ revision }) => revision);
+  if (!revisions.includes(1) && revisions.some((revision) => revision > updates.length + 1))
     throw new UserError(
-      `${basename(directory)}: no response has revision 1, so the report is incomplete or etcd was not empty when the test started.`,
+      `${basename(directory)}: the requests do not account for all revisions, so the report is incomplete or etcd was not empty when the test started.`,
       'Specify the whole report directory, with all its client-N directories.',
     );
   const parser = new HistoryParser({ name: basename(directory) });

@@ -3,6 +3,7 @@
  * verdict.
  */
 import { prepareHistory } from '../../checkers/analyze/check-events.ts';
+import { Reading } from '../../checkers/analyze/reading.ts';
 import type { FileReport } from '../../checkers/analyze/check-argument.ts';
 import type { ReportInput } from './report-input.ts';
 
@@ -17,9 +18,12 @@ export async function loadReportHistory(
   { job, checked }: Pick<FileReport, 'job' | 'checked'>,
   bytes: number,
 ): Promise<Pick<ReportInput, 'history' | 'checkSettings' | 'evidenceOnly'>> {
-  const { verdict, queueModel = job.model, shown } = checked;
+  const { verdict, answers, shown } = checked;
   if (verdict.operations > LIMITS.operations || bytes > LIMITS.bytes)
     return { history: shown, evidenceOnly: true };
-  const { history, checkSettings } = await prepareHistory({ ...job, model: queueModel });
+  const { history, checkSettings } = await prepareHistory(
+    job,
+    new Reading(job.assumptions, answers),
+  );
   return { history, checkSettings };
 }

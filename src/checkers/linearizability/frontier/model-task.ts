@@ -92,8 +92,12 @@ export class Kinds<S> {
 
   kindOf(call: Call): Kind {
     const [op, outcome] = [toOp(call), toOutcome(call)];
-    const { pure = false, total = false, reset = false } = this.#model.traits?.(op, outcome) ?? {};
-    return { op, outcome, pure: pure || op.f === 'read', total, reset };
+    const {
+      pure = op.f === 'read',
+      total = false,
+      reset = false,
+    } = this.#model.traits?.(op, outcome) ?? {};
+    return { op, outcome, pure, total, reset };
   }
 }
 

@@ -1,0 +1,142 @@
+/**
+ * A reading is one way to understand a file from another tool. Any step that would have to guess asks the reading
+ * instead, and the file is checked again with the other answers, so that no verdict rests on a guess.
+ */
+import { shellQuote } from '../../base/shell-quote.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Verdict } from '../verdict.ts';
+import type { Assumptions, CheckResult } from './check-types.ts';
+
+interface Question<T extends string> {
+  /** The name under which `--assume` answers the question. */
+  readonly id: string;
+  /** The plausible answers. */
+  readonly answers: readonly T[];
+  /** Set if a history that is valid with the first answer is also valid with the second. */
+  readonly isStrictFirst?: boolean;
+  /** Returns the flag that selects an answer, if there is a more usual one than `--assume`. */
+  readonly flag?: (answer: T) => string | undefined;
+  /** The answers that `--assume` accepts, if there are more than the plausible ones. */
+  readonly allowed?: readonly T[];
+}
+
+interface Choice extends Omit<Question<string>, 'flag'> {
+  readonly answer: string;
+  /** The flag that selects the answer. */
+  readonly selector: string;
+}
+
+export class Reading {
+  /** The questions that had several plausible answers, with the answer of this reading and its flag. */
+  readonly choices = new Map<string, Choice>();
+  /** Short statements of how fields and outcomes were understood. */
+  readonly facts = new Set<string>();
+  /** The parts of the file that were not understood, which rule out a pass. Each is a clause followed by advice. */
+  readonly gaps: string[] = [];
+  readonly usedAssumptions = new Set<string>();
+  readonly answers: Assumptions;
+  readonly #assumptions: Assumptions;
+
+  /** `assumptions` come from the user, and `answers` select a reading other than the first. */
+  constructor(assumptions: Assumptions = {}, answers: Assumptions = {}) {
+    this.#assumptions = assumptions;
+    this.answers = answers;
+  }
+
+  /** Returns the user's answer to a question, whose name may omit its first parts, as in `Ok:false` for `get:Ok:false`. */
+  assumed<T extends string>(id: string, allowed: readonly T[]): T | undefined {
+    const names = Object.keys(this.#assumptions).filter((name) => `:${id}`.endsWith(`:${name}`));
+    const [name] = names.toSorted((a, b) => b.length - a.length);
+    if (name === undefined) return undefined;
+    for (const each of names) this.usedAssumptions.add(each);
+    const answer = this.#assumptions[name] as T;
+    if (allowed.includes(answer)) return answer;
+    throw new UserError(`--assume ${name}=${answer}: expected one of ${allowed.join(', ')}.`);
+  }
+
+  choose<T extends string>(question: Question<T>): T {
+    const { id, answers, allowed = answers, flag } = question;
+    const assumed = this.assumed(id, allowed);
+    if (assumed !== undefined || answers.length === 1) return assumed ?? (answers[0] as T);
+    const answer = answers.find((each) => each === this.answers[id]) ?? (answers[0] as T);
+    const selector = flag?.(answer) ?? `--assume ${shellQuote(`${id}=${answer}`)}`;
+    this.choices.set(id, { ...question, answer, selector });
+    return answer;
+  }
+}
+
+const READINGS_MAX = 32;
+
+/** Checks every plausible reading. Returns the result of the last, most lenient one if they agree. */
+export async function checkReadings(
+  assumptions: Assumptions | undefined,
+  check: (reading: Reading) => Promise<CheckResult>,
+): Promise<CheckResult> {
+  const pending: Assumptions[] = [{}];
+  const checked: { reading: Reading; result: CheckResult }[] = [];
+  for (const answers of pending) {
+    if (checked.length === READINGS_MAX) break;
+    const reading = new Reading(assumptions, answers);
+    const result = await check(reading);
+    checked.push({ reading, result });
+    pending.push(...alternatives(reading, result.verdict));
+  }
+  const unused = Object.keys(assumptions ?? {}).find((name) =>
+    checked.every(({ reading }) => !reading.usedAssumptions.has(name)),
+  );
+  if (unused !== undefined)
+    throw new UserError(`--assume ${unused}: the history has no such outcome or question.`);
+  const [first, last] = [checked[0], checked.at(-1)] as [(typeof checked)[0], (typeof checked)[0]];
+  const { valid } = first.result.verdict;
+  const agree = checked.every(({ result }) => result.verdict.valid === valid);
+  if (agree && checked.length === pending.length) {
+    const { reading, result } = valid === false ? last : first;
+    const [gap] = valid === true ? checked.flatMap(({ reading: { gaps } }) => gaps) : [];
+    if (gap !== undefined) return asAmbiguous(result, `No anomaly was found, but ${gap}`);
+    if (reading.choices.size === 0) return result;
+    const summary = `${result.reading}; the other plausible readings agree`;
+    return { ...result, reading: summary, answers: reading.answers };
+  }
+  const outcomes = checked.map(({ reading, result }) => {
+    const flags = new Set([...reading.choices.values()].map(({ selector }) => selector));
+    const verdict = { true: 'valid', false: 'invalid', unknown: 'unknown' }[
+      `${result.verdict.valid}`
+    ];
+    return `${verdict} with ${[...flags].slice(0, 4).join(' ')}${flags.size > 4 ? ' …' : ''}`;
+  });
+  const more = pending.length > checked.length ? '; further readings were not checked' : '';
+  return asAmbiguous(
+    first.result,
+    `The file has several plausible readings. The history is ${outcomes.join('; ')}${more}.`,
+  );
+}
+
+/**
+ * Returns the answers of the readings that branch off from this one. The questions whose answers are ordered by
+ * strictness change together, because the strictest and the most lenient reading bound all others.
+ */
+function alternatives({ choices, answers }: Reading, { valid }: Verdict): Assumptions[] {
+  const open = [...choices.values()].filter(({ id }) => !Object.hasOwn(answers, id));
+  const fixed = { ...answers };
+  const branches: Assumptions[] = [];
+  for (const { id, answer, answers: all, isStrictFirst } of open) {
+    if (isStrictFirst === true) continue;
+    branches.push(...all.slice(1).map((other) => ({ ...fixed, [id]: other })));
+    fixed[id] = answer;
+  }
+  const lenient = open.flatMap(({ id, answers: all, isStrictFirst }) =>
+    isStrictFirst === true && valid !== true ? [[id, all.at(-1) as string] as const] : [],
+  );
+  return lenient.length > 0
+    ? [{ ...fixed, ...Object.fromEntries(lenient) }, ...branches]
+    : branches;
+}
+
+function asAmbiguous(result: CheckResult, why: string): CheckResult {
+  const { checker, operations, keys, checkMs = 0 } = result.verdict;
+  return {
+    ...result,
+    verdict: { checker, operations, keys, checkMs, valid: 'unknown', reason: 'ambiguous', why },
+    shown: { ...result.shown, events: [] },
+  };
+}

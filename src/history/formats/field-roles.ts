@@ -1,0 +1,85 @@
+/** Classifies the fields that remain after an operation's name, key, value and times have been found. */
+import { getOrCreate } from '../../base/get-or-create.ts';
+import { FAILURE } from './row-record.ts';
+import { parseEventType } from './vocabulary.ts';
+
+/** The remaining fields of an invocation or a completion, by their names in the file. */
+export type Fields = Readonly<Record<string, unknown>>;
+
+/** The names of each role, in lowercase and without separators. The first match wins. */
+const ROLES = {
+  version:
+    /^(?!api|schema|proto|app|client|server|http|format|log|go|create)\w*(?:version|revision|modifyindex|modrev|etag|generation)$|^(?:expected|expect|if|new|old|prev)?(?:ver|vsn|rev|gen)$|^(?:cas|ifmatch|mzxid|(?:cas|prev|expected|mod|modified)(?:index|token|id))$/,
+  expected: /^(?:old|prev|previous|expect|expected|compare|from|if)(?:value|val)?$/,
+  found: /^(?:key|is|was)?(?:found|exists?|existed|present|hit|loaded|deleted|removed)$|^hasvalue$/,
+  missing: /^(?:is|key)?(?:notfound|missing|absent|miss|nil|empty)$/,
+  unknown:
+    /^(?:is|outcome)?(?:unknown|indeterminate|maybe|ambiguous|uncertain|indoubt|pending|timedout)$/,
+  success:
+    /^(?:is|cas)?(?:ok|success|succeeded|successful|acked|acknowledged|applied|swapped|acquired|granted)$/,
+  error: /^(?:err|error|exception|failure|errno)(?:message|msg|code|str)?$/,
+  status: /^(?:status|outcome|state|reason|rc|(?:status|http|grpc|result|response)?code)$/,
+  metadata:
+    /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|addr|address|nanos|millis|edat)$|^(?:seq\w*|serial|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|note|comment|message|msg|metadata|bytes|size|run|seed|test)$/,
+} as const;
+export type Role = keyof typeof ROLES;
+
+const INPUT_NAME =
+  /^(?:input|in|request|req|args|params|op|operation)\.|^(?:expect|if|prev|old|cond|required|base)/i;
+const OUTPUT_NAME = /^(?:output|out|response|resp|result|res|ret|reply|answer)[._]|^new/i;
+
+const roles = new Map<string, Role | null>();
+
+/** Returns the role that a field's name suggests, or undefined if the name is not known. */
+export function roleOf(name: string): Role | undefined {
+  return getOrCreate(roles, name, () => findRole(name) ?? null) ?? undefined;
+}
+
+function findRole(name: string): Role | undefined {
+  const letters = name.replaceAll(/^.*\.|[^a-z]/gi, '').toLowerCase();
+  // An index in a request is a condition, as in Consul, whereas any other index is a position in a log.
+  if (letters === 'index' && sideOf(name) === 'input') return 'version';
+  const role = (Object.keys(ROLES) as Role[]).find((each) => ROLES[each].test(letters));
+  return role ?? (/(?:_[nmu]?|[NMU])s$/.test(name) ? 'metadata' : undefined);
+}
+
+/** Returns whether a field's name places it in the request or in the response. */
+export function sideOf(name: string): 'input' | 'output' | undefined {
+  return OUTPUT_NAME.test(name) ? 'output' : INPUT_NAME.test(name) ? 'input' : undefined;
+}
+
+/** Returns whether a field with an unknown name stands beside the operation and does not hold a flag or a status. */
+export function isIncidental(name: string, value: unknown): boolean {
+  const isNested =
+    sideOf(name) !== undefined || /^(?:data|value|payload|body|command|cmd)\./i.test(name);
+  const isStatus = value === 'false' || isSuccessWord(value) || FAILURE.test(String(value));
+  return roleOf(name) === undefined && !isNested && !isStatus;
+}
+
+/** Returns the fields that state a condition or an outcome in an event with Jepsen's field names, if it has any. */
+export function significantFields(record: Fields): Fields | undefined {
+  let fields: Fields | undefined;
+  for (const name in record) {
+    const role = roleOf(name) ?? 'metadata';
+    if (role !== 'metadata' && role !== 'error' && role !== 'status')
+      fields = { ...fields, [name]: record[name] };
+  }
+  return fields;
+}
+
+/** Returns whether a value is what a program records for a field that it did not set. */
+export function isZero(value: unknown): boolean {
+  return (value ?? 0) === 0 || value === '' || value === 'false' || value === '<nil>';
+}
+
+export function isSuccessWord(value: unknown): boolean {
+  const isSynonym = /^(?:ack|stored|written|created|updated|applied|swapped|accepted|found|hit)$/i;
+  return parseEventType(value) === 'ok' || (typeof value === 'string' && isSynonym.test(value));
+}
+
+/** Returns whether an error is about the connection or the server, and therefore says nothing about the key. */
+export function isTransient(error: string): boolean {
+  const pattern =
+    /time.?d?.?out|deadline|unavail|unreach|conn|\bEOF\b|broken pipe|leader|quorum|network|cancel|closed|lookup|dial|host|overload|busy|locked|maybe|wrong.?group|^5\d\d$/i;
+  return pattern.test(error) || parseEventType(error) !== undefined;
+}
