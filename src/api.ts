@@ -2,7 +2,13 @@
 export type { NodeName, NodeStatus, Op, OpName, Outcome, Value } from './base/operation.ts';
 export { Definite, Unavailable } from './base/operation.ts';
 export { random, type Random } from './base/random.ts';
-export type { Checker, CheckerAnswer, CheckerResult, Model, NondeterministicModel } from './checkers/checker.ts';
+export type {
+  Checker,
+  CheckerAnswer,
+  CheckerResult,
+  Model,
+  NondeterministicModel,
+} from './checkers/checker.ts';
 export type { ConsistencyModel } from './checkers/elle/models.ts';
 export { explain } from './checkers/explain.ts';
 export type { ModelName } from './checkers/models/models.ts';

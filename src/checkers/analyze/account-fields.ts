@@ -157,11 +157,7 @@ export function interpretExpectedValues(all: readonly Operation[], reading: Read
 }
 
 /** Interprets what updates returned, where the models would otherwise disregard it or take an unused field for it. */
-export function accountForResults(
-  all: readonly Operation[],
-  reading: Reading,
-  resultName: string,
-): void {
+export function accountForResults(all: readonly Operation[], reading: Reading): void {
   const written = writtenValues(all);
   const hasLists = all.some(
     ({ f, end }) => f === 'contains' || (isRead(f) && Array.isArray(end.value)),
@@ -231,7 +227,7 @@ export function accountForResults(
         addGap(
           reading,
           `the result of ${name}`,
-          resultName,
+          'result',
           operations,
           resultOf,
           f === 'cas' || !are(/^-?[\d.]+$/),

@@ -44,7 +44,7 @@ export function withConditions(
     return { history: withoutPredicateReads(history, reading) };
   const operations = listOperations(history);
   if (hasPairs) splitVersions(operations);
-  accountForResults(operations, reading, job.map?.['result'] ?? 'result');
+  accountForResults(operations, reading);
   const isRegister =
     job.request.checkers === undefined || job.request.checkers.includes('linearizable');
   const mayHaveVersions =

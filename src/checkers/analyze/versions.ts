@@ -145,14 +145,12 @@ function findVersions(
           : [],
       ),
     );
+    // A version that the client writes inside its value, and reads back, is only data.
+    const echo = input.startsWith('value.') ? 'ignored' : 'produced';
     const votes = operations.flatMap((op) => {
       const version =
         op.end.type === 'ok' ? seen.get(`${op.invoke.key} ${String(op.invoke.value)}`) : undefined;
-      return version === undefined
-        ? []
-        : Number(version) === expectedOf(op)
-          ? 'produced'
-          : 'required';
+      return version === undefined ? [] : Number(version) === expectedOf(op) ? echo : 'required';
     });
     const isConstant = all.every(
       (op) => fieldOf(op, input as string) === fieldOf(all[0] as Operation, input as string),

@@ -63,8 +63,7 @@ export function evidenceFromAnyState(task: KeyTask, culprit: number): Evidence |
     if (initialStates === undefined) continue;
     // The versioned models look ahead, and must not draw on operations that the evidence omits.
     const modelsFor = (part: readonly Call[]): Model<unknown>[] => {
-      const base =
-        isVersioned ? builtInModel(kind, part, task.initial) : model;
+      const base = isVersioned ? builtInModel(kind, part, task.initial) : model;
       return initialStates.map((init) => ({ ...base, init }));
     };
     const models = modelsFor([]);

@@ -86,10 +86,17 @@ export function mayFollowStart(window: readonly Call[]): (call: Call) => boolean
   const required = ({ invoke: { f, value } }: Call): number =>
     Number(f === 'cas-version' ? itemsOf(value)[0] : f === 'not-version' ? value : Infinity);
   const definite = window.filter(isDefinite);
-  const oldest = Math.min(...definite.flatMap((call) => [required(call), Number(call.end?.result ?? Infinity) - 1]));
+  const oldest = Math.min(
+    ...definite.flatMap((call) => [required(call), Number(call.end?.result ?? Infinity) - 1]),
+  );
   const read = new Set(definite.map(({ end }) => JSON.stringify(end?.value)));
-  const hasDeletes = window.some(({ invoke: { f, value } }) => f === 'delete' || itemsOf(value)[1] === null);
-  return (call) => hasDeletes || required(call) >= oldest || read.has(JSON.stringify(itemsOf(call.invoke.value)[1]));
+  const hasDeletes = window.some(
+    ({ invoke: { f, value } }) => f === 'delete' || itemsOf(value)[1] === null,
+  );
+  return (call) =>
+    hasDeletes ||
+    required(call) >= oldest ||
+    read.has(JSON.stringify(itemsOf(call.invoke.value)[1]));
 }
 
 function registerStates(window: readonly Call[]): Value[] {

@@ -58,13 +58,33 @@ export function isIncidental(name: string, value: unknown): boolean {
 
 /** Returns the fields that state a condition or an outcome in an event with Jepsen's field names, if it has any. */
 export function significantFields(record: Fields): Fields | undefined {
-  let fields: Fields | undefined;
+  const version = splitVersion(record['value'])?.version;
+  let fields: Fields | undefined = version === undefined ? undefined : { 'value.version': version };
   for (const name in record) {
     const role = roleOf(name) ?? 'metadata';
     if (role !== 'metadata' && role !== 'error' && role !== 'status')
       fields = { ...fields, [name]: record[name] };
   }
   return fields;
+}
+
+/** Splits a value such as `{:value 8 :version 1}`, which may follow a key. Returns undefined for any other value. */
+export function splitVersion(value: unknown): { value: unknown; version: unknown } | undefined {
+  if (!Array.isArray(value) || value.length > 3 || !Array.isArray(value.at(-1))) return undefined;
+  const inner = Array.isArray(value[0]) ? undefined : splitVersion(value[1]);
+  if (inner !== undefined) return { ...inner, value: [value[0], inner.value] };
+  const entries = value as [unknown, unknown][];
+  const nameOf = (entry: unknown): string => (Array.isArray(entry) ? String(entry[0]) : '');
+  const version = entries.find(
+    (entry) => /^[a-z]/i.test(nameOf(entry)) && roleOf(nameOf(entry)) === 'version',
+  );
+  const others = entries.filter((entry) => entry !== version);
+  if (version === undefined || !others.every((entry) => /^(?:key|val|value)$/.test(nameOf(entry))))
+    return undefined;
+  return {
+    value: others.some(([name]) => name === 'key') ? others : (others[0]?.[1] ?? null),
+    version: version[1],
+  };
 }
 
 /** Returns whether a value is what a program records for a field that it did not set. */

@@ -100,7 +100,8 @@ export function mappedColumns(map: ColumnMap): readonly (readonly [Field, string
 
 /** Returns the indices of the columns that `--map ignore=COLUMN` names. */
 export function ignoredColumns({ ignore }: ColumnMap, names: readonly string[]): number[] {
-  return ignore?.split(',').map((column) => findColumn(column, names)) ?? [];
+  // The word `result` stands for the results of updates, whose column may also hold those of reads.
+  return ignore?.split(',').map((name) => (name === 'result' ? -1 : findColumn(name, names))) ?? [];
 }
 
 /** Returns the operations that `--map` renames, keyed by their name in the file. */

@@ -3,6 +3,7 @@
  * fields.
  */
 import { exactNumber } from '../exact-numbers.ts';
+import { roleOf } from './field-roles.ts';
 import { countKnownFields } from './fields.ts';
 import { parseEventType } from './vocabulary.ts';
 
@@ -114,8 +115,10 @@ function flattenRequest(name: string, x: Json): Entries {
 /** Flattens a response, including Rust results such as `{"Ok":{"Value":5}}` and `{"Err":"timeout"}`. */
 function flattenResponse(name: string, x: Json): Entries {
   const [variant, payload] = enumVariant(x) ?? [];
-  if (variant === undefined) return prefixFields(name, x);
-  if (/^Err(or)?$/.test(variant)) return [['error', payload]];
+  if (variant !== undefined && /^Err(or)?$/.test(variant)) return [['error', payload]];
+  const isField =
+    typeof payload === 'boolean' || (variant !== 'Ok' && roleOf(variant ?? '') !== undefined);
+  if (variant === undefined || isField) return prefixFields(name, x);
   return isObject(payload) ? flattenResponse(name, payload) : [[name, payload]];
 }
 

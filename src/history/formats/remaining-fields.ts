@@ -16,6 +16,7 @@ const ROLE_NAMES: Readonly<Partial<Record<Field, string>>> = {
 export function addRemainingFields(row: ParsedRow, map: ColumnMap, invoke: Json, end: Json): void {
   const { columns, cells, names } = row;
   const ignored = ignoredColumns(map, names);
+  if (map['ignore']?.split(',').includes('result') === true) delete end['result'];
   const fieldAt: Field[] = [];
   for (const field in columns) fieldAt[columns[field as Field] as number] = field as Field;
   for (let at = 0; at < cells.length; at++) {

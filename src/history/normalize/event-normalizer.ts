@@ -5,7 +5,7 @@
 import { plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
-import { significantFields } from '../formats/field-roles.ts';
+import { significantFields, splitVersion } from '../formats/field-roles.ts';
 import { normalizeOperationName, parseEventType } from '../formats/vocabulary.ts';
 import { NameSet } from '../name-set.ts';
 import { numberIn } from './canonical-text.ts';
@@ -55,7 +55,11 @@ export class EventNormalizer {
     if (process === 'nemesis' || process === 'final') return true;
     const { type, f } = json;
     const fields = significantFields(json);
-    if (fields !== undefined) json['fields'] = fields;
+    if (fields !== undefined)
+      Object.assign(json, {
+        fields,
+        value: (splitVersion(json['value']) ?? json).value ?? json['value.value'],
+      });
     if (json['mismatch'] === 'true') json['mismatch'] = true;
     if (type !== 'invoke' && type !== 'ok') json['type'] = parseEventType(type) ?? type;
     if (typeof f === 'string')
@@ -103,6 +107,7 @@ export class EventNormalizer {
     const { f, value } = json;
     if (!this.#hasInvocations || !this.#normalNames.has(f as string)) return false;
     if (!Array.isArray(value)) return true;
+    if (f !== 'txn' && splitVersion(value) !== undefined) return false;
     if (f === 'read' || f === 'write') return !isMicros(value);
     for (let i = 0; i < value.length; i++) {
       const name: unknown = Array.isArray(value[i]) ? value[i][0] : undefined;

@@ -1,0 +1,478 @@
+/** Tests that no verdict on a file from another tool rests on an ignored field or on one of several readings. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { convertHistory } from '../../report/convert-history.ts';
+import { checkJob } from './check-job.ts';
+import { checkText, dir, rows } from './external.case.ts';
+
+/** Formats sequential operations, each given as `input -> output`, as Go prints Porcupine's. */
+function go(...calls: readonly string[]): string {
+  return calls
+    .map((call, i) => {
+      const [input, output = ''] = call.split(' -> ');
+      return `{ClientId:${i % 3} Input:{${input}} Call:${10 * i + 1} Output:{${output}} Return:${10 * i + 5}}\n`;
+    })
+    .join('');
+}
+
+/** Formats sequential operations as a table with the given columns. */
+function csv(columns: string, ...lines: readonly string[]): string {
+  const timed = lines.map((line, i) => `${i % 3},${line},${10 * i + 1},${10 * i + 5}`);
+  return [`client,${columns},start,end`, ...timed].join('\n');
+}
+
+/** Formats sequential operations, each given as `process f argument -> result`, as EDN. */
+function edn(...calls: readonly string[]): string {
+  return calls
+    .map((call) => {
+      const [, process, f, argument, result = argument] =
+        /^(\d) (\S+) (.*?)(?: -> (.*))?$/.exec(call) ?? [];
+      return `{:process ${process} :type :invoke :f :${f} :value ${argument}}\n{:process ${process} :type :ok :f :${f} :value ${result}}\n`;
+    })
+    .join('');
+}
+
+type Case = readonly [
+  name: string,
+  text: string,
+  verdict: boolean | 'unknown',
+  options?: Parameters<typeof checkText>[1],
+];
+
+function verdicts(...all: readonly Case[]): void {
+  test.each(all.map(([name, text, verdict, options]) => ({ name, text, verdict, options })))(
+    '$name',
+    async ({ text, verdict, options }) => {
+      expect(await checkText(text, options)).toMatch(new RegExp(`^${verdict}\\b`));
+    },
+  );
+}
+
+const put = (value: string, version: number, err = 'OK'): string =>
+  `Op:put Key:x Value:${value} Version:${version} -> Value: Version:0 Err:${err}`;
+const get = (value: string, version: number, err = 'OK'): string =>
+  `Op:get Key:x Value: Version:0 -> Value:${value} Version:${version} Err:${err}`;
+
+describe('versions', () => {
+  const zookeeper = (...more: readonly string[]): string =>
+    csv(
+      'op,key,value,expected_version,version,error',
+      'create,/a,p,,0,',
+      'setData,/a,q,0,1,',
+      'setData,/a,r,-1,2,',
+      ...more,
+    );
+  const consul = (...more: readonly string[]): string =>
+    go(
+      'Op:cas Key:x Value:a ModifyIndex:0 -> Success:true',
+      'Op:get Key:x -> Value:a ModifyIndex:41 Success:true',
+      'Op:cas Key:x Value:b ModifyIndex:41 -> Success:true',
+      ...more,
+    );
+  const flat = (last: string): string =>
+    csv('op,key,value,rev', 'put,x,a,7', 'get,x,a,7', 'put,x,b,12', last);
+  const pairs = (last: string): string =>
+    edn(
+      '0 write [3 [nil 8]] -> [3 [1 8]]',
+      '0 write [3 [nil 9]] -> [3 [2 9]]',
+      '0 write [3 [nil 8]] -> [3 [3 8]]',
+      last,
+    );
+  const maps = (version: number): string =>
+    edn(
+      '0 write {:value 8 :version 0}',
+      `1 write {:value 9 :version ${version}}`,
+      '2 read nil -> {:value 9 :version 2}',
+    );
+  const inline = (version: number): string =>
+    rows(
+      [0, version].flatMap((expected, i) =>
+        ['invoke', 'ok'].map((type) => ({
+          process: i,
+          type,
+          f: 'write',
+          value: 5 + i,
+          expected_version: expected,
+        })),
+      ),
+    );
+  verdicts(
+    [
+      'puts in turn',
+      go(
+        get('', 0, 'ErrNoKey'),
+        put('a', 0),
+        put('b', 0, 'ErrVersion'),
+        put('c', 1, 'ErrMaybe'),
+        get('c', 2),
+      ),
+      true,
+    ],
+    ['two puts of one version', go(put('a', 0), put('b', 1), put('c', 1)), false],
+    ['two puts that create the key', go(put('a', 0), put('b', 0), get('b', 2)), false],
+    ['a rejected put that is read', go(put('a', 0), put('b', 5, 'ErrVersion'), get('b', 2)), false],
+    [
+      'a put that is rejected for the right version',
+      go(put('a', 0), get('a', 1), put('b', 1, 'ErrVersion')),
+      false,
+    ],
+    ['a version that skips', go(put('a', 0), put('b', 1), get('b', 3)), 'unknown'],
+    [
+      'the same with a model',
+      go(put('a', 0), put('b', 1), get('b', 3)),
+      false,
+      { model: 'versioned-register' },
+    ],
+    [
+      'the same with a model without versions',
+      go(put('a', 0), put('b', 1), get('b', 3)),
+      'unknown',
+      { model: 'register' },
+    ],
+    [
+      'ZooKeeper',
+      zookeeper('setData,/a,s,1,,BadVersion', 'create,/a,t,,,NodeExists', 'getData,/a,r,,2,'),
+      true,
+    ],
+    ['ZooKeeper with an old version', zookeeper('setData,/a,s,1,3,'), false],
+    [
+      'Consul',
+      consul(
+        'Op:cas Key:x Value:c ModifyIndex:41 -> Success:false',
+        'Op:get Key:x -> Value:b ModifyIndex:57 Success:true',
+      ),
+      true,
+    ],
+    [
+      'Consul with an old index',
+      consul('Op:cas Key:x Value:c ModifyIndex:41 -> Success:true'),
+      false,
+    ],
+    ['one column of revisions', flat('get,x,b,12'), true],
+    ['a revision that decreases', flat('put,x,c,9'), false],
+    ['a revision that may be that of the store', flat('get,x,b,15'), 'unknown'],
+    ['pairs', pairs('1 read [3 [nil nil]] -> [3 [3 8]]'), true],
+    ['pairs with an old version', pairs('1 read [3 [nil nil]] -> [3 [1 8]]'), false],
+    ['maps', maps(1), true],
+    ['maps with an old version', maps(0), false],
+    ['beside the standard fields', inline(1), true],
+    ['beside the standard fields, with an old version', inline(0), false],
+    [
+      'with any names',
+      csv('op,value,need,got', 'put,a,0,1', 'put,b,1,2', 'put,c,1,3'),
+      false,
+      { map: 'ifversion=need,version=got' },
+    ],
+    [
+      'a mismatch without a condition',
+      csv('op,key,value,need,err', 'put,x,a,1,', 'put,x,b,1,ErrVersion', 'get,x,a,1,'),
+      'unknown',
+    ],
+  );
+});
+
+describe('outcomes', () => {
+  const vanished = (output: string): string =>
+    go(
+      'Op:put Key:x Value:a -> Ok:true',
+      'Op:get Key:x -> Value:a Ok:true',
+      `Op:get Key:x -> Value: ${output}`,
+    );
+  const late = (flag: string): string =>
+    go(
+      'Op:write Value:1',
+      `Op:write Value:2 -> ${flag}`,
+      'Op:read -> Value:1',
+      'Op:read -> Value:2',
+    );
+  const refused = (old: number): string =>
+    go(
+      'Op:write Old:0 Value:1 -> Ok:true Value:0',
+      `Op:cas Old:${old} Value:2 -> Ok:false Value:0`,
+      'Op:read Old:0 Value:0 -> Ok:true Value:1',
+    );
+  const deletes = (found: boolean): string =>
+    go(
+      'Op:put Key:x Value:a -> Found:false',
+      'Op:delete Key:x Value: -> Found:true',
+      `Op:delete Key:x Value: -> Found:${found}`,
+      'Op:get Key:x Value: -> Value: Found:false',
+    );
+  const unused = (read: number): string =>
+    go(
+      'Op:Store Value:1 -> Value:0 Ok:true',
+      'Op:Store Value:2 -> Value:0 Ok:true',
+      `Op:Load Value:0 -> Value:${read} Ok:false`,
+    );
+  const skipped = (...last: readonly string[]): string =>
+    csv('op,key,value,result', 'put,x,a,ok', 'put,x,b,ok', ...last);
+  verdicts(
+    ['a read that is not ok', vanished('Ok:false'), 'unknown'],
+    [
+      'the same as absent',
+      vanished('Ok:false'),
+      false,
+      { assumptions: { 'get:Ok:false': 'absent' } },
+    ],
+    ['the same as failed', vanished('Ok:false'), true, { assumptions: { 'Ok:false': 'failed' } }],
+    ["a client's own error for a missing key", vanished('Err:badger: no entry'), 'unknown'],
+    ['an error of the server', vanished('Err:no leader found'), true],
+    ['a flag for a missing key', vanished('NotFound:true'), false],
+    ['a write that is marked unknown', late('Unknown:true'), true],
+    ['a write that is not', late('Unknown:false'), false],
+    ['a write with an unfamiliar flag', late('Shaky:true'), 'unknown'],
+    [
+      'the same with its meaning',
+      late('Shaky:true'),
+      true,
+      { assumptions: { 'Shaky:true': 'unknown' } },
+    ],
+    ['the same with its role', late('Shaky:true'), true, { map: 'unknown=Output.Shaky' }],
+    ['a cas that is rightly refused', refused(3), true],
+    ['a cas that is wrongly refused or failed', refused(1), 'unknown'],
+    ['a cas that is wrongly refused', refused(1), false, { request: { failedCas: 'observed' } }],
+    [
+      'a cas that returns 0',
+      csv('op,old,value,result', 'write,,1,', 'cas,4,2,0', 'cas,1,3,1', 'read,,,3'),
+      true,
+    ],
+    ['a delete that finds nothing', deletes(false), true],
+    ['a key that is deleted twice', deletes(true), false],
+    ['fields that an operation does not use', unused(2), true],
+    ['the same with a stale read', unused(1), false],
+    ['a write with an unfamiliar status', skipped('put,x,a,replayed', 'get,x,b,ok'), 'unknown'],
+    [
+      'the same with its meaning',
+      skipped('put,x,a,replayed', 'get,x,b,ok'),
+      true,
+      { assumptions: { replayed: 'failed' } },
+    ],
+    ['a stale read before it', skipped('get,x,a,ok', 'put,x,a,replayed'), false],
+    [
+      'a read of 0 from an absent key',
+      go('Op:read -> Value:0', 'Op:write Value:1', 'Op:read -> Value:1'),
+      'unknown',
+    ],
+    ['a read of 0 after a write', go('Op:write Value:1', 'Op:read -> Value:0'), false],
+  );
+
+  test('rejects an assumption that matches nothing', async () => {
+    expect(await checkText(late('Unknown:true'), { assumptions: { ErrTypo: 'absent' } })).toMatch(
+      /^rejected: --assume ErrTypo/,
+    );
+  });
+});
+
+describe('fields and results', () => {
+  const previous = (result: number): string =>
+    csv('op,value,returned', 'put,5,', 'put,6,5', `put,7,${result}`, 'get,,7');
+  const appends = (old: string): string =>
+    go(
+      'Op:append Key:x Value:p -> Value:',
+      'Op:append Key:x Value:q -> Value:p',
+      `Op:append Key:x Value:r -> Value:${old}`,
+      'Op:get Key:x -> Value:pqr',
+    );
+  const withField = (first: string, second: string, read = 2): string =>
+    go(`Op:write Value:1 ${first}`, `Op:write Value:2 ${second}`, `Op:read -> Value:${read}`);
+  const slots = csv('op,slot,value', 'write,p,1', 'write,q,2', 'read,p,1');
+  verdicts(
+    ['puts that return the previous value', previous(6), true],
+    ['a put that returns an older one', previous(5), 'unknown'],
+    ['the same as getset', previous(5), false, { map: 'getset=put' }],
+    ['the same without results', previous(5), true, { map: 'ignore=result' }],
+    ['appends that return the previous string', appends('pq'), true],
+    ['an append that returns an older one', appends('p'), 'unknown'],
+    [
+      'the same with its meaning',
+      appends('p'),
+      false,
+      { assumptions: { 'append:result': 'previous' } },
+    ],
+    ['a constant field', withField('Mode:fast', 'Mode:fast'), true],
+    ['a field that repeats the value', withField('Echo:1', 'Echo:2'), true],
+    ['metadata', withField('RequestId:8', 'RequestId:9'), true],
+    ['a field that varies', withField('Lease:8', 'Lease:9'), 'unknown'],
+    ['the same, ignored', withField('Lease:8', 'Lease:9'), true, { map: 'ignore=Input.Lease' }],
+    ['an output that varies, and a stale read', withField('-> Epoch:8', '-> Epoch:9', 1), false],
+    ['a constant condition', withField('Expected:7', 'Expected:7'), false],
+    ['a key with an unfamiliar name', slots, 'unknown'],
+    ['the same with its role', slots, true, { map: 'key=slot' }],
+    [
+      'no operation column',
+      '5,<nil>,1,2\n6,<nil>,3,4\n<nil>,5,5,6\n',
+      false,
+      { map: 'value=1,result=2,start=3,end=4' },
+    ],
+    [
+      'calls and returns with a payload',
+      rows(
+        [
+          [1, 5, 0],
+          [1, 6, 0],
+          [0, 0, 5],
+        ].flatMap(([Op, argument, Value]) => [
+          { action: 'call', proc: 1, data: { Op, Value: argument } },
+          { action: 'return', proc: 1, data: { Value } },
+        ]),
+      ),
+      false,
+      { map: 'read=0,write=1' },
+    ],
+  );
+
+  test('names the field and the flag that settles it', async () => {
+    expect(await checkText(withField('Lease:8', 'Lease:9'))).toContain(
+      'the field Input.Lease of write was not interpreted, and has values such as 8. Use --map ignore=Input.Lease',
+    );
+  });
+});
+
+describe('kinds of objects', () => {
+  const pops = (first: number, second: number): string =>
+    csv('op,value', 'push,1', 'push,2', `pop,${first}`, `pop,${second}`);
+  const nested = edn(
+    '0 acquire nil',
+    '0 acquire nil',
+    '0 release nil',
+    '0 release nil',
+    '1 acquire nil',
+  );
+  const set = (...reads: readonly string[]): string =>
+    edn('0 add 1', '0 add 2', ...reads.map((read) => `1 read nil -> ${read}`));
+  const fork = (...reads: readonly string[]): string =>
+    edn(
+      '0 txn [[:w :x 1]]',
+      '1 txn [[:w :y 1]]',
+      ...reads.map((read, i) => `${2 + i} txn [[:r :x nil] [:r :y nil]] -> ${read}`),
+    );
+  const predicate = (read: number): string =>
+    edn(
+      '0 txn [[:w :x 1]]',
+      '0 txn [[:w :x 2]]',
+      `1 txn [[:r :x nil]] -> [[:r :x ${read}]]`,
+      '1 txn [[:rp :true nil]] -> [[:rp :true {:x 2}]]',
+    );
+  verdicts(
+    ['a stack or a queue', pops(1, 2), 'unknown'],
+    ['a queue', pops(1, 2), true, { model: 'queue' }],
+    ['a queue in reverse', pops(2, 1), false, { model: 'queue' }],
+    ['neither', pops(2, 2), false],
+    ['a lock that may be reentrant', nested, 'unknown'],
+    ['a reentrant lock', nested, true, { model: 'reentrant-mutex' }],
+    [
+      'a reentrant lock with two holders',
+      edn('0 acquire nil', '0 acquire nil', '0 release nil', '1 acquire nil'),
+      false,
+    ],
+    ['a set that converges', set('#{1}', '#{1 2}'), 'unknown'],
+    ['a set that loses an element', set('#{1 2}', '#{1}'), false],
+    ['a set that is read as nil', set('nil'), 'unknown', { request: { checkers: ['set'] } }],
+    [
+      'the same after a full read',
+      set('#{1 2}', 'nil'),
+      true,
+      { request: { checkers: ['set'], nilRead: 'any' } },
+    ],
+    [
+      'a stale read without a fork',
+      fork('[[:r :x 1] [:r :y nil]]', '[[:r :x 1] [:r :y 1]]'),
+      'unknown',
+    ],
+    ['a long fork', fork('[[:r :x 1] [:r :y nil]]', '[[:r :x nil] [:r :y 1]]'), false],
+    ['a predicate read', predicate(2), 'unknown'],
+    ['an anomaly beside a predicate read', predicate(1), false],
+  );
+
+  test.each([
+    ['1', true],
+    ['', false],
+  ])('checks transactions for causal consistency: "%s"', async (read, verdict) => {
+    const text = [
+      'txn_id,client,op,key,value',
+      '1,0,write,x,1',
+      '1,0,write,z,1',
+      '2,1,read,x,1',
+      '2,1,write,y,1',
+      '3,2,read,y,1',
+      `3,2,read,z,${read}`,
+    ].join('\n');
+    expect(await checkText(text, { request: { checkers: ['causal'] } })).toMatch(
+      new RegExp(`^${verdict}`),
+    );
+  });
+});
+
+describe('the order of lines', () => {
+  /** Formats events, each given as `process type f value position`. The field `name` holds the position. */
+  const lines = (name: string, ...events: readonly string[]): string =>
+    events
+      .map((event) => event.split(' '))
+      .map(
+        ([process, type, f, value, at]) =>
+          `{:process ${process} :type :${type} :f :${f} :value ${value} :${name} ${at}}\n`,
+      )
+      .join('');
+  const writes = ['0 invoke write 1 1', '0 ok write 1 2', '0 invoke write 2 3', '0 ok write 2 6'];
+  for (const name of ['index', 'time'])
+    verdicts(
+      [
+        `grouped, overlapping by ${name}`,
+        lines(name, ...writes, '1 invoke read nil 4', '1 ok read 1 5'),
+        true,
+      ],
+      [
+        `grouped, stale by ${name}`,
+        lines(name, '1 invoke read nil 7', '1 ok read 1 8', ...writes),
+        false,
+      ],
+    );
+  const interleaved = lines(
+    'time',
+    '2 invoke write 1 0',
+    ...writes,
+    '1 invoke read nil 4',
+    '1 ok read 1 5',
+    '2 info write 1 9',
+  ).replace(/write :value 1 :time ([09])/g, 'write :value 3 :time $1');
+  verdicts(
+    ['interleaved against the times', interleaved, 'unknown'],
+    ['the same by time', interleaved, true, { assumptions: { order: 'time' } }],
+  );
+});
+
+test('a model may return several states', async () => {
+  const model = join(dir, 'lossy.mjs');
+  const step = "(s, op, { value }) => (op.f === 'write' ? [s, op.value] : s === value ? [s] : [])";
+  writeFileSync(
+    model,
+    `export default { name: 'lossy', nondeterministic: true, init: 0, key: (s) => s, step: ${step} };`,
+  );
+  const reads = (...values: readonly number[]): Promise<string> =>
+    checkText(edn('0 write 1', '0 write 2', ...values.map((value) => `1 read nil -> ${value}`)), {
+      model,
+    });
+  expect(await reads(1, 1)).toMatch(/^true/);
+  expect(await reads(1, 2)).toMatch(/^false/);
+});
+
+test('says how the file was read, on the fast path too', async () => {
+  const path = join(dir, 'summary');
+  writeFileSync(path, go(put('a', 0), put('b', 0, 'ErrVersion'), get('a', 1)));
+  expect((await checkJob({ path, request: {} })).reading).toMatch(
+    /^versioned-register \(cas-version, read\); put with ErrVersion means mismatch; versions in /,
+  );
+  writeFileSync(path, csv('op,value', 'write,1', 'read,1'));
+  const { reading, declined } = await checkJob({ path, request: {} });
+  expect([reading, declined]).toEqual(['register (read, write)', undefined]);
+});
+
+test.each(['jsonl', 'edn'])('converting to %s keeps versions and mismatches', async (extension) => {
+  const [input, path] = [join(dir, 'versions.txt'), join(dir, `versions.${extension}`)];
+  for (const version of [0, 1]) {
+    writeFileSync(input, go(put('a', 0), get('a', 1), put('b', version, 'ErrVersion')));
+    await convertHistory(input, path, { store: dir });
+    expect((await checkJob({ path, request: {} })).verdict.valid).toBe(version === 0);
+  }
+});
