@@ -19,6 +19,7 @@ const SLOW = [
   'src/checkers/analyze/check-registers.test.ts',
   'src/checkers/analyze/explain-suspects.test.ts',
   'src/checkers/analyze/external-formats.test.ts',
+  'src/checkers/analyze/external-shapes.test.ts',
   'src/checkers/analyze/parallel-keys.test.ts',
   'src/checkers/check-columnar.test.ts',
   'src/checkers/corpus.test.ts',

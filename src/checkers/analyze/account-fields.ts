@@ -11,7 +11,8 @@ import {
   roleOf,
   sideOf,
 } from '../../history/formats/field-roles.ts';
-import { cellText, isRead } from '../../history/formats/row-record.ts';
+import { cellText } from '../../history/formats/row-record.ts';
+import { isRead } from '../../history/formats/vocabulary.ts';
 import { itemsOf } from '../../history/written.ts';
 import { labelOf } from './outcomes.ts';
 import type { Reading } from './reading.ts';
@@ -93,7 +94,7 @@ function offerAsKey(all: readonly Operation[], name: string, reading: Reading): 
   const isConfined = (part: readonly Operation[]): boolean => {
     const written = writtenValues(part);
     return part.every(
-      ({ f, end }) => !isRead(f) || isZero(end.value) || written.has(String(end.value)),
+      ({ f, end }) => !isRead(f) || isZero(end.value) || written.has(cellText(end.value)),
     );
   };
   const repeatsValue = all.every(
@@ -148,7 +149,7 @@ export function interpretExpectedValues(all: readonly Operation[], reading: Read
             Array.isArray(op.invoke.value)
           )
             continue;
-          const expected = isZero(old) && !written.has(String(old)) ? null : old;
+          const expected = isZero(old) && !written.has(cellText(old)) ? null : old;
           rewrite(op, { f: 'cas', value: [expected, op.f === 'delete' ? null : op.invoke.value] });
         }
       }
@@ -214,11 +215,14 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
           for (const op of named) rewrite(op, { f: 'getappend' });
           continue;
         }
-      } else if (/write|delete/.test(f) && results.some((result) => written.has(String(result)))) {
+      } else if (
+        /write|delete/.test(f) &&
+        results.some((result) => written.has(cellText(result)))
+      ) {
         if (choose('previous')) {
           for (const op of operations)
             op.end.result =
-              isZero(resultOf(op)) && !written.has(String(resultOf(op))) ? null : resultOf(op);
+              isZero(resultOf(op)) && !written.has(cellText(resultOf(op))) ? null : resultOf(op);
           for (const op of named)
             rewrite(op, { f: 'getset', value: f === 'delete' ? null : op.invoke.value });
           continue;

@@ -1,5 +1,4 @@
 /** Runs the steps that interpret the operations of a history from another tool, in the order that they depend on. */
-import type { Value } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
 import { roleOf } from '../../history/formats/field-roles.ts';
 import { isVersioned } from '../../history/independent.ts';
@@ -65,11 +64,11 @@ function withoutPredicateReads(history: History, reading: Reading): History {
   const { microNames } = surveyEvents(history.events);
   const unknown = new Set([...microNames].filter((f) => !/^(?:r|w|append|send|poll|)$/.test(f)));
   if (unknown.size === 0) return history;
-  const reads = new Set<Value | undefined>();
+  const reads = new Set<string>();
   for (const { type, value } of history.events)
     for (const [f, , item = null] of itemsOf(value).map(itemsOf)) {
       if (item !== null && type === 'invoke') unknown.delete(f as string);
-      if (item !== null && unknown.has(f as string)) reads.add(f);
+      if (item !== null && unknown.has(f as string)) reads.add(f as string);
     }
   if (reads.size === 0) return history;
   reading.gaps.push(`the micro-operation ${[...reads].join(', ')} is not checked.`);
@@ -77,7 +76,7 @@ function withoutPredicateReads(history: History, reading: Reading): History {
     event.f === 'txn' && Array.isArray(event.value)
       ? {
           ...event,
-          value: itemsOf(event.value).filter((micro) => !reads.has(itemsOf(micro)[0])),
+          value: itemsOf(event.value).filter((micro) => !reads.has(itemsOf(micro)[0] as string)),
         }
       : event,
   );

@@ -1,8 +1,14 @@
 /** Interprets the flags, status words and errors with which a program reports how an operation ended. */
 import { shellQuote } from '../../base/shell-quote.ts';
-import { isSuccessWord, isTransient, isZero, roleOf } from '../../history/formats/field-roles.ts';
-import { FAILURE, cellText, isRead } from '../../history/formats/row-record.ts';
-import { parseEventType } from '../../history/formats/vocabulary.ts';
+import {
+  FAILURE,
+  isSuccessWord,
+  isTransient,
+  isZero,
+  roleOf,
+} from '../../history/formats/field-roles.ts';
+import { cellText } from '../../history/formats/row-record.ts';
+import { isRead, parseEventType } from '../../history/formats/vocabulary.ts';
 import { isTimeoutError } from '../../history/timed-out.ts';
 import type { CheckJob } from './check-types.ts';
 import type { Reading } from './reading.ts';
@@ -56,7 +62,7 @@ export function interpretOutcomes(
       if (name !== 'result') return fieldOf(op, name);
       if (op.f === 'acquire' || op.f === 'release')
         return op.end.result ?? (op.end.value === 'false' ? 'false' : undefined);
-      const isValue = isRead(f) || (op.f !== 'cas' && written.has(String(op.end.result)));
+      const isValue = isRead(f) || (op.f !== 'cas' && written.has(cellText(op.end.result)));
       return isValue ? undefined : op.end.result;
     };
     // A flag that is false in every operation of one kind may be meant only for other kinds.

@@ -1,10 +1,10 @@
 /** Presents a history from another tool as operations whose events can be reinterpreted in place. */
 import type { History, HistoryEvent } from '../../history/event.ts';
+import { cellText } from '../../history/formats/row-record.ts';
 import { type Role, roleOf } from '../../history/formats/field-roles.ts';
-import { canonicalName } from '../../history/normalize/known-names.ts';
+import { isRead, canonicalName } from '../../history/formats/vocabulary.ts';
 import { surveyEvents } from '../../history/survey.ts';
 import { itemsOf } from '../../history/written.ts';
-import { isRead } from '../../history/formats/row-record.ts';
 
 type Event = { -readonly [K in keyof HistoryEvent]: HistoryEvent[K] };
 
@@ -64,7 +64,9 @@ export function rewrite({ invoke, end }: Operation, change: Partial<Event>): voi
 export function writtenValues(operations: readonly Operation[]): Set<string> {
   return new Set(
     operations.flatMap(({ f, invoke: { value } }) =>
-      isRead(f) || f === 'delete' ? [] : String(f === 'cas' ? (itemsOf(value)[1] ?? value) : value),
+      isRead(f) || f === 'delete'
+        ? []
+        : cellText(f === 'cas' ? (itemsOf(value)[1] ?? value) : value),
     ),
   );
 }

@@ -1,5 +1,6 @@
 /** Finds the versions that updates require and that responses report, and converts them for the versioned models. */
 import type { Value } from '../../base/operation.ts';
+import { cellText } from '../../history/formats/row-record.ts';
 import { isZero, sideOf } from '../../history/formats/field-roles.ts';
 import { asPair } from '../../history/independent.ts';
 import type { Reading } from './reading.ts';
@@ -44,7 +45,7 @@ export function interpretVersions(
   );
   if (names.length === 0) return undefined;
   reading.facts.add(`versions in ${[...new Set(names)].join(' and ')}`);
-  const reported = new Set(versioned.map((each) => String(each.reported)));
+  const reported = new Set(versioned.map((each) => cellText(each.reported)));
   const written = writtenValues(all);
   // The column `expected` may hold versions rather than values.
   const oldOf = ({ f, invoke, end }: Operation): unknown =>
@@ -56,7 +57,7 @@ export function interpretVersions(
     .map(oldOf)
     .filter((old) => !isZero(old));
   const count = (values: Set<string>): number =>
-    olds.filter((old) => values.has(String(old))).length;
+    olds.filter((old) => values.has(cellText(old))).length;
   const oldsAreVersions =
     olds.length > 0 &&
     olds.every(Number.isSafeInteger) &&
@@ -64,7 +65,7 @@ export function interpretVersions(
   // ZooKeeper creates a node with version 0, whereas other stores use that version for an absent key.
   const atZero = new Set(
     versioned.flatMap(({ op, reported: version }) =>
-      version === 0 && op.f === 'read' ? String(op.end.value) : [],
+      version === 0 && op.f === 'read' ? cellText(op.end.value) : [],
     ),
   );
   for (const each of versioned) {
@@ -79,7 +80,7 @@ export function interpretVersions(
       rewrite(op, { f: 'cas-version', value: [each.expected, value] });
     else if (op.f === 'create') rewrite(op, { f: 'cas', value: [null, value] });
     else {
-      if (op.f === 'write' && atZero.has(String(value))) each.reported ??= 0;
+      if (op.f === 'write' && atZero.has(cellText(value))) each.reported ??= 0;
       op.invoke.f = op.end.f = op.f === 'cas' && each.expected !== undefined ? 'write' : op.f;
     }
     if (op.f === 'read' && op.end.value === '' && !written.has('')) op.end.value = null;
@@ -141,7 +142,7 @@ function findVersions(
     const seen = new Map(
       all.flatMap((op) =>
         op.f === 'read'
-          ? [[`${op.end.key} ${String(op.end.value)}`, fieldOf(op, input as string)]]
+          ? [[`${op.end.key} ${cellText(op.end.value)}`, fieldOf(op, input as string)]]
           : [],
       ),
     );
@@ -149,7 +150,9 @@ function findVersions(
     const echo = input.startsWith('value.') ? 'ignored' : 'produced';
     const votes = operations.flatMap((op) => {
       const version =
-        op.end.type === 'ok' ? seen.get(`${op.invoke.key} ${String(op.invoke.value)}`) : undefined;
+        op.end.type === 'ok'
+          ? seen.get(`${op.invoke.key} ${cellText(op.invoke.value)}`)
+          : undefined;
       return version === undefined ? [] : Number(version) === expectedOf(op) ? echo : 'required';
     });
     const isConstant = all.every(

@@ -92,7 +92,7 @@ test.each([
   ['0 invoke read', 'heap', { why: 'unknown built-in model "heap"' }],
   ['0 invoke acquire\n1 invoke release', undefined, { model: 'mutex' }],
   ['0 invoke get\n1 invoke append "x"', undefined, { model: 'append-kv' }],
-  ['0 invoke enqueue 1', undefined, { candidates: ['queue', 'unordered-queue'] }],
+  ['0 invoke enqueue 1', undefined, { model: 'queue' }],
   [
     '0 invoke push 1\n1 invoke pop',
     undefined,

@@ -117,7 +117,7 @@ describe('from a file', () => {
 
   test.each([
     ['node', 'n1', true],
-    ['error', 'refused', true],
+    ['error', 'connection refused', true],
     ['error', '', false],
   ])('with %s "%s", has to reread the whole table: %s', async (column, cell, together) => {
     const path = join(dir, 'more.csv');

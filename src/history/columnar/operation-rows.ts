@@ -7,7 +7,7 @@ import { plural } from '../../base/format.ts';
 import { IntList } from '../../base/int-list.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { orderByTime } from '../formats/order-by-time.ts';
-import { isRead } from '../formats/row-record.ts';
+import { isRead } from '../formats/vocabulary.ts';
 import { INVOKE, NO_END, type ScannedEvent, emptyEvent } from './scanned.ts';
 import { NIL, NONE } from './values.ts';
 

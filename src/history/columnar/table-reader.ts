@@ -4,12 +4,18 @@
  * the general reader.
  */
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { canonicalName } from '../normalize/known-names.ts';
+import { isRead, canonicalName } from '../formats/vocabulary.ts';
 import type { Operation, Row } from '../formats/order-by-time.ts';
 import type { Timestamp } from '../formats/timestamps.ts';
 import type { RecordSink } from '../formats/record-sink.ts';
-import { type Fields, isIncidental, isTransient, isZero, roleOf } from '../formats/field-roles.ts';
-import { FAILURE, isRead } from '../formats/row-record.ts';
+import {
+  FAILURE,
+  type Fields,
+  isIncidental,
+  isTransient,
+  isZero,
+  roleOf,
+} from '../formats/field-roles.ts';
 import type { Rows } from '../formats/rows.ts';
 import type { EventPicker } from './event-picker.ts';
 import { LineReader } from './line-reader.ts';

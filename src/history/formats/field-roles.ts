@@ -1,6 +1,5 @@
 /** Classifies the fields that remain after an operation's name, key, value and times have been found. */
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { FAILURE } from './row-record.ts';
 import { parseEventType } from './vocabulary.ts';
 
 /** The remaining fields of an invocation or a completion, by their names in the file. */
@@ -23,6 +22,10 @@ const ROLES = {
     /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|addr|address|nanos|millis|edat)$|^(?:seq\w*|serial|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|note|comment|message|msg|metadata|bytes|size|run|seed|test)$/,
 } as const;
 export type Role = keyof typeof ROLES;
+
+/** Matches a cell that reports a failure, such as `timed out`, whichever column it is in. */
+export const FAILURE =
+  /^(?:(?:rpc )?error: .*|(?:[\w/]+ )?(?:fail|failed|failure|error|errored|aborted|rejected|time(?:d[ _-]?)?out|unavailable|deadline[ _]exceeded))$/i;
 
 const INPUT_NAME =
   /^(?:input|in|request|req|args|params|op|operation)\.|^(?:expect|if|prev|old|cond|required|base)/i;

@@ -1,8 +1,8 @@
 /** Attaches to a row's events the cells that the reader has not fully interpreted, so that the check accounts for them. */
-import { isSuccessWord, isTransient, roleOf, sideOf } from './field-roles.ts';
+import { FAILURE, isSuccessWord, isTransient, roleOf, sideOf } from './field-roles.ts';
 import { type ColumnMap, type Field, ignoredColumns } from './fields.ts';
-import { FAILURE, type ParsedRow, cellText, isRead } from './row-record.ts';
-import { parseOutcome } from './vocabulary.ts';
+import { type ParsedRow, cellText } from './row-record.ts';
+import { isRead, parseOutcome } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 

@@ -5,8 +5,8 @@
 import { plural } from '../../base/format.ts';
 import { deriveKeysFromUrls } from './url-keys.ts';
 import type { SourceLocation } from './order-by-time.ts';
-import { cellText, isRead } from './row-record.ts';
-import { parseOutcome } from './vocabulary.ts';
+import { cellText } from './row-record.ts';
+import { isRead, parseOutcome } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 

@@ -5,7 +5,8 @@ import type { TimedRow } from './clock-wraparound.ts';
 import { type Operation, type SourceLocation, type Row, pairByTime } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps, sinceFirst } from './timestamps.ts';
 import type { RecordSink } from './record-sink.ts';
-import { isRead, type TxnStep } from './row-record.ts';
+import { type TxnStep } from './row-record.ts';
+import { isRead } from './vocabulary.ts';
 import { type RunRow, type RunColumn, areIndependentRuns, separateRuns } from './row-runs.ts';
 import type { RowTimes } from './row-times.ts';
 

@@ -1,8 +1,7 @@
 /** Converts the cells of one row to an event, with its argument, result and outcome. */
-import { getOrCreate } from '../../base/get-or-create.ts';
-import { canonicalName } from '../normalize/known-names.ts';
+import { FAILURE } from './field-roles.ts';
 import type { FieldColumns, Field } from './fields.ts';
-import { parseEventType } from './vocabulary.ts';
+import { isRead, parseEventType } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 
@@ -29,22 +28,11 @@ export interface ParsedRow {
   readonly columns: FieldColumns;
 }
 
-const READ_OPERATIONS = new Set(['read', 'dequeue', 'pop', 'generate']);
-const readNames = new Map<unknown, boolean>();
-
-/** Returns whether an operation takes no argument and returns a value, as `get` and `dequeue` do. */
-export function isRead(f: unknown): boolean {
-  return getOrCreate(readNames, f, () => READ_OPERATIONS.has(canonicalName(String(f))));
-}
-
 /** Matches the contents of an error column that mean that there was no error, such as `none` or `0`. */
 export const NO_ERROR = /^(?:|false|no|none|null|nil|<nil>|ok|success|0+|\[\]|\{\})$/i;
 /** Matches words that mark a message as an error rather than a comment. */
 export const ERROR =
   /\berr|error|fail|time.?d?.?out|deadline|refus|reject|unavail|unreach|reset|exception|abort|cancel|clos|lost|unknown/i;
-/** Matches a cell that reports a failure, such as `timed out`, whichever column it is in. */
-export const FAILURE =
-  /^(?:(?:rpc )?error: .*|(?:[\w/]+ )?(?:fail|failed|failure|error|errored|aborted|rejected|time(?:d[ _-]?)?out|unavailable|deadline[ _]exceeded))$/i;
 /** Matches a not-found response to a read, which is a result rather than a failure. */
 const NOT_FOUND_RESPONSE =
   /^404$|^\W*(?:err)?no(?:t[ _-]?found|(?:[ _-]?such)?[ _-]?(?:key|item|row))\W*$/i;

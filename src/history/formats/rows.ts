@@ -16,7 +16,6 @@ import type { Operation, SourceLocation, Row } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
 import type { RecordSink } from './record-sink.ts';
 import {
-  isRead,
   type Cells,
   ERROR,
   NO_ERROR,
@@ -36,7 +35,7 @@ import { RowOrder } from './row-order.ts';
 import { RowRuns } from './row-runs.ts';
 import { RowTimes, type LocatedRow } from './row-times.ts';
 import { parseCall, withCall } from './call-syntax.ts';
-import { normalizeOperationName, parseOutcome } from './vocabulary.ts';
+import { isRead, normalizeOperationName, parseOutcome } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 
@@ -113,7 +112,7 @@ export class Rows {
     // Without an operation column, a row is a write if it has an argument.
     const isUnnamed =
       columns.f === undefined && columns.start !== undefined && 'result' in this.#map;
-    const hasArgument = !/^(?:null|<nil>|-|)$/.test(String(cells[columns.value ?? -1] ?? null));
+    const hasArgument = !/^(?:null|<nil>|-|)$/.test(cellText(cells[columns.value ?? -1] ?? null));
     const name = isUnnamed ? (hasArgument ? 'write' : 'read') : cells[columns.f ?? -1];
     const call = this.aliases.has(name) ? undefined : parseCall(name);
     const valueCell = cells[columns.value ?? -1] ?? null;

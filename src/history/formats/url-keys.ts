@@ -1,5 +1,5 @@
 /** Derives keys from request URLs. For example, `http://n1:80/kv?key=a&quorum=true` becomes `/kv?key=a`. */
-import { isRead as isReadName } from './row-record.ts';
+import { isRead as isReadName } from './vocabulary.ts';
 
 type Json = Record<string, unknown>;
 

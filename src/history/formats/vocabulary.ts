@@ -1,4 +1,5 @@
 /** Translates the words that other tools use for event types and operations to hermes's names. */
+import { getOrCreate } from '../../base/get-or-create.ts';
 import type { EventType } from '../event.ts';
 
 const EVENT_TYPE_SYNONYMS: Readonly<Record<EventType, string>> = {
@@ -56,4 +57,50 @@ export function normalizeOperationName(word: string): string {
   if (STANDARD_OPERATIONS.has(word)) return word;
   const lowercase = word.trim().toLowerCase();
   return STANDARD_OPERATIONS.has(lowercase) ? lowercase : word;
+}
+
+/**
+ * Maps common names of operations to the names that the models use. The keys are in lowercase and have no word
+ * separators.
+ */
+const SYNONYMS: Readonly<Record<string, string>> = {
+  ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
+  ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
+  ...{ lookup: 'read', getdata: 'read', setdata: 'write' },
+  ...{ del: 'delete', lock: 'acquire', unlock: 'release' },
+  ...{ trylock: 'acquire', tryacquire: 'acquire' },
+  ...{ compareandset: 'cas', compareandswap: 'cas', compareexchange: 'cas' },
+  ...{ getandset: 'getset', swap: 'getset', exchange: 'getset' },
+  ...{ offer: 'enqueue', enq: 'enqueue', poll: 'dequeue', deq: 'dequeue' },
+};
+/** Matches the prefix of an enum member, such as Python's `Op.WRITE`. */
+const ENUM_PREFIX = /^\w*(?:op|type|kind|action|command|method)(?:\.|::)/;
+
+/** The default increment of each counter operation. */
+export const INCREMENTS: Readonly<Record<string, number>> = {
+  ...{ inc: 1, incr: 1, incrby: 1, increment: 1, incrementandget: 1, addandget: 1 },
+  ...{ dec: -1, decr: -1, decrby: -1, decrement: -1, decrementandget: -1 },
+  ...{ getandincrement: 1, getandadd: 1, fetchadd: 1, getanddecrement: -1, fetchsub: -1 },
+};
+
+export function bareName(f: string): string {
+  return f
+    .toLowerCase()
+    .replace(ENUM_PREFIX, '')
+    .replaceAll(/[^a-z]/g, '');
+}
+
+/** Returns the canonical name of an operation, which may still be unknown to the models. */
+export function canonicalName(f: string): string {
+  const bare = bareName(f);
+  if (Object.hasOwn(INCREMENTS, bare)) return 'add';
+  return Object.hasOwn(SYNONYMS, bare) ? (SYNONYMS[bare] as string) : bare;
+}
+
+const READ_OPERATIONS = new Set(['read', 'dequeue', 'pop', 'generate']);
+const readNames = new Map<unknown, boolean>();
+
+/** Returns whether an operation takes no argument and returns a value, as `get` and `dequeue` do. */
+export function isRead(f: unknown): boolean {
+  return getOrCreate(readNames, f, () => READ_OPERATIONS.has(canonicalName(String(f))));
 }

@@ -7,7 +7,7 @@ import { UserError } from '../../base/user-error.ts';
 import { casPair } from './event-normalizer.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { asPair, everyInvocation } from '../independent.ts';
-import { canonicalName } from './known-names.ts';
+import { canonicalName } from '../formats/vocabulary.ts';
 import { itemsOf } from '../written.ts';
 import { surveyEvents } from '../survey.ts';
 

@@ -3,51 +3,21 @@ import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { RESULT_NAMES } from '../formats/fields.ts';
 import { isOutcome } from '../formats/row-record.ts';
-import { isOperation, parseEventType } from '../formats/vocabulary.ts';
+import {
+  INCREMENTS,
+  bareName,
+  canonicalName,
+  isOperation,
+  parseEventType,
+} from '../formats/vocabulary.ts';
 import { isValue } from '../event-values.ts';
 import { surveyEvents } from '../survey.ts';
 
-/**
- * Maps common names of operations to the names that the models use. The keys are in lowercase and have no word
- * separators.
- */
-const SYNONYMS: Readonly<Record<string, string>> = {
-  ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
-  ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
-  ...{ lookup: 'read', getdata: 'read', setdata: 'write' },
-  ...{ del: 'delete', lock: 'acquire', unlock: 'release' },
-  ...{ trylock: 'acquire', tryacquire: 'acquire' },
-  ...{ compareandset: 'cas', compareandswap: 'cas', compareexchange: 'cas' },
-  ...{ getandset: 'getset', swap: 'getset', exchange: 'getset' },
-  ...{ offer: 'enqueue', enq: 'enqueue', poll: 'dequeue', deq: 'dequeue' },
-};
-/** Matches the prefix of an enum member, such as Python's `Op.WRITE`. */
-const ENUM_PREFIX = /^\w*(?:op|type|kind|action|command|method)(?:\.|::)/;
 /** The operations that take no argument. Any value that a client logged with their invocation is discarded. */
 const WITHOUT_ARGUMENT = new Set(['read', 'dequeue']);
 
-/** The default increment of each counter operation. */
-const INCREMENTS: Readonly<Record<string, number>> = {
-  ...{ inc: 1, incr: 1, incrby: 1, increment: 1, incrementandget: 1, addandget: 1 },
-  ...{ dec: -1, decr: -1, decrby: -1, decrement: -1, decrementandget: -1 },
-  ...{ getandincrement: 1, getandadd: 1, fetchadd: 1, getanddecrement: -1, fetchsub: -1 },
-};
 /** Matches the counter operations, such as `getAndAdd`, that return the value from before the increment. */
 const RETURNS_PREVIOUS = /^(?:getand|fetch)/;
-
-function bareName(f: string): string {
-  return f
-    .toLowerCase()
-    .replace(ENUM_PREFIX, '')
-    .replaceAll(/[^a-z]/g, '');
-}
-
-/** Returns the canonical name of an operation, which may still be unknown to the models. */
-export function canonicalName(f: string): string {
-  const bare = bareName(f);
-  if (Object.hasOwn(INCREMENTS, bare)) return 'add';
-  return Object.hasOwn(SYNONYMS, bare) ? (SYNONYMS[bare] as string) : bare;
-}
 
 /** Returns a note that lists the renamed operations. */
 export function namesNote(names: readonly string[]): string {

@@ -5,7 +5,7 @@
 import { plural } from '../../base/format.ts';
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
-import { canonicalName } from './known-names.ts';
+import { canonicalName } from '../formats/vocabulary.ts';
 import { surveyEvents } from '../survey.ts';
 
 const NIL_PLACEHOLDER =

@@ -6,7 +6,7 @@ import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../event.ts';
 import { asKey } from '../independent.ts';
 import { type Pair, fieldsOf, isNamed } from './key-forms.ts';
-import { canonicalName } from './known-names.ts';
+import { canonicalName } from '../formats/vocabulary.ts';
 import { itemsOf } from '../written.ts';
 import { surveyEvents } from '../survey.ts';
 

@@ -7,7 +7,7 @@ import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { EventType, History, HistoryEvent } from '../event.ts';
 import type { TxnStep } from '../formats/row-record.ts';
-import { canonicalName } from './known-names.ts';
+import { canonicalName } from '../formats/vocabulary.ts';
 import { hasUntimedOrder } from './untimed-order.ts';
 import { surveyEvents } from '../survey.ts';
 

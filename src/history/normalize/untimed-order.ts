@@ -1,7 +1,7 @@
 /** Ensures that the order of each client's operations is not ignored in a history without invocation times. */
 import { UserError } from '../../base/user-error.ts';
 import type { History, HistoryEvent } from '../event.ts';
-import { canonicalName } from './known-names.ts';
+import { canonicalName } from '../formats/vocabulary.ts';
 import { surveyEvents } from '../survey.ts';
 
 /**
