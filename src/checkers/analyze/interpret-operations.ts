@@ -1,6 +1,7 @@
 /** Runs the steps that interpret the operations of a history from another tool, in the order that they depend on. */
 import type { History } from '../../history/event.ts';
 import { roleOf } from '../../history/formats/field-roles.ts';
+import { isOperation } from '../../history/formats/vocabulary.ts';
 import { isVersioned } from '../../history/independent.ts';
 import { surveyEvents } from '../../history/survey.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -21,7 +22,7 @@ export function withOutcomes(
   const { hasDetails, hasRareField, names } = surveyEvents(history.events);
   if (!hasDetails && ![...names].some((f) => /acquire|lock/i.test(f))) return history;
   const operations = listOperations(history);
-  interpretOutcomes(operations, job, reading);
+  interpretOutcomes(operations, job, reading, isCustom);
   const mayBeJoined = hasRareField && history.events.some((event) => 'txn' in event);
   if (!isCustom)
     accountForFields(
@@ -43,7 +44,10 @@ export function withConditions(
     return { history: withoutPredicateReads(history, reading) };
   const operations = listOperations(history);
   if (hasPairs) splitVersions(operations);
-  accountForResults(operations, reading);
+  // Other operations belong to a property, such as `watch`, which gives the results its own meaning.
+  const isModeled = operations.every(({ f }) => f === 'create' || isOperation(f));
+  if (isModeled && job.request.checkers?.includes('unique-ids') !== true)
+    accountForResults(operations, reading);
   const isRegister =
     job.request.checkers === undefined || job.request.checkers.includes('linearizable');
   const mayHaveVersions =

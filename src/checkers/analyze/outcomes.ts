@@ -8,7 +8,7 @@ import {
   roleOf,
 } from '../../history/formats/field-roles.ts';
 import { cellText } from '../../history/formats/row-record.ts';
-import { isRead, parseEventType } from '../../history/formats/vocabulary.ts';
+import { isOperation, isRead, parseEventType } from '../../history/formats/vocabulary.ts';
 import { isTimeoutError } from '../../history/timed-out.ts';
 import type { CheckJob } from './check-types.ts';
 import type { Reading } from './reading.ts';
@@ -44,6 +44,7 @@ export function interpretOutcomes(
   all: readonly Operation[],
   job: CheckJob,
   reading: Reading,
+  isCustom: boolean,
 ): void {
   const written = writtenValues(all);
   const writes = all.filter(({ f }) => f === 'write');
@@ -52,6 +53,7 @@ export function interpretOutcomes(
   for (const [f, operations] of byName(all)) {
     // If even writes return 0, a result that is always 0 is an unused field.
     if (
+      !isCustom &&
       fillsWithZeros &&
       /cas|delete/.test(operations[0]?.f ?? '') &&
       operations.every(({ end }) => (end.result ?? 0) === 0)
@@ -60,6 +62,8 @@ export function interpretOutcomes(
     const names = [...fieldNames(operations.map(({ end }) => end)), 'result'];
     const valueOf = (op: Operation, name: string): unknown => {
       if (name !== 'result') return fieldOf(op, name);
+      // Custom code decides for itself what a result means.
+      if (isCustom || !isOperation(op.f)) return undefined;
       if (op.f === 'acquire' || op.f === 'release')
         return op.end.result ?? (op.end.value === 'false' ? 'false' : undefined);
       const isValue = isRead(f) || (op.f !== 'cas' && written.has(cellText(op.end.result)));
