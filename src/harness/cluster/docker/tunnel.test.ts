@@ -37,6 +37,29 @@ test('delivers a large response in full before closing, while another connection
   stalled.destroy();
 });
 
+test('reports the dial before a greeting that arrives in the same chunk', async () => {
+  const [forth, sent, back] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  void serveTunnel(forth, sent);
+  const tunnel = new Tunnel(sent.pipe(back), forth);
+  onTestFinished(() => tunnel.close());
+  await tunnel.opened();
+  let held = Buffer.alloc(0);
+  sent
+    .unpipe(back)
+    .on('data', (chunk: Buffer) => {
+      held = Buffer.concat([held, chunk]);
+      if (!held.includes('greeting')) return;
+      back.write(held);
+      sent.removeAllListeners('data').pipe(back);
+    })
+    .resume();
+  const port = await listen((socket) => socket.end('greeting'));
+  const incoming = await listen((client) =>
+    tunnel.forward(client, { host: HOST, port }, () => client.write('dialed ')),
+  );
+  expect(String(await buffer(connect(incoming, HOST)))).toBe('dialed greeting');
+});
+
 test('closes the client if the connection is refused', async () => {
   const server = createServer();
   await once(server.listen(0, HOST), 'listening');

@@ -49,8 +49,12 @@ export class Tunnel {
   ): void {
     if (this.#session.destroyed || this.#session.closed) return void client.destroy();
     const stream = this.#session.request({ ':method': 'CONNECT', ':authority': `${host}:${port}` });
-    stream.once('response', (headers) => onDial?.(headers[ERROR_HEADER] as string | undefined));
     join(client, stream);
+    // Node emits `response` on the next tick, so the greeting of a server such as MySQL could otherwise overtake it.
+    stream.pause().once('response', (headers) => {
+      onDial?.(headers[ERROR_HEADER] as string | undefined);
+      stream.resume();
+    });
   }
 
   close(): void {
