@@ -1,8 +1,7 @@
 /** Checks for optional programs. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { findTool } from '../../harness/cluster/netns/tool.ts';
-import { readOutput } from '../../harness/cluster/run-program.ts';
+import { findTool, runTool } from '../../harness/cluster/netns/tool.ts';
 import { failed, passed, type Finding } from './finding.ts';
 
 export async function examinePrograms(): Promise<Finding[]> {
@@ -14,7 +13,7 @@ async function checkRedisCli(): Promise<Finding> {
   if (findTool('redis-cli') === undefined)
     return failed('programs', 'redis-cli', 'not installed', fix);
   try {
-    return passed('programs', 'redis-cli', (await readOutput(['redis-cli', '--version'])).trim());
+    return passed('programs', 'redis-cli', (await runTool(['redis-cli', '--version'])).trim());
   } catch (error) {
     return failed('programs', 'redis-cli', (error as Error).message, fix);
   }

@@ -5,13 +5,7 @@ import { FAULT_KINDS, KINDS } from '../nemesis/kinds.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
 import type { Capabilities, RuntimeOptions, Target } from '../target.ts';
 import { linkCapabilities } from './netns/link-capabilities.ts';
-import type { NetnsProbe } from './netns/probe.ts';
-
-/** The kernel features that packet faults require. */
-export const PACKET_FEATURES = ['loss', 'disconnect', 'netem', 'rate', 'copies'] as const;
-
-/** Maps each kernel feature that packet faults need to true, or to the reason why the feature is unavailable. */
-export type PacketSupport = Readonly<Record<(typeof PACKET_FEATURES)[number], true | string>>;
+import { PACKET_FEATURES, type PacketSupport } from './netns/probe.ts';
 
 /** What a runtime can do to its nodes from outside their processes. Each field is true, or the reason why not. */
 export interface MachineSupport {
@@ -42,14 +36,6 @@ const LOOPBACK_PACKET_SUPPORT: Omit<PacketSupport, 'disconnect'> = {
 };
 
 const NO_DISKS = "this runtime cannot reach the nodes' disks";
-
-/** Extracts the packet features from the result of a namespace probe. */
-export function getPacketSupport({ abilities }: NetnsProbe): PacketSupport {
-  return fromKeys(PACKET_FEATURES, (support) => {
-    const ability = abilities[support];
-    return ability === true || ability.reason;
-  });
-}
 
 /** Returns, for every kind of fault, true or the reason why it is unsupported. */
 export function computeCapabilities(

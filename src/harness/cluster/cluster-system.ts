@@ -180,7 +180,7 @@ export class ClusterSystem implements System {
       this.#emit({
         type: 'gone',
         text: `the cluster's supervisor exited${status}`,
-        log: own?.logTail() ?? readLogTail(client.name),
+        log: readLogTail(client.name),
       });
     if (own === undefined) report('');
     else void own.gone.then(report);

@@ -140,7 +140,3 @@ export interface Address {
 type ProxyFaults = Pick<LinkProxy, 'apply' | 'undo' | 'disconnect'>;
 /** The link proxy, which runs in this process or in another one. */
 export type Links = ProxyFaults | Remote<ProxyFaults>;
-
-export const LOOPBACK = '127.0.0.1';
-/** The peer port of a member that has its own address. */
-export const PEER_PORT = 7000;

@@ -44,9 +44,6 @@ export interface StartupSettings extends Pick<
 type ProbedSettings = StartupSettings &
   Pick<SupervisorConfig, 'runtime' | 'capabilities' | 'noPacketsReason'>;
 
-/** Thrown when a port was free when it was chosen but in use when it was bound. */
-class PortTakenError extends UserError {}
-
 /** Starts a cluster. On failure, throws a `UserError` that names the node and the step. */
 export async function openCluster(
   settings: ProbedSettings,
@@ -72,7 +69,10 @@ export async function openCluster(
     try {
       return await open({ ...config, skipBlocks }, target, options, onPhase, signal);
     } catch (error) {
-      if (!(error instanceof PortTakenError) || attempt === MAX_ATTEMPTS) throw error;
+      // Another process may take a port between the time when it was chosen and the time when it is bound.
+      const { message, hint = '' } = error as UserError;
+      const mayRetry = reportsPortInUse(basePort === undefined ? `${message}\n${hint}` : hint);
+      if (!mayRetry || attempt === MAX_ATTEMPTS) throw error;
     }
   }
 }
@@ -125,13 +125,10 @@ async function open(
   try {
     const { client } = supervisor;
     await client.call('events', {});
-    const allInfos = await runStep(
-      timeouts.network,
-      'creating the network',
-      abortedPromise,
-      client.call('prepare', {}),
+    const prepared = client.call('prepare', {});
+    const infos = clientNodes(
+      await runStep(timeouts.network, 'creating the network', abortedPromise, prepared),
     );
-    const infos = clientNodes(allInfos);
     system = new ClusterSystem({
       client,
       own: supervisor,
@@ -141,8 +138,7 @@ async function open(
       clientTimeoutMs: options.clientTimeoutMs,
     });
     onPhase(`${plural(count, layout === undefined ? 'replica' : 'service')} serving`);
-    const unexpectedExit = rejectOnExit(system);
-    const stop = Promise.race([abortedPromise, unexpectedExit]);
+    const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
     stop.catch(() => {});
     const programs = layout === undefined ? buildPrograms(target, infos) : {};
     await runStep(timeouts.start, 'starting the nodes', stop, client.call('start', { programs }));
@@ -163,9 +159,6 @@ async function open(
       supervisor.end();
       await supervisor.gone;
     } else await system.stop();
-    // Another process may take a port while the network is being prepared.
-    if (options.basePort === undefined && reportsPortInUse((error as Error).message))
-      throw new PortTakenError((error as Error).message);
     throw error;
   }
 }
@@ -190,7 +183,7 @@ function rejectOnExit(system: ClusterSystem): Promise<never> {
       const status = event.signal === null ? `code ${event.code}` : event.signal;
       const log = event.log.join('\n  ');
       const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
-      reject(reportsPortInUse(log) ? new PortTakenError(text, log) : new UserError(text, log));
+      reject(new UserError(text, log));
     });
   });
 }
@@ -203,17 +196,15 @@ async function waitUntilAllReady(
 ): Promise<void> {
   const finished = new AbortController();
   const timer = setTimeout(() => finished.abort(), timeoutMs);
-  const ready = infos.map(async (info) => {
-    try {
-      await untilReady(target, info, finished.signal, LOGIN_GRACE_MS);
-    } catch (error) {
+  const ready = infos.map((info) =>
+    untilReady(target, info, finished.signal, LOGIN_GRACE_MS).catch((error: Error) => {
       if (error instanceof UserError) throw error;
       throw new UserError(
         `${info.name} was not ready within ${timeoutMs / 1000} s.`,
-        (error as Error).message,
+        error.message,
       );
-    }
-  });
+    }),
+  );
   await Promise.race([Promise.all(ready), stop]).finally(() => {
     clearTimeout(timer);
     finished.abort();

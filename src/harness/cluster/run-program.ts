@@ -1,9 +1,8 @@
 /**
  * Runs external commands such as `docker` and `ssh`. Code that is shipped to containers and remote hosts cannot import
- * packages, so it uses `netns/tool.ts` instead.
+ * packages, so system tools run through `netns/tool.ts` instead.
  */
 import { Readable } from 'node:stream';
-import { ToolError, toolEnv } from './netns/tool.ts';
 
 export interface RunOptions {
   /** The complete environment. The default is that of this process. */
@@ -59,11 +58,4 @@ export async function runProgram(
   else if (exitCode !== undefined && exitCode !== 0) status = `exit ${exitCode}`;
   const missing = exitCode === undefined && result.code === 'ENOENT';
   return { stdout, stderr, succeeded: !result.failed, status, missing };
-}
-
-/** Runs a system tool and returns its stdout. Throws `ToolError` unless it exits with 0. */
-export async function readOutput(argv: readonly string[], timeoutMs = 10_000): Promise<string> {
-  const result = await runProgram(argv, { env: toolEnv(), timeoutMs });
-  if (!result.succeeded) throw new ToolError(argv, result.status, result.stderr);
-  return result.stdout;
 }

@@ -5,7 +5,7 @@ import type { Runtime } from '../target.ts';
 import { dockerRuntime } from './docker/docker-runtime.ts';
 import { type DockerSettings, rejectDockerSettings } from './docker/docker-settings.ts';
 import { rejectHosts } from './hosts/host-names.ts';
-import { hostsRuntime, supportsHosts } from './hosts/hosts-runtime.ts';
+import { hostsRuntime } from './hosts/hosts-runtime.ts';
 import { bestRuntime, netnsRuntime, processRuntime } from './local/local-runtime.ts';
 
 export const RUNTIME_NAMES = ['process', 'netns', 'docker'] as const;
@@ -42,7 +42,8 @@ export async function resolveRuntime(
     return { runtime: dockerRuntime(settings), why: 'as asked' };
   }
   rejectDockerSettings(settings, name);
-  if (hosts !== undefined && supportsHosts(name)) return hostsRuntime(hosts, name);
+  if (hosts !== undefined && (name === 'auto' || name === 'process' || name === 'netns'))
+    return hostsRuntime(hosts, name);
   rejectHosts(hosts, name);
   if (name === 'auto') return bestRuntime();
   const runtimeName = RUNTIME_NAMES.find((each) => each === name);

@@ -1,5 +1,4 @@
 /** The driver that creates, starts and removes the isolated copy of a Compose project (see `isolate.ts`). */
-import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
@@ -9,14 +8,9 @@ import { EngineDriver } from '../docker/engine-driver.ts';
 import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
 import { LABEL } from '../docker/labels.ts';
 import type { Tunnel } from '../docker/tunnel.ts';
-import {
-  type Driver,
-  type DriverConfig,
-  type Emit,
-  type MemberSpec,
-  PEER_PORT,
-  type Placement,
-} from '../driver.ts';
+import type { Driver, DriverConfig, Emit, MemberSpec, Placement } from '../driver.ts';
+import { PEER_PORT } from '../ports.ts';
+import { observeChild } from '../observe-child.ts';
 import { FILES } from '../state/state-directory.ts';
 import { spawnGroup } from '../watchdog.ts';
 import { engineEnv, outputTail } from './compose-command.ts';
@@ -28,8 +22,6 @@ import { GATEWAY, isolate, sandboxName } from './isolate.ts';
 import { findNetworkOwner, type Project } from './project.ts';
 import { ServiceContainer } from './service-container.ts';
 
-/** The number of characters to keep from the end of a command's output, where a failure is explained. */
-const MAX_OUTPUT = 16_384;
 const FAILURE_LINES = 8;
 const DOCKER_TIMEOUT_MS = 120_000;
 
@@ -222,11 +214,8 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     const { engine, cwd } = this.config.options;
     const env = { ...engineEnv(engine), COMPOSE_PROJECT_NAME: this.#name };
     const child = this.own(spawnGroup(argv, { stdio: 'pipe', env, cwd }));
-    let output = '';
-    for (const stream of [child.stdout, child.stderr])
-      stream?.on('data', (chunk: Buffer) => (output = (output + String(chunk)).slice(-MAX_OUTPUT)));
+    const { ended, output } = observeChild(child, [child.stdout, child.stderr]);
     child.stdin?.end(input);
-    const [code] = (await once(child, 'close')) as [number | null];
-    return code === 0 ? undefined : outputTail(output, FAILURE_LINES);
+    return (await ended) === 'exit 0' ? undefined : outputTail(output(), FAILURE_LINES);
   }
 }

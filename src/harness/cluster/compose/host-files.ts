@@ -3,6 +3,8 @@
  * nested and shared mounts keep working. The copy is made on the engine's host, where Compose resolves these paths too.
  */
 import { UserError } from '../../../base/user-error.ts';
+import { confine } from '../docker/container-flags.ts';
+import { FILE_CAPABILITIES } from '../docker/disk-flags.ts';
 import { type Engine, getStderr } from '../docker/engine.ts';
 import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
 import { labelFlags } from '../docker/labels.ts';
@@ -11,7 +13,6 @@ import { type IsolationOptions, listCopiedPaths } from './isolate.ts';
 import { hostPath, isWithin, listBindMounts, type Project } from './project.ts';
 
 const COPY_TIMEOUT_MS = 600_000;
-const CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'];
 
 /** The copy of a project's host files. Its paths are on the engine's host. */
 export interface HostCopy {
@@ -39,8 +40,7 @@ export async function copyHostFiles(
   let output: string;
   for (;;) {
     const args = [
-      ...['run', '--rm', '--network', 'none', '--read-only', ...labelFlags(labels)],
-      ...['--cap-drop', 'ALL', ...CAPABILITIES.flatMap((each) => ['--cap-add', each])],
+      ...['run', '--rm', '--network', 'none', ...confine(FILE_CAPABILITIES, labels)],
       ...['--mount', `type=volume,src=${volume},dst=/to`, '--entrypoint', INSIDE.node],
       ...roots.flatMap((root) => [
         '--mount',

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Rpc, RpcClosed } from '../control/rpc.ts';
+import { observeChild } from '../observe-child.ts';
 import type { AgentCalls } from './agent.ts';
 import type { DiskMode, NodeDisk } from './node-disk.ts';
 
@@ -16,7 +17,6 @@ export const AGENT_ENTRY = fileURLToPath(
  */
 export type OnLost = (reason: string) => void;
 
-const MAX_STDERR_LENGTH = 4000;
 const EXIT_TIMEOUT_MS = 10_000;
 
 /** Starts an agent in the caller's mount namespace, which must be private if `mode` is `mounted`. */
@@ -33,28 +33,20 @@ export function openLocalDisk(
 export async function connectDisk(child: ChildProcess, onLost?: OnLost): Promise<NodeDisk> {
   const { stdin, stdout } = child;
   if (stdin === null || stdout === null) throw new Error('the disk agent needs piped stdio');
-  let stderr = '';
-  const record = (text: string): void => void (stderr = (stderr + text).slice(-MAX_STDERR_LENGTH));
-  child.stderr?.setEncoding('utf8').on('data', record);
-  child.on('error', ({ message }) => record(message));
-  const exited = new Promise<void>((resolve) => child.once('close', () => resolve()));
+  const agent = observeChild(child);
   const rpc = new Rpc<AgentCalls>(stdout, stdin);
-
-  const describeExit = (): string =>
-    `the disk process exited with ${child.signalCode ?? `status ${child.exitCode}`}${stderr && `: ${stderr.trim()}`}`;
+  const exited = agent.ended.then((status = 'an error') => {
+    const output = agent.output().trim();
+    return `the disk process exited with ${status.replace('exit', 'status')}${output && `: ${output}`}`;
+  });
   let closing = false;
-
-  const close = async (): Promise<void> => {
+  const close = (): Promise<void> => {
     closing = true;
     rpc.close();
-    const timer = setTimeout(() => child.kill('SIGKILL'), EXIT_TIMEOUT_MS);
-    await exited;
-    clearTimeout(timer);
+    return agent.end(EXIT_TIMEOUT_MS);
   };
   const explain = async (error: unknown): Promise<never> => {
-    if (!(error instanceof RpcClosed)) throw error;
-    await exited;
-    throw new Error(describeExit());
+    throw error instanceof RpcClosed ? new Error(await exited) : error;
   };
 
   try {
@@ -63,6 +55,6 @@ export async function connectDisk(child: ChildProcess, onLost?: OnLost): Promise
     await close();
     throw error;
   }
-  void exited.then(() => closing || onLost?.(describeExit()));
+  void exited.then((reason) => closing || onLost?.(reason));
   return { request: (request) => rpc.call('request', request).catch(explain), close };
 }

@@ -3,7 +3,7 @@
  * to expose them to its whole network, and old engines let neighbouring machines reach even ports published on
  * loopback.
  */
-import { readOutput } from '../run-program.ts';
+import { runTool } from '../netns/tool.ts';
 import { forward } from '../proxy/forward.ts';
 import type { Tunnel } from './tunnel.ts';
 
@@ -17,7 +17,7 @@ export type ClientRoute = Pick<Tunnel, 'forward'>;
  */
 export async function directRoute(id: string, gateway: string): Promise<ClientRoute | undefined> {
   const show = ['ip', '-4', '-o', 'addr', 'show', 'dev', `br-${id.slice(0, 12)}`];
-  const addresses = await readOutput(show).catch(() => '');
+  const addresses = await runTool(show).catch(() => '');
   if (!addresses.includes(` ${gateway}/`)) return undefined;
   return {
     // Binding to the bridge's address fails once the bridge is gone, so no traffic leaks through the default route.

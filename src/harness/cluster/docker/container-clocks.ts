@@ -1,21 +1,14 @@
 /** Sets the clocks of a container's processes from a temporary container that joins its PID namespace. */
-import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { text } from 'node:stream/consumers';
+import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClockErrors } from '../clock/clock-errors.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
+import { observeChild } from '../observe-child.ts';
 import { whileFrozen } from './container-commands.ts';
-import { clientEnv, type Engine, EngineError } from './engine.ts';
+import { confine, type ContainerSpec } from './container-flags.ts';
+import { type Engine, EngineError } from './engine.ts';
 import { INSIDE } from './inside-paths.ts';
-import { labelFlags } from './labels.ts';
-
-export interface ClockOptions {
-  readonly engine: Engine;
-  /** The tag of the hermes image. */
-  readonly image: string;
-  readonly labels: Readonly<Record<string, string>>;
-}
 
 /** These allow it to stop and modify the processes of any user. SYS_TIME, which sets the host's clock, is not needed. */
 const CAPABILITIES = ['SYS_PTRACE', 'DAC_OVERRIDE', 'KILL'];
@@ -25,14 +18,14 @@ const TIMEOUT_MS = 30_000;
 
 /** Returns no counters if the container is not running. */
 export async function setContainerClocks(
-  { engine, image, labels }: ClockOptions,
+  engine: Engine,
+  { image, labels }: Pick<ContainerSpec, 'image' | 'labels'>,
   container: string,
   errors: ClockErrors,
 ): Promise<Counters> {
   const args = [
-    ...['run', '--rm', '-i', '--pid', `container:${container}`, '--network', 'none', '--read-only'],
-    ...['--cap-drop', 'ALL', ...CAPABILITIES.flatMap((each) => ['--cap-add', each])],
-    ...['--security-opt', 'no-new-privileges', '--log-driver', 'none', ...labelFlags(labels)],
+    ...['run', '--rm', '--interactive', '--pid', `container:${container}`, '--network', 'none'],
+    ...['--log-driver', 'none', ...confine(CAPABILITIES, labels)],
     ...['--entrypoint', INSIDE.node, image, `${INSIDE.source}/harness/cluster/clock/main.js`],
     ...[JSON.stringify(errors), '--freeze'],
   ];
@@ -49,28 +42,22 @@ export async function setContainerClocks(
 
 /** Runs `clock/main.ts`, and freezes the container whenever it asks for that. */
 async function runHelper(engine: Engine, container: string, args: string[]): Promise<Counters> {
-  const [command = '', ...rest] = engine.argv(args);
-  const helper = spawn(command, rest, {
-    env: clientEnv(),
-    timeout: TIMEOUT_MS,
-    killSignal: 'SIGKILL',
-  });
-  const exited = new Promise((resolve) => helper.on('error', resolve).on('close', resolve));
-  helper.stdin.on('error', () => {});
-  const stderr = text(helper.stderr);
-  const lines = createInterface({ input: helper.stdout })[Symbol.asyncIterator]();
+  const helper = engine.spawn(args);
+  const { output, end } = observeChild(helper);
+  const timer = setTimeout(() => void end(0), TIMEOUT_MS);
+  const lines = createInterface({ input: helper.stdout as Readable })[Symbol.asyncIterator]();
   const readLine = async (): Promise<string | undefined> => (await lines.next()).value;
   try {
     let line: string | undefined;
     while ((line = await readLine()) === 'freeze')
       await whileFrozen(engine, container, () => {
-        helper.stdin.write('\n');
+        helper.stdin?.write('\n');
         return readLine();
       });
     if (line !== undefined) return JSON.parse(line) as Counters;
   } finally {
-    helper.stdin.end();
-    await exited;
+    await end(TIMEOUT_MS);
+    clearTimeout(timer);
   }
-  throw new EngineError(args, 'no response', await stderr);
+  throw new EngineError(args, 'no response', output());
 }

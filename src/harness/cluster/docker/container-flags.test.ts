@@ -12,7 +12,7 @@ const SPEC = {
 
 test('grants a sandbox NET_ADMIN and no other capability', () => {
   const line = createFlags(SPEC).join(' ');
-  expect(line).toContain('--cap-drop ALL --user 0:0 --cap-add NET_ADMIN');
+  expect(line).toContain('--cap-drop ALL --cap-add NET_ADMIN');
   expect(line.match(/--cap-add/g)).toHaveLength(1);
   expect(line).toContain('--security-opt no-new-privileges --read-only');
   expect(line).not.toMatch(/privileged|--volume|--pid |--network host|docker\.sock/);

@@ -21,10 +21,21 @@ export interface ContainerSpec {
 
 const LOG_FLAGS = ['--log-driver', 'local', '--log-opt', 'max-size=4m', '--log-opt', 'max-file=2'];
 const ROLES = {
-  network: ['--user', '0:0', '--cap-add', 'NET_ADMIN', ...LOG_FLAGS],
+  network: ['--user', '0:0', ...LOG_FLAGS],
   /** The tunnel's output is client traffic, so it is not logged. */
   tunnel: ['--user', '65534:65534', '--log-driver', 'none'],
 } as const;
+
+/** Returns the flags that leave a container a read-only root file system and only these capabilities, and label it. */
+export function confine(
+  capabilities: readonly string[],
+  labels: ContainerSpec['labels'],
+): string[] {
+  return [
+    ...['--cap-drop', 'ALL', ...capabilities.flatMap((each) => ['--cap-add', each])],
+    ...['--security-opt', 'no-new-privileges', '--read-only', ...labelFlags(labels)],
+  ];
+}
 
 /** Builds the flags of a container of the hermes image that has its own address. */
 export function createFlags(spec: ContainerSpec): string[] {
@@ -32,9 +43,8 @@ export function createFlags(spec: ContainerSpec): string[] {
   return [
     ...['create', '--interactive', '--name', name, '--hostname', name],
     ...['--network', network, '--ip', address],
-    ...['--cap-drop', 'ALL', ...ROLES[role], '--security-opt', 'no-new-privileges'],
-    ...['--read-only', '--tmpfs', '/run', '--tmpfs', '/tmp', '--pids-limit', '256'],
-    ...labelFlags(labels),
+    ...confine(role === 'network' ? ['NET_ADMIN'] : [], labels),
+    ...[...ROLES[role], '--tmpfs', '/run', '--tmpfs', '/tmp', '--pids-limit', '256'],
     ...(volume === undefined ? [] : ['--mount', volumeMount(volume, labels)]),
     image,
   ];
@@ -53,10 +63,9 @@ export function programFlags(spec: ProgramSpec, { command, args, env = {} }: Com
   return [
     ...['create', '--interactive', '--name', name, '--stop-timeout', '1', ...LOG_FLAGS],
     ...['--network', `container:${sandbox}`, '--volumes-from', sandbox, '--workdir', INSIDE.data],
-    ...['--cap-drop', 'ALL', '--security-opt', 'no-new-privileges', '--user', '65534:65534'],
+    ...[...confine([], labels), '--user', '65534:65534'],
     // The process limit allows a server's threads, but stops a fork bomb.
-    ...['--read-only', '--tmpfs', '/run:mode=1777', '--tmpfs', '/tmp', '--pids-limit', '1024'],
-    ...labelFlags(labels),
+    ...['--tmpfs', '/run:mode=1777', '--tmpfs', '/tmp', '--pids-limit', '1024'],
     ...Object.entries(env).flatMap(([key, value]) => ['--env', `${key}=${value}`]),
     ...(cpus === undefined ? [] : ['--cpus', String(cpus)]),
     ...(memory === undefined ? [] : ['--memory', memory, '--memory-swap', memory]),

@@ -10,8 +10,9 @@
  */
 import { dirname, relative } from 'node:path/posix';
 import type { DiskMode } from '../disk/node-disk.ts';
+import { confine } from './container-flags.ts';
 import { INSIDE } from './inside-paths.ts';
-import { LABEL, labelFlags, volumeLabels } from './labels.ts';
+import { LABEL, volumeLabels } from './labels.ts';
 
 /** A directory in one of the run's own volumes. Both paths are on the engine's host. */
 export interface DataDirectory {
@@ -29,7 +30,7 @@ export interface DiskSpec {
 }
 
 /** The files belong to whichever user the node runs as. */
-const FILE_CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'];
+export const FILE_CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID'];
 /** Docker's default AppArmor profile forbids mounts. */
 const MOUNT_FLAGS = [
   ...['--cap-add', 'SYS_ADMIN', '--device', '/dev/fuse'],
@@ -53,10 +54,12 @@ export function diskFlags({ name, image, labels, mode, directories }: DiskSpec):
   });
   return [
     ...['create', '--interactive', '--name', name, '--network', 'none', '--log-driver', 'none'],
-    ...['--read-only', '--security-opt', 'no-new-privileges', '--security-opt', 'label=disable'],
-    ...['--cap-drop', 'ALL', ...FILE_CAPABILITIES.flatMap((each) => ['--cap-add', each])],
+    ...[
+      ...confine(FILE_CAPABILITIES, { ...labels, [LABEL.disk]: mode }),
+      '--security-opt',
+      'label=disable',
+    ],
     ...(mode === 'mounted' ? MOUNT_FLAGS : []),
-    ...labelFlags({ ...labels, [LABEL.disk]: mode }),
     ...mounts.flatMap((mount) => ['--mount', mount]),
     ...['--entrypoint', INSIDE.node, image, `${INSIDE.source}/harness/cluster/disk/main.js`],
     ...[mode, ...paths],

@@ -8,16 +8,16 @@ import type { Readable, Writable } from 'node:stream';
 import { given } from '../../../base/given.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
-import {
-  type Address,
-  type Command,
-  type Driver,
-  type DriverConfig,
-  type Emit,
-  type MemberSpec,
-  PEER_PORT,
-  type Placement,
+import type {
+  Address,
+  Command,
+  Driver,
+  DriverConfig,
+  Emit,
+  MemberSpec,
+  Placement,
 } from '../driver.ts';
+import { PEER_PORT } from '../ports.ts';
 import { type ClientRoute, directRoute } from './client-route.ts';
 import { type ContainerSpec, createFlags, programFlags } from './container-flags.ts';
 import { createNetwork, type Network } from './create-network.ts';

@@ -1,4 +1,5 @@
 /** The user's Docker settings: the engine and the resource limits of each node. */
+import { given } from '../../../base/given.ts';
 import { UserError } from '../../../base/user-error.ts';
 
 export interface DockerSettings {
@@ -25,25 +26,16 @@ export function parseLimits({ cpus, memory }: DockerSettings): { cpus?: number; 
       `Invalid --memory "${memory}": expected a number with an optional unit (b, k, m or g).`,
       'For example: --memory 256m',
     );
-  return {
-    ...(cpus === undefined ? {} : { cpus: cores }),
-    ...(memory === undefined ? {} : { memory }),
-  };
+  return given({ cpus: cpus === undefined ? undefined : cores, memory });
 }
 
 /** Throws a `UserError` if any Docker setting is given. It is called for runtimes without containers. */
 export function rejectDockerSettings(settings: DockerSettings, runtime: string): void {
-  const flags = {
-    dockerHost: '--docker-host',
-    cpus: '--cpus',
-    memory: '--memory',
-    image: '--image',
-  } as const;
-  for (const [name, flag] of Object.entries(flags)) {
-    if (settings[name as keyof DockerSettings] === undefined) continue;
-    throw new UserError(
-      `${flag} applies only to containers, but the runtime is ${runtime}.`,
-      'Add --runtime docker, or remove the flag.',
-    );
-  }
+  const { dockerHost, cpus, memory, image } = settings;
+  const [flag] = Object.keys(given({ 'docker-host': dockerHost, cpus, memory, image }));
+  if (flag === undefined) return;
+  throw new UserError(
+    `--${flag} applies only to containers, but the runtime is ${runtime}.`,
+    'Add --runtime docker, or remove the flag.',
+  );
 }

@@ -13,7 +13,7 @@ import {
   usePrivateStateDirectory,
   findClusterProcesses,
 } from '../lab.case.ts';
-import { isClean } from '../netns/rules.ts';
+import { isClean } from '../netns/fake-iptables.case.ts';
 import { clusterDir } from '../state/state-directory.ts';
 import { dockerRuntime } from './docker-runtime.ts';
 import { replicaTarget } from '../../../kv/target/replica.ts';

@@ -12,7 +12,7 @@ import type { Counters } from '../../nemesis/fault-site.ts';
 import type { ClockErrors } from '../clock/clock-errors.ts';
 import type { DiskMode, NodeDisk } from '../disk/node-disk.ts';
 import type { DriverConfig, Emit, Signal } from '../driver.ts';
-import { signalGroup } from '../local/node-process.ts';
+import { sendSignal } from '../local/node-process.ts';
 import type { Watchdog } from '../watchdog.ts';
 import type { Container, ContainerContext } from './container.ts';
 import { setContainerClocks } from './container-clocks.ts';
@@ -79,15 +79,17 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
   }
 
   setClocks(node: NodeName, errors: ClockErrors): Promise<Counters> {
-    const options = { engine: this.engine, image: this.config.options.image, labels: this.labels };
-    return this.track(() => setContainerClocks(options, this.container(node).name, errors));
+    const helper = { image: this.config.options.image, labels: this.labels };
+    return this.track(() =>
+      setContainerClocks(this.engine, helper, this.container(node).name, errors),
+    );
   }
 
   /** If the engine may still be creating resources for a killed command, the watchdog stays to remove them. */
   async destroy(mayStillCreate = false): Promise<readonly string[]> {
     this.removing.abort();
     // Compose runs as a child of `docker`, so the whole process group is killed.
-    for (const { pid } of this.#children) if (pid !== undefined) signalGroup(pid, 'SIGKILL');
+    for (const { pid } of this.#children) if (pid !== undefined) sendSignal(-pid, 'SIGKILL');
     await Promise.allSettled(this.#pending);
     const leftovers = await removeAll(this.engine, `${LABEL.id}=${this.labels[LABEL.id]}`);
     if (leftovers.length > 0 || mayStillCreate) return leftovers;

@@ -1,11 +1,7 @@
 /** Translates Docker's error messages into a one-sentence error and a suggested fix. */
 import { UserError } from '../../../base/user-error.ts';
 
-interface KnownError {
-  readonly pattern: RegExp;
-  readonly why: string;
-  readonly fix: string;
-}
+type KnownError = Readonly<{ pattern: RegExp; why: string; fix: string }>;
 
 /** Docker's known error messages, in order of precedence: the first matching pattern is used. */
 const KNOWN_ERRORS: readonly KnownError[] = [

@@ -7,9 +7,9 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
-import { findTool, toolEnv } from '../netns/tool.ts';
+import { findTool, runTool, toolEnv } from '../netns/tool.ts';
 import { toEngineError } from './engine-errors.ts';
-import { readOutput, type RunOptions, runProgram } from '../run-program.ts';
+import { type RunOptions, runProgram } from '../run-program.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { spawnGroup } from '../watchdog.ts';
 
@@ -42,9 +42,6 @@ export class EngineError extends Error {
 export function getStderr(error: unknown): string {
   return error instanceof EngineError ? error.stderr : '';
 }
-
-/** The options of a `docker` command. The default timeout is 20 s. */
-export type EngineCall = RunOptions;
 
 /** The facts about an engine that decide which faults it supports. */
 export interface EngineInfo {
@@ -80,8 +77,8 @@ export class Engine {
     return spawnGroup(this.argv(args), { stdio, env: clientEnv() });
   }
 
-  /** Runs a `docker` command and returns its stdout. Throws `EngineError` on failure. */
-  async call(args: readonly string[], call: EngineCall = {}): Promise<string> {
+  /** Runs a `docker` command and returns its stdout. Throws `EngineError` on failure. The default timeout is 20 s. */
+  async call(args: readonly string[], call: RunOptions = {}): Promise<string> {
     const timeoutMs = call.timeoutMs ?? TIMEOUT_MS;
     const env = { ...clientEnv(), ...call.env };
     const result = await runProgram(this.argv(args), { ...call, timeoutMs, env });
@@ -93,7 +90,7 @@ export class Engine {
    * Like `call`, but throws a `UserError` with a suggested fix. `action` names the operation, such as "create a
    * network".
    */
-  async step(action: string, args: readonly string[], call: EngineCall = {}): Promise<string> {
+  async step(action: string, args: readonly string[], call: RunOptions = {}): Promise<string> {
     try {
       return await this.call(args, call);
     } catch (error) {
@@ -123,8 +120,9 @@ export async function engineVersion(engine: Engine, timeoutMs?: number): Promise
   const args = ['version', '--format', format];
   const output = await engine.step('reach the engine', args, { timeoutMs });
   const [version = '', components = ''] = output.trim().split('\n');
-  rejectPodmanEngine(components, engine.address.url);
-  return version;
+  if (!/podman/i.test(components)) return version;
+  const message = `the engine at ${engine.address.url} is Podman, which is not supported.`;
+  throw needsDocker(message, 'select another engine with --docker-host, ');
 }
 
 export function clientEnv(): NodeJS.ProcessEnv {
@@ -136,8 +134,10 @@ export function clientEnv(): NodeJS.ProcessEnv {
  * a `UserError` if the client is not installed.
  */
 export async function resolveEngine(dockerHost: string | undefined): Promise<Engine> {
-  if (findTool('docker') === undefined) throw missingClientError();
-  await rejectPodman();
+  if (findTool('docker') === undefined) throw needsDocker('the docker client is not installed.');
+  // Podman accepts most of the same commands, but differs in committing a container and in its errors for missing objects.
+  if (/podman/i.test(await runTool(['docker', '--version']).catch(() => '')))
+    throw needsDocker('the "docker" command on this machine is Podman, which is not supported.');
   const url = dockerHost ?? (process.env['DOCKER_HOST'] || undefined);
   if (url !== undefined) return new Engine({ flags: ['--host', url], url });
   const context = process.env['DOCKER_CONTEXT'] || currentContext();
@@ -148,13 +148,6 @@ export async function resolveEngine(dockerHost: string | undefined): Promise<Eng
   const defaultEngine = new Engine({ flags: [], url: DEFAULT_SOCKET });
   const output = await defaultEngine.step(`read the docker context ${context}`, inspect);
   return new Engine({ flags, url: output.trim() });
-}
-
-export function missingClientError(): UserError {
-  return new UserError(
-    'the docker client is not installed.',
-    'Install Docker (on Debian: apt-get install docker.io), or use --runtime netns or process.',
-  );
 }
 
 function currentContext(): string | undefined {
@@ -169,29 +162,7 @@ function currentContext(): string | undefined {
   }
 }
 
-/**
- * Throws a `UserError` if the `docker` command is Podman. Podman accepts most of the same commands, but differs in ways
- * that matter here, such as committing a container and the errors for missing objects.
- */
-async function rejectPodman(): Promise<void> {
-  const output = await readOutput(['docker', '--version']).catch(() => '');
-  if (/podman/i.test(output))
-    throw podmanError(
-      'the "docker" command on this machine is Podman, which is not supported.',
-      '',
-    );
-}
-
-/** Throws a `UserError` if the components that `docker version` lists show that the engine is Podman. */
-function rejectPodmanEngine(components: string, url: string): void {
-  if (/podman/i.test(components))
-    throw podmanError(
-      `the engine at ${url} is Podman, which is not supported.`,
-      'select another engine with --docker-host, ',
-    );
-}
-
-function podmanError(message: string, alternative: string): UserError {
+function needsDocker(message: string, alternative = ''): UserError {
   return new UserError(
     message,
     `Install Docker (on Debian: apt-get install docker.io), ${alternative}or use --runtime netns or process.`,

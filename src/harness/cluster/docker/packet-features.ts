@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { confine } from './container-flags.ts';
 import type { Engine } from './engine.ts';
 import { baseTag } from './image/base-image.ts';
 import { cacheDirectory } from './image/image-lock.ts';
@@ -26,10 +27,26 @@ export async function probePacketFeatures(
   onStep: (text: string) => void,
 ): Promise<PacketFeatures> {
   onStep('network: probing which faults the engine supports');
-  const output = await engine.step('run a container', runArgs(image), {
-    input: `${JSON.stringify({ command: INSIDE.node, args: [insideEntry('measure')] })}\n`,
-    timeoutMs: PROBE_TIMEOUT_MS,
-  });
+  // The probe has the same privileges as a sandbox.
+  const run = [
+    'run',
+    '--rm',
+    '--interactive',
+    '--network',
+    'none',
+    '--user',
+    '0:0',
+    '--tmpfs',
+    '/run',
+  ];
+  const output = await engine.step(
+    'run a container',
+    [...run, ...confine(['NET_ADMIN'], {}), image],
+    {
+      input: `${JSON.stringify({ command: INSIDE.node, args: [insideEntry('measure')] })}\n`,
+      timeoutMs: PROBE_TIMEOUT_MS,
+    },
+  );
   const features = JSON.parse(output) as PacketFeatures;
   // If iptables cannot drop packets, the result is not cached, so that the probe runs again once the user has fixed it.
   if (features.drop !== true) return features;
@@ -61,15 +78,6 @@ async function cacheFile(engine: Engine): Promise<string> {
     .digest('hex')
     .slice(0, 16);
   return join(cacheDirectory(), `packets-${key}.json`);
-}
-
-/** Returns the `docker run` arguments of the probe, which has the same privileges as a sandbox. */
-function runArgs(image: string): string[] {
-  return [
-    ...['run', '--rm', '--interactive', '--network', 'none', '--user', '0:0', '--read-only'],
-    ...['--tmpfs', '/run', '--cap-drop', 'ALL', '--cap-add', 'NET_ADMIN'],
-    ...['--security-opt', 'no-new-privileges', image],
-  ];
 }
 
 function readCache(file: string): PacketFeatures | undefined {

@@ -2,9 +2,10 @@
  * Inspects the Docker engine for `hermes doctor`. It builds no image, so it can report the supported packet faults only
  * after a cluster has run on the engine.
  */
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import { hostname } from 'node:os';
-import { UserError } from '../../../base/user-error.ts';
+import type { UserError } from '../../../base/user-error.ts';
 import type { Problem } from '../netns/probe.ts';
 import { FILES } from '../state/state-directory.ts';
 import { resolveEngine, engineVersion, type Engine } from './engine.ts';
@@ -44,41 +45,30 @@ export async function probeDocker({ measure = false } = {}): Promise<DockerProbe
     const engine = await resolveEngine(undefined);
     const version = await engineVersion(engine, RESPONSE_TIMEOUT_MS);
     const tag = imageTag();
-    const [imageReady, outdatedImages, cachedFeatures, dead] = await Promise.all([
+    const [imageReady, outdated, cached, dead] = await Promise.all([
       hasImage(engine, tag),
       oldImages(engine, tag),
       cachedPacketFeatures(engine, measure ? 0 : undefined),
       findDeadClusters(engine),
     ]);
-    const packets =
-      cachedFeatures ??
-      (measure && imageReady
-        ? await probePacketFeatures(engine, tag, () => {}).catch(() => undefined)
-        : undefined);
+    let packets = cached;
+    if (measure && imageReady)
+      packets ??= await probePacketFeatures(engine, tag, () => {}).catch(() => undefined);
     const description = `${version}, at ${engine.address.url}`;
     return {
       problem: undefined,
       engine: description,
       imageReady,
-      oldImages: outdatedImages,
+      oldImages: outdated,
       packets,
       dead,
     };
   } catch (error) {
-    const { message, hint } =
-      error instanceof UserError ? error : new UserError((error as Error).message);
-    const problem = { reason: message.replace(/\.$/, ''), fix: hint ?? '' };
-    return { ...EMPTY_PROBE, problem };
+    const { message, hint: fix = '' } = error as UserError;
+    const problem = { reason: message.replace(/\.$/, ''), fix };
+    return { problem, engine: '', imageReady: false, oldImages: [], packets: undefined, dead: [] };
   }
 }
-
-const EMPTY_PROBE: Omit<DockerProbe, 'problem'> = {
-  engine: '',
-  imageReady: false,
-  oldImages: [],
-  packets: undefined,
-  dead: [],
-};
 
 /** Returns the clusters started from this machine whose supervisor no longer responds. Throws `EngineError`. */
 export async function findDeadClusters(engine: Engine): Promise<EngineCluster[]> {
@@ -87,17 +77,11 @@ export async function findDeadClusters(engine: Engine): Promise<EngineCluster[]>
   return localClusters.filter((_, i) => !alive[i]);
 }
 
-function isListening(socket: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const connection = connect(socket);
-    const end = (listening: boolean): void => {
-      connection.destroy();
-      resolve(listening);
-    };
-    connection.once('connect', () => end(true));
+function isListening(path: string): Promise<boolean> {
+  const socket = connect(path);
+  return once(socket, 'connect').then(
+    () => Boolean(socket.destroy()),
     // A socket that belongs to another user is assumed to be alive.
-    connection.once('error', ({ code }: NodeJS.ErrnoException) =>
-      end(code === 'EACCES' || code === 'EPERM'),
-    );
-  });
+    ({ code }: NodeJS.ErrnoException) => code === 'EACCES' || code === 'EPERM',
+  );
 }

@@ -60,21 +60,17 @@ export async function findClusters(engine: Engine): Promise<EngineCluster[]> {
   const labels = [LABEL.id, LABEL.cluster, LABEL.dir, LABEL.host].map((l) => `{{.Label "${l}"}}`);
   const format = (name: string): string[] => ['--format', [`{{.${name}}}`, ...labels].join('\t')];
   const options = { timeoutMs: LIST_TIMEOUT_MS };
-  const [containers, networks, volumes] = await Promise.all([
+  const [container, network, volume] = await Promise.all([
     engine.call(['ps', '--all', ...filter, ...format('Names')], options),
     engine.call(['network', 'ls', ...filter, ...format('Name')], options),
     engine.call(['volume', 'ls', ...filter, ...format('Name')], options),
   ]);
   const clustersById = new Map<string, EngineCluster & { objects: string[] }>();
-  const add = (kind: string, output: string): void => {
+  for (const [kind, output] of Object.entries({ container, network, volume }))
     for (const line of output.split('\n').filter((each) => each !== '')) {
       const [object = '', id = '', name = '', dir = '', host = ''] = line.split('\t');
       const cluster = getOrCreate(clustersById, id, () => ({ id, name, dir, host, objects: [] }));
       cluster.objects.push(`${kind} ${object}`);
     }
-  };
-  add('container', containers);
-  add('network', networks);
-  add('volume', volumes);
   return [...clustersById.values()];
 }

@@ -8,6 +8,8 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
+import { type ObservedChild, observeChild } from '../observe-child.ts';
+import { spawnGroup } from '../watchdog.ts';
 import { withTimeout } from '../with-timeout.ts';
 import { forward } from '../proxy/forward.ts';
 import type { RemoteHost } from './remote-host.ts';
@@ -16,11 +18,13 @@ import { type InboundLabel, type OutboundLabel, readLabel, writeLabel } from './
 import { missingSshError } from './run-ssh.ts';
 import { agentCommand } from './shell-commands.ts';
 import { sshCommand } from './ssh-command.ts';
-import { SshProcess } from './ssh-process.ts';
 import { toSshError } from './ssh-errors.ts';
 
 const CONNECT_TIMEOUT_MS = 20_000;
+const EXIT_TIMEOUT_MS = 3_000;
 const HEARTBEAT_INTERVAL_MS = 5_000;
+const NO_FORWARDING =
+  /cannot connect back to the controlling machine|forwarding failed|administratively prohibited/;
 
 /**
  * Opens the local connection to which a connection from a host is forwarded. `source` is the address of the remote
@@ -48,7 +52,7 @@ export class HostConnection {
     return this.#rpc;
   });
   readonly #options: HostConnectionOptions;
-  readonly #ssh: SshProcess;
+  readonly #ssh: ObservedChild;
   readonly #server: Server;
   #rpc: Rpc | undefined;
   readonly #agent = Promise.withResolvers<Rpc>();
@@ -65,7 +69,7 @@ export class HostConnection {
       up: { here: this.#socket('up'), there: `${this.directory}.up` },
     };
     const command = sshCommand(host.name, agentCommand(host, this.directory), tunnel);
-    this.#ssh = new SshProcess(command);
+    this.#ssh = observeChild(spawnGroup(command, { stdio: ['pipe', 'ignore', 'pipe'] }));
   }
 
   /** Connects to the host. Throws a `UserError` that describes the failure. */
@@ -97,7 +101,8 @@ export class HostConnection {
     clearInterval(this.#heartbeat);
     this.#rpc?.close();
     this.#rpc = undefined;
-    await this.#ssh.end();
+    // The end of its input also stops the remote command.
+    await this.#ssh.end(EXIT_TIMEOUT_MS);
     this.#server.close();
     for (const end of ['up', 'in'] as const) rmSync(this.#socket(end), { force: true });
   }
@@ -126,12 +131,8 @@ export class HostConnection {
   }
 
   #toError(fallback: string): UserError {
-    if (
-      !/cannot connect back to the controlling machine|forwarding failed|administratively prohibited/.test(
-        this.#ssh.stderr,
-      )
-    )
-      return toSshError(this.host.name, this.#ssh.stderr, fallback);
+    const output = this.#ssh.output();
+    if (!NO_FORWARDING.test(output)) return toSshError(this.host.name, output, fallback);
     return new UserError(
       `the sshd on ${this.host.name} does not allow socket forwarding.`,
       'Set "AllowStreamLocalForwarding yes" and "DisableForwarding no" in its sshd_config.',
@@ -142,9 +143,8 @@ export class HostConnection {
     if (this.#closed) return;
     clearInterval(this.#heartbeat);
     this.#rpc = undefined;
-    this.#ssh.kill();
-    void this.#ssh.ended.then(() => {
-      const reason = this.#ssh.stderr.trim().split('\n').at(-1) ?? '';
+    void this.#ssh.end(0).then(() => {
+      const reason = this.#ssh.output().trim().split('\n').at(-1) ?? '';
       this.#options.onLost(reason === '' ? 'the connection closed' : reason.trim());
     });
   }

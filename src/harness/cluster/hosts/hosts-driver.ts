@@ -9,17 +9,17 @@ import { nodeId } from '../../../base/node-name.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import { SOURCE } from '../docker/image/program-files.ts';
 import { insidePath } from '../docker/inside-paths.ts';
-import {
-  type Address,
-  type Command,
-  type Driver,
-  type DriverConfig,
-  type Emit,
-  LOOPBACK,
-  type MemberSpec,
-  type Placement,
-  type Signal,
+import type {
+  Address,
+  Command,
+  Driver,
+  DriverConfig,
+  Emit,
+  MemberSpec,
+  Placement,
+  Signal,
 } from '../driver.ts';
+import { LOOPBACK } from '../ports.ts';
 import { createProxy } from '../proxy/create-proxy.ts';
 import { forward } from '../proxy/forward.ts';
 import type { LinkProxy } from '../proxy/link-proxy.ts';

@@ -2,19 +2,15 @@
 import { fromKeys } from '../../../base/from-keys.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Runtime } from '../../target.ts';
-import { getPacketSupport, PACKET_FEATURES, type PacketSupport } from '../capabilities.ts';
 import { createRuntime, logToStderr } from '../create-runtime.ts';
-import { findNetnsBlocker } from '../netns/probe.ts';
-import { prepareHosts, type ProbedHost } from './prepare-hosts.ts';
+import {
+  findNetnsBlocker,
+  getPacketSupport,
+  PACKET_FEATURES,
+  type PacketSupport,
+} from '../netns/probe.ts';
+import { prepareHost, type ProbedHost } from './prepare-hosts.ts';
 import { buildOnHosts } from './remote-build.ts';
-
-const HOST_RUNTIMES = ['auto', 'process', 'netns'] as const;
-type HostRuntimeName = (typeof HOST_RUNTIMES)[number];
-
-/** Returns whether the runtime supports remote hosts. */
-export function supportsHosts(runtime: string): runtime is HostRuntimeName {
-  return HOST_RUNTIMES.some((perHost) => perHost === runtime);
-}
 
 /**
  * Selects the runtime for these hosts. `auto` uses network namespaces if every host supports them. Throws a `UserError`
@@ -22,11 +18,15 @@ export function supportsHosts(runtime: string): runtime is HostRuntimeName {
  */
 export async function hostsRuntime(
   names: readonly string[],
-  requested: HostRuntimeName,
+  requested: 'auto' | 'process' | 'netns',
 ): Promise<{ runtime: Runtime; why: string }> {
-  const hosts = await prepareHosts(names, requested !== 'process', logToStderr);
-  const netnsProblems = hosts.flatMap((probed) => findNetnsProblem(probed) ?? []);
-  const [first] = netnsProblems;
+  const hosts = await Promise.all(
+    names.map((name) => prepareHost(name, requested !== 'process', logToStderr)),
+  );
+  const [first] = hosts.flatMap(({ host: { name }, packets }) => {
+    const problem = packets && findNetnsBlocker(packets);
+    return problem === undefined ? [] : [{ name, ...problem }];
+  });
   if (requested === 'netns' && first !== undefined)
     throw new UserError(
       `${first.name} does not support network namespaces: ${first.reason}.`,
@@ -63,14 +63,6 @@ function createHostsRuntime(
     },
     async () => ({ driver: 'hosts/hosts-driver', options: hosts, location, packets }),
   );
-}
-
-function findNetnsProblem({
-  host,
-  packets,
-}: ProbedHost): { name: string; reason: string; fix: string } | undefined {
-  const problem = packets && findNetnsBlocker(packets);
-  return problem && { name: host.name, ...problem };
 }
 
 /**

@@ -20,18 +20,6 @@ export interface ProbedHost {
   readonly packets?: NetnsProbe;
 }
 
-/**
- * Probes all hosts concurrently, including packet faults if `packets` is set. `onStep` is called before slow steps.
- * Throws a `UserError` that names the failing host.
- */
-export function prepareHosts(
-  names: readonly string[],
-  packets: boolean,
-  onStep: (text: string) => void,
-): Promise<readonly ProbedHost[]> {
-  return Promise.all(names.map((name) => prepareHost(name, packets, onStep)));
-}
-
 function toProbedHost(
   name: string,
   { node, program, packets, sudo = false }: HostProbe,
@@ -57,16 +45,20 @@ export interface MissingSoftware {
   readonly program: boolean;
 }
 
-async function prepareHost(
+/**
+ * Probes a host, including packet faults if `packets` is set. `onStep` is called before slow steps. Throws a `UserError`
+ * that names the host.
+ */
+export async function prepareHost(
   name: string,
   packets: boolean,
   onStep: (text: string) => void,
 ): Promise<ProbedHost> {
-  let previouslyMissing: MissingSoftware | undefined;
-  for (;;) {
+  for (let copiedNode = false; ;) {
     const response = await queryHost(name, packets);
     if ('host' in response) return response;
-    if (response.node) previouslyMissing = assertNodeCanBeCopied(name, response, previouslyMissing);
+    if (response.node) assertNodeCanBeCopied(name, response, copiedNode);
+    copiedNode ||= response.node;
     const files = programFiles(undefined, HOST_ENTRIES);
     if (response.program) {
       onStep(`${name}: copying hermes (once per version)`);
@@ -90,19 +82,13 @@ export async function queryHost(
   const { hash } = programFiles(undefined, HOST_ENTRIES);
   const response = await runSsh(name, probeCommand(hash, packets), { timeoutMs: PROBE_TIMEOUT_MS });
   const probeJson = /^hermes-host (.+)$/m.exec(response)?.[1];
-  const missingSoftware = parseMissingSoftware(response);
-  if (probeJson === undefined && missingSoftware === undefined)
+  if (probeJson !== undefined) return toProbedHost(name, JSON.parse(probeJson) as HostProbe);
+  const match = /^hermes-lacks (\S+) (\S+) node=(\S*) program=(\S*)$/m.exec(response);
+  if (match === null)
     throw new UserError(
       `${name} does not provide a working POSIX shell.`,
       `Try: ssh ${name} uname`,
     );
-  if (probeJson === undefined) return missingSoftware as MissingSoftware;
-  return toProbedHost(name, JSON.parse(probeJson) as HostProbe);
-}
-
-function parseMissingSoftware(response: string): MissingSoftware | undefined {
-  const match = /^hermes-lacks (\S+) (\S+) node=(\S*) program=(\S*)$/m.exec(response);
-  if (match === null) return undefined;
   const [, system = '', machine = '', node, program] = match;
   return { system, machine, node: node === '', program: program === '' };
 }
@@ -119,12 +105,11 @@ const MACHINES: Readonly<Record<string, string>> = {
 /** Throws if this machine's Node cannot run on the host, or was already copied there and failed to run. */
 function assertNodeCanBeCopied(
   name: string,
-  missingSoftware: MissingSoftware,
-  previouslyMissing: MissingSoftware | undefined,
-): MissingSoftware {
-  const { system, machine } = missingSoftware;
+  { system, machine }: MissingSoftware,
+  copied: boolean,
+): void {
   const samePlatform = SYSTEMS[system] === process.platform && MACHINES[machine] === process.arch;
-  if (samePlatform && previouslyMissing === undefined) return missingSoftware;
+  if (samePlatform && !copied) return;
   const reason = samePlatform
     ? 'the Node binary from this machine does not run there'
     : `its platform (${system} on ${machine}) differs from this machine's`;

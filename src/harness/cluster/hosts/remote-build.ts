@@ -35,9 +35,9 @@ async function buildOn(
 ): Promise<Build | undefined> {
   const output = await runSsh(host.name, buildInfoCommand(host, { name, needs, bin }));
   const response = JSON.parse(/^hermes-build (.+)$/m.exec(output)?.[1] ?? '{}') as BuildResponse;
-  if (!('problem' in response)) return response.build;
+  if (response.problem === undefined) return response.build;
   const [message, hint] = response.problem;
-  throw new UserError(`${host.name}: ${message}`, hint && `On ${host.name}: ${hint}`);
+  throw new UserError(`${host.name}: ${message}`, hint ? `On ${host.name}: ${hint}` : undefined);
 }
 
 function formatBuild(build: Build | undefined): string {

@@ -1,4 +1,4 @@
-import type { IptablesName } from '../netns/fault-rules.ts';
+import type { IptablesName } from '../netns/site.ts';
 import type { Privilege } from '../netns/unshare.ts';
 
 /**

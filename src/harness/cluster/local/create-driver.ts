@@ -8,11 +8,11 @@ import { fileURLToPath } from 'node:url';
 import { createRemote, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverConfig, DriverEvent, Emit, MemberSpec } from '../driver.ts';
 import { currentPrivilege, unshareCommand } from '../netns/unshare.ts';
+import { observeChild } from '../observe-child.ts';
 import { createProxy } from '../proxy/create-proxy.ts';
 import { forward } from '../proxy/forward.ts';
 import { FILES } from '../state/state-directory.ts';
 import { spawnGroup } from '../watchdog.ts';
-import { waitAtMost } from '../with-timeout.ts';
 import { LocalDriver, type LocalOptions } from './local-driver.ts';
 
 /** How long the child may take to exit gracefully. */
@@ -37,12 +37,9 @@ export default async function createDriver(
   const child = spawnGroup(command, { stdio: ['pipe', 'pipe', 'inherit'] });
   const rpc = new Rpc(child.stdout as Readable, child.stdin as Writable);
   rpc.onEvent = (event) => emit(event as DriverEvent);
-  const gone = new Promise((resolve) => child.once('error', resolve).once('exit', resolve));
-  child.once('exit', (code, signal) =>
-    emit({
-      type: 'lost',
-      reason: `the process that owns the namespaces exited (${signal ?? `code ${code}`})`,
-    }),
+  const { ended, end } = observeChild(child);
+  void ended.then((status) =>
+    emit({ type: 'lost', reason: `the process that owns the namespaces exited (${status})` }),
   );
   const clientPorts = new Set<number | undefined>();
   const remote = createRemote<LocalDriver>(() => rpc);
@@ -60,9 +57,7 @@ export default async function createDriver(
     async destroy() {
       await remote.destroy().catch(() => {});
       rpc.close();
-      await waitAtMost(GRACE_MS, gone);
-      child.kill('SIGKILL');
-      await gone;
+      await end(GRACE_MS);
       return [];
     },
   }) as Driver;

@@ -10,16 +10,9 @@ import type { ClockErrors } from '../clock/clock-errors.ts';
 import { setClocks } from '../clock/set-clocks.ts';
 import { openLocalDisk } from '../disk/agent-client.ts';
 import type { NodeDisk } from '../disk/node-disk.ts';
-import {
-  type Address,
-  type Command,
-  type DriverConfig,
-  type Emit,
-  LOOPBACK,
-  type MemberSpec,
-  type Placement,
-} from '../driver.ts';
-import type { IptablesName } from '../netns/fault-rules.ts';
+import type { Address, Command, DriverConfig, Emit, MemberSpec, Placement } from '../driver.ts';
+import { LOOPBACK } from '../ports.ts';
+import type { IptablesName } from '../netns/site.ts';
 import type { Privilege } from '../netns/unshare.ts';
 import { forward } from '../proxy/forward.ts';
 import type { LinkProxy } from '../proxy/link-proxy.ts';

@@ -1,9 +1,8 @@
 /** The runtimes on this machine: `process` (plain processes on loopback) and `netns` (a network namespace per node). */
 import { UserError } from '../../../base/user-error.ts';
 import type { Runtime } from '../../target.ts';
-import { getPacketSupport } from '../capabilities.ts';
 import { createRuntime } from '../create-runtime.ts';
-import { findNetnsBlocker, type NetnsProbe, probeNetns } from '../netns/probe.ts';
+import { findNetnsBlocker, getPacketSupport, type NetnsProbe, probeNetns } from '../netns/probe.ts';
 import type { LocalOptions } from './local-driver.ts';
 import { probeLocalMachine } from './machine-support.ts';
 

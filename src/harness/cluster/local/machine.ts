@@ -7,22 +7,12 @@ import { dirname, join } from 'node:path';
 import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
-import {
-  type Command,
-  type Driver,
-  type Emit,
-  LOOPBACK,
-  type MemberSpec,
-  PEER_PORT,
-  type Placement,
-  type Signal,
-} from '../driver.ts';
+import type { Command, Driver, Emit, MemberSpec, Placement, Signal } from '../driver.ts';
 import { NETNS } from '../netns/addresses.ts';
 import { addNodes, createNetwork, insideNode, removeNode } from '../netns/create-network.ts';
-import type { IptablesName } from '../netns/fault-rules.ts';
-import { runTool } from '../netns/tool.ts';
+import { type IptablesName, netnsSite } from '../netns/site.ts';
 import { prepareMounts } from '../netns/unshare.ts';
-import { freePorts } from '../ports.ts';
+import { freePorts, LOOPBACK, PEER_PORT } from '../ports.ts';
 import { removeTree } from '../state/data-directory.ts';
 import { NodeProcess } from './node-process.ts';
 
@@ -81,10 +71,10 @@ export class Machine implements Driver {
     return changed;
   }
 
-  async exec(node: NodeName, [name = '', ...args]: readonly string[], input = ''): Promise<string> {
+  async exec(node: NodeName, argv: readonly string[], input = ''): Promise<string> {
     const { iptables } = this.options;
     if (iptables === undefined) throw new Error(`${node} has no network namespace of its own`);
-    return runTool([...insideNode(node), name.replace(/^iptables/, iptables), ...args], { input });
+    return netnsSite(iptables).run(node, argv, input);
   }
 
   async erase(node: NodeName): Promise<void> {

@@ -2,7 +2,8 @@
  * Runs one node's process in its own process group, and pauses, resumes and kills it together with its descendants. Its
  * stdin stays open for the lifetime of this process, so a node that watches stdin exits with hermes.
  */
-import { execFile, execFileSync, type ChildProcess } from 'node:child_process';
+import { execFileSync, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import {
   closeSync,
   fchownSync,
@@ -14,9 +15,9 @@ import {
 } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { promisify } from 'node:util';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Command, Exit, ProcessState } from '../driver.ts';
+import { runTool } from '../netns/tool.ts';
 import { spawnGroup } from '../watchdog.ts';
 import { waitAtMost } from '../with-timeout.ts';
 import { prepareSpawn } from './drop-root.ts';
@@ -70,12 +71,9 @@ export class NodeProcess {
       child.once('exit', (code, signal) => this.#onChildExit(code, signal, resolve));
       child.once('error', () => resolve());
     });
-    await new Promise<void>((resolve, reject) => {
-      child.once('spawn', resolve);
-      child.once('error', (error) => {
-        this.#child = undefined;
-        reject(new Error(`${this.node} cannot be started: ${error.message}`));
-      });
+    await once(child, 'spawn').catch((error: Error) => {
+      this.#child = undefined;
+      throw new Error(`${this.node} cannot be started: ${error.message}`);
     });
   }
 
@@ -101,7 +99,7 @@ export class NodeProcess {
     this.#expected = true;
     child.stdin?.end();
     if (this.#paused) this.#signal('SIGCONT');
-    if (child.pid !== undefined) signalGroup(child.pid, 'SIGTERM');
+    if (child.pid !== undefined) sendSignal(-child.pid, 'SIGTERM');
     await waitAtMost(graceMs, this.#gone);
     if (this.#child === child) this.#signal('SIGKILL');
     await this.#gone;
@@ -113,8 +111,8 @@ export class NodeProcess {
     const { pid } = this;
     if (pid === undefined) return false;
     const descendants = findDescendants(pid);
-    const sent = signalGroup(pid, signal);
-    for (const each of descendants) signalOne(each, signal);
+    const sent = sendSignal(-pid, signal);
+    for (const each of descendants) sendSignal(each, signal);
     return sent;
   }
 
@@ -123,7 +121,7 @@ export class NodeProcess {
     this.#child = undefined;
     this.#paused = false;
     // The children of an exited node must not outlive it.
-    if (pid !== undefined) signalGroup(pid, 'SIGKILL');
+    if (pid !== undefined) sendSignal(-pid, 'SIGKILL');
     resolve();
     if (!this.#expected)
       this.#onExit({ node: this.node, code, signal, log: lastLines(this.logFile) });
@@ -147,18 +145,13 @@ export async function processState(pid: number): Promise<string> {
     // The state follows the command name, which is in parentheses and may contain any character.
     return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3);
   }
-  const output = await promisify(execFile)('ps', ['-o', 'stat=', '-p', String(pid)]).catch(() => ({
-    stdout: '',
-  }));
-  return output.stdout.trim().slice(0, 1);
+  return (await runTool(['ps', '-o', 'stat=', '-p', String(pid)]).catch(() => ''))
+    .trim()
+    .slice(0, 1);
 }
 
-/** Sends a signal to a process group. Returns false if the group does not exist. */
-export function signalGroup(pid: number, signal: NodeJS.Signals | 0): boolean {
-  return signalOne(-pid, signal);
-}
-
-function signalOne(pid: number, signal: NodeJS.Signals | 0): boolean {
+/** Signals a process, or a group if `pid` is negative. Returns false if it does not exist. */
+export function sendSignal(pid: number, signal: NodeJS.Signals | 0): boolean {
   try {
     process.kill(pid, signal);
     return true;

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { fromKeys } from '../../../base/from-keys.ts';
 import { isProgram } from '../../../base/modules/is-program.ts';
 import { NETNS } from './addresses.ts';
-import { FaultRules, type IptablesName } from './fault-rules.ts';
+import { FaultRules } from './fault-rules.ts';
 import { createNetwork } from './create-network.ts';
 import {
   attempt,
@@ -15,7 +15,7 @@ import {
   probeNetem,
   probeRate,
 } from './shaping-probes.ts';
-import { NETNS_SITE } from './site.ts';
+import { type IptablesName, netnsSite } from './site.ts';
 import { runTool } from './tool.ts';
 import { prepareMounts } from './unshare.ts';
 
@@ -52,8 +52,8 @@ export async function probeFeatures(): Promise<FeatureProbe> {
     probeIptables(),
     attempt(() => probeDisconnect(NETNS.gateway, 'the connection stayed open after ss -K')),
     // The rate and netem probes use different nodes, because an interface can have only one root qdisc.
-    probeRate(NETNS_SITE, 'n1'),
-    probeNetem(NETNS_SITE, 'n2'),
+    probeRate(netnsSite(), 'n1'),
+    probeNetem(netnsSite(), 'n2'),
     attempt(() => runTool(['tc', 'qdisc', 'add', 'dev', 'lo', 'root', 'htb'])),
   ]);
   const { iptables, drop, loss, copies } = packets;
@@ -77,10 +77,11 @@ async function probeIptables(): Promise<
 > {
   let error: true | string = 'iptables was not found';
   for (const iptables of ['iptables', 'iptables-legacy'] as const) {
-    const drop = await attempt(() => tryDrop(iptables));
+    const site = netnsSite(iptables);
+    const drop = await attempt(() => tryDrop(new FaultRules(site)));
     if (drop === true) {
-      const loss = await attempt(() => tryLoss(iptables));
-      return { iptables, drop, loss, copies: await probeDuplication(NETNS_SITE, iptables, 'n1') };
+      const loss = await attempt(() => tryLoss(new FaultRules(site)));
+      return { iptables, drop, loss, copies: await probeDuplication(site, 'n1') };
     }
     // The error from the default iptables is more useful than a report that iptables-legacy is missing.
     if (iptables === 'iptables') error = drop;
@@ -88,8 +89,7 @@ async function probeIptables(): Promise<
   return { iptables: null, drop: error, loss: error, copies: error };
 }
 
-async function tryDrop(iptables: IptablesName): Promise<void> {
-  const rules = new FaultRules(iptables);
+async function tryDrop(rules: FaultRules): Promise<void> {
   await rules.apply(1, [['n2', 'n1']], { type: 'cut' });
   const result = await dial(SILENCE_MS);
   const { packets } = await rules.undo(1);
@@ -98,8 +98,7 @@ async function tryDrop(iptables: IptablesName): Promise<void> {
     throw new Error('packets were still dropped after the rule was removed');
 }
 
-async function tryLoss(iptables: IptablesName): Promise<void> {
-  const rules = new FaultRules(iptables);
+async function tryLoss(rules: FaultRules): Promise<void> {
   await rules.apply(2, [['n2', 'n1']], { type: 'lose', percent: 99.9999, burst: 1 });
   await dial(SILENCE_MS);
   const { packets } = await rules.undo(2);

@@ -92,3 +92,8 @@ function change(chains: Map<string, string[]>, line: string): void {
     chains.delete(name);
   }
 }
+
+/** Returns whether the output of `iptables-save` contains no fault chains. */
+export function isClean(saved: string): boolean {
+  return !/^:HERMES-/m.test(saved) && !/-j HERMES-/.test(saved);
+}

@@ -8,6 +8,7 @@ import { disconnect, FaultRules } from './fault-rules.ts';
 import { insideNode } from './create-network.ts';
 import { FakeIptables } from './fake-iptables.case.ts';
 import { Machine } from '../local/machine.ts';
+import { netnsSite } from './site.ts';
 import { unshareCommand } from './unshare.ts';
 
 const PATH = process.env['PATH'];
@@ -52,7 +53,7 @@ describe('fault rules', () => {
 
   test('are installed, counted and removed only on the affected nodes', async () => {
     const site = new FakeIptables();
-    const rules = new FaultRules('iptables', site);
+    const rules = new FaultRules(site);
     await rules.apply(2, [['n1', 'n2']], drop);
     const before = [site.rules('n1'), site.rules('n2')];
     await rules.apply(3, [['n1', 'n2']], drop);
@@ -66,7 +67,7 @@ describe('fault rules', () => {
   });
 
   test('use the expected iptables commands', async () => {
-    const rules = new FaultRules('iptables');
+    const rules = new FaultRules(netnsSite('iptables'));
     await rules.apply(3, [['n1', 'n2']], drop);
     expect(calls('iptables-restore').toSorted()).toEqual(
       ['n1', 'n2'].map((node) =>
@@ -77,7 +78,7 @@ describe('fault rules', () => {
 
   test('are rolled back everywhere if installation fails on one node', async () => {
     const site = new FakeIptables();
-    const rules = new FaultRules('iptables', site);
+    const rules = new FaultRules(site);
     site.refuse = (node) => (node === 'n9' ? { why: 'no such place' } : undefined);
     await expect(rules.apply(4, [['n1', 'n9']], drop)).rejects.toThrow('no such place');
     expect(site.rules('n1')).toEqual([]);
@@ -87,7 +88,7 @@ describe('fault rules', () => {
 
   test('are removed even if their command was killed after it took effect', async () => {
     const site = new FakeIptables();
-    const rules = new FaultRules('iptables', site);
+    const rules = new FaultRules(site);
     site.refuse = (node, command) =>
       node === 'n2' && command.endsWith('restore') ? { why: 'exit 137', late: true } : undefined;
     await expect(rules.apply(4, [['n1', 'n2']], drop)).rejects.toThrow('exit 137');
@@ -96,7 +97,7 @@ describe('fault rules', () => {
 
   test('can be removed again from the nodes on which removal failed', async () => {
     const site = new FakeIptables();
-    const rules = new FaultRules('iptables', site);
+    const rules = new FaultRules(site);
     await rules.apply(5, [['n1', 'n2']], drop);
     site.refuse = (node) => (node === 'n2' ? { why: 'no such place' } : undefined);
     await expect(rules.undo(5)).rejects.toThrow('no such place');
@@ -111,7 +112,7 @@ describe('fault rules', () => {
 
   test('can be removed after a node has lost them', async () => {
     const site = new FakeIptables();
-    const rules = new FaultRules('iptables', site);
+    const rules = new FaultRules(site);
     await rules.apply(6, [['n1', 'n2']], drop);
     site.reset('n1');
     await rules.undo(6);
@@ -119,7 +120,7 @@ describe('fault rules', () => {
   });
 
   test('are changed sequentially on each node', async () => {
-    const rules = new FaultRules('iptables-legacy');
+    const rules = new FaultRules(netnsSite('iptables-legacy'));
     await Promise.all(
       [6, 7, 8].map((id) =>
         rules.apply(id, [['n1', 'n2']], { type: 'lose', percent: 5, burst: 1 }),
@@ -134,11 +135,14 @@ describe('fault rules', () => {
 test('resets connections once per node, matching every address of its peers', async () => {
   writeFileSync(join(directory, 'says'), 'ESTAB 0 0 a b\nESTAB 0 0 c d\n');
   expect(
-    await disconnect([
-      ['n1', 'n2'],
-      ['n1', 'n3'],
-      ['n2', 'n1'],
-    ]),
+    await disconnect(
+      [
+        ['n1', 'n2'],
+        ['n1', 'n3'],
+        ['n2', 'n1'],
+      ],
+      netnsSite(),
+    ),
   ).toBe(4);
   expect(calls('ss -HKtn').toSorted()).toEqual([
     expect.stringMatching(

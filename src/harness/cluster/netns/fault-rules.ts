@@ -12,11 +12,8 @@ import {
   formatRemoval,
   type RuleEffect,
 } from './rules.ts';
-import { NETNS_SITE, type Site } from './site.ts';
+import type { Site } from './site.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
-
-/** The iptables variant: the machine's default, or the legacy one if the default fails. */
-export type IptablesName = 'iptables' | 'iptables-legacy';
 
 /** The packets and bytes that a fault's rules have matched, summed over all nodes. */
 export interface RuleCounters {
@@ -25,15 +22,13 @@ export interface RuleCounters {
 }
 
 export class FaultRules {
-  readonly #iptables: IptablesName;
   readonly #site: Site;
   /** The installed rules, by fault id and node. */
   readonly #applied = new Map<number, Map<NodeName, string[]>>();
   /** Serializes the changes to each node's rules. */
   readonly #mutex = new KeyedMutex();
 
-  constructor(iptables: IptablesName, site: Site = NETNS_SITE) {
-    this.#iptables = iptables;
+  constructor(site: Site) {
     this.#site = site;
   }
 
@@ -95,18 +90,14 @@ export class FaultRules {
 
   /** Removes a fault's rules from one node and returns their counters. */
   async #remove(id: number, node: NodeName): Promise<RuleCounters> {
-    const saved = await this.#save(node);
+    const saved = await this.#site.run(node, ['iptables-save', '-c', '-t', 'filter']);
     const text = formatRemoval(id, saved);
     if (text !== undefined) await this.#restore(node, text);
     return parseCounters(saved, id);
   }
 
   #restore(node: NodeName, input: string): Promise<string> {
-    return this.#site.run(node, [`${this.#iptables}-restore`, '--noflush', '--wait', '5'], input);
-  }
-
-  #save(node: NodeName): Promise<string> {
-    return this.#site.run(node, [`${this.#iptables}-save`, '-c', '-t', 'filter']);
+    return this.#site.run(node, ['iptables-restore', '--noflush', '--wait', '5'], input);
   }
 }
 
@@ -114,7 +105,7 @@ export class FaultRules {
  * Resets the TCP connections of the links, whichever side opened them, and returns their number. Without
  * `INET_DIAG_DESTROY` in the kernel, `ss` resets nothing. Throws `ToolError`.
  */
-export async function disconnect(links: readonly Link[], site: Site = NETNS_SITE): Promise<number> {
+export async function disconnect(links: readonly Link[], site: Site): Promise<number> {
   const peers = new Map<NodeName, Set<string>>();
   for (const [from, to] of links) {
     const peerAddresses = getOrCreate(peers, from, () => new Set<string>());

@@ -3,17 +3,9 @@
  * in use.
  */
 import type { Capabilities } from '../../target.ts';
+import type { PacketSupport } from './probe.ts';
 
-/** For each kernel feature, true or the reason why it is unavailable. */
-export interface LinkFeatures {
-  /** Whether the kernel can reorder, corrupt, delay and duplicate packets with netem. */
-  readonly netem: true | string;
-  /** Whether the kernel can limit the rate of an individual link. */
-  readonly rate: true | string;
-  /** Whether the kernel can duplicate packets with an iptables rule. */
-  readonly copies: true | string;
-}
-
+type LinkFeatures = Pick<PacketSupport, 'netem' | 'rate' | 'copies'>;
 type LinkCapabilities = Pick<Capabilities, 'link'> & Partial<Capabilities>;
 
 /**

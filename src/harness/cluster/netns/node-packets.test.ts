@@ -42,7 +42,7 @@ class FakeSite implements Site {
 describe('node packets', () => {
   test('are delayed by netem, which is probed only once', async () => {
     const site = new FakeSite();
-    const packets = new NodePackets('iptables', site);
+    const packets = new NodePackets(site);
     for (const shape of ['delay', 'reorder', 'corrupt', 'rate', 'duplicate'] as const)
       expect(await packets.can(shape, 'n1')).toBe(true);
     const tried = site.tc.lines.length;
@@ -56,7 +56,7 @@ describe('node packets', () => {
 
   test('are duplicated and counted by an iptables rule if possible, and by netem otherwise', async () => {
     const site = new FakeSite();
-    const packets = new NodePackets('iptables', site);
+    const packets = new NodePackets(site);
     await packets.apply(1, LINKS, { type: 'duplicate', percent: 10 });
     expect(site.tc.kernel('n1').root).toBe(false);
     await expect(packets.apply(1, LINKS, { type: 'duplicate', percent: 10 })).rejects.toThrow(
@@ -68,28 +68,28 @@ describe('node packets', () => {
     expect(await packets.undo(1)).toEqual({ packets: 5, bytes: 300 });
 
     const without = new FakeSite('TEE');
-    const others = new NodePackets('iptables', without);
+    const others = new NodePackets(without);
     await others.apply(1, LINKS, { type: 'duplicate', percent: 10 });
     expect(without.tc.pass('n1', '10.219.7.2')).toEqual(['netem limit 20000 duplicate 10%']);
     expect(await others.undo(1)).toEqual({ packetsExposed: 1, packetsDiscarded: 0 });
   });
 
   test('support rate limits and duplication without netem, with a reason for the rest', async () => {
-    const packets = new NodePackets('iptables', new FakeSite('netem'));
+    const packets = new NodePackets(new FakeSite('netem'));
     expect(await packets.can('rate', 'n1')).toBe(true);
     expect(await packets.can('duplicate', 'n1')).toBe(true);
     expect(await packets.can('delay', 'n1')).toBe('the kernel has no sch_netem');
     await expect(packets.apply(1, LINKS, { type: 'corrupt', percent: 10 })).rejects.toThrow(
       'the kernel has no sch_netem',
     );
-    const bare = new NodePackets('iptables', new FakeSite('netem', 'tbf', 'TEE'));
+    const bare = new NodePackets(new FakeSite('netem', 'tbf', 'TEE'));
     expect(await bare.can('duplicate', 'n1')).toBe('the kernel has no sch_netem');
     expect(await bare.can('rate', 'n1')).toBe('the kernel has no sch_tbf');
   });
 
   test('report a transient probe failure and probe again', async () => {
     const site = new FakeSite();
-    const packets = new NodePackets('iptables', site);
+    const packets = new NodePackets(site);
     site.tc.refuse = () => 'Operation not permitted';
     expect(await packets.can('rate', 'n1')).toMatch('not permitted');
     site.tc.refuse = () => undefined;
@@ -98,20 +98,20 @@ describe('node packets', () => {
 
   test('draw no conclusion from a node that currently has no network', async () => {
     const silent: Site = { addresses: () => [], run: async () => '' };
-    const packets = new NodePackets('iptables', silent);
+    const packets = new NodePackets(silent);
     for (const shape of ['rate', 'delay', 'duplicate'] as const)
       expect(await packets.can(shape, 'n1')).toMatch(/currently has no network/);
   });
 
   test('are untouched by a fault without links', async () => {
     const site = new FakeSite();
-    await new NodePackets('iptables', site).apply(1, [], { type: 'rate', kbit: 64 });
+    await new NodePackets(site).apply(1, [], { type: 'rate', kbit: 64 });
     expect([...site.tc.lines, ...site.calls]).toEqual([]);
   });
 
   test('forget the rules and queues of a removed node', async () => {
     const site = new FakeSite();
-    const packets = new NodePackets('iptables', site);
+    const packets = new NodePackets(site);
     await packets.apply(1, LINKS, { type: 'cut' });
     await packets.apply(2, LINKS, { type: 'rate', kbit: 64 });
     packets.forget('n1');
@@ -124,7 +124,7 @@ describe('node packets', () => {
 
   test('have their connections reset through the site', async () => {
     const site = new FakeSite();
-    expect(await new NodePackets('iptables', site).disconnect(LINKS)).toBe(1);
+    expect(await new NodePackets(site).disconnect(LINKS)).toBe(1);
     expect(site.calls).toEqual(['n1: ss -HKtn ( dst 10.219.7.102 or dst 10.219.7.2 )']);
   });
 });

@@ -10,25 +10,22 @@ import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
 import type { LinkShaping } from './shaping.ts';
-import { disconnect, FaultRules, type IptablesName } from './fault-rules.ts';
+import { disconnect, FaultRules } from './fault-rules.ts';
 import { LinkQueues } from './link-queues.ts';
 import { isTransient, probeDuplication, probeNetem, probeRate } from './shaping-probes.ts';
-import { NETNS_SITE, type Site } from './site.ts';
+import type { Site } from './site.ts';
 
 export class NodePackets {
   readonly #site: Site;
-  readonly #iptables: IptablesName;
   readonly #rules: FaultRules;
   readonly #queues: LinkQueues;
   /** The faults whose rules duplicate packets instead of dropping them. */
   readonly #duplicating = new Set<number>();
   readonly #probes = new Map<string, Promise<true | string>>();
 
-  /** @param iptables The iptables variant that works in the nodes' networks. */
-  constructor(iptables: IptablesName, site: Site = NETNS_SITE) {
+  constructor(site: Site) {
     this.#site = site;
-    this.#iptables = iptables;
-    this.#rules = new FaultRules(iptables, site);
+    this.#rules = new FaultRules(site);
     this.#queues = new LinkQueues(site);
   }
 
@@ -87,7 +84,7 @@ export class NodePackets {
   }
 
   #probeDuplication(node: NodeName): Promise<true | string> {
-    return this.#probeOnce('copies', () => probeDuplication(this.#site, this.#iptables, node));
+    return this.#probeOnce('copies', () => probeDuplication(this.#site, node));
   }
 
   async #probeOnce(feature: string, attempt: () => Promise<true | string>): Promise<true | string> {

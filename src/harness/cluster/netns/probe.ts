@@ -8,7 +8,7 @@ import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fromKeys } from '../../../base/from-keys.ts';
 import { NETWORK_FEATURES, type NetworkFeature, type FeatureProbe } from './abilities.ts';
-import type { IptablesName } from './fault-rules.ts';
+import type { IptablesName } from './site.ts';
 import { findTool, runTool } from './tool.ts';
 import { currentPrivilege, unshareCommand, type Privilege } from './unshare.ts';
 
@@ -24,6 +24,23 @@ export interface NetnsProbe {
   /** The iptables variant that can drop packets, or null if none can. */
   readonly iptables: IptablesName | null;
   readonly abilities: Readonly<Record<NetworkFeature, true | Problem>>;
+}
+
+/**
+ * The kernel features that packet faults require. `netem` delays, reorders, corrupts and duplicates packets, `rate` limits
+ * a single link, and `copies` duplicates packets with an iptables rule.
+ */
+export const PACKET_FEATURES = ['loss', 'disconnect', 'netem', 'rate', 'copies'] as const;
+
+/** Maps each kernel feature that packet faults need to true, or to the reason why the feature is unavailable. */
+export type PacketSupport = Readonly<Record<(typeof PACKET_FEATURES)[number], true | string>>;
+
+/** Extracts the packet features from the result of a namespace probe. */
+export function getPacketSupport({ abilities }: NetnsProbe): PacketSupport {
+  return fromKeys(PACKET_FEATURES, (support) => {
+    const ability = abilities[support];
+    return ability === true || ability.reason;
+  });
 }
 
 /** Returns the problem that prevents netns clusters from running, if any. */
@@ -61,14 +78,13 @@ function missingPrograms(): Problem | undefined {
     const reason = 'network namespaces require Linux';
     return { reason, fix: 'Use --runtime process, whose link proxy needs no privileges.' };
   }
-  const missingPackages = Object.entries(PROGRAMS).filter(([, names]) =>
-    names.some((name) => !findTool(name)),
-  );
-  if (missingPackages.length === 0) return undefined;
-  const names = missingPackages.flatMap(([, programs]) =>
-    programs.filter((name) => !findTool(name)),
-  );
-  const packages = missingPackages.map(([name]) => name).join(' ');
+  const names = Object.values(PROGRAMS)
+    .flat()
+    .filter((name) => !findTool(name));
+  if (names.length === 0) return undefined;
+  const packages = Object.keys(PROGRAMS)
+    .filter((each) => PROGRAMS[each]?.some((name) => names.includes(name)))
+    .join(' ');
   return {
     reason: `not installed: ${names.join(', ')}`,
     fix: `Install them (on Debian: apt-get install ${packages}).`,
@@ -99,12 +115,11 @@ async function measure(privilege: Privilege): Promise<FeatureProbe | Problem> {
   const entry = fileURLToPath(new URL(`./abilities${extname(import.meta.url)}`, import.meta.url));
   try {
     const command = unshareCommand(privilege, [process.execPath, entry]);
-    const output = await runTool(command, { timeoutMs: PROBE_TIMEOUT_MS });
-    const probeResult = JSON.parse(output) as FeatureProbe;
-    const { network } = probeResult.abilities;
-    return network === true
-      ? probeResult
-      : { reason: network, fix: suggestNamespaceFix(currentPrivilege()) };
+    const result = JSON.parse(
+      await runTool(command, { timeoutMs: PROBE_TIMEOUT_MS }),
+    ) as FeatureProbe;
+    if (result.abilities.network !== true) throw new Error(result.abilities.network);
+    return result;
   } catch (error) {
     return { reason: (error as Error).message, fix: suggestNamespaceFix(currentPrivilege()) };
   }

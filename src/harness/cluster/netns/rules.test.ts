@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { NETNS } from './addresses.ts';
-import { formatInstall, parseCounters, isClean, buildRules, formatRemoval } from './rules.ts';
+import { isClean } from './fake-iptables.case.ts';
+import { formatInstall, parseCounters, buildRules, formatRemoval } from './rules.ts';
 
 const getAddresses = (node: string): readonly string[] => NETNS.addresses(node);
 

@@ -106,8 +106,3 @@ export function parseCounters(saved: string, id: number): { packets: number; byt
   }
   return total;
 }
-
-/** Returns whether the output of `iptables-save` contains no fault chains. */
-export function isClean(saved: string): boolean {
-  return !/^:HERMES-/m.test(saved) && !/-j HERMES-/.test(saved);
-}

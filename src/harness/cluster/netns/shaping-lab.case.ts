@@ -12,6 +12,7 @@ import type { LinkShaping } from './shaping.ts';
 import { NETNS } from './addresses.ts';
 import { Listener, type Arrival, type Burst } from './shaping-agent.case.ts';
 import { createNetwork, insideNode } from './create-network.ts';
+import { netnsSite } from './site.ts';
 import { prepareMounts } from './unshare.ts';
 import { NodePackets } from './node-packets.ts';
 import { runTool } from './tool.ts';
@@ -136,7 +137,7 @@ const QUIET_MS = 350;
 async function lab(names: readonly string[]): Promise<LabReport> {
   await prepareMounts([]);
   await createNetwork(NODES);
-  const packets = new NodePackets('iptables');
+  const packets = new NodePackets(netnsSite('iptables'));
   const [n1, n2, n3] = await Promise.all(NODES.map((node) => startAgent(node)));
   const hub = await Listener.open(NETNS.proxy('n2'));
   const receivers = { n2: n2 as ChildProcess, n3: n3 as ChildProcess };

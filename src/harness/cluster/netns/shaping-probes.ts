@@ -6,7 +6,6 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeName } from '../../../base/operation.ts';
-import type { IptablesName } from './fault-rules.ts';
 import { qdiscArgs } from './shaping.ts';
 import type { Site } from './site.ts';
 import { runTool } from './tool.ts';
@@ -26,17 +25,13 @@ export function probeRate(site: Site, node: NodeName): Promise<true | string> {
 }
 
 /** Probes packet duplication with an iptables rule. */
-export async function probeDuplication(
-  site: Site,
-  iptables: IptablesName,
-  node: NodeName,
-): Promise<true | string> {
+export async function probeDuplication(site: Site, node: NodeName): Promise<true | string> {
   const match = ['-d', '192.0.2.1', '-m', 'owner', '--socket-exists'];
   const rule = ['OUTPUT', ...match, '-j', 'TEE', '--gateway', '192.0.2.1'];
   return probeModule('xt_TEE with xt_owner', async () => {
-    await site.run(node, [iptables, '-w', '5', '-A', ...rule]);
-    expectIn(await site.run(node, [iptables, '-S', 'OUTPUT']), 'TEE');
-    await site.run(node, [iptables, '-w', '5', '-D', ...rule]);
+    await site.run(node, ['iptables', '-w', '5', '-A', ...rule]);
+    expectIn(await site.run(node, ['iptables', '-S', 'OUTPUT']), 'TEE');
+    await site.run(node, ['iptables', '-w', '5', '-D', ...rule]);
   });
 }
 

@@ -19,8 +19,14 @@ export interface Site {
   networkOwner?(node: NodeName): NodeName | undefined;
 }
 
+/** The iptables variant: the machine's default, or the legacy one if the default fails. */
+export type IptablesName = 'iptables' | 'iptables-legacy';
+
 /** Runs commands in the nodes' namespaces. It must be used from the namespace that holds the cluster's bridge. */
-export const NETNS_SITE: Site = {
-  run: (node, argv, input = '') => runTool([...insideNode(node), ...argv], { input }),
-  addresses: (node) => NETNS.addresses(node),
-};
+export function netnsSite(iptables: IptablesName = 'iptables'): Site {
+  return {
+    run: (node, [name = '', ...args], input = '') =>
+      runTool([...insideNode(node), name.replace(/^iptables/, iptables), ...args], { input }),
+    addresses: (node) => NETNS.addresses(node),
+  };
+}

@@ -5,20 +5,11 @@ import { connect, type NetConnectOpts, type Socket } from 'node:net';
 type Destination = NetConnectOpts | (() => Socket);
 
 /** Forwards `incoming` to the first destination that accepts the connection, or closes it if none does. */
-export function forward(incoming: Socket, destinations: readonly Destination[]): void {
-  incoming.on('error', () => incoming.destroy());
-  incoming.pause();
-  attempt(incoming, destinations, 0);
-}
-
-function attempt(incoming: Socket, destinations: readonly Destination[], at: number): void {
-  const destination = destinations[at];
-  if (destination === undefined || incoming.destroyed) {
-    incoming.destroy();
-    return;
-  }
+export function forward(incoming: Socket, [destination, ...others]: readonly Destination[]): void {
+  incoming.on('error', () => incoming.destroy()).pause();
+  if (destination === undefined || incoming.destroyed) return void incoming.destroy();
   const outgoing = typeof destination === 'function' ? destination() : connect(destination);
-  const next = (): void => attempt(incoming, destinations, at + 1);
+  const next = (): void => forward(incoming, others);
   outgoing.once('error', next);
   outgoing.once('connect', () => {
     outgoing.off('error', next);

@@ -83,15 +83,13 @@ export class ActiveFaults {
 
 /** Validates a fault received over RPC. Throws if it is malformed. */
 function parseFault(value: unknown): Fault {
-  const fault = value as Partial<Fault> | null | undefined;
+  const { id, kind, nodes, links, params = {} } = (value ?? {}) as Partial<Fault>;
   const isValid =
-    typeof fault === 'object' &&
-    fault !== null &&
-    Number.isSafeInteger(fault.id) &&
-    FAULT_KINDS.some((kind) => kind === fault.kind) &&
-    Array.isArray(fault.nodes) &&
-    Array.isArray(fault.links) &&
-    fault.links.every((link: unknown) => Array.isArray(link) && link.length === 2);
+    Number.isSafeInteger(id) &&
+    FAULT_KINDS.some((each) => each === kind) &&
+    Array.isArray(nodes) &&
+    Array.isArray(links) &&
+    links.every((link: unknown) => Array.isArray(link) && link.length === 2);
   if (!isValid) throw new Error('malformed fault');
-  return { ...(fault as Fault), params: fault.params ?? {} };
+  return { ...(value as Fault), params };
 }

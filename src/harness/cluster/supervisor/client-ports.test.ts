@@ -1,11 +1,12 @@
 import { afterEach, expect, test } from 'vitest';
-import { releasePorts, reservePorts, type ReservedPorts } from './client-ports.ts';
+import { releasePorts } from '../ports.ts';
+import { reservePorts, type ReservedPorts } from './client-ports.ts';
 
 const taken: ReservedPorts[] = [];
 afterEach(async () => {
   for (const ports of taken.splice(0)) {
     ports.guard?.close();
-    await releasePorts(ports);
+    await releasePorts(ports.servers);
   }
 });
 
@@ -25,7 +26,7 @@ test('gives separate blocks to clusters that start concurrently', async () => {
 
 test('keeps a block reserved until the nodes have bound their ports', async () => {
   const first = await take(undefined, 3);
-  await releasePorts(first);
+  await releasePorts(first.servers);
   const second = await take(undefined, 3);
   expect(second.base).not.toBe(first.base);
 });
@@ -39,7 +40,7 @@ test('takes several blocks for more nodes than one block holds', async () => {
 test('takes the requested block, or fails and suggests the next one', async () => {
   // The neighbours of an ephemeral port may be in use too, so the test keeps one port of a reserved block instead.
   const { base, servers } = await take(undefined, 3);
-  await releasePorts({ servers: servers.slice(0, 2) });
+  await releasePorts(servers.slice(0, 2));
   const port = base + 3;
   await expect(reservePorts(base, 3)).rejects.toMatchObject({
     name: 'UserError',
@@ -50,6 +51,6 @@ test('takes the requested block, or fails and suggests the next one', async () =
 
 test('takes a requested block even if its unused base port is in use', async () => {
   const first = await take(undefined, 2);
-  await releasePorts(first);
+  await releasePorts(first.servers);
   expect(await take(first.base, 2)).toMatchObject({ base: first.base, guard: undefined });
 });

@@ -4,14 +4,13 @@
  * releases them just before the nodes bind them. It holds the unused base port for the cluster's lifetime, so that no
  * other cluster takes the block in between.
  */
-import { createServer, type AddressInfo, type Server } from 'node:net';
+import type { AddressInfo, Server } from 'node:net';
 import { UserError } from '../../../base/user-error.ts';
-import { findPortOwner } from '../ports.ts';
+import { findPortOwner, LOOPBACK, releasePorts, tryListen } from '../ports.ts';
 
 const FIRST_BASE = 7_100;
 const LAST_BASE = 9_900;
 const BLOCK = 20;
-const HOST = '127.0.0.1';
 
 /** The listeners on the ports from `base + 1` upward, in order. */
 export interface ReservedPorts {
@@ -54,19 +53,12 @@ export async function reservePorts(
 /** Listens on the requested port or, if it is in use, on any free one. */
 export async function reservePort(requested: number): Promise<Server> {
   const server = (await tryListen(requested)) ?? (await tryListen(0));
-  if (server === undefined) throw new Error(`no free port on ${HOST}`);
+  if (server === undefined) throw new Error(`no free port on ${LOOPBACK}`);
   return server;
 }
 
 export function portOf(server: Server): number {
   return (server.address() as AddressInfo).port;
-}
-
-/** Closes the listeners on the nodes' ports, and resolves when the nodes can bind them. */
-export async function releasePorts({ servers }: Pick<ReservedPorts, 'servers'>): Promise<void> {
-  await Promise.all(
-    servers.map((server) => new Promise<void>((resolve) => server.close(() => resolve()))),
-  );
 }
 
 /** Listens on all of the ports. Returns the listeners, or the first port that is in use. */
@@ -76,16 +68,8 @@ async function listenOnAll(base: number, count: number): Promise<Server[] | numb
   );
   const servers = results.filter((server) => server !== undefined);
   if (servers.length === count) return servers;
-  await releasePorts({ servers });
+  await releasePorts(servers);
   return base + 1 + results.indexOf(undefined);
-}
-
-function tryListen(port: number): Promise<Server | undefined> {
-  return new Promise((resolve) => {
-    const server = createServer({ noDelay: true });
-    server.once('error', () => resolve(undefined));
-    server.listen({ host: HOST, port, exclusive: true }, () => resolve(server));
-  });
 }
 
 async function portInUseError(port: number, base: number, count: number): Promise<UserError> {

@@ -12,7 +12,8 @@ import type { Driver, DriverEvent, Programs } from '../driver.ts';
 import { findNode } from '../find-node.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { NodePackets } from '../netns/node-packets.ts';
-import { portOf, releasePorts, reservePort, reservePorts } from './client-ports.ts';
+import { releasePorts } from '../ports.ts';
+import { portOf, reservePort, reservePorts } from './client-ports.ts';
 import { LinkFaults } from './link-faults.ts';
 import { createMember, describeMembers, type Member, toNodeInfos } from './members.ts';
 import type { MemberDescription, SupervisorConfig } from './supervisor-config.ts';
@@ -47,7 +48,7 @@ export class Cluster {
     this.founders = config.nodes;
     this.#identity = getClusterId(config.secret);
     this.#nextId = Math.max(...config.nodes.map((node) => nodeId(node) ?? 0)) + 1;
-    this.#packets = new NodePackets('iptables', {
+    this.#packets = new NodePackets({
       run: (node, argv, input = '') => driver.exec(node, argv, input),
       addresses: (node) => this.#members.get(node)?.addresses ?? [],
       networkOwner: (node) => this.#members.get(node)?.networkOwner,
@@ -96,7 +97,7 @@ export class Cluster {
     const member = this.#member(node);
     member.programs = programs;
     // Unless the supervisor forwards connections, the member binds its ports itself.
-    if (this.driver.forward === undefined) await releasePorts(member);
+    if (this.driver.forward === undefined) await releasePorts(member.servers);
     await this.#launch(member, 'first');
   }
 

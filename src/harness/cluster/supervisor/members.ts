@@ -3,14 +3,8 @@ import type { Server } from 'node:net';
 import { given } from '../../../base/given.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { NodeInfo } from '../../target.ts';
-import {
-  type Address,
-  LOOPBACK,
-  type MemberSpec,
-  type Placement,
-  type ProcessState,
-  type Programs,
-} from '../driver.ts';
+import type { Address, MemberSpec, Placement, ProcessState, Programs } from '../driver.ts';
+import { LOOPBACK } from '../ports.ts';
 import { FILES } from '../state/state-directory.ts';
 import type { MemberDescription, SupervisorConfig } from './supervisor-config.ts';
 

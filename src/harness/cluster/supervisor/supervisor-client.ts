@@ -1,31 +1,24 @@
 /** Finds, starts and calls supervisors, and cleans up after crashed ones. */
 import { spawn, type ChildProcess } from 'node:child_process';
-import {
-  closeSync,
-  existsSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  rmdirSync,
-  rmSync,
-  statSync,
-} from 'node:fs';
+import { once } from 'node:events';
+import { closeSync, existsSync, openSync, renameSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { UserError } from '../../../base/user-error.ts';
 import { makeDirectory } from '../../../history/make-directory.ts';
 import { Rpc } from '../control/rpc.ts';
+import { lastLines } from '../local/node-process.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { clusterDir, clusterNames, FILES, makeStateRoot } from '../state/state-directory.ts';
+import { withTimeout } from '../with-timeout.ts';
 import type { ControlCalls, ClusterDescription, SupervisorConfig } from './supervisor-config.ts';
 
 /** A directory younger than this that has no listener belongs to a supervisor that is still starting. */
 const STARTUP_GRACE_MS = 2_000;
 const START_TIMEOUT_MS = 30_000;
-/** The number of log lines that are shown after a crash. */
-const LOG_TAIL_LINES = 20;
 
 export class SupervisorClient extends Rpc<ControlCalls> {
   /** The cluster name. */
@@ -43,14 +36,14 @@ export async function findSupervisor(name: string): Promise<SupervisorClient | u
   for (;;) {
     const socket = await dial(FILES.control(dir));
     if (socket !== undefined) return new SupervisorClient(name, socket);
-    const age = ageMs(dir);
-    if (age === undefined) return undefined;
-    if (age > STARTUP_GRACE_MS) break;
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    if (!existsSync(dir)) return undefined;
+    const changedAt = statSync(dir, { throwIfNoEntry: false })?.ctimeMs ?? 0;
+    if (Date.now() - changedAt > STARTUP_GRACE_MS) break;
+    await sleep(50);
   }
   // HERMES_STATE may contain unrelated directories, which must not be removed.
-  if (!isClusterDirectory(dir)) return undefined;
-  removeClusterDirectory(dir);
+  if (existsSync(FILES.control(dir)) || existsSync(FILES.holderLog(dir)))
+    removeClusterDirectory(dir);
   return undefined;
 }
 
@@ -89,8 +82,6 @@ export interface OwnedSupervisor {
   release(): void;
   /** Resolves when the supervisor exits, with a suffix such as ` (SIGKILL)`, or an empty string after a clean exit. */
   readonly gone: Promise<string>;
-  /** Returns the last lines of the supervisor's log, if it still exists. */
-  logTail(): readonly string[];
 }
 
 /**
@@ -121,13 +112,19 @@ export async function startSupervisor(config: SupervisorConfig): Promise<OwnedSu
   closeSync(log);
   child.stdin?.on('error', () => {});
   child.stdin?.write(`${JSON.stringify(config)}\n`);
-  const gone = new Promise<string>((resolve) => {
-    child.once('exit', (code, signal) =>
-      resolve(code === 0 ? '' : ` (${signal ?? `code ${code}`})`),
-    );
-  });
+  const gone = once(child, 'exit').then(
+    ([code, signal]) => (code === 0 ? '' : ` (${signal ?? `code ${code}`})`),
+    ({ message }: Error) => ` (${message})`,
+  );
   try {
-    await waitUntilListening(child, config.name, logFile);
+    const failure = await waitUntilListening(child, gone);
+    if (failure === 'EEXIST') throw nameTakenError(config.name);
+    if (failure !== undefined) {
+      const text = lastLines(logFile).join('\n');
+      throw new Error(
+        `the cluster's supervisor did not start: ${failure}${text && `; its log says: ${text}`}`,
+      );
+    }
     const socket = await dial(FILES.control(config.dir));
     if (socket === undefined)
       throw new Error('the supervisor is not listening on its control socket');
@@ -136,7 +133,6 @@ export async function startSupervisor(config: SupervisorConfig): Promise<OwnedSu
       client: new SupervisorClient(config.name, socket),
       end: () => void child.stdin?.end(),
       release: () => detach(child),
-      logTail: () => readLogTail(config.name),
       gone,
     };
   } catch (error) {
@@ -148,46 +144,28 @@ export async function startSupervisor(config: SupervisorConfig): Promise<OwnedSu
 
 /** Returns the last lines of a supervisor's log, or none if the log is missing. */
 export function readLogTail(name: string): readonly string[] {
-  try {
-    const lines = readFileSync(FILES.holderLog(clusterDir(name)), 'utf8').split('\n');
-    return lines.filter((line) => line !== '').slice(-LOG_TAIL_LINES);
-  } catch {
-    return [];
-  }
+  return lastLines(FILES.holderLog(clusterDir(name))).filter((line) => line !== '');
 }
 
 function detach(child: ChildProcess): void {
   child.stdin?.end();
-  (child.stdin as Socket | null)?.unref();
-  (child.stdout as Socket | null)?.unref();
+  for (const pipe of [child.stdin, child.stdout]) (pipe as Socket).unref();
   child.unref();
 }
 
-/** Waits for the line in which the supervisor reports that it is listening. */
+/** Resolves when the supervisor reports that it is listening, or with the reason why it is not. */
 async function waitUntilListening(
   child: ChildProcess,
-  name: string,
-  logFile: string,
-): Promise<void> {
-  const status = await new Promise<{ listening?: boolean; error?: string }>((resolve) => {
-    const fail = (error: string): void => resolve({ error });
-    const timer = setTimeout(
-      () => fail(`it was not ready within ${START_TIMEOUT_MS / 1000} s`),
-      START_TIMEOUT_MS,
-    );
-    child.once('error', (error) => fail(error.message));
-    child.once('exit', (code, signal) => fail(`it exited (${signal ?? `code ${code}`})`));
-    const lines = createInterface({ input: child.stdout as NonNullable<ChildProcess['stdout']> });
-    lines.once('line', (line) => {
-      clearTimeout(timer);
-      resolve(JSON.parse(line) as { listening?: boolean; error?: string });
-    });
-  });
-  if (status.listening === true) return;
-  if (status.error === 'EEXIST') throw nameTakenError(name);
-  const log = readFileSync(logFile, 'utf8').trim();
-  throw new Error(
-    `the cluster's supervisor did not start: ${status.error}${log === '' ? '' : `; its log says: ${log}`}`,
+  gone: Promise<string>,
+): Promise<string | undefined> {
+  const lines = createInterface({ input: child.stdout as Socket });
+  const reported = once(lines, 'line').then(
+    ([line]) => (JSON.parse(line) as { error?: string }).error,
+  );
+  const exited = gone.then((status) => `it exited${status}`);
+  const timeout = (): Error => new Error(`it was not ready within ${START_TIMEOUT_MS / 1000} s`);
+  return withTimeout(START_TIMEOUT_MS, Promise.race([reported, exited]), timeout).catch(
+    ({ message }: Error) => message,
   );
 }
 
@@ -200,16 +178,11 @@ function nameTakenError(name: string): UserError {
 }
 
 function dial(path: string): Promise<Socket | undefined> {
-  return new Promise((resolve) => {
-    const socket = connect(path);
-    socket.once('connect', () => resolve(socket));
-    socket.once('error', () => resolve(undefined));
-  });
-}
-
-/** Returns whether a supervisor used this directory, by looking for its control socket or its log. */
-function isClusterDirectory(dir: string): boolean {
-  return existsSync(FILES.control(dir)) || existsSync(FILES.holderLog(dir));
+  const socket = connect(path);
+  return once(socket, 'connect').then(
+    () => socket,
+    () => undefined,
+  );
 }
 
 /** Removes the directory if it is empty. Returns false if it is not. */
@@ -220,13 +193,4 @@ function removeEmpty(dir: string): boolean {
     return !existsSync(dir);
   }
   return true;
-}
-
-/** Returns the age of the directory, or undefined if it does not exist. */
-function ageMs(dir: string): number | undefined {
-  try {
-    return Date.now() - statSync(dir).ctimeMs;
-  } catch {
-    return undefined;
-  }
 }

@@ -4,11 +4,12 @@
  * The server is a separate process because the agent accesses the mount. A process that both holds `/dev/fuse` open and
  * waits for a FUSE response cannot be killed: the wait ends only when the device is closed, and vice versa.
  */
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { statfs } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AGENT_ENTRY, connectDisk } from '../agent-client.ts';
 import type { DiskRequest, DiskResult } from '../../../nemesis/disk-requests.ts';
+import { runTool } from '../../netns/tool.ts';
 import type { NodeDisk } from '../node-disk.ts';
 import { CACHE_TIMEOUT_MS } from './protocol.ts';
 import { LIFELINE_FD, UNMOUNT_FLAGS } from './server.ts';
@@ -34,7 +35,8 @@ export async function mountDirectory(directory: string): Promise<NodeDisk> {
 
   const request = async (request: DiskRequest): Promise<DiskResult> => {
     // Pages that were modified through mmap are still in the kernel.
-    if (request.op === 'flush') await run('sync', ['-f', directory]);
+    if (request.op === 'flush')
+      await runTool(['sync', '-f', directory], { timeoutMs: 0 }).catch(() => {});
     // The kernel's queue is ordered, so this waits for the asynchronous requests of processes that have exited.
     await wake();
     const response = server.request(request);
@@ -52,13 +54,9 @@ export async function mountDirectory(directory: string): Promise<NodeDisk> {
     await closed;
     // A server that was killed has left its mount behind. Any other mount at this path is not ours.
     await statfs(directory).catch(async ({ code }: NodeJS.ErrnoException) => {
-      if (code === 'ENOTCONN') await run('umount', [...UNMOUNT_FLAGS, directory]);
+      if (code === 'ENOTCONN')
+        await runTool(['umount', ...UNMOUNT_FLAGS, directory]).catch(() => {});
     });
   };
   return { request, close };
-}
-
-/** Runs a command and ignores its failure. */
-function run(command: string, args: readonly string[]): Promise<void> {
-  return new Promise((resolve) => execFile(command, args, () => resolve()));
 }

@@ -29,8 +29,12 @@ export function baseTag(): string {
 export async function ensureBase(engine: Engine, onStep: (text: string) => void): Promise<string> {
   const tag = baseTag();
   if (await hasImage(engine, tag)) return tag;
-  const hasOfficial = (await hasImage(engine, NODE_IMAGE)) || (await pull(engine, onStep));
-  if (hasOfficial && (await buildOnOfficial(engine, tag, onStep))) return tag;
+  if ((await hasImage(engine, NODE_IMAGE)) || (await pull(engine, onStep))) {
+    onStep('image: installing iptables and iproute2');
+    // If the packages cannot be installed, this machine's files are the fallback.
+    await build(engine, tag, 'base', DOCKERFILE, ['--target', BASE_STAGE]).catch(() => {});
+    if (await hasImage(engine, tag)) return tag;
+  }
   onStep("image: no registry is reachable; building from this machine's files");
   await importMachine(engine, tag);
   return tag;
@@ -75,21 +79,6 @@ async function pull(engine: Engine, onStep: (text: string) => void): Promise<boo
   }
 }
 
-/** Builds the base on top of the official image. Returns false if the packages could not be installed. */
-async function buildOnOfficial(
-  engine: Engine,
-  tag: string,
-  onStep: (text: string) => void,
-): Promise<boolean> {
-  onStep('image: installing iptables and iproute2');
-  try {
-    await build(engine, tag, 'base', DOCKERFILE, ['--target', BASE_STAGE]);
-    return await hasImage(engine, tag);
-  } catch {
-    return false;
-  }
-}
-
 /**
  * Builds an image from a Dockerfile with no build context. `kind` becomes its `LABEL.image`. Throws `EngineError` on
  * failure.
@@ -127,11 +116,8 @@ async function importMachine(engine: Engine, tag: string): Promise<void> {
 
 /** Returns the platforms of the engine and of this machine, such as `linux/amd64`. */
 export async function platforms(engine: Engine): Promise<readonly [string, string]> {
-  const enginePlatform = await engine.step('report its platform', [
-    'version',
-    '--format',
-    PLATFORM,
-  ]);
+  const version = ['version', '--format', '{{.Server.Os}}/{{.Server.Arch}}'];
+  const enginePlatform = await engine.step('report its platform', version);
   return [enginePlatform.trim(), `${process.platform}/${GO_ARCH[process.arch] ?? process.arch}`];
 }
 
@@ -150,5 +136,4 @@ export async function importFiles(
   });
 }
 
-const PLATFORM = '{{.Server.Os}}/{{.Server.Arch}}';
 const GO_ARCH: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386' };

@@ -58,8 +58,7 @@ function tryAcquire(file: string): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
   }
-  if (!isStale(file)) return false;
-  rmSync(file, { force: true });
+  if (isStale(file)) rmSync(file, { force: true });
   return false;
 }
 

@@ -4,7 +4,7 @@
  */
 import { lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { readOutput } from '../../run-program.ts';
+import { runTool } from '../../netns/tool.ts';
 import { resolveParent } from './machine-root.ts';
 import type { TarEntry } from './archive.ts';
 
@@ -31,9 +31,7 @@ const EXCLUDED = /^\/usr\/share\/(?:doc|man|info|locale|lintian|bug)\//;
 export async function installedPackages(
   names: readonly string[],
 ): Promise<readonly Package[] | undefined> {
-  const output = await readOutput(['dpkg-query', '--show', `--showformat=${FORMAT}`]).catch(
-    () => '',
-  );
+  const output = await runTool(['dpkg-query', '--show', `--showformat=${FORMAT}`]).catch(() => '');
   return resolveDependencies(parsePackages(output), names);
 }
 
@@ -91,11 +89,7 @@ export function resolveDependencies(
 
 /** Returns all files of the packages, plus the symlinks of Debian's alternatives system. */
 export async function listPackageFiles(packages: readonly Package[]): Promise<readonly TarEntry[]> {
-  const output = await readOutput([
-    'dpkg-query',
-    '--listfiles',
-    ...packages.map(({ name }) => name),
-  ]);
+  const output = await runTool(['dpkg-query', '--listfiles', ...packages.map(({ name }) => name)]);
   const paths = new Set(output.split('\n').filter((path) => path.startsWith('/') && path !== '/.'));
   return [...paths, ...alternatives(paths)]
     .filter((path) => !EXCLUDED.test(path))

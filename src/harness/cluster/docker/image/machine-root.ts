@@ -5,8 +5,7 @@
 import { existsSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../../../base/user-error.ts';
-import { findTool } from '../../netns/tool.ts';
-import { readOutput } from '../../run-program.ts';
+import { findTool, runTool } from '../../netns/tool.ts';
 import { INSIDE } from '../inside-paths.ts';
 import type { TarEntry } from './archive.ts';
 
@@ -115,7 +114,7 @@ function resolveTool(name: string): string {
 async function findLibraries(files: readonly string[]): Promise<string[]> {
   if (files.length === 0) return [];
   const libraryPaths = new Set<string>();
-  const output = await readOutput(['ldd', ...files], 60_000);
+  const output = await runTool(['ldd', ...files], { timeoutMs: 60_000 });
   for (const line of output.split('\n')) {
     const missing = /^\s*(\S+) => not found/.exec(line);
     if (missing !== null) throw new Error(`the shared library ${missing[1]} was not found`);

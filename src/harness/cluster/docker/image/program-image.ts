@@ -2,9 +2,7 @@
  * Builds the image of a cluster's containers: the base image plus a thin layer with the hermes code that runs there.
  * The tag is a hash of the contents, so changed code gets a new image automatically.
  */
-import { UserError } from '../../../../base/user-error.ts';
-import { type Engine, engineVersion, getStderr } from '../engine.ts';
-import { toEngineError } from '../engine-errors.ts';
+import { type Engine, engineVersion } from '../engine.ts';
 import { INSIDE, LAUNCHER } from '../inside-paths.ts';
 import { LABEL, labelFlags } from '../labels.ts';
 import { baseTag, ensureBase, hasImage } from './base-image.ts';
@@ -71,12 +69,7 @@ async function addProgram(
     ].flatMap((change) => ['--change', change]);
     await engine.step('commit an image', ['commit', ...changes, container, tag]);
     // `docker/compose.yaml` refers to the image by its `latest` tag.
-    await engine.call(['tag', tag, LATEST]);
-  } catch (error) {
-    const stderr = getStderr(error);
-    throw error instanceof UserError
-      ? error
-      : toEngineError('create an image', stderr, error as Error);
+    await engine.step('tag an image', ['tag', tag, LATEST]);
   } finally {
     await engine.call(['rm', '--force', container]).catch(() => {});
   }
@@ -100,12 +93,7 @@ export async function oldImages(engine: Engine, current: string): Promise<string
 
 /** Removes old images. The engine refuses to remove any that a container still uses. */
 async function removeOld(engine: Engine, current: string): Promise<void> {
-  try {
-    for (const name of await oldImages(engine, current)) {
-      // Images are removed one at a time, because a base can be removed only after the images built on it.
-      await engine.call(['image', 'rm', name]).catch(() => {});
-    }
-  } catch {
-    // The next build tries again to remove the old images.
-  }
+  // Errors are ignored, because the next build tries again. A base can be removed only after the images built on it.
+  for (const name of await oldImages(engine, current).catch(() => []))
+    await engine.call(['image', 'rm', name]).catch(() => {});
 }

@@ -15,32 +15,24 @@ export interface Launch {
 }
 
 const STDIN = 0;
+const NEWLINE = 10;
 const POLL_INTERVAL_MS = 5;
 
 /** Reads the first line of stdin one byte at a time, so that everything after the line stays in the pipe. */
 function readFirstLine(): string | undefined {
   const bytes: number[] = [];
-  const buffer = new Uint8Array(1);
-  for (;;) {
-    const read = readByte(buffer);
-    if (read === 0) return undefined;
-    if (read < 0) continue;
-    if (buffer[0] === 10) return Buffer.from(bytes).toString('utf8');
-    bytes.push(buffer[0] as number);
+  for (const byte = new Uint8Array(1); byte[0] !== NEWLINE;) {
+    try {
+      if (readSync(STDIN, byte) === 0) return undefined;
+      bytes.push(...byte);
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === 'EOF') return undefined;
+      if (code !== 'EAGAIN') throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_INTERVAL_MS);
+    }
   }
-}
-
-/** Reads one byte. Returns 0 at the end of input, and -1 if no data is available yet. */
-function readByte(into: Uint8Array): number {
-  try {
-    return readSync(STDIN, into, 0, 1, null);
-  } catch (error) {
-    const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EOF') return 0;
-    if (code !== 'EAGAIN') throw error;
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_INTERVAL_MS);
-    return -1;
-  }
+  return Buffer.from(bytes).toString('utf8');
 }
 
 const line = readFirstLine();

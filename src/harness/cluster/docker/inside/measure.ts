@@ -1,4 +1,5 @@
 /** The entry point of a throwaway container that probes which packet faults work. It prints one JSON line and exits. */
+import type { PacketSupport } from '../../netns/probe.ts';
 import {
   attempt,
   probeDuplication,
@@ -9,10 +10,8 @@ import {
 import type { Site } from '../../netns/site.ts';
 import { runTool } from '../../netns/tool.ts';
 
-/** Maps each kernel feature that packet faults need to true, or to the reason why the feature is unavailable. */
-export type PacketFeatures = Readonly<
-  Record<'drop' | 'loss' | 'disconnect' | 'netem' | 'rate' | 'copies', true | string>
->;
+/** The packet features, and whether packets can be dropped at all. */
+export type PacketFeatures = PacketSupport & { readonly drop: true | string };
 
 const HOST = '127.0.0.1';
 
@@ -35,7 +34,7 @@ async function measure(): Promise<PacketFeatures> {
   const loss = await attempt(() => tryRule(statistic));
   const netem = await probeNetem(localSite, '');
   const rate = await probeRate(localSite, '');
-  const copies = await probeDuplication(localSite, 'iptables', '');
+  const copies = await probeDuplication(localSite, '');
   const unsupportedReason = 'the kernel cannot reset connections (INET_DIAG_DESTROY)';
   const disconnect = await attempt(() => probeDisconnect(HOST, unsupportedReason));
   return { drop, loss, disconnect, netem, rate, copies };

@@ -7,7 +7,7 @@ import { chmodSync, chownSync, mkdirSync, rmSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { createObjectHandler, Rpc } from '../../control/rpc.ts';
-import type { IptablesName } from '../../netns/fault-rules.ts';
+import type { IptablesName } from '../../netns/site.ts';
 import { forward } from '../../proxy/forward.ts';
 import { makeTraversable, removeTree } from '../../state/data-directory.ts';
 import { killGroups } from '../../watchdog.ts';

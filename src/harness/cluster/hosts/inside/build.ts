@@ -3,29 +3,21 @@ import { UserError } from '../../../../base/user-error.ts';
 import type { Target } from '../../../target.ts';
 import { type Build, resolveBuild } from '../../../target/find-program.ts';
 
-/** The system whose program is to be located on the host. */
-export interface BuildRequest extends Pick<Target, 'name' | 'needs'> {
-  /** A path on the host that overrides the installed program. */
-  readonly bin?: string;
-}
-
 /** The result of locating a system's program. `problem` holds an error message and an optional hint. */
-export type BuildResponse =
-  | { readonly build?: Build }
-  | { readonly problem: readonly [string, string?] };
-
-async function findBuild(): Promise<BuildResponse> {
-  const { bin, ...target } = JSON.parse(process.argv[2] as string) as BuildRequest;
-  try {
-    const build = await resolveBuild(target as Target, bin);
-    return build === undefined ? {} : { build };
-  } catch (error) {
-    if (!(error instanceof UserError)) throw error;
-    const { message, hint } = error;
-    return { problem: hint === undefined ? [message] : [message, hint] };
-  }
+export interface BuildResponse {
+  readonly build?: Build | undefined;
+  readonly problem?: readonly [string, string | undefined];
 }
 
-void findBuild().then((response) =>
-  process.stdout.write(`hermes-build ${JSON.stringify(response)}\n`),
+/** The argument has the target's `name` and `needs`, and a path on the host that overrides the installed program. */
+const { bin, ...target } = JSON.parse(process.argv[2] as string) as Target & { bin?: string };
+const print = (response: BuildResponse): boolean =>
+  process.stdout.write(`hermes-build ${JSON.stringify(response)}\n`);
+
+resolveBuild(target, bin).then(
+  (build) => print({ build }),
+  (error: unknown) => {
+    if (!(error instanceof UserError)) throw error;
+    print({ problem: [error.message, error.hint] });
+  },
 );
