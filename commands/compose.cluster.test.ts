@@ -112,6 +112,8 @@ async function evaluate(service: string, expression: string): Promise<string> {
 /** A request that is expected to time out gets a short timeout, and any other a generous one. */
 const get = (url: string, timeoutMs = 60_000): string =>
   `fetch('${url}', { signal: AbortSignal.timeout(${timeoutMs}) }).then((r) => r.status)`;
+/** The services may not be listening yet when `--setup` starts. */
+const CURL = `curl -fsS --noproxy '' --retry 60 --retry-delay 1 --retry-all-errors`;
 const SHORT_MS = 500;
 const POLL = { timeout: 60_000, interval: 200 };
 
@@ -153,7 +155,13 @@ describe.skipIf(problem !== undefined)(
     });
 
     test('runs isolated, keeps addresses and faults across a kill, and is removed when its supervisor is killed', async () => {
-      const setup = `${compose?.join(' ')} exec -T kv-1 ${INSIDE.node} -e 'fs.appendFileSync("/data/jobs", "setup")'`;
+      const setup = [
+        `${compose?.join(' ')} exec -T kv-1 ${INSIDE.node} -e 'fs.appendFileSync("/data/jobs", "setup")'`,
+        `${CURL} -x "$HERMES_PROXY" -X PUT http://kv-1/route/proxied`,
+        `${CURL} -x "$HERMES_PROXY" --proxytunnel http://kv-2/route | grep -qx proxied`,
+        `${CURL} -x '' "http://127.0.0.1:$HERMES_PORT_KV_2_80/route" | grep -qx proxied`,
+        `! curl -s --noproxy '' -x "$HERMES_PROXY" http://kv-1:81/`,
+      ].join(' && ');
       await succeed(
         'cluster',
         'up',

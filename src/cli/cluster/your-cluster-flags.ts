@@ -34,7 +34,7 @@ export function yourClusterFlags(exclusive: readonly string[]) {
     setup: Flags.string({
       ...needsCompose,
       description:
-        'shell command to run once after the services start; "docker compose exec" in it reaches the copy',
+        'shell command to run once after the services start; "docker compose exec" and $HERMES_PROXY reach the copy',
     }),
     'allow-outbound': Flags.boolean({
       ...needsCompose,

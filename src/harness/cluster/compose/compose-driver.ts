@@ -1,4 +1,5 @@
 /** The driver that creates, starts and removes the isolated copy of a Compose project (see `isolate.ts`). */
+import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
@@ -16,11 +17,12 @@ import { spawnGroup } from '../watchdog.ts';
 import { engineEnv, outputTail } from './compose-command.ts';
 import type { ComposeConfig } from './compose-config.ts';
 import { type ContainerMount, selectDataDirectories } from './data-directories.ts';
-import { listenGateway } from './gateway.ts';
+import { createGateway } from './gateway.ts';
 import { copyHostFiles, type HostCopy } from './host-files.ts';
 import { GATEWAY, isolate, sandboxName } from './isolate.ts';
 import { findNetworkOwner, type Project } from './project.ts';
 import { ServiceContainer } from './service-container.ts';
+import { withSetupAccess } from './setup-access.ts';
 
 const FAILURE_LINES = 8;
 const DOCKER_TIMEOUT_MS = 120_000;
@@ -118,7 +120,8 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
       insideEntry('tunnel'),
     ];
     this.#tunnel = await this.openTunnel(this.own(this.engine.spawn(exec)));
-    this.#gateway = await listenGateway(FILES.gateway(this.config.dir), this.#tunnel);
+    this.#gateway = createGateway(this.#tunnel);
+    await once(this.#gateway.listen(FILES.gateway(this.config.dir)), 'listening');
     if (this.config.disks !== undefined) await this.#openDisks(hostCopy);
   }
 
@@ -175,9 +178,15 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
 
   async #startProject(): Promise<void> {
     await this.#compose('start the services', ['up', '--detach', '--no-recreate', '--no-build']);
-    const { setup } = this.config.options;
-    if (setup === undefined) return;
-    const failure = await this.#run(['/bin/sh', '-c', setup], '');
+    const { options, dir } = this.config;
+    if (options.setup === undefined) return;
+    const argv = ['/bin/sh', '-c', options.setup];
+    const failure = await withSetupAccess(
+      options,
+      this.#tunnel as Tunnel,
+      FILES.gateway(dir),
+      (variables) => this.#run(argv, '', variables),
+    );
     if (failure !== undefined)
       throw new UserError('the --setup command failed.', failure || undefined);
   }
@@ -209,10 +218,10 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   }
 
   /** Returns the end of the command's output if it fails. */
-  async #run(argv: readonly string[], input: string): Promise<string | undefined> {
+  async #run(argv: readonly string[], input: string, variables = {}): Promise<string | undefined> {
     this.removing.signal.throwIfAborted();
     const { engine, cwd } = this.config.options;
-    const env = { ...engineEnv(engine), COMPOSE_PROJECT_NAME: this.#name };
+    const env = { ...engineEnv(engine), ...variables, COMPOSE_PROJECT_NAME: this.#name };
     const child = this.own(spawnGroup(argv, { stdio: 'pipe', env, cwd }));
     const { ended, output } = observeChild(child, [child.stdout, child.stderr]);
     child.stdin?.end(input);

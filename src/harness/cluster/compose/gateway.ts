@@ -1,12 +1,11 @@
-/** Serves `dial`: an HTTP CONNECT proxy on a Unix socket, through which clients reach any address in a project. */
-import { once } from 'node:events';
+/** Serves `dial`: an HTTP CONNECT proxy through which clients reach any address in a project. */
 import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Tunnel } from '../docker/tunnel.ts';
 
 /** Responds with 200 only once the destination has accepted the connection, and otherwise with the error's code. */
-export async function listenGateway(path: string, tunnel: Tunnel): Promise<Server> {
-  const server = createServer().on('connect', ({ url = '' }, socket: Socket) => {
+export function createGateway(tunnel: Tunnel): Server {
+  return createServer().on('connect', ({ url = '' }, socket: Socket) => {
     const [, host = '', port] = /^([\w.-]+):(\d+)$/.exec(url) ?? [];
     const respond = (error: string | undefined): void =>
       void socket.write(`HTTP/1.1 ${error === undefined ? '200 OK' : `502 ${error}`}\r\n\r\n`);
@@ -15,6 +14,4 @@ export async function listenGateway(path: string, tunnel: Tunnel): Promise<Serve
     respond('EINVAL');
     socket.end();
   });
-  await once(server.listen(path), 'listening');
-  return server;
 }
