@@ -455,6 +455,10 @@ unknown
 The verdict when hermes found no anomaly but cannot call the run valid, and the only cause of exit code 2. For example, the check reached a limit, nothing was observed, a fault never took effect, or the cluster did not recover. The summary gives the reason, and docs/guides/unknown.md lists the remedies.
 hermes fuzz --unknown-ok
 
+upgrade, rolling upgrade
+A fault that shuts one node down gracefully and starts it on its data with another build. With --upgrade-to, hermes upgrades every node in turn under load, and injects the other faults between the steps.
+hermes fuzz --target redis --upgrade-to ./src/redis-server
+
 VAL, validate, validation
 In the Hermes protocol, the message that announces that every member has a value, so that it may be read. A replica that holds exactly that timestamp marks the key Valid. If a VAL is lost, the replica eventually replays the write.
 n1 → n2 n3  VAL k3 ts 4.1

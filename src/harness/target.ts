@@ -330,6 +330,8 @@ export interface RuntimeOptions {
   readonly logDir?: string | undefined;
   /** How disk faults reach the nodes' data directories: `mounted` on FUSE, or `plain` if files are only damaged. */
   readonly disks?: 'mounted' | 'plain' | undefined;
+  /** The new build of a rolling upgrade: an image, or the target configured with another executable. */
+  readonly upgrade?: { readonly image: string } | { readonly target: Target } | undefined;
   /** Whether the cluster outlives the process that starts it. */
   readonly detached?: boolean;
   /** How long a client waits for a response, in milliseconds. The default is 1,500. */
@@ -345,6 +347,13 @@ export interface Build {
   readonly sha256: string;
 }
 
+/** The build that replaces the nodes' own in a rolling upgrade. */
+export interface Upgrade extends Build {
+  /** The nodes to upgrade and their current image, if the user's deployment defines them. */
+  readonly nodes?: readonly NodeName[];
+  readonly from?: string;
+}
+
 export interface Runtime {
   /** The name that plans record. Code that depends on a property of the runtime tests that property instead. */
   readonly name: string;
@@ -357,6 +366,8 @@ export interface Runtime {
    * program. Throws a `UserError` if the build does not exist.
    */
   findBuild(target: Target, bin: string | undefined): Promise<Build | undefined>;
+  /** Resolves the argument of `--upgrade-to`. Throws a `UserError` if that build does not exist. */
+  findUpgrade(target: Target, to: string): Promise<Upgrade>;
   /** Determines which faults this machine can inject into the target, without starting a cluster. */
   probe(target: Target): Promise<Capabilities>;
   open(

@@ -44,6 +44,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['caveat', results.caveat],
     ...logRows(results),
     ['tested', describeTest(results)],
+    ['upgrade', describeUpgrade(results)],
     ...labelRows('operations', verbose ? latencyTable(results) : outcomeTable(results)),
     ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
@@ -82,6 +83,19 @@ function describeTest(results: Results): string {
     services === undefined ? describePlacement(nodes.length, results.regions) : 'a Compose project';
   const name = [system, build?.version].filter(Boolean).join(' ');
   return `${name}, ${where}, ${workload} workload, ${plural(clients, 'client')}, ${duration(durationMs)}`;
+}
+
+/** Describes a rolling upgrade, as in `7.0.15 → 8.8.0: n2 done, n1 failed, n3 not completed`. */
+export function describeUpgrade({ upgrade, build, faults }: Results): string | undefined {
+  if (upgrade === undefined) return undefined;
+  const steps = faults
+    .filter(({ kind }) => kind === 'upgrade')
+    .map(
+      ({ nodes, bitten, error }) =>
+        `${nodes.join(' ')} ${error ? 'failed' : bitten ? 'done' : 'not completed'}`,
+    );
+  const from = upgrade.from ?? build?.version ?? build?.path ?? 'the current build';
+  return `${from} → ${upgrade.version ?? upgrade.path}: ${steps.join(', ')}`;
 }
 
 const OUTCOME_LABELS = {

@@ -12,7 +12,7 @@ export const CRASHES: readonly string[] = [
 /** The faults that can cause a failover even if the failure detection timeout is several seconds long. */
 export const OUTAGES: readonly string[] = [
   ...CRASHES,
-  ...['partition', 'pause', 'loss', 'link:rate', 'clock'],
+  ...['partition', 'pause', 'loss', 'link:rate', 'clock', 'upgrade'],
 ];
 
 /** Returns the `faultCaveats` of a mode in which the caveat applies under each of the faults. */

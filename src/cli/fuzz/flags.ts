@@ -28,6 +28,11 @@ export const FUZZ_FLAGS = {
       description: 'run the nodes in containers from this image',
       exclusive: ['bin'],
     }),
+    'upgrade-to': Flags.string({
+      description:
+        'during the run, replace the nodes one at a time with this image or server executable',
+      exclusive: ['cluster', 'against'],
+    }),
     arg: Flags.string({
       multiple: true,
       multipleNonGreedy: true,

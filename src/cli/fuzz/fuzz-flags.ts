@@ -9,7 +9,11 @@ import { parseShard } from '../../harness/plan/shard.ts';
 import type { FuzzFlags } from './flags.ts';
 import type { SessionOptions } from './fuzz-session.ts';
 
-type RequestFlags = Pick<FuzzFlags, (typeof FLAGS)[keyof typeof FLAGS] | 'node'>;
+/** A hunt has no `--upgrade-to`. */
+type RequestFlags = Omit<
+  Pick<FuzzFlags, (typeof FLAGS)[keyof typeof FLAGS] | 'node'>,
+  'upgrade-to'
+> & { readonly 'upgrade-to'?: string | undefined };
 
 /** Converts the flags to a plan request. Throws a `UserError` if a numeric flag is not a number. */
 export function toPlanRequest(flags: RequestFlags): PlanRequest {

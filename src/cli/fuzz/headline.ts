@@ -14,8 +14,11 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
     plan.services === undefined
       ? describePlacement(plan.nodes.length, plan.regions)
       : plural(listNodes(plan.services).length, 'service');
-  const limit =
-    plan.ops >= 1_000_000 ? 'operations until the time limit' : `${count(plan.ops)} operations`;
+  const end =
+    plan.upgrade === undefined
+      ? 'the time limit'
+      : `the upgrade to ${plan.upgrade.version ?? plan.upgrade.path} ends`;
+  const limit = plan.ops >= 1_000_000 ? `operations until ${end}` : `${count(plan.ops)} operations`;
   return [
     'hermes fuzz',
     seeds,

@@ -14,6 +14,7 @@ import { formatFacts } from '../../kv/protocols/status.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import {
+  formatInvoked,
   activeFaults,
   formatOnlineCheck,
   PHASES,
@@ -146,11 +147,13 @@ interface RunProgressProps {
 function RunProgress({ plan, progress, rates }: RunProgressProps) {
   const { tally, phase } = progress;
   const totals = outcomeTexts(tally.outcomes);
-  const percent = Math.min(100, Math.floor((100 * tally.invoked) / plan.ops));
+  const healedFaults = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
+  const share =
+    plan.upgrade === undefined ? tally.invoked / plan.ops : healedFaults / progress.faults.length;
+  const percent = Math.min(100, Math.floor(100 * share));
   const bar = columns() < 72 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;
   const onlineCheck = formatOnlineCheck(progress);
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress)) ?? '';
-  const healedFaults = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
   return (
     <Box flexDirection="column" marginTop={1}>
       {plan.nodes.map((node) => (
@@ -158,7 +161,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
       ))}
       <Text> </Text>
       <Text wrap="truncate">
-        {`${columns() < 48 ? '' : '  operations'}  ${count(tally.invoked)} of ${count(plan.ops)}  ${bar}${percent} %  ${timeLeft}`}
+        {`${columns() < 48 ? '' : '  operations'}  ${formatInvoked(plan, progress)}  ${bar}${percent} %  ${timeLeft}`}
       </Text>
       <Text wrap="truncate">
         {columns() < 60 ? `  ${totals.join('  ')}` : `              ${totals.join('   ')}`}

@@ -85,7 +85,7 @@ export function progressLine(plan: Plan, progress: Progress): string {
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress));
   return [
     `  ${formatSeconds(progress.timeNs)}`,
-    `${count(tally.invoked)} of ${count(plan.ops)}${timeLeft === undefined ? '' : `, ${timeLeft}`}`,
+    `${formatInvoked(plan, progress)}${timeLeft === undefined ? '' : `, ${timeLeft}`}`,
     ...outcomeTexts(tally.outcomes),
     ...(onlineCheck === undefined ? [] : [onlineCheck]),
     ...phase,
@@ -97,12 +97,12 @@ export function progressLine(plan: Plan, progress: Progress): string {
  * already past.
  */
 export function runLeftMs(
-  { ops, faults, timeLimitMs }: Plan,
+  { ops, faults, timeLimitMs, upgrade }: Plan,
   { phase, timeNs, tally }: Progress,
 ): number | undefined {
   const nowMs = timeNs / 1e6;
   const workMs = msLeft(tally.invoked, ops, nowMs);
-  if (phase !== 'working' || workMs === undefined) return undefined;
+  if (phase !== 'working' || workMs === undefined || upgrade !== undefined) return undefined;
   return Math.min(Math.max(workMs, scheduleEndNs(faults) / 1e6 - nowMs), timeLimitMs - nowMs);
 }
 
@@ -151,4 +151,9 @@ export const PHASES = {
  */
 export function activeFaults({ faults }: Progress): Progress['faults'] {
   return faults.filter(({ startNs, endNs }) => startNs !== undefined && endNs === undefined);
+}
+
+/** The load of a rolling upgrade ends with its schedule, so the number of operations has no known total. */
+export function formatInvoked({ ops, upgrade }: Plan, { tally }: Progress): string {
+  return `${count(tally.invoked)} ${upgrade === undefined ? `of ${count(ops)}` : 'invoked'}`;
 }

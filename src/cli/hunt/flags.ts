@@ -4,6 +4,7 @@ import { Flags, type Parsed } from '../oclif.ts';
 /** The flags of `hermes fuzz` that select or keep a single run, and so do not apply to a hunt. */
 const SINGLE_RUN_FLAGS = [
   'against',
+  'upgrade-to',
   'keep',
   'keep-on-failure',
   'allow-missing-faults',

@@ -1,6 +1,7 @@
 /** Determines which faults a runtime can inject into a target, based on probe results. */
 import { fromKeys } from '../../base/from-keys.ts';
 import type { Requirement } from '../nemesis/kind.ts';
+import { NO_UPGRADE } from '../nemesis/kinds/upgrade.ts';
 import { FAULT_KINDS, KINDS } from '../nemesis/kinds.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
 import type { Capabilities, RuntimeOptions, Target } from '../target.ts';
@@ -66,6 +67,7 @@ export function computeCapabilities(
     mountedDisks: machine?.mount ?? NO_DISKS,
     dataFiles: machine?.files ?? NO_DISKS,
     members: target.members !== undefined || `${name} does not support membership changes`,
+    upgrades: NO_UPGRADE,
   };
   const kinds = fromKeys(FAULT_KINDS, (kind) => unable?.[kind] ?? support[KINDS[kind].needs]);
   const monotonic = `${name} does not declare that its monotonic clock may move`;

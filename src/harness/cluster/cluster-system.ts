@@ -219,14 +219,17 @@ export class ClusterSystem implements System {
     return client.call('inject', { fault: await resolveLeader(fault, target, this.infos, client) });
   }
 
-  /** Heals a fault. After a kill, waits until the nodes respond again, though they may not be serving yet. */
+  /**
+   * Heals a fault. After a kill, waits until the nodes respond again, though they may not be serving yet. After an
+   * upgrade, waits until the system has recovered, as an operator does before the next node.
+   */
   async #undo(id: number): Promise<FaultReport> {
     const kind = this.#kinds.get(id);
     const { client, target } = this.#options;
     const report = await client.call('undo', { id });
     if (report.left === true) return report;
     this.#kinds.delete(id);
-    if (kind !== 'kill' || report.error !== undefined) return report;
+    if ((kind !== 'kill' && kind !== 'upgrade') || report.error !== undefined) return report;
     // Another active fault may still keep a node down.
     const { nodes } = await client.call('describe', {});
     const runningNodes = clientNodes(nodes).filter(
@@ -238,6 +241,7 @@ export class ClusterSystem implements System {
     try {
       const deadline = AbortSignal.any([timeout.signal, this.#stopping.signal]);
       await Promise.all(runningNodes.map((node) => untilResponds(target, node, deadline)));
+      if (kind === 'upgrade') await untilSettled(target, this.infos, deadline);
       return report;
     } catch (error) {
       return { ...report, error: (error as Error).message };

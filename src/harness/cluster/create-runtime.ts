@@ -1,6 +1,6 @@
 /** Builds a `Runtime` from the part of a kind of cluster that runs before its supervisor: the probes. */
 import { UserError } from '../../base/user-error.ts';
-import type { Capabilities, Program, Runtime, RuntimeOptions, Target } from '../target.ts';
+import type { Build, Capabilities, Program, Runtime, RuntimeOptions, Target } from '../target.ts';
 import { resolveBuild } from '../target/find-program.ts';
 import { computeCapabilities, type Support } from './capabilities.ts';
 import { openCluster, type StartupSettings } from './open-cluster.ts';
@@ -16,6 +16,7 @@ export function createRuntime(
     usesImages: false,
     isRemote: async () => false,
     findBuild: resolveBuild,
+    findUpgrade: (target, to) => findExecutable(traits.findBuild ?? resolveBuild, target, to),
     ...traits,
     probe: async (target) =>
       negotiate(target, 'proxy', await prepare(target, logToStderr)).capabilities,
@@ -34,6 +35,23 @@ export function createRuntime(
       return openCluster(probed, target, { ...options, links }, onPhase, signal);
     },
   };
+}
+
+async function findExecutable(
+  find: Runtime['findBuild'],
+  target: Target,
+  to: string,
+): Promise<Build> {
+  if (!target.needs?.length)
+    throw new UserError(
+      `--upgrade-to cannot replace the executable of ${target.name}, which does not declare one in "needs".`,
+    );
+  return (await find(target, to).catch(({ message, hint = '' }: UserError) => {
+    throw new UserError(
+      `--upgrade-to: ${message}`,
+      `${hint} For an image, add --runtime docker.`.trim(),
+    );
+  })) as Build;
 }
 
 /** The nodes of a target with `ports` always connect directly, without link proxies, and so do the user's services. */

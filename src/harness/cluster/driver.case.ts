@@ -18,6 +18,8 @@ export interface ClusterKind {
   runtime(): Runtime | Promise<Runtime>;
   /** The path of Node where the members run. */
   readonly node: string;
+  /** Returns an image of the members' build that sets `BUILD=new`, if they run in containers. */
+  newImage?(): Promise<string>;
   /** The roles that the kind must report, if it knows any. */
   readonly layout?: Partial<NonNullable<ClusterDescription['layout']>>;
   /** Lists the kind's own resources that remain, such as containers. */
@@ -31,7 +33,8 @@ const POLL = { timeout: 60_000, interval: 50 };
 /** A server that logs each request, and responds with a value that identifies its incarnation. */
 export function memberScript(host: string, port: number): string {
   return `
-    const incarnation = String(Math.random());
+    const incarnation = Math.random() + (process.env.BUILD ?? '');
+    process.on('SIGTERM', () => console.log('shutting down') ?? process.exit());
     net.createServer((s) => readline.createInterface(s).on('error', () => {}).on('line', (line) => {
       console.log('received', line);
       const [op, host, port] = line.split(' ');
@@ -48,12 +51,16 @@ async function request(member: Endpoint, line: string, timeoutMs = 10_000): Prom
   return text(socket);
 }
 
-function createTarget(command: string): Target {
+function createTarget(command: string, env = {}): Target {
   return {
     name: 'member',
     operations: [],
     ports: [],
-    program: ({ listen }) => ({ command, args: ['-e', memberScript(listen.host, listen.port)] }),
+    program: ({ listen }) => ({
+      command,
+      env,
+      args: ['-e', memberScript(listen.host, listen.port)],
+    }),
     ready: async (node) => expect(await request(node, 'ready')).not.toBe(''),
     connect: () => Promise.reject(new Error('unused')),
   };
@@ -72,11 +79,16 @@ export function driverConforms(kind: ClusterKind): void {
       (await describeCluster()).nodes.find((each) => each.name === node) as MemberDescription;
     const ask = async (node: NodeName, line = 'hello', timeoutMs?: number): Promise<string> =>
       request(await member(node), line, timeoutMs).catch(() => '');
+    const readLog = async (node: NodeName): Promise<string> =>
+      readFileSync(join((await describeCluster()).logDir, `${node}.log`), 'utf8');
     const exec = (node: NodeName, ...argv: string[]): Promise<string> =>
       withSupervisor(name, (supervisor) => supervisor.call('exec', { node, argv }));
 
     beforeAll(async () => {
-      const options = { name, nodes: ['n1', 'n2'], links: 'direct' } as const;
+      const image = await kind.newImage?.();
+      const upgrade =
+        image === undefined ? { target: createTarget(kind.node, { BUILD: 'new' }) } : { image };
+      const options = { name, nodes: ['n1', 'n2'], links: 'direct', upgrade } as const;
       const { signal } = new AbortController();
       system = await (
         await kind.runtime()
@@ -143,6 +155,19 @@ export function driverConforms(kind: ClusterKind): void {
       expect(events).toEqual([]);
     });
 
+    test('shuts a member down gracefully and starts it with a new build', async () => {
+      await inject(system, { id: 5, kind: 'upgrade', nodes: ['n2'] });
+      expect(await undo(system, 5)).toEqual(
+        expect.objectContaining({ bitten: true, counters: { upgraded: 1 } }),
+      );
+      expect([await ask('n1'), await ask('n2')].map((each) => each.endsWith('new'))).toEqual([
+        false,
+        true,
+      ]);
+      expect(await readLog('n2')).toMatch(/shutting down.*received ready/s);
+      expect(events).toEqual([]);
+    });
+
     test('keeps the log of every incarnation, and reports an unexpected exit with its end', async () => {
       await ask('n1', 'exit');
       const exit = {
@@ -153,8 +178,20 @@ export function driverConforms(kind: ClusterKind): void {
       };
       await expect.poll(() => events, POLL).toMatchObject([exit]);
       expect((await member('n1')).state).toBe('down');
-      const log = readFileSync(join((await describeCluster()).logDir, 'n1.log'), 'utf8');
-      expect(log).toMatch(/received ready.*received hello.*received ready.*received exit/s);
+      expect(await readLog('n1')).toMatch(
+        /received ready.*received hello.*received ready.*received exit/s,
+      );
+    });
+
+    test('fails an upgrade whose member exits', async () => {
+      await inject(system, { id: 6, kind: 'upgrade', nodes: ['n1'], params: { watchMs: 60_000 } });
+      const healed = undo(system, 6);
+      await expect.poll(() => ask('n1'), POLL).toMatch(/new$/);
+      await ask('n1', 'exit');
+      expect(await healed).toMatchObject({
+        bitten: false,
+        error: expect.stringContaining('n1 exited'),
+      });
     });
 
     test('removes everything, even a paused member', async () => {

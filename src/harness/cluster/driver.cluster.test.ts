@@ -20,11 +20,32 @@ import { netnsRuntime, processRuntime } from './local/local-runtime.ts';
 
 const state = usePrivateStateDirectory();
 const dir = testDirectory();
-afterAll(() => state.remove());
+afterAll(async () => {
+  await docker(['image', 'rm', NEW_IMAGE]).catch(() => {});
+  state.remove();
+});
 
 const findImage = async (): Promise<string> =>
   ensureImage(await resolveEngine(undefined), () => {});
+const NEW_IMAGE = `hermes-test-upgrade:${process.pid}`;
+const docker = async (args: string[], input = ''): Promise<string> =>
+  (await resolveEngine(undefined)).call(args, { input });
+
 const onEngine = {
+  async newImage() {
+    const container = (await docker(['create', await findImage()])).trim();
+    await docker([
+      'commit',
+      '--change',
+      'ENV BUILD=new',
+      '--change',
+      'LABEL hermes.image=test',
+      container,
+      NEW_IMAGE,
+    ]);
+    await docker(['rm', container]);
+    return NEW_IMAGE;
+  },
   node: INSIDE.node,
   leftovers: () => listEngineResources(state.root),
   unavailable: await dockerSkipReason(),
@@ -48,6 +69,7 @@ driverConforms({
   async runtime() {
     const member = {
       image: await findImage(),
+      volumes: ['/anonymous'],
       entrypoint: [INSIDE.node, '-e', memberScript('0.0.0.0', 80)],
     };
     const file = join(dir, 'compose.yaml');

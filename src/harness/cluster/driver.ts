@@ -62,6 +62,8 @@ export interface DriverConfig<Options = unknown> extends Pick<RuntimeOptions, 'l
   /** The cluster's directory. */
   readonly dir: string;
   readonly logDir: string;
+  /** Whether a member may later be started from another build, by `Command.image` if it runs in a container. */
+  readonly hasUpgrade: boolean;
   /** Selects the frame format of the links: the built-in store's, that of a user's target module, or none. */
   readonly frames: 'replica' | { readonly module: string } | null;
   /** The JSON-serializable settings of this kind of cluster. They may contain secrets, so they are never disclosed. */
@@ -91,8 +93,11 @@ export interface Placement {
   readonly machine?: string;
 }
 
-/** `stop` asks the process to exit, and kills it after a grace period. */
-export type Signal = 'pause' | 'resume' | 'kill' | 'stop';
+/**
+ * `stop` asks the process to exit, and kills it after a second at most. `shutdown` gives it as long as an operator would:
+ * 10 s, unless the cluster defines another period.
+ */
+export type Signal = 'pause' | 'resume' | 'kill' | 'stop' | 'shutdown';
 
 export type ProcessState = 'running' | 'paused' | 'down';
 

@@ -6,6 +6,7 @@ import { resolve } from 'node:path';
 import { randomInt } from 'node:crypto';
 import { aborted } from '../../base/aborted.ts';
 import { targetError } from '../../base/client-error.ts';
+import { fromKeys } from '../../base/from-keys.ts';
 import { plural } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -18,7 +19,7 @@ import { clusterDir, FILES } from './state/state-directory.ts';
 import { buildNodeCommands } from '../target/node-commands.ts';
 import { reportsPortInUse } from './port-in-use.ts';
 import { getFramesSpec, getSecret, getSpec } from '../target/target-spec.ts';
-import type { Programs } from './driver.ts';
+import type { Command, Programs } from './driver.ts';
 import { clientNodes } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
 import { setUp, tearDown } from './target-hooks.ts';
@@ -61,6 +62,7 @@ export async function openCluster(
     logDir: resolve(options.logDir ?? FILES.logs(dir)),
     capabilities: withoutClosedDisks(settings.capabilities, target, disks),
     dataFiles: target.dataFiles,
+    hasUpgrade: options.upgrade !== undefined,
     hasFaultPoints: target.faults !== undefined,
     ...{ frames: getFramesSpec(target), target: getSpec(target), secret: getSecret(target) },
   };
@@ -141,7 +143,13 @@ async function open(
     const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
     stop.catch(() => {});
     const programs = layout === undefined ? buildPrograms(target, infos) : {};
-    await runStep(timeouts.start, 'starting the nodes', stop, client.call('start', { programs }));
+    const upgrades = buildUpgrades(options, programs, infos);
+    await runStep(
+      timeouts.start,
+      'starting the nodes',
+      stop,
+      client.call('start', { programs, upgrades }),
+    );
     await waitUntilAllReady(target, infos, timeouts.ready, stop);
     if (target.setup !== undefined) {
       onPhase('set-up of the target');
@@ -172,6 +180,22 @@ function buildPrograms(target: Target, infos: readonly NodeInfo[]): Record<NodeN
   } catch (error) {
     throw targetError('program', error);
   }
+}
+
+/** Returns the command with which each node restarts on the new build. A service has no command of ours to keep. */
+function buildUpgrades(
+  { upgrade, nodes }: RuntimeOptions,
+  programs: Readonly<Record<NodeName, Programs>>,
+  infos: readonly NodeInfo[],
+): Record<NodeName, Command> {
+  if (upgrade === undefined) return {};
+  const base = 'target' in upgrade ? buildPrograms(upgrade.target, infos) : programs;
+  return fromKeys(nodes, (node) => ({
+    command: '',
+    args: [],
+    ...base[node]?.again,
+    ...('image' in upgrade && upgrade),
+  }));
 }
 
 /** Rejects if a node or the supervisor exits before the cluster is up. */

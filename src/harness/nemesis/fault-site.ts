@@ -38,6 +38,15 @@ export interface FaultSite {
   readonly members: Members;
   /** The nodes' disks. They are present only if the cluster was started for faults that need them. */
   readonly disks?: DiskInjector | undefined;
+  /** This is present only if the cluster was started for a rolling upgrade. */
+  readonly upgrades?: Upgrades | undefined;
+}
+
+export interface Upgrades {
+  /** Shuts a node down gracefully, and makes its later starts use the new build. */
+  replace(node: NodeName): Work<boolean>;
+  /** Throws unless a node that has just started keeps running for `ms` milliseconds. */
+  confirm(node: NodeName, ms: number): Work<void>;
 }
 
 /** Acts on the nodes' data directories from outside their processes. */

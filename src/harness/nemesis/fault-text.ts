@@ -42,6 +42,7 @@ function formatParams(params: Fault['params']): string {
     kbit: (x) => `${x} kbit/s`,
     distribution: (x) => (x === 0 ? '' : parseDistribution(x)),
     survivors: () => '',
+    watchMs: () => '',
     byType: (x) => (x === 1 ? 'by type' : ''),
     atOnce: (x) => (x === 1 ? 'immediately' : ''),
     offsetMs: (x) => `${x > 0 ? '+' : ''}${x} ms`,

@@ -74,6 +74,7 @@ const KIND_WEIGHTS: Readonly<Record<FaultKind, number>> = {
   loss: 1,
   link: 1,
   throttle: 1,
+  upgrade: 0,
 };
 /** The weight, within its kind, of a shape that makes a whole quorum recover from its disks. */
 const RECOVERY_WEIGHT = 4;

@@ -76,7 +76,9 @@ export type Requirement =
   | 'mountedDisks'
   | 'dataFiles'
   /** The cluster supports membership changes. */
-  | 'members';
+  | 'members'
+  /** The cluster was started with a second build. */
+  | 'upgrades';
 
 /**
  * What a fault costs the affected nodes. With `memory` they crash and lose their in-memory data, with `place` they

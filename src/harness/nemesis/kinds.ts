@@ -17,6 +17,7 @@ import { partition } from './kinds/partition.ts';
 import { pause } from './kinds/pause.ts';
 import { power } from './kinds/power.ts';
 import { throttle } from './kinds/throttle.ts';
+import { upgrade } from './kinds/upgrade.ts';
 import type { FaultFields, Selector } from './selection.ts';
 
 export const FAULT_KINDS = [
@@ -33,6 +34,7 @@ export const FAULT_KINDS = [
   'throttle',
   'power',
   'corrupt',
+  'upgrade',
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
@@ -50,6 +52,7 @@ export const KINDS: Readonly<Record<FaultKind, FaultKindSpec>> = {
   throttle,
   power,
   corrupt,
+  upgrade,
 };
 
 /** Returns the names of a kind's shapes in a fixed order. */

@@ -30,6 +30,7 @@ export interface OpenOptions {
   readonly trace: boolean | 'if possible';
   readonly onPhase: (phase: string) => void;
   readonly signal: AbortSignal;
+  readonly upgrade?: RuntimeOptions['upgrade'];
 }
 
 /** Describes where a run's nodes are deployed and which faults can be injected there. */
@@ -122,7 +123,7 @@ async function deployOn(
     starter: runtime,
     capabilities: await runtime.probe(target),
     nodes: undefined,
-    open: (plan, runTarget, { run, logDir, onPhase, signal }) => {
+    open: (plan, runTarget, { run, logDir, onPhase, signal, upgrade }) => {
       const settings = {
         name: run,
         nodes: nodes ?? plan.nodes,
@@ -131,6 +132,7 @@ async function deployOn(
         regions: plan.regions,
         logDir,
         disks: neededDisks(plan, runTarget),
+        upgrade,
         detached: false,
         clientTimeoutMs: plan.clients.timeoutMs,
       } as const;

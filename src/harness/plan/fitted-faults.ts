@@ -36,7 +36,8 @@ export function selectFittedFaults(
       ? findMode(request.mode, context)
       : undefined;
   const skipped: Schedule['skipped'][number][] = [];
-  const all = FAULT_KINDS.map((kind) => ({ kind, shapes: [], shapesNamed: false, asked: false }));
+  const drawable = FAULT_KINDS.filter((kind) => shapeNames(kind).length > 0);
+  const all = drawable.map((kind) => ({ kind, shapes: [], shapesNamed: false, asked: false }));
   const choices = (named.length > 0 ? named : all).flatMap((choice): FaultChoice[] => {
     const { kind, shapesNamed, asked } = choice;
     if (shapesNamed) return [choice];

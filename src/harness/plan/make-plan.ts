@@ -52,7 +52,9 @@ const INITIAL_CHECK_MS = 5000;
  */
 const OPS_PER_SECOND = 100;
 /** The operation count with `--time-limit` but without `--ops` or faults. The time limit ends the run first. */
-const UNLIMITED_OPS = 1_000_000;
+export const UNLIMITED_OPS = 1_000_000;
+/** The time allowed for a node to shut down, start and catch up in a rolling upgrade. */
+const UPGRADE_STEP_MS = 60_000;
 
 /** Builds the plan of one run. Throws a `UserError` for an invalid request. */
 export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanContext): Plan {
@@ -68,7 +70,10 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const count = planClients(request.concurrency, nodes.length);
   const nemesis = planNemesis(request, bugs, context, nodes, count, random(seed));
   const faults = nemesis.schedule.faults;
-  const pacing = planPacing(request.rate, faults.length > 0);
+  const { upgrade } = context;
+  // The steps of an upgrade have no fixed times to which bursts could be tied.
+  const pacing = planPacing(request.rate ?? (upgrade && `${OPS_PER_SECOND}`), faults.length > 0);
+  const upgradeMs = UPGRADE_STEP_MS * faults.filter(({ kind }) => kind === 'upgrade').length;
   const { workload, target, build, client, hosts, module } = context;
   checkNeeds(workload, context);
   const { mix, ...storeWide } = planStoreWide(
@@ -91,7 +96,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...given({ caveat: planCaveat(request, context, faults) }),
     bugs: bugs.map(({ name }) => name),
     system: context.system,
-    ...given({ target, build, args: request.args, client }),
+    ...given({ target, build, upgrade, args: request.args, client }),
     runtime: context.runtime,
     ...given({ hosts, flags: planFlags(request), services: context.services }),
     nodes,
@@ -122,14 +127,20 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       timeoutMs: Math.round(planClientTimeout(request, context) * scale),
       pacing,
     },
-    ops: planOps(
-      request,
-      pacing,
-      faults.length > 0 ? (rawRequest.timeLimitS ?? 0) : undefined,
-      scheduleEndNs(faults),
-      regionTimeScale(regions),
-    ),
-    timeLimitMs: planTimeLimit(request.timeLimitS, scheduleEndNs(faults)),
+    // The load of an upgrade ends with its schedule.
+    ops:
+      upgrade !== undefined && request.ops === undefined
+        ? UNLIMITED_OPS
+        : planOps(
+            request,
+            pacing,
+            faults.length > 0 ? (rawRequest.timeLimitS ?? 0) : undefined,
+            scheduleEndNs(faults),
+            regionTimeScale(regions),
+          ),
+    timeLimitMs:
+      upgradeMs +
+      planTimeLimit(upgrade === undefined ? request.timeLimitS : undefined, scheduleEndNs(faults)),
     nemesis: nemesis.words,
     faults,
     skipped: nemesis.schedule.skipped,

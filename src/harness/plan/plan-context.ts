@@ -4,7 +4,7 @@ import type { Build } from '../target/find-program.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
 import type { Regions } from '../regions/regions.ts';
-import type { Capabilities } from '../target.ts';
+import type { Capabilities, Upgrade } from '../target.ts';
 import type { Plan } from './plan.ts';
 import type { Subject } from '../subject.ts';
 
@@ -21,6 +21,7 @@ export interface PlanContext {
   readonly target?: { readonly path: string; readonly sha256: string };
   /** The server executable of a third-party system. */
   readonly build?: Build;
+  readonly upgrade?: Upgrade;
   /** The path of the `--client` program. */
   readonly client?: string;
   readonly operations: readonly OpName[];

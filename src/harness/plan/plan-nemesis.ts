@@ -8,6 +8,7 @@ import { buildFittedSchedule } from '../nemesis/fitted-schedule.ts';
 import { aimAtGroups, placeholderNodes } from '../nemesis/groups.ts';
 import { KINDS } from '../nemesis/kinds.ts';
 import { type FaultChoice, formatNemesis, parseNemesis } from '../nemesis/nemesis.ts';
+import { addUpgradeSteps } from '../nemesis/upgrade-schedule.ts';
 import type { PlanContext } from './plan-context.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { FITTED, selectFittedFaults } from './fitted-faults.ts';
@@ -108,12 +109,21 @@ export function planNemesis(
     services === undefined
       ? builtInSchedule.faults
       : aimAtGroups(source.split('groups'), builtInSchedule.faults, services, clientNodes);
+  const faults = withTrigger(
+    sortAndNumber([...damageOneMinority(builtIn), ...custom]),
+    request,
+    context,
+  );
+  const upgraded = context.upgrade && (context.upgrade.nodes ?? clientNodes);
   const schedule: Schedule = {
-    faults: withTrigger(
-      sortAndNumber([...damageOneMinority(builtIn), ...custom]),
-      request,
-      context,
-    ),
+    faults:
+      upgraded === undefined
+        ? faults
+        : addUpgradeSteps(
+            faults,
+            source.split('upgrade').shuffle(upgraded),
+            planFailover(request, context),
+          ),
     skipped: builtInSchedule.skipped,
   };
   const isOnlyCustom = customNames.length > 0 && builtInWords[0] === 'none';

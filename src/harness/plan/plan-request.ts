@@ -28,6 +28,8 @@ export interface PlanRequest {
   readonly bin?: string | undefined;
   /** The container image that contains the server. */
   readonly image?: string | undefined;
+  /** The executable or image that replaces the nodes' own, one at a time. */
+  readonly upgradeTo?: string | undefined;
   /** Additional arguments for the server. */
   readonly args?: readonly string[] | undefined;
   /** The path of a program that sends the requests instead of the target's client. */
@@ -104,6 +106,7 @@ export const FLAGS = {
   key: 'key',
   bin: 'bin',
   image: 'image',
+  upgradeTo: 'upgrade-to',
   args: 'arg',
   client: 'client',
   protocol: 'protocol',

@@ -1,5 +1,6 @@
 import { listUnfaulted, type NodeGroups } from '../nemesis/groups.ts';
 import type { Subject } from '../subject.ts';
+import { UNLIMITED_OPS } from './make-plan.ts';
 import type { Plan } from './plan.ts';
 
 /** Returns the limitations of a run. They are printed before it starts and again with its verdict. */
@@ -17,6 +18,9 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
     ...(services === undefined || faults.length === 0 ? [] : warnOfRoles(plan.nemesis, services)),
     ...(subject.target.faults === undefined && faults.some(({ kind }) => kind === 'clock')
       ? ['clock faults distort timed waits, so a stall in this run says nothing about the system']
+      : []),
+    ...(plan.upgrade !== undefined && plan.ops < UNLIMITED_OPS
+      ? ['with --ops, the load may end before the upgrade does']
       : []),
     ...(subject.warnings?.(plan) ?? []),
     ...(plan.client !== undefined && plan.runtime.startsWith('address ')

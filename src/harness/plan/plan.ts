@@ -8,6 +8,7 @@ import type { Pacing } from '../clients/pacing.ts';
 import type { Fault, Schedule } from '../nemesis/fault.ts';
 import type { NodeGroups } from '../nemesis/groups.ts';
 import type { Regions } from '../regions/regions.ts';
+import type { Upgrade } from '../target.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { SimConditions } from './sim-conditions.ts';
 
@@ -29,6 +30,8 @@ export interface Plan {
   readonly target?: { readonly path: string; readonly sha256: string };
   /** The server executable of a third-party system. */
   readonly build?: Build;
+  /** The build to which the `upgrade` faults move the nodes. */
+  readonly upgrade?: Upgrade;
   /** Additional arguments of the server, with secrets masked. */
   readonly args?: readonly string[];
   /** The path of the `--client` program. */

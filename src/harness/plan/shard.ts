@@ -76,6 +76,7 @@ export function shardInfo(
     hosts: plan.hosts !== undefined,
     target: plan.target?.sha256,
     build: plan.build?.sha256,
+    upgrade: plan.upgrade?.sha256,
     client: plan.client !== undefined,
     workload: { ...plan.workload, module: undefined },
     logPatterns: settings.logPatterns,

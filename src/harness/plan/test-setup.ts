@@ -9,7 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Build } from '../target/find-program.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
-import type { Runtime, System } from '../target.ts';
+import type { Runtime, RuntimeOptions, System, Target, Upgrade } from '../target.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
 import { type BuildInfo, buildInfo } from '../runner/build-info.ts';
 import { given } from '../../base/given.ts';
@@ -82,7 +82,8 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
     program,
     client,
   };
-  const context = await buildContext(request, resolved);
+  const upgrade = await resolveUpgrade(request, subject, starter);
+  const context = { ...(await buildContext(request, resolved)), ...given({ upgrade }) };
   // The run name gets a random suffix on a shared cluster, because earlier runs or runs from other machines may have the
   // same process id.
   const suffix = isRunning ? `-${randomBytes(4).toString('hex')}` : '';
@@ -96,18 +97,23 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
       const traced = options.trace !== false && (await canTrace(subject, starter, options.trace));
       const traceDir = traced ? resolve(options.logDir) : undefined;
       const run = options.run + suffix;
-      const { build: _, ...withoutBuild } = plan;
-      const runTarget = subject.createTarget(starter?.usesImages === true ? withoutBuild : plan, {
-        name: run,
-        workload: workload.value,
-        traceDir,
-      });
+      const { build: current, upgrade: next, ...rest } = plan;
+      // In an image, the target locates its own executable.
+      const usesImages = starter?.usesImages === true;
+      const createTarget = (version: Build | undefined): Target =>
+        subject.createTarget(
+          { ...rest, ...given({ build: usesImages ? undefined : version }) },
+          { name: run, workload: workload.value, traceDir },
+        );
+      const runTarget = createTarget(current);
+      const replacement: RuntimeOptions['upgrade'] =
+        next && (usesImages ? { image: next.path } : { target: createTarget(next) });
       const log = join(options.logDir, 'clients.log');
       const clientTarget =
         plan.client === undefined
           ? runTarget
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
-      return deployment.open(plan, clientTarget, { ...options, run });
+      return deployment.open(plan, clientTarget, { ...options, run, upgrade: replacement });
     },
   };
 }
@@ -153,6 +159,20 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
       regions,
     }),
   };
+}
+
+async function resolveUpgrade(
+  { upgradeTo, compose }: PlanRequest,
+  subject: Subject,
+  starter: Runtime | undefined,
+): Promise<Upgrade | undefined> {
+  if (upgradeTo === undefined) return undefined;
+  if (starter === undefined || (compose ?? subject.findBuild) === undefined)
+    throw new UserError(
+      '--upgrade-to needs a third-party system whose nodes hermes starts.',
+      'Add --compose FILE, or --target NAME without --address.',
+    );
+  return starter.findUpgrade(subject.target, upgradeTo);
 }
 
 /** Rejects the flags that would be ignored, because only the client that a URL selects reads them. */

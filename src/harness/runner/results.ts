@@ -69,6 +69,7 @@ type PlanFields =
   | 'runtime'
   | 'hosts'
   | 'services'
+  | 'upgrade'
   | 'nodes'
   | 'regions';
 
@@ -157,7 +158,7 @@ export function makeResults(parts: ResultParts): Results {
     runtime: plan.runtime,
     ...(plan.hosts !== undefined && { hosts: plan.hosts }),
     nodes: plan.nodes,
-    ...given({ services: plan.services }),
+    ...given({ services: plan.services, upgrade: plan.upgrade }),
     ...(plan.regions !== undefined && { regions: plan.regions }),
     clients: plan.clients.count,
     durationMs: Math.round(runRecord.durationNs / 1e6),

@@ -217,3 +217,15 @@ test('a run whose faults missed the data is unknown, unless the user aimed them 
   expect(decide(['db'])).toBe(VALID);
   expect(decide(['etcd'], ['etcd'])).toBe(VALID);
 });
+
+test('a rolling upgrade is unknown unless every step completed, even if missing faults are allowed', () => {
+  const done = record('upgrade', true);
+  const decide = (last: FaultRecord): Verdict =>
+    decideRunVerdict(VALID, { ...quiet, faults: [done, last] }, { allowMissingFaults: true });
+  expect(decide(done)).toBe(VALID);
+  expect(decide(record('upgrade', false, false)).valid).toBe('unknown');
+  expect(decide({ ...done, nodes: ['n2'], error: 'n2 is not responding' })).toMatchObject({
+    valid: 'unknown',
+    why: expect.stringContaining('stopped at n2: n2 is not responding'),
+  });
+});

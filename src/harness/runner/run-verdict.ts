@@ -24,6 +24,7 @@ import {
   notRecovered,
   notReplicated,
   notServed,
+  notUpgraded,
   notWritable,
   portTaken,
   type RecoveryEvents,
@@ -102,6 +103,7 @@ export function decideRunVerdict(
   }
   if (run.violation !== undefined) return { ...common, valid: 'unknown', ...checkersDisagree(run) };
   const reason =
+    notUpgraded(run) ??
     notRecovered(run) ??
     notWritable(run) ??
     notServed(run) ??

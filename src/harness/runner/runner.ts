@@ -65,6 +65,8 @@ const SAMPLE_NS = 100 * MS;
 /** The grace period after the clients' timeout. An operation that is still in flight then is left incomplete. */
 const LINGER_NS = 3000 * MS;
 const SETTLE_NS = 200 * MS;
+/** How long the load continues after the schedule of a rolling upgrade. */
+const UPGRADED_LOAD_NS = 2000 * MS;
 
 export class Runner {
   readonly #options: RunnerOptions;
@@ -147,9 +149,13 @@ export class Runner {
         const { id, kind, shape } = fault;
         const report = { nodes, links, counters, bitten, error };
         this.#sample({ type: 'fault', phase, id, kind, shape, ...report });
+        // An operator would not upgrade the next node either.
+        if (kind === 'upgrade' && phase === 'stop' && error !== undefined) this.#stopWork();
       },
       onDone: () => {
         this.#nemesisDone = true;
+        if (plan.upgrade !== undefined && plan.operations === undefined)
+          system.at(system.nowNs() + UPGRADED_LOAD_NS, () => this.#stopWork());
         this.#healWhenDone();
       },
     });

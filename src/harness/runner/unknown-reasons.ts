@@ -196,3 +196,15 @@ export function dataNotFaulted(
     detail: { missing: [], unfaulted: data },
   };
 }
+
+/** A rolling upgrade that failed or did not reach every node says nothing about the new build. */
+export function notUpgraded({ faults }: FaultEvents): UnknownReason | undefined {
+  const steps = faults.filter(({ fault }) => fault.kind === 'upgrade');
+  const step = steps.find(({ bitten, error }) => !bitten || error !== undefined);
+  if (step === undefined) return undefined;
+  return {
+    reason: 'fault-not-applied',
+    why: `The rolling upgrade stopped at ${step.nodes.join(', ')}: ${step.error ?? 'the run ended before that step was complete'}. See nodes/${step.nodes[0]}.log.`,
+    detail: { missing: ['upgrade'] },
+  };
+}

@@ -89,6 +89,7 @@ export function simCapabilities({ name, members, hasLeader }: Protocol): Capabil
     ...fromKeys(FAULT_KINDS, () => true as const),
     power: NO_FILES,
     corrupt: NO_FILES,
+    upgrade: 'the simulator runs only one build',
     ...(members === undefined && { member: `${name} does not support membership changes` }),
     ...(!hasLeader && {
       'partition:leader': `${name} has no leader`,

@@ -13,6 +13,7 @@ const KINDS: Readonly<Record<string, readonly [light: string, dark: string]>> = 
   power: ['#5c3d00', '#e0c080'],
   corrupt: ['#862e2e', '#e8a0a0'],
   member: ['#2f57d6', '#90aaff'],
+  upgrade: ['#087f5b', '#63e6be'],
   other: ['#666666', '#bbbbbb'],
 };
 

@@ -9,7 +9,7 @@ import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts
 import { explainWeakness } from '../../checkers/weak.ts';
 import { modelLines } from '../transaction-text.ts';
 import { type Line, withText } from '../text.ts';
-import { leadersText, logRows, describeOutage } from '../run-text.ts';
+import { leadersText, logRows, describeOutage, describeUpgrade } from '../run-text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { headline, describeValid, validLabel } from '../verdict-text.ts';
 import { describeDeferred, describeOnlineViolation } from '../online-check-text.ts';
@@ -140,6 +140,7 @@ function runFacts(results: Results): Line[] {
       'clients',
       `${outcomeTexts(outcomes).join(', ')} in ${duration(durationMs)}${interruptionNote}`,
     ],
+    ['upgrade', describeUpgrade(results)],
     ['observed', describeOnlineViolation(results)],
     ['at the end', describeDeferred(results)],
     ['served', describeOutage(results)],

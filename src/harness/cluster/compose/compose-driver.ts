@@ -9,7 +9,7 @@ import { EngineDriver } from '../docker/engine-driver.ts';
 import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
 import { LABEL } from '../docker/labels.ts';
 import type { Tunnel } from '../docker/tunnel.ts';
-import type { Driver, DriverConfig, Emit, MemberSpec, Placement } from '../driver.ts';
+import type { Command, Driver, DriverConfig, Emit, MemberSpec, Placement } from '../driver.ts';
 import { PEER_PORT } from '../ports.ts';
 import { observeChild } from '../observe-child.ts';
 import { FILES } from '../state/state-directory.ts';
@@ -23,6 +23,7 @@ import { GATEWAY, isolate, sandboxName } from './isolate.ts';
 import { findNetworkOwner, type Project } from './project.ts';
 import { ServiceContainer } from './service-container.ts';
 import { withSetupAccess } from './setup-access.ts';
+import { nameAnonymousVolumes, withImage } from './upgrade.ts';
 
 const FAILURE_LINES = 8;
 const DOCKER_TIMEOUT_MS = 120_000;
@@ -39,6 +40,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   readonly #addresses = new Map<string, readonly string[]>();
   /** The services for which `start` has been called. */
   readonly #requested = new Set<NodeName>();
+  readonly #recreated = new Set<NodeName>();
   #copy: Project | undefined;
   #tunnel: Tunnel | undefined;
   #gateway: Server | undefined;
@@ -67,8 +69,12 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   }
 
   /** The first start of any service starts all of them in the order of their dependencies, and runs `--setup`. */
-  start(node: NodeName): Promise<void> {
-    if (this.#requested.has(node)) return this.container(node).start();
+  async start(node: NodeName, program?: Command): Promise<void> {
+    if (this.#requested.has(node)) {
+      if (program?.image !== undefined)
+        await this.track(() => this.#recreate(node, program.image as string));
+      return this.container(node).start();
+    }
     this.#requested.add(node);
     return (this.#started ??= this.track(() => this.#startProject()));
   }
@@ -105,12 +111,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     this.#copy = isolate(project, { ...options, filesRoot: hostCopy.root });
     if (Object.values(project.services).some(({ build }) => build !== undefined))
       await this.#compose('build the images', ['build']);
-    await this.#compose('create the containers', [
-      'up',
-      '--no-start',
-      '--no-build',
-      '--quiet-pull',
-    ]);
+    await this.#createContainers();
     await this.#startSandboxes(this.#copy);
     const exec = [
       'exec',
@@ -123,6 +124,52 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     this.#gateway = createGateway(this.#tunnel);
     await once(this.#gateway.listen(FILES.gateway(this.config.dir)), 'listening');
     if (this.config.disks !== undefined) await this.#openDisks(hostCopy);
+  }
+
+  async #createContainers(): Promise<void> {
+    const create = (): Promise<void> =>
+      this.#compose('create the containers', ['up', '--no-start', '--no-build', '--quiet-pull']);
+    await create();
+    if (!this.config.hasUpgrade) return;
+    // The volumes that the images declare are known only now.
+    const services = [...this.containers.keys()];
+    const named = nameAnonymousVolumes(
+      this.#copy as Project,
+      await this.#listMounts(services),
+      this.labels,
+    );
+    if (named === undefined) return;
+    await this.engine.step('remove containers', [
+      'rm',
+      '--volumes',
+      ...services.map((name) => this.#container(name)),
+    ]);
+    this.#copy = named;
+    await create();
+  }
+
+  /** Gives a stopped service a container of another image, with the same volumes and sandbox. */
+  async #recreate(node: NodeName, image: string): Promise<void> {
+    if (this.#recreated.has(node)) return;
+    this.#recreated.add(node);
+    if (!(await this.#listMounts([node])).get(node)?.some(({ RW }) => RW))
+      this.context.emit({
+        type: 'note',
+        text: `${node} has no volume, so its upgrade discards its files`,
+      });
+    this.#copy = withImage(this.#copy as Project, node, image);
+    await this.#compose(`upgrade ${node}`, [
+      'up',
+      '--no-start',
+      '--no-deps',
+      '--force-recreate',
+      node,
+    ]);
+  }
+
+  async #listMounts(services: readonly string[]): Promise<Map<string, ContainerMount[]>> {
+    const lines = await this.#inspect('{{json .Mounts}}', services);
+    return new Map(services.map((name, i) => [name, JSON.parse(lines[i] as string)]));
   }
 
   async #startSandboxes({ services }: Project): Promise<void> {
@@ -148,8 +195,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     const { layout } = this.config.options;
     // A job may prepare another service's volume, since it has completed before the first fault.
     const nodes = [...this.containers.keys()].filter((name) => !layout.jobs.includes(name));
-    const lines = await this.#inspect('{{json .Mounts}}', nodes);
-    const mounts = lines.map((line) => JSON.parse(line) as ContainerMount[]);
+    const mounts = [...(await this.#listMounts(nodes)).values()];
     const open = async (node: NodeName): Promise<void> => {
       const i = nodes.indexOf(node);
       const directories = selectDataDirectories(

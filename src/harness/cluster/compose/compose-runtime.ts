@@ -5,10 +5,11 @@ import { listSecrets } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { Evidence } from '../../roles/evidence.ts';
 import type { FaultScope } from '../../roles/scope.ts';
-import type { Runtime } from '../../target.ts';
+import type { Runtime, Upgrade } from '../../target.ts';
 import { parseAddressList } from '../../target/address.ts';
-import { createRuntime } from '../create-runtime.ts';
+import { createRuntime, logToStderr } from '../create-runtime.ts';
 import { resolveEngine } from '../docker/engine.ts';
+import { inspectBuild, requireImage } from '../docker/image/system-image.ts';
 import { prepareEngine } from '../docker/prepare-engine.ts';
 import { findCompose, INSTALL_COMPOSE, readProject } from './compose-command.ts';
 import type { ComposeConfig } from './compose-config.ts';
@@ -18,6 +19,7 @@ import { listCopiedPaths } from './isolate.ts';
 import { type Layout, planLayout } from './layout.ts';
 import { expandReplicas, findNetworkOwner, type Project, type Service } from './project.ts';
 import { rejectUnsupported } from './unsupported.ts';
+import { selectUpgraded } from './upgrade.ts';
 
 /** The flags that configure a Compose project's copy. */
 export interface ComposeSettings extends FaultScope {
@@ -59,7 +61,13 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
     );
   const evidence = gatherServiceEvidence(project);
   const layout = planLayout(project, parseAddressList(settings.address).hosts, settings, evidence);
-  const runtime = createRuntime({ name: 'compose', usesImages: true }, async (_target, onStep) => {
+  const findUpgrade = async (_: unknown, to: string): Promise<Upgrade> => {
+    const selection = selectUpgraded(project, layout, to);
+    await requireImage(engine, '--upgrade-to', to, logToStderr);
+    return { ...(await inspectBuild(engine, to)), ...selection };
+  };
+  const traits = { name: 'compose', usesImages: true, findUpgrade };
+  const runtime = createRuntime(traits, async (_target, onStep) => {
     const aimed = layout.aimed.map((node) => project.services[node] as Service);
     const [{ image, packets, machine }, hasVolumes] = await Promise.all([
       prepareEngine(engine, onStep),

@@ -9,6 +9,8 @@ export interface ContainerMount {
   readonly Type: string;
   readonly Source: string;
   readonly RW: boolean;
+  readonly Name?: string;
+  readonly Destination?: string;
 }
 
 /**

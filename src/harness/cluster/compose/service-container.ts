@@ -43,7 +43,7 @@ export class ServiceContainer extends Container {
   }
 
   override signal(signal: Signal): Promise<boolean> {
-    if (signal === 'kill' || signal === 'stop') {
+    if (signal !== 'pause' && signal !== 'resume') {
       clearTimeout(this.#restartTimer);
       this.#wasKilled ||= this.state !== 'down';
     }

@@ -2,6 +2,9 @@
 import { UserError } from '../../../base/user-error.ts';
 import { type Engine, getStderr } from './engine.ts';
 
+/** The timeout includes a service's `stop_grace_period`. */
+const COMMAND_TIMEOUT_MS = 120_000;
+
 /** Pauses or resumes a container. Returns false if its state does not allow that. */
 export function setFrozen(engine: Engine, container: string, paused: boolean): Promise<boolean> {
   return engine.mutex.run(container, () => sendFreeze(engine, container, paused));
@@ -38,7 +41,7 @@ export async function sendCommand(
   command: readonly string[],
 ): Promise<boolean> {
   try {
-    await engine.call([...command, container]);
+    await engine.call([...command, container], { timeoutMs: COMMAND_TIMEOUT_MS });
     return true;
   } catch (error) {
     if (/is not running|is not paused|already paused|No such container/i.test(getStderr(error)))

@@ -61,7 +61,7 @@ export interface ProgramSpec extends Pick<ContainerSpec, 'name' | 'image' | 'lab
 export function programFlags(spec: ProgramSpec, { command, args, env = {} }: Command): string[] {
   const { name, image, labels, sandbox, cpus, memory } = spec;
   return [
-    ...['create', '--interactive', '--name', name, '--stop-timeout', '1', ...LOG_FLAGS],
+    ...['create', '--interactive', '--name', name, ...LOG_FLAGS],
     ...['--network', `container:${sandbox}`, '--volumes-from', sandbox, '--workdir', INSIDE.data],
     ...[...confine([], labels), '--user', '65534:65534'],
     // The process limit allows a server's threads, but stops a fork bomb.

@@ -21,6 +21,7 @@ export const SIGNALS: Readonly<Record<number, string>> = {
   139: 'SIGSEGV',
   143: 'SIGTERM',
 };
+const COMMANDS = { kill: ['kill'], stop: ['stop', '-t', '1'], shutdown: ['stop'] } as const;
 /** How long to wait for the last output of a container that has exited. */
 const LOG_TIMEOUT_MS = 2_000;
 /** How long the engine may take to report the exit of a container that it has stopped. */
@@ -61,11 +62,7 @@ export abstract class Container {
       return changed;
     }
     this.#expected = true;
-    const changed = await sendCommand(
-      engine,
-      this.name,
-      signal === 'kill' ? ['kill'] : ['stop', '-t', '1'],
-    );
+    const changed = await sendCommand(engine, this.name, COMMANDS[signal]);
     await waitAtMost(EXIT_TIMEOUT_MS, this.#gone);
     return changed;
   }

@@ -87,7 +87,7 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     const spec = {
       name,
       labels,
-      image: system ?? image,
+      image: requested.image ?? system ?? image,
       sandbox: this.sandbox(node),
       cpus,
       memory,

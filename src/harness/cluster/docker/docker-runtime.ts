@@ -7,7 +7,7 @@ import { createRuntime, logToStderr } from '../create-runtime.ts';
 import type { DockerOptions } from './docker-driver.ts';
 import { type DockerSettings, parseLimits } from './docker-settings.ts';
 import { isLocalEngine, resolveEngine } from './engine.ts';
-import { inspectBuild, systemImage } from './image/system-image.ts';
+import { inspectBuild, requireImage, systemImage } from './image/system-image.ts';
 import { prepareEngine } from './prepare-engine.ts';
 
 /** The link proxy runs in a container, where it cannot load a frame format from a user's file. */
@@ -20,6 +20,11 @@ export function dockerRuntime(settings: DockerSettings = {}): Runtime {
     usesImages: true,
     isRemote: async () => !isLocalEngine((await resolveEngine(settings.dockerHost)).address),
     findBuild: (target: Target, bin: string | undefined) => findBuild(target, bin, settings),
+    async findUpgrade({ needs }: Target, to: string): Promise<Build> {
+      const engine = await resolveEngine(settings.dockerHost);
+      await requireImage(engine, '--upgrade-to', to, logToStderr);
+      return inspectBuild(engine, to, needs?.[0]);
+    },
   };
   return createRuntime(traits, async (target, onStep) => {
     const limits = parseLimits(settings);

@@ -18,6 +18,7 @@ import { NodeProcess } from './node-process.ts';
 
 /** How long a member may take to exit gracefully. */
 const GRACE_MS = 500;
+const SHUTDOWN_MS = 10_000;
 
 export interface MachineOptions {
   /** The parent of the members' data directories. */
@@ -66,6 +67,7 @@ export class Machine implements Driver {
     let changed: boolean;
     if (signal === 'kill') changed = await process.kill();
     else if (signal === 'stop') changed = await process.stop(GRACE_MS);
+    else if (signal === 'shutdown') changed = await process.stop(SHUTDOWN_MS);
     else changed = await process.hold(signal === 'pause');
     this.#report(node);
     return changed;

@@ -54,6 +54,12 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
       dataFiles: config.dataFiles,
       hasFaultPoints: config.hasFaultPoints,
     },
+    ...(config.hasUpgrade && {
+      upgrades: {
+        replace: (node) => fromPromise(() => cluster.replace(node)),
+        confirm: (node, ms) => fromPromise(() => cluster.confirm(node, ms)),
+      },
+    }),
     programs: {
       inject: (fault, nodes) => fromPromise(() => programs.inject(fault as Fault, nodes)),
       heal: (id) => fromPromise(() => programs.heal(id)),

@@ -1,5 +1,6 @@
 /** Tracks the members of a cluster, including those that joined or left after the start, and controls them. */
 import type { Server } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_NODES, nodeId, nodeName } from '../../../base/node-name.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -8,7 +9,7 @@ import { oneWayMs } from '../../regions/regions.ts';
 import type { NodeInfo, Target } from '../../target.ts';
 import { buildNodeCommands } from '../../target/node-commands.ts';
 import { getClusterId, getSecret } from '../../target/target-spec.ts';
-import type { Driver, DriverEvent, Programs } from '../driver.ts';
+import type { Command, Driver, DriverEvent, Programs } from '../driver.ts';
 import { findNode } from '../find-node.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { NodePackets } from '../netns/node-packets.ts';
@@ -17,6 +18,8 @@ import { portOf, reservePort, reservePorts } from './client-ports.ts';
 import { LinkFaults } from './link-faults.ts';
 import { createMember, describeMembers, type Member, toNodeInfos } from './members.ts';
 import type { MemberDescription, SupervisorConfig } from './supervisor-config.ts';
+
+const POLL_INTERVAL_MS = 50;
 
 export class Cluster {
   readonly driver: Driver;
@@ -93,9 +96,8 @@ export class Cluster {
   }
 
   /** Starts a member for the first time. `programs` is omitted if the cluster defines what its members run. */
-  async start(node: NodeName, programs: Programs | undefined): Promise<void> {
-    const member = this.#member(node);
-    member.programs = programs;
+  async start(node: NodeName, programs: Programs | undefined, upgrade?: Command): Promise<void> {
+    const member = Object.assign(this.#member(node), { programs, upgrade });
     // Unless the supervisor forwards connections, the member binds its ports itself.
     if (this.driver.forward === undefined) await releasePorts(member.servers);
     await this.#launch(member, 'first');
@@ -131,6 +133,28 @@ export class Cluster {
   /** Kills a member. Returns false if it was already down. */
   async kill(node: NodeName): Promise<boolean> {
     return this.driver.signal(this.#member(node).node, 'kill');
+  }
+
+  /** Shuts a member down, and makes its later starts use the new build. */
+  async replace(node: NodeName): Promise<boolean> {
+    const member = this.#member(node);
+    const { upgrade } = member;
+    if (upgrade === undefined) throw new Error(`${node} has no build to upgrade to`);
+    await this.driver.signal(node, 'shutdown');
+    member.programs = { first: upgrade, again: upgrade };
+    return true;
+  }
+
+  /** Throws unless a member keeps running. A restart policy may hide its exit, so its starts are compared too. */
+  async confirm(node: NodeName, ms: number): Promise<void> {
+    const member = this.#member(node);
+    const { starts } = member;
+    const end = performance.now() + ms;
+    while (member.state !== 'down' && member.starts === starts) {
+      if (performance.now() >= end) return;
+      await sleep(POLL_INTERVAL_MS, undefined, { signal: this.#stopping });
+    }
+    throw new Error(`${node} exited after it started with the new build`);
   }
 
   /** Stops the process of a member that has left the cluster. */

@@ -3,7 +3,7 @@ import type { Server } from 'node:net';
 import { given } from '../../../base/given.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { NodeInfo } from '../../target.ts';
-import type { Address, MemberSpec, Placement, ProcessState, Programs } from '../driver.ts';
+import type { Address, Command, MemberSpec, Placement, ProcessState, Programs } from '../driver.ts';
 import { LOOPBACK } from '../ports.ts';
 import { FILES } from '../state/state-directory.ts';
 import type { MemberDescription, SupervisorConfig } from './supervisor-config.ts';
@@ -16,6 +16,8 @@ export interface Member extends MemberSpec, Placement {
   /** The ids of the faults that currently pause the member. */
   readonly pauses: Set<number>;
   programs?: Programs | undefined;
+  /** The command that replaces the programs in a rolling upgrade. */
+  upgrade?: Command | undefined;
   state: ProcessState;
   pid?: number | undefined;
   starts: number;

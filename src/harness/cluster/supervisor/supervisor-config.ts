@@ -4,7 +4,7 @@ import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { Capabilities, NodeInfo, RuntimeOptions } from '../../target.ts';
 import type { TargetSecret, TargetSpec } from '../../target/target-spec.ts';
 import type { Layout } from '../compose/layout.ts';
-import type { DriverConfig, Placement, ProcessState, Programs } from '../driver.ts';
+import type { Command, DriverConfig, Placement, ProcessState, Programs } from '../driver.ts';
 
 /**
  * The configuration that a supervisor reads from the first line of its stdin. When stdin closes, the supervisor cleans
@@ -77,7 +77,13 @@ export interface ControlCalls {
   describe: { args: Record<never, never>; result: ClusterDescription };
   /** Creates the network. The process that started the supervisor calls this once. */
   prepare: { args: Record<never, never>; result: readonly NodeInfo[] };
-  start: { args: { programs: Readonly<Record<NodeName, Programs>> }; result: void };
+  start: {
+    args: {
+      programs: Readonly<Record<NodeName, Programs>>;
+      upgrades: Readonly<Record<NodeName, Command>>;
+    };
+    result: void;
+  };
   /** Makes everything on the nodes' mounted disks durable. */
   flush: { args: Record<never, never>; result: void };
   keep: { args: Record<never, never>; result: void };

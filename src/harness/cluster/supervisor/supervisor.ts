@@ -111,7 +111,8 @@ export class Supervisor {
     return {
       describe: () => this.#describe(),
       prepare: () => cluster.prepare(),
-      start: ({ programs }) => forEachNode(({ name }) => cluster.start(name, programs[name])),
+      start: ({ programs, upgrades }) =>
+        forEachNode(({ name }) => cluster.start(name, programs[name], upgrades[name])),
       flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
       keep: () => void (this.kept = true),
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),

@@ -41,25 +41,37 @@ export async function systemImage(
   onStep: OnStep,
 ): Promise<string> {
   if (requested === undefined) return buildSystemImage(engine, system, onStep);
-  if (await hasImage(engine, requested)) return requested;
+  await requireImage(engine, '--image', requested, onStep);
+  return requested;
+}
+
+/** Pulls the image that a flag names, if the engine lacks it. Throws a `UserError` on failure. */
+export async function requireImage(
+  engine: Engine,
+  flag: string,
+  requested: string,
+  onStep: OnStep,
+): Promise<void> {
+  if (await hasImage(engine, requested)) return;
   onStep(`image: pulling ${requested}`);
   await engine.call(['pull', requested], { timeoutMs: PULL_TIMEOUT_MS }).catch((error: Error) => {
     throw new UserError(
-      `--image ${requested}: the engine has no such image, and it could not be pulled.`,
+      `${flag} ${requested}: the engine has no such image, and it could not be pulled.`,
       `${error.message}. To build it yourself: docker build --tag ${requested} .`,
     );
   });
-  return requested;
 }
 
 /** Returns the version of a program in an image, with the image's id as the checksum. */
 export async function inspectBuild(
   engine: Engine,
   image: string,
-  { program, version = [] }: NeededProgram,
+  main?: NeededProgram,
 ): Promise<Build> {
   const inspect = ['image', 'inspect', '--format', '{{.Id}}', image];
-  const id = await engine.step('inspect an image', inspect);
+  const sha256 = (await engine.step('inspect an image', inspect)).trim().replace(/^sha256:/, '');
+  if (main === undefined) return { path: image, sha256 };
+  const { program, version = [] } = main;
   const sandboxFlags = ['--rm', '--network', 'none', '--user', '65534:65534', '--cap-drop', 'ALL'];
   const output = await engine
     .call(['run', ...sandboxFlags, '--entrypoint', program, image, ...version])
@@ -67,14 +79,14 @@ export async function inspectBuild(
       if (!/executable file not found|no such file/i.test(getStderr(error))) return '';
       throw new UserError(
         `the image ${image} has no program ${program} in its PATH.`,
-        'Use --image to select an image that contains it.',
+        'Select an image that contains it.',
       );
     });
   const reportedVersion = parseVersion(output);
   return {
     path: image,
     ...(reportedVersion !== undefined && { version: reportedVersion }),
-    sha256: id.trim().replace(/^sha256:/, ''),
+    sha256,
   };
 }
 

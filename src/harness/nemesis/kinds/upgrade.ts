@@ -1,0 +1,35 @@
+/**
+ * One step of a rolling upgrade: a node shuts down gracefully, and starts again on its data with the new build. The kind
+ * has no shapes, because `--upgrade-to` plans its steps and `--nemesis` never draws one.
+ */
+import { forEachNode } from '../begin.ts';
+import type { FaultKindSpec } from '../kind.ts';
+
+export const NO_UPGRADE = 'upgrades are planned by --upgrade-to, not by --nemesis';
+
+export const upgrade: FaultKindSpec = {
+  needs: 'upgrades',
+  onlyByName: true,
+  exclusive: true,
+  silences: true,
+  costs: () => 'memory',
+  proof: { upgraded: 1 },
+  *begin(active, site, coordinator) {
+    const { upgrades } = site;
+    if (upgrades === undefined) throw new Error(NO_UPGRADE);
+    active.down = active.nodes;
+    yield* forEachNode(active, (node) => upgrades.replace(node));
+    active.undo = function* () {
+      const { nodes, counters, fault } = active;
+      try {
+        yield* coordinator.startAll(nodes);
+        for (const node of nodes) yield* upgrades.confirm(node, fault.params['watchMs'] ?? 0);
+        counters['upgraded'] = nodes.length;
+      } catch (error) {
+        // The old build is gone, so there is nothing that another attempt to heal could restore.
+        active.error = (error as Error).message;
+      }
+    };
+  },
+  shapes: {},
+};

@@ -1,0 +1,52 @@
+/** Spreads the steps of a rolling upgrade over a fault schedule. */
+import type { NodeName } from '../../base/operation.ts';
+import type { Fault } from './fault.ts';
+
+/** The old build runs alone for this long, so that it leaves data for the new one to read. */
+const WARM_UP_NS = 2e9;
+const MIN_GAP_NS = 500e6;
+const DOWN_NS = 300e6;
+/** How long a new build must keep running at least. One that cannot read the old data usually exits sooner. */
+const MIN_WATCH_MS = 2_000;
+/** How long a step waits for the clients to be served again after the previous fault. */
+const RECOVERY_NS = 10e9;
+
+/**
+ * Returns the faults and one step for each node, as a single sequence. A step takes as long as the node needs to
+ * recover, and a fault that overlapped it could remove the quorum. Most faults lie between the steps, where the cluster
+ * runs both builds.
+ */
+export function addUpgradeSteps(
+  faults: readonly Fault[],
+  nodes: readonly NodeName[],
+  failoverMs = 0,
+): Fault[] {
+  const params = { watchMs: Math.max(MIN_WATCH_MS, failoverMs) };
+  const steps = nodes.map((node): Fault => ({
+    ...{
+      id: 0,
+      kind: 'upgrade',
+      shape: '',
+      atNs: 0,
+      forNs: DOWN_NS,
+      nodes: [node],
+      links: [],
+      params,
+    },
+    recoveryNs: RECOVERY_NS,
+  }));
+  // One fault follows the last step, if there are enough.
+  const mixed =
+    nodes.length > 1 && faults.length >= nodes.length ? faults.length - 1 : faults.length;
+  const stepBefore = (i: number): number =>
+    i >= mixed ? nodes.length - 1 : Math.floor((i * (nodes.length - 1)) / mixed);
+  const order = steps.flatMap((step, k) => [step, ...faults.filter((_, i) => stepBefore(i) === k)]);
+  let endNs = WARM_UP_NS - MIN_GAP_NS;
+  return order.map(({ preemptsAfterNs: _, ...fault }, position) => {
+    const previous = faults.findLast(({ atNs }) => atNs < fault.atNs);
+    const gapNs = previous === undefined ? 0 : fault.atNs - previous.atNs - previous.forNs;
+    const atNs = endNs + Math.max(MIN_GAP_NS, gapNs);
+    endNs = atNs + fault.forNs;
+    return { ...fault, id: position + 1, atNs, sequence: 0 };
+  });
+}
