@@ -33,7 +33,7 @@ const MODULE_STATE = /^(?:let |const \w+(?:: [^=]+)? = new (?:Weak)?(?:Set|Map)(
 
 /** The state of these modules is only a cache, a buffer or part of a browser script, so each bundle may have its own copy. */
 const CACHES =
-  /\/(array-pool|memory|verify-columns|multi-register|prefetch|block-feeder|survey|field-roles|vocabulary|enforce-constraints|page-parts|drop-root)\.ts$/;
+  /\/(array-pool|memory|verify-columns|multi-register|prefetch|block-feeder|survey|field-roles|remaining-fields|vocabulary|enforce-constraints|page-parts|drop-root)\.ts$/;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const externalCache = new Map();

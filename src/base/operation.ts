@@ -39,6 +39,8 @@ export interface Op {
   readonly value: Value;
   /** Marks an operation of the final reads in the history, for checkers that treat those differently. */
   readonly final?: true;
+  /** For a custom model, the operation's further fields in a file from another tool, such as `Input.Version`. */
+  readonly fields?: Readonly<Record<string, unknown>>;
 }
 
 /** The outcome of an operation: it succeeded (`ok`), definitely failed (`fail`) or is indeterminate (`info`). */

@@ -96,7 +96,9 @@ export function isTake({ invoke: { f } }: Call): boolean {
 /** Returns the operation as it was invoked. */
 export function toOp(call: Call): Op {
   const { f, key, value } = call.invoke;
-  return { f, key: key as number, value };
+  const op = { f, key: key as number, value };
+  if ((call.invoke.fields ?? call.end?.fields) === undefined) return op;
+  return { ...op, fields: { ...call.invoke.fields, ...(isOk(call) && call.end?.fields) } };
 }
 
 /** Returns the outcome of an operation, which is indeterminate if it is still open. */

@@ -4,10 +4,7 @@ import { needsRawValues, requestedCheckers } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/models/infer.ts';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
-import {
-  type NormalizedHistory,
-  normalizeHistory,
-} from '../history/normalize/normalize-history.ts';
+import { type NormalizedHistory, normalizeHistory } from '../checkers/analyze/normalize-history.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import { parseColumnMap } from '../history/formats/fields.ts';
 import { type OutputFormat, serializeHistory } from '../history/formats/write-history.ts';
@@ -54,12 +51,14 @@ export async function convertHistory(
       `${out} is the input history, which is never overwritten.`,
       'Choose another output file.',
     );
+  const assumptions = parseAssumptions(assume);
   const job = {
+    assumptions,
     path: located.history,
     request: {},
     map: map === undefined ? undefined : parseColumnMap(map),
   };
-  const reading = new Reading(parseAssumptions(assume));
+  const reading = new Reading(assumptions);
   const input = await readHistory(job.path, {
     map: job.map,
     chooseOrder: () => chooseOrder(reading),

@@ -10,6 +10,7 @@ import {
   isZero,
   roleOf,
   sideOf,
+  startsSmall,
 } from '../../history/formats/field-roles.ts';
 import { cellText } from '../../history/formats/row-record.ts';
 import { isRead } from '../../history/formats/vocabulary.ts';
@@ -38,10 +39,11 @@ export function accountForFields(
     const valueOf = (op: Operation): unknown => fieldOf(op, name);
     const role = roleOf(name);
     const isMetadata =
+      !startsSmall(all[0]?.invoke.fields?.[name]) &&
       all.every((op) => isIncidental(name, valueOf(op))) &&
       groups.every(([, operations]) => operations.some((op) => valueOf(op) !== undefined));
     if (isMetadata) offerAsKey(all, name, reading);
-    else
+    else if (role !== undefined || all.some((op) => valueOf(op) !== op.invoke.process))
       for (const [f, operations] of groups) {
         // The output of an operation matters only if it succeeded.
         const relevant = operations.filter(
@@ -64,7 +66,7 @@ export function accountForFields(
   }
 }
 
-/** Returns whether a field is constant, or repeats the operation's key, value or client. */
+/** Returns whether a field is constant, or repeats the operation's key or value. */
 function isRedundant(
   operations: readonly Operation[],
   valueOf: (op: Operation) => unknown,
@@ -73,7 +75,7 @@ function isRedundant(
   const first = operations[0] && text(operations[0]);
   const sources = [
     () => first,
-    ...(['key', 'value', 'process', 'node'] as const).map(
+    ...(['key', 'value'] as const).map(
       (name) =>
         ({ end, invoke }: Operation) =>
           end[name] ?? invoke[name],
@@ -176,7 +178,21 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
     const are = (pattern: RegExp): boolean =>
       results.every((result) => pattern.test(cellText(result)));
     const isCount = f === 'add' ? !hasLists : f === 'append' && hasLists;
-    if (isCount && are(/^-?[\d.]+$/) && !are(/^0$/)) continue;
+    if (isCount && are(/^-?[\d.]+$/) && !are(/^0$/)) {
+      // Only the previous value can be 0 if the counter never decreases.
+      const mayBePrevious =
+        name === 'add' &&
+        results.includes(0) &&
+        named.every(({ invoke }) => Number(invoke.value) > 0);
+      const answers = mayBePrevious ? ['new', 'previous'] : ['new'];
+      if (
+        reading.choose({ id: `${name}:result`, answers, allowed: ['new', 'previous'] }) ===
+        'previous'
+      )
+        for (const { invoke, end } of operations)
+          if (typeof end.result === 'number') end.result += Number(invoke.value);
+      continue;
+    }
     const choose = (answer: string): boolean => {
       const isChosen =
         reading.choose({

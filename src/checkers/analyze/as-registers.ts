@@ -3,7 +3,7 @@
  * objects.
  */
 import { REGISTER_OPERATIONS } from '../split-columns.ts';
-import { namesNote } from '../../history/normalize/known-names.ts';
+import { namesNote } from './known-names.ts';
 import { canonicalName } from '../../history/formats/vocabulary.ts';
 import { RESULT, STRIDE, VALUE } from '../../history/columnar/operations.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';

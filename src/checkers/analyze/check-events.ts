@@ -13,12 +13,12 @@ import type { CheckSettings } from '../walk-anomaly.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
-import { normalizeHistory } from '../../history/normalize/normalize-history.ts';
+import { normalizeHistory } from './normalize-history.ts';
 import type { History, HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { withInitialWrites } from '../../history/initial-writes.ts';
 import { DEFAULT_CHECKER_NOTE } from '../../history/normalize/default-checkers.ts';
 import { withEmptyDequeues } from '../../history/normalize/empty-dequeues.ts';
-import { withAdditions, withKnownNames } from '../../history/normalize/known-names.ts';
+import { withAdditions, withKnownNames } from './known-names.ts';
 import { type ReadOptions, readHistory } from '../../history/read.ts';
 import { mayStartAtZero, resolveInitialValues } from './initial-values.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
@@ -126,6 +126,13 @@ export async function prepareHistory(
           independent,
           model,
           custom,
+          choosePairs: () =>
+            reading.choose({
+              id: 'independent',
+              answers: ['no', 'yes'],
+              isStrictFirst: true,
+              flag: (answer) => `--independent ${answer}`,
+            }),
           initial: job.initials ?? request.initial,
         },
       );

@@ -6,7 +6,7 @@
 import { type CheckRequest, checkHistory } from '../check.ts';
 import type { Anomaly, Invalid } from '../verdict.ts';
 import type { History } from '../../history/event.ts';
-import { readsReturnLists, withKnownNames } from '../../history/normalize/known-names.ts';
+import { readsReturnLists, withKnownNames } from './known-names.ts';
 import { isVersioned, splitKeys } from '../../history/independent.ts';
 import { withoutNilPlaceholders } from '../../history/normalize/not-found.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';

@@ -288,7 +288,7 @@ describe('two-element values', () => {
     test('uses --independent to choose between a single value and a key-value tuple', async () => {
       const text = toRows(...writes, [read, '[1, 5]']);
       expect(await checkText(text)).toMatch(
-        /^false\n[^]*--independent yes if the pairs are \[key value\]/,
+        /^unknown\n.*invalid with --independent no; valid with --independent yes/,
       );
       expect(await checkText(text, { independent: 'no' })).toMatch(/^false(?![^]*--independent)/);
       expect(await checkText(text, { independent: 'yes' })).toMatch(/^true/);

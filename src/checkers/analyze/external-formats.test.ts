@@ -102,7 +102,7 @@ function randomConventions(r: Random): (step: Step) => EncodedFields {
     start: time(step.start),
     time: time(step.time),
     error: JSON.stringify(step.error ?? null),
-    more: more(step.time),
+    more: more(step.time + 8),
   });
 }
 

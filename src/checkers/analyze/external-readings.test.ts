@@ -152,6 +152,21 @@ describe('versions', () => {
     ['one column of revisions', flat('get,x,b,12'), true],
     ['a revision that decreases', flat('put,x,c,9'), false],
     ['a revision that may be that of the store', flat('get,x,b,15'), 'unknown'],
+    [
+      'a column with an unfamiliar name',
+      csv('op,key,value,stamp', 'put,x,a,0', 'put,x,b,1', 'put,x,c,1', 'get,x,c,3'),
+      'unknown',
+    ],
+    ...['OK', 'ErrVersion'].map((error): Case => [
+      `written as calls, with ${error}`,
+      csv(
+        'op',
+        `"put('x', 'a', '0') -> ('OK')"`,
+        `"put('x', 'b', '0') -> ('${error}')"`,
+        `"get('x') -> ('a', '1', 'OK')"`,
+      ),
+      error !== 'OK',
+    ]),
     ['pairs', pairs('1 read [3 [nil nil]] -> [3 [3 8]]'), true],
     ['pairs with an old version', pairs('1 read [3 [nil nil]] -> [3 [1 8]]'), false],
     ['maps', maps(1), true],
@@ -220,6 +235,11 @@ describe('outcomes', () => {
     ['an error of the server', vanished('Err:no leader found'), true],
     ['a flag for a missing key', vanished('NotFound:true'), false],
     ['a write that is marked unknown', late('Unknown:true'), true],
+    [
+      'flags from a spreadsheet',
+      csv('op,value,maybe', 'write,1,FALSE', 'write,2,TRUE', 'read,1,FALSE'),
+      true,
+    ],
     ['a write that is not', late('Unknown:false'), false],
     ['a write with an unfamiliar flag', late('Shaky:true'), 'unknown'],
     [
@@ -290,6 +310,12 @@ describe('fields and results', () => {
       false,
       { assumptions: { 'append:result': 'previous' } },
     ],
+    [
+      'adds that may return the previous sum',
+      csv('op,value,result', 'add,1,0', 'add,1,1', 'read,,2'),
+      'unknown',
+    ],
+    ['a further argument', csv('op', 'SET x 1 NX', 'SET x 2', 'GET x'), 'unknown'],
     ['a constant field', withField('Mode:fast', 'Mode:fast'), true],
     ['a field that repeats the value', withField('Echo:1', 'Echo:2'), true],
     ['metadata', withField('RequestId:8', 'RequestId:9'), true],
@@ -455,6 +481,19 @@ test('a model may return several states', async () => {
     });
   expect(await reads(1, 1)).toMatch(/^true/);
   expect(await reads(1, 2)).toMatch(/^false/);
+});
+
+test('a custom model receives the further fields', async () => {
+  const model = join(dir, 'tickets.mjs');
+  const step =
+    "(s, { fields }) => (fields['Output.Ticket'] === s + fields['Input.By'] ? fields['Output.Ticket'] : undefined)";
+  writeFileSync(
+    model,
+    `export default { name: 'tickets', init: 0, key: (s) => s, step: ${step} };`,
+  );
+  const take = (ticket: number): string => `Op:take By:2 -> Ticket:${ticket} Desk:a`;
+  expect(await checkText(go(take(2), take(4)), { model })).toMatch(/^true/);
+  expect(await checkText(go(take(2), take(2)), { model })).toMatch(/^false/);
 });
 
 test('says how the file was read, on the fast path too', async () => {

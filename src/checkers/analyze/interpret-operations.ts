@@ -9,7 +9,7 @@ import { accountForFields, accountForResults, interpretExpectedValues } from './
 import type { CheckJob } from './check-types.ts';
 import { interpretOutcomes } from './outcomes.ts';
 import type { Reading } from './reading.ts';
-import { listOperations } from './recorded-operations.ts';
+import { fieldNames, listOperations } from './recorded-operations.ts';
 import { interpretVersions, splitVersions } from './versions.ts';
 
 /** Decides how each operation ended. This precedes normalization, which joins statements into transactions. */
@@ -52,14 +52,16 @@ export function withConditions(
     job.request.checkers === undefined || job.request.checkers.includes('linearizable');
   const mayHaveVersions =
     isRegister && (job.model === undefined || /^(?:versioned|revision)-/.test(job.model));
-  const models = mayHaveVersions
-    ? interpretVersions(listOperations(changed(history)), reading)
-    : undefined;
+  const hasVersions = fieldNames(history.events, 'version').length > 0;
+  const models =
+    mayHaveVersions && hasVersions
+      ? interpretVersions(listOperations(changed(history)), reading)
+      : undefined;
   interpretExpectedValues(operations, reading);
   // Jepsen's own checkers disregard the versions in pairs, and so does a model or checker that the user names.
   if (mayHaveVersions || !hasPairs) accountForFields(operations, reading);
   for (const event of history.events)
-    if (event.fields !== undefined) Reflect.deleteProperty(event, 'fields');
+    if (event.fields !== undefined) Object.assign(event, { fields: undefined });
   return { history: withoutPredicateReads(changed(history), reading), models };
 }
 

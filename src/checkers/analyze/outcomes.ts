@@ -49,14 +49,15 @@ export function interpretOutcomes(
   const written = writtenValues(all);
   const writes = all.filter(({ f }) => f === 'write');
   const fillsWithZeros =
-    writes.length > 0 && writes.every(({ end }) => end.type !== 'ok' || end.result === 0);
+    writes.length > 0 &&
+    writes.every(({ end }) => end.type !== 'ok' || /^0$/.test(cellText(end.result ?? null)));
   for (const [f, operations] of byName(all)) {
     // If even writes return 0, a result that is always 0 is an unused field.
     if (
       !isCustom &&
       fillsWithZeros &&
       /cas|delete/.test(operations[0]?.f ?? '') &&
-      operations.every(({ end }) => (end.result ?? 0) === 0)
+      operations.every(({ end }) => cellText(end.result ?? 0) === '0')
     )
       for (const { end } of operations) delete end.result;
     const names = [...fieldNames(operations.map(({ end }) => end)), 'result'];
@@ -84,15 +85,15 @@ export function interpretOutcomes(
       const reports = names.flatMap((name): Report[] => {
         const value = valueOf(op, name);
         if (value === undefined) return [];
-        const id = `${f}:${labelOf(name, value)}`;
-        const assumed = reading.assumed(id, OUTCOMES);
+        const idOf = (): string => `${f}:${labelOf(name, value)}`;
+        const assumed = job.assumptions && reading.assumed(idOf(), OUTCOMES);
         const isUnused =
           unset.includes(name) && (op.f !== 'cas' || (name === 'result' && value === 0));
         const meanings = assumed ? [assumed] : meaningsOf(op, name, value, isUnused);
         if (meanings !== undefined && name === 'result') delete op.end.result;
         else if (meanings !== undefined) consume([op], name);
         const rank = PRECEDENCE.indexOf(roleOf(name) ?? 'status');
-        return meanings?.length ? [{ id, meanings, rank }] : [];
+        return meanings?.length ? [{ id: idOf(), meanings, rank }] : [];
       });
       const [report] = reports.sort((a, b) => b.rank - a.rank);
       if (report === undefined) continue;
@@ -126,7 +127,7 @@ function meaningsOf(
   isUnused: boolean,
 ): Outcome[] | undefined {
   const isSet = !isZero(value);
-  const isFlag = /^(?:true|false|[01])$/.test(String(value));
+  const isFlag = /^(?:true|false|yes|no|[01])$/.test(String(value));
   const role =
     name === 'result' && isFlag && /cas|acquire|release/.test(op.f) ? 'success' : roleOf(name);
   if (role === 'unknown') return isSet ? ['unknown'] : [];

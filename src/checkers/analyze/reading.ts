@@ -91,7 +91,11 @@ export async function checkReadings(
   const agree = checked.every(({ result }) => result.verdict.valid === valid);
   if (agree && checked.length === pending.length) {
     const { reading, result } = valid === false ? last : first;
-    const [gap] = valid === true ? checked.flatMap(({ reading: { gaps } }) => gaps) : [];
+    // Operations with a field that was not understood may have become indeterminate, and left nothing to check.
+    const isVacuous =
+      result.verdict.valid === 'unknown' && result.verdict.reason === 'nothing-to-check';
+    const [gap] =
+      valid === true || isVacuous ? checked.flatMap(({ reading: { gaps } }) => gaps) : [];
     if (gap !== undefined) return asAmbiguous(result, `No anomaly was found, but ${gap}`);
     if (reading.choices.size === 0) return result;
     const summary = `${result.reading}; the other plausible readings agree`;

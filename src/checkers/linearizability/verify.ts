@@ -54,8 +54,10 @@ function describe({ invoke }: Call): string {
   return `${invoke.f} (event ${invoke.index})`;
 }
 
-function toOp({ invoke }: Call): Op {
-  return { f: invoke.f, key: invoke.key as number, value: invoke.value };
+function toOp({ invoke, end }: Call): Op {
+  const op = { f: invoke.f, key: invoke.key as number, value: invoke.value };
+  if ((invoke.fields ?? end?.fields) === undefined) return op;
+  return { ...op, fields: { ...invoke.fields, ...(end?.type === 'ok' && end.fields) } };
 }
 
 function toOutcome({ end }: Call): Outcome {

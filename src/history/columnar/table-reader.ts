@@ -15,6 +15,7 @@ import {
   isTransient,
   isZero,
   roleOf,
+  startsSmall,
 } from '../formats/field-roles.ts';
 import type { Rows } from '../formats/rows.ts';
 import type { EventPicker } from './event-picker.ts';
@@ -60,6 +61,8 @@ export class TableReader extends LineReader {
   readonly #capacity: number;
   /** The remaining fields of the first row with each operation name and type, as JSON. */
   readonly #firstFields = new Map<string, string>();
+  /** The type and the remaining fields of the last row with each operation name, which need no second look. */
+  readonly #plainShapes = new Map<unknown, string>();
 
   /** Creates a reader that buffers up to `capacity` whole-operation rows before it emits their events. */
   constructor(
@@ -113,7 +116,8 @@ export class TableReader extends LineReader {
     if (!this.#hasFirstRow) tryParse(() => this.#templateParser.line(row));
     const parsedRow = this.#table.rows.popLast();
     if (parsedRow === undefined) return true;
-    if (!this.#hasFirstRow) this.#begin(parsedRow);
+    const isFirst = !this.#hasFirstRow;
+    if (isFirst) this.#begin(parsedRow);
     if ('begins' in parsedRow !== (this.#operations !== undefined)) return false;
     this.builder.readsHaveResults ||= this.#table.rows.readsHaveResults;
     const times = 'begins' in parsedRow ? [parsedRow.begins, parsedRow.ends] : [parsedRow.at];
@@ -122,12 +126,22 @@ export class TableReader extends LineReader {
     const record = this.#toRecord(parsedRow);
     this.#hasExtraFields ||= 'node' in record || 'error' in record;
     // Whether an empty string is a value or means nil can be decided only from the whole table.
+    const { fields = {} } = 'begins' in parsedRow ? parsedRow.invoke : parsedRow.record;
+    if (
+      isFirst &&
+      Object.entries(fields as Fields).some(([name, x]) => isIncidental(name, x) && startsSmall(x))
+    )
+      return false;
     if (record['value'] === '' || this.#table.rows.needsAllRows) return false;
     return this.#hasPlainFields(record) && this.record(record, from, to);
   }
 
   /** Returns whether the remaining fields of a row can be ignored, which otherwise only the general checker can tell. */
-  #hasPlainFields({ f, type, key, fields = {} }: Json): boolean {
+  #hasPlainFields(record: Json): boolean {
+    const shape = `${String(record['f'])} ${String(record['type'])} ${'key' in record} ${JSON.stringify(record['fields'])}`;
+    if (shape === this.#plainShapes.get(record['f'])) return true;
+    this.#plainShapes.set(record['f'], shape);
+    const { f, type, key, fields = {} } = record;
     const isWrite = canonicalName(String(f)) === 'write';
     const entries = Object.entries(fields as Fields).filter(([name, value]) => {
       // An update that is recorded as failed may be indeterminate instead, and without a key, another field may be one.
@@ -204,7 +218,7 @@ export class TableReader extends LineReader {
     const { begins, ends, invoke, end } = parsedRow;
     return {
       ...(end && withEmptyReadAsNil(end)),
-      fields: { ...maskFields(invoke), ...maskFields(end ?? {}) },
+      fields: maskFields(invoke, end),
       ...this.#time('time', begins),
       ...this.#time('ends', ends),
     };
@@ -238,9 +252,14 @@ function withEmptyReadAsNil(event: Json): Json {
 }
 
 /** Returns an event's remaining fields, with null for the values that may vary within a template. */
-function maskFields({ fields = {} }: Json): Fields {
-  const entries = Object.entries(fields as Fields);
-  return Object.fromEntries(entries.map(([name, x]) => [name, isIncidental(name, x) ? null : x]));
+function maskFields(...events: readonly (Json | undefined)[]): Fields {
+  const masked: Json = {};
+  for (const event of events) {
+    const fields = event?.['fields'] as Fields | undefined;
+    for (const name in fields)
+      masked[name] = isIncidental(name, fields[name]) ? null : fields[name];
+  }
+  return masked;
 }
 
 function isNonClientEvent({ process }: Json): boolean {

@@ -11,11 +11,16 @@ export interface ParsedCall {
   readonly key?: unknown;
   readonly value?: unknown;
   readonly result?: unknown;
+  /** The arguments after the key and the value. */
+  readonly rest?: unknown;
+  readonly ifversion?: unknown;
+  readonly version?: unknown;
+  readonly error?: unknown;
   /** The type is `info` if the call's result is unknown, which makes the operation indeterminate. */
   readonly type?: 'info';
 }
 
-const FUNCTION_CALL = /^([A-Za-z][\w-]*)\((.*)\)(?:\s*(?:->|=>|=|:)\s*(.*))?$/s;
+const FUNCTION_CALL = /^([A-Za-z][\w-]*)\((.*?)\)(?:\s*(?:->|=>|=|:)\s*(.*))?$/s;
 const COMMAND_LINE = /^([A-Za-z]+)((?:\s+\S+)+)$/;
 /** Matches the names of operations whose only argument is a key. */
 const KEY_ONLY_OPERATIONS = /^(?:get|read|del|delete|incr|decr|inc|dec)$/;
@@ -58,7 +63,9 @@ export function fromArguments(name: string, args: readonly unknown[]): ParsedCal
   if (KEY_ONLY_OPERATIONS.test(f)) return { f, ...(first !== undefined && { key: first }) };
   if (/^(?:cas|compare)/.test(f))
     return args.length === 3 ? { f, key: first, value: args.slice(1) } : { f, value: args };
-  return args.length > 1 ? { f, key: first, value: second } : { f, value: first ?? null };
+  return args.length > 1
+    ? { f, key: first, value: second, ...(args.length > 2 && { rest: args.slice(2).join(' ') }) }
+    : { f, value: first ?? null };
 }
 
 function parseArguments(text: string): readonly unknown[] {
@@ -72,7 +79,18 @@ function parseArguments(text: string): readonly unknown[] {
 
 function withResult(call: ParsedCall, result: string | undefined): ParsedCall {
   if (result === undefined) return call;
-  return result === 'unknown'
-    ? { ...call, type: 'info' }
-    : { ...call, result: parseArguments(result)[0] };
+  if (result === 'unknown') return { ...call, type: 'info' };
+  const [returned] = parseArguments(result);
+  const items: unknown[] = Array.isArray(returned) && result.startsWith('(') ? returned : [];
+  const error = items.at(-1);
+  if (typeof error !== 'string' || !/^(?:OK|Err\w+)$/.test(error))
+    return { ...call, result: returned };
+  // The MIT 6.5840 labs print `put(key, value, version) -> (error)` and `get(key) -> (value, version, error)`.
+  const { rest: ifversion, ...others } = call;
+  return {
+    ...others,
+    error,
+    ifversion,
+    ...(items.length === 3 && { result: items[0], version: items[1] }),
+  };
 }

@@ -183,6 +183,7 @@ export class CsvEvents {
    */
   #value(cell: string, allowsLocale: boolean, isTime: boolean, row: string): unknown {
     if (/^(nil|null|none|nan)?$/i.test(cell)) return null;
+    if (/^(?:true|false)$/i.test(cell)) return cell.toLowerCase();
     if (/^[-+]?\d/.test(cell)) return this.#number(cell, allowsLocale, isTime, row);
     if (/^:[\w-]+$/.test(cell)) return cell.slice(1);
     return /^[["{]|^\(\s*[-\d'"]/.test(cell) ? parseList(cell) : cell;

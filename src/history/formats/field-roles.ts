@@ -1,6 +1,6 @@
 /** Classifies the fields that remain after an operation's name, key, value and times have been found. */
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { parseEventType } from './vocabulary.ts';
+import { isRead, parseEventType } from './vocabulary.ts';
 
 /** The remaining fields of an invocation or a completion, by their names in the file. */
 export type Fields = Readonly<Record<string, unknown>>;
@@ -19,7 +19,7 @@ const ROLES = {
   error: /^(?:err|error|exception|failure|errno)(?:message|msg|code|str)?$/,
   status: /^(?:status|outcome|state|reason|rc|(?:status|http|grpc|result|response)?code)$/,
   metadata:
-    /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|addr|address|nanos|millis|edat)$|^(?:seq\w*|serial|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|note|comment|message|msg|metadata|bytes|size|run|seed|test)$/,
+    /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|addr|address|nanos|millis|edat)$|^(?:seq\w*|serial|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|shard|partition|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|notes?|remarks?|description|comments?|message|msg|metadata|bytes|size|run|seed|test)$/,
 } as const;
 export type Role = keyof typeof ROLES;
 
@@ -31,6 +31,7 @@ const INPUT_NAME =
   /^(?:input|in|request|req|args|params|op|operation)\.|^(?:expect|if|prev|old|cond|required|base)/i;
 const OUTPUT_NAME = /^(?:output|out|response|resp|result|res|ret|reply|answer)[._]|^new/i;
 
+const besideNames = new Map<string, boolean>();
 const roles = new Map<string, Role | null>();
 
 /** Returns the role that a field's name suggests, or undefined if the name is not known. */
@@ -53,10 +54,21 @@ export function sideOf(name: string): 'input' | 'output' | undefined {
 
 /** Returns whether a field with an unknown name stands beside the operation and does not hold a flag or a status. */
 export function isIncidental(name: string, value: unknown): boolean {
-  const isNested =
-    sideOf(name) !== undefined || /^(?:data|value|payload|body|command|cmd)\./i.test(name);
-  const isStatus = value === 'false' || isSuccessWord(value) || FAILURE.test(String(value));
-  return roleOf(name) === undefined && !isNested && !isStatus;
+  const isBeside = getOrCreate(
+    besideNames,
+    name,
+    () =>
+      roleOf(name) === undefined &&
+      sideOf(name) === undefined &&
+      !/^(?:data|value|payload|body|command|cmd)\./i.test(name),
+  );
+  if (!isBeside || typeof value !== 'string') return isBeside;
+  return !/^(?:false|yes|no)$/.test(value) && !isSuccessWord(value) && !FAILURE.test(value);
+}
+
+/** Returns whether a field starts as a version or a numeric flag would, so that it may not be metadata. */
+export function startsSmall(first: unknown): boolean {
+  return /^[01]$/.test(String(first));
 }
 
 /** Returns the fields that state a condition or an outcome in an event with Jepsen's field names, if it has any. */
@@ -64,7 +76,8 @@ export function significantFields(record: Fields): Fields | undefined {
   const version = splitVersion(record['value'])?.version;
   let fields: Fields | undefined = version === undefined ? undefined : { 'value.version': version };
   for (const name in record) {
-    const role = roleOf(name) ?? 'metadata';
+    const isResult = /^(?:returned|ret|output|response)$/.test(name) && !isRead(record['f']);
+    const role = isResult ? undefined : (roleOf(name) ?? 'metadata');
     if (role !== 'metadata' && role !== 'error' && role !== 'status')
       fields = { ...fields, [name]: record[name] };
   }
@@ -92,7 +105,7 @@ export function splitVersion(value: unknown): { value: unknown; version: unknown
 
 /** Returns whether a value is what a program records for a field that it did not set. */
 export function isZero(value: unknown): boolean {
-  return (value ?? 0) === 0 || value === '' || value === 'false' || value === '<nil>';
+  return (value ?? 0) === 0 || (typeof value === 'string' && /^(?:|0|false|no|<nil>)$/.test(value));
 }
 
 export function isSuccessWord(value: unknown): boolean {

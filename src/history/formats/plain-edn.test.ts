@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
-import { normalizeHistory } from '../normalize/normalize-history.ts';
+import { normalizeHistory } from '../../checkers/analyze/normalize-history.ts';
 import { parseHistory } from '../read.ts';
 import { ednRecord } from './edn-events.ts';
 import { parseFormAt } from './edn.ts';

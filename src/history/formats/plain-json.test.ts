@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
 import { parseRecord } from './json-events.ts';
-import { normalizeHistory } from '../normalize/normalize-history.ts';
+import { normalizeHistory } from '../../checkers/analyze/normalize-history.ts';
 import { parseHistory } from '../read.ts';
 import { PlainJson } from './plain-json.ts';
 

@@ -85,6 +85,8 @@ export class Kinds<S> {
           ? outcome.observed
           : undefined;
     if (extra !== undefined) signature.push(extra);
+    if ((call.invoke.fields ?? call.end?.fields) !== undefined)
+      signature.push(JSON.stringify(toOp(call).fields));
     const kindId = this.#known.add(signature);
     if (kindId === this.all.length) this.all.push(this.kindOf(call));
     return kindId;

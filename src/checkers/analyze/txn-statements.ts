@@ -5,11 +5,11 @@
 import type { Value } from '../../base/operation.ts';
 import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { EventType, History, HistoryEvent } from '../event.ts';
-import type { TxnStep } from '../formats/row-record.ts';
-import { canonicalName } from '../formats/vocabulary.ts';
-import { hasUntimedOrder } from './untimed-order.ts';
-import { surveyEvents } from '../survey.ts';
+import type { EventType, History, HistoryEvent } from '../../history/event.ts';
+import type { TxnStep } from '../../history/formats/row-record.ts';
+import { canonicalName } from '../../history/formats/vocabulary.ts';
+import { hasUntimedOrder } from '../../history/normalize/untimed-order.ts';
+import { surveyEvents } from '../../history/survey.ts';
 
 const MICRO_OPERATION_NAMES: ReadonlyMap<string, string> = new Map([
   ['read', 'r'],

@@ -1,17 +1,17 @@
 /** Maps the operation names that database clients use to the names that the models use. */
 import type { Value } from '../../base/operation.ts';
-import type { History, HistoryEvent } from '../event.ts';
-import { RESULT_NAMES } from '../formats/fields.ts';
-import { isOutcome } from '../formats/row-record.ts';
+import type { History, HistoryEvent } from '../../history/event.ts';
+import { RESULT_NAMES } from '../../history/formats/fields.ts';
+import { isOutcome } from '../../history/formats/row-record.ts';
 import {
   INCREMENTS,
   bareName,
   canonicalName,
   isOperation,
   parseEventType,
-} from '../formats/vocabulary.ts';
-import { isValue } from '../event-values.ts';
-import { surveyEvents } from '../survey.ts';
+} from '../../history/formats/vocabulary.ts';
+import { isValue } from '../../history/event-values.ts';
+import { surveyEvents } from '../../history/survey.ts';
 
 /** The operations that take no argument. Any value that a client logged with their invocation is discarded. */
 const WITHOUT_ARGUMENT = new Set(['read', 'dequeue']);

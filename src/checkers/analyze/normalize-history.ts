@@ -1,16 +1,20 @@
 /** Normalizes the keys and values of a parsed history to the form in which it is checked and converted. */
-import type { History } from '../event.ts';
-import type { ReadHistory } from '../history-parser.ts';
-import { type Independent, splitKeys } from '../independent.ts';
-import { surveyEvents } from '../survey.ts';
-import { rejectMapsOfSets, withKeyPairs } from './key-forms.ts';
+import type { History } from '../../history/event.ts';
+import type { ReadHistory } from '../../history/history-parser.ts';
+import { type Independent, splitKeys } from '../../history/independent.ts';
+import { surveyEvents } from '../../history/survey.ts';
+import { rejectMapsOfSets, withKeyPairs } from '../../history/normalize/key-forms.ts';
 import { withReadResults, withShortNames } from './known-names.ts';
-import { withoutNilPlaceholders } from './not-found.ts';
-import { isTxnKind } from '../columnar/txns.ts';
-import { unifyForms } from './canonical-text.ts';
-import { withMapsAsTransactions, withMicroNames, withoutOuterKeys } from './txn-forms.ts';
+import { withoutNilPlaceholders } from '../../history/normalize/not-found.ts';
+import { isTxnKind } from '../../history/columnar/txns.ts';
+import { unifyForms } from '../../history/normalize/canonical-text.ts';
+import {
+  withMapsAsTransactions,
+  withMicroNames,
+  withoutOuterKeys,
+} from '../../history/normalize/txn-forms.ts';
 import { withStatementsJoined } from './txn-statements.ts';
-import { rejectUntimedRegisters } from './untimed-order.ts';
+import { rejectUntimedRegisters } from '../../history/normalize/untimed-order.ts';
 
 interface NormalizeOptions {
   /**
@@ -27,6 +31,8 @@ interface NormalizeOptions {
    * custom model also decides for itself which field holds a result.
    */
   readonly custom?: 'model' | 'checker' | undefined;
+  /** Decides whether pairs that may be `[key value]` are. By default, they are single values. */
+  readonly choosePairs?: () => Independent;
 }
 
 export interface NormalizedHistory {
@@ -50,7 +56,7 @@ interface StepResult {
  */
 export function normalizeHistory(
   read: ReadHistory,
-  { independent, model, initial, custom }: NormalizeOptions = {},
+  { independent, model, initial, custom, choosePairs }: NormalizeOptions = {},
 ): NormalizedHistory {
   const { hasHeader } = read;
   const { mayBeAmbiguous, hasRareField } = surveyEvents(read.history.events);
@@ -74,14 +80,12 @@ export function normalizeHistory(
       ? withoutOuterKeys(history, model === 'multi-register')
       : undefined;
   applyStep(outerKeyStep);
-  const splitResult = splitKeys(
+  const detected = splitKeys(
     history,
     outerKeyStep ? 'no' : (independent ?? (hasHeader ? 'no' : 'auto')),
   );
-  applyStep({
-    history: splitResult.history,
-    ...(splitResult.isAmbiguous === true && { note: AMBIGUOUS_PAIRS_NOTE }),
-  });
+  const splitResult =
+    detected.isAmbiguous === true ? splitKeys(history, choosePairs?.() ?? 'no') : detected;
   if (mayReinterpret) rejectMapsOfSets(history);
   if (custom !== 'checker') rejectUntimedRegisters(history, model);
   const placeholderStep = mayReinterpret
@@ -101,6 +105,3 @@ export function normalizeHistory(
     notes: [...notes, ...canonical.notes],
   };
 }
-
-const AMBIGUOUS_PAIRS_NOTE =
-  'each pair is checked as one value; use --independent yes if the pairs are [key value]';
