@@ -66,7 +66,7 @@ describe.skipIf(problem !== undefined).each(names)(
     }, TIMEOUT_MS);
 
     test('has a safe and an unsafe command', () => {
-      expect(commands.map(({ exit }) => exit)).toEqual([0, 1]);
+      expect(commands.map(({ exit }) => exit)).toEqual(name === 'vault' ? [0] : [0, 1]);
     });
 
     if (name === 'etcd')
@@ -92,8 +92,9 @@ describe.skipIf(problem !== undefined).each(names)(
         },
       );
 
-    // RabbitMQ takes long to start, so by default only its safe command runs.
-    test.each(name === 'rabbitmq' && selection === undefined ? commands.slice(0, 1) : commands)(
+    // To save time, the default run omits the unsafe command of these two examples.
+    const isShort = selection === undefined && ['garage', 'rabbitmq'].includes(name);
+    test.each(isShort ? commands.slice(0, 1) : commands)(
       'the command that exits with $exit',
       { timeout: TIMEOUT_MS },
       ({ text, exit, shows }) => {

@@ -9,8 +9,8 @@ x-node: &node
     RABBITMQ_ERLANG_COOKIE: ${HERMES_PASSWORD}
     RABBITMQ_MNESIA_BASE: /data
     RABBITMQ_LOGS: '-'
-    # Busy waiting would starve the other nodes on a small machine.
-    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: +sbwt none +sbwtdcpu none +sbwtdio none
+    # More schedulers and their busy waiting would starve the other nodes on a small machine.
+    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: +S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none
   command: rabbitmq-server
 
 services:

@@ -11,8 +11,6 @@ import { type Entry, type EntryName, findCreatingEntry, type Template } from './
  * fails because of the template. Both are shorter than the harness's timeout, so that the error names the entry.
  */
 const SETUP_MS = { compose: 55_000, running: 10_000 };
-/** How long a Compose project may take to create the user, since a node that is still forming counts as ready. */
-const LOGIN_GRACE_MS = 10_000;
 const PROBE_TIMEOUT_MS = 3_000;
 const PROBE_INTERVAL_MS = 100;
 const PROBE_VALUE = 1;
@@ -56,7 +54,6 @@ export async function tryEntries(
 ): Promise<void> {
   const isCompose = nodes[0]?.service !== undefined;
   const deadline = performance.now() + (isCompose ? SETUP_MS.compose : SETUP_MS.running);
-  let loginDeadline = isCompose ? undefined : 0;
   let turn = 0;
   /** Repeats a step on one node after another until it resolves. */
   const persist = async <T>(name: EntryName, step: (node: NodeInfo) => Promise<T>): Promise<T> => {
@@ -66,10 +63,9 @@ export async function tryEntries(
       try {
         return await step(node);
       } catch (error) {
-        if (error instanceof LoginError) {
-          loginDeadline ??= performance.now() + LOGIN_GRACE_MS;
-          if (performance.now() > loginDeadline) throw error;
-        }
+        // A node that is still forming counts as ready, so a Compose project may not have created the user yet.
+        if (error instanceof LoginError && (!isCompose || performance.now() > deadline))
+          throw error;
         const { message } = error as Error;
         if (!signal.aborted) last = `${node.name}: ${message.replace(/^NOTSERVING /, '')}`;
       }
