@@ -35,7 +35,10 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
     expect(up).toMatchObject({ name: 'box', runtime: 'docker' });
     expect((await listEngineResources(state.root)).toSorted()).toEqual([
       'container hermes-box-hub',
-      ...['n1', 'n2', 'n3'].map((node) => `container hermes-box-${node}`),
+      ...['n1', 'n2', 'n3'].flatMap((node) => [
+        `container hermes-box-${node}`,
+        `container hermes-box-${node}-sandbox`,
+      ]),
       'network hermes-box',
       ...['n1', 'n2', 'n3'].map((node) => `volume hermes-box-${node}`),
     ]);
