@@ -407,7 +407,7 @@ describe('kinds of objects', () => {
       'unknown',
     ],
     ['a long fork', fork('[[:r :x 1] [:r :y nil]]', '[[:r :x nil] [:r :y 1]]'), false],
-    ['a predicate read', predicate(2), 'unknown'],
+    ['a predicate read', predicate(2), true],
     ['an anomaly beside a predicate read', predicate(1), false],
   );
 

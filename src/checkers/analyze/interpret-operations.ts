@@ -65,11 +65,11 @@ export function withConditions(
   return { history: withoutPredicateReads(changed(history), reading), models };
 }
 
-/** Removes the micro-operations that have an unknown name, no argument and a result, such as Elle's predicate reads. */
+/** Removes the micro-operations that have an unknown name, no argument and a result, except predicate reads of registers. */
 function withoutPredicateReads(history: History, reading: Reading): History {
   const { microNames } = surveyEvents(history.events);
   const unknown = new Set([...microNames].filter((f) => !/^(?:r|w|append|send|poll|)$/.test(f)));
-  if (unknown.size === 0) return history;
+  if (unknown.size === 0 || (microNames.has('rp') && !microNames.has('append'))) return history;
   const reads = new Set<string>();
   for (const { type, value } of history.events)
     for (const [f, , item = null] of itemsOf(value).map(itemsOf)) {

@@ -17,6 +17,8 @@ import {
   requestedModels,
   explainUnsupportedModel,
 } from './models.ts';
+import { checkPredicates } from './check-predicates.ts';
+import { expandPredicates, hasPredicateReads } from './predicate-reads.ts';
 import { applyInitialValues } from './initial-values.ts';
 import { readableEvents } from './readable-events.ts';
 import { runTxnSelfCheck } from './self-check.ts';
@@ -54,6 +56,18 @@ export function checkTxnHistory(history: History, request: TransactionsRequest =
   const { consistencyModels = requestedModels(history.header) } = request;
   const check = (events: History['events']): Verdict =>
     checkTxnColumns(toTxnColumns(events, kind), { ...request, initial, consistencyModels });
+  if (kind === 'rw-register' && hasPredicateReads(history.events)) {
+    const expanded = expandPredicates(history.events, request.initials ?? {}, initial ?? null);
+    const initials = Object.keys(expanded.initials).length > 0 ? expanded.initials : undefined;
+    return checkPredicates(expanded, consistencyModels ?? [DEFAULT_MODEL], (events, models) =>
+      checkTxnColumns(toTxnColumns(events, kind), {
+        ...request,
+        initial,
+        initials,
+        consistencyModels: models,
+      }),
+    );
+  }
   try {
     return check(history.events);
   } catch (error) {

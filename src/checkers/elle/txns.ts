@@ -27,6 +27,7 @@ export function inferKind(events: readonly HistoryEvent[]): TxnKind | undefined 
       if (!Array.isArray(micro)) return undefined;
       if (micro[0] === 'append') return 'list-append';
       if (micro[0] === 'w') return 'rw-register';
+      if (micro[0] === 'rp') kindOfReads ??= 'rw-register';
       if (micro[0] === 'r' && type === 'ok')
         kindOfReads ??= Array.isArray(micro[2]) ? 'list-append' : 'rw-register';
     }
