@@ -12,6 +12,7 @@ export default class FuzzCommand extends HermesCommand {
     "<%= config.bin %> fuzz --compose compose.yaml --address 'postgres://app@db*:5432/shop'",
     '<%= config.bin %> fuzz',
     '<%= config.bin %> fuzz --bug read-while-invalid',
+    '<%= config.bin %> fuzz --address postgres://app@localhost/shop --workload booking.sql --mode read-committed,serializable',
     '<%= config.bin %> fuzz --runtime sim --nemesis swarm --seeds 1..500',
     '<%= config.bin %> fuzz --nodes 3 --nemesis none --ops 2000',
     '<%= config.bin %> fuzz --nemesis kill:one --rate 1500 --time-limit 10 --nemesis-interval 3',
@@ -44,6 +45,15 @@ export default class FuzzCommand extends HermesCommand {
       note: (line: string) => this.note(line),
     };
     if (flags['print-plan']) return printPlan(options);
+    const modes = flags.mode?.split(',') ?? [];
+    if (modes.length > 1) {
+      const { compareModes } = await import('../src/cli/fuzz/compare-modes.ts');
+      const comparison = await compareModes(options, modes);
+      this.exitWith(
+        comparison.valid === 'unknown' && flags['unknown-ok'] ? true : comparison.valid,
+      );
+      return comparison;
+    }
     const againstRequest = {
       ...options.request,
       [flags.image === undefined ? 'bin' : 'image']: flags.against,

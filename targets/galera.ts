@@ -3,7 +3,14 @@ import { awaitReplication } from './shared/await-replication.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { withConnection } from './shared/message-client.ts';
 import { MysqlClient } from './mysql/client.ts';
-import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
+import {
+  connectMysql,
+  createTable,
+  dropDatabase,
+  openSession,
+  peekMysql,
+} from './mysql/database.ts';
+import { sqlAccess } from './sql/operations.ts';
 import type {
   NodeInfo,
   NodePlace,
@@ -94,7 +101,7 @@ function galera(mode: string): Target {
       { program: LIBRARY, package: 'galera-4', folders: LIBRARY_DIRECTORIES },
       { program: 'rsync', package: 'rsync' },
     ],
-    operations: ['read', 'write', 'cas', 'append', 'txn'],
+    operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
     modes: MODES,
     inMode: galera,
     usualNodes: 3,
@@ -122,6 +129,9 @@ function galera(mode: string): Target {
     // may enable by default.
     peek: (node, key, signal) => peekMysql(node, key, signal, ['wsrep_sync_wait = 0']),
     connect,
+    sql: sqlAccess('mysql', 'repeatable read', (node, signal) =>
+      openSession(node, ['wsrep_sync_wait = 15'], signal),
+    ),
   };
 }
 

@@ -3,7 +3,7 @@ import type { Knobs, NodeInfo, Program, Target } from '../src/harness/target-api
 import { MysqlClient } from './mysql/client.ts';
 import { connectMysql, createTable, dropDatabase, peekMysql } from './mysql/database.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
-import { LONG_FORK_CAVEAT } from './sql/operations.ts';
+import { LONG_FORK_CAVEAT, sqlAccess } from './sql/operations.ts';
 
 const faultCaveats = underFaults(
   CRASHES,
@@ -65,7 +65,7 @@ function mariadb(mode: string): Target {
       { program: 'mariadbd', package: 'mariadb-server', version: ['--version'] },
       { program: 'mariadb-install-db', package: 'mariadb-server' },
     ],
-    operations: ['read', 'write', 'cas', 'append', 'txn'],
+    operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
     modes: MODES,
     inMode: mariadb,
     usualNodes: 1,
@@ -80,6 +80,7 @@ function mariadb(mode: string): Target {
     teardown: dropDatabase,
     peek: peekMysql,
     connect: (node, signal) => connectMysql(node, level, signal),
+    sql: sqlAccess('mysql', level, MysqlClient.open),
   };
 }
 

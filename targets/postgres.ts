@@ -19,6 +19,7 @@ import {
   selectKey,
   SQL_COLUMNS,
   SQL_TABLE,
+  sqlAccess,
   sqlClient,
   type SqlKeys,
 } from './sql/operations.ts';
@@ -124,7 +125,7 @@ function postgres(mode: string): Target {
       { program: 'initdb', package: 'postgresql', folders: BIN_DIRECTORIES },
       { program: 'pg_basebackup', package: 'postgresql', folders: BIN_DIRECTORIES },
     ],
-    operations: ['read', 'write', 'cas', 'append', 'txn'],
+    operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
     modes: MODES,
     inMode: postgres,
     usualNodes: 3,
@@ -153,6 +154,11 @@ function postgres(mode: string): Target {
       })),
     leader: async (nodes) => nodes[0]?.name,
     connect: connectInMode,
+    sql: readsStandbys(mode)
+      ? undefined
+      : sqlAccess('postgres', mode.replace('-', ' '), (node, signal) =>
+          PostgresClient.open(primaryAddress(node), signal),
+        ),
   };
 }
 

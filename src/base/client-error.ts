@@ -14,6 +14,9 @@ const CALLERS = /\/(?:session|until-ready|target-hooks|node-commands)\.[jt]s:/;
 const FETCH_FAILURE = /^(?:fetch failed|terminated|failed to fetch|network)/i;
 const NETWORK_CODE = /^(?:E[A-Z]+|UND_ERR_\w+)$/;
 
+/** A mistake in a user's workload. It ends the run, also if a client finds it during a fault. */
+export class WorkloadError extends UserError {}
+
 /** Returns the message of the error and of its cause on one line, without secrets. */
 export function describeError(thrown: unknown): string {
   const cause = thrown instanceof Error ? thrown.cause : undefined;

@@ -191,6 +191,10 @@ invariant, invariants
 A condition that a protocol's replicas must always satisfy, such as "a node that serves reads holds every completed write". The simulator checks invariants after each step. A violation makes the run invalid immediately, often before any client could observe it.
 hermes fuzz --runtime sim --bug read-while-invalid
 
+invariant-violation
+An anomaly in which an invariant of a SQL workload returned rows. The summary shows the rows, the transactions behind them and, if the search finds one, the shortest schedule that reproduces it.
+hermes fuzz --target postgres --workload booking.sql --mode read-committed
+
 kafka, inconsistent-offsets, lost-write, unseen, precommitted-read, poll-skip, nonmonotonic-poll, nonmonotonic-send, int-poll-skip, int-nonmonotonic-poll, int-nonmonotonic-send
 The checker for append-only logs, as in Jepsen's Kafka workload. Each offset must hold one message, and every acknowledged message must be polled: it is unseen otherwise, and a lost write if a later offset was polled. A client must not skip messages or go backwards, and a transaction must not poll its own messages. Anomalies within one operation have the prefix int-.
 hermes check --checker kafka history.edn
@@ -314,7 +318,7 @@ A benchmark in which requests are sent on a fixed schedule, whether or not earli
 hermes bench --rate 5000
 
 outage, gap, availability gap, recovery, back
-A period during which the clients of a running node are not served. The recovery time is measured from the end of a fault until all nodes serve again. With --verbose, the summary shows both for each kind of fault. In the Hermes protocol, the outage after a crash lasts until the node is suspected and its lease has expired.
+A period during which the clients of a running node are not served. The recovery time is measured from the end of a fault until all nodes serve again. With --verbose, the summary shows both for each kind of fault. In the Hermes protocol, the outage after a crash lasts until the node is suspected and its lease has expired. With --max-outage, a run is invalid if no client of any node was served for that long.
 outage       clients of n3 were not served for up to 3.49 s
 
 panic
@@ -337,6 +341,11 @@ The latency that a given percentage of requests does not exceed, such as 99% for
 phantom, unexpected
 An anomaly in which a read returns a value that was never written. The value may be left over from an earlier run, or be a corrupted mix of two writes.
 write 3 → ok     write 4 → ok     read → 34   ✘
+
+phantom-row, predicate read, predicate-mismatch, predicate-read-miss
+A predicate read selects the rows that match a condition. A phantom is a matching row that such a read omits, although the transaction must come after the one that wrote it. A read must also return only matching rows, and every row whose versions all match.
+T1: select room 4 → none, insert room 4
+T2: select room 4 → none, insert room 4   ✘ neither transaction can be first
 
 power, power loss
 A fault that kills nodes and discards the data that they had not synced. Unlike a kill, it reveals a missing fsync. In JSON output, the unrelated field "power" holds the result of the self-check.

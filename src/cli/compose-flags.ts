@@ -14,7 +14,18 @@ import { isSection, toFlagName } from './config-file.ts';
  */
 const ALLOWED = [
   ...['address', 'client', 'ca', 'cert', 'key', 'mode', 'expect', 'workload', 'mix', 'keys'],
-  ...['concurrency', 'ops', 'rate', 'time-limit', 'nemesis', 'failover', 'group', 'aim', 'spare'],
+  ...[
+    'concurrency',
+    'ops',
+    'rate',
+    'time-limit',
+    'nemesis',
+    'failover',
+    'max-outage',
+    'group',
+    'aim',
+    'spare',
+  ],
 ];
 const ALIASES: Readonly<Record<string, string>> = { faults: 'nemesis', groups: 'group' };
 const PEM_FILES = ['ca', 'cert', 'key'];
@@ -58,7 +69,11 @@ export async function readComposeFlags(files: readonly string[]): Promise<Map<st
 
 function resolveValue(name: string, escaped: string, directory: string): string {
   const value = escaped.replaceAll('$$', '$');
-  if (PEM_FILES.includes(name) || (name === 'client' && TEMPLATE.test(value)))
+  if (
+    PEM_FILES.includes(name) ||
+    (name === 'client' && TEMPLATE.test(value)) ||
+    (name === 'workload' && /\.sql$/i.test(value))
+  )
     return resolve(directory, value);
   const isCode =
     name === 'client'

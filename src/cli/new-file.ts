@@ -17,13 +17,15 @@ export async function writeNewFile(kind: string, name: string): Promise<NewFile>
   const directory = join(await packageRoot(), 'examples/new');
   const templates = await readdir(directory);
   const kinds = templates.map((each) => parse(each).name);
-  const source = templates[kinds.indexOf(kind)];
+  const ofKind = templates.filter((_, i) => kinds[i] === kind);
+  const source =
+    ofKind.find((each) => each.endsWith('.sql') === name.endsWith('.sql')) ?? ofKind[0];
   if (source === undefined)
     throw new UserError(
       `hermes new has no template "${kind}".`,
-      `${didYouMean(kind, kinds)}Available templates: ${kinds.join(', ')}.`,
+      `${didYouMean(kind, kinds)}Available templates: ${[...new Set(kinds)].join(', ')}.`,
     );
-  const path = name.replace(/\.[cm]?[jt]s$|\.(?:ya?ml|json)$/, '');
+  const path = name.replace(/\.[cm]?[jt]s$|\.(?:ya?ml|json|sql)$/, '');
   const extension = extname(source);
   const file = path + extension;
   const template = await readFile(join(directory, source), 'utf8');
@@ -41,6 +43,9 @@ export async function writeNewFile(kind: string, name: string): Promise<NewFile>
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     throw new UserError(`${file} already exists.`, `Choose another name: hermes new ${kind} mine`);
   }
-  const uses = Array.from(text.matchAll(/^(?: \*|#) {2,}(hermes .+)$/gm), ([, line]) => line ?? '');
+  const uses = Array.from(
+    text.matchAll(/^(?: \*|#|--) {2,}(hermes .+)$/gm),
+    ([, line]) => line ?? '',
+  );
   return { file, uses };
 }

@@ -11,6 +11,9 @@ import type { NodeName, NodeStatus, Op, OpName, Outcome, Value } from '../base/o
 import type { Regions } from './regions/regions.ts';
 import type { Fault, FaultKind, FaultReport, MessageTrigger } from './nemesis/fault.ts';
 import type { FrameFormat } from './wire/frames.ts';
+import type { Anomaly } from '../checkers/verdict.ts';
+import type { History } from '../history/event.ts';
+import type { SqlAccess } from './sql/sql-access.ts';
 
 /** The address at which clients reach a node. */
 export interface Endpoint {
@@ -226,6 +229,8 @@ export interface Target {
    * end of a run, hermes waits until every node shows the final write and then compares their copies.
    */
   peek?(node: NodeInfo, key: number, signal: AbortSignal): Promise<Peek | Pick<Peek, 'value'>>;
+  /** Lets the target run a user's SQL file as its workload. */
+  readonly sql?: SqlAccess<NodeInfo> | undefined;
   /** The operations that change the membership at run time. Omit it if the membership is fixed. */
   readonly members?: MemberChanges;
   /** The hooks that inject clock and disk faults inside a node's process. Without them, hermes does so from outside. */
@@ -426,6 +431,10 @@ export interface Session {
 
 export interface System {
   readonly nodes: readonly NodeName[];
+  /** The nodes as the target's hooks receive them. A simulated system has none. */
+  readonly infos?: readonly NodeInfo[];
+  /** Experiments on the healed system, and returns the first anomaly of the history with more evidence. */
+  explain?(history: History, signal: AbortSignal): Promise<Anomaly | undefined>;
   readonly capabilities: Capabilities;
   /** Returns the monotonic time in nanoseconds since the system started. The recorder uses this clock. */
   nowNs(): number;

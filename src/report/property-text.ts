@@ -44,6 +44,8 @@ export function describeValidProperties(
   operations: number,
   keys: number,
 ): string {
+  const committed = properties.find(({ name }) => name === 'invariants')?.figures['committed'];
+  if (committed !== undefined) return `no violation found in ${plural(committed, 'transaction')}`;
   const names = properties.map(({ name }) => name).join(', ');
   return `${plural(operations, 'operation')} on ${plural(keys, 'key')} satisfy the ${properties.length === 1 ? 'property' : 'properties'} ${names}`;
 }

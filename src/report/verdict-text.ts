@@ -18,6 +18,7 @@ import { faultsNear } from './faults-near.ts';
 import { describeValidProperties, propertyLines } from './property-text.ts';
 import { modelLines, transactionLines, describeValidTransactions } from './transaction-text.ts';
 import { COLUMNS, type Line, labelled, painter, withText } from './text.ts';
+import { violationLines } from './violation-text.ts';
 import { type TimelineOperation, timeline } from './timeline.ts';
 
 export interface VerdictTextInput {
@@ -144,7 +145,7 @@ function invalidLines({ anomalies, consistency, properties }: Invalid, history: 
 }
 
 /** Summarizes an anomaly on one line. */
-export function headline({ type, key, detail }: Anomaly): string {
+export function headline({ type, form, key, detail }: Anomaly): string {
   const of = key === undefined ? '' : `key ${key}: `;
   switch (type) {
     case 'nonlinearizable':
@@ -157,16 +158,20 @@ export function headline({ type, key, detail }: Anomaly): string {
       return 'the replicas violated an invariant of their protocol';
     case 'crash':
       return `${typeof detail?.['node'] === 'string' ? detail['node'] : 'a replica'} crashed`;
+    case 'invariant-violation':
+      return `the invariant ${form} was violated`;
+    case 'outage':
+      return `no client was served for ${duration(Number(detail?.['outageMs']))}`;
     case 'panic':
       return `${String(detail?.['node'])} logged a panic`;
     default:
-      return `${of}${type}`;
+      return `${of}${type}${form === 'phantom' && type !== 'phantom-row' ? ' (phantom)' : ''}`;
   }
 }
 
 function anomalyLines(anomaly: Anomaly, history: History): string[] {
   const lines = [`✘ invalid   ${headline(anomaly)}`, ''];
-  const txns = transactionLines(anomaly);
+  const txns = [...transactionLines(anomaly), ...violationLines(anomaly)];
   if (txns.length > 0) return [...lines, ...txns, ''];
   const operations = collectOperations(anomaly, history);
   if (operations.length > 0 && operations.length <= DRAWN_MAX)

@@ -1,8 +1,8 @@
 /** One MySQL or MariaDB session through `mysql2`, which neither retries nor reconnects. */
-import type { QueryError, ResultSetHeader } from 'mysql2';
+import type { FieldPacket, QueryError, ResultSetHeader } from 'mysql2';
 import { advertisedAddress, dial, type Endpoint } from '../../src/harness/target-api.ts';
 import { type Login, tlsOptions, withOptionalTls } from '../shared/login.ts';
-import { type SqlConnection, SqlError, sqlConnection } from '../sql/connection.ts';
+import { type SqlConnection, SqlError, sqlConnection, type SqlResult } from '../sql/connection.ts';
 
 export const MYSQL_DIALECT = {
   onConflictUpdate: 'ON DUPLICATE KEY UPDATE',
@@ -35,6 +35,7 @@ async function open(
       flags: FLAGS,
       connectTimeout: 0,
       rowsAsArray: true,
+      ...{ dateStrings: true, jsonStrings: true, supportBigNumbers: true },
       typeCast: (field) => field.string('utf8'),
     });
     const login = new Promise((resolve, reject) => {
@@ -45,18 +46,27 @@ async function open(
     });
     return sqlConnection(socket, signal, {
       login,
-      query: (statement) =>
+      query: (sql, [...values] = []) =>
         new Promise((resolve, reject) => {
-          connection.query(statement, (error, result: unknown) => {
-            if (error) reject(convertError(error));
-            else if (Array.isArray(result)) resolve({ rows: result, changed: 0 });
-            else resolve({ rows: [], changed: (result as ResultSetHeader).affectedRows });
-          });
+          const done = (error: QueryError | null, result: unknown, fields?: FieldPacket[]): void =>
+            error ? reject(convertError(error)) : resolve(convertResult(result, fields));
+          // Only a prepared statement sends its parameters apart from its text. Its rows are binary, so the driver decodes them.
+          if (values.length === 0) connection.query(sql, done);
+          else connection.execute({ sql, typeCast: (_, decode) => decode() }, values, done);
         }),
       // Without COM_QUIT, the server logs a warning for each closed connection.
       quit: () => connection.end(() => {}),
     });
   });
+}
+
+function convertResult(result: unknown, fields: readonly FieldPacket[] = []): SqlResult {
+  if (!Array.isArray(result))
+    return { rows: [], changed: (result as ResultSetHeader).affectedRows };
+  const rows = (result as (string | number | Buffer | null)[][]).map((row) =>
+    row.map((value) => value?.toString() ?? null),
+  );
+  return { columns: fields.map(({ name }) => name), rows, changed: 0 };
 }
 
 function convertError(error: QueryError): Error {

@@ -67,7 +67,7 @@ export function peekMysql(
   }));
 }
 
-async function openSession(
+export async function openSession(
   node: NodeInfo,
   settings: readonly string[],
   signal: AbortSignal,

@@ -45,9 +45,11 @@ async function open(
     client.on('error', () => socket.destroy());
     return sqlConnection(socket, signal, {
       login: client.connect().catch(rethrow),
-      async query(text) {
-        const { rows, rowCount } = await client.query({ text, rowMode: 'array' }).catch(rethrow);
-        return { rows, changed: rowCount ?? 0 };
+      async query(text, [...values] = []) {
+        const { fields, rows, rowCount } = await client
+          .query({ text, values, rowMode: 'array' })
+          .catch(rethrow);
+        return { columns: fields.map(({ name }) => name), rows, changed: rowCount ?? 0 };
       },
     });
   });

@@ -18,6 +18,7 @@ export class SqlError extends Error {
 
 /** The result of a statement. */
 export interface SqlResult {
+  readonly columns?: readonly string[];
   readonly rows: readonly (readonly (string | null)[])[];
   /** The number of rows that the statement changed. */
   readonly changed: number;
@@ -25,7 +26,10 @@ export interface SqlResult {
 
 export interface SqlSession {
   /** Executes one statement. Rejects with an `SqlError` if the server returns an error. */
-  query(statement: string): Promise<SqlResult>;
+  query(
+    statement: string,
+    parameters?: readonly (number | string | boolean | null)[],
+  ): Promise<SqlResult>;
   close(): void;
 }
 

@@ -7,6 +7,7 @@ import {
   Definite,
   type Op,
   type Outcome,
+  type Target,
   Unavailable,
   type Value,
 } from '../../src/harness/target-api.ts';
@@ -57,7 +58,19 @@ const UNAVAILABLE = /^(08|57)/;
 /** MySQL's errors for a write on a read-only server. They have the general SQLSTATE HY000 instead of 25006. */
 const MYSQL_READ_ONLY: ReadonlySet<number> = new Set([1290, 1836]);
 
-type MicroOp = readonly [f: 'r' | 'w' | 'append', key: number, value: Value];
+/** A changed record under MariaDB's snapshot isolation, a lock wait timeout, and a lock that NOWAIT did not get. */
+const MYSQL_CONFLICTS: ReadonlySet<number> = new Set([1020, 1205, 3572]);
+/** The SQLSTATE classes for syntax, names, privileges, data, cardinality and unsupported features. */
+const MISTAKE = /^(?:42|2[12B]|3[DF]|0A|25001)/;
+/** An ambiguous column, a misused aggregate, a column without a value, and a write in a read-only transaction. */
+const MYSQL_MISTAKES: ReadonlySet<number> = new Set([1052, 1111, 1364, 1792]);
+/** The SQLSTATE classes for violated constraints, and for errors that a trigger or a procedure raises. */
+const REJECTION = /^(?:23|44|45|P0)/;
+
+type SqlAccess = NonNullable<Target['sql']>;
+
+type MicroOp = readonly [f: 'r' | 'w' | 'append', key: number, value: Value] | PredicateRead;
+type PredicateRead = readonly [f: 'rp', predicate: readonly ['=', number], rows: Value];
 
 /** Returns a client that sends read-only transactions to `reader` and all others to `writer`. */
 export function sqlClient(dialect: Dialect, writer: SqlConnection, reader = writer): Client {
@@ -71,7 +84,8 @@ export function sqlClient(dialect: Dialect, writer: SqlConnection, reader = writ
 function onlyReads({ f, value }: Op): boolean {
   return (
     f === 'read' ||
-    (f === 'txn' && (value as readonly MicroOp[]).every(([microOp]) => microOp === 'r'))
+    (f === 'txn' &&
+      (value as readonly MicroOp[]).every(([microOp]) => microOp === 'r' || microOp === 'rp'))
   );
 }
 
@@ -131,6 +145,24 @@ export function isUnavailable(error: unknown): boolean {
   return !(error instanceof SqlError) || UNAVAILABLE.test(error.state) || isReadOnly(error);
 }
 
+/** Returns what a target needs to run a user's SQL file. */
+export function sqlAccess(
+  dialect: SqlAccess['dialect'],
+  isolation: string,
+  open: SqlAccess['open'],
+): SqlAccess {
+  return { dialect, isolation, open, classify };
+}
+
+function classify(error: unknown): ReturnType<SqlAccess['classify']> {
+  if (!(error instanceof SqlError) || POSSIBLY_COMMITTED.test(error.message)) return 'other';
+  if (isConflict(error) || error.state === '55P03' || MYSQL_CONFLICTS.has(error.number))
+    return 'conflict';
+  // MySQL gives an ambiguous column name the state of a violated constraint.
+  if (MISTAKE.test(error.state) || MYSQL_MISTAKES.has(error.number)) return 'mistake';
+  return REJECTION.test(error.state) ? 'rejection' : 'other';
+}
+
 function isReadOnly(error: unknown): boolean {
   return (
     error instanceof SqlError && (error.state === '25006' || MYSQL_READ_ONLY.has(error.number))
@@ -153,13 +185,27 @@ export async function selectKey(
   return decodeValue(rows[0]?.[0]);
 }
 
+/** Returns the key and the value of each of the run's registers that has this value. */
+async function selectWhere(
+  session: SqlSession,
+  { table, run, routing = '' }: SqlKeys,
+  value: number,
+): Promise<Value> {
+  const { rows } = await session.query(
+    `${routing}SELECT id, val FROM ${table} WHERE val = '${encodeValue(value)}'`,
+  );
+  return rows
+    .filter(([id]) => id?.startsWith(`${run}:`))
+    .map(([id, text]) => [Number(id?.slice(run.length + 1)), decodeValue(text)]);
+}
+
 async function perform(session: SqlSession, dialect: Dialect, op: Op): Promise<Value> {
   const { f, key, value } = op;
   if (f === 'cas') return compareAndSet(session, dialect, op);
   if (f === 'read') return executeMicroOp(session, dialect, ['r', key, null]);
   if (f !== 'txn')
     return executeMicroOp(session, dialect, [f === 'append' ? 'append' : 'w', key, value]);
-  const result: MicroOp[] = [];
+  const result: Value[] = [];
   for (const micro of value as readonly MicroOp[])
     result.push([micro[0], micro[1], await executeMicroOp(session, dialect, micro)]);
   return result;
@@ -186,6 +232,7 @@ async function executeMicroOp(
   [f, key, value]: MicroOp,
 ): Promise<Value> {
   if (f === 'r') return selectKey(session, dialect, key);
+  if (f === 'rp') return selectWhere(session, dialect, key[1]);
   const { table, run, onConflictUpdate } = dialect;
   const text = f === 'append' ? `${encodeValue(value)},` : encodeValue(value);
   const next = f === 'append' ? `CONCAT(${table}.val, '${text}')` : `'${text}'`;

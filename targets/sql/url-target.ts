@@ -21,10 +21,12 @@ import {
   isUnavailable,
   LONG_FORK_CAVEAT,
   SQL_COLUMNS,
+  sqlAccess,
   sqlClient,
 } from './operations.ts';
 
-export interface SqlSystem extends Pick<Target, 'name' | 'failoverMs'> {
+export interface SqlSystem extends Pick<Target, 'failoverMs'> {
+  readonly name: 'postgres' | 'mysql';
   readonly modes: readonly [Mode, ...Mode[]];
   readonly open: (node: Endpoint, signal: AbortSignal) => Promise<SqlConnection>;
   /** Returns the fix for an error that rejects the login, the database or a privilege. */
@@ -99,7 +101,7 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
   const runsWithTable = new Set<string>();
   return {
     name: system.name,
-    operations: ['read', 'write', 'cas', 'append', 'txn'],
+    operations: ['read', 'write', 'cas', 'append', 'txn', 'predicate'],
     modes: system.modes,
     inMode: (name) => sqlUrlTarget(system, name),
     ...(system.failoverMs !== undefined && { failoverMs: system.failoverMs }),
@@ -134,6 +136,12 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
     },
     leader: (nodes) => findLeader((node, signal) => openWritable(system, node, signal), nodes),
     connect,
+    sql:
+      mode === 'replica'
+        ? undefined
+        : sqlAccess(system.name, isolationLevel(mode), (node, signal) =>
+            openWriter(system, mode, node, signal),
+          ),
   };
 }
 
@@ -202,6 +210,36 @@ function administer(
   });
 }
 
+function isolationLevel(mode: string): string {
+  return mode === 'replica' ? 'repeatable read' : mode.replace('-', ' ');
+}
+
+async function prepare(
+  system: SqlSystem,
+  mode: string,
+  session: SqlConnection,
+  signal: AbortSignal,
+): Promise<SqlConnection> {
+  await closeOnFailure(session, signal, async () =>
+    system.prepare?.(session, isolationLevel(mode), mode === 'replica'),
+  );
+  return session;
+}
+
+async function openWriter(
+  system: SqlSystem,
+  mode: string,
+  node: NodeInfo,
+  signal: AbortSignal,
+): Promise<SqlConnection> {
+  return prepare(
+    system,
+    mode,
+    await openAnyWritable((each, s) => openWritable(system, each, s), node, signal),
+    signal,
+  );
+}
+
 async function connectInMode(
   system: SqlSystem,
   mode: string,
@@ -209,21 +247,14 @@ async function connectInMode(
   signal: AbortSignal,
 ): ReturnType<Target['connect']> {
   const readsReplicas = mode === 'replica';
-  const level = readsReplicas ? 'repeatable read' : mode.replace('-', ' ');
-  const prepare = async (session: SqlConnection): Promise<SqlConnection> => {
-    await closeOnFailure(session, signal, async () =>
-      system.prepare?.(session, level, readsReplicas),
-    );
-    return session;
-  };
-  const writer = await prepare(
-    await openAnyWritable((each, s) => openWritable(system, each, s), node, signal),
-  );
+  const writer = await openWriter(system, mode, node, signal);
   const reader = readsReplicas
-    ? await closeOnFailure(writer, signal, async () => prepare(await logIn(system, node, signal)))
+    ? await closeOnFailure(writer, signal, async () =>
+        prepare(system, mode, await logIn(system, node, signal), signal),
+      )
     : writer;
   const dialect = {
-    ...system.dialect(level, readsReplicas),
+    ...system.dialect(isolationLevel(mode), readsReplicas),
     table: runNamespace(node),
     run: node.run,
   };

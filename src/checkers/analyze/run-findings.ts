@@ -9,7 +9,13 @@ import type { VerdictDocument } from './verdict-document.ts';
 type StoredVerdict = Partial<Pick<VerdictDocument, 'anomalies' | 'reason' | 'why'>>;
 
 /** No check of the history can find these anomalies again. */
-const RUN_ANOMALIES: ReadonlySet<string> = new Set(['crash', 'panic', 'invariant', 'stuck']);
+const RUN_ANOMALIES: ReadonlySet<string> = new Set([
+  'crash',
+  'panic',
+  'invariant',
+  'stuck',
+  'outage',
+]);
 
 /** These reasons concern the run's own check, which the new check replaces. */
 const CHECK_REASONS: ReadonlySet<UnknownReason> = new Set([

@@ -3,6 +3,7 @@ import { availability } from './availability.ts';
 import { bank } from './bank.ts';
 import { counter } from './counter.ts';
 import { echo } from './echo.ts';
+import { invariants } from './invariants.ts';
 import { kafka } from './kafka.ts';
 import { longFork } from './long-fork.ts';
 import { monotonic } from './monotonic.ts';
@@ -34,6 +35,7 @@ export const PROPERTIES: readonly Property[] = [
   watchLog,
   kafka,
   ...sessionProperties,
+  invariants,
   stats,
   availability,
 ];

@@ -21,7 +21,8 @@ export const FUZZ_FLAGS = {
         'system to test: a name from hermes targets, such as etcd, or a file such as ./mine.ts (default: the built-in store)',
     }),
     mode: Flags.string({
-      description: 'consistency mode, for systems that have several (see hermes targets)',
+      description:
+        'consistency mode, for systems that have several (see hermes targets); a list such as read-committed,serializable runs each',
     }),
     bin: Flags.string({ description: 'use this server executable instead of the installed one' }),
     image: Flags.string({
@@ -147,6 +148,9 @@ export const FUZZ_FLAGS = {
     failover: Flags.string({
       description:
         'seconds that the system needs to replace a leader; faults last 1.2 to 2.5 times as long',
+    }),
+    'max-outage': Flags.string({
+      description: 'fail the run if no client was served for this many seconds',
     }),
     'nemesis-interval': Flags.string({ description: 'mean time between faults, in seconds' }),
     'nemesis-after': Flags.string({

@@ -29,6 +29,7 @@ export function toPlanRequest(flags: RequestFlags): PlanRequest {
     aim: flags.aim?.flatMap((names) => names.split(',')),
     spare: flags.spare?.flatMap((names) => names.split(',')),
     failoverS: parseNumber('failover', flags.failover),
+    maxOutageS: parseNumber('max-outage', flags['max-outage']),
     timeScale: parseNumber('time-scale', flags['time-scale']),
   };
 }

@@ -49,6 +49,8 @@ export interface Workload<S = unknown> {
   readonly header?: Readonly<Record<string, Value | boolean>>;
   /** The default operation weights, which `--mix` overrides. */
   readonly mix: Readonly<Record<string, number>>;
+  /** Replaces the defaults of the flags with these names. */
+  readonly defaults?: Readonly<Partial<Record<'keys' | 'opsPerKey' | 'concurrency', number>>>;
   /** Creates the workload's state. It must be JSON-serializable and may change only in `next` and `update`. */
   init(options: WorkloadOptions): S;
   next(

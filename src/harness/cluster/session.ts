@@ -3,7 +3,7 @@
  * never resends an operation.
  */
 import { outcomeFromResponse, outcomeFromError } from '../../base/client-outcome.ts';
-import { isProgrammingError } from '../../base/client-error.ts';
+import { isProgrammingError, WorkloadError } from '../../base/client-error.ts';
 import { Definite, type Op, type Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED, outcomeOfNoResponse } from '../../base/outcomes.ts';
 import { redact } from '../../base/secrets.ts';
@@ -83,7 +83,8 @@ export class ClusterSession implements Session {
       (outcome) => finish(outcome, false),
       (error: unknown) => {
         // After a timeout the client is closed, which may make it throw anything.
-        if (!abort.signal.aborted && isProgrammingError(error)) this.#onError('invoke', error);
+        if (!abort.signal.aborted && (isProgrammingError(error) || error instanceof WorkloadError))
+          this.#onError('invoke', error);
         finish(outcomeFromError(op, error), !(error instanceof Definite));
       },
     );

@@ -59,6 +59,7 @@ const UPGRADE_STEP_MS = 60_000;
 /** Builds the plan of one run. Throws a `UserError` for an invalid request. */
 export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanContext): Plan {
   const { subject, regions } = context;
+  const { defaults = {} } = context.workload;
   const bugs = planBugs(rawRequest.bugs ?? [], subject);
   const request = withBugDefaults(withoutSecrets(rawRequest), bugs);
   const nodes =
@@ -67,7 +68,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     '--time-scale',
     rawRequest.timeScale ?? (request.timeScale ?? 1) * regionTimeScale(regions),
   );
-  const count = planClients(request.concurrency, nodes.length);
+  const count = planClients(request.concurrency ?? defaults.concurrency?.toString(), nodes.length);
   const nemesis = planNemesis(request, bugs, context, nodes, count, random(seed));
   const faults = nemesis.schedule.faults;
   const { upgrade } = context;
@@ -109,10 +110,10 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     workload: {
       name: workload.name,
       ...given({ module: module?.path, sha256: module?.sha256 }),
-      keys: requireInteger('--keys', request.keys ?? DEFAULT_KEYS, 1, 1_000_000),
+      keys: requireInteger('--keys', request.keys ?? defaults.keys ?? DEFAULT_KEYS, 1, 1_000_000),
       opsPerKey: requireInteger(
         '--ops-per-key',
-        request.opsPerKey ?? DEFAULT_OPS_PER_KEY,
+        request.opsPerKey ?? defaults.opsPerKey ?? DEFAULT_OPS_PER_KEY,
         0,
         UNLIMITED_OPS,
       ),
@@ -141,6 +142,9 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     timeLimitMs:
       upgradeMs +
       planTimeLimit(upgrade === undefined ? request.timeLimitS : undefined, scheduleEndNs(faults)),
+    ...(request.maxOutageS !== undefined && {
+      maxOutageMs: requirePositive('--max-outage', request.maxOutageS) * 1000,
+    }),
     nemesis: nemesis.words,
     faults,
     skipped: nemesis.schedule.skipped,

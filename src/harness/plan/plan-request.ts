@@ -57,6 +57,8 @@ export interface PlanRequest {
   readonly groups?: readonly string[] | undefined;
   /** The time that the system needs to replace a leader, which faults are made to outlast. */
   readonly failoverS?: number | undefined;
+  /** The run is invalid if no client was served for this many seconds. */
+  readonly maxOutageS?: number | undefined;
   /** The name of a running cluster to test. */
   readonly cluster?: string | undefined;
   /** The name of a built-in workload, or the path of a user's workload. */
@@ -136,6 +138,7 @@ export const FLAGS = {
   aim: 'aim',
   spare: 'spare',
   failoverS: 'failover',
+  maxOutageS: 'max-outage',
   nemesisIntervalS: 'nemesis-interval',
   nemesisAfter: 'nemesis-after',
   options: 'option',

@@ -85,6 +85,8 @@ export interface Plan {
   };
   readonly ops: number;
   readonly timeLimitMs: number;
+  /** The run is invalid if no client was served for this long. */
+  readonly maxOutageMs?: number;
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly nemesis: readonly string[];
   readonly faults: readonly Fault[];

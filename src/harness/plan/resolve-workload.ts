@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import { planBugs } from './make-plan.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { loadWorkload, WORKLOADS } from './user-modules.ts';
+import { type LoadedWorkload, loadWorkload, WORKLOADS } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
 import type { Subject } from '../subject.ts';
 
@@ -15,7 +15,7 @@ import type { Subject } from '../subject.ts';
 export async function resolveWorkload(
   request: PlanRequest,
   subject: Subject,
-): Promise<Loaded<Workload>> {
+): Promise<LoadedWorkload> {
   const bugWorkloads = planBugs(request.bugs ?? [], subject).flatMap(
     ({ run }) => run?.workload ?? [],
   );

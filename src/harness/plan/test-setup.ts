@@ -113,7 +113,14 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
         plan.client === undefined
           ? runTarget
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
-      return deployment.open(plan, clientTarget, { ...options, run, upgrade: replacement });
+      const open = (target: Target): Promise<System> =>
+        deployment.open(plan, target, { ...options, run, upgrade: replacement });
+      if (workload.script === undefined) return open(clientTarget);
+      return (await import('../sql/sql-run.ts')).openWithScript(
+        workload.script,
+        clientTarget,
+        open,
+      );
     },
   };
 }

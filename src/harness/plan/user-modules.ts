@@ -5,6 +5,7 @@ import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
+import type { Script } from '../sql/script.ts';
 import type { Target } from '../target.ts';
 import { isPath, type Loaded, loadFile } from '../../base/modules/user-module.ts';
 
@@ -28,6 +29,7 @@ export const WORKLOADS: readonly string[] = [
   'log',
   'crud',
   'listing',
+  'predicate',
 ];
 
 /** The built-in targets for third-party systems. */
@@ -43,7 +45,11 @@ export const TARGETS: readonly string[] = [
   'nats',
 ];
 
-export async function loadWorkload(name: string): Promise<Loaded<Workload>> {
+/** `script` is the parsed file of a SQL workload. */
+export type LoadedWorkload = Loaded<Workload> & { readonly script?: Script };
+
+export async function loadWorkload(name: string): Promise<LoadedWorkload> {
+  if (/\.sql$/i.test(name)) return (await import('../sql/sql-workload.ts')).loadSqlWorkload(name);
   if (WORKLOADS.includes(name)) {
     const url = new URL(`../../../workloads/${name}${extname(import.meta.url)}`, import.meta.url);
     const { default: value } = (await import(url.href)) as { default: Workload };
@@ -52,7 +58,7 @@ export async function loadWorkload(name: string): Promise<Loaded<Workload>> {
   if (!isPath(name)) {
     throw new UserError(
       `unknown workload "${name}".`,
-      `${didYouMean(name, WORKLOADS)}Choose ${WORKLOADS.join(', ')}, or give the path of a file: --workload ./mine.ts.`,
+      `${didYouMean(name, WORKLOADS)}Choose ${WORKLOADS.join(', ')}, or give the path of a file: --workload ./mine.ts or ./mine.sql.`,
     );
   }
   return loadFile(name, 'workload', {

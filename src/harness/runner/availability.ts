@@ -162,12 +162,13 @@ function stopsProcess({ fault, nodes, startNs, stopNs }: FaultRecord, gap: Gap):
 function findGaps(events: readonly HistoryEvent[]): Gap[] {
   const waitingSince = new Map<NodeName, number>();
   const gaps: Gap[] = [];
-  for (const { node, type, time, observed } of events) {
+  for (const event of events) {
+    const { node, type, time } = event;
     if (node === undefined) continue;
     const from = waitingSince.get(node);
     if (type === 'invoke') {
       if (from === undefined) waitingSince.set(node, time);
-    } else if ((type === 'ok' || observed !== undefined) && from !== undefined) {
+    } else if (isResponse(event.f, event) && from !== undefined) {
       gaps.push({ node, fromNs: from, toNs: time, open: false });
       waitingSince.delete(node);
     }

@@ -17,6 +17,7 @@ import { BestEffort } from './best-effort.ts';
 import { type CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
 import { Runner } from './runner.ts';
 import type { RunRecord, Progress, OnlineViolation } from './run-record.ts';
+import { findLongOutage } from './long-outage.ts';
 import { buildHeader } from './history-header.ts';
 import { beyondPromise, damagedNodes } from './damaged-nodes.ts';
 import { excuseDistortedWaits } from './distorted-waits.ts';
@@ -179,10 +180,17 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
   // The logs are read while the nodes still run, because hermes' own shutdown of the cluster is not under test.
   const panics = await attempts.try("reading the nodes' logs", () => collectPanics(run, runRecord));
   const tails = logTails(directory.nodes);
+  const explained = await attempts.try('searching for a schedule', async () =>
+    system.explain?.(recorder.history, options.interrupt),
+  );
   const stop = (): Promise<{ readonly left: readonly string[] } | undefined> =>
     attempts.try('stopping the cluster', () => system.stop());
   const earlyStop = options.keep === 'never' ? stop() : undefined;
-  const historyVerdict = await Promise.race([check(recorded, run), aborted(options.abort)]);
+  const checked = await Promise.race([check(recorded, run), aborted(options.abort)]);
+  const historyVerdict =
+    checked.valid === false && explained !== undefined
+      ? { ...checked, anomalies: checked.anomalies.with(0, explained) }
+      : checked;
   // Nodes may still write to their logs while they stop.
   await earlyStop;
   await attempts.try('timestamping the logs', () => run.logWatcher?.save());
@@ -193,6 +201,7 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     mustServe: mustServe(plan),
     panics: panics ?? [],
     services: plan.services,
+    outage: findLongOutage(plan, recorder.history.events, runRecord.faults),
   });
   const { context } = run.setup;
   // With --expect, the user names the guarantee, so it does not matter what the system promises.

@@ -43,6 +43,8 @@ export interface RunVerdictOptions {
   readonly mustServe?: boolean;
   /** The panics found in the nodes' logs. */
   readonly panics?: readonly Panic[];
+  /** The anomaly of an outage that exceeds `--max-outage`. */
+  readonly outage?: Anomaly | undefined;
   readonly services?: Plan['services'];
 }
 
@@ -83,6 +85,7 @@ export function decideRunVerdict(
     ...(run.broken === undefined || run.broken.kind === 'livelock'
       ? []
       : [internalAnomaly(run.broken)]),
+    ...(options.outage === undefined ? [] : [options.outage]),
   ];
   if (anomalies.length > 0) return { ...common, valid: false, anomalies };
   if (run.broken !== undefined) return { ...common, valid: 'unknown', ...livelock(run.broken) };

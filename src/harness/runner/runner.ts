@@ -2,7 +2,12 @@
  * Drives one run on an open system: the initial check, the workload with its faults, healing, and then the final
  * phases. It uses only the system's clock, so it works on simulated systems too.
  */
-import { describeError, isProgrammingError, targetError } from '../../base/client-error.ts';
+import {
+  describeError,
+  isProgrammingError,
+  targetError,
+  WorkloadError,
+} from '../../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { random } from '../../base/random.ts';
@@ -359,7 +364,9 @@ export class Runner {
   #takeClientError({ hook, error }: Extract<SystemEvent, { type: 'client-error' }>): void {
     if (hook === 'connect') this.#tally.takeConnectError(describeError(error));
     const hadFault = this.#nemesis.records.some(({ startNs }) => startNs !== undefined);
-    if (this.#options.plan.target === undefined || hadFault || !isProgrammingError(error)) return;
+    const isTargetBug =
+      this.#options.plan.target !== undefined && !hadFault && isProgrammingError(error);
+    if (!isTargetBug && !(error instanceof WorkloadError)) return;
     this.#clientBug = targetError(hook, error);
     this.#giveUp();
   }

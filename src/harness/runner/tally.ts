@@ -113,7 +113,7 @@ export class Tally {
     const writes =
       f === 'txn' &&
       Array.isArray(value) &&
-      value.some((micro) => Array.isArray(micro) && micro[0] !== 'r');
+      value.some((micro) => Array.isArray(micro) && micro[0] !== 'r' && micro[0] !== 'rp');
     const operation = writes ? 'txn with writes' : f;
     const before = this.#unanswered.get(operation);
     if (before === null) return;

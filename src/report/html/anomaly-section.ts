@@ -1,6 +1,7 @@
 /**
  * Renders each anomaly with its explanation, a timeline, the evidence table, and the states or transactions involved.
  */
+import { violationLines } from '../violation-text.ts';
 import { count, plural } from '../../base/format.ts';
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../../checkers/calls.ts';
@@ -64,10 +65,12 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
   const totalOperations = detail['of'];
   const chart = cycleFigure(anomaly);
   const txns = transactionsIn(anomaly);
+  const violation = violationLines(anomaly);
   return html`<section>
     <h2><span class="bad">✘</span> ${only ? 'Why' : headline(anomaly)}</h2>
+    ${violation.length > 0 && html`<div class="wide" tabindex="0"><pre>${violation.join('\n')}</pre></div>`}
     <p>
-      ${casesIn(anomaly).length > 0 ? String(detail['introduction']) : chart === undefined ? anomaly.why : cycleIntroduction(anomaly)}
+      ${violation.length > 0 ? '' : casesIn(anomaly).length > 0 ? String(detail['introduction']) : chart === undefined ? anomaly.why : cycleIntroduction(anomaly)}
     </p>
     ${typeof totalOperations === 'number' && html`<p class="soft">${describeEvidenceSize(anomaly, totalOperations)}</p>`}
     ${chart !== undefined && html`<figure><div class="wide" tabindex="0">${trusted(chart)}</div></figure>`}
