@@ -1,4 +1,5 @@
 /** Checks the history of a SQL workload, in which some operations evaluate the user's invariants on a snapshot. */
+import { plural } from '../../base/format.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import { countKeys, createAnomaly, type Property, withResult } from './property.ts';
@@ -95,6 +96,6 @@ function countOverlaps(transactions: readonly Call[], isKeyed: boolean): number 
 }
 
 function describe([name, count, columns, rows]: Violation, check: Call): Anomaly {
-  const why = `The invariant ${name} must return no rows, but it returned ${count} at event ${check.invoke.index}.`;
+  const why = `The invariant ${name} must return no rows, but it returned ${plural(count, 'row')} at event ${check.invoke.index}.`;
   return { ...createAnomaly('invariant-violation', why, [check], { columns, rows }), form: name };
 }

@@ -180,8 +180,9 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
   // The logs are read while the nodes still run, because hermes' own shutdown of the cluster is not under test.
   const panics = await attempts.try("reading the nodes' logs", () => collectPanics(run, runRecord));
   const tails = logTails(directory.nodes);
+  // Shrinking runs many stored plans, and needs only their verdicts.
   const explained = await attempts.try('searching for a schedule', async () =>
-    system.explain?.(recorder.history, options.interrupt),
+    options.plan === undefined ? system.explain?.(recorder.history, options.interrupt) : undefined,
   );
   const stop = (): Promise<{ readonly left: readonly string[] } | undefined> =>
     attempts.try('stopping the cluster', () => system.stop());

@@ -1,6 +1,6 @@
 /** Connects a SQL workload to the target of one run: its schema, its clients and the explanation of a violation. */
-import { WorkloadError } from '../../base/client-error.ts';
 import { randomBytes } from 'node:crypto';
+import { WorkloadError } from '../../base/client-error.ts';
 import { Definite, type Op, type Outcome } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Call } from '../../checkers/calls.ts';

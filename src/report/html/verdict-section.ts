@@ -103,6 +103,8 @@ function explainVerdict(verdict: VerdictDocument): string {
   const { valid, weak, consistency, onlyProperties, ops, reason } = verdict;
   if (valid === 'unknown')
     return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the history is inconclusive or could not be checked within the limits.`;
+  if (verdict.anomalies[0]?.type === 'invariant-violation')
+    return 'The transactions violated one of their invariants, which the isolation level may well allow.';
   if (valid === false)
     return 'The history violates the guarantees of the system. The evidence below is sufficient to show this.';
   if (verdict.proved === false)
