@@ -69,28 +69,28 @@ describe.skipIf(problem !== undefined).each(names)(
       expect(commands.map(({ exit }) => exit)).toEqual(name === 'vault' ? [0] : [0, 1]);
     });
 
-    if (name === 'etcd')
-      test(
-        'kill:leader finds the leader among the members that --address omits',
-        { timeout: TIMEOUT_MS },
-        () => {
-          const flags = '--address etcd://kv1 --nemesis kill:leader --time-limit 6 --seed 1 --json';
-          const argv = `fuzz --compose examples/compose/etcd/compose.yaml ${flags}`.split(' ');
-          const { stdout, stderr } = spawnSync(
-            process.execPath,
-            [join(source, '../../bin/run.js'), ...argv],
-            { cwd: root, encoding: 'utf8' },
-          );
-          const [fault] = (JSON.parse(stdout) as Results).faults;
-          expect(fault, stdout + stderr).toMatchObject({ shape: 'leader', bitten: true });
-          // The log of the victim's first incarnation must show that it had won an election.
-          const log = readFileSync(
-            join(root, `histories/latest/nodes/${fault?.nodes[0]}.log`),
-            'utf8',
-          );
-          expect(log.split('restarting member')[0]).toContain('became leader');
-        },
-      );
+    // Unlike `runIf`, an empty list reports no skipped test, which would fail CI.
+    test.each(name === 'etcd' ? [name] : [])(
+      'kill:leader finds the leader among the members that --address omits',
+      { timeout: TIMEOUT_MS },
+      () => {
+        const flags = '--address etcd://kv1 --nemesis kill:leader --time-limit 6 --seed 1 --json';
+        const argv = `fuzz --compose examples/compose/etcd/compose.yaml ${flags}`.split(' ');
+        const { stdout, stderr } = spawnSync(
+          process.execPath,
+          [join(source, '../../bin/run.js'), ...argv],
+          { cwd: root, encoding: 'utf8' },
+        );
+        const [fault] = (JSON.parse(stdout) as Results).faults;
+        expect(fault, stdout + stderr).toMatchObject({ shape: 'leader', bitten: true });
+        // The log of the victim's first incarnation must show that it had won an election.
+        const log = readFileSync(
+          join(root, `histories/latest/nodes/${fault?.nodes[0]}.log`),
+          'utf8',
+        );
+        expect(log.split('restarting member')[0]).toContain('became leader');
+      },
+    );
 
     // To save time, the default run omits the unsafe command of these two examples.
     const isShort = selection === undefined && ['garage', 'rabbitmq'].includes(name);
