@@ -32,16 +32,17 @@ export function describeReading(
   names: Iterable<string>,
   facts: Iterable<string> = [],
 ): string {
-  const shown = [...facts];
-  const more = shown.splice(FACTS_MAX).length;
-  return [
-    `${check} (${[...names].toSorted().join(', ') || 'no operations'})`,
-    ...shown,
-    ...(more > 0 ? [`${more} more`] : []),
-  ].join('; ');
+  const all = [...facts];
+  let summary = `${check} (${[...names].toSorted().join(', ') || 'no operations'})`;
+  for (const [i, fact] of all.entries()) {
+    if (summary.length + fact.length > SUMMARY_MAX) return `${summary}; ${all.length - i} more`;
+    summary += `; ${fact}`;
+  }
+  return summary;
 }
 
-const FACTS_MAX = 3;
+/** Two lines of the terminal hold this many characters, and a remark that the readings agree. */
+const SUMMARY_MAX = 105;
 
 /** Removes the linearization or serial order from a verdict, because it is as long as the history. */
 export function withoutOrder(verdict: Verdict): Verdict {

@@ -98,7 +98,7 @@ export async function checkReadings(
       valid === true || isVacuous ? checked.flatMap(({ reading: { gaps } }) => gaps) : [];
     if (gap !== undefined) return asAmbiguous(result, `No anomaly was found, but ${gap}`);
     if (reading.choices.size === 0) return result;
-    const summary = `${result.reading}; the other plausible readings agree`;
+    const summary = `${result.reading}; all readings agree`;
     return { ...result, reading: summary, answers: reading.answers };
   }
   const outcomes = checked.map(({ reading, result }) => {

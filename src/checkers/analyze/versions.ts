@@ -44,7 +44,9 @@ export function interpretVersions(
     findVersions(f, operations, all, names, reading),
   );
   if (names.length === 0) return undefined;
-  reading.facts.add(`versions in ${[...new Set(names)].join(' and ')}`);
+  reading.facts.add(
+    `versions in ${[...new Set(names.map((name) => name.replace(/^.*\./, '')))].join(' and ')}`,
+  );
   const reported = new Set(versioned.map((each) => cellText(each.reported)));
   const written = writtenValues(all);
   // The column `expected` may hold versions rather than values.

@@ -235,7 +235,7 @@ export function describeOperation({ invoke: { f, value } }: Call): string {
   if (f === 'not') return `failed cas from ${formatValue(value)}`;
   if (f === 'not-version') return `failed cas from version ${formatValue(value)}`;
   if (f.startsWith('cas') && Array.isArray(value))
-    return `cas ${f === 'cas' ? '' : 'version '}${formatValue(value[0] as Value)} → ${formatValue(value[1] as Value)}`;
+    return `cas ${f === 'cas' ? '' : 'v'}${formatValue(value[0] as Value)} → ${formatValue(value[1] as Value)}`;
   return `${f} ${formatValue(value)}`;
 }
 

@@ -19,6 +19,8 @@ export interface VersionedState {
   readonly excluded: readonly number[];
 }
 
+const TOMBSTONE: Value = [['deleted']];
+
 /** With `isConsecutive`, each update adds one to the version. Otherwise, it only increases it, as etcd's revisions do. */
 export function versionedModel(
   isConsecutive: boolean,
@@ -75,14 +77,10 @@ export function versionedModel(
         case 'not':
           return isSameValue(s.value, value) ? undefined : s;
         case 'cas-version': {
+          if (s.value === null && from === 0) return report(update(s, to, false));
           // Some stores go on counting after a delete, so a deleted key may also have a later version.
-          const isAbsent =
-            s.value === null && (from === 0 || (s.max > 0 && (from as number) > s.min));
-          const matched = isAbsent
-            ? s
-            : s.value === null
-              ? undefined
-              : withVersion(s, from as number);
+          const current = s.value === null ? { ...s, value: TOMBSTONE, min: s.min + 1 } : s;
+          const matched = withVersion(current, from as number);
           return report(matched && update(matched, to, false));
         }
         case 'not-version':

@@ -14,6 +14,7 @@ import {
 } from './fields.ts';
 import type { Operation, SourceLocation, Row } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
+import { sideOf } from './field-roles.ts';
 import type { RecordSink } from './record-sink.ts';
 import {
   type Cells,
@@ -243,7 +244,9 @@ export class Rows {
     this.#conventions.observe(record, row, hasResult || isAbsent);
   }
 
-  #observeResult(end: Json, cellOf: Cells): void {
+  #observeResult(end: Json, { cellOf, columns, names }: SourceRow): void {
+    // A field of the request never holds what a read returned.
+    if (sideOf(names[columns.value ?? -1] ?? '') === 'input') return;
     const valueCell = cellOf('value');
     if (valueCell !== null && valueCell !== '' && !('result' in this.#map))
       this.#conventions.observeResult(end, cellOf('result'), valueCell);
@@ -277,7 +280,7 @@ export class Rows {
     const at = this.#times.of(row, 'time');
     const record = baseEvent(cellOf, type);
     setResult(record, row, type !== 'invoke');
-    this.#observeResult(record, cellOf);
+    this.#observeResult(record, row);
     this.#observe(record, row);
     if (index !== null) record['index'] = index;
     addRemainingFields(row, this.#map, record, record);
@@ -307,7 +310,7 @@ export class Rows {
     this.#observe(invoke, row);
     const end = baseEvent(cellOf, type);
     setResult(end, row, true);
-    this.#observeResult(end, cellOf);
+    this.#observeResult(end, row);
     this.#observe(end, row);
     addRemainingFields(row, this.#map, invoke, end);
     if (reportedType === undefined && type === 'ok') this.#conventions.observeMessage(end);
