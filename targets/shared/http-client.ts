@@ -21,6 +21,8 @@ export interface HttpRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | undefined;
+  /** Whether a redirect may be followed. The default is true. */
+  readonly redirects?: boolean;
 }
 
 /** An agent passes the options of a request to `createConnection`, so each request can supply its own way to dial. */
@@ -52,7 +54,8 @@ export class HttpClient {
     let [to, { path }] = [advertisedAddress(this.#node), message];
     for (let redirects = 0; ; redirects++) {
       const response = await this.#sendOnce(to, { ...message, path }, signal);
-      const next = redirects < MAX_REDIRECTS ? this.#redirect(response, to, path) : undefined;
+      const follows = message.redirects !== false && redirects < MAX_REDIRECTS;
+      const next = follows ? this.#redirect(response, to, path) : undefined;
       if (next === undefined) return response;
       await readBody(response);
       ({ to, path } = next);

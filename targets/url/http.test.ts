@@ -123,6 +123,14 @@ test.each([
   expect(leader.requests.map(({ method }) => method)).toEqual(type === 'ok' ? ['PUT'] : []);
 });
 
+test('with redirects: false, a redirected write is indeterminate and is not sent again', async () => {
+  const { host, requests } = await serve((r) => r.writeHead(307, { location: '/leader' }).end());
+  expect(await (await open(host, { redirects: false })).invoke(WRITE)).toMatchObject({
+    type: 'info',
+  });
+  expect(requests).toHaveLength(1);
+});
+
 test('stops following a cycle of redirects', async () => {
   const { host, requests } = await serve((r) => r.writeHead(307, { location: '/again' }).end());
   const outcome = await (await open(host)).invoke(WRITE);

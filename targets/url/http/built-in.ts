@@ -107,10 +107,9 @@ const vault: BuiltInTemplate = {
     // The response for a missing mount has the same status, but names an error.
     const absent = { status: 404, body: '"errors":[]' };
     const entries = {
-      rejected: [
-        { status: 503, body: 'Vault is sealed' },
-        { status: 500, body: 'active cluster node not found' },
-      ],
+      // A standby also redirects after forwarding has failed, when the leader may have applied the request.
+      redirects: false,
+      rejected: { status: 500, body: 'active cluster node not found' },
       read: { get: path, value: 'data.data.value', version: 'data.metadata.version', absent },
       write: { post: path, body: { data } },
       cas: {

@@ -70,7 +70,8 @@ export class Store {
     const request = buildRequest(entry, { ...args, key }, this.#template.variables);
     const headers = { ...this.#authorization, ...request.headers };
     const path = this.#resolve(request.path);
-    const response = await this.#client.send({ ...request, path, headers }, signal);
+    const { redirects } = this.#template;
+    const response = await this.#client.send({ ...request, path, headers, redirects }, signal);
     return {
       status: response.statusCode ?? 0,
       headers: response.headers,

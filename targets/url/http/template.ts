@@ -60,6 +60,8 @@ export interface Entry {
 
 export interface Template {
   readonly entries: Readonly<Partial<Record<EntryName, Entry>>>;
+  /** Whether a redirect proves that the request had no effect, so that it may be followed. */
+  readonly redirects: boolean;
   /** The values of the environment variables that the entries use. */
   readonly variables: Readonly<Record<string, string>>;
 }
@@ -113,7 +115,9 @@ class TemplateParser {
 
   parse(document: unknown): Template {
     const names = Object.keys(ENTRIES) as EntryName[];
-    const root = this.#fields('', document, [...names, ...SHARED_FIELDS]);
+    const root = this.#fields('', document, [...names, ...SHARED_FIELDS, 'redirects']);
+    const { redirects = true } = root;
+    if (typeof redirects !== 'boolean') this.#fail('redirects', 'must be true or false');
     const present = names.filter((name) => name in root);
     const entries = Object.fromEntries(present.map((name) => [name, this.#entry(name, root)]));
     if (!('read' in root)) this.#fail('read', 'is missing');
@@ -125,7 +129,7 @@ class TemplateParser {
         versioned === 'write' ? 'create' : 'write',
         'is missing, and no other entry can create a key',
       );
-    return { entries, variables: this.#variables };
+    return { entries, redirects, variables: this.#variables };
   }
 
   #entry(name: EntryName, root: Fields): Entry {
