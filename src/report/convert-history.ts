@@ -14,6 +14,7 @@ import { writeAtomically } from '../history/write-atomically.ts';
 import { chooseOrder, normalizeOperations } from '../checkers/analyze/check-events.ts';
 import type { CheckJob } from '../checkers/analyze/check-types.ts';
 import { withConditions, withOutcomes } from '../checkers/analyze/interpret-operations.ts';
+import { chooseCheck, forModel } from '../checkers/analyze/plausible-checks.ts';
 import { Reading } from '../checkers/analyze/reading.ts';
 import { given } from '../base/given.ts';
 import type { ReadHistory } from '../history/history-parser.ts';
@@ -65,8 +66,17 @@ export async function convertHistory(
   });
   const isLiteral = input.hasHeader || needsRawValues(requestedCheckers(input.history.header));
   const normalized = isLiteral ? undefined : interpret(input, job, reading);
-  const converted = normalized === undefined ? input.history : toNativeForm(normalized);
-  await writeAtomically(out, serializeHistory(converted, format));
+  let converted = normalized === undefined ? input.history : toNativeForm(normalized);
+  const mayChoose =
+    !isLiteral && (converted.header.model ?? requestedCheckers(converted.header)) === undefined;
+  const { model } = mayChoose ? chooseCheck(converted, reading, undefined, false) : {};
+  // A header would rule out the other plausible models, so it is omitted unless the user has chosen one.
+  const isOpen = model !== undefined && reading.choices.delete('model');
+  if (model !== undefined && !isOpen)
+    converted = { ...forModel(converted, model), header: { ...converted.header, model } };
+  const lines = serializeHistory(converted, format);
+  if (isOpen && format === 'jsonl') lines[Symbol.iterator]().next();
+  await writeAtomically(out, lines);
   const notes = [
     ...input.notes,
     ...[...reading.choices.values()].map(

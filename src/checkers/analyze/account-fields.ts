@@ -4,17 +4,11 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
-import {
-  isIncidental,
-  isSuccessWord,
-  isZero,
-  roleOf,
-  sideOf,
-  startsSmall,
-} from '../../history/formats/field-roles.ts';
+import { isSuccessWord, isZero, roleOf, sideOf } from '../../history/formats/field-roles.ts';
 import { cellText } from '../../history/formats/row-record.ts';
 import { isRead } from '../../history/formats/vocabulary.ts';
 import { itemsOf } from '../../history/written.ts';
+import { interpretColumn } from './unfamiliar-columns.ts';
 import { labelOf } from './outcomes.ts';
 import type { Reading } from './reading.ts';
 import {
@@ -34,16 +28,13 @@ export function accountForFields(
   isDeferred: (name: string) => boolean = () => false,
 ): void {
   const groups = [...byName(all)];
-  for (const name of fieldNames(all.flatMap(({ invoke, end }) => [invoke, end]))) {
+  for (const name of fieldNames(all)) {
     if (isDeferred(name)) continue;
     const valueOf = (op: Operation): unknown => fieldOf(op, name);
     const role = roleOf(name);
-    const isMetadata =
-      !startsSmall(all[0]?.invoke.fields?.[name]) &&
-      all.every((op) => isIncidental(name, valueOf(op))) &&
-      groups.every(([, operations]) => operations.some((op) => valueOf(op) !== undefined));
-    if (isMetadata) offerAsKey(all, name, reading);
-    else if (role !== undefined || all.some((op) => valueOf(op) !== op.invoke.process))
+    const isClient =
+      (role ?? 'holder') === 'holder' && all.every((op) => valueOf(op) === op.invoke.process);
+    if (!isClient && !interpretColumn(all, name, reading))
       for (const [f, operations] of groups) {
         // The output of an operation matters only if it succeeded.
         const relevant = operations.filter(
@@ -54,11 +45,14 @@ export function accountForFields(
               invoke.fields?.[name] !== undefined),
         );
         const isCondition =
-          (role === 'version' || role === 'expected') &&
+          /version|expected|condition/.test(role ?? '') &&
           relevant.some((op) => !isZero(valueOf(op)));
         if (!isCondition && isRedundant(relevant, valueOf)) continue;
         const values = all.map(valueOf);
-        const isCategory = values.some((x) => typeof x === 'string') || sideOf(name) !== 'output';
+        const isCategory =
+          sideOf(name) !== 'output' ||
+          values.some((x) => typeof x === 'string') ||
+          values.every((x) => isZero(x) || x === 1);
         const mayChangeMeaning = isCategory && new Set(values).size < values.length;
         addGap(reading, `the field ${name} of ${f}`, name, relevant, valueOf, mayChangeMeaning);
       }
@@ -89,26 +83,6 @@ function isRedundant(
   );
 }
 
-/** Asks whether a field is the key, if the history has none and each read returns a value of its own part. */
-function offerAsKey(all: readonly Operation[], name: string, reading: Reading): void {
-  if (all.some(({ invoke }) => invoke.key !== undefined || Array.isArray(invoke.value))) return;
-  const parts = [...Map.groupBy(all, (op) => fieldOf(op, name)).values()];
-  const isConfined = (part: readonly Operation[]): boolean => {
-    const written = writtenValues(part);
-    return part.every(
-      ({ f, end }) => !isRead(f) || isZero(end.value) || written.has(cellText(end.value)),
-    );
-  };
-  const repeatsValue = all.every(
-    (op) => isZero(op.end.value) || fieldOf(op, name) === op.end.value,
-  );
-  if (parts.length === 1 || parts.length === all.length || repeatsValue || !parts.every(isConfined))
-    return;
-  const flag = (answer: string): string => `--map ${answer}=${name}`;
-  if (reading.choose({ id: name, answers: ['ignore', 'key'], isStrictFirst: true, flag }) === 'key')
-    for (const op of all) rewrite(op, { key: cellText(fieldOf(op, name) ?? null) });
-}
-
 function addGap(
   reading: Reading,
   subject: string,
@@ -136,10 +110,7 @@ export function interpretExpectedValues(all: readonly Operation[], reading: Read
   for (const [f, operations] of byName(
     all.filter((op) => /^(?:write|delete|getset|cas)$/.test(op.f)),
   ))
-    for (const name of fieldNames(
-      operations.flatMap(({ invoke, end }) => [invoke, end]),
-      'expected',
-    )) {
+    for (const name of fieldNames(operations, 'expected')) {
       // A zero is an unused field if it is the only value, and otherwise stands for an absent key.
       if (operations.some((op) => !isZero(fieldOf(op, name)))) {
         reading.facts.add(`${f} replaces the value in ${name}`);
@@ -157,6 +128,14 @@ export function interpretExpectedValues(all: readonly Operation[], reading: Read
       }
       consume(operations, name);
     }
+}
+
+/** Returns whether a set reports membership, and one of these additions or removals may have left it unchanged. */
+function mayBeUnchanged(updates: readonly Operation[], all: readonly Operation[]): boolean {
+  if (!all.some(({ f, end }) => f === 'contains' || end.result === 'false')) return false;
+  const elementOf = ({ invoke }: Operation): string => `${invoke.key} ${cellText(invoke.value)}`;
+  const added = new Set(all.filter(({ f }) => f === 'add').map(elementOf));
+  return new Set(updates.map(elementOf).filter((each) => added.has(each))).size < updates.length;
 }
 
 /** Interprets what updates returned, where the models would otherwise disregard it or take an unused field for it. */
@@ -177,6 +156,13 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
       continue;
     const are = (pattern: RegExp): boolean =>
       results.every((result) => pattern.test(cellText(result)));
+    const choose = (answer: string): boolean => {
+      const answers = [answer, 'ignored'];
+      if (reading.choose({ id: `${name}:result`, answers, isStrictFirst: true }) !== answer)
+        return false;
+      reading.facts.add(`${name} returns the ${answer} value`);
+      return true;
+    };
     const isCount = f === 'add' ? !hasLists : f === 'append' && hasLists;
     if (isCount && are(/^-?[\d.]+$/) && !are(/^0$/)) {
       // Only the previous value can be 0 if the counter never decreases.
@@ -193,16 +179,11 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
           if (typeof end.result === 'number') end.result += Number(invoke.value);
       continue;
     }
-    const choose = (answer: string): boolean => {
-      const isChosen =
-        reading.choose({
-          id: `${name}:result`,
-          answers: [answer, 'ignored'],
-          isStrictFirst: true,
-        }) === answer;
-      if (isChosen) reading.facts.add(`${name} returns the ${answer} value`);
-      return isChosen;
-    };
+    // A constant is an unused field, unless the operation's name or the other operations show that results are recorded.
+    const mayBeRecorded = isCount
+      ? /get|fetch/i.test(name) || all.some((op) => op.f === f && !isZero(op.end.result))
+      : hasLists && are(/^(?:1|true)$/) && mayBeUnchanged(operations, all);
+    if (isCount && are(/^0$/) && mayBeRecorded && choose('recorded')) continue;
     const isEcho = operations.every(
       (op) =>
         isZero(resultOf(op)) ||
@@ -215,7 +196,7 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
         if (end.result !== undefined) end.result = Number(!isZero(end.result));
       continue;
     }
-    if (!isEcho && !isConstant && !results.every(isSuccessWord)) {
+    if ((mayBeRecorded && !isCount) || (!isEcho && !isConstant && !results.every(isSuccessWord))) {
       const isText =
         f === 'append' && !hasLists && results.every((result) => typeof result === 'string');
       if (isText) {
@@ -250,7 +231,7 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
           'result',
           operations,
           resultOf,
-          f === 'cas' || !are(/^-?[\d.]+$/),
+          f === 'cas' || (!mayBeRecorded && (are(/^[01]$/) || !are(/^-?[\d.]+$/))),
         );
     }
     for (const { end } of named) delete end.result;

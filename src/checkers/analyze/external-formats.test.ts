@@ -115,7 +115,7 @@ const bare = (text: string): string => text.replaceAll(/"|null/g, '');
 const encoded = (s: EncodedFields): string =>
   edn(`${bare(s.client)}\t:${s.type}\t:${s.f}\t[${s.key} ${s.value}]\t${bare(s.error)}`);
 const whole = (s: EncodedFields): string =>
-  `{"client":${s.client},"op":"${s.f}","key":${s.key},"value":${s.value},"start":${s.start},"end":${s.time},"status":"${s.type}","error":${s.error},"tag":${s.more}}`;
+  `{"client":${s.client},"op":"${s.f}","key":${s.key},"value":${s.value},"start":${s.start},"end":${s.time},"status":"${s.type}","error":${s.error},"serial":${s.more}}`;
 
 const FORMATS: Readonly<Record<string, (all: readonly EncodedFields[]) => string>> = {
   EDN: (all) =>
@@ -146,7 +146,7 @@ const FORMATS: Readonly<Record<string, (all: readonly EncodedFields[]) => string
   'JSON operations in a list': (all) =>
     `[\n${ends(all).map(whole).join(',').replaceAll(',', ',\n  ')}]`,
   'a table of operations': (all) =>
-    `client,op,key,value,start,end,status,error,tag\n${lines(ends(all), (s) => bare([s.client, s.f, s.key, s.value, s.start, s.time, s.type, s.error, s.more].join()))}`,
+    `client,op,key,value,start,end,status,error,serial\n${lines(ends(all), (s) => bare([s.client, s.f, s.key, s.value, s.start, s.time, s.type, s.error, s.more].join()))}`,
 };
 
 function summarize({ verdict, notes }: CheckResult): unknown {

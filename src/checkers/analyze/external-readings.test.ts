@@ -515,3 +515,99 @@ test.each(['jsonl', 'edn'])('converting to %s keeps versions and mismatches', as
     expect((await checkJob({ path, request: {} })).verdict.valid).toBe(version === 0);
   }
 });
+
+describe('columns with unfamiliar names', () => {
+  const skipped = (column: string, yes: string, no: string): string =>
+    csv(`op,key,value,${column}`, `put,x,a,${yes}`, `put,x,b,${no}`, `get,x,a,${yes}`);
+  const stamped = (column: string, ...cells: readonly number[]): string =>
+    csv(
+      `op,key,value,${column}`,
+      ...['put,x,5', 'get,x,5', 'put,x,6', 'get,x,6'].map((row, i) => `${row},${cells[i]}`),
+    );
+  const lock = (column: string, ...lines: readonly string[]): string =>
+    csv(`op,key,${column}`, ...lines);
+  const nested = ['lock,L,A', 'lock,L,A', 'unlock,L,A', 'unlock,L,A', 'lock,L,B'];
+  verdicts(
+    ['a flag of letters', skipped('kept', 'Y', 'N'), 'unknown'],
+    ['a flag of words', skipped('disposition', 'kept', 'dropped'), 'unknown'],
+    ['a message that denies a write', skipped('message', 'stored', 'not stored'), true],
+    [
+      'a flag in the output',
+      go(
+        'Op:put Value:1 -> Value:0 Lost:0',
+        'Op:put Value:2 -> Value:0 Lost:1',
+        'Op:get -> Value:1 Lost:0',
+      ),
+      'unknown',
+    ],
+    [
+      'a part of the key',
+      csv('op,bucket,key,value', 'put,t1,k,1', 'put,t2,k,2', 'get,t1,k,1'),
+      'unknown',
+    ],
+    ['a version', stamped('stamp', 15, 15, 16, 15), 'unknown'],
+    ['a condition that is named like metadata', stamped('base_index', 7, 0, 7, 0), 'unknown'],
+    ['a measurement', stamped('rtt', 15, 40, 15, 31), true],
+    ['a row number', stamped('ordinal', 0, 1, 2, 3), true],
+    [
+      'an owner that acquires a lock again',
+      lock('owner', ...nested),
+      true,
+      { model: 'reentrant-mutex' },
+    ],
+    ['the same under another name', lock('who', ...nested), 'unknown'],
+    ['two owners', lock('owner', 'lock,L,A', 'lock,L,B'), false],
+    ['a release by another owner', lock('owner', 'lock,L,A', 'unlock,L,B', 'lock,L,B'), 'unknown'],
+    [
+      'a status that contradicts the type',
+      edn('0 write 1', '0 cas [2 3] -> [2 3] :status "CONFLICT"', '1 read nil -> 1'),
+      true,
+    ],
+    [
+      'a response field beside an unused input',
+      go('Op:put Arg:a -> Reply:', 'Op:get Arg: -> Reply:a'),
+      true,
+    ],
+    [
+      'the error of a Redis client for an absent key',
+      csv('op,value,error', 'put,a,', 'get,,redis: nil'),
+      false,
+    ],
+  );
+});
+
+describe('constant results', () => {
+  const cas = (...lines: readonly string[]): string => csv('op,expected,value,result', ...lines);
+  const set = (second: number): string =>
+    csv('op,value,result', 'add,1,true', `add,${second},true`, 'contains,1,true');
+  const counter = (f: string): string => csv('op,value,result', `${f},1,0`, `${f},1,0`, 'read,,2');
+  const refused = cas('write,,1,', 'cas,4,2,1', 'cas,5,3,1', 'read,,,1');
+  verdicts(
+    ['a cas that may return the value 1', refused, 'unknown'],
+    ['the same with its meaning', refused, true, { assumptions: { 'cas:result': 'previous' } }],
+    ['a cas that returns a flag', cas('write,,1,', 'cas,1,2,1', 'cas,1,3,0', 'read,,,2'), true],
+    [
+      'a cas that returns the previous value',
+      cas('write,,3,', 'cas,3,1,3', 'cas,5,4,1', 'read,,,1'),
+      true,
+    ],
+    ['a stale previous value', cas('write,,3,', 'cas,3,1,3', 'cas,5,4,3'), false],
+    ['a fetch-and-add that always returns 0', counter('fetch_add'), 'unknown'],
+    ['an add with an unused result', counter('add'), true],
+    ['an element that is new twice', set(1), 'unknown'],
+    ['two new elements', set(2), true],
+  );
+});
+
+test('converting leaves the choice between a stack and a queue open', async () => {
+  const [input, path] = [join(dir, 'jobs.csv'), join(dir, 'jobs.jsonl')];
+  writeFileSync(input, csv('op,value', 'push,1', 'push,2', 'pop,1', 'pop,2'));
+  for (const [assume, valid] of [
+    [undefined, 'unknown'],
+    [['model=queue'], true],
+    [['model=stack'], false],
+  ] as const) {
+    await convertHistory(input, path, { store: dir, assume });
+    expect((await checkJob({ path, request: {} })).verdict.valid).toBe(valid);
+  }
+});

@@ -52,7 +52,7 @@ export function withConditions(
     job.request.checkers === undefined || job.request.checkers.includes('linearizable');
   const mayHaveVersions =
     isRegister && (job.model === undefined || /^(?:versioned|revision)-/.test(job.model));
-  const hasVersions = fieldNames(history.events, 'version').length > 0;
+  const hasVersions = fieldNames(operations, 'version').length > 0;
   const models =
     mayHaveVersions && hasVersions
       ? interpretVersions(listOperations(changed(history)), reading)

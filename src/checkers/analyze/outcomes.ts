@@ -10,12 +10,14 @@ import {
 import { cellText } from '../../history/formats/row-record.ts';
 import { isOperation, isRead, parseEventType } from '../../history/formats/vocabulary.ts';
 import { isTimeoutError } from '../../history/timed-out.ts';
+import { itemsOf } from '../../history/written.ts';
 import type { CheckJob } from './check-types.ts';
 import type { Reading } from './reading.ts';
 import {
   type Operation,
   byName,
   consume,
+  expectedValue,
   fieldNames,
   fieldOf,
   writtenValues,
@@ -26,7 +28,7 @@ const OUTCOMES = ['ok', 'failed', 'unknown', 'absent', 'mismatch'] as const;
 type Outcome = (typeof OUTCOMES)[number];
 
 const ABSENT =
-  /^404$|^\W*(?:err)?no(?:t[ _-]?found|(?:[ _-]?such)?[ _-]?(?:key|node))\W*$|(?:key|node) (?:not found|does not exist)/i;
+  /^404$|^\W*(?:err)?no(?:t[ _-]?found|(?:[ _-]?such)?[ _-]?(?:key|node))\W*$|(?:key|node) (?:not found|does not exist)|^redis: nil$|cache miss$|no rows in result|code = NotFound/i;
 const MISMATCH =
   /^412$|version|revision|mismatch|precondition|condition.*fail|(?:compare|cas).?fail|exists/i;
 
@@ -60,7 +62,8 @@ export function interpretOutcomes(
       operations.every(({ end }) => cellText(end.result ?? 0) === '0')
     )
       for (const { end } of operations) delete end.result;
-    const names = [...fieldNames(operations.map(({ end }) => end)), 'result'];
+    if (!isCustom && operations[0]?.f === 'cas') interpretWitnesses(operations, written, reading);
+    const names = [...fieldNames(operations, undefined, 'end'), 'result'];
     const valueOf = (op: Operation, name: string): unknown => {
       if (name !== 'result') return fieldOf(op, name);
       // Custom code decides for itself what a result means.
@@ -101,6 +104,32 @@ export function interpretOutcomes(
       if (op.end.mismatch === true && !conditional)
         reading.gaps[0] ??= `${report.id.replace(':', ' reports ')}, and no field states its condition. Name that field with --map ifversion=FIELD or --map old=FIELD, or use --assume ${shellQuote(`${report.id}=failed`)}.`;
     }
+  }
+}
+
+/** Asks whether each cas returns the value that it found, in which case it succeeded only if that was the expected one. */
+function interpretWitnesses(all: Operation[], written: Set<string>, reading: Reading): void {
+  const found = ({ end }: Operation): string => cellText(end.result ?? null);
+  const returned = all.filter(({ end }) => end.type === 'ok');
+  const witnesses = returned.filter((op) => written.has(found(op)));
+  const isUnfit = (op: Operation): boolean =>
+    op.end.type === 'fail' ||
+    itemsOf(op.invoke.value).some(Array.isArray) ||
+    !(written.has(found(op)) || isZero(op.end.result));
+  if (witnesses.length === 0 || all.some(isUnfit)) return;
+  const matches = (op: Operation): boolean => found(op) === cellText(expectedValue(op));
+  // Neither a flag nor the value after the operation can equal an expected value other than 0 or 1.
+  const isCertain = witnesses.some((op) => matches(op) && !/^(?:[01]|true|false)$/.test(found(op)));
+  const [name, allowed] = [all[0]?.invoke.f, ['outcome', 'previous']];
+  const question = { id: `${name}:result`, answers: allowed.slice(Number(isCertain)), allowed };
+  if (reading.choose({ ...question, isUsualFirst: true }) !== 'previous') return;
+  reading.facts.add(`${name} returns the previous value`);
+  for (const op of returned) {
+    // An empty result may stand for an absent key or for success.
+    if (!written.has(found(op))) op.end.type = isZero(expectedValue(op)) ? 'ok' : 'info';
+    else if (!matches(op))
+      Object.assign(op.end, { type: 'fail', mismatch: true, observed: op.end.result });
+    delete op.end.result;
   }
 }
 
@@ -177,7 +206,7 @@ function meaningsOfWord(op: Operation, word: string, isError: boolean): Outcome[
   if (MISMATCH.test(word) && isConditional(op)) return ['mismatch'];
   if (MISMATCH.test(word) || (isConditional(op) && (isError || /conflict|stale/i.test(word))))
     return ['mismatch', isFailed ? 'failed' : 'unknown'];
-  return isError ? [] : undefined;
+  return isError ? (end.type === 'ok' ? ['unknown'] : []) : undefined;
 }
 
 function choose(

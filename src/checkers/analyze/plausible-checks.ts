@@ -49,7 +49,9 @@ export function chooseCheck(
     reading.gaps.push(
       'the values of the lock operations, such as fencing tokens, were not interpreted. Use --model mutex if they do not matter, or --model ./mine.ts to check them.',
     );
-  if (only('acquire', 'release') && isReacquired(history))
+  // Only the reentrant model checks that a lock is released by the holder that the operations name.
+  const namesHolders = events.every(({ value }) => typeof value === 'string');
+  if (only('acquire', 'release') && (namesHolders || isReacquired(history)))
     return model(['mutex', 'reentrant-mutex'], false);
   if (!mayChooseChecker) return {};
   if (only('add', 'read') && events.every(({ result }) => result === undefined))

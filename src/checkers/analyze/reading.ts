@@ -14,6 +14,8 @@ interface Question<T extends string> {
   readonly answers: readonly T[];
   /** Set if a history that is valid with the first answer is also valid with the second. */
   readonly isStrictFirst?: boolean;
+  /** Set if the first answer is so usual that the others are tried only if the history is not valid with it. */
+  readonly isUsualFirst?: boolean;
   /** Returns the flag that selects an answer, if there is a more usual one than `--assume`. */
   readonly flag?: (answer: T) => string | undefined;
   /** The answers that `--assume` accepts, if there are more than the plausible ones. */
@@ -123,8 +125,8 @@ function alternatives({ choices, answers }: Reading, { valid }: Verdict): Assump
   const open = [...choices.values()].filter(({ id }) => !Object.hasOwn(answers, id));
   const fixed = { ...answers };
   const branches: Assumptions[] = [];
-  for (const { id, answer, answers: all, isStrictFirst } of open) {
-    if (isStrictFirst === true) continue;
+  for (const { id, answer, answers: all, isStrictFirst, isUsualFirst } of open) {
+    if (isStrictFirst === true || (isUsualFirst === true && valid === true)) continue;
     branches.push(...all.slice(1).map((other) => ({ ...fixed, [id]: other })));
     fixed[id] = answer;
   }

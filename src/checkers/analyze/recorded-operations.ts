@@ -3,6 +3,7 @@ import type { History, HistoryEvent } from '../../history/event.ts';
 import { cellText } from '../../history/formats/row-record.ts';
 import { type Role, roleOf } from '../../history/formats/field-roles.ts';
 import { isRead, canonicalName } from '../../history/formats/vocabulary.ts';
+import { asPair } from '../../history/independent.ts';
 import { surveyEvents } from '../../history/survey.ts';
 import { itemsOf } from '../../history/written.ts';
 
@@ -41,11 +42,23 @@ export function fieldOf({ invoke, end }: Operation, name: string): unknown {
   return end.fields?.[name] ?? invoke.fields?.[name];
 }
 
-/** Returns the names of the fields that the events have, or only of those with the given role. */
-export function fieldNames(events: readonly Event[], role?: Role): string[] {
+/** Returns the names of the fields that the operations have, optionally only those with one role or on one side. */
+export function fieldNames(
+  all: readonly Operation[],
+  role?: Role,
+  side?: 'invoke' | 'end',
+): string[] {
   const names = new Set<string>();
-  for (const { fields } of events) for (const name in fields) names.add(name);
+  for (const op of all)
+    for (const { fields } of side ? [op[side]] : [op.invoke, op.end])
+      for (const name in fields) names.add(name);
   return [...names].filter((name) => role === undefined || roleOf(name) === role);
+}
+
+/** Returns the value that an update expects to replace. */
+export function expectedValue(op: Operation): unknown {
+  const pair = op.f === 'cas' ? asPair(op.invoke.value) : undefined;
+  return pair ? pair[0] : fieldOf(op, fieldNames([op], 'expected', 'invoke')[0] ?? '');
 }
 
 /** Removes a field that has been accounted for. */

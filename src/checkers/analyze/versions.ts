@@ -8,6 +8,7 @@ import {
   type Operation,
   byName,
   consume,
+  expectedValue,
   fieldNames,
   fieldOf,
   rewrite,
@@ -50,14 +51,7 @@ export function interpretVersions(
   const reported = new Set(versioned.map((each) => cellText(each.reported)));
   const written = writtenValues(all);
   // The column `expected` may hold versions rather than values.
-  const oldOf = ({ f, invoke, end }: Operation): unknown =>
-    f === 'cas' && asPair(invoke.value)
-      ? asPair(invoke.value)?.[0]
-      : fieldOf({ f, invoke, end }, fieldNames([invoke], 'expected')[0] ?? '');
-  const olds = all
-    .filter(({ f }) => f !== 'read')
-    .map(oldOf)
-    .filter((old) => !isZero(old));
+  const olds = all.filter((op) => op.f !== 'read' && !isZero(expectedValue(op))).map(expectedValue);
   const count = (values: Set<string>): number =>
     olds.filter((old) => values.has(cellText(old))).length;
   const oldsAreVersions =
@@ -73,10 +67,10 @@ export function interpretVersions(
   for (const each of versioned) {
     const { op } = each;
     let value: Value = op.f === 'delete' ? null : op.invoke.value;
-    if (oldsAreVersions && op.f !== 'read' && typeof oldOf(op) === 'number') {
-      each.expected = oldOf(op) as number;
+    if (oldsAreVersions && op.f !== 'read' && typeof expectedValue(op) === 'number') {
+      each.expected = expectedValue(op) as number;
       if (op.f === 'cas') value = asPair(value)?.[1] ?? value;
-      for (const name of fieldNames([op.invoke], 'expected')) consume([op], name);
+      for (const name of fieldNames([op], 'expected', 'invoke')) consume([op], name);
     }
     if (each.expected !== undefined && each.expected >= 0)
       rewrite(op, { f: 'cas-version', value: [each.expected, value] });
@@ -112,14 +106,10 @@ function findVersions(
         : undefined;
     };
   const namesOn = (side: 'invoke' | 'end'): string[] =>
-    fieldNames(
-      operations.map((op) => op[side]),
-      'version',
-    ).filter((name) => operations.some((op) => numberIn(side, name)(op) !== undefined));
-  const conditions = fieldNames(
-    all.map(({ invoke }) => invoke),
-    'version',
-  );
+    fieldNames(operations, 'version', side).filter((name) =>
+      operations.some((op) => numberIn(side, name)(op) !== undefined),
+    );
+  const conditions = fieldNames(all, 'version', 'invoke');
   // If some field is named as a condition, a plain `version` beside it is the result.
   const isExplicit = conditions.some((name) => sideOf(name) === 'input');
   const inputs = namesOn('invoke').filter((name) => !isExplicit || sideOf(name) === 'input');

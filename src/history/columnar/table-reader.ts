@@ -15,7 +15,6 @@ import {
   isTransient,
   isZero,
   roleOf,
-  startsSmall,
 } from '../formats/field-roles.ts';
 import type { Rows } from '../formats/rows.ts';
 import type { EventPicker } from './event-picker.ts';
@@ -125,13 +124,12 @@ export class TableReader extends LineReader {
     if ('begins' in parsedRow && isNonClientEvent(parsedRow.invoke)) return false;
     const record = this.#toRecord(parsedRow);
     this.#hasExtraFields ||= 'node' in record || 'error' in record;
-    // Whether an empty string is a value or means nil can be decided only from the whole table.
     const { fields = {} } = 'begins' in parsedRow ? parsedRow.invoke : parsedRow.record;
-    if (
-      isFirst &&
-      Object.entries(fields as Fields).some(([name, x]) => isIncidental(name, x) && startsSmall(x))
-    )
-      return false;
+    // An integer with an unknown name may be a version or a flag, which only the whole table shows.
+    const isInteger = ([name, x]: [string, unknown]): boolean =>
+      isIncidental(name, x) && /^\d+$/.test(String(x));
+    if (isFirst && Object.entries(fields as Fields).some(isInteger)) return false;
+    // Whether an empty string is a value or means nil can be decided only from the whole table.
     if (record['value'] === '' || this.#table.rows.needsAllRows) return false;
     return this.#hasPlainFields(record) && this.record(record, from, to);
   }
@@ -141,17 +139,17 @@ export class TableReader extends LineReader {
     const shape = `${String(record['f'])} ${String(record['type'])} ${'key' in record} ${JSON.stringify(record['fields'])}`;
     if (shape === this.#plainShapes.get(record['f'])) return true;
     this.#plainShapes.set(record['f'], shape);
-    const { f, type, key, fields = {} } = record;
+    const { f, type, fields = {} } = record;
     const isWrite = canonicalName(String(f)) === 'write';
     const entries = Object.entries(fields as Fields).filter(([name, value]) => {
-      // An update that is recorded as failed may be indeterminate instead, and without a key, another field may be one.
+      // An update that is recorded as failed may be indeterminate instead, and another field may be part of the key.
       const isCause =
         type === 'fail' &&
         !isRead(f) &&
         (isWrite
           ? /success|error|status/.test(roleOf(name) ?? '')
           : isTransient(String(value)) && value !== 'false');
-      this.builder.mayBeMisread ||= isCause || (value === null && key === undefined);
+      this.builder.mayBeMisread ||= isCause || value === null;
       return !isCause;
     });
     const isUnset = ([name, value]: [string, unknown]): boolean =>

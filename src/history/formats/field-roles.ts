@@ -18,14 +18,16 @@ const ROLES = {
     /^(?:is|cas)?(?:ok|success|succeeded|successful|acked|acknowledged|applied|swapped|acquired|granted)$/,
   error: /^(?:err|error|exception|failure|errno)(?:message|msg|code|str)?$/,
   status: /^(?:status|outcome|state|reason|rc|(?:status|http|grpc|result|response)?code)$/,
+  condition: /^(?:expect|cond|required|base(?!ur)|if(?!ace))/,
+  holder: /^(?:lock)?(?:owner|holder)(?:id|name)?$/,
   metadata:
-    /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|addr|address|nanos|millis|edat)$|^(?:seq\w*|serial|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|shard|partition|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|notes?|remarks?|description|comments?|message|msg|metadata|bytes|size|run|seed|test)$/,
+    /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|.addr|.address|nanos|millis|edat)$|^(?:seq\w*|serial|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|shard|partition|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|notes?|remarks?|description|comments?|message|msg|metadata|bytes|size|run|seed|test)$/,
 } as const;
 export type Role = keyof typeof ROLES;
 
 /** Matches a cell that reports a failure, such as `timed out`, whichever column it is in. */
 export const FAILURE =
-  /^(?:(?:rpc )?error: .*|(?:[\w/]+ )?(?:fail|failed|failure|error|errored|aborted|rejected|time(?:d[ _-]?)?out|unavailable|deadline[ _]exceeded))$/i;
+  /^(?:(?:rpc )?error: .*|(?:[\w/]+ )?(?:fail|failed|failure|error|errored|aborted|rejected|not[ _](?:stored|applied|written)|time(?:d[ _-]?)?out|unavailable|deadline[ _]exceeded))$/i;
 
 const INPUT_NAME =
   /^(?:input|in|request|req|args|params|op|operation)\.|^(?:expect|if|prev|old|cond|required|base)/i;
@@ -66,11 +68,6 @@ export function isIncidental(name: string, value: unknown): boolean {
   return !/^(?:false|yes|no)$/.test(value) && !isSuccessWord(value) && !FAILURE.test(value);
 }
 
-/** Returns whether a field starts as a version or a numeric flag would, so that it may not be metadata. */
-export function startsSmall(first: unknown): boolean {
-  return /^[01]$/.test(String(first));
-}
-
 /** Returns the fields that state a condition or an outcome in an event with Jepsen's field names, if it has any. */
 export function significantFields(record: Fields): Fields | undefined {
   const version = splitVersion(record['value'])?.version;
@@ -78,7 +75,9 @@ export function significantFields(record: Fields): Fields | undefined {
   for (const name in record) {
     const isResult = /^(?:returned|ret|output|response)$/.test(name) && !isRead(record['f']);
     const role = isResult ? undefined : (roleOf(name) ?? 'metadata');
-    if (role !== 'metadata' && role !== 'error' && role !== 'status')
+    // A status may contradict the type of an update, whereas an error has no bearing on the type in Jepsen.
+    const mayContradict = record['type'] === 'ok' && !isRead(record['f']) && !isZero(record[name]);
+    if (role === 'status' ? mayContradict : role !== 'metadata' && role !== 'error')
       fields = { ...fields, [name]: record[name] };
   }
   return fields;

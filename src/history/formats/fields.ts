@@ -182,6 +182,7 @@ export function resolveColumns(
       return `the columns ${candidates.map((at) => names[at]).join(' and ')} could both be "${field}": choose one with --map ${field}=COLUMN.`;
     const [at = 0] = candidates;
     columns[field] = at;
+    if (field === 'result' && /^(?:output|response)\./i.test(names[at] ?? '')) continue;
     if (AMBIGUOUS_NAMES[field]?.test(normalizeName(names[at] ?? '')) === true) uncertain.add(field);
   }
   // An event is instantaneous, so a row with a duration is a whole operation.

@@ -89,7 +89,7 @@ function isInterpreted(field: Field, row: ParsedRow, { f, type }: Json): boolean
       if (isAbsent || cell === null || columns.hasJepsenNames === true) return true;
       return type === 'info' || (type === 'fail' && isRead(f))
         ? isTransient(cellText(cell))
-        : columns.uncertain?.has(field) === true;
+        : columns.uncertain?.has(field) === true && !FAILURE.test(cellText(cell));
     case 'found':
       return isRead(f) && (isAbsent || cell === 'true');
     case 'old':

@@ -66,7 +66,7 @@ export function normalizeOperationName(word: string): string {
 const SYNONYMS: Readonly<Record<string, string>> = {
   ...{ r: 'read', get: 'read', load: 'read', fetch: 'read', select: 'read' },
   ...{ w: 'write', set: 'write', put: 'write', post: 'write', update: 'write', store: 'write' },
-  ...{ lookup: 'read', getdata: 'read', setdata: 'write' },
+  ...{ lookup: 'read', getdata: 'read', setdata: 'write', upsert: 'write' },
   ...{ del: 'delete', lock: 'acquire', unlock: 'release' },
   ...{ trylock: 'acquire', tryacquire: 'acquire' },
   ...{ compareandset: 'cas', compareandswap: 'cas', compareexchange: 'cas' },
