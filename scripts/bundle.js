@@ -23,7 +23,7 @@ const OPTIONAL = [
 
 /** Most entry points import some of these small modules, so each would otherwise become a chunk of its own. */
 const SMALL_MODULES =
-  /\/src\/base\/(file-error|first-where|fold|format|get-or-create|given|nearest|printable|shell-quote|wrap)\.ts$/;
+  /\/src\/(base\/(file-error|first-where|fold|format|get-or-create|given|nearest|printable|shell-quote|wrap)|checkers\/(decline|weak)|history\/(event-values|exact-numbers|written))\.ts$/;
 
 /** These must exist once in a process: a class that is compared by identity, and process-wide state. */
 const SINGLETONS = /\/base\/(user-error|invocation|secrets)\.ts$/;
