@@ -114,7 +114,9 @@ export class RecordedOrder {
     const kind = `${recorded.src} ${recorded.dest} ${String(recorded.body.type)}`;
     const missed = this.#missed.get(kind) ?? 0;
     const [min, max] = TIMEOUT_BOUNDS_MS;
-    const timeoutMs = missed >= MAX_TIMEOUTS ? 0 : Math.min(max, Math.max(min, 3 * tookMs));
+    // The first response also waits for the process to start, which depends on the load of the machine.
+    const expectedMs = recorded.body.type === 'init_ok' ? max : 3 * tookMs;
+    const timeoutMs = missed >= MAX_TIMEOUTS ? 0 : Math.min(max, Math.max(min, expectedMs));
     const until = performance.now() + timeoutMs;
     let similarSince: number | undefined;
     for (;;) {
