@@ -164,7 +164,8 @@ export function driverConforms(kind: ClusterKind): void {
         false,
         true,
       ]);
-      expect(await readLog('n2')).toMatch(/shutting down.*received ready/s);
+      // The log of a remote member arrives after its response.
+      await expect.poll(() => readLog('n2'), POLL).toMatch(/shutting down.*received ready/s);
       expect(events).toEqual([]);
     });
 
