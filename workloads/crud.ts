@@ -1,6 +1,7 @@
 /** Creates, reads, updates and deletes keys. Values are unique, but a key may be absent many times. */
 import type { Workload } from '../src/harness/clients/workload.ts';
 import {
+  compareAndSet,
   freshValue,
   initUniqueValues,
   pickWeighted,
@@ -26,6 +27,8 @@ const crud: Workload<UniqueValuesState> = {
     const value = freshValue(state);
     return { f, key, value: f === 'cas' ? [random.chance(1, 4) ? null : seen, value] : value };
   },
+
+  race: compareAndSet,
 };
 
 export default crud;

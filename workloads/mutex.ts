@@ -42,6 +42,8 @@ const mutex: Workload<State> = {
     return { f: 'cas', key, value: [seen, state.token] };
   },
 
+  race: (state, at) => mutex.next(state, at),
+
   update(state, event) {
     if (event.f !== 'cas' || event.type === 'invoke') return;
     const [, next] = event.value as readonly [Value, number];

@@ -7,6 +7,7 @@
  */
 import type { Workload } from '../src/harness/clients/workload.ts';
 import {
+  compareAndSet,
   pickWeighted,
   freshValue,
   initUniqueValues,
@@ -33,6 +34,9 @@ const rmw: Workload<UniqueValuesState> = {
     const value = freshValue(state);
     return f === 'cas' ? { f, key, value: [seen ?? null, value] } : { f: f ?? 'write', key, value };
   },
+
+  race: (state, at) =>
+    isCounter(at.key, state.mix) ? { f: 'add', key: at.key, value: 1 } : compareAndSet(state, at),
 };
 
 /**

@@ -23,7 +23,7 @@ const MICRO_OP_NAMES: Readonly<Record<string, string>> = {
 
 /** Wraps a workload, which may use only read, append and write. */
 export function transactional<S>(single: Workload<S>): Workload<State<S>> {
-  const { final: _, update: __, ...sharedFields } = single;
+  const { final: _, update: __, race: ___, ...sharedFields } = single;
   return {
     ...sharedFields,
     transactions: true,

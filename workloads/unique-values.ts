@@ -2,7 +2,7 @@
  * Helpers for the register workloads: weighted choice, and values that are written only once per run, so that every
  * read identifies the write that it saw.
  */
-import type { Op } from '../src/base/operation.ts';
+import type { Op, Value } from '../src/base/operation.ts';
 import type { Random } from '../src/base/random.ts';
 import type { WorkloadOptions } from '../src/harness/clients/workload.ts';
 
@@ -32,6 +32,14 @@ export function readOrWrite(state: UniqueValuesState, key: number, random: Rando
   return pickWeighted(random, state.mix, ['read', 'write']) === 'write'
     ? { f: 'write', key, value: freshValue(state) }
     : { f: 'read', key, value: null };
+}
+
+/** Returns a compare-and-set from `seen` to a fresh value, or undefined if the mix excludes that operation. */
+export function compareAndSet(
+  state: UniqueValuesState,
+  { key, seen = null }: { readonly key: number; readonly seen: Value | undefined },
+): Op | undefined {
+  return state.mix['cas'] ? { f: 'cas', key, value: [seen, freshValue(state)] } : undefined;
 }
 
 /** Picks one of the names at random according to its weight. Returns undefined if all weights are 0. */

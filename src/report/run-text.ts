@@ -46,6 +46,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['tested', describeTest(results)],
     ['upgrade', describeUpgrade(results)],
     ...labelRows('operations', verbose ? latencyTable(results) : outcomeTable(results)),
+    ['races', describeRaces(results)],
     ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
     ['detected', describeOnlineViolation(results)],
@@ -140,6 +141,11 @@ function latencyTable(results: Results): string[] {
     latency(counts.p99Ms),
   ]);
   return aligned([['name', ...outcomes, 'median', 'p99'], ...rows], [1, 2, 3, 4, 5, 6]);
+}
+
+function describeRaces({ races }: Results): string | undefined {
+  if (races === undefined) return undefined;
+  return `${count(races)} between compare-and-sets that expected the same current value`;
 }
 
 function listErrors({ errors }: Results, limit: number): string[] {

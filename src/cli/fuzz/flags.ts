@@ -111,6 +111,9 @@ export const FUZZ_FLAGS = {
       char: 'r',
       description: 'operations per second, or max',
     }),
+    races: Flags.boolean({
+      description: 'make clients update a key from the same state at the same moment',
+    }),
     keys: Flags.integer({ description: 'number of keys in use at a time (default: 10)' }),
     'ops-per-key': Flags.integer({
       description: 'replace a key after this many operations; 0 never replaces it',

@@ -4,6 +4,8 @@ import type { Fault } from '../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { openRecorder, type Recorder } from '../../history/recorder.ts';
 import { ClientPool, type ClientPoolOptions } from './client-pool.ts';
+import crud from '../../../workloads/crud.ts';
+import { countRaces } from './count-races.ts';
 import { runFinalReads, type FailedRead } from './final-reads.ts';
 import { KeyPool } from './key-pool.ts';
 import { MapSystem } from './map-system.case.ts';
@@ -263,4 +265,75 @@ test('finally reads every key on every node from a new process, and reports fail
   expect(new Set(events.map(({ process }) => process))).toEqual(new Set([40, 41, 42]));
   const served = events.filter(({ type }) => type === 'ok');
   expect(served).toHaveLength(4);
+});
+
+describe('races', () => {
+  const run = async (overrides: Overrides) => {
+    const keys = new KeyPool({ keys: 1, opsPerKey: 5000, distribution: 'uniform' });
+    const options = { workload: crud, keys, slots: 1, clients: 9, ops: 2000, races: true };
+    return (await runPool(new MapSystem({ seed: 1, nodes: 3 }), { ...options, ...overrides }))
+      .events;
+  };
+  /** Returns the groups of simultaneous invocations that all expect the same value. */
+  const listRounds = (events: readonly HistoryEvent[]) =>
+    [...Map.groupBy(invokes(events), ({ time }) => time).values()].filter(
+      (group) =>
+        group.length > 1 &&
+        group.every((event) => event.f === 'cas' && expected(event) === expected(group[0])),
+    );
+  const expected = (event?: HistoryEvent) => (event?.value as unknown[] | undefined)?.[0];
+
+  test('contend from different nodes for present, new and deleted keys', async () => {
+    const events = await run({});
+    assertWellFormed(events);
+    expect(invokes(events)).toHaveLength(2000);
+    expect(countRaces(events)).toBeGreaterThan(2 * countRaces(await run({ races: false }))!);
+    const states = listRounds(events).map((group) => {
+      expect(new Set(group.map(({ node }) => node)).size).toBe(Math.min(3, group.length));
+      if (expected(group[0]) !== null) return 'present';
+      return events.find(({ key }) => key === group[0]?.key) === group[0] ? 'new' : 'deleted';
+    });
+    expect(new Set(states)).toEqual(new Set(['present', 'new', 'deleted']));
+  });
+
+  test('keep the rate', async () => {
+    const events = await run({ pacing: { opsPerSecond: 100 } });
+    expect(events.at(-1)!.time / 1e9).toBeCloseTo(20, 0);
+  });
+
+  test('start on request, without the clients of a blocked node', async () => {
+    const events = await run({
+      ops: 20,
+      pacing: { opsPerSecond: 1 },
+      before: (system, pool) => {
+        system.mood('n1', 'silent');
+        system.at(1.1e9, () => pool.race());
+      },
+    });
+    expect(listRounds(events)[0]?.[0]?.time).toBe(1.3e9);
+  });
+
+  test.each([
+    ['a winner and a loser', 'a1 b1 a:ok b:mismatch', 1],
+    ['two winners and a loser', 'a1 b1 c1 a:ok b:ok c:conflict', 1],
+    ['an outdated value', 'a1 b1 a:mismatch b:mismatch', 0],
+    ['different values', 'a1 b2 a:ok b:mismatch', 0],
+    ['no overlap', 'a1 a:ok b1 b:mismatch', 0],
+    ['a rejected request', 'a1 b1 a:ok b:NOTSERVING', 0],
+  ])('are counted for %s', (_, script, count) => {
+    const events = script.split(' ').map((word, index): HistoryEvent => {
+      const [, error] = word.split(':');
+      const event = {
+        index,
+        time: index,
+        process: word[0]!,
+        f: 'cas',
+        key: 0,
+        value: [word[1]!, index],
+      };
+      if (error === undefined) return { ...event, type: 'invoke' };
+      return error === 'ok' ? { ...event, type: 'ok' } : { ...event, type: 'fail', error };
+    });
+    expect(countRaces(events)).toBe(count);
+  });
 });

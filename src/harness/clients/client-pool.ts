@@ -10,6 +10,7 @@ import type { Recorder } from '../../history/recorder.ts';
 import type { System } from '../target.ts';
 import type { KeyPool } from './key-pool.ts';
 import { type Burst, type Pacing, planBursts } from './pacing.ts';
+import { Races } from './races.ts';
 import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
 
@@ -25,6 +26,8 @@ export interface ClientPoolOptions<S = unknown> {
   readonly clients: number;
   readonly ops: number;
   readonly pacing: Pacing;
+  /** Whether several clients periodically update one key at the same moment. */
+  readonly races?: boolean | undefined;
   /** The fault schedule, around which bursts are planned. */
   readonly faults: readonly Fault[];
   /** The end of the schedule, relative to the first operation. Any remaining operations then run back to back. */
@@ -64,6 +67,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   #cancels: (() => void)[] = [];
   /** The planned operations that are due, by client. */
   readonly #planned: Op[][];
+  readonly #races: Races<S> | undefined;
 
   constructor(options: ClientPoolOptions<S>) {
     this.#options = options;
@@ -82,6 +86,22 @@ export class ClientPool<S = unknown> implements WorkerPool {
         options.random.split(`client ${w}`),
       );
     });
+    if (options.races === true && options.operations === undefined)
+      this.#races = new Races({
+        ...options,
+        workers: this.workers,
+        random: options.random.split('races'),
+        canInvoke: () => !this.#stopped && this.#remaining > 0,
+      });
+  }
+
+  get suspended(): boolean {
+    return this.#races?.active === true;
+  }
+
+  /** Starts a race now, if the run has races. */
+  race(): void {
+    this.#races?.start();
   }
 
   /** Starts the clients. The system's current time becomes time 0 of the run. */
@@ -149,6 +169,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#inFlight += 1;
     this.#options.keys.recordInvocation(op.key);
     const event = this.#options.recorder.invoke(worker.process, op, worker.node);
+    this.#races?.invoked(event);
     this.#publish(event);
     return event;
   }
@@ -157,6 +178,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     const event = this.#options.recorder.complete(invocation, outcome);
     this.#inFlight -= 1;
     if (outcome.type === 'info') this.#options.keys.unknown(invocation.key as number);
+    this.#races?.completed(invocation, outcome);
     this.#publish(event, invocation);
     this.#checkDone();
   }
@@ -222,7 +244,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
       const worker = this.workers[this.#nextWorker++ % this.count] as Worker;
       if (!worker.idle || worker.due > 0) continue;
       this.#tickets -= 1;
-      worker.due = 1;
+      worker.due += 1;
       worker.wake();
     }
   }

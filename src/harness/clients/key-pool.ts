@@ -45,6 +45,11 @@ export class KeyPool {
     return this.#slots[slot] as number;
   }
 
+  /** Replaces the key in a slot with a fresh one, unless keys have no quota. */
+  renew(slot: number): void {
+    if (this.#options.opsPerKey > 0) this.#retire(this.at(slot));
+  }
+
   /** Records an invocation on the key. */
   recordInvocation(key: number): void {
     const count = this.#count(key);

@@ -196,6 +196,9 @@ export class MapSystem implements System {
       case 'write':
         this.#write(op.key, op.value);
         return { type: 'ok', value: op.value };
+      case 'delete':
+        this.#write(op.key, null);
+        return { type: 'ok', value: null };
       case 'getset':
         this.#write(op.key, op.value);
         return { type: 'ok', value: op.value, result: old };

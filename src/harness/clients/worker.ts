@@ -15,6 +15,8 @@ export interface WorkerPool {
   readonly system: Pick<System, 'nowNs' | 'at'>;
   /** The number of clients, which is also the increment between a worker's process ids. */
   readonly count: number;
+  /** Whether ordinary operations are suspended. The pool wakes the workers afterwards. */
+  readonly suspended: boolean;
   /** Returns the worker's next operation, if any remain. */
   next(worker: Worker): Op | 'wait' | 'done';
   invoked(worker: Worker, op: Op): HistoryEvent;
@@ -75,7 +77,7 @@ export class Worker {
 
   /** Invokes the next operation if the worker is idle and one is due. */
   wake(): void {
-    if (!this.idle || this.due <= 0) return;
+    if (!this.idle || this.due <= 0 || this.#pool.suspended) return;
     const op = this.#pool.next(this);
     if (op === 'done') {
       this.#ended = true;
@@ -86,8 +88,7 @@ export class Worker {
       this.#sleep(WAIT_NS);
       return;
     }
-    this.due -= 1;
-    this.#submit(op);
+    this.submit(op);
   }
 
   close(): void {
@@ -95,7 +96,9 @@ export class Worker {
     this.#session.close();
   }
 
-  #submit(op: Op): void {
+  /** Invokes an operation on an idle worker. If none was due, the worker skips a later one to keep the run's pace. */
+  submit(op: Op): void {
+    this.due -= 1;
     this.busy = true;
     const connectCount = this.#connectCount;
     const invocation = this.#pool.invoked(this, op);

@@ -64,6 +64,11 @@ export interface Workload<S = unknown> {
       readonly seen: Value | undefined;
     },
   ): Op | 'wait' | 'done';
+  /**
+   * With `--races`, returns a client's conditional update of the key. All contenders get the same `seen`, which is the
+   * last value that any client observed. If it is omitted or returns undefined, `next` supplies the operation.
+   */
+  race?(s: S, at: Parameters<Workload['next']>[1]): Op | 'wait' | 'done' | undefined;
   update?(s: S, event: HistoryEvent): void;
   /**
    * Creates the adapter of one client. Without it, the target receives the operations as they are recorded. With it, the

@@ -127,6 +127,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       count,
       timeoutMs: Math.round(planClientTimeout(request, context) * scale),
       pacing,
+      ...(request.races === true && { races: true }),
     },
     // The load of an upgrade ends with its schedule.
     ops:

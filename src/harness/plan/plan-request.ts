@@ -78,6 +78,8 @@ export interface PlanRequest {
   readonly timeLimitS?: number | undefined;
   /** Operations per second, or `max`. */
   readonly rate?: string | undefined;
+  /** Whether several clients periodically update one key at the same moment. */
+  readonly races?: boolean | undefined;
   /** The faults in the syntax of `--nemesis`, or paths of users' modules. */
   readonly nemesis?: readonly string[] | undefined;
   readonly nemesisIntervalS?: number | undefined;
@@ -133,6 +135,7 @@ export const FLAGS = {
   ops: 'ops',
   timeLimitS: 'time-limit',
   rate: 'rate',
+  races: 'races',
   nemesis: 'nemesis',
   groups: 'group',
   aim: 'aim',

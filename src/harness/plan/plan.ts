@@ -82,6 +82,8 @@ export interface Plan {
     readonly count: number;
     readonly timeoutMs: number;
     readonly pacing: Pacing;
+    /** If set, several clients periodically update one key at the same moment. */
+    readonly races?: true;
   };
   readonly ops: number;
   readonly timeLimitMs: number;

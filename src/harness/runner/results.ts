@@ -3,6 +3,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
+import { countRaces } from '../clients/count-races.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import { formatFault } from '../nemesis/fault-text.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -81,6 +82,8 @@ export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipp
   readonly interrupted: boolean;
   /** The outcomes of the workload's operations, excluding the final reads. */
   readonly outcomes: Readonly<Record<'ok' | 'mismatch' | 'fail' | 'info', number>>;
+  /** With `--races`, how often concurrent compare-and-sets expected the same current value. */
+  readonly races?: number;
   /** The number of final reads, which cover every key on every node after healing. */
   readonly finalReads: number;
   /** The final write that tests recovery, if the run performed one. */
@@ -164,6 +167,7 @@ export function makeResults(parts: ResultParts): Results {
     durationMs: Math.round(runRecord.durationNs / 1e6),
     interrupted: runRecord.interrupted,
     outcomes: tally.outcomes,
+    ...given({ races: plan.clients.races && countRaces(events) }),
     finalReads: events.filter(({ type }) => type === 'invoke').length - tally.invoked,
     ...given({ finalWrite: runRecord.finalWrite }),
     operations: tally.metrics(),

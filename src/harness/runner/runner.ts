@@ -130,6 +130,7 @@ export class Runner {
       ops: plan.operations?.length ?? plan.ops,
       operations: plan.operations,
       pacing: plan.clients.pacing,
+      races: plan.clients.races,
       faults: plan.faults,
       endNs: scheduleEndNs(plan.faults),
       random: random(plan.seed).split('clients'),
@@ -154,6 +155,7 @@ export class Runner {
         const { id, kind, shape } = fault;
         const report = { nodes, links, counters, bitten, error };
         this.#sample({ type: 'fault', phase, id, kind, shape, ...report });
+        this.#clients.race();
         // An operator would not upgrade the next node either.
         if (kind === 'upgrade' && phase === 'stop' && error !== undefined) this.#stopWork();
       },
