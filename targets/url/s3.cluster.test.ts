@@ -36,6 +36,8 @@ describe.runIf(server)('s3', () => {
   testUrlClient({
     rejection: /SignatureDoesNotMatch/,
     commitRequest: /^PUT /,
+    // MinIO ignored If-Match on a deleted object until September 2025 (minio/minio#21526), so there is no `cas`.
+    flags: ['--mix', 'read=2,write=2,delete=1'],
     async start(context) {
       const [plain, tls] = context.ports;
       host = `127.0.0.1:${plain}`;

@@ -58,6 +58,8 @@ export interface UrlClientCase {
   readonly commitRequest: RegExp;
   /** Whether the system is a queue, which has `enqueue` and `dequeue` instead of `write` and `read`. */
   readonly isQueue?: boolean;
+  /** Further flags of `hermes fuzz`. */
+  readonly flags?: readonly string[];
   /** Pass `bin/run.js` to run the build instead of the sources. */
   readonly script?: string;
 }
@@ -99,6 +101,7 @@ export function testUrlClient(subject: UrlClientCase): void {
       ...'fuzz --ops 60 --rate max --concurrency 2 --seed 1'.split(' '),
       ...['--address', tlsUrl(password), '--ca', context.ca, '--store', store],
       ...(server.client === undefined ? [] : ['--client', server.client]),
+      ...(subject.flags ?? []),
     ];
     const ended = await start(argv, { HERMES_STATE: join(store, 'state') }, subject.script).ended;
     const files = readdirSync(store, { recursive: true, withFileTypes: true })
