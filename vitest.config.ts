@@ -110,7 +110,10 @@ function find(patterns: string | readonly string[], exclude: readonly string[] =
   return globSync(patterns, { cwd: import.meta.dirname, exclude });
 }
 
-/** `--mode quick` is `npm test`, and `--mode rest` is what CI runs after it. Any other mode runs everything. */
+/**
+ * `--mode quick` is `npm test`, `--mode rest` is what CI runs after it, and `--mode nightly` is what CI leaves out. Any
+ * other mode runs everything.
+ */
 function selectTests(
   mode: string,
 ): Record<'isolated' | 'transformed' | 'shared' | 'cluster', string[]> {
@@ -121,7 +124,8 @@ function selectTests(
   const conformance = find(CONFORMANCE);
   const files = find(TESTS).filter((file) => {
     if (mode === 'quick') return !isSlow(file);
-    return mode !== 'rest' || isSlow(file) || conformance.includes(file);
+    if (mode === 'rest') return (isSlow(file) && !isNightly(file)) || conformance.includes(file);
+    return mode !== 'nightly' || isNightly(file);
   });
   const shared = new Set(find(`${SHARED}/**/*.test.ts`, NEEDS_ISOLATION));
   const unit = files.filter((file) => !isCluster(file));
@@ -145,7 +149,11 @@ class LongestFirst extends BaseSequencer {
 }
 
 function isCluster(file: string): boolean {
-  return file.endsWith('.cluster.test.ts');
+  return file.endsWith('.cluster.test.ts') || isNightly(file);
+}
+
+function isNightly(file: string): boolean {
+  return file.endsWith('.nightly.test.ts');
 }
 
 export default defineConfig(({ mode }) => {
