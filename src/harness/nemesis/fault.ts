@@ -12,6 +12,8 @@ export interface Fault extends FaultFields {
   readonly kind: FaultKind;
   /** If set, the fault is injected only after an operation with this name succeeds at or after `atNs`. */
   readonly after?: OpName;
+  /** If set, that operation must succeed on one of the fault's nodes. */
+  readonly afterOnNode?: boolean;
   /** If set, the fault is injected only when such a message is delivered at or after `atNs`. */
   readonly onMessage?: MessageTrigger;
   /** How long the fault waits for its trigger before it is injected anyway. The default is `forNs`. */

@@ -80,7 +80,7 @@ const KIND_WEIGHTS: Readonly<Record<FaultKind, number>> = {
 const RECOVERY_WEIGHT = 4;
 
 /** How long a fault waits for the cluster to recover from the previous one, and then for its trigger. */
-const WAIT_FAILOVERS = 3;
+export const WAIT_FAILOVERS = 3;
 
 /** Returns the faults in time order. Every shape in `choices` must be possible on these nodes. */
 export function buildFittedSchedule(

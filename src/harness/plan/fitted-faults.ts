@@ -11,6 +11,8 @@ import type { PlanRequest } from './plan-request.ts';
 
 /** The word in `--nemesis` that selects fitted schedules. */
 export const FITTED = 'fitted';
+/** The word that selects schedules in which the same faults follow each other on one node. */
+export const COMBINED = 'combined';
 
 export interface FittedFaults {
   readonly usable: readonly FaultChoice[];

@@ -43,3 +43,27 @@ test('a single node gets disk errors, but has no minority to damage', () => {
   expect(plan('disk:eio', 1, {}, ['n1'])).not.toEqual([]);
   expect(() => plan('corrupt', 1, {}, ['n1'])).toThrow('not possible with 1 node');
 });
+
+test('combined faults stay on one data node of a Compose project', () => {
+  const groups = [['db1', 'db2'], ['coordinator']];
+  const context = {
+    capabilities: fromKeys(FAULT_KINDS, () => true),
+    nemeses: new Map(),
+    subject: { target: {} },
+    operations: ['write'],
+    workload: { needs: ['write'], mix: {} },
+    services: { groups, aimed: groups.flat(), spared: [], data: groups[0] },
+  } as unknown as PlanContext;
+  const targets = SEEDS.map((seed) => {
+    const { schedule } = planNemesis(
+      { nemesis: ['combined'] },
+      [],
+      context,
+      ['db1'],
+      5,
+      random(seed),
+    );
+    return [...new Set(schedule.faults.flatMap(({ nodes }) => nodes))].join();
+  });
+  expect(new Set(targets)).toEqual(new Set(groups[0]));
+});

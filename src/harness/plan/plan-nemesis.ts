@@ -4,14 +4,15 @@ import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FaultKind, Nemesis, Schedule } from '../nemesis/fault.ts';
 import { customSchedule, buildSchedule, stretchFaults } from '../nemesis/fault-schedule.ts';
-import { buildFittedSchedule } from '../nemesis/fitted-schedule.ts';
+import { buildCombinedSchedule } from '../nemesis/combined-schedule.ts';
+import { buildFittedSchedule, type FittedOptions } from '../nemesis/fitted-schedule.ts';
 import { aimAtGroups, placeholderNodes } from '../nemesis/groups.ts';
 import { KINDS } from '../nemesis/kinds.ts';
 import { type FaultChoice, formatNemesis, parseNemesis } from '../nemesis/nemesis.ts';
 import { addUpgradeSteps } from '../nemesis/upgrade-schedule.ts';
 import type { PlanContext } from './plan-context.ts';
 import { requirePositive } from './plan-numbers.ts';
-import { FITTED, selectFittedFaults } from './fitted-faults.ts';
+import { COMBINED, FITTED, selectFittedFaults } from './fitted-faults.ts';
 import type { Plan } from './plan.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -87,10 +88,12 @@ export function planNemesis(
       ? undefined
       : requirePositive('--nemesis-interval', request.nemesisIntervalS) * 1e9;
   const draw = { request, context, nodes, durationNs, intervalNs, source };
+  const style = [COMBINED, FITTED].find((word) => builtInNames?.includes(word));
   const { schedule: builtInSchedule, words: builtInWords } =
-    builtInNames?.includes(FITTED) === true
+    builtInNames !== undefined && style !== undefined
       ? drawFitted(
-          builtInNames.filter((word) => word !== FITTED),
+          style,
+          builtInNames.filter((word) => word !== FITTED && word !== COMBINED),
           draw,
         )
       : drawClassic(builtInNames, bugs, draw);
@@ -106,7 +109,7 @@ export function planNemesis(
     ),
   );
   const builtIn =
-    services === undefined
+    services === undefined || style === COMBINED
       ? builtInSchedule.faults
       : aimAtGroups(source.split('groups'), builtInSchedule.faults, services, clientNodes);
   const faults = withTrigger(
@@ -177,18 +180,19 @@ function drawClassic(
 }
 
 function drawFitted(
+  style: string,
   names: readonly string[],
   { request, context, nodes, durationNs, intervalNs, source }: Draw,
 ): BuiltInNemesis {
   // The parser rejects `none` only if it also sees another word.
   if (names.includes('none')) parseNemesis([...names, FITTED]);
-  const { workload, subject } = context;
+  const { workload, subject, services, capabilities } = context;
   const { usable, skipped } = selectFittedFaults(parseNemesis(names), request, nodes, context);
   const failoverNs = planFittedFailover(request, context) * 1e6;
   const mix = planMix(request.mix, workload, context);
   // With --nemesis-after, every fault waits for that operation instead of a message.
   const usesMessageTypes = context.runtime === 'sim' && request.nemesisAfter === undefined;
-  const faults = buildFittedSchedule(source.split('faults'), usable, nodes, {
+  const options: FittedOptions = {
     durationNs: durationNs ?? Math.max(DEFAULT_SCHEDULE_NS, DEFAULT_FAILOVERS * failoverNs),
     failoverNs,
     intervalNs,
@@ -197,8 +201,17 @@ function drawFitted(
     real: context.runtime !== 'sim',
     messageTypes: usesMessageTypes ? subject.simulator?.classifyMessages() : undefined,
     triggers: listTriggers(usedOperations(workload, mix, usesTransactions(workload, context)), mix),
-  });
-  return { schedule: { faults, skipped }, words: [FITTED, ...names] };
+  };
+  const dataNodes = services?.aimed.filter((node) => services.data?.includes(node)) ?? [];
+  const faults =
+    style === FITTED
+      ? buildFittedSchedule(source.split('faults'), usable, nodes, options)
+      : buildCombinedSchedule(source.split('faults'), usable, services?.groups.flat() ?? nodes, {
+          ...options,
+          candidates: dataNodes.length > 0 ? dataNodes : (services?.aimed ?? nodes),
+          hasLeader: services === undefined && typeof capabilities['kill:leader'] !== 'string',
+        });
+  return { schedule: { faults, skipped }, words: [style, ...names] };
 }
 
 /** Returns the least frequent updates, because a fault follows a frequent operation closely without waiting for it. */

@@ -162,3 +162,16 @@ test('the gap in a sequence begins at the next success, or when recoveryNs has p
   untilIdle();
   expect(run.records.map(({ startNs }) => startNs)).toEqual([1.5e9, 3.5e9, 9e9]);
 });
+
+test('a fault can wait for an operation on its own node', () => {
+  const { run, system, untilIdle } = createFixture(0, {
+    ...CUT,
+    after: 'write',
+    afterOnNode: true,
+  });
+  run.start();
+  system.at(1.2e9, () => run.after('write', 'n2'));
+  system.at(1.4e9, () => run.after('write', 'n1'));
+  untilIdle();
+  expect(run.records[0]?.startNs).toBe(1.4e9);
+});

@@ -140,11 +140,13 @@ export class NemesisRun {
   }
 
   /** Reports a successful operation, which triggers the faults that wait for it. */
-  after(f: OpName): void {
+  after(f: OpName, node: NodeName = ''): void {
     if (this.#stopped) return;
     for (const resume of this.#recovering) resume();
-    for (const entry of this.#entries)
-      if (entry.waits !== undefined && entry.fault.after === f) this.#beginIfIdle(entry);
+    for (const entry of this.#entries) {
+      if (entry.waits === undefined || entry.fault.after !== f) continue;
+      if (entry.fault.afterOnNode !== true || entry.nodes.includes(node)) this.#beginIfIdle(entry);
+    }
   }
 
   /** Stops injecting faults and heals the active ones. It is idempotent. */

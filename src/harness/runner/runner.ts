@@ -138,7 +138,7 @@ export class Runner {
         this.#tally.take(event, invocation);
         this.#checkOnline(event);
         if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
-        if (event.type === 'ok') this.#nemesis.after(event.f);
+        if (event.type === 'ok') this.#nemesis.after(event.f, event.node);
       },
       onDone: () => {
         this.#clientsDone = true;
