@@ -64,8 +64,12 @@ export function gatherEvidence(member: MemberDescription): Evidence {
     !REPLICATION.test(word) &&
     !GENERIC.test(word) &&
     !prefixes.some((each) => word.startsWith(each));
+  const isNumberedMember =
+    /\d/.test(subcommand) &&
+    [member.name, ...member.references].map(nameStem).includes(nameStem(subcommand));
   // The argument of a script is usually the member's own name.
-  const isSubcommand = /^[a-z-]+$/.test(subcommand) && !program.endsWith('.sh');
+  const isSubcommand =
+    /^[a-z-]+\d?$/.test(subcommand) && !program.endsWith('.sh') && !isNumberedMember;
   return {
     ...member,
     program,

@@ -120,6 +120,13 @@ test.each<[string, Sketch, string, string]>([
     '*n1 n2 | *n3 n4, roach-init (set-up)',
   ],
   [
+    'a subcommand with a digit',
+    { master: 'weed master', 'api1 api2': 'weed s3' },
+    'api1',
+    '*api1 api2 | master',
+  ],
+  ['a member as the argument', { n1: 'kv kv', 'n2 n3': 'kv kv n1' }, 'n1', '*n1 n2 n3'],
+  [
     'storage that nothing names',
     {
       pd: 'x/pd',
