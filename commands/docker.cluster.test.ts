@@ -68,12 +68,12 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
 
   test('records, checks and traces a run, then removes its containers', async () => {
     const words =
-      'fuzz --nodes 3 --ops 400 --nemesis kill:one --time-limit 4 --seed 1 --memory 512m'.split(
+      'fuzz --nodes 3 --ops 400 --nemesis kill:one --time-limit 8 --seed 1 --memory 512m'.split(
         ' ',
       );
     const ran = await hermes(...words, '--trace', '--store', store);
     expect(ran.stderr).toMatch(/hermes, 3 nodes, docker/);
-    expect(ran.stdout).toMatch(/✔ valid/);
+    expect(ran.stdout, ran.stdout).toMatch(/✔ valid/);
     expect(ran.stdout).toMatch(/--memory 512m/);
     expect(ran.code).toBe(0);
     expect(await listEngineResources(state.root)).toEqual([]);

@@ -25,6 +25,7 @@ export interface FaultSiteContext {
 
 const READY_TIMEOUT_MS = 1_000;
 const STATUS_TIMEOUT_MS = 200;
+const STATUS_RETRY_TIMEOUT_MS = 1_000;
 const RETRY_DELAY_MS = 100;
 
 export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
@@ -110,10 +111,15 @@ async function fetchStatuses(
 ): Promise<readonly NodeStatus[] | undefined> {
   const target = await context.target().catch(() => undefined);
   if (target?.status === undefined) return undefined;
-  const requests = context.cluster.infos.map(async (info) =>
-    target.status?.(info, AbortSignal.timeout(STATUS_TIMEOUT_MS)).catch(() => undefined),
-  );
-  return (await Promise.all(requests)).filter((status) => status !== undefined);
+  const fetchAll = async (timeoutMs: number): Promise<NodeStatus[]> => {
+    const requests = context.cluster.infos.map(async (info) =>
+      target.status?.(info, AbortSignal.timeout(timeoutMs)).catch(() => undefined),
+    );
+    return (await Promise.all(requests)).filter((status) => status !== undefined);
+  };
+  const statuses = await fetchAll(STATUS_TIMEOUT_MS);
+  // On an overloaded machine all nodes may respond late, and a kill would then spare its victim as the last survivor.
+  return statuses.length > 0 ? statuses : fetchAll(STATUS_RETRY_TIMEOUT_MS);
 }
 
 /** A node is assumed to be ready if the target cannot be reloaded, for example because its file changed. */
