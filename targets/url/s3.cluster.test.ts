@@ -36,7 +36,7 @@ describe.runIf(server)('s3', () => {
   testUrlClient({
     rejection: /SignatureDoesNotMatch/,
     commitRequest: /^PUT /,
-    // MinIO ignored If-Match on a deleted object until September 2025 (minio/minio#21526), so there is no `cas`.
+    // MinIO's conditional writes are not atomic (docs/reports/minio-versioned-write.md), so the mix has no `cas`.
     flags: ['--mix', 'read=2,write=2,delete=1'],
     async start(context) {
       const [plain, tls] = context.ports;

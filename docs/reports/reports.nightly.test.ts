@@ -1,4 +1,4 @@
-/** Runs the reproduction scripts against the installed PostgreSQL. */
+/** Runs the reproduction scripts against the installed servers. */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -10,14 +10,19 @@ import postgres from '../../targets/postgres.ts';
 
 const [needed] = postgres.needs ?? [];
 const server = needed && findProgram(needed);
+const minio = findProgram({
+  program: 'minio',
+  package: 'minio-server',
+  folders: ['/opt/minio-server/bin'],
+});
 const NOBODY = { uid: 65_534, gid: 65_534 };
 
-async function runScript(script: string): Promise<string[]> {
+async function runScript(script: string, program = server): Promise<string[]> {
   const source = await readFile(new URL(script, import.meta.url), 'utf8'); // The user nobody cannot read the file.
   // The scripts' ports are in the ephemeral range, where a connection of another test may hold them.
   const ports = await freePorts('127.0.0.1', 3);
   const text = source.replaceAll(/\b5410([1-3])\b/g, (_, n: string) => `${ports[Number(n) - 1]}`);
-  const env = { ...process.env, PATH: `${dirname(server as string)}:${process.env['PATH']}` };
+  const env = { ...process.env, PATH: `${dirname(program as string)}:${process.env['PATH']}` };
   const user = process.getuid?.() === 0 ? NOBODY : {};
   const { stdout } = await promisify(execFile)('sh', ['-c', text], { cwd: '/', env, ...user });
   return stdout.trim().split('\n').slice(1);
@@ -46,3 +51,10 @@ test
     expect(after).toMatch(/^The pivot commits after the writer has: refused: /);
     expect(meanwhile).toMatch(/: (refused: |all commit; .* the reader read a = 1 and b = 0$)/);
   });
+
+test.skipIf(minio === undefined)('a versioned bucket of MinIO hides a write', async () => {
+  expect(await runScript('minio-versioned-write.sh', minio)).toEqual([
+    'unversioned: conditional PUT 200, plain PUT 200, GET returns plain',
+    'versioned: conditional PUT 200, plain PUT 200, GET returns conditional',
+  ]);
+});
