@@ -16,7 +16,7 @@ export const RECONFIGURATION = new Reconfiguration<ZabState>({
 });
 
 function proposeConfiguration(s: ZabState, members: Members): void {
-  propose(s, [{ term: s.era as number, members }]);
+  propose(s, [{ term: s.proposedEpoch as number, members }]);
 }
 
 /** Continues a reconfiguration once the leader knows that its entry is committed. */

@@ -7,7 +7,8 @@ import { broadcastHeartbeat, propose } from './leader.ts';
 import type { ZabState } from './state.ts';
 
 export const CLIENTS = new ClientHandler<ZabState>({
-  append: (s, writes, isRetry) => proposeWrites(s, writes, isRetry, s.era as number, propose),
+  append: (s, writes, isRetry) =>
+    proposeWrites(s, writes, isRetry, s.proposedEpoch as number, propose),
 
   /** ZB-16: in `sync` mode, as with ZooKeeper's sync, the leader does not confirm that it is still the leader. */
   confirmRead(s, to, readRequest) {

@@ -12,13 +12,13 @@ export const HEARTBEAT = 'heartbeat';
 export function startElection(s: ZabState): void {
   const { out, config } = s;
   if (s.role === 'leading' && s.leader !== null && out.quiet !== true)
-    out.event({ type: 'steps down', detail: s.era });
+    out.event({ type: 'steps down', detail: s.proposedEpoch });
   Object.assign(s, {
     role: 'looking',
     leader: null,
-    chief: null,
+    prospectiveLeader: null,
     arriving: null,
-    era: null,
+    proposedEpoch: null,
     chosen: false,
     peers: new Map(),
     rounds: [],
@@ -75,7 +75,7 @@ function sendNotifications(s: ZabState): void {
 
 /** ZB-1: handles an election notification. All nodes converge on the best known vote. */
 export function onNotification(s: ZabState, { id }: NodeRef, m: Notification): void {
-  if (s.chief === id && cannotLead(s, m)) return startElection(s);
+  if (s.prospectiveLeader === id && cannotLead(s, m)) return startElection(s);
   if (s.role !== 'looking') return reportLeader(s, id);
   // Ignore a vote from an earlier round. Its sender catches up when it receives this node's next periodic notification.
   if (m.search < s.search || !isActiveVoter(s)) return;

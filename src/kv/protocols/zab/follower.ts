@@ -13,7 +13,7 @@ export function startFollowing(s: ZabState, leaderId: NodeId): void {
   s.follows++;
   Object.assign(s, {
     role: 'following',
-    chief: leaderId,
+    prospectiveLeader: leaderId,
     heardUs: s.nowUs,
     agreed: 0,
     arriving: null,
@@ -22,13 +22,13 @@ export function startFollowing(s: ZabState, leaderId: NodeId): void {
 }
 
 function sendFollow(s: ZabState): void {
-  const { chief: followedLeader, promised, promiseLsn } = s;
-  if (followedLeader !== null)
-    s.out.send(followedLeader, { kind: 'FOLLOW', ...currentSession(s), promised }, promiseLsn);
+  const { prospectiveLeader, promised, promiseLsn } = s;
+  if (prospectiveLeader !== null)
+    s.out.send(prospectiveLeader, { kind: 'FOLLOW', ...currentSession(s), promised }, promiseLsn);
 }
 
 function currentSession({ incarnation, follows }: ZabState): Session {
-  return { life: incarnation, number: follows };
+  return { incarnation, number: follows };
 }
 
 /**
@@ -42,9 +42,9 @@ export function waitForLeader(s: ZabState): void {
 
 /** Records a message from the leader. Returns false if it is from another node or an earlier session. */
 function isCurrentSession(s: ZabState, from: NodeRef, m: Session): boolean {
-  const { chief: followedLeader, role, incarnation, follows } = s;
-  if (role !== 'following' || followedLeader !== from.id) return false;
-  if (m.life !== incarnation || m.number !== follows) return false;
+  const { prospectiveLeader, role, incarnation, follows } = s;
+  if (role !== 'following' || prospectiveLeader !== from.id) return false;
+  if (m.incarnation !== incarnation || m.number !== follows) return false;
   s.heardUs = s.nowUs;
   return true;
 }
@@ -55,13 +55,13 @@ export function onNewEpoch(s: ZabState, from: NodeRef, m: NewEpoch): void {
   if (!isCurrentSession(s, from, m) || epoch < s.promised) return;
   const { epoch: currentEpoch } = s;
   if (epoch > s.promised) {
-    Object.assign(s, { promised: epoch, promisedTo: { id: from.id, life: from.inc } });
+    Object.assign(s, { promised: epoch, promisedTo: { id: from.id, incarnation: from.inc } });
     s.promiseLsn = s.out.append({ kind: 'promised', epoch });
     if (s.config.bugs.has('epoch-first')) adoptEpoch(s, epoch);
   }
   // Two prospective leaders may have chosen the same epoch. The acknowledgement counts toward a quorum only for the
   // leader that first received this node's promise.
-  const promisedToSender = s.promisedTo?.id === from.id && s.promisedTo.life === from.inc;
+  const promisedToSender = s.promisedTo?.id === from.id && s.promisedTo.incarnation === from.inc;
   const history = { of: currentEpoch, last: positionAt(s, lastIndex(s)), counts: promisedToSender };
   const requiredLsn = Math.max(s.promiseLsn, durableLsnFor(s, lastIndex(s)));
   s.out.send(from.id, { kind: 'EPOCHOK', ...currentSession(s), epoch, ...history }, requiredLsn);
@@ -93,7 +93,7 @@ export function onPropose(s: ZabState, from: NodeRef, m: Propose): void {
   const last = appendBatch(s, m);
   s.agreed = Math.max(s.agreed, last);
   if (m.up) {
-    s.leader = s.chief;
+    s.leader = s.prospectiveLeader;
     commitTo(s, Math.min(m.commit, s.agreed));
     s.current ||= s.commit >= m.commit;
   }
@@ -102,7 +102,7 @@ export function onPropose(s: ZabState, from: NodeRef, m: Propose): void {
 }
 
 export function onSnapshotChunk(s: ZabState, from: NodeRef, m: SnapshotChunk): void {
-  if (s.role !== 'following' || s.chief !== from.id || m.term !== s.promised) return;
+  if (s.role !== 'following' || s.prospectiveLeader !== from.id || m.term !== s.promised) return;
   s.heardUs = s.nowUs;
   receiveChunk(s, from.id, m, installSnapshot);
 }

@@ -31,32 +31,34 @@ export function startLeading(s: ZabState): void {
 export function onFollow(s: ZabState, { id }: NodeRef, m: Follow): void {
   if (s.role !== 'leading') return;
   // The follower has promised a later epoch to a candidate that failed, so a new election is needed.
-  if (s.era !== null && m.promised > s.era) return startElection(s);
-  const { life, number, promised } = m;
+  if (s.proposedEpoch !== null && m.promised > s.proposedEpoch) return startElection(s);
+  const { incarnation, number, promised } = m;
   const existingPeer = s.peers.get(id);
-  if (existingPeer?.session.life === life && existingPeer.session.number === number) return;
-  const session = { life, number };
+  if (existingPeer?.session.incarnation === incarnation && existingPeer.session.number === number)
+    return;
+  const session = { incarnation, number };
   addPeer(s, id, { ...newPeer(1, s.nowUs), session, promised, phase: 'asks', counts: false });
-  if (s.era === null) chooseEpoch(s);
+  if (s.proposedEpoch === null) chooseEpoch(s);
   else sendNewEpoch(s, id);
 }
 
 /** ZB-3: chooses an epoch higher than any that a majority has promised. */
 function chooseEpoch(s: ZabState): void {
   const { self } = s.config;
-  if (s.era !== null || !isMajority(s.members, (id) => id === self || s.peers.has(id))) return;
+  if (s.proposedEpoch !== null || !isMajority(s.members, (id) => id === self || s.peers.has(id)))
+    return;
   const promises = [...s.peers.values()].map(({ promised }) => promised);
   const newEpoch = Math.max(s.promised, ...promises) + 1;
   Object.assign(s, {
-    era: newEpoch,
+    proposedEpoch: newEpoch,
     promised: newEpoch,
-    promisedTo: { id: self, life: s.incarnation },
+    promisedTo: { id: self, incarnation: s.incarnation },
   });
   s.promiseLsn = s.out.append({ kind: 'promised', epoch: newEpoch });
   for (const id of s.peers.keys()) sendNewEpoch(s, id);
 }
 
-function sendNewEpoch({ era: epoch, peers, out }: ZabState, id: NodeId): void {
+function sendNewEpoch({ proposedEpoch: epoch, peers, out }: ZabState, id: NodeId): void {
   const { session } = peers.get(id) as Follower;
   if (epoch !== null) out.send(id, { kind: 'EPOCH', ...session, epoch }, 0);
 }
@@ -68,8 +70,9 @@ function recordResponse(
   m: Session & { readonly epoch: number },
 ): Follower | undefined {
   const peer = s.peers.get(id);
-  if (peer === undefined || m.epoch !== s.era) return undefined;
-  if (peer.session.life !== m.life || peer.session.number !== m.number) return undefined;
+  if (peer === undefined || m.epoch !== s.proposedEpoch) return undefined;
+  if (peer.session.incarnation !== m.incarnation || peer.session.number !== m.number)
+    return undefined;
   peer.heardUs = s.nowUs;
   return peer;
 }
@@ -89,7 +92,7 @@ export function onAckEpoch(s: ZabState, { id }: NodeRef, m: AckEpoch): void {
 
 /** ZB-6: starts the synchronization phase once a majority has acknowledged the epoch for this leader. */
 export function beginSynchronising(s: ZabState): void {
-  const { era: newEpoch, peers, config } = s;
+  const { proposedEpoch: newEpoch, peers, config } = s;
   if (s.role !== 'leading' || s.chosen || newEpoch === null || s.promiseLsn > s.durableLsn) return;
   if (!isMajority(s.members, (id) => id === config.self || peers.get(id)?.counts === true)) return;
   Object.assign(s, { chosen: true, begin: lastIndex(s), epoch: newEpoch });
@@ -111,7 +114,7 @@ function replicate(s: ZabState, id: NodeId, peer: Follower): void {
     ...batch,
   });
   const source = {
-    term: s.era as number,
+    term: s.proposedEpoch as number,
     end: lastIndex(s),
     make: buildMessage,
     snapshot: () => buildSnapshot(s),
@@ -121,7 +124,7 @@ function replicate(s: ZabState, id: NodeId, peer: Follower): void {
 
 /** Builds the header of a message to a follower. Its `up` flag allows the follower to serve requests (ZB-9). */
 function buildHeader(s: ZabState, { session, phase }: Follower) {
-  const { era: newEpoch, commit, round, leader } = s;
+  const { proposedEpoch: newEpoch, commit, round, leader } = s;
   const mayServe = leader !== null && phase === 'ready';
   return { ...session, epoch: newEpoch as number, commit, round, up: mayServe };
 }
@@ -143,12 +146,12 @@ export function onAck(s: ZabState, { id }: NodeRef, m: Ack): void {
 
 function sendNewLeaderIfSynced(s: ZabState, id: NodeId, peer: Follower): void {
   if (peer.phase === 'known' && peer.match >= s.begin)
-    s.out.send(id, { kind: 'NEWLEADER', ...peer.session, epoch: s.era as number }, 0);
+    s.out.send(id, { kind: 'NEWLEADER', ...peer.session, epoch: s.proposedEpoch as number }, 0);
 }
 
 export function onSnapshotChunkAck(s: ZabState, { id }: NodeRef, m: SnapshotChunkAck): void {
   const peer = s.peers.get(id);
-  if (peer === undefined || !s.chosen || m.term !== s.era) return;
+  if (peer === undefined || !s.chosen || m.term !== s.proposedEpoch) return;
   peer.heardUs = s.nowUs;
   if (onChunkAck(peer, m) === 'old') return;
   sendNewLeaderIfSynced(s, id, peer);
@@ -172,7 +175,7 @@ export function establish(s: ZabState): void {
     id === config.self ? epochLsn <= durableLsn : peers.get(id)?.phase === 'ready';
   if (!isMajority(s.members, isReady) && !config.bugs.has('serve-before-sync')) return;
   Object.assign(s, { leader: config.self, settled: -1 });
-  s.out.event({ type: 'leads', detail: s.era });
+  s.out.event({ type: 'leads', detail: s.proposedEpoch });
   commitTo(s, begin);
   for (const [id, peer] of peers) if (peer.phase === 'ready') send(s, id, peer, 'COMMIT');
 }

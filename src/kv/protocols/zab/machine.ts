@@ -105,8 +105,8 @@ export const zabMachine = logMachine<ZabState, ZabMessage, ZabRecord>({
     role: ROLES[s.leader === s.config.self ? 'established' : s.role],
     facts: { 'in epoch': s.epoch, phase: currentPhase(s), commit: s.commit },
   }),
-  leads: ({ role, leader, era }) =>
-    role === 'leading' && leader !== null && era !== null ? era : undefined,
+  leads: ({ role, leader, proposedEpoch }) =>
+    role === 'leading' && leader !== null && proposedEpoch !== null ? proposedEpoch : undefined,
   isMajority: isMajorityForEntry,
 });
 
@@ -121,10 +121,18 @@ const ROLES = {
 } as const;
 
 /** Returns the current phase, named as in the paper. */
-function currentPhase({ role, leader, chosen, era, promisedTo, chief }: ZabState): string {
+function currentPhase({
+  role,
+  leader,
+  chosen,
+  proposedEpoch,
+  promisedTo,
+  prospectiveLeader,
+}: ZabState): string {
   if (role === 'looking') return 'election';
   if (leader !== null) return 'broadcast';
-  const hasEpoch = role === 'leading' ? chosen && era !== null : promisedTo?.id === chief;
+  const hasEpoch =
+    role === 'leading' ? chosen && proposedEpoch !== null : promisedTo?.id === prospectiveLeader;
   return hasEpoch ? 'synchronisation' : 'discovery';
 }
 

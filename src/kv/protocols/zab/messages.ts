@@ -32,7 +32,7 @@ export interface Vote {
 
 /** Identifies one attempt to follow a leader. Messages from other sessions are ignored. */
 export interface Session {
-  readonly life: number;
+  readonly incarnation: number;
   readonly number: number;
 }
 
@@ -131,12 +131,12 @@ export function formatZabMessage(m: ZabMessage): string {
 /** The maximum number of entries in one message. */
 const MAX_ENTRIES = 100_000;
 
-const SESSION = { life: UINT, number: UINT };
+const SESSION = { incarnation: UINT, number: UINT };
 const EPOCH_HEADER = { ...SESSION, epoch: UINT };
 const ENTRIES: Codec<readonly LogEntry[]> = list(ENTRY, MAX_ENTRIES);
 
-function writeEpoch(w: Writer, { life, number, epoch }: EpochHeader): void {
-  w.uint(life);
+function writeEpoch(w: Writer, { incarnation, number, epoch }: EpochHeader): void {
+  w.uint(incarnation);
   w.uint(number);
   w.uint(epoch);
 }
@@ -153,7 +153,7 @@ function proposeCodec(kind: Propose['kind']): Codec<Propose> {
     },
     read: (r) => ({
       kind,
-      life: r.uint(),
+      incarnation: r.uint(),
       number: r.uint(),
       epoch: r.uint(),
       before: POSITION.read(r),
@@ -172,8 +172,8 @@ function ackCodec(kind: Ack['kind']): Codec<Ack> {
       writeAppendResult(w, m);
     },
     read(r) {
-      const [life, number, epoch] = [r.uint(), r.uint(), r.uint()];
-      return { kind, life, number, epoch, ok: r.bool(), index: r.uint(), round: r.uint() };
+      const [incarnation, number, epoch] = [r.uint(), r.uint(), r.uint()];
+      return { kind, incarnation, number, epoch, ok: r.bool(), index: r.uint(), round: r.uint() };
     },
   };
 }

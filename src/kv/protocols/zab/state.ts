@@ -27,7 +27,7 @@ export interface ZabState extends MemberLog, LogState {
 
   /** The highest epoch that this node has promised (ZooKeeper's acceptedEpoch). */
   promised: number;
-  promisedTo: { readonly id: NodeId; readonly life: number } | null;
+  promisedTo: { readonly id: NodeId; readonly incarnation: number } | null;
   promiseLsn: number;
   /** The epoch to which this node's history belongs (ZooKeeper's currentEpoch). */
   epoch: number;
@@ -48,13 +48,13 @@ export interface ZabState extends MemberLog, LogState {
   agreedFor: number;
 
   /** The prospective or established leader that this node follows, or null if it is not following. */
-  chief: NodeId | null;
+  prospectiveLeader: NodeId | null;
   follows: number;
   heardUs: number;
 
   /** The time at which this node became the prospective leader, in µs. */
   sinceUs: number;
-  era: number | null;
+  proposedEpoch: number | null;
   /** Whether a majority has promised the epoch to this leader. */
   chosen: boolean;
   /** The last index of the leader's initial history, which a majority must have before requests are served. */
@@ -79,11 +79,11 @@ export function newState(boot: BootContext<ZabState>): ZabState {
     vote: { epoch: 0, last: state.base, id: boot.config.self },
     votes: new Map(),
     agreedFor: 0,
-    chief: null,
+    prospectiveLeader: null,
     follows: 0,
     heardUs: 0,
     sinceUs: 0,
-    era: null,
+    proposedEpoch: null,
     chosen: false,
     begin: 0,
     settled: -1,

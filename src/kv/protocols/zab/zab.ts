@@ -76,10 +76,10 @@ export const zab: Protocol<ZabState, ZabMessage, ZabRecord, MemberCommand, LogGh
 /** The number of heartbeat rounds after which a leader is established. */
 const ELECTION_HEARTBEAT_ROUNDS = 6;
 
-function describeRole({ role, leader, chief, era }: ZabState): string {
-  if (role === 'looking' || chief === null) {
+function describeRole({ role, leader, prospectiveLeader, proposedEpoch }: ZabState): string {
+  if (role === 'looking' || prospectiveLeader === null) {
     if (role === 'looking') return 'looking for a leader';
-    return leader === null ? 'prospective leader' : `leader in epoch ${era ?? 0}`;
+    return leader === null ? 'prospective leader' : `leader in epoch ${proposedEpoch ?? 0}`;
   }
-  return `follows ${nodeName(chief)}${leader === null ? ', synchronizing' : ''}`;
+  return `follows ${nodeName(prospectiveLeader)}${leader === null ? ', synchronizing' : ''}`;
 }
