@@ -11,6 +11,7 @@ import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
 import { fuzzRun } from '../../harness/runner/fuzz-run.ts';
 import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { diagramRun } from './diagram-run.ts';
 import { replayTrace } from './replay-trace.ts';
 
 const store = testDirectory();
@@ -76,4 +77,11 @@ test('a simulated run from another version is unknown if its replay diverges', a
   const { status, stdout } = replay(directory.dir);
   expect(stdout).toContain('another version');
   expect(status).toBe(2);
+}, 60_000);
+
+test('the replay of a traced run can be drawn', async () => {
+  const flags = 'fuzz --runtime sim --nodes 3 --ops 20 --nemesis none --seed 2 --trace'.split(' ');
+  spawnSync(process.execPath, [DEV, ...flags, '--store', store]);
+  expect(replay().stdout).toContain('identical');
+  expect((await diagramRun({ run: undefined, store })).text).toContain('INV');
 }, 60_000);

@@ -2,6 +2,7 @@
  * Implements `hermes replay RUN`, which repeats a recorded run. A simulated run is reproduced exactly; a real one has
  * the same plan and seed but different timing.
  */
+import { existsSync } from 'node:fs';
 import { buildInfo } from '../../harness/runner/build-info.ts';
 import {
   type FuzzObserver,
@@ -50,7 +51,9 @@ export async function replayRun(
   const { directory, plan, results } = await readRun(request.run, request.store);
   const setup = await restoreSetup(plan, request.system);
   const { store } = request;
-  const result = await fuzzRun(setup, plan.seed, { ...options, store, plan }, observer);
+  // The replay becomes the latest run, which `hermes diagram` draws by default.
+  const trace = options.trace ?? (existsSync(directory.trace) && 'if possible');
+  const result = await fuzzRun(setup, plan.seed, { ...options, store, plan, trace }, observer);
   const [recorded, replayedHash] = [results?.traceHash, result.results.traceHash];
   const { version, commit } = await buildInfo();
   const otherVersion = plan.version !== version || plan.commit !== commit;
