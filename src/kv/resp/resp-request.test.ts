@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { RequestParser, splitInline } from './resp-request.ts';
 import { encodeRequest, RespError } from '../../harness/wire/resp.ts';
 
@@ -54,7 +54,13 @@ describe('pipelined requests', () => {
     const bytes = encodeRequest(['SET', 'k', value]);
     const chunks: Uint8Array[] = [];
     for (let at = 0; at < bytes.length; at += 1000) chunks.push(bytes.subarray(at, at + 1000));
-    expect(read(chunks)).toEqual(hex([[Buffer.from('SET'), Buffer.from('k'), value]]));
+    const copy = vi.spyOn(Uint8Array.prototype, 'set');
+    const parsed = read(chunks);
+    const copiedBytes = copy.mock.calls.reduce((sum, [{ length }]) => sum + length, 0);
+    copy.mockRestore();
+    expect(parsed).toEqual(hex([[Buffer.from('SET'), Buffer.from('k'), value]]));
+    expect(copiedBytes).toBeGreaterThanOrEqual(value.length);
+    expect(copiedBytes).toBeLessThan(3 * value.length);
   });
 });
 
