@@ -20,10 +20,10 @@ export function ownNode() {
 
 /** Returns the npm package that contains Node for a platform, or undefined if there is none. */
 export function nodePackage(platform, arch) {
-  const { optionalDependencies } = require('./node/package.json');
+  const { optionalDependencies, archiveIntegrity } = require('./node/package.json');
   const suffix = `-${platform}-${arch}`;
   const name = Object.keys(optionalDependencies).find((candidate) => candidate.endsWith(suffix));
-  return name && { name, version: optionalDependencies[name] };
+  return name && { name, version: optionalDependencies[name], integrity: archiveIntegrity[name] };
 }
 
 /**
@@ -39,7 +39,8 @@ function installedNode({ name, version }) {
   }
 }
 
-function cachedNode({ name, version }) {
+/** Downloads Node unless the cache has it. The archive must match the pinned hash, whichever registry serves it. */
+export function cachedNode({ name, version, integrity }) {
   const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'hermes');
   const installDir = join(cache, `${name}-${version}`);
   const node = join(installDir, 'package/bin/node');
@@ -54,6 +55,9 @@ function cachedNode({ name, version }) {
     // Run npm in the project's directory, whose .npmrc may set the registry.
     run('npm', ['pack', `${name}@${version}`, '--silent', '--pack-destination', staging]);
     const archive = join(staging, `${name}-${version}.tgz`);
+    const hash = require('node:crypto').createHash('sha512').update(readFileSync(archive));
+    if (`sha512-${hash.digest('base64')}` !== integrity)
+      throw new Error(`the download of ${name}@${version} does not match its pinned SHA-512 hash.`);
     run('tar', ['-xzf', archive, '-C', staging, 'package/bin/node']);
     rmSync(archive);
     if (!existsSync(node)) renameSync(staging, installDir); // A concurrent process may have finished first.
