@@ -6,12 +6,13 @@ import { parse } from 'yaml';
 
 function runSteps(file, job, more) {
   const recipe = parse(readFileSync(new URL(`../docs/${file}`, import.meta.url), 'utf8'));
-  const env = { ...process.env, ...more };
-  for (const { run } of recipe.jobs[job].steps.filter((step) => step.run !== undefined)) {
-    console.log(`$ ${run.trim()}`);
-    const { status } = spawnSync('bash', ['-e', '-c', run], { env, stdio: 'inherit' });
-    if (status !== 0) process.exit(1);
-  }
+  for (const { run } of recipe.jobs[job].steps) if (run !== undefined) runStep(run, more);
+}
+
+function runStep(script, more) {
+  console.log(`$ ${script.trim()}`);
+  const options = { env: { ...process.env, ...more }, stdio: 'inherit' };
+  if (spawnSync('bash', ['-eo', 'pipefail', '-c', script], options).status !== 0) process.exit(1);
 }
 
 runSteps('github-actions.yml', 'fuzz', { RUNS: '2', GITHUB_STEP_SUMMARY: 'summary.md' });
@@ -21,3 +22,15 @@ if (!readFileSync('summary.md', 'utf8').includes('valid'))
 for (const shard of [1, 2])
   runSteps('github-shards.yml', 'shard', { SEEDS: '1..4', SHARD: `${shard}/2` });
 runSteps('github-shards.yml', 'verdict', {});
+
+// The action's hunt runs on the installed package, which needs no build.
+const action = parse(readFileSync(new URL('../action.yml', import.meta.url), 'utf8'));
+runStep(action.runs.steps.find(({ id }) => id === 'hunt').run, {
+  GITHUB_ACTION_PATH: 'node_modules/hermes',
+  GITHUB_STEP_SUMMARY: 'hunt summary.md',
+  FLAGS: "--runtime sim --workload 'register' --jobs 1 --unknown-ok",
+  BUDGET: '3s',
+  STORE: 'hunt results',
+});
+if (!/\d+ runs?/.test(readFileSync('hunt summary.md', 'utf8')))
+  throw new Error('the step summary has no result of the hunt');

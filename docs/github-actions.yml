@@ -23,12 +23,12 @@ jobs:
       - run: npm ci
       # This step exits with 1 if a run is invalid, and with 2 if its verdict is unknown.
       - name: Run
-        run: npx hermes fuzz --runs "$RUNS" --junit hermes.xml
+        run: npx --no -- hermes fuzz --runs "$RUNS" --junit hermes.xml
       - name: Explain the failure
         if: failure()
         run: |
           echo '```' >> "$GITHUB_STEP_SUMMARY"
-          npx hermes check >> "$GITHUB_STEP_SUMMARY" || true
+          npx --no -- hermes check >> "$GITHUB_STEP_SUMMARY" || true
           echo '```' >> "$GITHUB_STEP_SUMMARY"
       - name: Upload the runs
         if: failure()

@@ -24,7 +24,7 @@ jobs:
           node-version: 24
           cache: npm
       - run: npm ci
-      - run: mkdir site && npx hermes page site/index.html
+      - run: mkdir site && npx --no -- hermes page site/index.html
       - uses: actions/upload-pages-artifact@v4
         with:
           path: site

@@ -28,7 +28,7 @@ jobs:
       - run: npm ci
       # The final job decides the verdict, so a shard fails only on an error (an exit code above 2).
       - name: Run
-        run: npx hermes fuzz --runtime sim --seeds "$SEEDS" --shard "$SHARD" --json > "shard-${SHARD%/*}.json" || [ $? -le 2 ]
+        run: npx --no -- hermes fuzz --runtime sim --seeds "$SEEDS" --shard "$SHARD" --json > "shard-${SHARD%/*}.json" || [ $? -le 2 ]
       - uses: actions/upload-artifact@v5
         if: always()
         with:
@@ -51,4 +51,4 @@ jobs:
           pattern: shard-*
           merge-multiple: true
       - name: Merge
-        run: npx hermes merge shard-*.json --junit hermes.xml
+        run: npx --no -- hermes merge shard-*.json --junit hermes.xml

@@ -1,0 +1,39 @@
+name: hermes hunt
+description: Searches a replicated system for consistency bugs. It needs a Linux runner with Node 20 or later.
+inputs:
+  flags:
+    description: The flags of hermes hunt. Quotes group words, but nothing is expanded.
+    required: true
+  for:
+    description: The time budget.
+    default: 20m
+  artifact:
+    description: The name under which the failing runs are uploaded.
+    default: hermes-hunt
+runs:
+  using: composite
+  steps:
+    - name: Build hermes
+      shell: bash
+      working-directory: ${{ github.action_path }}
+      run: npm ci --include=dev
+    - name: Hunt
+      id: hunt
+      shell: bash
+      env:
+        FLAGS: ${{ inputs.flags }}
+        BUDGET: ${{ inputs.for }}
+        STORE: ${{ runner.temp }}/${{ inputs.artifact }}
+      run: |
+        words=$(xargs printf '%s\n' <<<"$FLAGS")
+        mapfile -t flags < <(printf %s "$words")
+        echo '```' >>"$GITHUB_STEP_SUMMARY"
+        node "$GITHUB_ACTION_PATH/bin/run.js" hunt "${flags[@]}" --for "$BUDGET" --store "$STORE" |
+          tee -a "$GITHUB_STEP_SUMMARY"
+    - if: failure()
+      uses: actions/upload-artifact@v5
+      with:
+        name: ${{ inputs.artifact }}
+        path: |
+          ${{ runner.temp }}/${{ inputs.artifact }}
+          !${{ runner.temp }}/${{ inputs.artifact }}/**/latest
