@@ -16,6 +16,8 @@ const BUGGY =
     ' ',
   );
 
+const SIGNATURES = ['nonlinearizable: lost write', 'nonlinearizable: stale read'];
+
 /** Presses Ctrl-C after this many runs of one class. */
 async function huntUntil(runClass: string, count: number, ...flags: string[]) {
   const { child, ended } = start(
@@ -36,9 +38,11 @@ test('finds a bug, keeps three runs of it, and prints commands that repeat it', 
   const junit = join(dir, 'hunt.xml');
   const { code, result } = await huntUntil('failed', 5, ...BUGGY, '--junit', junit);
   expect([code, result.valid, result.interrupted]).toEqual([1, false, true]);
-  expect(result.groups.map(({ signature }) => signature)).toEqual(['nonlinearizable']);
+  expect(result.groups.map(({ signature }) => signature).toSorted()).toEqual(SIGNATURES);
   expect(JSON.parse(readFileSync(result.files['result'] as string, 'utf8'))).toEqual(result);
-  expect(readdirSync(result.files['dir'] as string)).toHaveLength(5);
+  expect(Math.max(...result.groups.map(({ examples }) => examples.length))).toBe(3);
+  const kept = new Set(result.groups.flatMap(({ examples }) => examples.map(({ seed }) => seed)));
+  expect(readdirSync(result.files['dir'] as string)).toHaveLength(kept.size + 2);
   expect(readFileSync(junit, 'utf8')).toContain('<failure');
   const [example] = result.groups[0]?.examples ?? [];
   const repeated = await hermes(
@@ -47,7 +51,10 @@ test('finds a bug, keeps three runs of it, and prints commands that repeat it', 
     store,
     '--json',
   );
-  expect([repeated.code, JSON.parse(repeated.stdout).anomalies[0].why]).toEqual([1, example?.why]);
+  expect(repeated.code).toBe(1);
+  expect(JSON.parse(repeated.stdout).anomalies).toContainEqual(
+    expect.objectContaining({ why: example?.why }),
+  );
 
   await using pool = new WorkerPool();
   const request = { runtime: 'sim', protocol: 'abd' };
@@ -72,13 +79,21 @@ test('known signatures pass, and shards merge', async () => {
   const files = shards.map(
     ({ stdout }, i) => (writeFileSync(join(dir, `${i}.json`), stdout), join(dir, `${i}.json`)),
   );
-  const [a, b] = shards.map(({ result }) => result.groups[0]);
+  const [a, b] = shards.map(({ result }) =>
+    result.groups.find(({ signature }) => signature === SIGNATURES[0]),
+  );
   expect(a?.examples[0]?.seed).not.toBe(b?.examples[0]?.seed);
   const merged = await hermes('merge', ...files, '--json');
   expect([merged.code, JSON.parse(merged.stdout)]).toMatchObject([
     0,
     {
-      groups: [{ status: 'known', count: (a?.count ?? 0) + (b?.count ?? 0) }],
+      groups: expect.arrayContaining([
+        expect.objectContaining({
+          signature: SIGNATURES[0],
+          status: 'known',
+          count: (a?.count ?? 0) + (b?.count ?? 0),
+        }),
+      ]),
       knownNotSeen: ['fixed long ago'],
     },
   ]);

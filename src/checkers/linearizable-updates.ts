@@ -49,7 +49,8 @@ export function checkUpdates(history: History, request: LinearizableRequest = {}
   return passed;
 }
 
-function toUpdateAnomaly(anomaly: Anomaly): Anomaly {
+/** The original form is dropped, because it was derived from reads whose invocations had been moved. */
+function toUpdateAnomaly({ form: _, ...anomaly }: Anomaly): Anomaly {
   const isLostUpdate = LOST_UPDATES.has(anomaly.detail?.['conflict']);
   return {
     ...anomaly,

@@ -9,12 +9,19 @@ export function getSignature({ type, form }: Pick<Anomaly, 'type' | 'form'>): st
   return form === undefined || form === '' ? type : `${type}: ${form}`;
 }
 
+/** Returns whether a stored or `--known` signature covers another one. `nonlinearizable` covers all of its forms. */
+export function matchesSignature(known: string, signature: string): boolean {
+  return known === signature || (known === 'nonlinearizable' && signature.startsWith(`${known}: `));
+}
+
 /** Returns the anomalies with this signature, or all of them if none is given. */
 export function selectBySignature(
   anomalies: readonly Anomaly[],
   signature: string | undefined,
 ): readonly Anomaly[] {
-  return anomalies.filter((each) => signature === undefined || getSignature(each) === signature);
+  return anomalies.filter(
+    (each) => signature === undefined || matchesSignature(signature, getSignature(each)),
+  );
 }
 
 /** Turns a log line or an error message into a form, by replacing every word that contains a digit with `N`. */

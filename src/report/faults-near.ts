@@ -1,5 +1,5 @@
 /** Finds the faults that were active around an anomaly. */
-import type { History, NemesisEvent } from '../history/event.ts';
+import type { History, HistoryEvent, NemesisEvent } from '../history/event.ts';
 import { asFaults } from '../history/jepsen-faults.ts';
 import type { NodeName } from '../base/operation.ts';
 import { formatFault } from '../harness/nemesis/fault-text.ts';
@@ -14,26 +14,40 @@ interface Span {
   to: number | undefined;
 }
 
-/** A fault is reported with an anomaly if it was active within this many nanoseconds of one of its operations. */
+/** A fault is reported with an anomaly if it was active during its evidence, or within this many nanoseconds of it. */
 const NEAR_NS = 500e6;
+/** A node may take long to recover, so the faults of the node that responded wrongly count as this many times nearer. */
+const SAME_NODE_FACTOR = 20;
 const MAX_FAULTS = 3;
 
-/** Describes up to three faults near the given times (in nanoseconds), nearest first. */
-export function faultsNear(history: History, times: readonly number[]): string[] {
+/**
+ * Describes up to three faults near the times of an anomaly's evidence (in nanoseconds). They are ranked by their
+ * distance from the wrong `response`, and those that started after it come last.
+ */
+export function faultsNear(
+  history: History,
+  times: readonly number[],
+  response?: Pick<HistoryEvent, 'time' | 'node'>,
+): string[] {
   // Without timestamps, the distance between a fault and an operation is unknown.
   if (times.every((time) => time === 0)) return [];
+  const [firstNs, lastNs] = [Math.min(...times), Math.max(...times)];
+  const { time = lastNs, node = '' } = response ?? {};
+  const factor = ({ value: { nodes, links } }: Span): number =>
+    (nodes.length > 0 ? nodes : links.flat()).includes(node) ? SAME_NODE_FACTOR : 1;
+  const isNear = (span: Span): boolean =>
+    span.from <= lastNs + NEAR_NS && (span.to ?? Infinity) >= firstNs - NEAR_NS * factor(span);
   const distance = (span: Span): number =>
-    Math.min(
-      ...times.map((t) => (t < span.from ? span.from - t : Math.max(0, t - (span.to ?? t)))),
-    );
+    span.from > time
+      ? Number.MAX_VALUE
+      : (NEAR_NS + Math.max(0, time - (span.to ?? time))) / factor(span);
   const nemesis = asFaults(history.nemesis);
   const nodes = listNodes({ ...history, nemesis });
   return faultSpans(nemesis)
-    .map((span) => ({ span, away: distance(span) }))
-    .filter(({ away: distanceNs }) => distanceNs <= NEAR_NS)
-    .toSorted((x, y) => x.away - y.away)
+    .filter(isNear)
+    .toSorted((x, y) => distance(x) - distance(y))
     .slice(0, MAX_FAULTS)
-    .map(({ span }) => describeSpan(span, nodes));
+    .map((span) => describeSpan(span, nodes));
 }
 
 function listNodes({ header, nemesis }: History): readonly NodeName[] {

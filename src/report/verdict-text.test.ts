@@ -55,6 +55,7 @@ describe('a failure', () => {
         before it began, and write 4 by process 0 completed before write 9 began, so
         the older value should no longer have been visible.
         3 of 3 operations on this key suffice to show it (a second checker agrees).
+        anomaly      stale read
         faults near  partition one n1–n2 n1→n3 from 0.002 to 0.004
 
         again        hermes fuzz --seed 4
@@ -92,6 +93,7 @@ describe('a failure', () => {
         that read began, so the older value should no longer have been visible.
         3 of 4 operations on this key suffice to show it, with 1 more for context (a
         second checker agrees).
+        anomaly      stale read
 
         help         hermes help linearizable"
     `);
@@ -236,6 +238,21 @@ test('lists faults that overlap or nearly overlap an anomaly, nearest first', ()
   expect(faultsNear(history, [10e9])).toEqual(['kill {n3} from 9000.000 on']);
   expect(faultsNear(history, [3e9])).toEqual([]);
   expect(faultsNear(history, [])).toEqual([]);
+});
+
+test('ranks a recent fault of the responding node before nearer faults of other nodes', () => {
+  const span = (id: number, node: string, from: number, to: number) =>
+    [nemesis('start kill', from), nemesis('stop kill', to)].map((event) => ({
+      ...event,
+      value: { id, nodes: [node], links: [] },
+    }));
+  const spans = [span(1, 'n1', 1e9, 2e9), span(2, 'n2', 22e9, 22.7e9), span(3, 'n3', 23e9, 23.9e9)];
+  const history = { ...parseTestHistory(''), nemesis: spans.flat() };
+  const rank = (times: number[], node: string) =>
+    faultsNear(history, times, { time: 24e9, node }).map((text) => /n\d/.exec(text)?.[0]);
+  expect(rank([2e9, 24e9], 'n2')).toEqual(['n2', 'n3', 'n1']);
+  expect(rank([24e9], 'n2')).toEqual(['n2', 'n3']);
+  expect(rank([24e9], 'n1')).toEqual(['n3']);
 });
 
 test('uses the affected nodes that a fault reports only at its end', () => {

@@ -169,6 +169,11 @@ export function headline({ type, form, key, detail }: Anomaly): string {
   }
 }
 
+/** Returns whether the anomaly violates linearizability, of all operations or only of the updates. */
+export function isNonlinearizable({ type }: Pick<Anomaly, 'type'>): boolean {
+  return type.startsWith('nonlinearizable');
+}
+
 function anomalyLines(anomaly: Anomaly, history: History): string[] {
   const lines = [`✘ invalid   ${headline(anomaly)}`, ''];
   const txns = [...transactionLines(anomaly), ...violationLines(anomaly)];
@@ -190,7 +195,10 @@ function anomalyLines(anomaly: Anomaly, history: History): string[] {
     call.invoke.time,
     call.end?.time ?? call.invoke.time,
   ]);
-  const near = faultsNear(history, times);
+  if (isNonlinearizable(anomaly) && anomaly.form !== undefined)
+    lines.push(...labelled(['anomaly', anomaly.form]));
+  const culprit = operations.find(({ marked }) => marked)?.call;
+  const near = faultsNear(history, times, culprit && { ...culprit.invoke, ...culprit.end });
   lines.push(...near.flatMap((text, i) => labelled([i === 0 ? 'faults near' : '', text])));
   return [...lines, ''];
 }

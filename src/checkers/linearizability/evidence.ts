@@ -8,6 +8,7 @@ import type { RegisterOp } from '../columns.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
 import { suspectRows } from '../suspect-rows.ts';
 import type { Anomaly } from '../verdict.ts';
+import { findForm } from './anomaly-form.ts';
 import { confirmPositions } from './confirm-positions.ts';
 import { confirmInvalid, confirmLockCounts } from './confirm.ts';
 import { type Conflict, findCulprit, conflictRows } from './conflict.ts';
@@ -44,8 +45,10 @@ export function buildAnomaly(
   const evidence =
     task.verdictOnly === true ? candidateEvidence : withCulprit(task, candidateEvidence);
   const invocationIndex = (row: number): number => (calls[row] as Call).invoke.index;
+  const form = findForm(task, conflict, evidence);
   return {
     type: 'nonlinearizable',
+    ...(form !== undefined && { form }),
     ...(key !== undefined && { key }),
     why: evidence.why,
     operations: evidence.strong.map(invocationIndex),

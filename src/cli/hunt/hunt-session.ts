@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
+import { matchesSignature } from '../../checkers/signature.ts';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
 import { drawRequest } from '../../harness/hunt/draw-request.ts';
 import { HUNT_FILES, HUNT_FORMAT, type HuntResult } from '../../harness/hunt/hunt-result.ts';
@@ -89,7 +90,7 @@ export async function runHunt(options: HuntOptions): Promise<HuntResult> {
       interrupted: stop.aborted,
       ...conclusion,
       knownNotSeen: [...known].filter(
-        (signature) => !groups.some((group) => group.signature === signature),
+        (signature) => !groups.some((group) => matchesSignature(signature, group.signature)),
       ),
       files,
       notes: [...loop.notes, ...(isMostlyWasted && firstWasted !== undefined ? [firstWasted] : [])],

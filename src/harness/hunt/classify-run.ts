@@ -1,6 +1,6 @@
 /** Decides how a finished run counts in a hunt, and lists its failures and features. */
 import { given } from '../../base/given.ts';
-import { getSignature } from '../../checkers/signature.ts';
+import { getSignature, matchesSignature } from '../../checkers/signature.ts';
 import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
 import { findCaveat } from '../plan/caveat.ts';
@@ -79,7 +79,9 @@ export function classifyRun(
   return {
     class: verdict.valid === 'unknown' ? 'suspect' : verdict.valid ? 'passed' : 'failed',
     failures: listFailures(verdict, plan).map((failure) =>
-      known.includes(failure.signature) ? { ...failure, status: 'known' } : failure,
+      known.some((each) => matchesSignature(each, failure.signature))
+        ? { ...failure, status: 'known' }
+        : failure,
     ),
     features: {
       workload: [plan.workload.name],

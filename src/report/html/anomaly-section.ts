@@ -11,7 +11,7 @@ import { type AnomalyWalk, type CheckSettings, walkAnomaly } from '../../checker
 import { cycleFigure } from '../charts/cycle-figure.ts';
 import { formatMoment } from '../event-text.ts';
 import { type ShownTransaction, casesIn, edgesIn, transactionsIn } from '../transaction-text.ts';
-import { headline, describeEvidenceSize } from '../verdict-text.ts';
+import { headline, describeEvidenceSize, isNonlinearizable } from '../verdict-text.ts';
 import { type Html, type Part, html, trusted } from './html.ts';
 import { formatResult, formatInvocation, displayValue } from './operations.ts';
 import { table } from './tables.ts';
@@ -68,6 +68,7 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
   const violation = violationLines(anomaly);
   return html`<section>
     <h2><span class="bad">✘</span> ${only ? 'Why' : headline(anomaly)}</h2>
+    ${isNonlinearizable(anomaly) && anomaly.form !== undefined && html`<p>Anomaly: <b>${anomaly.form}</b></p>`}
     ${violation.length > 0 && html`<div class="wide" tabindex="0"><pre>${violation.join('\n')}</pre></div>`}
     <p>
       ${violation.length > 0 ? '' : casesIn(anomaly).length > 0 ? String(detail['introduction']) : chart === undefined ? anomaly.why : cycleIntroduction(anomaly)}
@@ -101,7 +102,7 @@ function renderPrefixEnd(walk: AnomalyWalk, context: AnomalyContext): Html | und
   const open = last.at(-1)?.next.map(({ event }) => event) ?? [];
   const pendingEvents = open.filter((event) => event !== walk.stuck);
   const window = selectWindow(
-    { operations: [...before, ...pendingEvents, walk.stuck] },
+    { type: 'nonlinearizable', operations: [...before, ...pendingEvents, walk.stuck] },
     context.operations,
   );
   return (
@@ -137,7 +138,7 @@ function renderTimeline(
 
 /** Renders the evidence as a table, in invocation order. */
 function evidenceTable(
-  { operations }: Window,
+  { operations, problem }: Window,
   timed: boolean,
   txns: readonly ShownTransaction[],
 ): Html {
@@ -162,7 +163,7 @@ function evidenceTable(
       `${invoke.process}${invoke.node === undefined ? '' : ` on ${invoke.node}`}`,
       formatMoment(invoke, timed),
       end === undefined ? '' : formatMoment(end, timed),
-      marked && txn === undefined ? '✘ cannot be linearized' : ROLE_REMARKS[role],
+      marked && txn === undefined ? `✘ ${problem}` : ROLE_REMARKS[role],
     ];
   });
   return html`<details>

@@ -260,6 +260,17 @@ test.each([
   expect(timed).toContain('milliseconds since the first operation');
 });
 
+test('names the form of a linearizability violation, and mentions linearizability for no other anomaly', () => {
+  const history = { header: { hermes: 1 } as const, events: stale('4'), nemesis: [] };
+  const render = (type: string) => {
+    const anomalies = [{ type, form: 'stale read', key: 3, why: '', operations: [0, 4] }];
+    return runPage(input({ ...INVALID, valid: false, anomalies }, { history, samples: [] }));
+  };
+  expect(render('nonlinearizable')).toContain('<b>stale read</b>');
+  expect(render('monotonic-reads')).toContain('✘ shows the anomaly');
+  expect(render('monotonic-reads')).not.toMatch(/(✘|It) cannot be linearized/);
+});
+
 test('includes only the symbols that a chart uses in its legend', () => {
   const history = { header: { hermes: 1 } as const, events: stale('4'), nemesis: [] };
   const page = runPage(input(INVALID, { history, samples: [] }));

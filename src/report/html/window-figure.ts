@@ -86,18 +86,15 @@ const legendBar = (classes: string): string =>
   `<g class="op ${classes}"><rect x="1" y="1" width="24" height="10" rx="2"/></g>`;
 
 /** Renders the legend of an anomaly's diagram. `hasSteps` means that the diagram has a step-by-step view. */
-export function windowLegend({ operations, hidden }: Window, hasSteps: boolean): Html {
+export function windowLegend({ operations, hidden, problem }: Window, hasSteps: boolean): Html {
   const hasRole = (role: WindowOperation['role']): boolean =>
     operations.some((o) => o.role === role && !o.marked);
   const isIndeterminate = ({ end, role }: WindowOperation): boolean =>
     role !== 'optional' && (end === undefined || end.type === 'info');
   const entries: (LegendEntry | false)[] = [
-    operations.some(({ marked }) => marked) && [legendBar('marked'), '✘ cannot be linearized'],
+    operations.some(({ marked }) => marked) && [legendBar('marked'), `✘ ${problem}`],
     hasRole('strong') && [legendBar('strong'), 'other evidence'],
-    hasRole('optional') && [
-      legendBar('optional'),
-      'indeterminate; neither outcome is linearizable',
-    ],
+    hasRole('optional') && [legendBar('optional'), 'indeterminate; neither outcome is valid'],
     hasRole('related') && [legendBar('related'), '◆ tried to write the observed value'],
     operations.some(isIndeterminate) && [legendBar('near open'), 'indeterminate'],
     (hasRole('near') || hidden > 0) && [legendBar('near'), 'other operations on this key'],
@@ -209,7 +206,7 @@ function drawBar(
     ...(isIndeterminate ? ['open'] : []),
   ];
   const lines = [
-    `<g class="${classes.join(' ')}" data-op="${o.invoke.index}" tabindex="0"><title>${escapeXml(formatTooltip(o, timed, remark(o.invoke.index)))}</title>`,
+    `<g class="${classes.join(' ')}" data-op="${o.invoke.index}" tabindex="0"><title>${escapeXml(formatTooltip(o, window, timed, remark(o.invoke.index)))}</title>`,
     `<rect x="${round(from)}" y="${y + 16}" width="${round(width)}" height="13" rx="2"/>`,
     ...(label === ''
       ? []
@@ -247,13 +244,18 @@ function fitLabel(
 
 const ROLE_DESCRIPTIONS: Readonly<Record<WindowOperation['role'], string>> = {
   strong: '. Part of the evidence',
-  optional: '. It is indeterminate, and neither outcome is linearizable',
+  optional: '. It is indeterminate, and neither outcome is valid',
   related: '. It tried to write the observed value',
   near: '',
 };
 
 /** Returns an operation's tooltip. */
-function formatTooltip(o: WindowOperation, timed: boolean, remarkText?: string): string {
+function formatTooltip(
+  o: WindowOperation,
+  window: Window,
+  timed: boolean,
+  remarkText?: string,
+): string {
   const { invoke, end } = o;
   const formatTime = ({ time, index }: HistoryEvent): string =>
     timed ? `${(time / 1e6).toFixed(3)} ms` : `event ${index}`;
@@ -263,7 +265,7 @@ function formatTooltip(o: WindowOperation, timed: boolean, remarkText?: string):
     end === undefined
       ? `from ${formatTime(invoke)}, no response`
       : `from ${formatTime(invoke)} to ${formatTime(end)}${durationText}`;
-  const role = o.marked ? '. It cannot be linearized' : ROLE_DESCRIPTIONS[o.role];
+  const role = o.marked ? `. It ${window.problem}` : ROLE_DESCRIPTIONS[o.role];
   const subject = `process ${invoke.process}${invoke.node === undefined ? '' : ` on ${invoke.node}`}`;
   return `event ${invoke.index}, ${subject}: ${formatInvocation(o)} → ${formatResult(o)}, ${timeRange}${role}.${remarkText === undefined ? '' : ` ${remarkText}.`}`;
 }

@@ -1,5 +1,6 @@
 /** Selects the operations to draw for an anomaly: its evidence and the concurrent operations on the same key. */
 import type { Anomaly } from '../../checkers/verdict.ts';
+import { isNonlinearizable } from '../verdict-text.ts';
 import type { Operation } from './operations.ts';
 
 /** The time window and operations drawn for an anomaly. */
@@ -13,6 +14,8 @@ export interface Window {
   readonly toNs: number;
   /** The number of operations on the key in this window that were omitted for lack of space. */
   readonly hidden: number;
+  /** What is wrong with the marked operation, such as `cannot be linearized`. */
+  readonly problem: string;
 }
 
 export interface WindowOperation extends Operation {
@@ -30,7 +33,7 @@ const MAX_ROWS = 24;
  * operations. `last` is the operation that cannot be linearized.
  */
 export function selectWindow(
-  anomaly: Pick<Anomaly, 'operations' | 'optional'>,
+  anomaly: Pick<Anomaly, 'type' | 'operations' | 'optional'>,
   all: readonly Operation[],
   last = anomaly.operations.at(-1),
 ): Window | undefined {
@@ -73,7 +76,8 @@ export function selectWindow(
   const operations = [...evidence, ...shownOperations]
     .toSorted((a, b) => a.invoke.index - b.invoke.index)
     .map((o) => ({ ...o, role: role(o), marked: o.invoke.index === last }));
-  return { operations, fromNs, toNs, hidden: concurrent.length - shownOperations.length };
+  const problem = isNonlinearizable(anomaly) ? 'cannot be linearized' : 'shows the anomaly';
+  return { operations, fromNs, toNs, problem, hidden: concurrent.length - shownOperations.length };
 }
 
 /** The maximum number of writers of the observed value to include. */

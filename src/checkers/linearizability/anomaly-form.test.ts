@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest';
+import { checkHistory } from '../check.ts';
+import { parseTestHistory } from '../history.case.ts';
+import { matchesSignature } from '../signature.ts';
+
+test.each([
+  ['cas [null,1]; cas [null,2]', 'lost update'],
+  ['write 1; delete; cas [null,2]; cas [null,3]', 'lost update'],
+  ['write 1; write 2; cas [1,3]', 'lost update'],
+  ['write 1; read null', 'stale read'],
+  ['write 1; delete; read 1', 'stale read'],
+  ['write 1; write 2; read 1; read 1; read 2', 'stale read'],
+  ['write 1; write 2; read 1; write 3; read 3', 'stale read'],
+  ['write 1; write 2; read 1; read 1', 'lost write'],
+  ['write 1; write 2; read 1; cas [1,3]; read 3', 'lost write'],
+  ['append 1; append 2; read [1]; read [1,2]', 'stale read'],
+  ['append 1; append 2; read [1]; append 3; read [1,3]', 'lost write'],
+  ['append 1; append 2; read [1,2]; read [2,1]', 'divergent reads'],
+  ['write 1; read 7', undefined],
+  ['write 1; read 2; write 2', undefined],
+])('%s has the form %s', (operations, form) => {
+  const lines = operations
+    .split('; ')
+    .flatMap((op, i) => [`${i} invoke ${op.replace(/^read.*/, 'read')}`, `${i} ok ${op}`]);
+  const verdict = checkHistory(parseTestHistory(lines.join('\n'), { initial: null }));
+  expect(verdict.valid === false && verdict.anomalies.map((each) => each.form)).toEqual([form]);
+});
+
+test('only the signature nonlinearizable matches all of its forms', () => {
+  expect(matchesSignature('nonlinearizable', 'nonlinearizable: stale read')).toBe(true);
+  expect(matchesSignature('nonlinearizable', 'nonlinearizable-updates')).toBe(false);
+  expect(matchesSignature('nonlinearizable: lost write', 'nonlinearizable: stale read')).toBe(
+    false,
+  );
+  expect(matchesSignature('crash', 'crash: exited with code 1')).toBe(false);
+});
