@@ -63,8 +63,7 @@ export class ClusterSystem implements System {
   readonly #notes = new Set<string>();
   readonly #startedAt = process.hrtime.bigint();
   readonly #finished = Promise.withResolvers<void>();
-  /** The kinds of the active faults, by id. */
-  readonly #kinds = new Map<number, Fault['kind']>();
+  readonly #activeFaults = new Map<number, Fault>();
   #stopped: Promise<{ left: readonly string[] }> | undefined;
   /** Cancels the wait for a node that never recovers, which would otherwise keep this process alive. */
   readonly #stopping = new AbortController();
@@ -128,7 +127,7 @@ export class ClusterSystem implements System {
   }
 
   inject(fault: Fault, done: (report: FaultReport) => void): void {
-    this.#kinds.set(fault.id, fault.kind);
+    this.#activeFaults.set(fault.id, fault);
     this.#inject(fault).then(done, (error: Error) => done(failedReport(fault.id, error)));
   }
 
@@ -224,11 +223,12 @@ export class ClusterSystem implements System {
    * upgrade, waits until the system has recovered, as an operator does before the next node.
    */
   async #undo(id: number): Promise<FaultReport> {
-    const kind = this.#kinds.get(id);
+    const { kind, awaitsRestart = true } = this.#activeFaults.get(id) ?? {};
     const { client, target } = this.#options;
     const report = await client.call('undo', { id });
     if (report.left === true) return report;
-    this.#kinds.delete(id);
+    this.#activeFaults.delete(id);
+    if (!awaitsRestart) return report;
     if ((kind !== 'kill' && kind !== 'upgrade') || report.error !== undefined) return report;
     // Another active fault may still keep a node down.
     const { nodes } = await client.call('describe', {});

@@ -34,14 +34,14 @@ const pairs = (select: (fault: Fault) => unknown) =>
   );
 
 test('every kind follows every kind on the same node, without waiting for recovery', () => {
-  const all = pairs(({ afterOnNode }) => afterOnNode);
+  const all = pairs(({ afterOnNode, recoveryNs }) => afterOnNode && recoveryNs === undefined);
   expect(new Set(all.map(([a, b]) => `${a.kind} ${b.kind}`)).size).toBe(25);
   for (const [a, b] of all) {
-    expect([a.nodes, b.nodes, b.atNs, b.recoveryNs]).toEqual([
+    expect([a.nodes, b.nodes, b.atNs, a.awaitsRestart]).toEqual([
       ['n2'],
       ['n2'],
       a.atNs + a.forNs,
-      undefined,
+      false,
     ]);
     expect(b.links.every((link) => link.includes('n2'))).toBe(true);
     expect(b.atNs + b.forNs).toBeLessThanOrEqual(30e9);

@@ -51,12 +51,13 @@ export function buildCombinedSchedule(
   nodes: readonly NodeName[],
   options: CombinedOptions,
 ): Fault[] {
-  const { durationNs, candidates } = options;
+  const { durationNs, candidates, durable } = options;
   const usable = allowed.flatMap((choice) => restrictToOneNode(choice, nodes));
   if (usable.length === 0) return [];
   // A slow disk prolongs recovery and the time for which data is unsynced. Other disk faults would overwrite its setting.
   const withoutDisk = usable.filter(({ kind }) => kind !== 'disk');
-  const isSlow = allowsShape(allowed, SLOW_DISK) && withoutDisk.length > 0 && random.chance(1, 2);
+  const isSlow =
+    durable && allowsShape(allowed, SLOW_DISK) && withoutDisk.length > 0 && random.chance(1, 2);
   const choices = isSlow ? withoutDisk : usable;
   const draw = { ...options, random, choices, nodes, target: random.pick(candidates) };
   const params = { delayMs: random.between(20, 200) };
@@ -100,10 +101,11 @@ function drawSequence(draw: Draw): Fault[] {
 /** Draws two or three faults of the target. Each is due as soon as the previous one has been healed. */
 function drawRecovery(draw: Draw): Fault[] {
   const { random, failoverNs } = draw;
-  return Array.from({ length: random.between(2, 3) }, (_, i) => {
-    const fault = drawFault(draw);
+  const length = random.between(2, 3);
+  return Array.from({ length }, (_, i) => {
+    const fault = { ...drawFault(draw), afterOnNode: true, awaitsRestart: i === length - 1 };
     if (i === 0) return fault;
-    return { ...fault, afterOnNode: true, waitNs: Math.round(failoverNs * random.pick(WAITS)) };
+    return { ...fault, waitNs: Math.round(failoverNs * random.pick(WAITS)) };
   });
 }
 
