@@ -22,7 +22,7 @@ const PURE = [
   'src/base/**',
   'src/checkers/**',
   'src/harness/{clients,nemesis,roles,wire}/**',
-  'src/harness/hunt/{classify-run,draw-request,hunt-tally,hunt-verdict}.ts',
+  'src/harness/hunt/{classify-run,draw-request,draw-round,hunt-tally,hunt-verdict}.ts',
   'src/kv/{codec,protocols,resp,scene,sim,table,trace}/**',
   'workloads/**',
 ];

@@ -13,7 +13,7 @@ import { awaitReplication } from './shared/await-replication.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { withConnection } from './shared/message-client.ts';
 import { PostgresClient, POSTGRES_UPSERT } from './postgres/client.ts';
-import { isExternal, runNamespace } from './shared/run-namespace.ts';
+import { needsNamespace, runNamespace } from './shared/run-namespace.ts';
 import {
   LONG_FORK_CAVEAT,
   selectKey,
@@ -167,7 +167,7 @@ function readsStandbys(mode: string): boolean {
 }
 
 function sqlKeys(node: NodeInfo): SqlKeys {
-  return { table: isExternal(node) ? runNamespace(node) : SQL_TABLE, run: node.run };
+  return { table: needsNamespace(node) ? runNamespace(node) : SQL_TABLE, run: node.run };
 }
 
 async function execute(node: NodeInfo, statement: string, signal: AbortSignal): Promise<void> {

@@ -34,6 +34,8 @@ export interface Subject {
   readonly strictWorkloads?: boolean;
   /** Whether each key is replicated on its own, so that the final write says nothing about the other keys. */
   readonly independentKeys?: boolean;
+  /** Whether runs on the same cluster never see each other's data. */
+  readonly isolatesRuns?: boolean;
   /** Whether one replicated log orders the updates of all keys. */
   readonly sharedLog?: boolean;
   readonly simulator?: Simulator;

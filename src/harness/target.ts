@@ -31,6 +31,8 @@ export interface Endpoint {
 export interface NodeInfo extends Endpoint {
   /** The name of the run. Use it as a prefix for keys, labels and directories. */
   readonly run: string;
+  /** The run that started the cluster, if this one shares it. `setup` and `teardown` are then called for each run. */
+  readonly sharedWith?: string;
   /**
    * A unique cluster identity, if the nodes have one. A client that finds a different identity at the node's address
    * has reached another cluster and should throw `WrongNode`.
@@ -207,6 +209,11 @@ export interface Target {
    * only if the user passes `--allow-store-wide`.
    */
   readonly storeWide?: readonly OpName[];
+  /**
+   * Declares that all data of a run is named after `node.run`, and that `setup` and `teardown` may be called for several
+   * runs at once. `hermes hunt` then runs several workloads on one cluster, and reuses it.
+   */
+  readonly isolatesRuns?: boolean;
   /** Patterns of log lines that indicate a panic. They replace the default patterns for Go, Rust, the JVM and C. */
   readonly panicPatterns?: readonly RegExp[];
   connect(node: NodeInfo, signal: AbortSignal): Promise<Client>;

@@ -7,7 +7,7 @@ import {
 } from '../../src/harness/target-api.ts';
 import { withConnection } from '../shared/message-client.ts';
 import { MYSQL_DIALECT, MysqlClient } from './client.ts';
-import { isExternal, onAnyNode, runNamespace } from '../shared/run-namespace.ts';
+import { needsNamespace, onAnyNode, runNamespace } from '../shared/run-namespace.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 import { selectKey, SQL_COLUMNS, SQL_TABLE, sqlClient, type SqlKeys } from '../sql/operations.ts';
 
@@ -15,7 +15,7 @@ import { selectKey, SQL_COLUMNS, SQL_TABLE, sqlClient, type SqlKeys } from '../s
 const DATABASE = 'test';
 
 function databaseName(node: NodeInfo): string {
-  return isExternal(node) ? runNamespace(node) : DATABASE;
+  return needsNamespace(node) ? runNamespace(node) : DATABASE;
 }
 
 function sqlKeys(node: NodeInfo): SqlKeys {

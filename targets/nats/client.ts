@@ -8,7 +8,10 @@ import { onAnyNode } from '../shared/run-namespace.ts';
 import { openConnection, requestJson, withConnection } from './connection.ts';
 import { invoke } from './operations.ts';
 import {
+  CONSUMER,
+  createConsumer,
   createStreams,
+  deleteConsumer,
   deleteStreams,
   findLeader,
   getStreams,
@@ -59,35 +62,53 @@ const MAX_REPLICAS = 5;
 const LEADER_TIMEOUT_MS = 1_500;
 
 /** `replicas` is the replication factor of the streams. The default is one replica per node. */
-export function natsClient(mode: string, login: Login, replicas?: number): Target {
+export function natsClient(
+  mode: string,
+  login: Login,
+  replicas?: number,
+  usesQueue = true,
+): Target {
   const withStreams = <T>(
     node: NodeInfo,
     signal: AbortSignal,
     use: (connection: NatsConnection, streams: Streams) => Promise<T>,
   ): Promise<T> =>
-    withConnection(node, login, signal, (connection) => use(connection, getStreams(node)));
+    withConnection(node, login, signal, (connection) =>
+      use(connection, { ...getStreams(node), ...(!usesQueue && { consumer: CONSUMER }) }),
+    );
   return {
     name: 'nats',
     operations: ['read', 'write', 'cas', 'enqueue', 'dequeue', 'send', 'poll'],
     modes: MODES,
+    forOperations(operations) {
+      const needsConsumer = operations.includes('dequeue') || operations.includes('enqueue');
+      const { setup, teardown, settled } = natsClient(mode, login, replicas, needsConsumer);
+      return { ...this, setup, teardown, settled } as Target;
+    },
     // An election starts 4 to 9 s after the last heartbeat.
     failoverMs: 9_000,
     survives: { data: 'disk' },
     ready: (node, signal) => withStreams(node, signal, requireJetStream),
     async setup(nodes, signal) {
+      const isShared = nodes[0]?.sharedWith !== undefined;
+      if (isShared && !usesQueue) return;
       const factor = replicas ?? Math.min(nodes.length, MAX_REPLICAS);
       // Streams can be created only after the servers have elected a leader for their metadata.
       await retry(signal, () =>
         withStreams(nodes[0] as NodeInfo, signal, async (connection, streams) => {
           // A request that arrives before the election is dropped, and this one has the shorter timeout.
           await requestJson(connection, '$JS.API.INFO', undefined);
-          await createStreams(connection, streams, factor);
+          if (!isShared) await createStreams(connection, streams, factor);
+          await createConsumer(connection, streams);
           await requireCurrent(connection, streams);
         }),
       );
     },
     teardown: (nodes, signal) =>
-      onAnyNode(nodes, (node) => withStreams(node, signal, deleteStreams)),
+      onAnyNode(nodes, async (node) => {
+        if (node.sharedWith === undefined) await withStreams(node, signal, deleteStreams);
+        else if (usesQueue) await withStreams(node, signal, deleteConsumer);
+      }),
     leader(nodes) {
       const signal = AbortSignal.timeout(LEADER_TIMEOUT_MS);
       // A server's name may differ from that of its node, so each server is asked whether it is the leader.

@@ -4,7 +4,7 @@ import { Definite, type Op, Unavailable, type Value } from '../../src/harness/ta
 import { asDefinite } from '../shared/as-definite.ts';
 import { decodeValue } from '../shared/decode-value.ts';
 import { hasCode, request, REQUEST_TIMEOUT_MS, requestJson } from './connection.ts';
-import { CONSUMER, describeConsumer, QUEUE_KEY, type Stream, type Streams } from './streams.ts';
+import { describeConsumer, QUEUE_KEY, type Stream, type Streams } from './streams.ts';
 
 export interface Context {
   readonly connection: NatsConnection;
@@ -89,7 +89,7 @@ async function poll(context: Context, { key, value: offset }: Op): Promise<Entry
  */
 async function dequeue(context: Context, { final }: Op, signal: AbortSignal): Promise<Value> {
   const { connection, streams } = context;
-  const subject = `$JS.API.CONSUMER.MSG.NEXT.${streams.queue.name}.${CONSUMER}`;
+  const subject = `$JS.API.CONSUMER.MSG.NEXT.${streams.queue.name}.${streams.consumer}`;
   const { deadline } = await import('./driver.ts');
   // A delivery keeps its original subject, so it needs an inbox of its own. The driver never settles such a request if
   // the connection closes.

@@ -10,7 +10,10 @@ export interface Stream {
   readonly prefix: string;
 }
 
-export type Streams = Readonly<Record<'bucket' | 'log' | 'queue', Stream>>;
+export interface Streams extends Readonly<Record<'bucket' | 'log' | 'queue', Stream>> {
+  /** The durable consumer that all clients of the queue share. */
+  readonly consumer: string;
+}
 
 /** The Raft group of a stream or a consumer. A server without clustering reports none. */
 interface GroupInfo {
@@ -29,7 +32,7 @@ interface ConsumerInfo extends GroupInfo {
   readonly num_ack_pending: number;
 }
 
-/** The durable consumer that all clients of the queue share. */
+/** The consumer of the run that created the streams. */
 export const CONSUMER = 'workers';
 /** The only key that has a consumer, and the one that the queue workload uses. */
 export const QUEUE_KEY = 0;
@@ -38,16 +41,20 @@ const ACK_WAIT_NS = 1e9;
 /** Creating a Raft group includes an election. */
 const ADMIN = { timeout: 5_000 };
 
+/** The runs that share a cluster have their own subjects in the same streams, because a new stream needs an election. */
 export function getStreams(node: NodeInfo): Streams {
-  const name = isExternal(node) ? runNamespace(node) : 'hermes';
+  const { run, sharedWith } = node;
+  const name = isExternal(node) ? runNamespace({ run: sharedWith ?? run }) : 'hermes';
+  const scope = sharedWith === undefined ? '' : `.${run}`;
   return {
-    bucket: { name: `KV_${name}`, prefix: `$KV.${name}` },
-    log: { name: `${name}_log`, prefix: `${name}.log` },
-    queue: { name: `${name}_queue`, prefix: `${name}.queue` },
+    bucket: { name: `KV_${name}`, prefix: `$KV.${name}${scope}` },
+    log: { name: `${name}_log`, prefix: `${name}.log${scope}` },
+    queue: { name: `${name}_queue`, prefix: `${name}.queue${scope}` },
+    consumer: sharedWith === undefined ? CONSUMER : run,
   };
 }
 
-/** Creates the streams and the consumer. It is idempotent. */
+/** Creates the streams. It is idempotent. */
 export async function createStreams(
   connection: NatsConnection,
   { bucket, log, queue }: Streams,
@@ -65,18 +72,37 @@ export async function createStreams(
   await create(bucket, { max_msgs_per_subject: 1, discard: 'new', allow_direct: true });
   await create(log, { allow_direct: true });
   await create(queue, { retention: 'workqueue' });
+}
+
+/** Creates the consumer. It is idempotent. */
+export async function createConsumer(
+  connection: NatsConnection,
+  { queue, consumer }: Streams,
+): Promise<void> {
   const config = {
-    durable_name: CONSUMER,
+    durable_name: consumer,
     filter_subject: `${queue.prefix}.${QUEUE_KEY}`,
     ack_policy: 'explicit',
     ack_wait: ACK_WAIT_NS,
   };
-  const subject = `$JS.API.CONSUMER.DURABLE.CREATE.${queue.name}.${CONSUMER}`;
+  const subject = `$JS.API.CONSUMER.DURABLE.CREATE.${queue.name}.${consumer}`;
   await requestJson(connection, subject, { stream_name: queue.name, config }, ADMIN);
 }
 
+export async function deleteConsumer(
+  connection: NatsConnection,
+  { queue, consumer }: Streams,
+): Promise<void> {
+  await requestJson(
+    connection,
+    `$JS.API.CONSUMER.DELETE.${queue.name}.${consumer}`,
+    undefined,
+    ADMIN,
+  );
+}
+
 export async function deleteStreams(connection: NatsConnection, streams: Streams): Promise<void> {
-  for (const { name } of Object.values(streams))
+  for (const { name } of [streams.bucket, streams.log, streams.queue])
     await requestJson(connection, `$JS.API.STREAM.DELETE.${name}`, undefined, ADMIN).catch(
       (error: unknown) => {
         if (!hasCode(error, 'noStream')) throw error;
@@ -113,14 +139,14 @@ function requireGroup({ cluster }: GroupInfo, isInUse: boolean): void {
 
 export function describeConsumer(
   connection: NatsConnection,
-  { queue }: Streams,
+  { queue, consumer }: Streams,
 ): Promise<ConsumerInfo> {
-  return requestJson(connection, `$JS.API.CONSUMER.INFO.${queue.name}.${CONSUMER}`, undefined);
+  return requestJson(connection, `$JS.API.CONSUMER.INFO.${queue.name}.${consumer}`, undefined);
 }
 
 function describeStreams(connection: NatsConnection, streams: Streams): Promise<StreamInfo[]> {
   return Promise.all(
-    Object.values(streams).map(({ name }) =>
+    [streams.bucket, streams.log, streams.queue].map(({ name }) =>
       requestJson<StreamInfo>(connection, `$JS.API.STREAM.INFO.${name}`, undefined),
     ),
   );

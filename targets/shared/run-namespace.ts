@@ -15,6 +15,11 @@ export function isExternal({ dataDir }: Pick<NodeInfo, 'dataDir'>): boolean {
   return dataDir === '';
 }
 
+/** Returns whether the cluster may hold other data, so that the run needs tables of its own. */
+export function needsNamespace(node: NodeInfo): boolean {
+  return isExternal(node) || node.sharedWith !== undefined;
+}
+
 /**
  * Returns the name of a table or database that only this run uses, and that it may therefore drop.
  *

@@ -159,6 +159,10 @@ export const FUZZ_FLAGS = {
     'nemesis-after': Flags.string({
       description: 'inject each fault right after an operation with this name',
     }),
+    adaptive: Flags.boolean({
+      description:
+        'heal each fault once the system has reacted to it, and end the run after the last one',
+    }),
     'allow-missing-faults': Flags.boolean({
       description: 'allow a valid verdict even if a kind of fault never took effect',
     }),

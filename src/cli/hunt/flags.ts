@@ -32,7 +32,7 @@ export const HUNT_FLAGS = {
     min: 1,
     max: 256,
     description:
-      'maximum number of clusters at once (default: three per core, or one per core in the simulator)',
+      'maximum number of clusters at once (default: as many as the idle processors and memory allow, or one per core in the simulator)',
   }),
   known: Flags.string({
     description: 'a file of signatures that do not fail the hunt, one per line',

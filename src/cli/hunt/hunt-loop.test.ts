@@ -3,13 +3,16 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
 import { JobLimit } from '../../harness/hunt/job-limit.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
-import type { Task } from './hunt-task.ts';
+import type { RunTask, ShrinkTask } from './hunt-task.ts';
+
+type Task = RunTask | ShrinkTask;
 
 const SIZE = { faults: 1, operations: 1, keys: 1, clients: 1, nodes: 1 };
 const COUNTED = {
   features: {},
   operations: 1,
   faults: { injected: 0, effective: 0 },
+  exposures: 0,
   leaderChanges: null,
 };
 const PASSED: ClassifiedRun = { ...COUNTED, class: 'passed', failures: [] };
@@ -23,14 +26,18 @@ const WORKLOAD = {
   operations: ['read'],
   mix: {},
   transactional: false,
-  modes: [{ promises: [], hasFaults: true }],
+  modes: [{ promises: [], faults: ['kill'] }],
 };
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 /** Hunts for ten minutes with one job. A run takes 20 s, and shrinking takes 60 s. */
-async function runLoop(runs: readonly (ClassifiedRun | Error)[], shrinks: object[] = []) {
+async function runLoop(
+  runs: readonly (ClassifiedRun | Error)[],
+  shrinks: object[] = [],
+  shared = false,
+) {
   const started: { kind: string; atS: number; task: Task }[] = [];
   const perform = async (task: Task) => {
     started.push({ kind: task.kind, atS: loop.elapsedMs / 1000, task });
@@ -39,12 +46,13 @@ async function runLoop(runs: readonly (ClassifiedRun | Error)[], shrinks: object
     const run = runs[started.length - 1] ?? PASSED;
     if (run instanceof Error) throw run;
     const isKept = run === FAILED && task.saturated.length === 0;
-    return {
-      run,
-      overloaded: false,
-      left: [],
-      ...(isKept && { recorded: { ...task, dir: `run-${task.seed}`, size: SIZE } }),
+    const recorded = {
+      seed: task.seed,
+      dir: `run-${started.length}`,
+      size: SIZE,
+      ...(shared && !task.fresh && { repeated: false }),
     };
+    return { runs: [{ run, ...(isKept && { recorded }) }], overloaded: false, warm: false };
   };
   const space = {
     fixed: {},
@@ -59,6 +67,7 @@ async function runLoop(runs: readonly (ClassifiedRun | Error)[], shrinks: object
     stream: '1',
     budgetMs: 600_000,
     jobs: 1,
+    initialJobs: 1,
     shrink: true,
     known: new Set(),
     onRun: () => {},
@@ -67,7 +76,7 @@ async function runLoop(runs: readonly (ClassifiedRun | Error)[], shrinks: object
     ...fixed,
     space,
     stop,
-    pool: { perform },
+    pool: { perform, closeIdle: async () => [] },
   } as unknown as LoopOptions);
   await Promise.all([loop.run(), vi.advanceTimersByTimeAsync(700_000)]);
   return { tally: loop.tally, started };
@@ -95,14 +104,37 @@ test('the hunt gives up if its first runs are all wasted, but not later', async 
   expect((await runLoop([PASSED, ...crashes])).tally.runs).toMatchObject({ wasted: 7, passed: 22 });
 });
 
-test('the job limit rises quickly, drops once for simultaneous overloads, and then rises slowly', () => {
-  const jobs = new JobLimit(2, 4);
-  const record = (startMs: number, overloaded: boolean) => {
-    jobs.record({ startMs, endMs: startMs + 10, overloaded });
+test('a failure on a shared cluster is repeated on a new one until that succeeds', async () => {
+  const { tally, started } = await runLoop([FAILED, PASSED, FAILED, FAILED, FAILED], [], true);
+  const tasks = started.slice(0, 6).map(({ task }) => task as RunTask);
+  expect(tasks.map(({ fresh }) => fresh)).toEqual([false, true, false, true, false, false]);
+  expect(tasks[3]).toMatchObject({ seed: tasks[2]?.seed, requests: tasks[2]?.requests });
+  expect(tally.groups[0]?.examples.map(({ repeated }) => repeated)).toEqual([
+    false,
+    true,
+    undefined,
+  ]);
+});
+
+test('the job limit follows the idle processors and the free memory', () => {
+  const machine = { idleMs: 0, totalMs: 0, freeBytes: 16e9 };
+  const jobs = new JobLimit(1, 6, () => ({ ...machine }));
+  const record = (
+    busy: number,
+    freeBytes = 15e9,
+    overloaded = false,
+    startMs = machine.totalMs,
+  ) => {
+    machine.idleMs += 20_000 * (1 - busy);
+    machine.totalMs += 20_000;
+    machine.freeBytes = freeBytes;
+    jobs.record({ startMs, endMs: machine.totalMs, overloaded });
     return jobs.limit;
   };
-  expect([0, 0, 0].map((at) => record(at, false))).toEqual([3, 4, 4]);
-  expect([20, 21, 30].map((at) => record(at, true))).toEqual([3, 3, 2]);
-  expect(jobs.state).toEqual({ limit: 2, max: 4 });
-  expect([40, 40, 40].map((at) => record(at, false))).toEqual([2, 3, 3]);
+  expect([record(0.6), record(0.1, 6e9)]).toEqual([1, 1]);
+  expect([0.1, 0.2, 0.4, 0.6, 1].map((busy) => record(busy))).toEqual([2, 4, 6, 6, 5]);
+  expect([record(0.1, 1e8), record(0.1, 15e9, true), record(0.1, 15e9, true, 0)]).toEqual([
+    4, 3, 3,
+  ]);
+  expect(jobs.state).toEqual({ limit: 3, max: 6 });
 });

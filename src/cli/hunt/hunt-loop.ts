@@ -1,12 +1,12 @@
-/** Spends the time budget of a hunt: it starts drawn runs, and reserves the last part for shrinking the failures. */
+/** Spends the time budget of a hunt: it starts drawn rounds, and reserves the last part for shrinking the failures. */
 import { rm } from 'node:fs/promises';
 import { setMaxListeners } from 'node:events';
-import { availableParallelism } from 'node:os';
 import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import { redact } from '../../base/secrets.ts';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
-import { drawRequest, type SearchSpace } from '../../harness/hunt/draw-request.ts';
+import type { SearchSpace } from '../../harness/hunt/draw-request.ts';
+import { drawRound, listFirstRounds, type Round } from '../../harness/hunt/draw-round.ts';
 import type { ActiveTask, Example, FailureGroup } from '../../harness/hunt/hunt-result.ts';
 import {
   addTallies,
@@ -20,7 +20,7 @@ import {
 } from '../../harness/hunt/hunt-tally.ts';
 import { JobLimit } from '../../harness/hunt/job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../harness/plan/plan-request.ts';
-import { type RunTask, toWasted } from './hunt-task.ts';
+import { type RoundOutcome, type RunTask, toWastedRound } from './hunt-task.ts';
 import type { WorkerPool } from './worker-pool.ts';
 
 export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
@@ -29,9 +29,10 @@ export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
   readonly stream: string;
   readonly budgetMs: number;
   readonly jobs: number;
+  readonly initialJobs: number;
   readonly shrink: boolean;
   readonly known: ReadonlySet<string>;
-  readonly pool: Pick<WorkerPool, 'perform'>;
+  readonly pool: Pick<WorkerPool, 'perform' | 'closeIdle'>;
   /** Aborting this signal abandons the active runs. */
   readonly stop: AbortSignal;
   /** Called after each run, with the command that repeats it. */
@@ -41,10 +42,16 @@ export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
 /** The time that is reserved for shrinking each group, and the largest share of the budget that shrinking gets. */
 const SHRINK_MS = { simulated: 5_000, real: 300_000 };
 const MAX_SHRINK_SHARE = 0.3;
-/** The hunt gives up if it starts with this many wasted runs, because its flags or its client are probably wrong. */
+/** The hunt gives up if it starts with this many wasted rounds, because its flags or its client are probably wrong. */
 const MAX_WASTED_AT_START = 6;
 /** The hunt ends at this many groups, which bounds its use of the disk. */
 const MAX_GROUPS = 100;
+/** The faults of a round end after this long or two failovers, so that even a slow system reports results regularly. */
+const ROUND_MS = 45_000;
+/** The time that a round needs besides its faults, to set up, recover and check. */
+const ROUND_OVERHEAD_MS = 15_000;
+/** The number of consecutive rounds with the same settings, as long as their cluster stays healthy. */
+const ROUNDS_PER_CLUSTER = 3;
 
 export class HuntLoop {
   tally: Tally = EMPTY_TALLY;
@@ -55,15 +62,21 @@ export class HuntLoop {
   readonly #active = new Set<Omit<ActiveTask, 'elapsedMs'> & { readonly startMs: number }>();
   /** The directories of the runs that shrinking has been started on. */
   readonly #shrunkDirs = new Set<string>();
-  #runCount = 0;
+  /** The directories of the runs that have been tried on a new cluster. */
+  readonly #repeatedDirs = new Set<string>();
+  /** The requests of the kept runs, by directory. */
+  readonly #requests = new Map<string, PlanRequest>();
+  readonly #firstRounds: Round[];
+  /** The settings of the cluster that the worker which finished last has kept, and its number of rounds. */
+  #warm: { readonly request: PlanRequest; readonly rounds: number } | undefined;
+  #drawnRounds = 0;
+  #finishedRounds = 0;
   #shortestRunMs = 0;
 
   constructor(options: LoopOptions) {
     this.#options = options;
-    this.jobs = new JobLimit(
-      options.space.simulated ? options.jobs : availableParallelism(),
-      options.jobs,
-    );
+    this.jobs = new JobLimit(options.initialJobs, options.jobs);
+    this.#firstRounds = listFirstRounds(random(options.stream).next(), options.space);
   }
 
   get elapsedMs(): number {
@@ -82,15 +95,24 @@ export class HuntLoop {
     const stop = AbortSignal.any([this.#options.stop, AbortSignal.timeout(this.#options.budgetMs)]);
     setMaxListeners(0, stop);
     const tasks = new Set<Promise<void>>();
+    let closing = Promise.resolve();
     for (;;) {
       while (!stop.aborted && tasks.size < this.jobs.limit) {
         const task = this.#startNext(stop)?.finally(() => tasks.delete(task as Promise<void>));
         if (task === undefined) break;
         tasks.add(task);
       }
-      if (tasks.size === 0) return;
+      this.#warm = undefined;
+      // An idle worker's cluster would load the machine.
+      closing = Promise.all([closing, this.#closeIdle()]).then(() => {});
+      if (tasks.size === 0) return closing;
       await Promise.race(tasks);
     }
+  }
+
+  async #closeIdle(): Promise<void> {
+    for (const resource of await this.#options.pool.closeIdle())
+      this.notes.add(`could not remove ${resource}`);
   }
 
   #startNext(stop: AbortSignal): Promise<void> | undefined {
@@ -104,14 +126,20 @@ export class HuntLoop {
     const mustEnd = this.#mustEnd();
     if (first !== undefined && leftMs > this.#shortestRunMs && (leftMs <= reservedMs || mustEnd))
       return this.#shrink(...first, leftMs / rounds, stop);
-    return leftMs > this.#shortestRunMs && !mustEnd ? this.#search(stop) : undefined;
+    if (leftMs <= this.#shortestRunMs || mustEnd) return undefined;
+    const roundMs = Math.max(ROUND_MS, 2 * space.failoverMs);
+    const limitMs = Math.min(
+      roundMs,
+      Math.max(ROUND_OVERHEAD_MS, leftMs - reservedMs - ROUND_OVERHEAD_MS),
+    );
+    return this.#repeatNext(limitMs, stop) ?? this.#search(limitMs, stop);
   }
 
   #mustEnd(): boolean {
     const { runs, groups } = this.tally;
     if (groups.length >= MAX_GROUPS)
       this.notes.add(`the hunt ended early, at ${MAX_GROUPS} signatures`);
-    const isHopeless = runs.wasted >= MAX_WASTED_AT_START && countUseful(runs) === 0;
+    const isHopeless = this.#finishedRounds >= MAX_WASTED_AT_START && countUseful(runs) === 0;
     return groups.length >= MAX_GROUPS || isHopeless;
   }
 
@@ -133,61 +161,101 @@ export class HuntLoop {
       });
   }
 
-  async #search(stop: AbortSignal): Promise<void> {
-    const { space, stream, settings, dir, pool, known } = this.#options;
-    const seed = random(`${stream} ${this.#runCount++}`).next();
-    const request = drawRequest(seed, space);
-    const knobs = listKnobs(request, space);
+  async #search(limitMs: number, stop: AbortSignal): Promise<void> {
+    const { space, stream } = this.#options;
+    const seed = random(`${stream} ${this.#drawnRounds++}`).next();
+    const { request: previous, rounds = 0 } = this.#warm ?? {};
+    this.#warm = undefined;
+    const first = this.#firstRounds.shift();
+    const requests = first ?? drawRound(seed, space, previous);
+    const outcome = await this.#perform({ seed, requests, limitMs, fresh: false }, stop);
+    if (outcome?.warm === true && first === undefined && rounds + 1 < ROUNDS_PER_CLUSTER)
+      this.#warm = { request: requests[0], rounds: rounds + 1 };
+  }
+
+  /** Runs an example alone on a new cluster, if some new failure has occurred only on shared ones. */
+  #repeatNext(limitMs: number, stop: AbortSignal): Promise<void> | undefined {
+    const example = this.tally.groups
+      .filter(
+        ({ status, examples }) =>
+          status === 'new' && examples.every(({ repeated }) => repeated === false),
+      )
+      .flatMap(({ examples }) => examples)
+      .find(({ dir }) => !this.#repeatedDirs.has(dir));
+    return example && this.#repeat(example, limitMs, stop);
+  }
+
+  async #repeat({ seed, dir }: Example, limitMs: number, stop: AbortSignal): Promise<void> {
+    this.#repeatedDirs.add(dir);
+    const requests: Round = [this.#requests.get(dir) as PlanRequest];
+    const run = (await this.#perform({ seed, requests, limitMs, fresh: true }, stop))?.runs[0]?.run;
+    if (run === undefined || run.class === 'wasted') return;
+    for (const failure of run.failures)
+      this.#updateGroup(getGroupKey(failure), ({ examples }) => ({
+        examples: examples.map((each) => (each.dir === dir ? { ...each, repeated: true } : each)),
+      }));
+  }
+
+  /** Performs a round and adds its runs to the tally. Returns null if it was aborted. */
+  async #perform(
+    round: Pick<RunTask, 'seed' | 'requests' | 'limitMs' | 'fresh'>,
+    stop: AbortSignal,
+  ): Promise<RoundOutcome | null> {
+    const { space, settings, dir, pool, known, onRun } = this.#options;
+    const { seed, requests } = round;
+    const knobs = listKnobs(requests[0], space);
     const saturated = this.tally.groups
       .filter(({ examples }) => examples.length >= MAX_EXAMPLES)
       .map(getGroupKey);
-    const startMs = this.elapsedMs;
     const task: RunTask = {
       kind: 'run',
-      seed,
-      request,
+      ...round,
       knobs,
       settings,
       dir,
       saturated,
       known: [...known],
     };
-    const text = [`seed ${seed}`, request.workload, request.mode, ...knobs]
+    const workloads = requests.map(({ workload }) => workload).join(', ');
+    const text = [`seed ${seed}`, workloads, requests[0].mode, ...knobs]
       .filter(Boolean)
       .join(' · ');
+    const startMs = this.elapsedMs;
     const outcome = await this.#track(
       { kind: 'run', text },
-      pool.perform(task, stop).catch(toWasted),
+      pool.perform(task, stop).catch(toWastedRound),
     );
-    if (outcome === null) return;
-    const { run, recorded, overloaded, left } = outcome;
+    if (outcome === null) return null;
+    this.#finishedRounds++;
     const endMs = this.elapsedMs;
-    if (!space.simulated) this.jobs.record({ startMs, endMs, overloaded });
-    if (run.class === 'passed')
-      this.#shortestRunMs = Math.min(this.#shortestRunMs || Infinity, endMs - startMs);
-    for (const resource of left) this.notes.add(`could not remove ${resource}`);
-    this.tally = addTallies(this.tally, tallyRun(run, endMs, recorded));
-    this.#options.onRun(
-      run,
-      formatRepeatCommand(request, seed, { ...settings, allowMissingFaults: true }),
-    );
-    // Concurrent runs may have filled the group in the meantime.
-    const isKept = this.tally.groups.some(({ examples }) =>
-      examples.some((each) => each.dir === recorded?.dir),
-    );
-    if (recorded !== undefined && !isKept) await rm(recorded.dir, { recursive: true, force: true });
+    if (!space.simulated) this.jobs.record({ startMs, endMs, overloaded: outcome.overloaded });
+    for (const [i, { run, recorded }] of outcome.runs.entries()) {
+      const request = requests[i] as PlanRequest;
+      if (run.class === 'passed')
+        this.#shortestRunMs = Math.min(this.#shortestRunMs || Infinity, endMs - startMs);
+      this.tally = addTallies(this.tally, tallyRun(run, endMs, recorded));
+      onRun(run, formatRepeatCommand(request, seed, { ...settings, allowMissingFaults: true }));
+      if (recorded === undefined) continue;
+      // Concurrent rounds may have filled the group in the meantime.
+      if (
+        this.tally.groups.some(({ examples }) => examples.some((each) => each.dir === recorded.dir))
+      )
+        this.#requests.set(recorded.dir, request);
+      else await rm(recorded.dir, { recursive: true, force: true });
+    }
+    return outcome;
   }
 
   async #shrink(
     group: FailureGroup,
-    { seed, dir }: Example,
+    { dir }: Example,
     limitMs: number,
     stop: AbortSignal,
   ): Promise<void> {
-    const { space, pool } = this.#options;
+    const { pool } = this.#options;
     const { signature } = group;
     this.#shrunkDirs.add(dir);
-    const request = drawRequest(seed, space);
+    const request = this.#requests.get(dir) as PlanRequest;
     const work = pool.perform(
       { kind: 'shrink', request, dir, signature, timeLimitS: limitMs / 1000 },
       stop,
@@ -196,10 +264,14 @@ export class HuntLoop {
       { kind: 'shrink', text: signature },
       work.catch((error: Error) => ({ error: redact(error.message) })),
     );
+    this.#updateGroup(getGroupKey(group), ({ shrunk }) =>
+      given({ shrunk: betterShrunk(shrunk, outcome ?? undefined) }),
+    );
+  }
+
+  #updateGroup(key: string, change: (group: FailureGroup) => Partial<FailureGroup>): void {
     const groups = this.tally.groups.map((each) =>
-      getGroupKey(each) === getGroupKey(group)
-        ? { ...each, ...given({ shrunk: betterShrunk(each.shrunk, outcome ?? undefined) }) }
-        : each,
+      getGroupKey(each) === key ? { ...each, ...change(each) } : each,
     );
     this.tally = { ...this.tally, groups };
   }

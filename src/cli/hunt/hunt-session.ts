@@ -56,6 +56,15 @@ export async function runHunt(options: HuntOptions): Promise<HuntResult> {
   const trial = drawRequest(seed, space);
   makePlan(trial, seed, (await prepareTest(trial)).context);
   const jobs = chooseJobs(options.jobs, setup.context);
+  const initialJobs = space.simulated
+    ? jobs
+    : options.jobs === undefined
+      ? 1
+      : availableParallelism();
+  const needsFaults =
+    !space.simulated &&
+    request.nemesis === undefined &&
+    space.workloads.some(({ modes }) => modes.some(({ faults }) => faults.length > 0));
   const startedAt = new Date();
   const dir = await createHuntDirectory(store, { seed, startedAt });
   const files = { dir, result: join(dir, HUNT_FILES.result), report: join(dir, HUNT_FILES.report) };
@@ -71,9 +80,22 @@ export async function runHunt(options: HuntOptions): Promise<HuntResult> {
       view.say(`${run.class}${run.class === 'wasted' ? ` (${run.why})` : ''}: ${again}`);
   };
   const stream = `${seed} ${shard?.part ?? 1}`;
-  const loop = new HuntLoop({ ...options, space, stream, jobs, dir, pool, stop, onRun });
+  const loop = new HuntLoop({
+    ...options,
+    space,
+    stream,
+    jobs,
+    initialJobs,
+    dir,
+    pool,
+    stop,
+    onRun,
+  });
   const snapshot = (finished = false): HuntResult => {
-    const conclusion = conclude({ ...loop.tally, coverage: { ...loop.tally.coverage, skipped } });
+    const conclusion = conclude({
+      ...loop.tally,
+      coverage: { ...loop.tally.coverage, skipped, needsFaults },
+    });
     const { groups, runs } = conclusion;
     const isMostlyWasted = runs.wasted > countUseful(runs);
     return {

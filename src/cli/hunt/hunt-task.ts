@@ -2,6 +2,7 @@
 import { redact } from '../../base/secrets.ts';
 import { toForm } from '../../checkers/signature.ts';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
+import type { Round } from '../../harness/hunt/draw-round.ts';
 import type { Example, Shrunk } from '../../harness/hunt/hunt-result.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import type { FuzzRunOptions } from '../../harness/runner/fuzz-run.ts';
@@ -9,8 +10,12 @@ import type { FuzzRunOptions } from '../../harness/runner/fuzz-run.ts';
 export interface RunTask {
   readonly kind: 'run';
   readonly seed: number;
-  readonly request: PlanRequest;
-  /** The settings in the request that the hunt drew. */
+  readonly requests: Round;
+  /** Whether the round needs a new cluster. */
+  readonly fresh: boolean;
+  /** The time after which adaptive faults end. */
+  readonly limitMs: number;
+  /** The settings in the requests that the hunt drew. */
   readonly knobs: readonly string[];
   /** The signatures of `--known`. */
   readonly known: readonly string[];
@@ -25,17 +30,26 @@ export interface RunOutcome {
   readonly run: ClassifiedRun;
   /** Set if the run was kept on disk. */
   readonly recorded?: Omit<Example, 'why'>;
-  /** Whether the machine was too busy for the run. */
+}
+
+export interface RoundOutcome {
+  /** The outcomes in the order of the requests. If the cluster did not start, there is only one. */
+  readonly runs: readonly RunOutcome[];
+  /** Whether the machine was too busy for the round. */
   readonly overloaded: boolean;
-  /** The resources that could not be removed. */
-  readonly left: readonly string[];
+  /** Whether the worker has kept the cluster. */
+  readonly warm: boolean;
 }
 
 /** Returns the outcome of a run that ended with an error instead of a verdict. */
 export function toWasted({ message }: Pick<Error, 'message'>): RunOutcome {
   const why = redact(message);
   const cause = toForm(why.split('\n', 1)[0] ?? '');
-  return { run: { class: 'wasted', cause, why }, overloaded: true, left: [] };
+  return { run: { class: 'wasted', cause, why } };
+}
+
+export function toWastedRound(error: Pick<Error, 'message'>): RoundOutcome {
+  return { runs: [toWasted(error)], overloaded: true, warm: false };
 }
 
 export interface ShrinkTask {
@@ -47,11 +61,13 @@ export interface ShrinkTask {
 }
 
 export interface Outcomes {
-  readonly run: RunOutcome;
+  readonly run: RoundOutcome;
   readonly shrink: Shrunk;
+  /** The resources that the worker could not remove. */
+  readonly close: readonly string[];
 }
 
-export type Task = RunTask | ShrinkTask;
+export type Task = RunTask | ShrinkTask | { readonly kind: 'close' };
 
 /** A worker performs one task at a time, and responds to each with its outcome, or with null if it was aborted. */
 export type WorkerMessage = Task | { readonly kind: 'abort' };

@@ -1,12 +1,16 @@
 /** The entry point of a hunt's worker process. It cleans up and exits when its parent does. */
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { redact } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import type { Shrunk } from '../../harness/hunt/hunt-result.ts';
-import { prepareTest } from '../../harness/plan/test-setup.ts';
+import { RoundRunner } from '../../harness/hunt/round-runner.ts';
+import type { FuzzResult } from '../../harness/runner/fuzz-run.ts';
+import { createRunIn } from '../../history/store.ts';
+import { makeDirectory } from '../../history/make-directory.ts';
 import type { ShrinkTask, Task, WorkerMessage } from './hunt-task.ts';
-import { performRun } from './run-task.ts';
+import { performRound, prepare } from './run-task.ts';
 
+const rounds = new RoundRunner();
 let stop = new AbortController();
 let current: Promise<void> = Promise.resolve();
 
@@ -18,11 +22,16 @@ process.on('message', (message: WorkerMessage) => {
 for (const event of ['disconnect', 'SIGTERM'])
   process.on(event, () => {
     stop.abort();
-    void current.finally(() => process.exit());
+    void current.then(() => rounds.close()).finally(() => process.exit());
   });
 
 async function perform(task: Task, signal: AbortSignal): Promise<void> {
-  const work = task.kind === 'run' ? performRun(task, signal) : performShrink(task, signal);
+  const work =
+    task.kind === 'close'
+      ? rounds.close().then(() => rounds.left)
+      : task.kind === 'run'
+        ? performRound(task, rounds, signal)
+        : performShrink(task, signal);
   const outcome = await work.catch(() => null);
   if (process.connected) process.send?.({ outcome });
 }
@@ -36,7 +45,18 @@ async function performShrink(task: ShrinkTask, stopped: AbortSignal): Promise<Sh
       run: task.dir,
       store: task.dir,
       system: task.request.system,
-      setup: await prepareTest(task.request),
+      setup: await prepare(task.request),
+      async perform(setup, seed, options) {
+        makeDirectory(options.store);
+        const directory = await createRunIn(options.store, { seed, startedAt: new Date() });
+        const [result] = await rounds.run([{ setup, directory }], {
+          ...options,
+          seed,
+          store: dirname(task.dir),
+        });
+        if (result instanceof Error) throw result;
+        return result as FuzzResult;
+      },
       tries: 2,
       jobs: 1,
       note: () => {},

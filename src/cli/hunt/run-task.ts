@@ -1,18 +1,31 @@
-/** Performs one run of a hunt in a worker process, and keeps it on disk only if it is needed as an example. */
+/** Performs one round of a hunt in a worker process, and keeps on disk only the runs that are needed as examples. */
 import { rm } from 'node:fs/promises';
 import type { Limits } from '../../checkers/verdict.ts';
-import { classifyRun, type ClassifiedRun, NO_PROGRESS } from '../../harness/hunt/classify-run.ts';
+import {
+  classifyRun,
+  type ClassifiedRun,
+  NO_PROGRESS,
+  withoutShared,
+} from '../../harness/hunt/classify-run.ts';
 import { countLeaderChanges, LeaderPoll } from '../../harness/hunt/leader-changes.ts';
 import { getGroupKey } from '../../harness/hunt/hunt-tally.ts';
+import type { RoundRun, RoundRunner } from '../../harness/hunt/round-runner.ts';
+import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { prepareTest, type TestSetup } from '../../harness/plan/test-setup.ts';
-import { type FuzzResult, fuzzRun } from '../../harness/runner/fuzz-run.ts';
+import type { FuzzResult, FuzzRunOptions } from '../../harness/runner/fuzz-run.ts';
 import { listViewChanges } from '../../harness/runner/results.ts';
 import { makeExplicit, sizeOf } from '../../harness/shrink/shrink-plan.ts';
-import { createRunIn, type RunDirectory } from '../../history/store.ts';
+import { createRunIn } from '../../history/store.ts';
 import { writeReport } from '../../report/html/read-report.ts';
-import { type RunOutcome, type RunTask, toWasted } from './hunt-task.ts';
+import {
+  type RoundOutcome,
+  type RunOutcome,
+  type RunTask,
+  toWasted,
+  toWastedRound,
+} from './hunt-task.ts';
 
 /** How long a simulated run may take, and how much longer than its workload a real run may take. */
 const SIMULATION_LIMIT_MS = 10_000;
@@ -23,24 +36,37 @@ const CHECK_LIMIT_S = 60;
 /** The machine counts as overloaded if the 99th percentile of the event loop's delay exceeds this. */
 const MAX_LOOP_DELAY_MS = 100;
 
-/** Rejects only if `stop` is aborted. Any other error makes the run wasted. */
-export async function performRun(task: RunTask, stop: AbortSignal): Promise<RunOutcome> {
+let firstSetup: TestSetup | undefined;
+
+/** Prepares a run. All runs of a worker test the same system, so the runtime is probed only once. */
+export async function prepare(request: PlanRequest): Promise<TestSetup> {
+  if (firstSetup?.isolatesRuns === true) return firstSetup.derive(request);
+  return (firstSetup = await prepareTest(request));
+}
+
+/** Rejects only if `stop` is aborted. Any other error makes runs wasted. */
+export async function performRound(
+  task: RunTask,
+  rounds: RoundRunner,
+  stop: AbortSignal,
+): Promise<RoundOutcome> {
   let timeout: AbortSignal | undefined;
   try {
-    const setup = await prepareTest(task.request);
-    const plan = makePlan(task.request, task.seed, setup.context);
+    const setup = await prepare(task.requests[0]);
+    const plan = makePlan(setup.request, task.seed, setup.context);
     timeout = AbortSignal.timeout(
       plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS,
     );
-    if (plan.sim === undefined) return await record(task, setup, AbortSignal.any([stop, timeout]));
+    if (plan.sim === undefined)
+      return await record(task, setup, rounds, AbortSignal.any([stop, timeout]));
     const run = await simulate(task, setup, plan, AbortSignal.any([stop, timeout]));
     // A simulation is deterministic, so it is repeated with files only when they are needed.
     return isNeeded(run, task)
-      ? await record(task, setup, stop)
-      : { run, overloaded: false, left: [] };
+      ? await record(task, setup, rounds, stop)
+      : { runs: [{ run }], overloaded: false, warm: false };
   } catch (error) {
     stop.throwIfAborted();
-    return toWasted(
+    return toWastedRound(
       timeout?.aborted === true ? { message: 'the run took too long' } : (error as Error),
     );
   }
@@ -65,48 +91,83 @@ async function simulate(
   return classifyRun({ plan, verdict, history, faults, leaderChanges }, task);
 }
 
-async function record(task: RunTask, setup: TestSetup, abort: AbortSignal): Promise<RunOutcome> {
-  const directory = await createRunIn(task.dir, { seed: task.seed, startedAt: new Date() });
-  let recorded: RunOutcome['recorded'];
+async function record(
+  task: RunTask,
+  first: TestSetup,
+  rounds: RoundRunner,
+  abort: AbortSignal,
+): Promise<RoundOutcome> {
+  const { seed, limitMs, requests } = task;
+  const runs: RoundRun[] = [];
+  const outcomes: RunOutcome[] = [];
   try {
     using poll = new LeaderPoll();
-    const result = await runRecorded(task, poll.attachTo(setup), directory, abort);
-    const { plan, results, history } = result;
-    const leaderChanges = countLeaderChanges(results) ?? poll.changes;
-    const run = classifyRun({ ...result, faults: results.faults, leaderChanges }, task);
-    if (isNeeded(run, task)) {
-      const size = sizeOf(makeExplicit(plan, history.events));
-      recorded = { seed: task.seed, again: results.again, dir: directory.dir, size };
-      // A missing report must not hide the failure.
-      await writeReport(directory.dir, { store: task.dir, out: undefined }).catch(() => {});
+    for (const setup of [
+      poll.attachTo(first),
+      ...(await Promise.all(requests.slice(1).map(prepare))),
+    ])
+      runs.push({ setup, directory: await createRunIn(task.dir, { seed, startedAt: new Date() }) });
+    if (task.fresh) await rounds.close();
+    const finished = await rounds.run(runs, { ...toOptions(task, abort), seed, limitMs });
+    if (finished.some((result) => result instanceof Error)) abort.throwIfAborted();
+    let isDelayed = false;
+    for (const result of finished) {
+      if (result instanceof Error) {
+        outcomes.push(toWasted(result));
+        continue;
+      }
+      const { faults, left, recorder } = result.results;
+      const leaderChanges = countLeaderChanges(result.results) ?? poll.changes;
+      const run = withoutShared(
+        classifyRun({ ...result, faults, leaderChanges }, task),
+        outcomes.map((each) => each.run),
+      );
+      outcomes.push(
+        isNeeded(run, task) ? { run, recorded: await keep(result, task, rounds) } : { run },
+      );
+      rounds.left.push(...left);
+      // Without faults, the clients saturate the machine on purpose.
+      isDelayed ||= faults.length > 0 && recorder.loopDelay.p99Ms > MAX_LOOP_DELAY_MS;
     }
-    const overloaded =
-      results.recorder.loopDelay.p99Ms > MAX_LOOP_DELAY_MS ||
-      (run.class === 'wasted' && run.cause === NO_PROGRESS);
-    return { run, overloaded, left: results.left, ...(recorded && { recorded }) };
+    const isStalled = outcomes.every(
+      ({ run }) => run.class === 'wasted' && run.cause === NO_PROGRESS,
+    );
+    return { runs: outcomes, overloaded: isDelayed || isStalled, warm: rounds.isWarm };
   } finally {
-    if (recorded === undefined) await rm(directory.dir, { recursive: true, force: true });
+    for (const [i, { directory }] of runs.entries())
+      if (outcomes[i]?.recorded === undefined)
+        await rm(directory.dir, { recursive: true, force: true });
   }
 }
 
-function runRecorded(
+async function keep(
+  { plan, history, results, directory: { dir } }: FuzzResult,
   task: RunTask,
-  setup: TestSetup,
-  directory: RunDirectory,
-  abort: AbortSignal,
-): Promise<FuzzResult> {
-  const options = {
+  { wasShared }: RoundRunner,
+): Promise<NonNullable<RunOutcome['recorded']>> {
+  // A missing report must not hide the failure.
+  await writeReport(dir, { store: task.dir, out: undefined }).catch(() => {});
+  const size = sizeOf(makeExplicit(plan, history.events));
+  return {
+    seed: task.seed,
+    again: results.again,
+    dir,
+    size,
+    ...(wasShared && { repeated: false }),
+  };
+}
+
+function toOptions(task: RunTask, abort: AbortSignal): FuzzRunOptions {
+  return {
     ...task.settings,
     check: { ...task.settings.check, timeLimitS: task.settings.check.timeLimitS ?? CHECK_LIMIT_S },
     store: task.dir,
-    directory,
     keep: 'never',
     // The hunt as a whole must have effective faults, but not each of its runs.
     allowMissingFaults: true,
     interrupt: new AbortController().signal,
     abort,
-  } as const;
-  return fuzzRun(setup, task.seed, options, {});
+  };
 }
 
 function isNeeded(run: ClassifiedRun, { saturated }: RunTask): boolean {

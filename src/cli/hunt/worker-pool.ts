@@ -12,6 +12,7 @@ const ABORT_GRACE_MS = 60_000;
 const STDERR_TAIL_CHARS = 2000;
 
 export class WorkerPool implements AsyncDisposable {
+  /** The worker that finished last gets the next task, which can therefore use its cluster. */
   readonly #idle: Worker[] = [];
 
   /** Resolves with null if `stop` aborted the task, and rejects if its process exited. */
@@ -22,8 +23,13 @@ export class WorkerPool implements AsyncDisposable {
     return outcome as Outcomes[T['kind']] | null;
   }
 
+  /** Ends the idle workers and their clusters. Returns the resources that could not be removed. */
+  async closeIdle(): Promise<string[]> {
+    return (await Promise.all(this.#idle.splice(0).map((worker) => worker.close()))).flat();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#idle.splice(0).map((worker) => worker.close()));
+    await this.closeIdle();
   }
 }
 
@@ -73,10 +79,12 @@ class Worker {
     }
   }
 
-  async close(): Promise<void> {
+  async close(): Promise<Outcomes['close']> {
+    const left = await this.perform({ kind: 'close' }, AbortSignal.timeout(0)).catch(() => null);
     if (this.#child.connected) this.#child.disconnect();
     await this.#exited;
     this.#child.stderr?.destroy();
+    return (left ?? []) as Outcomes['close'];
   }
 
   #send(message: WorkerMessage): void {

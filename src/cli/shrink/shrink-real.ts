@@ -18,12 +18,18 @@ import { type FuzzResult, fuzzRun } from '../../harness/runner/fuzz-run.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import type { TestSetup } from '../../harness/plan/test-setup.ts';
 import { type Failure, followEvidence } from '../../harness/shrink/shrink-parallel.ts';
-import { type ExplicitPlan, makeExplicit } from '../../harness/shrink/shrink-plan.ts';
+import {
+  type ExplicitPlan,
+  makeExplicit,
+  withoutIdleStart,
+} from '../../harness/shrink/shrink-plan.ts';
 import type { Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
 import { writeReport } from '../../report/html/read-report.ts';
 
 export interface RealTrialOptions {
   readonly setup: TestSetup;
+  /** Performs a run. The default starts a new cluster for each. */
+  readonly perform?: typeof fuzzRun | undefined;
   /** If set, only an anomaly with this signature counts as the same failure. */
   readonly signature?: string | undefined;
   /** The directory in which the candidates' runs are recorded. */
@@ -65,13 +71,18 @@ export class RealTrial implements Trial {
   }
 
   /**
-   * Reproduces a recorded failure, if possible without what came after its first anomaly. As a last resort it generates
-   * new operations, for workloads whose operations depend on earlier responses.
+   * Reproduces a recorded failure, if possible without faults or without what came after its first anomaly. As a last
+   * resort it generates new operations, for workloads whose operations depend on earlier responses.
    */
   async reproduce(recorded: Failure<Plan>): Promise<Failure | undefined> {
     const { plan, events } = recorded;
+    const suggested = followEvidence(recorded);
+    const faultless = suggested
+      .slice(-2, -1)
+      .map((each) => withoutIdleStart({ ...each, faults: [] }));
     const failure =
-      (await this.race(followEvidence(recorded).slice(-1))) ??
+      (await this.race(faultless, plan.faults.length > 0 ? 1 : undefined)) ??
+      (await this.race(suggested.slice(-1))) ??
       (await this.race([makeExplicit(plan, events)]));
     if (failure !== undefined) return failure;
     const fresh = await this.#firstFailure([plan], this.#options.tries);
@@ -79,7 +90,7 @@ export class RealTrial implements Trial {
   }
 
   /** Returns the first failure of any candidate, or undefined if they all pass or the search was stopped. */
-  async race(candidates: readonly ExplicitPlan[]): Promise<Failure | undefined> {
+  async race(candidates: readonly ExplicitPlan[], tries?: number): Promise<Failure | undefined> {
     const plans = new Map(
       candidates
         // Clients cannot observe an anomaly without any operations.
@@ -91,9 +102,9 @@ export class RealTrial implements Trial {
       this.#failed === undefined
         ? this.#options.tries * FIRST_PLAN_FACTOR
         : requiredTries(this.#failures, this.#runs, this.#options.tries);
-    const failed = await this.#firstFailure([...plans.values()], maxTries);
+    const failed = await this.#firstFailure([...plans.values()], tries ?? maxTries);
     if (failed === undefined) {
-      for (const text of plans.keys()) this.#passing.add(text);
+      if (tries === undefined) for (const text of plans.keys()) this.#passing.add(text);
       return undefined;
     }
     this.#failed = failed;
@@ -178,12 +189,12 @@ export class RealTrial implements Trial {
     stop: AbortSignal,
     onResult: (result: FuzzResult, failed: boolean) => void,
   ): Promise<void> {
-    const { setup, store, jobs } = this.#options;
+    const { jobs } = this.#options;
     const error = new AbortController();
     const signal = AbortSignal.any([stop, error.signal]);
     const run = async (plan: Plan): Promise<void> => {
       if (signal.aborted) return;
-      const result = await runCandidate(setup, plan, store, signal);
+      const result = await runCandidate(plan, this.#options, signal);
       this.tries++;
       const failed =
         failsAlike(result.verdict, this.#anomaly) &&
@@ -201,9 +212,8 @@ export class RealTrial implements Trial {
 
 /** Runs a plan once, unless `stop` aborts it. */
 function runCandidate(
-  setup: TestSetup,
   plan: Plan,
-  store: string,
+  { setup, store, perform = fuzzRun }: RealTrialOptions,
   stop: AbortSignal,
 ): Promise<FuzzResult> {
   const options = {
@@ -218,7 +228,7 @@ function runCandidate(
     interrupt: new AbortController().signal,
     abort: stop,
   } as const;
-  return fuzzRun(setup, plan.seed, options, {});
+  return perform(setup, plan.seed, options, {});
 }
 
 /** Writes a trace of the operations and faults alone, for a system whose nodes do not record their messages. */

@@ -31,14 +31,15 @@ import {
   shrinkPlan,
   sizeOf,
   until,
+  withRecordedFaults,
 } from '../../harness/shrink/shrink-plan.ts';
-import { RealTrial } from './shrink-real.ts';
+import { RealTrial, type RealTrialOptions } from './shrink-real.ts';
 import { SimulatedTrial } from '../../kv/shrink/shrink-simulated.ts';
 import type { ShrinkResult, Presentation, Trial } from '../../harness/shrink/shrink-trial.ts';
 import { simulatePlan } from '../../kv/simulate/simulate-plan.ts';
 import type { StopSignals } from '../../harness/runner/stop-signals.ts';
 
-export interface ShrinkRequest extends StopSignals {
+export interface ShrinkRequest extends StopSignals, Pick<RealTrialOptions, 'perform'> {
   /** The run, in any form that `locate` accepts. */
   readonly run: string | undefined;
   readonly store: string;
@@ -82,7 +83,7 @@ interface Found {
 
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
-  const { directory, plan, results } = await readRun(request.run, request.store);
+  const { directory, plan: stored, results } = await readRun(request.run, request.store);
   const anomalies =
     results?.valid === false ? selectBySignature(results.anomalies, request.signature) : [];
   const anomalyType = mainAnomaly(anomalies);
@@ -91,7 +92,8 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
       `${directory.dir} has no invalid verdict, so there is nothing to shrink.`,
       'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
-  const { events } = (await readHistory(directory.history)).history;
+  const { events, nemesis } = (await readHistory(directory.history)).history;
+  const plan = withRecordedFaults(stored, nemesis);
   const first = makeExplicit(plan, events);
   const output = runDirectory(join(directory.dir, 'shrunk'));
   await rm(output.dir, { recursive: true, force: true });
@@ -150,6 +152,7 @@ async function searchReal(
   const trial = new RealTrial(anomaly, {
     setup: request.setup ?? (await restoreSetup(recorded.plan, request.system)),
     signature: request.signature,
+    perform: request.perform,
     store: join(output.dir, 'tries'),
     tries,
     jobs: isParallel ? jobs : 1,

@@ -43,7 +43,7 @@ export interface Workload<S = unknown> {
   readonly numbered?: boolean;
   /** Whether the workload can group operations into transactions (`txn`) on systems that support them. */
   readonly transactions?: boolean;
-  /** Whether hunts run it only if it is named or is the target's `usualWorkload`, so that their seeds stay unchanged. */
+  /** Whether simulated hunts run it only if it is named, so that their seeds stay unchanged. */
   readonly optIn?: boolean;
   /** Additional fields for the history's header, which configure the checkers. */
   readonly header?: Readonly<Record<string, Value | boolean>>;

@@ -10,7 +10,7 @@ import { fromKeys } from '../../base/from-keys.ts';
 import { plural } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { NodeInfo, RuntimeOptions, Target } from '../target.ts';
+import type { NodeInfo, RuntimeOptions, System, Target } from '../target.ts';
 import { ClusterSystem } from './cluster-system.ts';
 import type { SupervisorConfig } from './supervisor/supervisor-config.ts';
 import { requireSupervisor, startSupervisor } from './supervisor/supervisor-client.ts';
@@ -22,6 +22,7 @@ import { getFramesSpec, getSecret, getSpec } from '../target/target-spec.ts';
 import type { Command, Programs } from './driver.ts';
 import { clientNodes } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
+import { withQueuedConnects } from './session.ts';
 import { setUp, tearDown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
 
@@ -108,6 +109,40 @@ export async function attachCluster(
     clientTimeoutMs,
     ...(needsSetup && target.teardown && { teardown: () => tearDown(target, infos) }),
   });
+}
+
+/** One run's connection to a cluster that other runs use too. `stop` leaves the cluster and the run's data. */
+export interface SharedSystem extends System {
+  removeData(): Promise<unknown>;
+}
+
+/** Sets up another run on a cluster that this process has started. */
+export async function shareCluster(
+  name: string,
+  target: Target,
+  clientTimeoutMs: number,
+  run: string,
+): Promise<SharedSystem> {
+  const client = await requireSupervisor(name);
+  try {
+    const { nodes, capabilities } = await client.call('describe', {});
+    await client.call('events', {});
+    const infos = clientNodes(nodes.map((node) => ({ ...node, run, sharedWith: node.run })));
+    await setUp(target, infos);
+    if (capabilities.power === true && target.setup !== undefined) await client.call('flush', {});
+    const options = {
+      client,
+      own: undefined,
+      target: withQueuedConnects(target),
+      infos,
+      capabilities,
+      clientTimeoutMs,
+    };
+    return Object.assign(new ClusterSystem(options), { removeData: () => tearDown(target, infos) });
+  } catch (error) {
+    client.close();
+    throw error;
+  }
 }
 
 async function open(

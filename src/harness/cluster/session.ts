@@ -2,12 +2,14 @@
  * A client's connection to one node. It reconnects when the connection is lost, carries one operation at a time and
  * never resends an operation.
  */
+import { aborted } from '../../base/aborted.ts';
 import { outcomeFromResponse, outcomeFromError } from '../../base/client-outcome.ts';
 import { isProgrammingError, WorkloadError } from '../../base/client-error.ts';
 import { Definite, type Op, type Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED, outcomeOfNoResponse } from '../../base/outcomes.ts';
 import { redact } from '../../base/secrets.ts';
 import type { Client, NodeInfo, Session, Target } from '../target.ts';
+import { KeyedMutex } from './keyed-mutex.ts';
 
 /** The delay between connection attempts. */
 const RETRY_DELAY_MS = 100;
@@ -140,6 +142,26 @@ export class ClusterSession implements Session {
   #scheduleReconnect(): void {
     if (!this.#closed) this.#retry = setTimeout(() => void this.#connect(), RETRY_DELAY_MS);
   }
+}
+
+const CONCURRENT_CONNECTS = 4;
+const connecting = new KeyedMutex();
+let connectCount = 0;
+
+/**
+ * Returns a target that opens only a few connections to a node at a time. If the clients of many runs log in at once,
+ * they may all exceed the timeout, and then retry together indefinitely.
+ */
+export function withQueuedConnects(target: Target): Target {
+  const connect: Target['connect'] = (node) =>
+    new Promise((resolve, reject) => {
+      void connecting.run(`${node.name} ${connectCount++ % CONCURRENT_CONNECTS}`, async () => {
+        const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS);
+        const attempt = (async () => target.connect(node, signal))().then(resolve, reject);
+        await Promise.race([attempt, aborted(signal).catch(ignore)]);
+      });
+    });
+  return { ...target, connect };
 }
 
 /** Invokes an operation. Any error that the client throws, even synchronously, becomes a rejection. */

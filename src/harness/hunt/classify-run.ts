@@ -36,6 +36,8 @@ export interface CountedRun {
   readonly features: Features;
   readonly operations: number;
   readonly faults: { readonly injected: number; readonly effective: number };
+  /** The number of effective faults during which the run's check could have failed. */
+  readonly exposures: number;
   readonly leaderChanges: number | null;
 }
 
@@ -46,7 +48,7 @@ export const NO_PROGRESS = 'almost no operation succeeded';
 /** A run with fewer successful operations than this, from its first fault on, made no progress. */
 const MIN_SUCCESSES = 10;
 
-const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
+export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
   'not-recovered',
   'not-served',
   'livelock',
@@ -99,7 +101,28 @@ export function classifyRun(
       injected: history.nemesis.filter(({ f }) => f.startsWith('start ')).length,
       effective: effective.length,
     },
+    exposures: verdict.valid === 'unknown' ? 0 : effective.length,
     leaderChanges,
+  };
+}
+
+/** Removes from a run what the `earlier` runs of its round have counted: the faults, and the failures that they share. */
+export function withoutShared(
+  run: ClassifiedRun,
+  earlier: readonly ClassifiedRun[],
+): ClassifiedRun {
+  const counted = earlier.filter((each) => each.class !== 'wasted');
+  if (run.class === 'wasted' || counted[0] === undefined) return run;
+  // Only the first run reads the logs, so the others describe the same crash without its panic.
+  const identify = ({ status, signature }: RunFailure): string =>
+    signature.startsWith('crash') ? 'crash' : `${status} ${signature}`;
+  const seen = new Set(counted.flatMap(({ failures }) => failures.map(identify)));
+  return {
+    ...run,
+    failures: run.failures.filter((failure) => !seen.has(identify(failure))),
+    features: { ...run.features, trigger: counted[0].features.trigger ?? [] },
+    faults: { injected: 0, effective: 0 },
+    leaderChanges: null,
   };
 }
 

@@ -12,6 +12,7 @@ import { resolveSubject } from '../plan/resolve-subject.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import { loadWorkload, TARGETS } from '../plan/user-modules.ts';
 import { drawRequest } from './draw-request.ts';
+import { drawRound, listFirstRounds } from './draw-round.ts';
 import { surveySystem } from './search-space.ts';
 
 /** Draws and plans runs for a machine that supports every fault, without needing the system's server. */
@@ -26,13 +27,17 @@ async function draw(request: PlanRequest, count: number, more: Partial<PlanConte
     nemeses: new Map(),
     ...base,
   } as PlanContext;
-  const { space, skipped } = await surveySystem({ request, context } as TestSetup);
+  const { space, skipped } = await surveySystem({
+    request,
+    context,
+    isolatesRuns: true,
+  } as TestSetup);
   const runs = Array.from({ length: count }, async (_, seed) => {
     const drawn = drawRequest(seed, space);
     const { value: workload } = await loadWorkload(drawn.workload as string);
     return { drawn, plan: makePlan(drawn, seed, { ...context, workload }) };
   });
-  return { space, skipped, runs: await Promise.all(runs) };
+  return { context, space, skipped, runs: await Promise.all(runs) };
 }
 
 const shapesOf = (runs: Awaited<ReturnType<typeof draw>>['runs']) =>
@@ -73,7 +78,7 @@ test("the user's flags stay fixed, and replace the knobs that they set", async (
 
 test('--mix selects the workloads that have its operations', async () => {
   const { space } = await draw({ system: 'etcd', mix: 'read=1,cas=3' }, 10);
-  expect(space.workloads.map(({ name }) => name)).toEqual(['rmw']);
+  expect(space.workloads.map(({ name }) => name)).toEqual(['rmw', 'crud']);
 });
 
 test('some runs leave out an operation, and what is skipped has a reason', async () => {
@@ -102,6 +107,7 @@ test('a mode with stale reads gets only the workloads that tolerate them', async
     'unique-ids',
     'mutex',
     'session',
+    'crud',
   ]);
 });
 
@@ -157,6 +163,9 @@ test('a fault with a caveat is drawn only if the user names it or a guarantee', 
 test.each([
   'hunt/draw-request',
   'hunt/search-space',
+  'hunt/draw-round',
+  'nemesis/adaptive-schedule',
+  'runner/reactions',
   'nemesis/fitted-schedule',
   'plan/fitted-faults',
 ])('%s names no bug, finding or target', (file) => {
@@ -169,4 +178,41 @@ test.each([
   ];
   expect(names.length).toBeGreaterThan(100);
   expect(names.filter((name) => source.includes(name))).toEqual([]);
+});
+
+describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
+  test('begin with every workload in every mode without faults', async () => {
+    const { space } = await draw({ system }, 0);
+    const pairs = space.workloads.flatMap(({ name, modes }) =>
+      modes.map((mode) => `${name} ${mode.name} none`),
+    );
+    const runs = listFirstRounds(1, space)
+      .flat()
+      .map(({ workload, mode, nemesis }) => `${workload} ${mode} ${nemesis?.join()}`);
+    expect(runs.slice(0, pairs.length).toSorted()).toEqual(pairs.toSorted());
+    expect(runs[pairs.length]).toContain('fitted,');
+  });
+
+  test('have distinct workloads, whose commands give the same cluster and faults', async () => {
+    const { space, context } = await draw({ system }, 0);
+    const drawn = Array.from({ length: 40 }, (_, seed) => drawRound(seed, space));
+    expect(Math.max(...drawn.map(({ length }) => length))).toBeGreaterThan(4);
+    for (const [seed, round] of [...listFirstRounds(1, space), ...drawn].entries()) {
+      const shared = new Set<string>();
+      for (const request of round) {
+        const { value: workload } = await loadWorkload(request.workload as string);
+        const plan = makePlan(request, seed, { ...context, workload });
+        const faults = plan.faults.map(({ after: _, ...fault }) => fault);
+        shared.add(JSON.stringify([plan.mode, plan.nodes, plan.args, plan.timeLimitMs, faults]));
+        expect(plan.caveat).toBeUndefined();
+        expect(round.length > 1 && Boolean(plan.workload.mix['compact'])).toBe(false);
+      }
+      expect([shared.size, new Set(round.map(({ workload }) => workload)).size]).toEqual([
+        1,
+        round.length,
+      ]);
+      const [{ mode, nodes, args }] = drawRound(seed + 100, space, round[0]);
+      expect([mode, nodes, args]).toEqual([round[0].mode, round[0].nodes, round[0].args]);
+    }
+  });
 });

@@ -16,6 +16,9 @@ export interface SearchSpace {
   /** Whether one log orders the updates of all keys. */
   readonly sharedLog: boolean;
   readonly failoverMs: number;
+  /** Whether runs may share a cluster, unless they invoke one of the `storeWide` operations. */
+  readonly isolatesRuns: boolean;
+  readonly storeWide: readonly string[];
   /** The cluster sizes to draw from, with repetitions for weight. It is empty if hermes does not choose the size. */
   readonly nodeCounts: readonly number[];
   readonly workloads: readonly WorkloadChoice[];
@@ -37,7 +40,8 @@ export interface WorkloadChoice {
 export interface ModeChoice {
   readonly name?: string;
   readonly promises: readonly string[];
-  readonly hasFaults: boolean;
+  /** The kinds of faults that can be injected and that the mode tolerates. */
+  readonly faults: readonly string[];
 }
 
 /**
@@ -76,9 +80,11 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   // Some bugs need contention rather than faults, and a run without faults is short.
   const hasFaults =
     fixed.nemesis === undefined
-      ? mode.hasFaults && source.split('faults').chance(15, 16)
+      ? mode.faults.length > 0 && source.split('faults').chance(15, 16)
       : !fixed.nemesis.includes('none');
   const load = space.simulated ? LOADS.simulated : LOADS.real;
+  const canCombine = !space.simulated && mode.faults.includes('kill');
+  const style = canCombine && source.split('style').chance(1, 3) ? 'combined' : 'fitted';
   const sizes = source.split('sizes');
   const drawn: PlanRequest = {
     mode: mode.name,
@@ -94,7 +100,8 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
     maxTxnLength: workload.transactional ? sizes.pick([2, 4, 8]) : undefined,
     concurrency: `${sizes.pick<number>(load.clients)}n`,
     ...drawLoad(source.split('load'), space, hasFaults, failoverMs),
-    nemesis: [hasFaults ? 'fitted' : 'none'],
+    races: (!space.simulated && source.split('races').chance(1, 2)) || undefined,
+    nemesis: [hasFaults ? style : 'none'],
     failoverS: failoverMs === undefined ? undefined : failoverMs / 1000,
   };
   return given({

@@ -59,7 +59,7 @@ export interface FailureGroup {
   /** One line without run-specific numbers, such as `lost-event: during a watch`. `--known` matches it. */
   readonly signature: string;
   readonly status: GroupStatus;
-  /** The number of runs. A run with several signatures counts in each of their groups. */
+  /** The number of runs, of which concurrent ones count once. A run with several signatures counts in each of their groups. */
   readonly count: number;
   /** The time at which the first of the runs ended, relative to the start of the hunt. */
   readonly firstMs: number;
@@ -83,6 +83,8 @@ export interface Example {
   /** The run's directory, which contains its `report.html`. */
   readonly dir: string;
   readonly size: PlanSize;
+  /** Whether `again` has shown the failure on a new cluster. It is absent if the run had a new cluster to itself. */
+  readonly repeated?: boolean;
 }
 
 export type Shrunk =
@@ -119,6 +121,10 @@ export interface Coverage {
   /** The number of successful operations. */
   readonly operations: number;
   readonly faults: { readonly injected: number; readonly effective: number };
+  /** The number of pairs of an effective fault and a workload that was checked during it. Older results lack it. */
+  readonly exposures?: number;
+  /** Whether the hunt was meant to inject faults. It then cannot pass on its runs without faults alone. */
+  readonly needsFaults?: boolean;
   /** The number of leader or view changes, or null if the system reports neither. */
   readonly leaderChanges: number | null;
   /** The number of wasted runs by cause. */

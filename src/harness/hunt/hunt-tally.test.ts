@@ -14,6 +14,7 @@ const PASSED: CountedRun = {
   features: { workload: ['register'], nodes: ['3'] },
   operations: 100,
   faults: { injected: 2, effective: 1 },
+  exposures: 1,
   leaderChanges: null,
 };
 const WASTED: ClassifiedRun = { class: 'wasted', cause: 'it did not start', why: '' };

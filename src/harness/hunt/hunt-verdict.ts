@@ -7,8 +7,9 @@ export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why'>;
 
 const STATUS_ORDER: readonly GroupStatus[] = ['new', 'unpromised', 'suspect', 'known'];
 
-/** Fewer runs than this cover too few workloads and faults to say anything. */
+/** Fewer runs or effective faults than this cover too little to say anything. */
 const MIN_RUNS = 10;
+const MIN_FAULTS = 10;
 
 /**
  * A shared feature is reported if random runs would all have it with less than this probability. It is low because
@@ -52,6 +53,12 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
     return 'Some runs violated a guarantee that the system does not promise. Require it with --expect, or accept the signatures with --known.';
   if (groups.some(({ status }) => status === 'suspect'))
     return "In some runs, the cluster did not recover after the faults were healed. Read the nodes' logs, or accept the signatures with --known.";
+  if (
+    coverage.needsFaults === true &&
+    counted >= MIN_RUNS &&
+    coverage.faults.effective < MIN_FAULTS
+  )
+    return `${plural(coverage.faults.effective, 'fault')} took effect, but a hunt needs ${MIN_FAULTS} to pass. Allow more time with --for.`;
   return counted < MIN_RUNS
     ? `${plural(counted, 'run')} finished, but a hunt needs ${MIN_RUNS} to pass. Allow more time with --for.`
     : undefined;

@@ -32,7 +32,8 @@ export class LeaderPoll implements Disposable {
           this.#record(await system.leader?.().catch(() => undefined));
           if (!this.#stopped) this.#timer = setTimeout(poll, POLL_INTERVAL_MS);
         };
-        if (system.leader !== undefined) void poll();
+        // A cluster that is started for several runs has no workload of its own.
+        if (system.leader !== undefined && (options.sharedWith || !setup.isolatesRuns)) void poll();
         return system;
       },
     };

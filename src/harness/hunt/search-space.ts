@@ -32,13 +32,13 @@ type SurveyedMode = ModeChoice & {
 };
 
 /** Throws a `UserError` if no workload can check the system. */
-export async function surveySystem({ request, context }: TestSetup): Promise<Survey> {
+export async function surveySystem({ request, context, isolatesRuns }: TestSetup): Promise<Survey> {
   const skipped: Skipped[] = [];
   const isConfigurable = (request.address ?? request.cluster ?? request.compose) === undefined;
   const candidates = selectModes(request, context, isConfigurable, skipped).map((mode) =>
     surveyFaults(mode, request, context),
   );
-  const tolerant = candidates.filter(({ hasFaults }) => hasFaults);
+  const tolerant = candidates.filter(({ faults }) => faults.length > 0);
   const modes = tolerant.length > 0 ? tolerant : candidates;
   for (const choice of candidates)
     if (!modes.includes(choice))
@@ -61,6 +61,8 @@ export async function surveySystem({ request, context }: TestSetup): Promise<Sur
       simulated: context.runtime === 'sim',
       sharedLog: context.subject.sharedLog === true,
       failoverMs: planFittedFailover(request, context),
+      isolatesRuns,
+      storeWide: context.subject.target.storeWide ?? [],
       nodeCounts: isConfigurable ? listNodeCounts(request, context) : [],
       workloads,
       knobs: isConfigurable ? selectKnobs(request, context) : {},
@@ -125,7 +127,7 @@ function surveyFaults(
     mode,
     ...(isNamed && mode && { name: mode.name }),
     promises: mode?.promises ?? [],
-    hasFaults: faults.usable.length > 0,
+    faults: faults.usable.map(({ kind }) => kind),
     skipped: faults.skipped.map(({ kind, reason }) => ({ what: `fault ${kind}`, reason })),
   };
 }
@@ -143,8 +145,10 @@ function surveyWorkload(
   if (
     !isNamed &&
     !(
-      supportsWorkload(workload, { ...context.subject.target, operations }) &&
-      fitsFlags(request, context)
+      supportsWorkload(context.runtime === 'sim' ? workload : { ...workload, optIn: false }, {
+        ...context.subject.target,
+        operations,
+      }) && fitsFlags(request, context)
     )
   )
     return undefined;

@@ -32,6 +32,11 @@ export interface Fault extends FaultFields {
    * it starts. The network then changes from one partition to the next without being whole in between.
    */
   readonly preemptsAfterNs?: number;
+  /**
+   * If set, `forNs` is only a limit. The fault is healed `offsetNs` after the system has reacted to it, or after
+   * `unnoticedNs` if it causes no outage. A negative offset heals it before the reaction is expected.
+   */
+  readonly adaptive?: { readonly unnoticedNs: number; readonly offsetNs: number };
   /** Restricts a message fault to these types of messages. Only the simulator supports this field. */
   readonly messageTypes?: readonly string[];
 }

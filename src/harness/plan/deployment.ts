@@ -12,7 +12,7 @@ import type { FaultKind } from '../nemesis/fault.ts';
 import { listNodes, type NodeGroups } from '../nemesis/groups.ts';
 import { applyScope } from '../roles/scope.ts';
 import { withSupervisor } from '../cluster/supervisor/with-supervisor.ts';
-import { attachCluster } from '../cluster/open-cluster.ts';
+import { attachCluster, shareCluster } from '../cluster/open-cluster.ts';
 import { resolveRuntime } from '../cluster/runtimes.ts';
 import type { Capabilities, Runtime, RuntimeOptions, System, Target } from '../target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
@@ -25,6 +25,8 @@ import type { Subject } from '../subject.ts';
 export interface OpenOptions {
   /** A name that is unique among this user's clusters. It also prefixes the run's keys. */
   readonly run: string;
+  /** The run whose cluster this one uses, instead of starting its own. */
+  readonly sharedWith?: string | undefined;
   readonly logDir: string;
   /** Whether each replica writes a trace to `logDir`. With `true`, a system that cannot write traces is rejected. */
   readonly trace: boolean | 'if possible';
@@ -123,7 +125,9 @@ async function deployOn(
     starter: runtime,
     capabilities: await runtime.probe(target),
     nodes: undefined,
-    open: (plan, runTarget, { run, logDir, onPhase, signal, upgrade }) => {
+    open: (plan, runTarget, { run, logDir, onPhase, signal, upgrade, sharedWith }) => {
+      if (sharedWith !== undefined)
+        return shareCluster(sharedWith, runTarget, plan.clients.timeoutMs, run);
       const settings = {
         name: run,
         nodes: nodes ?? plan.nodes,
@@ -142,7 +146,7 @@ async function deployOn(
 }
 
 /** Data directories are mounted only for the faults that need it, because the file system slows a node down. */
-function neededDisks({ faults }: Plan, target: Target): RuntimeOptions['disks'] {
+export function neededDisks({ faults }: Plan, target: Target): RuntimeOptions['disks'] {
   const has = (kind: FaultKind): boolean => faults.some((fault) => fault.kind === kind);
   if (has('power') || (has('disk') && target.faults === undefined)) return 'mounted';
   return has('corrupt') ? 'plain' : undefined;

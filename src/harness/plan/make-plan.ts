@@ -148,6 +148,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     }),
     nemesis: nemesis.words,
     faults,
+    ...(request.adaptive === true && faults.length > 0 && { adaptive: true }),
     skipped: nemesis.schedule.skipped,
     ...(simulator !== undefined && {
       sim: simulator.drawConditions(

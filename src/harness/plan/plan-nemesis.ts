@@ -2,6 +2,7 @@
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
+import { makeAdaptive } from '../nemesis/adaptive-schedule.ts';
 import type { FaultKind, Nemesis, Schedule } from '../nemesis/fault.ts';
 import { customSchedule, buildSchedule, stretchFaults } from '../nemesis/fault-schedule.ts';
 import { buildCombinedSchedule } from '../nemesis/combined-schedule.ts';
@@ -112,8 +113,14 @@ export function planNemesis(
     services === undefined || style === COMBINED
       ? builtInSchedule.faults
       : aimAtGroups(source.split('groups'), builtInSchedule.faults, services, clientNodes);
+  const timed = [...damageOneMinority(builtIn), ...custom];
+  const shortensGaps = context.subject.target.survives?.data === 'disk' && intervalNs === undefined;
   const faults = withTrigger(
-    sortAndNumber([...damageOneMinority(builtIn), ...custom]),
+    sortAndNumber(
+      request.adaptive === true
+        ? makeAdaptive(source.split('adaptive'), timed, shortensGaps)
+        : timed,
+    ),
     request,
     context,
   );

@@ -85,6 +85,8 @@ export interface PlanRequest {
   readonly nemesisIntervalS?: number | undefined;
   /** The name of an operation. Each fault is injected right after such an operation succeeds. */
   readonly nemesisAfter?: string | undefined;
+  /** Whether each fault is healed as soon as the system has reacted to it. */
+  readonly adaptive?: boolean | undefined;
   /** Protocol options, such as `o3=true,mlt=3`. */
   readonly options?: readonly string[] | undefined;
   readonly timeScale?: number | undefined;
@@ -144,6 +146,7 @@ export const FLAGS = {
   maxOutageS: 'max-outage',
   nemesisIntervalS: 'nemesis-interval',
   nemesisAfter: 'nemesis-after',
+  adaptive: 'adaptive',
   options: 'option',
   timeScale: 'time-scale',
   allowStoreWide: 'allow-store-wide',

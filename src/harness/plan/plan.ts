@@ -92,6 +92,8 @@ export interface Plan {
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly nemesis: readonly string[];
   readonly faults: readonly Fault[];
+  /** Whether faults may be healed early (`--adaptive`). The workload then ends with the last one. */
+  readonly adaptive?: true;
   readonly skipped: Schedule['skipped'];
   /** The network and disk conditions, if the run is simulated. */
   readonly sim?: SimConditions;

@@ -40,6 +40,7 @@ function wrapTarget({ value: target, module }: Loaded<Target>, request: PlanRequ
     target,
     module,
     modes: target.modes ?? [],
+    isolatesRuns: target.isolatesRuns ?? module === undefined,
     findBuild: (runtime) => runtime.findBuild(target, request.bin),
     warnings: (plan) => target.warnings?.(plan.workload) ?? [],
     createTarget: (plan, { workload }) =>

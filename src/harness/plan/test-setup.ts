@@ -7,7 +7,6 @@ import { join, resolve } from 'node:path';
 import { MASK, redactAddresses, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Build } from '../target/find-program.ts';
-import type { Workload } from '../clients/workload.ts';
 import type { Nemesis } from '../nemesis/fault.ts';
 import type { Runtime, RuntimeOptions, System, Target, Upgrade } from '../target.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
@@ -21,8 +20,8 @@ import type { PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { usedOperations } from './plan-workload.ts';
-import { loadNemesis } from './user-modules.ts';
-import { isPath, type Loaded } from '../../base/modules/user-module.ts';
+import { type LoadedWorkload, loadNemesis } from './user-modules.ts';
+import { isPath } from '../../base/modules/user-module.ts';
 import { loadRegions } from '../regions/load-regions.ts';
 import { resolveSubject } from './resolve-subject.ts';
 import { isUrl } from '../target/address.ts';
@@ -36,6 +35,10 @@ export interface TestSetup {
   /** Starts a new cluster, or attaches to the running one that the request names. */
   open(plan: Plan, options: OpenOptions): Promise<System>;
   readonly observeGroups?: Deployment['observeGroups'];
+  /** Whether several runs may use one cluster, concurrently or in turn. */
+  readonly isolatesRuns: boolean;
+  /** Prepares another workload or mode of the same system on real nodes, without probing the runtime again. */
+  derive(request: PlanRequest): Promise<TestSetup>;
 }
 
 /** Resolves the target, workload and runtime of a request. Throws a `UserError` for unknown names. */
@@ -48,12 +51,7 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
   ]);
   const build = await buildInfo();
   const clusterFlags = request.cluster === undefined ? {} : await readClusterFlags(request.cluster);
-  const subject = await resolveSubject({
-    ...request,
-    ...(request.system === undefined && clusterFlags.address !== undefined && clusterFlags),
-    system: request.system ?? clusterFlags.system,
-    protocol: request.protocol ?? clusterFlags.protocol,
-  });
+  const subject = await resolveWithCluster(request, clusterFlags);
   rejectUnusedFlags(request, subject);
   rejectUnplacedNodes(request);
   const workload = await resolveWorkload(request, subject);
@@ -82,14 +80,33 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
     program,
     client,
   };
-  const upgrade = await resolveUpgrade(request, subject, starter);
-  const context = { ...(await buildContext(request, resolved)), ...given({ upgrade }) };
   // The run name gets a random suffix on a shared cluster, because earlier runs or runs from other machines may have the
   // same process id.
-  const suffix = isRunning ? `-${randomBytes(4).toString('hex')}` : '';
+  return createSetup(request, resolved, isRunning ? `-${randomBytes(4).toString('hex')}` : '');
+}
+
+async function createSetup(
+  request: PlanRequest,
+  resolved: ResolvedRequest,
+  suffix: string,
+): Promise<TestSetup> {
+  const { workload, subject, deployment, client, clusterFlags } = resolved;
+  const { starter } = deployment;
+  const upgrade = await resolveUpgrade(request, subject, starter);
+  const context = { ...(await buildContext(request, resolved)), ...given({ upgrade }) };
   return {
     request,
     context,
+    // A client program chooses its own key names.
+    isolatesRuns: subject.isolatesRuns === true && starter !== undefined && client === undefined,
+    async derive(other) {
+      const derived = await resolveWithCluster(other, clusterFlags);
+      return createSetup(
+        other,
+        { ...resolved, subject: derived, workload: await resolveWorkload(other, derived) },
+        suffix,
+      );
+    },
     observeGroups: async (run) => deployment.observeGroups?.(run + suffix),
     open: async (plan, options) => {
       rejectMaskedSecrets(request.args ?? plan.args ?? []);
@@ -97,6 +114,7 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
       const traced = options.trace !== false && (await canTrace(subject, starter, options.trace));
       const traceDir = traced ? resolve(options.logDir) : undefined;
       const run = options.run + suffix;
+      const sharedWith = options.sharedWith && options.sharedWith + suffix;
       const { build: current, upgrade: next, ...rest } = plan;
       // In an image, the target locates its own executable.
       const usesImages = starter?.usesImages === true;
@@ -114,7 +132,7 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
           ? runTarget
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
       const open = (target: Target): Promise<System> =>
-        deployment.open(plan, target, { ...options, run, upgrade: replacement });
+        deployment.open(plan, target, { ...options, run, sharedWith, upgrade: replacement });
       if (workload.script === undefined) return open(clientTarget);
       return (await import('../sql/sql-run.ts')).openWithScript(
         workload.script,
@@ -125,9 +143,18 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
   };
 }
 
+function resolveWithCluster(request: PlanRequest, clusterFlags: ClusterFlags): Promise<Subject> {
+  return resolveSubject({
+    ...request,
+    ...(request.system === undefined && clusterFlags.address !== undefined && clusterFlags),
+    system: request.system ?? clusterFlags.system,
+    protocol: request.protocol ?? clusterFlags.protocol,
+  });
+}
+
 interface ResolvedRequest {
   readonly build: BuildInfo;
-  readonly workload: Loaded<Workload>;
+  readonly workload: LoadedWorkload;
   readonly subject: Subject;
   readonly deployment: Deployment;
   readonly clusterFlags: ClusterFlags;

@@ -15,7 +15,7 @@ import type { History } from '../../history/event.ts';
 import type { System } from '../target.ts';
 import { BestEffort } from './best-effort.ts';
 import { type CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
-import { Runner } from './runner.ts';
+import { Runner, type RunnerOptions } from './runner.ts';
 import type { RunRecord, Progress, OnlineViolation } from './run-record.ts';
 import { findLongOutage } from './long-outage.ts';
 import { buildHeader } from './history-header.ts';
@@ -62,6 +62,8 @@ export interface FuzzRunOptions extends StopSignals {
    * is rejected.
    */
   readonly trace?: boolean | 'if possible' | undefined;
+  /** Set if the run shares its cluster. It then calls `release` instead of stopping the system. */
+  readonly shared?: Pick<RunnerOptions, 'createNemesis'> & { release(): Promise<void> };
   /** Renders `throughput.svg`. */
   readonly draw?: ((run: ChartInput) => string) | undefined;
   /** Renders `report.html`. */
@@ -135,7 +137,7 @@ export async function fuzzRun(
     const started = { name: run, setup, plan, warnings, directory, options, observer, logWatcher };
     return await runOn(system, options.plan === undefined ? await replan(started) : started);
   } catch (error) {
-    await system?.stop();
+    await (options.shared?.release() ?? system?.stop());
     await logWatcher?.save().catch(() => {});
     await redactLogs(directory.nodes).catch(() => {});
     throw explainStartError(error, plan, setup.context);
@@ -185,7 +187,10 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     options.plan === undefined ? system.explain?.(recorder.history, options.interrupt) : undefined,
   );
   const stop = (): Promise<{ readonly left: readonly string[] } | undefined> =>
-    attempts.try('stopping the cluster', () => system.stop());
+    attempts.try(
+      'stopping the cluster',
+      () => options.shared?.release().then(() => undefined) ?? system.stop(),
+    );
   const earlyStop = options.keep === 'never' ? stop() : undefined;
   const checked = await Promise.race([check(recorded, run), aborted(options.abort)]);
   const historyVerdict =
@@ -345,6 +350,7 @@ async function record(system: System, run: Run): Promise<Recording> {
     warnings: run.warnings,
     independentKeys: setup.context.subject.independentKeys,
     stopOnViolation: options.stopOnViolation,
+    createNemesis: options.shared?.createNemesis,
     sample: (line) => events.push(line),
     onProgress: (look) => {
       run.logWatcher?.begin();
@@ -404,7 +410,7 @@ let runs = 0;
  * Returns a unique name for a run's cluster. It is short because it becomes part of a socket path, whose length is
  * limited.
  */
-function runName(): string {
+export function runName(): string {
   runs += 1;
   return `fuzz-${process.pid.toString(36)}-${runs}`;
 }

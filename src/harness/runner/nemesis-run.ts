@@ -8,8 +8,9 @@ import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Fault, FaultKind, FaultReport, Link } from '../nemesis/fault.ts';
 import { retarget } from '../nemesis/retarget.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
-import type { NemesisEvent } from '../../history/event.ts';
+import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { System } from '../target.ts';
+import { Reactions } from './reactions.ts';
 
 /** The outcome of one planned fault. */
 export interface FaultRecord {
@@ -45,9 +46,11 @@ type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
 };
 
 export interface NemesisRunOptions {
-  readonly system: Pick<System, 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage'>;
-  readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): NemesisEvent };
+  readonly system: Pick<System, 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader'>;
+  readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): void };
   readonly faults: readonly Fault[];
+  /** Whether ineffective kinds of faults are retried. The default is true. */
+  readonly retries?: boolean;
   /** Called when an ineffective kind of fault is retried. */
   readonly onRetry?: (kind: FaultKind) => void;
   /** Called when a fault starts or ends. */
@@ -85,11 +88,12 @@ function initialState(fault: Fault): FaultState {
 export class NemesisRun {
   readonly #options: NemesisRunOptions;
   readonly #entries: FaultState[];
+  readonly #reactions: Reactions | undefined;
   #startNs = 0;
   #stopped = false;
   #done = false;
   /** Whether the ineffective kinds have already been retried. */
-  #retried = false;
+  #retried: boolean;
   /** The functions that resume the sequences which wait for a successful operation. */
   readonly #recovering = new Set<() => void>();
   readonly #cancels: (() => void)[] = [];
@@ -97,6 +101,9 @@ export class NemesisRun {
   constructor(options: NemesisRunOptions) {
     this.#options = options;
     this.#entries = options.faults.map(initialState);
+    this.#retried = options.retries === false;
+    if (options.faults.some(({ adaptive }) => adaptive))
+      this.#reactions = new Reactions(options.system);
   }
 
   get records(): readonly FaultRecord[] {
@@ -137,6 +144,12 @@ export class NemesisRun {
       this.#scheduleAt(atNs, entry);
     }
     this.#checkDone();
+  }
+
+  /** Receives each event of the workload's clients. */
+  observe(event: HistoryEvent): void {
+    this.#reactions?.observe(event);
+    if (event.type === 'ok') this.after(event.f, event.node);
   }
 
   /** Reports a successful operation, which triggers the faults that wait for it. */
@@ -249,6 +262,7 @@ export class NemesisRun {
       const fromNs = (after ?? sequence) === undefined ? atNs : startNs;
       if (entry.cutShort) this.#end(entry);
       else this.#at(fromNs + forNs, () => this.#end(entry));
+      this.#reactions?.watch(entry.fault, entry.nodes, () => this.#end(entry));
       this.#schedulePreemption(entry);
     });
   }
@@ -316,6 +330,12 @@ export class NemesisRun {
   }
 
   #checkDone(): void {
+    // A fault that spans an adaptive schedule ends with the others.
+    if (
+      this.#reactions &&
+      this.#entries.every(({ state, fault }) => state === 'off' || fault.atNs === 0)
+    )
+      for (const entry of this.#entries) this.#end(entry);
     const allFinished = this.#entries.every(
       ({ state }) => state === 'off' || (this.#stopped && state === 'planned'),
     );

@@ -26,7 +26,7 @@ import { FinalPhases } from './final-phases.ts';
 import { type WriteTemplate, writeTemplate } from './final-write.ts';
 import { initialCheck, type WrongResponse } from './initial-check.ts';
 import { LostHosts, lostText } from './lost-hosts.ts';
-import { NemesisRun } from './nemesis-run.ts';
+import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
 import { NodeChanges, type TimedChange } from './node-changes.ts';
 import type { Plan } from '../plan/plan.ts';
 import type {
@@ -39,6 +39,7 @@ import type {
   OnlineViolation,
 } from './run-record.ts';
 import type { RunClock } from './run-clock.ts';
+import type { RunNemesis } from './shared-nemesis.ts';
 import { Tally } from './tally.ts';
 
 export interface RunnerOptions {
@@ -57,6 +58,8 @@ export interface RunnerOptions {
   readonly independentKeys?: boolean | undefined;
   /** Stops the workload and the faults once the online checker finds a violation. */
   readonly stopOnViolation?: boolean | undefined;
+  /** Replaces the run's own nemesis with one that concurrent runs share. */
+  readonly createNemesis?: ((options: NemesisRunOptions) => RunNemesis) | undefined;
   /** Receives the lines of `events.jsonl`. */
   readonly sample?: (line: Readonly<Record<string, unknown>>) => void;
   /** Called once at the start, with a function that returns the current progress. */
@@ -70,15 +73,15 @@ const SAMPLE_NS = 100 * MS;
 /** The grace period after the clients' timeout. An operation that is still in flight then is left incomplete. */
 const LINGER_NS = 3000 * MS;
 const SETTLE_NS = 200 * MS;
-/** How long the load continues after the schedule of a rolling upgrade. */
-const UPGRADED_LOAD_NS = 2000 * MS;
+/** How long the load continues after a schedule whose length is not known in advance. */
+const FINAL_LOAD_NS = 2000 * MS;
 
 export class Runner {
   readonly #options: RunnerOptions;
   readonly #tally = new Tally();
   readonly #keys: KeyPool;
   readonly #clients: ClientPool;
-  readonly #nemesis: NemesisRun;
+  readonly #nemesis: RunNemesis;
   readonly #status = new Map<NodeName, NodeStatus | undefined>();
   /** The last status that each node actually reported. */
   readonly #lastReported = new Map<NodeName, NodeStatus>();
@@ -138,14 +141,15 @@ export class Runner {
         this.#tally.take(event, invocation);
         this.#checkOnline(event);
         if (event.type === 'invoke' && plan.final.writeMs !== undefined) this.#noteWrite(event);
-        if (event.type === 'ok') this.#nemesis.after(event.f, event.node);
+        this.#nemesis.observe(event);
       },
       onDone: () => {
         this.#clientsDone = true;
         this.#healWhenDone();
       },
     });
-    this.#nemesis = new NemesisRun({
+    const { createNemesis = (settings) => new NemesisRun(settings) } = options;
+    this.#nemesis = createNemesis({
       system,
       recorder,
       faults: plan.faults,
@@ -161,8 +165,8 @@ export class Runner {
       },
       onDone: () => {
         this.#nemesisDone = true;
-        if (plan.upgrade !== undefined && plan.operations === undefined)
-          system.at(system.nowNs() + UPGRADED_LOAD_NS, () => this.#stopWork());
+        if ((plan.upgrade ?? plan.adaptive) !== undefined && plan.operations === undefined)
+          system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#stopWork());
         this.#healWhenDone();
       },
     });
@@ -182,6 +186,7 @@ export class Runner {
     // for.
     if (plan.initialCheck !== undefined)
       await Promise.race([this.#check(plan.initialCheck), runEnded]);
+    if (this.#nemesis.ready !== undefined) await this.#nemesis.ready();
     if (plan.initialCheck === undefined || !this.#stopping) this.#start();
     const running = system.run();
     const runRecord = await runEnded;

@@ -8,7 +8,7 @@ import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { PlannedOperation } from '../clients/client-pool.ts';
 import type { Fault } from '../nemesis/fault.ts';
-import type { HistoryEvent } from '../../history/event.ts';
+import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
 
 /** A plan that lists its operations. */
@@ -55,6 +55,26 @@ export function makeExplicit(plan: Plan, events: readonly HistoryEvent[]): Expli
       operations.push({ client: process % count, atNs: time, f, key: key as number, value });
   }
   return withOperations(plan as ExplicitPlan, operations);
+}
+
+/**
+ * Gives the faults of an adaptive plan the times at which they occurred. They would otherwise move whenever operations
+ * are removed.
+ */
+export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[]): Plan {
+  const { adaptive, ...rest } = plan;
+  if (adaptive === undefined || plan.sim !== undefined) return plan;
+  const faults = plan.faults.flatMap(
+    ({ id, kind, shape, nodes, links, params, forNs }): Fault[] => {
+      const [start, stop] = nemesis.filter(({ value }) => value.id === id);
+      if (start === undefined) return [];
+      const endNs = Number(stop?.value['endedNs'] ?? start.time + forNs);
+      return [
+        { id, kind, shape, nodes, links, params, atNs: start.time, forNs: endNs - start.time },
+      ];
+    },
+  );
+  return { ...rest, faults: faults.sort((a, b) => a.atNs - b.atNs) };
 }
 
 /** Returns a reduction that removes all operations and faults after `endNs`, the time of the last evidence. */

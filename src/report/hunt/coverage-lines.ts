@@ -9,7 +9,15 @@ import { describeRuns, describeTime } from './hunt-summary.ts';
 const MAX_ENTRIES = 6;
 
 export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
-  const { features, operations, faults, leaderChanges, wasted, skipped } = result.coverage;
+  const {
+    features,
+    operations,
+    faults,
+    exposures = 0,
+    leaderChanges,
+    wasted,
+    skipped,
+  } = result.coverage;
   const abbreviate = (entries: readonly string[]): readonly string[] =>
     verbose || entries.length <= MAX_ENTRIES + 1
       ? entries
@@ -38,6 +46,12 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
       faults.injected === 0
         ? 'none'
         : `${count(faults.effective)} of ${count(faults.injected)} took effect`,
+    ],
+    [
+      '',
+      exposures > faults.effective
+        ? `${count(exposures)} pairs of an effective fault and a checked workload`
+        : undefined,
     ],
     featureLine('', 'fault'),
     ...(verbose ? [featureLine('triggered by', 'trigger')] : []),

@@ -49,11 +49,20 @@ export function groupLines(group: FailureGroup): Line[] {
   return withText([
     ['occurred in', describeOccurrence(group)],
     ['example', example?.why],
+    ['new cluster', describeRepetition(group)],
     ['caveat', caveat],
     ['in common', common.join(', ') || undefined],
     ['smallest run', isShrunk ? describeShrunk(shrunk) : example && describeSize(example.size)],
     ['not shrunk', isShrunk ? undefined : shrunk?.error],
   ]);
+}
+
+/** Says whether a failure that was found on a shared cluster also occurs on a new one. */
+function describeRepetition({ examples }: FailureGroup): string | undefined {
+  if (examples.every(({ repeated }) => repeated === undefined)) return undefined;
+  return examples.some(({ repeated }) => repeated !== false)
+    ? 'repeated by the workload alone'
+    : 'not repeated; the failure may depend on concurrent or earlier runs';
 }
 
 export function describeShrunk(shrunk: Shrunk): string {
@@ -66,6 +75,6 @@ export function describeShrunk(shrunk: Shrunk): string {
 export function commandLines({ shrunk, examples }: FailureGroup): Line[] {
   return withText([
     ['replay', shrunk !== undefined && 'dir' in shrunk ? shrunk.again : undefined],
-    ['repeat', examples[0]?.again],
+    ['repeat', (examples.find(({ repeated }) => repeated !== false) ?? examples[0])?.again],
   ]);
 }

@@ -1,0 +1,162 @@
+/** Performs rounds on a warm cluster. The runs of a round are concurrent and have the faults of the first one. */
+import { cp } from 'node:fs/promises';
+import type { RunDirectory } from '../../history/store.ts';
+import type { SharedSystem } from '../cluster/open-cluster.ts';
+import { makePlan } from '../plan/make-plan.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { TestSetup } from '../plan/test-setup.ts';
+import { type FuzzResult, type FuzzRunOptions, fuzzRun } from '../runner/fuzz-run.ts';
+import { SharedNemesis } from '../runner/shared-nemesis.ts';
+import type { System } from '../target.ts';
+import { WarmCluster } from './warm-cluster.ts';
+
+export interface RoundRun {
+  readonly setup: TestSetup;
+  readonly directory: RunDirectory;
+}
+
+/** The cluster keeps its logs in `store`, which must be on the file system of the runs' directories. */
+export interface RoundOptions extends FuzzRunOptions {
+  readonly seed: number;
+  /** The time after which adaptive faults end, if their schedule has not. */
+  readonly limitMs?: number;
+}
+
+type JoinedRun = RoundRun & { readonly system: SharedSystem };
+
+export class RoundRunner {
+  /** The resources that could not be removed. */
+  readonly left: string[] = [];
+  /** Whether the latest round had several runs, or followed another on its cluster. */
+  wasShared = false;
+  #cluster: WarmCluster | undefined;
+
+  get isWarm(): boolean {
+    return this.#cluster !== undefined;
+  }
+
+  /**
+   * Returns the result or the error of each run. Rejects if the cluster does not start. Unless the system isolates its
+   * runs, there must be only one.
+   */
+  async run(runs: readonly RoundRun[], options: RoundOptions): Promise<(FuzzResult | Error)[]> {
+    const { setup, directory } = runs[0] as RoundRun;
+    if (!setup.isolatesRuns)
+      return [await fuzzRun(setup, options.seed, { ...options, directory }, {})];
+    const cluster = await this.#acquire(setup, options);
+    this.wasShared = cluster.rounds++ > 0 || runs.length > 1;
+    const attempts = await Promise.all(
+      runs.map((run) => join(cluster, run, options).catch(toError)),
+    );
+    const joined = attempts.filter((each): each is JoinedRun => !(each instanceof Error));
+    let isReusable = false;
+    try {
+      if (joined.length === 0) return attempts as Error[];
+      const { results, isHealed } = await runTogether(cluster, joined, options);
+      isReusable =
+        isHealed &&
+        results.some(
+          (result) => !(result instanceof Error) && result.verdict.valid !== 'unknown',
+        ) &&
+        results.every(
+          (result, i) =>
+            !(result instanceof Error) && cluster.survives((joined[i] as JoinedRun).setup, result),
+        );
+      if (isReusable) await Promise.all(joined.map(({ system }) => system.removeData()));
+      return attempts.map((each) =>
+        each instanceof Error ? each : (results.shift() as FuzzResult | Error),
+      );
+    } finally {
+      await Promise.all(joined.map(({ system }) => system.stop()));
+      if (!isReusable) await this.close();
+    }
+  }
+
+  /** Removes the cluster, so that the next round starts a new one. */
+  async close(): Promise<void> {
+    const cluster = this.#cluster;
+    this.#cluster = undefined;
+    this.left.push(...((await cluster?.stop()) ?? []));
+  }
+
+  async #acquire(setup: TestSetup, options: RoundOptions): Promise<WarmCluster> {
+    const plan = planRun(withGroups(setup, this.#cluster), options);
+    if ((await this.#cluster?.fits(setup, plan)) === false) await this.close();
+    return (this.#cluster ??= await WarmCluster.start(setup, plan, options.store, options.abort));
+  }
+}
+
+async function join(
+  cluster: WarmCluster,
+  run: RoundRun,
+  options: RoundOptions,
+): Promise<JoinedRun> {
+  const setup = withGroups(run.setup, cluster);
+  return {
+    ...run,
+    setup,
+    system: await cluster.join(setup, planRun(setup, options), options.abort),
+  };
+}
+
+async function runTogether(
+  cluster: WarmCluster,
+  runs: readonly JoinedRun[],
+  options: RoundOptions,
+): Promise<{ readonly results: (FuzzResult | Error)[]; readonly isHealed: boolean }> {
+  const first = runs[0] as JoinedRun;
+  const { faults, adaptive } = planRun(first.setup, options);
+  const nemesis = new SharedNemesis(first.system, faults, runs.length);
+  if (adaptive && options.limitMs !== undefined)
+    first.system.at(first.system.nowNs() + options.limitMs * 1e6, () => nemesis.stop());
+  // Only the first run searches the logs, which are the same for all.
+  const copyLogs = await cluster.linkLogs(first.directory.nodes);
+  const perform = (
+    { setup, system, directory }: JoinedRun,
+    i: number,
+  ): Promise<FuzzResult | Error> => {
+    const open = async (): Promise<System> => system;
+    const shared = {
+      createNemesis: nemesis.join.bind(nemesis, i),
+      release: async () => (i === 0 ? copyLogs() : undefined),
+    };
+    const logPatterns = i === 0 ? options.logPatterns : undefined;
+    return fuzzRun(
+      { ...setup, open },
+      options.seed,
+      { ...options, directory, logPatterns, shared },
+      {},
+    )
+      .catch(toError)
+      .finally(() => nemesis.leave(i));
+  };
+  const results = await Promise.all(runs.map(perform));
+  for (const result of results.slice(1))
+    if (!(result instanceof Error) && result.verdict.valid !== true)
+      for (const name of ['nodes', 'logTimes'] as const)
+        // Missing logs must not hide the failure.
+        await cp(first.directory[name], result.directory[name], { recursive: true }).catch(
+          () => {},
+        );
+  return { results, isHealed: nemesis.isHealed };
+}
+
+function planRun({ request, context }: TestSetup, { plan, seed }: RoundOptions): Plan {
+  return plan ?? makePlan(request, seed, context);
+}
+
+/** Applies the groups that were observed when the cluster started. */
+function withGroups(setup: TestSetup, cluster: WarmCluster | undefined): TestSetup {
+  const { context } = setup;
+  const services = context.services &&
+    cluster?.groups && { ...context.services, groups: cluster.groups };
+  return {
+    ...setup,
+    observeGroups: undefined,
+    context: { ...context, ...(services && { services }) },
+  };
+}
+
+function toError(reason: unknown): Error {
+  return reason instanceof Error ? reason : new Error(String(reason));
+}
