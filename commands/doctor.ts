@@ -9,9 +9,13 @@ export default class DoctorCommand extends HermesCommand {
     '<%= config.bin %> doctor',
     '<%= config.bin %> doctor --json',
     '<%= config.bin %> doctor --hosts m1,m2,m3',
+    '<%= config.bin %> doctor --context dev',
   ];
   static override flags = {
     hosts: Flags.string({ summary: 'also check these SSH hosts, such as m1,m2,m3' }),
+    context: Flags.string({
+      summary: 'also check this Kubernetes context, and list the namespaces left behind',
+    }),
   };
 
   async run(): Promise<object> {
@@ -20,7 +24,7 @@ export default class DoctorCommand extends HermesCommand {
     const hosts = flags.hosts === undefined ? [] : parseHosts(flags.hosts);
     const { examine } = await import('../src/cli/doctor/examine.ts');
     const { formatExamination } = await import('../src/cli/doctor/doctor-text.ts');
-    const examination = await examine(hosts);
+    const examination = await examine(hosts, flags.context);
     this.log(formatExamination(examination));
     if (!examination.ready) process.exitCode = EXIT.user;
     return examination;

@@ -10,6 +10,8 @@ export default class FuzzCommand extends HermesCommand {
     'Starts a cluster and removes it afterwards, unless --cluster or --address names a running one. The default faults are partitions, pauses, kills, dropped connections, and faults that affect individual messages.';
   static override examples = [
     "<%= config.bin %> fuzz --compose compose.yaml --address 'postgres://app@db*:5432/shop'",
+    "<%= config.bin %> fuzz --kubernetes db.yaml --context dev --address 'postgres://app@db-rw/shop'",
+    "<%= config.bin %> fuzz --namespace staging --context dev --selector app=db --address 'redis://db-*'",
     '<%= config.bin %> fuzz',
     '<%= config.bin %> fuzz --bug read-while-invalid',
     '<%= config.bin %> fuzz --address postgres://app@localhost/shop --workload booking.sql --mode read-committed,serializable',

@@ -9,6 +9,7 @@ export default class HuntCommand extends HermesCommand {
   static override examples = [
     '<%= config.bin %> hunt --target etcd --for 10m',
     "<%= config.bin %> hunt --compose compose.yaml --address 'postgres://app@db*:5432/shop' --for 8h",
+    "<%= config.bin %> hunt --kubernetes db.yaml --context dev --address 'etcd://db-*' --for 1h",
     '<%= config.bin %> hunt --runtime sim --protocol raft --for 1m',
     '<%= config.bin %> hunt --target etcd --for 1h --known known.txt --junit hermes.xml',
   ];

@@ -21,6 +21,7 @@ export default class ReplayCommand extends HermesCommand {
       options: ['ours', 'published'] as const,
       description: "named traces: use the corrected rules (ours) or the paper's (published)",
     })(),
+    yes: Flags.boolean({ description: 'inject faults into running pods without asking' }),
     target: Flags.string({
       aliases: ['system'],
       description: "use this target instead of the run's, for example ./target.ts",
@@ -72,7 +73,7 @@ export default class ReplayCommand extends HermesCommand {
       const replayed =
         scenario === undefined
           ? await replayRun(
-              { run: args.run, store: flags.store, system: flags.target },
+              { run: args.run, store: flags.store, system: flags.target, yes: flags.yes },
               options,
               view ?? {},
             )

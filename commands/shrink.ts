@@ -29,6 +29,7 @@ export default class ShrinkCommand extends HermesCommand {
       min: 1,
       description: 'stop after this many seconds and keep the smallest plan so far',
     }),
+    yes: Flags.boolean({ description: 'inject faults into running pods without asking' }),
     target: Flags.string({
       aliases: ['system'],
       description: "use this target instead of the run's, for example ./target.ts",
@@ -51,6 +52,7 @@ export default class ShrinkCommand extends HermesCommand {
       run: args.run,
       store: flags.store,
       system: flags.target,
+      yes: flags.yes,
       tries: flags.tries,
       jobs: flags.jobs,
       timeLimitS: flags['time-limit'],

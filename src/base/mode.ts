@@ -40,7 +40,9 @@ export function findFaultCaveat(
   { faultCaveats }: Mode,
   { kind, shape }: { readonly kind: string; readonly shape: string },
 ): string | undefined {
-  return faultCaveats?.[`${kind}:${shape}`] ?? faultCaveats?.[kind];
+  // Replacing a pod causes the same failover as a kill.
+  const general = kind === 'delete' || kind === 'rollout' ? 'kill' : kind;
+  return faultCaveats?.[`${kind}:${shape}`] ?? faultCaveats?.[kind] ?? faultCaveats?.[general];
 }
 
 /** The mode of most systems, and the default for the built-in store. */

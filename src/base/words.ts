@@ -71,6 +71,10 @@ crash, crashed
 An anomaly in which a node exits unexpectedly. It makes the run invalid, and the summary quotes the end of the node's log. Jepsen also uses "crashed" for an indeterminate operation, which hermes records as info.
 ✘ invalid   n2 crashed
 
+delete, rollout
+Faults on Kubernetes. The first deletes pods, and the second replaces all pods of a workload as kubectl rollout restart does. Unlike a kill, both let the server shut down gracefully. The new pod has another address and keeps only its persistent volumes.
+faults  4 of 4 took effect: delete, rollout
+
 disconnect
 A fault that resets the TCP connections between replicas without blocking new ones. Messages in flight are lost, which tests the protocol's retransmission.
 hermes fuzz --nemesis disconnect

@@ -73,7 +73,7 @@ export const ROOT_EXAMPLES = [
 /** The sections of `hermes --help`. Any other command or topic is listed last. */
 const COMMAND_GROUPS: Readonly<Record<string, readonly string[]>> = {
   'MAIN COMMANDS': ['cluster', 'fuzz', 'hunt', 'check'],
-  'SET UP A TEST': ['doctor', 'targets', 'new'],
+  'SET UP A TEST': ['doctor', 'targets', 'new', 'agent-image'],
   'INSPECT RESULTS': ['runs', 'report', 'serve', 'replay', 'shrink', 'diagram', 'merge', 'convert'],
   'BUILT-IN STORE': ['replica', 'repl', 'explore', 'bugs', 'page'],
 };

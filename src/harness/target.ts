@@ -22,9 +22,15 @@ export interface Endpoint {
   readonly host: string;
   readonly port: number;
   /**
-   * The node's address inside its Compose project, and the Unix socket through which `dial` reaches any address there.
+   * The node's address inside its Compose project or Kubernetes namespace, and the Unix socket through which `dial`
+   * reaches any address there. `existing` is set if the nodes outlive the run.
    */
-  readonly service?: { readonly host: string; readonly port: number; readonly gateway: string };
+  readonly service?: {
+    readonly host: string;
+    readonly port: number;
+    readonly gateway: string;
+    readonly existing?: true;
+  };
 }
 
 /** The information about a node that is passed to a target's methods. */
@@ -390,7 +396,15 @@ export interface Runtime {
   ): Promise<System>;
 }
 
+/** Something that Kubernetes did to a node. With `escape`, a node was briefly outside an active network fault. */
+export interface Reaction {
+  readonly node: NodeName;
+  readonly kind: 'restart' | 'back-off' | 'replacement' | 'escape';
+  readonly text: string;
+}
+
 export type SystemEvent =
+  | ({ readonly type: 'reaction' } & Reaction)
   | {
       readonly type: 'exit';
       readonly node: NodeName;

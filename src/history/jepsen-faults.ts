@@ -32,7 +32,7 @@ export function externalNemesisValue(value: unknown): NemesisEvent['value'] {
  * form are returned unchanged.
  */
 export function asFaults(events: readonly NemesisEvent[]): readonly NemesisEvent[] {
-  if (events.some(({ f }) => /^(start|stop) /.test(f))) return events;
+  if (events.some(({ f }) => /^(start|stop) |^reaction$/.test(f))) return events;
   const faults: NemesisEvent[] = [];
   const activeFaults = new Map<string, number>();
   let id = 0;

@@ -51,6 +51,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
     ['detected', describeOnlineViolation(results)],
     ...labelRows('faults', verbose ? faultTable(results) : summarizeFaults(results)),
+    ...labelRows('kubernetes', listReactions(results, verbose ? Infinity : MAX_REACTIONS)),
     ...labelRows('effects', listEffects(results)),
     ...labelRows(
       'skipped',
@@ -81,7 +82,11 @@ export function formatDirectory(dir: string): string {
 function describeTest(results: Results): string {
   const { system, build, nodes, services, workload, clients, durationMs } = results;
   const where =
-    services === undefined ? describePlacement(nodes.length, results.regions) : 'a Compose project';
+    services === undefined
+      ? describePlacement(nodes.length, results.regions)
+      : services.kubernetes
+        ? 'on Kubernetes'
+        : 'a Compose project';
   const name = [system, build?.version].filter(Boolean).join(' ');
   return `${name}, ${where}, ${workload} workload, ${plural(clients, 'client')}, ${duration(durationMs)}`;
 }
@@ -146,6 +151,15 @@ function latencyTable(results: Results): string[] {
 function describeRaces({ races }: Results): string | undefined {
   if (races === undefined) return undefined;
   return `${count(races)} between compare-and-sets that expected the same current value`;
+}
+
+const MAX_REACTIONS = 6;
+
+export function listReactions({ reactions = [] }: Results, limit = Infinity): string[] {
+  const rows = reactions.map(({ timeMs, text }) => `at ${(timeMs / 1000).toFixed(1)} s, ${text}`);
+  return rows.length > limit
+    ? [...rows.slice(0, limit - 1), `and ${count(rows.length - limit + 1)} more in the report`]
+    : rows;
 }
 
 function listErrors({ errors }: Results, limit: number): string[] {

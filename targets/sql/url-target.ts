@@ -117,7 +117,8 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
         runsWithTable.add(node.run);
         await session.query(`CREATE TABLE ${table} ${SQL_COLUMNS} ${system.tableOptions ?? ''}`);
         // A Compose project is a copy, which the run cannot harm.
-        if (node.service === undefined) await system.checkTable?.(session, table);
+        if (node.service === undefined || node.service.existing)
+          await system.checkTable?.(session, table);
         const { onConflictIgnore } = system.dialect('', false);
         await session.query(`INSERT INTO ${table} VALUES ('setup', '') ${onConflictIgnore}`);
       });

@@ -16,7 +16,7 @@ export function yourClusterFlags(exclusive: readonly string[]) {
     }),
     address: Flags.string({
       description:
-        "where clients connect: a URL such as 'postgres://app@db*/shop', or host:port,host:port; with --compose the hosts are services, and without it there are no faults",
+        "where clients connect: a URL such as 'postgres://app@db*/shop', or host:port,host:port; with --compose the hosts are services, on Kubernetes pods or Services, and otherwise there are no faults",
       exclusive: [...OWN_NODES, ...exclusive],
     }),
     ca: Flags.string({

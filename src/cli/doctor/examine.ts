@@ -2,6 +2,7 @@
 import type { Finding } from './finding.ts';
 import { examineCompose, examineContainers } from './containers.ts';
 import { examineHosts } from './hosts.ts';
+import { examineKubernetes } from './kubernetes.ts';
 import { examineMachine } from './machine.ts';
 import { examineMachineFaults } from './machine-faults.ts';
 import { examineNamespaces } from './namespaces.ts';
@@ -20,12 +21,15 @@ export interface Examination {
 }
 
 /** Checks this machine and the given remote hosts. Errors are reported as findings rather than thrown. */
-export async function examine(hosts: readonly string[] = []): Promise<Examination> {
+export async function examine(
+  hosts: readonly string[] = [],
+  context?: string,
+): Promise<Examination> {
   const machine = examineMachine();
   // The disk and loopback checks run alone so that other checks do not distort their timings.
   const state = await examineStateDirectory();
   const processes = process.platform === 'win32' ? [] : await examineProcesses();
-  const [namespaces, machineFaults, containers, compose, programs, remoteFindings] =
+  const [namespaces, machineFaults, containers, compose, programs, remoteFindings, kubernetes] =
     await Promise.all([
       examineNamespaces(),
       examineMachineFaults(),
@@ -33,6 +37,7 @@ export async function examine(hosts: readonly string[] = []): Promise<Examinatio
       examineCompose(),
       examinePrograms(),
       examineHosts(hosts),
+      examineKubernetes(context),
     ]);
   const localFindings = [
     ...machine,
@@ -44,7 +49,7 @@ export async function examine(hosts: readonly string[] = []): Promise<Examinatio
     compose,
     ...programs,
   ];
-  const findings = [...localFindings, ...remoteFindings];
+  const findings = [...localFindings, ...remoteFindings, ...kubernetes];
   return {
     ready: findings.every((finding) => finding.works || !finding.needed),
     runtimes: RUNTIMES.filter((name) => findings.some((f) => f.name === name && f.works)),

@@ -51,6 +51,27 @@ export const FUZZ_FLAGS = {
     }),
   }),
   ...group('YOUR CLUSTER', yourClusterFlags(['cluster', 'node', 'against', 'runtime'])),
+  ...group('KUBERNETES', {
+    kubernetes: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      description:
+        'apply these manifests to a new namespace: a file, a directory or - for stdin; may be repeated',
+    }),
+    context: Flags.string({
+      description: 'kubectl context; the current one is never used implicitly',
+      exclusive: ['compose', 'cluster', 'docker-host', 'cpus', 'memory'],
+    }),
+    namespace: Flags.string({
+      description: 'namespace of the running pods, or the name of the new one',
+    }),
+    selector: Flags.string({ description: 'test the running pods with these labels: app=db' }),
+    'agent-image': Flags.string({
+      description: 'name under which the cluster finds the image of hermes agent-image',
+      dependsOn: ['context'],
+    }),
+    yes: Flags.boolean({ description: 'inject faults into running pods without asking' }),
+  }),
   ...group('CLUSTER', {
     nodes: Flags.string({
       description:
@@ -138,15 +159,15 @@ export const FUZZ_FLAGS = {
       multiple: true,
       multipleNonGreedy: true,
       description:
-        "with --compose, services that replicate each other, instead of the inferred groups: shard1='shard1*'",
+        "services or pods that replicate each other, instead of the inferred groups: shard1='shard1*'",
     }),
     aim: Flags.string({
       multiple: true,
-      description: "with --compose, aim faults only at these services or groups: db,'etcd*'",
+      description: "aim faults only at these services, pods or groups: db,'etcd*'",
     }),
     spare: Flags.string({
       multiple: true,
-      description: 'with --compose, keep all faults away from these services',
+      description: 'keep all faults away from these services or pods',
     }),
     failover: Flags.string({
       description:

@@ -16,7 +16,9 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
       : plural(listNodes(plan.services).length, 'service');
   const end =
     plan.upgrade === undefined
-      ? 'the time limit'
+      ? plan.untilHealed
+        ? 'the faults end'
+        : 'the time limit'
       : `the upgrade to ${plan.upgrade.version ?? plan.upgrade.path} ends`;
   const limit = plan.ops >= 1_000_000 ? `operations until ${end}` : `${count(plan.ops)} operations`;
   return [

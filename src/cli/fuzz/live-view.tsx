@@ -149,7 +149,9 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
   const totals = outcomeTexts(tally.outcomes);
   const healedFaults = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
   const share =
-    plan.upgrade === undefined ? tally.invoked / plan.ops : healedFaults / progress.faults.length;
+    (plan.upgrade ?? plan.untilHealed) === undefined
+      ? tally.invoked / plan.ops
+      : healedFaults / progress.faults.length;
   const percent = Math.min(100, Math.floor(100 * share));
   const bar = columns() < 72 ? '' : `${'█'.repeat(Math.floor(percent / 5)).padEnd(20, '░')}  `;
   const onlineCheck = formatOnlineCheck(progress);

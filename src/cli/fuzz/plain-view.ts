@@ -97,12 +97,13 @@ export function progressLine(plan: Plan, progress: Progress): string {
  * already past.
  */
 export function runLeftMs(
-  { ops, faults, timeLimitMs, upgrade }: Plan,
+  { ops, faults, timeLimitMs, upgrade, untilHealed }: Plan,
   { phase, timeNs, tally }: Progress,
 ): number | undefined {
   const nowMs = timeNs / 1e6;
   const workMs = msLeft(tally.invoked, ops, nowMs);
-  if (phase !== 'working' || workMs === undefined || upgrade !== undefined) return undefined;
+  if (phase !== 'working' || workMs === undefined || (upgrade ?? untilHealed) !== undefined)
+    return undefined;
   return Math.min(Math.max(workMs, scheduleEndNs(faults) / 1e6 - nowMs), timeLimitMs - nowMs);
 }
 
@@ -153,7 +154,7 @@ export function activeFaults({ faults }: Progress): Progress['faults'] {
   return faults.filter(({ startNs, endNs }) => startNs !== undefined && endNs === undefined);
 }
 
-/** The load of a rolling upgrade ends with its schedule, so the number of operations has no known total. */
-export function formatInvoked({ ops, upgrade }: Plan, { tally }: Progress): string {
-  return `${count(tally.invoked)} ${upgrade === undefined ? `of ${count(ops)}` : 'invoked'}`;
+/** If the load ends with the schedule, as in a rolling upgrade, the number of operations has no known total. */
+export function formatInvoked({ ops, upgrade, untilHealed }: Plan, { tally }: Progress): string {
+  return `${count(tally.invoked)} ${(upgrade ?? untilHealed) === undefined ? `of ${count(ops)}` : 'invoked'}`;
 }

@@ -44,6 +44,8 @@ export interface ShrinkRequest extends StopSignals, Pick<RealTrialOptions, 'perf
   readonly run: string | undefined;
   readonly store: string;
   readonly system: string | undefined;
+  /** Confirms that faults may be injected into running pods. */
+  readonly yes?: boolean | undefined;
   /** On real clusters, the number of runs before a candidate counts as passing. */
   readonly tries: number;
   /** On real clusters, the number of candidates that run at the same time. The default depends on the processor count. */
@@ -150,7 +152,7 @@ async function searchReal(
   if (!isParallel && (request.jobs ?? 1) > 1)
     request.note('  --jobs is ignored, because all candidates use the same nodes or hosts');
   const trial = new RealTrial(anomaly, {
-    setup: request.setup ?? (await restoreSetup(recorded.plan, request.system)),
+    setup: request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes)),
     signature: request.signature,
     perform: request.perform,
     store: join(output.dir, 'tries'),

@@ -1,6 +1,7 @@
 /** Determines which faults a runtime can inject into a target, based on probe results. */
 import { fromKeys } from '../../base/from-keys.ts';
 import type { Requirement } from '../nemesis/kind.ts';
+import { NO_CONTROLLERS } from '../nemesis/kinds/replace.ts';
 import { NO_UPGRADE } from '../nemesis/kinds/upgrade.ts';
 import { FAULT_KINDS, KINDS } from '../nemesis/kinds.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
@@ -24,6 +25,8 @@ export interface Support {
   readonly packets?: PacketSupport | string;
   /** This is omitted if the runtime cannot reach the nodes' disks and clocks. */
   readonly machine?: MachineSupport;
+  /** Whether the driver implements `replace`. */
+  readonly hasControllers?: boolean;
   /** Further unsupported kinds and shapes of faults, each with the reason. */
   readonly limits?: Readonly<Record<string, string>>;
 }
@@ -42,7 +45,7 @@ const NO_DISKS = "this runtime cannot reach the nodes' disks";
 export function computeCapabilities(
   target: Target,
   links: RuntimeOptions['links'],
-  { packets, machine, limits }: Support,
+  { packets, machine, limits, hasControllers }: Support,
 ): Capabilities {
   const { name, unable } = target;
   const kernel = typeof packets === 'object' ? packets : undefined;
@@ -68,6 +71,7 @@ export function computeCapabilities(
     dataFiles: machine?.files ?? NO_DISKS,
     members: target.members !== undefined || `${name} does not support membership changes`,
     upgrades: NO_UPGRADE,
+    controllers: hasControllers === true || NO_CONTROLLERS,
   };
   const kinds = fromKeys(FAULT_KINDS, (kind) => unable?.[kind] ?? support[KINDS[kind].needs]);
   const monotonic = `${name} does not declare that its monotonic clock may move`;
@@ -76,7 +80,10 @@ export function computeCapabilities(
     ...(kinds.kill !== true && { 'partition:restart': kinds.kill }),
     ...linkShapes,
     ...(target.leader === undefined &&
-      fromKeys(['partition:leader', 'kill:leader'], () => `${name} has no leader`)),
+      fromKeys(
+        ['partition:leader', 'kill:leader', 'delete:leader'],
+        () => `${name} has no leader`,
+      )),
     // Without injection points, these faults are injected from outside the processes.
     ...(machine !== undefined &&
       target.faults === undefined && {

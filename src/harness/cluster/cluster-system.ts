@@ -159,7 +159,8 @@ export class ClusterSystem implements System {
 
   /** Detaches the cluster, so that it outlives this process and `stop` leaves it running. */
   async keep(): Promise<void> {
-    if (this.#options.teardown === undefined) await this.#options.client.call('keep', {});
+    if (this.#options.own !== undefined || this.#options.teardown === undefined)
+      await this.#options.client.call('keep', {});
     this.#options.own?.release();
     this.#detached = true;
   }
@@ -201,6 +202,7 @@ export class ClusterSystem implements System {
       client.close();
       return { left: this.#detached ? [] : ((await teardown?.()) ?? []) };
     }
+    const data = (await teardown?.()) ?? [];
     const shutdown = client.call('down', {}).catch(() => ({ left: [] }));
     const deadline = {
       left: [`the supervisor did not exit within ${SHUTDOWN_TIMEOUT_MS / 1000} s`],
@@ -210,7 +212,7 @@ export class ClusterSystem implements System {
     client.close();
     own.end();
     await Promise.race([own.gone, timedOut]);
-    return result;
+    return { left: [...data, ...result.left] };
   }
 
   async #inject(fault: Fault): Promise<FaultReport> {

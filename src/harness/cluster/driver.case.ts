@@ -20,6 +20,8 @@ export interface ClusterKind {
   readonly node: string;
   /** Returns an image of the members' build that sets `BUILD=new`, if they run in containers. */
   newImage?(): Promise<string>;
+  /** Whether the cluster restarts its members by itself. None can then stay down, which an upgrade requires. */
+  readonly restartsMembers?: boolean;
   /** The roles that the kind must report, if it knows any. */
   readonly layout?: Partial<NonNullable<ClusterDescription['layout']>>;
   /** Lists the kind's own resources that remain, such as containers. */
@@ -73,6 +75,8 @@ export function driverConforms(kind: ClusterKind): void {
     const name = freshName();
     const events: SystemEvent[] = [];
     let system: System;
+    const reactions: SystemEvent[] = [];
+    const { restartsMembers = false } = kind;
     const describeCluster = (): Promise<ClusterDescription> =>
       withSupervisor(name, async (_, description) => description);
     const member = async (node: NodeName): Promise<MemberDescription> =>
@@ -93,7 +97,7 @@ export function driverConforms(kind: ClusterKind): void {
       system = await (
         await kind.runtime()
       ).open(createTarget(kind.node), options, () => {}, signal);
-      system.onEvent((event) => events.push(event));
+      system.onEvent((event) => (event.type === 'reaction' ? reactions : events).push(event));
     }, 180_000);
     afterAll(() => system?.stop());
 
@@ -141,7 +145,8 @@ export function driverConforms(kind: ClusterKind): void {
         ask('n1', `dial ${listen.host} ${(service ?? listen).port}`);
       const before = await ask('n1');
       await inject(system, { id: 2, kind: 'kill', nodes: ['n1'] });
-      expect([(await member('n1')).state, await ask('n1')]).toEqual(['down', '']);
+      expect((await member('n1')).state).toBe('down');
+      expect(await ask('n1')).toSatisfy((now) => (restartsMembers ? now !== before : now === ''));
       if (addresses.length > 0)
         await inject(system, { id: 3, kind: 'partition', links: [['n1', 'n2']] });
       expect(await undo(system, 2)).toMatchObject({ counters: { killed: 1, restarted: 1 } });
@@ -155,19 +160,22 @@ export function driverConforms(kind: ClusterKind): void {
       expect(events).toEqual([]);
     });
 
-    test('shuts a member down gracefully and starts it with a new build', async () => {
-      await inject(system, { id: 5, kind: 'upgrade', nodes: ['n2'] });
-      expect(await undo(system, 5)).toEqual(
-        expect.objectContaining({ bitten: true, counters: { upgraded: 1 } }),
-      );
-      expect([await ask('n1'), await ask('n2')].map((each) => each.endsWith('new'))).toEqual([
-        false,
-        true,
-      ]);
-      // The log of a remote member arrives after its response.
-      await expect.poll(() => readLog('n2'), POLL).toMatch(/shutting down.*received ready/s);
-      expect(events).toEqual([]);
-    });
+    test.skipIf(restartsMembers)(
+      'shuts a member down gracefully and starts it with a new build',
+      async () => {
+        await inject(system, { id: 5, kind: 'upgrade', nodes: ['n2'] });
+        expect(await undo(system, 5)).toEqual(
+          expect.objectContaining({ bitten: true, counters: { upgraded: 1 } }),
+        );
+        expect([await ask('n1'), await ask('n2')].map((each) => each.endsWith('new'))).toEqual([
+          false,
+          true,
+        ]);
+        // The log of a remote member arrives after its response.
+        await expect.poll(() => readLog('n2'), POLL).toMatch(/shutting down.*received ready/s);
+        expect(events).toEqual([]);
+      },
+    );
 
     test('keeps the log of every incarnation, and reports an unexpected exit with its end', async () => {
       await ask('n1', 'exit');
@@ -177,15 +185,29 @@ export function driverConforms(kind: ClusterKind): void {
         code: 3,
         log: expect.arrayContaining(['received exit']),
       };
-      await expect.poll(() => events, POLL).toMatchObject([exit]);
-      expect((await member('n1')).state).toBe('down');
+      if (restartsMembers) {
+        const restart = {
+          kind: 'restart',
+          text: expect.stringContaining('n1 after it exited with code 3'),
+        };
+        await expect.poll(() => reactions.at(-1), POLL).toMatchObject(restart);
+        expect(events).toEqual([]);
+      } else {
+        await expect.poll(() => events, POLL).toMatchObject([exit]);
+        expect((await member('n1')).state).toBe('down');
+      }
       expect(await readLog('n1')).toMatch(
         /received ready.*received hello.*received ready.*received exit/s,
       );
     });
 
-    test('fails an upgrade whose member exits', async () => {
-      await inject(system, { id: 6, kind: 'upgrade', nodes: ['n1'], params: { watchMs: 60_000 } });
+    test.skipIf(restartsMembers)('fails an upgrade whose member exits', async () => {
+      await inject(system, {
+        id: 6,
+        kind: 'upgrade',
+        nodes: ['n1'],
+        params: { watchMs: 60_000 },
+      });
       const healed = undo(system, 6);
       await expect.poll(() => ask('n1'), POLL).toMatch(/new$/);
       await ask('n1', 'exit');

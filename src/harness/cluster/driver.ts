@@ -1,6 +1,6 @@
 /**
  * The interface between the supervisor and a kind of cluster: processes on this machine (`local/`) or on remote hosts
- * (`hosts/`), containers (`docker/`) and Compose projects (`compose/`).
+ * (`hosts/`), containers (`docker/`), Compose projects (`compose/`) and pods (`kubernetes/`).
  *
  * A driver provides only mechanisms. The supervisor tracks the members and builds every fault from them, so a new kind
  * of cluster needs no fault logic. `driver.case.ts` is the conformance suite.
@@ -44,6 +44,10 @@ export interface Driver {
    * previous call. Calls for the same member must not overlap.
    */
   setClocks?(node: NodeName, errors: ClockErrors): Promise<Counters>;
+  /** Has the members' controllers replace them. Resolves with the affected ones once the first is shutting down. */
+  replace?(nodes: readonly NodeName[], how: 'delete' | 'rollout'): Promise<readonly NodeName[]>;
+  /** Resolves when a member runs again after `replace`. */
+  awaitReplacement?(node: NodeName): Promise<void>;
   /** Empties the data directory of a stopped member. */
   erase?(node: NodeName): Promise<void>;
   /** Removes a stopped member with its data and links, even if its creation failed halfway. */
@@ -109,7 +113,14 @@ export type DriverEvent =
       readonly state: ProcessState;
       readonly pid?: number | undefined;
     }
-  | Extract<SystemEvent, { readonly type: 'exit' | 'note' }>
+  | Extract<SystemEvent, { readonly type: 'exit' | 'note' | 'reaction' }>
+  /** A member's addresses have changed or, with `isReset`, its network has lost its packet faults. */
+  | {
+      readonly type: 'network';
+      readonly node: NodeName;
+      readonly addresses: readonly string[];
+      readonly isReset: boolean;
+    }
   /** The cluster cannot continue, through no fault of the system under test. */
   | { readonly type: 'lost'; readonly reason: string };
 

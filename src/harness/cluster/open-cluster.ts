@@ -23,7 +23,7 @@ import type { Command, Programs } from './driver.ts';
 import { clientNodes } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
 import { withQueuedConnects } from './session.ts';
-import { setUp, tearDown } from './target-hooks.ts';
+import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { untilReady } from './until-ready.ts';
 
 /** The timeout of each startup step in milliseconds. The timeouts are generous because the machine may be busy. */
@@ -147,13 +147,16 @@ export async function shareCluster(
 
 async function open(
   config: SupervisorConfig & StartupSettings,
-  target: Target,
+  baseTarget: Target,
   options: RuntimeOptions,
   onPhase: (phase: string) => void,
   signal: AbortSignal,
 ): Promise<ClusterSystem> {
   const count = options.nodes.length;
   const { layout, timeoutsMs: timeouts = STEP_TIMEOUTS_MS } = config;
+  const isExisting = layout?.kubernetes?.existing === true;
+  const target = isExisting ? withDefaultTeardown(baseTarget) : baseTarget;
+  let mayHaveData = false;
   onPhase(config.firstPhase ?? `network for ${plural(count, 'node')} ${config.location}`);
   const supervisor = await startSupervisor(config);
   let system: ClusterSystem | undefined;
@@ -173,6 +176,7 @@ async function open(
       infos,
       capabilities: config.capabilities,
       clientTimeoutMs: options.clientTimeoutMs,
+      ...(isExisting && { teardown: async () => (mayHaveData ? tearDown(target, infos) : []) }),
     });
     onPhase(`${plural(count, layout === undefined ? 'replica' : 'service')} serving`);
     const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
@@ -186,6 +190,7 @@ async function open(
       client.call('start', { programs, upgrades }),
     );
     await waitUntilAllReady(target, infos, timeouts.ready, stop);
+    mayHaveData = true;
     if (target.setup !== undefined) {
       onPhase('set-up of the target');
       await Promise.race([setUp(target, infos), stop]);

@@ -73,4 +73,5 @@ export function spawnGroup(
 /** Kills the groups that are still running. It is called just before this process exits. */
 export async function killGroups(): Promise<void> {
   await groups?.close();
+  groups = undefined;
 }

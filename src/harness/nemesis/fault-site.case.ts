@@ -36,6 +36,10 @@ export class Lab implements FaultSite {
   says: (() => readonly NodeStatus[] | undefined) | undefined;
   /** The number of upcoming attempts to heal a link fault that will fail. */
   stuck = 0;
+  readonly controllers: FaultSite['controllers'] = {
+    replace: (nodes) => fromSync(() => nodes.filter((node) => !this.dead.has(node))),
+    awaitReplacement: () => this.sleep(1),
+  };
   readonly #timers: { readonly atUs: number; readonly done: () => void }[] = [];
   #nowUs = 0;
 

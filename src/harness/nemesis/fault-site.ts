@@ -40,6 +40,14 @@ export interface FaultSite {
   readonly disks?: DiskInjector | undefined;
   /** This is present only if the cluster was started for a rolling upgrade. */
   readonly upgrades?: Upgrades | undefined;
+  /** This is present only on Kubernetes. */
+  readonly controllers?: Controllers | undefined;
+}
+
+export interface Controllers {
+  /** Yields the nodes that will be replaced, once the first is shutting down. */
+  replace(nodes: readonly NodeName[], how: 'delete' | 'rollout'): Work<readonly NodeName[]>;
+  awaitReplacement(node: NodeName): Work<void>;
 }
 
 export interface Upgrades {

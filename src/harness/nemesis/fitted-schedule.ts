@@ -75,6 +75,8 @@ const KIND_WEIGHTS: Readonly<Record<FaultKind, number>> = {
   link: 1,
   throttle: 1,
   upgrade: 0,
+  delete: 6,
+  rollout: 1,
 };
 /** The weight, within its kind, of a shape that makes a whole quorum recover from its disks. */
 const RECOVERY_WEIGHT = 4;

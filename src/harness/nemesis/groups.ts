@@ -20,6 +20,13 @@ export interface NodeGroups {
   readonly reasons?: Readonly<Record<NodeName, SpareReason>>;
   /** The nodes that presumably store what the clients write. Plans of earlier versions have none. */
   readonly data?: readonly NodeName[];
+  /** This is present if the nodes are pods. */
+  readonly kubernetes?: {
+    /** Whether the pods were already running, so that they and their data outlive the run. */
+    readonly existing: boolean;
+    /** The nodes whose data disappears with their pod. */
+    readonly volatile: readonly NodeName[];
+  };
 }
 
 export type SpareReason = 'proxy' | 'set-up' | 'bystander';

@@ -77,6 +77,8 @@ export type Requirement =
   | 'dataFiles'
   /** The cluster supports membership changes. */
   | 'members'
+  /** Controllers replace the nodes that are deleted. */
+  | 'controllers'
   /** The cluster was started with a second build. */
   | 'upgrades';
 

@@ -16,6 +16,7 @@ import { messages } from './kinds/messages.ts';
 import { partition } from './kinds/partition.ts';
 import { pause } from './kinds/pause.ts';
 import { power } from './kinds/power.ts';
+import { deletion, rollout } from './kinds/replace.ts';
 import { throttle } from './kinds/throttle.ts';
 import { upgrade } from './kinds/upgrade.ts';
 import type { FaultFields, Selector } from './selection.ts';
@@ -35,6 +36,8 @@ export const FAULT_KINDS = [
   'power',
   'corrupt',
   'upgrade',
+  'delete',
+  'rollout',
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
@@ -53,6 +56,8 @@ export const KINDS: Readonly<Record<FaultKind, FaultKindSpec>> = {
   power,
   corrupt,
   upgrade,
+  delete: deletion,
+  rollout,
 };
 
 /** Returns the names of a kind's shapes in a fixed order. */

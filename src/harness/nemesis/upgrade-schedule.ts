@@ -41,6 +41,11 @@ export function addUpgradeSteps(
   const stepBefore = (i: number): number =>
     i >= mixed ? nodes.length - 1 : Math.floor((i * (nodes.length - 1)) / mixed);
   const order = steps.flatMap((step, k) => [step, ...faults.filter((_, i) => stepBefore(i) === k)]);
+  return toSequence(order, faults);
+}
+
+/** Makes each fault wait until the previous one has been healed. Each keeps the gap that it has in `faults`. */
+export function toSequence(order: readonly Fault[], faults = order): Fault[] {
   let endNs = WARM_UP_NS - MIN_GAP_NS;
   return order.map(({ preemptsAfterNs: _, ...fault }, position) => {
     const previous = faults.findLast(({ atNs }) => atNs < fault.atNs);

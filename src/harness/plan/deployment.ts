@@ -8,6 +8,7 @@ import {
   parseAddresses,
   openUnmanaged,
 } from '../cluster/open-unmanaged.ts';
+import type { Survey } from '../cluster/kubernetes/survey.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
 import { listNodes, type NodeGroups } from '../nemesis/groups.ts';
 import { applyScope } from '../roles/scope.ts';
@@ -19,7 +20,7 @@ import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { observeGroups } from './observe-groups.ts';
 import type { Plan } from './plan.ts';
-import type { PlanRequest } from './plan-request.ts';
+import { isOnKubernetes, type PlanRequest } from './plan-request.ts';
 import type { Subject } from '../subject.ts';
 
 export interface OpenOptions {
@@ -50,12 +51,23 @@ export interface Deployment {
   readonly observeGroups?: (run: string) => Promise<NodeGroups['groups'] | undefined>;
 }
 
+/** The survey travels with the request, so that the workers of a hunt need neither stdin nor another confirmation. */
+type SurveyedRequest = PlanRequest & { readonly survey?: Survey };
+
+/** Adds the survey to a request for Kubernetes. It holds secrets, so such a request must never be stored. */
+export async function withSurvey(request: SurveyedRequest): Promise<SurveyedRequest> {
+  if (!isOnKubernetes(request) || request.survey !== undefined) return request;
+  const { surveyDeployment } = await import('../cluster/kubernetes/survey.ts');
+  return { ...request, survey: await surveyDeployment(request) };
+}
+
 /** Returns the deployment that the request selects. Throws a `UserError` if the runtime or cluster is unavailable. */
 export async function resolveDeployment(
-  request: PlanRequest,
+  request: SurveyedRequest,
   { target: probe, simulator }: Subject,
   workload: Workload,
 ): Promise<Deployment> {
+  if (request.survey !== undefined) return kubernetesCluster(request, request.survey, probe);
   if (request.compose !== undefined) return composeCluster(request, request.compose, probe);
   if (request.address !== undefined) return externalCluster(request.address, probe);
   if (request.cluster !== undefined) return runningCluster(request, request.cluster, probe);
@@ -111,6 +123,21 @@ async function composeCluster(
     nodes: endpoints.map(({ name }) => name),
     services: { ...services, copied },
     observeGroups: (run) => observeGroups(run, layout, evidence, request.groups),
+  };
+}
+
+async function kubernetesCluster(
+  request: PlanRequest,
+  survey: Survey,
+  target: Target,
+): Promise<Deployment> {
+  const { kubernetesRuntime } = await import('../cluster/kubernetes/kubernetes-runtime.ts');
+  const { runtime, layout } = kubernetesRuntime(survey, request);
+  const { endpoints, ...services } = layout;
+  return {
+    ...(await deployOn(runtime, target, listNodes(layout))),
+    nodes: endpoints.map(({ name }) => name),
+    services: { ...services, copied: [] },
   };
 }
 

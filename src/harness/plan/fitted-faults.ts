@@ -3,7 +3,7 @@ import { findFaultCaveat, type Mode } from '../../base/mode.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault, Schedule } from '../nemesis/fault.ts';
 import { partitionBySupport } from '../nemesis/fault-schedule.ts';
-import { FAULT_KINDS, shapeNames } from '../nemesis/kinds.ts';
+import { FAULT_KINDS, KINDS, shapeNames } from '../nemesis/kinds.ts';
 import type { FaultChoice } from '../nemesis/nemesis.ts';
 import type { Target } from '../target.ts';
 import { findMode, type PlanContext } from './plan-context.ts';
@@ -38,7 +38,11 @@ export function selectFittedFaults(
       ? findMode(request.mode, context)
       : undefined;
   const skipped: Schedule['skipped'][number][] = [];
-  const drawable = FAULT_KINDS.filter((kind) => shapeNames(kind).length > 0);
+  const drawable = FAULT_KINDS.filter(
+    (kind) =>
+      shapeNames(kind).length > 0 &&
+      (KINDS[kind].needs !== 'controllers' || context.services?.kubernetes),
+  );
   const all = drawable.map((kind) => ({ kind, shapes: [], shapesNamed: false, asked: false }));
   const choices = (named.length > 0 ? named : all).flatMap((choice): FaultChoice[] => {
     const { kind, shapesNamed, asked } = choice;
@@ -86,9 +90,12 @@ export function distortsWaits({
 function explainExclusion(
   fault: Pick<Fault, 'kind' | 'shape'>,
   mode: Mode | undefined,
-  { subject: { target } }: PlanContext,
+  { subject: { target }, services }: PlanContext,
 ): string | undefined {
   const { kind, shape } = fault;
+  const [volatile] = services?.kubernetes?.volatile ?? [];
+  if (KINDS[kind].needs === 'controllers' && volatile !== undefined)
+    return `${volatile} has no persistent volume`;
   if (kind === 'corrupt' && target.detectsCorruption !== true)
     return `${target.name} does not promise to detect damaged files`;
   if (kind === 'clock' && distortsWaits(target))

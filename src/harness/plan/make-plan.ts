@@ -11,6 +11,7 @@ import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { CHECKER_NAMES, LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
 import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
+import { toSequence } from '../nemesis/upgrade-schedule.ts';
 import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { given } from '../../base/given.ts';
@@ -55,6 +56,8 @@ const OPS_PER_SECOND = 100;
 export const UNLIMITED_OPS = 1_000_000;
 /** The time allowed for a node to shut down, start and catch up in a rolling upgrade. */
 const UPGRADE_STEP_MS = 60_000;
+/** The time that a pod may need for the kubelet's back-off and for cached DNS records to expire. */
+const POD_RECOVERY_MS = 60_000;
 
 /** Builds the plan of one run. Throws a `UserError` for an invalid request. */
 export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanContext): Plan {
@@ -70,11 +73,24 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   );
   const count = planClients(request.concurrency ?? defaults.concurrency?.toString(), nodes.length);
   const nemesis = planNemesis(request, bugs, context, nodes, count, random(seed));
-  const faults = nemesis.schedule.faults;
+  const drawn = nemesis.schedule.faults;
   const { upgrade } = context;
+  const hasPods = context.services?.kubernetes !== undefined;
+  // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
+  const untilHealed =
+    hasPods && drawn.length > 0 && (request.timeLimitS ?? request.ops) === undefined;
+  const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
+  const faults = untilHealed && !isTimed ? toSequence(drawn) : drawn;
+  const isOpenEnded = upgrade !== undefined || untilHealed;
   // The steps of an upgrade have no fixed times to which bursts could be tied.
-  const pacing = planPacing(request.rate ?? (upgrade && `${OPS_PER_SECOND}`), faults.length > 0);
-  const upgradeMs = UPGRADE_STEP_MS * faults.filter(({ kind }) => kind === 'upgrade').length;
+  const pacing = planPacing(
+    request.rate ?? (isOpenEnded ? `${OPS_PER_SECOND}` : undefined),
+    faults.length > 0,
+  );
+  const upgradeMs =
+    UPGRADE_STEP_MS *
+    faults.filter(({ kind }) => kind === 'upgrade' || untilHealed).flatMap((fault) => fault.nodes)
+      .length;
   const { workload, target, build, client, hosts, module } = context;
   checkNeeds(workload, context);
   const { mix, ...storeWide } = planStoreWide(
@@ -131,7 +147,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     },
     // The load of an upgrade ends with its schedule.
     ops:
-      upgrade !== undefined && request.ops === undefined
+      isOpenEnded && request.ops === undefined
         ? UNLIMITED_OPS
         : planOps(
             request,
@@ -143,6 +159,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     timeLimitMs:
       upgradeMs +
       planTimeLimit(upgrade === undefined ? request.timeLimitS : undefined, scheduleEndNs(faults)),
+    ...(untilHealed && { untilHealed }),
     ...(request.maxOutageS !== undefined && {
       maxOutageMs: requirePositive('--max-outage', request.maxOutageS) * 1000,
     }),
@@ -168,7 +185,9 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       }),
     final: {
       rejoinMs: Math.round(REJOIN_MS * scale),
-      timeoutMs: Math.round((FINAL_TIMEOUT_MS + recoveryMs) * scale),
+      timeoutMs: Math.round(
+        (FINAL_TIMEOUT_MS + recoveryMs + (hasPods ? POD_RECOVERY_MS : 0)) * scale,
+      ),
       ...(usesRealNodes && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),
     },
   });
@@ -189,11 +208,14 @@ function planClientTimeout(request: PlanRequest, context: PlanContext): number {
 /** Returns the flags that a replay needs to start the same Compose project and to use the same URL. */
 function planFlags(request: PlanRequest): Plan['flags'] {
   const { address, compose, profiles, setup, allowOutbound, aim, spare, dockerHost } = request;
-  if (compose === undefined && !isUrl(address)) return undefined;
+  const { kubernetes, context, namespace, selector, agentImage } = request;
+  if ((compose ?? context) === undefined && !isUrl(address)) return undefined;
   return {
     ...(isUrl(address) ? toStoredFlags({ ...request, address }) : { address }),
     ...given({
       compose: compose?.map((file) => resolve(file)),
+      kubernetes: kubernetes?.map((file) => (file === '-' ? file : resolve(file))),
+      ...{ context, namespace, selector, agentImage },
       profiles,
       setup,
       allowOutbound,

@@ -304,7 +304,7 @@ function adaptToSingleNode(
 /** Returns the faults that the injected bugs need, or else the supported default kinds. */
 function defaultMix(
   bugs: readonly InjectableBug[],
-  { capabilities, subject }: PlanContext,
+  { capabilities, subject, services }: PlanContext,
   nodes: readonly NodeName[],
 ): FaultChoice[] {
   const requiredFaults = bugs.flatMap(({ run }) =>
@@ -320,6 +320,14 @@ function defaultMix(
       : subject.volatile === true
         ? ['pause:all']
         : SINGLE_NODE_NEMESIS;
+  if (services?.kubernetes !== undefined) {
+    // What a cluster forbids is not obvious, so it is listed as skipped instead of being omitted.
+    const words = [
+      ...defaults.filter((word) => /^(?:partition|pause|kill)/.test(word)),
+      ...(services.kubernetes.volatile.length === 0 ? ['delete'] : []),
+    ];
+    return parseNemesis(words).map((choice) => ({ ...choice, asked: false }));
+  }
   const kinds = defaults.filter(
     (word) => capabilities[word.split(':', 1)[0] as FaultKind] === true,
   );

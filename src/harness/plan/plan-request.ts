@@ -44,6 +44,16 @@ export interface PlanRequest {
   readonly key?: string | undefined;
   /** The Compose files of the cluster to start. `address` then names services. */
   readonly compose?: readonly string[] | undefined;
+  /** The manifests to apply to a new namespace: files, directories, or `-` for stdin. */
+  readonly kubernetes?: readonly string[] | undefined;
+  /** The kubectl context, which is required on Kubernetes. */
+  readonly context?: string | undefined;
+  readonly namespace?: string | undefined;
+  /** The label selector of running pods to test. */
+  readonly selector?: string | undefined;
+  readonly agentImage?: string | undefined;
+  /** Confirms that faults may be injected into running pods. */
+  readonly yes?: boolean | undefined;
   /** The Compose profiles to activate. */
   readonly profiles?: readonly string[] | undefined;
   /** A shell command that runs once after the services have started. */
@@ -103,6 +113,12 @@ export const FLAGS = {
   cluster: 'cluster',
   system: 'target',
   compose: 'compose',
+  kubernetes: 'kubernetes',
+  context: 'context',
+  namespace: 'namespace',
+  selector: 'selector',
+  agentImage: 'agent-image',
+  yes: 'yes',
   profiles: 'profile',
   setup: 'setup',
   allowOutbound: 'allow-outbound',
@@ -154,6 +170,10 @@ export const FLAGS = {
   panicPatterns: 'panic-pattern',
 } as const satisfies Readonly<Record<keyof PlanRequest, string>>;
 
+export function isOnKubernetes({ kubernetes, context, namespace, selector }: PlanRequest): boolean {
+  return (kubernetes ?? context ?? namespace ?? selector) !== undefined;
+}
+
 /** Masks the secrets in a request, and registers them so that `redact` also masks them in free text. */
 export function withoutSecrets(request: PlanRequest): PlanRequest {
   const { address, args, dockerHost, setup } = request;
@@ -198,7 +218,8 @@ export function formatFlags(
   rawRequest: PlanRequest,
   { allowMissingFaults, stopOnViolation, logPatterns = [], check }: RunSettings,
 ): string[] {
-  const request = withoutSecrets(rawRequest);
+  // Whoever runs the printed command must confirm it again.
+  const request = { ...withoutSecrets(rawRequest), yes: undefined };
   const args: string[] = [];
   const add = (flag: string, value: string | number | undefined): void => {
     if (value !== undefined) args.push(flag, shellQuote(String(value)));
@@ -211,6 +232,7 @@ export function formatFlags(
     else if (
       field === 'panicPatterns' ||
       field === 'compose' ||
+      field === 'kubernetes' ||
       field === 'profiles' ||
       field === 'groups'
     )

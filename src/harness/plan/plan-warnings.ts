@@ -8,8 +8,12 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
   const { faults, services } = plan;
   const unfaulted =
     services === undefined || faults.length === 0 ? [] : listUnfaulted(faults, services);
+  const volatile = services?.kubernetes?.volatile ?? [];
   return [
     ...(services?.warnings ?? []),
+    ...(volatile.length > 0 && faults.some(({ kind }) => kind === 'delete' || kind === 'rollout')
+      ? [`without a persistent volume, a new pod of ${volatile.join(', ')} starts with no data`]
+      : []),
     ...(unfaulted.length > 0
       ? [
           `no fault of this run is aimed at ${unfaulted.join(', ')}; use --aim, --spare or a longer --time-limit`,
@@ -23,7 +27,8 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
       ? ['with --ops, the load may end before the upgrade does']
       : []),
     ...(subject.warnings?.(plan) ?? []),
-    ...(plan.client !== undefined && plan.runtime.startsWith('address ')
+    ...(plan.client !== undefined &&
+    (plan.runtime.startsWith('address ') || services?.kubernetes?.existing)
       ? ['hermes cannot remove the keys that the --client program writes']
       : []),
     ...(plan.withheld ?? []).map(

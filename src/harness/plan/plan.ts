@@ -48,6 +48,11 @@ export interface Plan {
     | 'cert'
     | 'key'
     | 'compose'
+    | 'kubernetes'
+    | 'context'
+    | 'namespace'
+    | 'selector'
+    | 'agentImage'
     | 'profiles'
     | 'setup'
     | 'allowOutbound'
@@ -87,6 +92,8 @@ export interface Plan {
   };
   readonly ops: number;
   readonly timeLimitMs: number;
+  /** If set, the load ends shortly after the last fault has been healed. */
+  readonly untilHealed?: true;
   /** The run is invalid if no client was served for this long. */
   readonly maxOutageMs?: number;
   /** The requested faults, in the syntax of `--nemesis`. */

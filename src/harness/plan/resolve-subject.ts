@@ -7,7 +7,7 @@ import { loadBuiltInStore } from '../target/built-in-store.ts';
 import { isUrl } from '../target/address.ts';
 import { loadUrlTarget } from '../target/url-target.ts';
 import { configureTarget } from '../target/configure-target.ts';
-import { type PlanRequest, withoutSecrets } from './plan-request.ts';
+import { isOnKubernetes, type PlanRequest, withoutSecrets } from './plan-request.ts';
 import { usedOperations } from './plan-workload.ts';
 import { loadTarget } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
@@ -27,9 +27,12 @@ export async function resolveSubject(request: PlanRequest): Promise<Subject> {
   // With only --client and --address, the nodes may be any system.
   if (client !== undefined && address !== undefined && (system ?? protocol) === undefined)
     return wrapTarget({ value: UNKNOWN_SYSTEM, module: undefined }, request);
-  if (request.compose !== undefined && (system ?? protocol) === undefined)
+  if (
+    (request.compose !== undefined || isOnKubernetes(request)) &&
+    (system ?? protocol) === undefined
+  )
     throw new UserError(
-      '--compose needs a URL in --address, whose scheme selects the client.',
+      `${request.compose ? '--compose' : 'a test on Kubernetes'} needs a URL in --address, whose scheme selects the client.`,
       "For example: --address 'postgres://app@db*:5432/shop'. With --client or --target, give service:port instead.",
     );
   return (await loadBuiltInStore()).createSubject(request);

@@ -15,7 +15,7 @@ import { given } from '../../base/given.ts';
 import { CLIENT_OPERATIONS, withClientProgram } from '../runner/client-program.ts';
 import { resolveWorkload } from './resolve-workload.ts';
 import { type ClusterFlags, readClusterFlags } from './cluster-flags.ts';
-import { type OpenOptions, type Deployment, resolveDeployment } from './deployment.ts';
+import { type OpenOptions, type Deployment, resolveDeployment, withSurvey } from './deployment.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -55,14 +55,15 @@ export async function prepareTest(request: PlanRequest): Promise<TestSetup> {
   rejectUnusedFlags(request, subject);
   rejectUnplacedNodes(request);
   const workload = await resolveWorkload(request, subject);
+  request = await withSurvey(request);
   const deployment = await resolveDeployment(request, subject, workload.value);
   if (
     deployment.services === undefined &&
     (request.aim ?? request.spare ?? request.groups) !== undefined
   )
     throw new UserError(
-      '--aim, --spare and --group select services, so they need a Compose project.',
-      'Add --compose FILE, or remove them.',
+      '--aim, --spare and --group select services, so they need a Compose project or Kubernetes.',
+      'Add --compose FILE or --kubernetes FILE, or remove them.',
     );
   const isRunning = (request.cluster ?? request.address) !== undefined;
   const { starter } = deployment;
@@ -182,7 +183,10 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
     ...given({ hosts: request.hosts, target: subject.module, build: program, client }),
     ...given({
       panicPatterns,
-      storeWide: deployment.runtime.startsWith('address ') ? storeWide : undefined,
+      storeWide:
+        deployment.runtime.startsWith('address ') || deployment.services?.kubernetes?.existing
+          ? storeWide
+          : undefined,
     }),
     ...given({
       usualNodes,

@@ -23,8 +23,8 @@ const QUORUM_SIZE = 3;
 export function inferRoles(
   members: readonly Evidence[],
   endpoints: readonly NodeName[],
+  groups: readonly Group[] = groupMembers(members),
 ): NodeGroups {
-  const groups = groupMembers(members);
   const isEndpoint = (group: Group): boolean => group.some(({ name }) => endpoints.includes(name));
   const reasons = new Map<Group, SpareReason>();
   for (const group of groups) {

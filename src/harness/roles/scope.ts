@@ -55,6 +55,7 @@ export function applyScope(
     spared,
     reasons: Object.fromEntries(reasons),
     data: inferred.data ?? [],
+    ...(inferred.kubernetes && { kubernetes: inferred.kubernetes }),
   };
 }
 

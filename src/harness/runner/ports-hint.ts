@@ -34,6 +34,6 @@ function usesProxies(plan: Plan, { subject: { module, target } }: PlanContext): 
     module !== undefined &&
     target.ports === undefined &&
     plan.nodes.length > 1 &&
-    !/^(?:compose|address|cluster)\b/.test(plan.runtime)
+    !/^(?:compose|kubernetes|address|cluster)\b/.test(plan.runtime)
   );
 }

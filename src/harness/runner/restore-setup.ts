@@ -12,7 +12,11 @@ import { prepareTest, type TestSetup } from '../plan/test-setup.ts';
  * Restores the setup of a recorded plan. `system` overrides the plan's target. Throws a `UserError` if the cluster is
  * down or the target's file is unknown.
  */
-export async function restoreSetup(plan: Plan, system: string | undefined): Promise<TestSetup> {
+export async function restoreSetup(
+  plan: Plan,
+  system: string | undefined,
+  yes?: boolean,
+): Promise<TestSetup> {
   // A URL selects the client, and a running Compose project remembers its own.
   const hasClient =
     isUrl(plan.flags?.address) || (plan.services !== undefined && plan.flags === undefined);
@@ -36,6 +40,7 @@ export async function restoreSetup(plan: Plan, system: string | undefined): Prom
     [usesImages(plan.runtime) ? 'image' : 'bin']: plan.build?.path,
     client: plan.client,
     ...plan.flags,
+    yes,
     ...(plan.services && toScope(plan.services)),
     // The plan already contains its faults.
     nemesis: ['none'],

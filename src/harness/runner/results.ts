@@ -109,6 +109,8 @@ export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipp
   readonly notes: readonly string[];
   /** The hosts that became unreachable during the run, with their nodes. */
   readonly lostHosts?: RunRecord['lostHosts'];
+  /** What Kubernetes did during the run, such as restarting a container or replacing a pod. */
+  readonly reactions?: RunRecord['reactions'];
   /** The last lines of each node's log, if the cluster did not recover. */
   readonly logs?: Readonly<Record<NodeName, readonly string[]>>;
   /** The resources that could not be cleaned up. */
@@ -185,7 +187,7 @@ export function makeResults(parts: ResultParts): Results {
     judgedLate: runRecord.judgedLate,
     notes: runRecord.notes,
     ...(runRecord.lostHosts !== undefined && { lostHosts: runRecord.lostHosts }),
-    ...given({ logs: parts.logs }),
+    ...given({ logs: parts.logs, reactions: runRecord.reactions }),
     left: parts.left,
     files: {
       dir: directory.dir,

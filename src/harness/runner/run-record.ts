@@ -3,7 +3,7 @@ import type { OnlineProgress } from '../../checkers/online/online-checker.ts';
 import type { FoundViolation } from '../../checkers/online/online-check.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
-import type { SystemEvent } from '../target.ts';
+import type { Reaction, SystemEvent } from '../target.ts';
 import type { NotRecovered } from './await-serving.ts';
 import type { FinalWrite } from './final-write.ts';
 import type { WrongResponse } from './initial-check.ts';
@@ -29,6 +29,8 @@ export interface OnlineViolation extends FoundViolation {
   /** Whether the run was stopped because of the violation. */
   readonly stopped: boolean;
 }
+
+export type TimedReaction = Reaction & { readonly timeMs: number };
 
 export type Phase =
   | 'working'
@@ -65,6 +67,7 @@ export interface RunRecord {
   readonly crashes: readonly Crash[];
   /** The hosts that became unreachable, if any. */
   readonly lostHosts?: readonly LostHost[];
+  readonly reactions?: readonly TimedReaction[];
   /** The changes in the nodes' states, views and leases. */
   readonly changes: readonly TimedChange[];
   /** The exit of the cluster's supervisor, if it occurred. The history then proves nothing. */

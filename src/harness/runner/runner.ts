@@ -20,7 +20,7 @@ import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import type { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import type { System, SystemEvent } from '../target.ts';
+import type { Reaction, System, SystemEvent } from '../target.ts';
 import { excuseDamagedNodes } from './damaged-nodes.ts';
 import { FinalPhases } from './final-phases.ts';
 import { type WriteTemplate, writeTemplate } from './final-write.ts';
@@ -34,6 +34,7 @@ import type {
   Crash,
   RunRecord,
   SupervisorExit,
+  TimedReaction,
   Phase,
   Progress,
   OnlineViolation,
@@ -90,6 +91,7 @@ export class Runner {
   readonly #crashes: Crash[] = [];
   /** The nodes that exited after their files were damaged. */
   readonly #stoppedByDamage: NodeName[] = [];
+  readonly #reactions: TimedReaction[] = [];
   readonly #lost = new LostHosts();
   readonly #notes: string[] = [];
   readonly #state: unknown;
@@ -165,7 +167,8 @@ export class Runner {
       },
       onDone: () => {
         this.#nemesisDone = true;
-        if ((plan.upgrade ?? plan.adaptive) !== undefined && plan.operations === undefined)
+        const endsWithFaults = plan.upgrade ?? plan.adaptive ?? plan.untilHealed;
+        if (endsWithFaults !== undefined && plan.operations === undefined)
           system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#stopWork());
         this.#healWhenDone();
       },
@@ -332,6 +335,7 @@ export class Runner {
       crashes: this.#crashes,
       ...(this.#lost.all.length > 0 && { lostHosts: this.#lost.all }),
       changes: this.#changes,
+      ...(this.#reactions.length > 0 && { reactions: this.#reactions }),
       gone: this.#supervisorExit,
       broken: this.#broken,
       interrupted: this.#interrupted,
@@ -348,9 +352,10 @@ export class Runner {
     if (this.#phase === 'done') return;
     const event = 'log' in raw ? { ...raw, log: raw.log.map(redact) } : raw;
     if (event.type === 'client-error') return this.#takeClientError(event);
-    this.#sample(event);
+    this.#sample({ ...event });
     const timeNs = this.#options.clock.nowNs();
     if (event.type === 'note') this.#notes.push(event.text);
+    if (event.type === 'reaction') this.#recordReaction(event);
     if (event.type === 'status') this.#recordStatus(event.node, event.status);
     if (event.type === 'gone') this.#supervisorExit = { ...event, timeNs };
     if (event.type === 'broken') this.#broken = { ...event, timeNs };
@@ -376,6 +381,19 @@ export class Runner {
     if (!isTargetBug && !(error instanceof WorkloadError)) return;
     this.#clientBug = targetError(hook, error);
     this.#giveUp();
+  }
+
+  #recordReaction({ node, kind, text }: Reaction): void {
+    // The history's clock has not started during the initial check.
+    if (this.#tally.invoked === 0) return void this.#notes.push(text);
+    const { time } = this.#options.recorder.nemesis('reaction', {
+      id: 0,
+      nodes: [node],
+      links: [],
+      kind,
+      text,
+    });
+    this.#reactions.push({ node, kind, text, timeMs: Math.round(time / MS) });
   }
 
   /** Ends the run at once, without the final reads. */

@@ -41,7 +41,7 @@ const FAULT_MARGIN_NS = 1e9;
 
 /** Whether hermes chose the nodes of a plan, so that it may start fewer of them under other names. */
 export function canRemoveNodes({ runtime, hosts }: Plan): boolean {
-  return hosts === undefined && !/^(?:compose|address|cluster)\b/.test(runtime);
+  return hosts === undefined && !/^(?:compose|kubernetes|address|cluster)\b/.test(runtime);
 }
 
 /** Whether every run of a plan gets its own nodes and network, so that concurrent runs cannot inject each other's faults. */

@@ -22,6 +22,8 @@ export interface ReplayRequest {
   readonly store: string;
   /** The path of the target, if it has moved since the run. */
   readonly system: string | undefined;
+  /** Confirms that faults may be injected into running pods. */
+  readonly yes?: boolean | undefined;
 }
 
 export interface ReplayResult {
@@ -49,7 +51,7 @@ export async function replayRun(
   observer: FuzzObserver,
 ): Promise<ReplayResult> {
   const { directory, plan, results } = await readRun(request.run, request.store);
-  const setup = await restoreSetup(plan, request.system);
+  const setup = await restoreSetup(plan, request.system, request.yes);
   const { store } = request;
   // The replay becomes the latest run, which `hermes diagram` draws by default.
   const trace = options.trace ?? (existsSync(directory.trace) && 'if possible');

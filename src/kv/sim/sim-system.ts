@@ -90,6 +90,7 @@ export function simCapabilities({ name, members, hasLeader }: Protocol): Capabil
     power: NO_FILES,
     corrupt: NO_FILES,
     upgrade: 'the simulator runs only one build',
+    ...fromKeys(['delete', 'rollout'], () => 'the simulator has no pods'),
     ...(members === undefined && { member: `${name} does not support membership changes` }),
     ...(!hasLeader && {
       'partition:leader': `${name} has no leader`,

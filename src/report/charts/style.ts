@@ -14,6 +14,8 @@ const KINDS: Readonly<Record<string, readonly [light: string, dark: string]>> = 
   corrupt: ['#862e2e', '#e8a0a0'],
   member: ['#2f57d6', '#90aaff'],
   upgrade: ['#087f5b', '#63e6be'],
+  delete: ['#a61e4d', '#faa2c1'],
+  rollout: ['#1864ab', '#74c0fc'],
   other: ['#666666', '#bbbbbb'],
 };
 

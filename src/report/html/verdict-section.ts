@@ -9,7 +9,14 @@ import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts
 import { explainWeakness } from '../../checkers/weak.ts';
 import { modelLines } from '../transaction-text.ts';
 import { type Line, withText } from '../text.ts';
-import { leadersText, logRows, describeOutage, describeUpgrade } from '../run-text.ts';
+import {
+  leadersText,
+  logRows,
+  describeOutage,
+  describeUpgrade,
+  labelRows,
+  listReactions,
+} from '../run-text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { headline, describeValid, validLabel } from '../verdict-text.ts';
 import { describeDeferred, describeOnlineViolation } from '../online-check-text.ts';
@@ -148,6 +155,7 @@ function runFacts(results: Results): Line[] {
     ['served', describeOutage(results)],
     ['views', epochs === null ? undefined : `epoch ${epochs.first} to ${epochs.last}`],
     ['leaders', leadersText(results)],
+    ...labelRows('kubernetes', listReactions(results)),
     ...skipped.map(({ kind, reason }): Line => ['skipped', `${kind}: ${reason}`]),
     ...notes.map((note): Line => ['note', note]),
   ]);

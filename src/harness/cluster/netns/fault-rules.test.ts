@@ -175,3 +175,24 @@ describe('the network', () => {
     expect(await machine.destroy()).toEqual([]);
   });
 });
+
+test('moves a fault to the new network of a node, and keeps its counters', async () => {
+  const site = new FakeIptables();
+  const rules = new FaultRules(site);
+  await rules.apply(1, [['n1', 'n2']], { type: 'cut' });
+  const [sender, receiver] = [site.rules('n1'), site.rules('n2')];
+  site.reset('n2');
+  site.addresses = (node) => [node === 'n2' ? '10.0.0.9' : '10.0.0.1'];
+  expect([await rules.reapply('n2'), await rules.reapply('n3')]).toEqual([true, false]);
+  expect(site.rules('n1')).toEqual(sender.map((rule) => rule.replace('10.0.0.2', '10.0.0.9')));
+  expect(site.rules('n2')).toEqual(receiver);
+  const [, counters] = await Promise.all([rules.reapply('n2'), rules.undo(1), rules.reapply('n2')]);
+  expect(counters.packets).toBe(10);
+  expect([...site.rules('n1'), ...site.rules('n2')]).toEqual([]);
+});
+
+test('resets no connection if the peer has no address', async () => {
+  const site = Object.assign(new FakeIptables(), { addresses: () => [] });
+  await disconnect([['n1', 'n2']], site);
+  expect(site.calls).toEqual([]);
+});

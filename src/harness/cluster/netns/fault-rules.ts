@@ -21,10 +21,21 @@ export interface RuleCounters {
   readonly bytes: number;
 }
 
+const SAVE = ['iptables-save', '-c', '-t', 'filter'];
+
+interface RuleFault {
+  readonly links: readonly Link[];
+  readonly effect: RuleEffect;
+  /** The counters of the rules that have been replaced. */
+  readonly replaced: RuleCounters[];
+}
+
 export class FaultRules {
   readonly #site: Site;
   /** The installed rules, by fault id and node. */
   readonly #applied = new Map<number, Map<NodeName, string[]>>();
+  /** The faults whose healing has not begun. */
+  readonly #active = new Map<number, RuleFault>();
   /** Serializes the changes to each node's rules. */
   readonly #mutex = new KeyedMutex();
 
@@ -45,6 +56,7 @@ export class FaultRules {
     if (this.#applied.has(id)) throw new RangeError(`fault ${id} is already active`);
     const rules = buildRules(id, links, effect, (node) => this.#site.addresses(node));
     this.#applied.set(id, rules);
+    this.#active.set(id, { links, effect, replaced: [] });
     const failed = new Map<NodeName, Error>();
     const installations = [...rules].map(([node, lines]) =>
       this.#mutex
@@ -67,19 +79,37 @@ export class FaultRules {
    */
   async undo(id: number): Promise<RuleCounters> {
     const nodes = this.#applied.get(id);
-    const total = { packets: 0, bytes: 0 };
+    const counters = this.#active.get(id)?.replaced ?? [];
+    this.#active.delete(id);
     const removed = await Promise.allSettled(
       [...(nodes?.keys() ?? [])].map(async (node) => {
-        const { packets, bytes } = await this.#mutex.run(node, () => this.#remove(id, node));
-        total.packets += packets;
-        total.bytes += bytes;
+        counters.push(await this.#mutex.run(node, () => this.#remove(id, node)));
         nodes?.delete(node);
       }),
     );
     const failed = removed.find((result) => result.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
     this.#applied.delete(id);
-    return total;
+    const sum = (field: keyof RuleCounters): number =>
+      counters.reduce((total, each) => total + each[field], 0);
+    return { packets: sum('packets'), bytes: sum('bytes') };
+  }
+
+  /** Rebuilds the rules of the faults that involve a node with the current addresses. Returns whether there are any. */
+  async reapply(changed: NodeName): Promise<boolean> {
+    const updates = [...this.#active].flatMap(([id, { links, effect, replaced }]) => {
+      const rules = buildRules(id, links, effect, (node) => this.#site.addresses(node));
+      return [...new Set(links.filter((link) => link.includes(changed)).flat())].map((node) => {
+        const lines = rules.get(node) ?? [];
+        this.#applied.get(id)?.set(node, lines);
+        return this.#mutex.run(node, async () => {
+          const saved = await this.#site.run(node, SAVE);
+          await this.#restore(node, formatInstall(id, lines, saved));
+          replaced.push(parseCounters(saved, id));
+        });
+      });
+    });
+    return (await Promise.all(updates)).length > 0;
   }
 
   /** Forgets the rules of a removed node, which disappear with its network. */
@@ -90,7 +120,7 @@ export class FaultRules {
 
   /** Removes a fault's rules from one node and returns their counters. */
   async #remove(id: number, node: NodeName): Promise<RuleCounters> {
-    const saved = await this.#site.run(node, ['iptables-save', '-c', '-t', 'filter']);
+    const saved = await this.#site.run(node, SAVE);
     const text = formatRemoval(id, saved);
     if (text !== undefined) await this.#restore(node, text);
     return parseCounters(saved, id);
@@ -113,6 +143,8 @@ export async function disconnect(links: readonly Link[], site: Site): Promise<nu
   }
   const resetCounts = await Promise.all(
     [...peers].map(async ([node, addresses]) => {
+      // Without a filter, every connection would be reset.
+      if (addresses.size === 0) return 0;
       const filter = [...addresses].map((address) => `dst ${address}`).join(' or ');
       const output = await site.run(node, ['ss', '-HKtn', `( ${filter} )`]);
       return output.split('\n').filter((line) => line.trim() !== '').length;

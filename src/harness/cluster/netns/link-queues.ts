@@ -125,6 +125,21 @@ export class LinkQueues {
     return computeCounters(fault.shaping, queueCounts);
   }
 
+  /** Rebuilds the tc state that involves a node, and returns whether there is any. */
+  async reapply(node: NodeName): Promise<boolean> {
+    const links = [...this.#faults.values()]
+      .flatMap((fault) => fault.links)
+      .filter((link) => link.includes(node));
+    for (const sender of new Set(links.map(([from]) => from)))
+      await this.#mutex.run(sender, async () => {
+        await this.#saveCounts(sender, this.#trees.get(sender)?.classes ?? []);
+        this.#trees.delete(sender);
+        this.#dirty.add(sender);
+      });
+    await this.#reconcileSenders(links);
+    return links.length > 0;
+  }
+
   /** Forgets the tc state of a removed node, whose qdiscs disappear with its network. */
   forget(node: NodeName): void {
     this.#trees.delete(node);

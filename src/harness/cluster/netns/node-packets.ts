@@ -69,6 +69,13 @@ export class NodePackets {
     return disconnect(this.#betweenStacks(links), this.#site);
   }
 
+  /** Applies the active faults again after a node's network has changed. Returns whether any of them involves it. */
+  async reapply(node: NodeName): Promise<boolean> {
+    return (await Promise.all([this.#rules.reapply(node), this.#queues.reapply(node)])).includes(
+      true,
+    );
+  }
+
   /** Forgets the packet faults of a node that was removed together with its network. */
   forget(node: NodeName): void {
     this.#rules.forget(node);

@@ -64,10 +64,15 @@ function conditions(effect: RuleEffect): string[] {
   );
 }
 
-/** Returns the input for `iptables-restore --noflush` that installs a fault's chains in one namespace. */
-export function formatInstall(id: number, rules: readonly string[]): string {
+/**
+ * Returns the input for `iptables-restore --noflush` that installs a fault's chains in one namespace. If `saved` shows
+ * that they exist, their rules are replaced atomically.
+ */
+export function formatInstall(id: number, rules: readonly string[], saved = ''): string {
   const chains = HOOKS.map((hook) => `:${chain(id, hook)} - [0:0]`);
-  const jumps = HOOKS.map((hook) => `-I ${hook} -j ${chain(id, hook)}`);
+  const jumps = HOOKS.filter((hook) => countJumps(saved, id, hook) === 0).map(
+    (hook) => `-I ${hook} -j ${chain(id, hook)}`,
+  );
   return ['*filter', ...chains, ...rules, ...jumps, 'COMMIT', ''].join('\n');
 }
 

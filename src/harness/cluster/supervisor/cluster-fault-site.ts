@@ -61,6 +61,10 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
         confirm: (node, ms) => fromPromise(() => cluster.confirm(node, ms)),
       },
     }),
+    controllers: driver.replace && {
+      replace: (nodes, how) => fromPromise(async () => driver.replace?.(nodes, how) ?? []),
+      awaitReplacement: (node) => fromPromise(async () => driver.awaitReplacement?.(node)),
+    },
     programs: {
       inject: (fault, nodes) => fromPromise(() => programs.inject(fault as Fault, nodes)),
       heal: (id) => fromPromise(() => programs.heal(id)),

@@ -82,6 +82,12 @@ export class Cluster {
     if (hasStarted && ++member.starts > 1) this.onRestart(member.node);
   }
 
+  /** Applies the active packet faults to a member's new network. Returns whether any of them involves it. */
+  async changeNetwork(node: NodeName, addresses: readonly string[]): Promise<boolean> {
+    Object.assign(this.#members.get(node) ?? {}, { addresses, host: addresses[0] ?? '' });
+    return this.#packets.reapply(node);
+  }
+
   /** Creates the initial members. Their named ports follow the client ports of all members. */
   async prepare(): Promise<readonly NodeInfo[]> {
     if (this.basePort !== 0) throw new Error('the members have already been created');

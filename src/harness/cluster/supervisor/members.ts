@@ -49,7 +49,11 @@ export function toNodeInfos(
     name,
     host: LOOPBACK,
     port: members.find(({ node }) => node === name)?.ports[0] ?? 0,
-    service: { ...address, gateway: FILES.gateway(dir) },
+    service: {
+      ...address,
+      gateway: FILES.gateway(dir),
+      ...(layout.kubernetes?.existing && { existing: true as const }),
+    },
   }));
   const places = members
     .filter(({ node }) => endpoints?.some(({ name }) => name === node) ?? true)

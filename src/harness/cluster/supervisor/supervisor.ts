@@ -66,7 +66,23 @@ export class Supervisor {
       // The log is removed with the cluster's directory, so the run needs its own copy of the reason.
       this.#emit({ type: 'note', text: event.reason });
       void this.stop().then(() => process.exit(1));
-    } else if (event.type !== 'state') this.#emit(event);
+    } else if (event.type === 'network') void this.#changeNetwork(event);
+    else if (event.type !== 'state') this.#emit(event);
+  }
+
+  async #changeNetwork({
+    node,
+    addresses,
+    isReset,
+  }: Extract<DriverEvent, { type: 'network' }>): Promise<void> {
+    const text = await this.#cluster.changeNetwork(node, addresses).then(
+      (isFaulted) =>
+        isFaulted &&
+        isReset &&
+        `${node} was briefly outside a network fault, which now applies to it again`,
+      ({ message }: Error) => `${node} escaped a network fault: ${message}`,
+    );
+    if (text !== false) this.#emit({ type: 'reaction', node, kind: 'escape', text });
   }
 
   /** Opens the control socket. */

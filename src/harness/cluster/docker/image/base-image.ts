@@ -17,7 +17,7 @@ export const PULL_TIMEOUT_MS = 600_000;
 const BUILD_TIMEOUT_MS = 300_000;
 const IMPORT_TIMEOUT_MS = 120_000;
 /** The version of the base image's build procedure. Increment it when the procedure changes. */
-const RECIPE = 6;
+const RECIPE = 7;
 
 /** Returns the tag of the base image for this Node version and recipe. */
 export function baseTag(): string {

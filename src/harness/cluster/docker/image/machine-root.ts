@@ -28,6 +28,8 @@ export async function machineRoot(): Promise<TarEntry[]> {
   const programs = new Map<string, string>([[INSIDE.node, realpathSync(process.execPath)]]);
   const links = new Map<string, string>();
   for (const name of TOOLS) programs.set(`/usr/sbin/${name}`, resolveTool(name));
+  // Only the agent for Kubernetes needs Perl.
+  if (findTool('perl') !== undefined) programs.set('/usr/bin/perl', resolveTool('perl'));
   for (const name of IPTABLES) {
     const multicallBinary = resolveTool(name);
     const imagePath = `/usr/sbin/${multicallBinary.split('/').at(-1)}`;
@@ -114,7 +116,10 @@ function resolveTool(name: string): string {
 async function findLibraries(files: readonly string[]): Promise<string[]> {
   if (files.length === 0) return [];
   const libraryPaths = new Set<string>();
-  const output = await runTool(['ldd', ...files], { timeoutMs: 60_000 });
+  // ldd exits with 1 if a file is linked statically, but still lists the libraries of the others.
+  const output = await runTool(['sh', '-c', 'ldd "$@" || [ $? = 1 ]', 'ldd', ...files], {
+    timeoutMs: 60_000,
+  });
   for (const line of output.split('\n')) {
     const missing = /^\s*(\S+) => not found/.exec(line);
     if (missing !== null) throw new Error(`the shared library ${missing[1]} was not found`);

@@ -7,6 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import module from 'node:module'; // A named import would fail on Node 20 before the version check could explain why.
 import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { AGENT_PATH, AGENT_SCRIPT } from '../../kubernetes/agent-script.ts';
 import { insidePath } from '../inside-paths.ts';
 import type { TarEntry } from './archive.ts';
 
@@ -68,7 +69,7 @@ export function programFiles(
     return [imagePath, text];
   });
   imageFiles.push(['/opt/hermes/package.json', packageText(source)]);
-  if (entryPoints === ENTRIES) imageFiles.push(FORMER_ENTRY);
+  if (entryPoints === ENTRIES) imageFiles.push(FORMER_ENTRY, [AGENT_PATH, AGENT_SCRIPT]);
   imageFiles.sort(([a], [b]) => (a < b ? -1 : 1));
   const hash = createHash('sha256').update(JSON.stringify([RECIPE, extension, imageFiles]));
   return {
@@ -76,7 +77,7 @@ export function programFiles(
     entries: () =>
       withoutWarnings(() =>
         imageFiles.map(([path, text]) =>
-          toTarEntry(path, extension === '.ts' ? strip(text) : text),
+          toTarEntry(path, extension === '.ts' && path.endsWith('.js') ? strip(text) : text),
         ),
       ),
   };
@@ -91,7 +92,6 @@ function toTarEntry(path: string, text: string): TarEntry {
 
 /** Strips types and rewrites imports to `.js`, so that containers need not do so at startup. */
 function strip(text: string): string {
-  if (text.startsWith('{')) return text;
   const javascript = module.stripTypeScriptTypes(text);
   return javascript.replaceAll(IMPORT, (all) => all.replace(/\.ts'/, ".js'"));
 }

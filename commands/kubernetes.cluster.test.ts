@@ -1,0 +1,150 @@
+/** Tests Kubernetes on one real cluster. `kubernetes.nightly.test.ts` has the slower scenarios. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { INSIDE } from '../src/harness/cluster/docker/inside-paths.ts';
+import { freshName } from '../src/harness/cluster/docker/lab.case.ts';
+import { driverConforms, memberScript } from '../src/harness/cluster/driver.case.ts';
+import { DEFAULT_AGENT_IMAGE } from '../src/harness/cluster/kubernetes/agent-script.ts';
+import { kubernetesRuntime } from '../src/harness/cluster/kubernetes/kubernetes-runtime.ts';
+import {
+  CONTEXT,
+  ETCD,
+  fuzz,
+  install,
+  kubectl,
+  kubernetesSkipReason,
+  listOwnNamespaces,
+  startHermes,
+  startLab,
+  writeNemesis,
+} from '../src/harness/cluster/kubernetes/lab.case.ts';
+import { surveyDeployment } from '../src/harness/cluster/kubernetes/survey.ts';
+import { findClusterProcesses, usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
+import { sendSignal } from '../src/harness/cluster/local/node-process.ts';
+import { killGroups } from '../src/harness/cluster/watchdog.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+
+const state = usePrivateStateDirectory();
+const dir = testDirectory();
+const problem = kubernetesSkipReason();
+const POLL = { timeout: 180_000, interval: 1_000 };
+const ADDRESS = '--address etcd://etcd-*';
+afterAll(() => state.remove());
+
+describe.skipIf(problem !== undefined)(
+  `Kubernetes${problem ? ` (skipped: ${problem})` : ''}`,
+  { timeout: 480_000 },
+  () => {
+    beforeAll(() => startLab(dir, ['etcd']), 480_000);
+
+    // These start now, because they mostly wait, as does the conformance suite.
+    let faulted: ReturnType<typeof fuzz>;
+    let installed: Promise<string>;
+    beforeAll(() => {
+      const flags = `${ADDRESS} --nemesis partition:one,pause:one,kill:one,delete:one --seed 1`;
+      faulted = fuzz(dir, flags, ETCD, { HERMES_STATE: join(dir, 'faulted') });
+      installed = install(ETCD);
+      const settled = Promise.allSettled([faulted, installed]);
+      return () => settled;
+    }, 480_000);
+
+    const conformance = freshName();
+    driverConforms({
+      name: 'kubernetes',
+      node: INSIDE.node,
+      restartsMembers: true,
+      layout: { groups: [['n1', 'n2']], spared: [] },
+      leftovers: async () =>
+        (await listOwnNamespaces()).filter((name) => name.endsWith(conformance)),
+      async runtime() {
+        const containers = [
+          {
+            name: 'member',
+            image: DEFAULT_AGENT_IMAGE,
+            command: [INSIDE.node, '-e', memberScript('0.0.0.0', 80)],
+          },
+        ];
+        const items = ['n1', 'n2'].map((name) => ({
+          apiVersion: 'v1',
+          kind: 'Pod',
+          metadata: { name },
+          spec: { containers },
+        }));
+        const file = join(dir, 'members.json');
+        writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+        const settings = {
+          kubernetes: [file],
+          context: CONTEXT,
+          namespace: conformance,
+          address: 'n1:80,n2:80',
+        };
+        const survey = await surveyDeployment(settings);
+        // The survey's watchdog would otherwise last as long as this process, and count as a leftover.
+        await killGroups();
+        return kubernetesRuntime(survey, settings).runtime;
+      },
+    });
+
+    test('existing pods recover after kill -9, and their serializable reads are stale', async () => {
+      const namespace = await installed;
+      const existing = `${ADDRESS} --namespace ${namespace} --selector app=etcd --yes --time-limit 300`;
+      const nemesis = writeNemesis(dir, [
+        {
+          kind: 'partition',
+          links: [
+            ['etcd-0', 'etcd-1'],
+            ['etcd-0', 'etcd-2'],
+          ],
+        },
+        { kind: 'pause', nodes: ['etcd-2'] },
+      ]);
+      const jsonpath = '{.items[*].status.containerStatuses[0].ready}';
+      const readiness = (): Promise<string> =>
+        kubectl(namespace, ['get', 'pods', '--selector=app=etcd', `--output=jsonpath=${jsonpath}`]);
+      const env = { HERMES_STATE: join(dir, 'killed') };
+      const killAll = (): void => {
+        // Stopping the processes first keeps the supervisor and the watchdogs from cleaning up.
+        for (const signal of ['SIGSTOP', 'SIGKILL'] as const)
+          for (const pid of findClusterProcesses(env.HERMES_STATE)) sendSignal(pid, signal);
+      };
+      onTestFinished(killAll);
+      const { child } = startHermes(
+        dir,
+        `fuzz ${existing} --rate 10 --nemesis ${nemesis}`,
+        undefined,
+        env,
+      );
+      let progress = '';
+      child.stderr.on('data', (text: string) => (progress += text));
+      await expect.poll(() => progress, POLL).toMatch(/partition one.*pause one/);
+      await expect.poll(readiness, POLL).toBe('false false false');
+      killAll();
+      await expect.poll(readiness, POLL).toBe('true true true');
+      await expect
+        .poll(() => kubectl(namespace, ['get', 'pod', 'hermes-gateway']), POLL)
+        .toContain('Completed');
+      const results = await fuzz(
+        dir,
+        `${existing} --mode serializable --expect linearizable --nemesis partition:one --stop-on-violation --seed 2`,
+      );
+      expect(results).toMatchObject({
+        valid: false,
+        anomalies: expect.arrayContaining([expect.objectContaining({ type: 'nonlinearizable' })]),
+      });
+    });
+
+    test('etcd is valid under partitions, pauses, kills and deletions', async () => {
+      const results = await faulted;
+      expect(results, results.why).toMatchObject({ valid: true });
+      const effective = results.faultKinds
+        .filter(({ bitten }) => bitten > 0)
+        .map(({ kind }) => kind);
+      expect(effective.toSorted()).toEqual(['delete', 'kill', 'partition', 'pause']);
+      for (const file of ['history', 'report'])
+        for (const text of ['after the injected kill', 'StatefulSet/etcd replaced the pod'])
+          expect(readFileSync(results.files[file] as string, 'utf8')).toContain(text);
+      await expect.poll(listOwnNamespaces, POLL).toEqual([]);
+    });
+  },
+);

@@ -1,0 +1,60 @@
+# A three-member etcd:
+#   hermes fuzz --kubernetes etcd.yaml --context kind-kind --address 'etcd://etcd-*'
+apiVersion: v1
+kind: Service
+metadata:
+  name: etcd
+spec:
+  clusterIP: None
+  # The members must find each other before any of them is ready.
+  publishNotReadyAddresses: true
+  selector: { app: etcd }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: etcd
+spec:
+  serviceName: etcd
+  replicas: 3
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: { app: etcd }
+  template:
+    metadata:
+      labels: { app: etcd }
+    spec:
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: etcd
+          image: quay.io/coreos/etcd:v3.5.21
+          command:
+            - etcd
+            - --name=$(POD)
+            - --data-dir=/data/etcd
+            - --listen-client-urls=http://0.0.0.0:2379
+            - --listen-peer-urls=http://0.0.0.0:2380
+            - --advertise-client-urls=http://$(POD).etcd:2379
+            - --initial-advertise-peer-urls=http://$(POD).etcd:2380
+            - --initial-cluster=etcd-0=http://etcd-0.etcd:2380,etcd-1=http://etcd-1.etcd:2380,etcd-2=http://etcd-2.etcd:2380
+          env:
+            - name: POD
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+          readinessProbe:
+            httpGet: { path: /health, port: 2379 }
+            periodSeconds: 1
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: 1Gi } }

@@ -1,0 +1,3 @@
+image: redis:7.4
+password: example-password
+downAfterMilliseconds: 2000
