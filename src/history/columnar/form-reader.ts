@@ -3,21 +3,10 @@
  * around the sequence are ignored.
  */
 import { ednRecord, isTruncatedTail } from '../formats/edn-events.ts';
-import { parseFormAt } from '../formats/edn.ts';
+import { isIncomplete, parseFormAt } from '../formats/edn.ts';
 import { jsonRecord, parseRecord } from '../formats/json-events.ts';
 import { hasStandardNames } from '../formats/named-fields.ts';
-import { NESTING_MAX } from '../limits.ts';
-import {
-  BACKSLASH,
-  CLOSE_LIST,
-  CLOSE_MAP,
-  DELIMITER,
-  NEWLINE,
-  OPEN_LIST,
-  OPEN_MAP,
-  QUOTE,
-  SEMICOLON,
-} from './characters.ts';
+import { CLOSE_MAP, NEWLINE, OPEN_MAP, SEMICOLON, valueEnd } from './characters.ts';
 import { EventReader } from './event-reader.ts';
 
 const HASH = 0x23;
@@ -31,17 +20,8 @@ const SEPARATORS = new Uint8Array(256);
 for (const c of Buffer.from(' ,\t\r\n[]')) SEPARATORS[c] = 1;
 const EDN_SEPARATORS = SEPARATORS.slice();
 for (const c of Buffer.from('()')) EDN_SEPARATORS[c] = 1;
-/** Maps each closing bracket to its opening bracket. */
-const OPENING_BRACKET: Readonly<Record<number, number>> = {
-  [CLOSE_LIST]: OPEN_LIST,
-  [CLOSE_MAP]: OPEN_MAP,
-  0x29: 0x28,
-};
 
 export class FormReader extends EventReader {
-  /** The stack of brackets that are open in the event being scanned. */
-  readonly #brackets: number[] = [];
-
   protected override events(last: boolean): number {
     const { bytes, builder } = this;
     const lastEventEnd = last ? bytes.length : bytes.lastIndexOf(CLOSE_MAP);
@@ -56,16 +36,20 @@ export class FormReader extends EventReader {
         builder.line += matchedLines;
         continue;
       }
-      const end = this.#formEnd(start);
+      if (bytes[start] === SEMICOLON && this.isEdn) return start;
+      if (bytes[start] !== OPEN_MAP && bytes[start] !== HASH) return -1;
+      // A brace in a comment may give the wrong end, in which case the general parser rejects the text.
+      const end = valueEnd(bytes, start, OPEN_MAP, CLOSE_MAP);
       if (end > 0) {
         if (!this.parseUnmatched(start, end)) return -1;
         this.#countLines(start, end);
         continue;
       }
-      if (end === 0 || bytes.length - start > EVENT_BYTES_MAX) return -1;
+      if (bytes.length - start > EVENT_BYTES_MAX) return -1;
       if (!last) return start;
       // Malformed JSON is left to the general reader, which reports the error.
-      if (!this.isEdn || !isTruncatedTail(bytes.toString('latin1', start))) return -1;
+      const tail = bytes.toString('latin1', start);
+      if (!this.isEdn || !isTruncatedTail(tail) || !isIncomplete(tail)) return -1;
       this.noteTruncated(builder.line);
       return bytes.length;
     }
@@ -90,37 +74,6 @@ export class FormReader extends EventReader {
       } else if (separators[c] === 0) return;
       if (b[this.at] === NEWLINE) this.builder.line++;
     }
-  }
-
-  /**
-   * Returns the offset after the EDN or JSON value at `start`. Returns −1 if the value is incomplete, and 0 if it is
-   * malformed or nested too deeply.
-   */
-  #formEnd(start: number): number {
-    const b = this.bytes;
-    const open = this.#brackets;
-    open.length = 0;
-    for (let p = start; p < b.length; p++) {
-      const c = b[p] as number;
-      if (c === QUOTE) {
-        for (p++; p < b.length && b[p] !== QUOTE; p++) if (b[p] === BACKSLASH) p++;
-        if (p >= b.length) return -1;
-      } else if (c === SEMICOLON) {
-        p = b.indexOf(NEWLINE, p);
-        if (p < 0) return -1;
-        continue;
-      } else if (c === BACKSLASH) p++;
-      else if (c === OPEN_LIST || c === OPEN_MAP || c === 0x28) {
-        if (open.push(c) > NESTING_MAX) return 0;
-      } else if (OPENING_BRACKET[c] !== undefined) {
-        if (open.pop() !== OPENING_BRACKET[c]) return 0;
-      } else if (open.length > 0 || DELIMITER[c] === 0) {
-        if (p === start && c !== HASH) return 0;
-        continue;
-      }
-      if (open.length === 0) return p + 1;
-    }
-    return -1;
   }
 
   protected override parse(text: string): Record<string, unknown> | undefined {

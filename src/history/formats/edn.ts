@@ -277,6 +277,15 @@ export function parseFormAt(
   }
 }
 
+/** Returns whether the text ends inside its first form, without a syntax error before that. */
+export function isIncomplete(text: string): boolean {
+  try {
+    return new EdnReader(text).next() === undefined;
+  } catch {
+    return false;
+  }
+}
+
 function parseAtom(token: string): Edn {
   const c = token.charCodeAt(0);
   if (c === 0x3a) return token.slice(token[1] === ':' ? 2 : 1);
