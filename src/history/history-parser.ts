@@ -38,6 +38,8 @@ export interface ReadHistory {
    * instead of being normalized.
    */
   readonly hasHeader: boolean;
+  /** The names of the events' properties that satisfy `isAnnotation`. */
+  readonly annotations?: ReadonlySet<string>;
   /** The reader's notes, for example about a truncated line or a missing header. */
   readonly notes: readonly string[];
 }
@@ -212,7 +214,8 @@ export class HistoryParser implements RecordSink {
       : withDefaultChecker(recorded);
     for (const note of notes) this.note(note);
     const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
-    return { history, external: this.#external, nilRead, hasHeader, notes: this.#notes };
+    const [external, { annotations }] = [this.#external, this.#normalizer];
+    return { history, external, nilRead, hasHeader, annotations, notes: this.#notes };
   }
 
   #setLocation(text: string, line: number): void {

@@ -94,7 +94,7 @@ function interpret(input: ReadHistory, job: CheckJob, reading: Reading): Normali
     ...input,
     history: withOutcomes(input.history, job, reading, false),
   });
-  const { history, models } = withConditions(normalized.history, job, reading);
+  const { history, models } = withConditions(normalized.history, job, reading, input.annotations);
   const [gap] = reading.gaps;
   if (gap !== undefined) throw new UserError(`cannot convert ${job.path}: ${gap}`);
   const model = models && reading.choose({ id: 'model', answers: models });

@@ -4,7 +4,13 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
-import { isSuccessWord, isZero, roleOf, sideOf } from '../../history/formats/field-roles.ts';
+import {
+  AS_VERSION,
+  isSuccessWord,
+  isZero,
+  roleOf,
+  sideOf,
+} from '../../history/formats/field-roles.ts';
 import { cellText } from '../../history/formats/row-record.ts';
 import { isRead } from '../../history/formats/vocabulary.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -54,7 +60,8 @@ export function accountForFields(
           values.some((x) => typeof x === 'string') ||
           values.every((x) => isZero(x) || x === 1);
         const mayChangeMeaning = isCategory && new Set(values).size < values.length;
-        addGap(reading, `the field ${name} of ${f}`, name, relevant, valueOf, mayChangeMeaning);
+        const field = name.replace(AS_VERSION, '');
+        addGap(reading, `the field ${field} of ${f}`, field, relevant, valueOf, mayChangeMeaning);
       }
     consume(all, name);
   }
@@ -179,9 +186,9 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
           if (typeof end.result === 'number') end.result += Number(invoke.value);
       continue;
     }
-    // A constant is an unused field, unless the operation's name or the other operations show that results are recorded.
+    // A constant result is an unused field, except for a sum, or if other operations show that results are recorded.
     const mayBeRecorded = isCount
-      ? /get|fetch/i.test(name) || all.some((op) => op.f === f && !isZero(op.end.result))
+      ? f === 'add' || all.some((op) => op.f === f && !isZero(op.end.result))
       : hasLists && are(/^(?:1|true)$/) && mayBeUnchanged(operations, all);
     if (isCount && are(/^0$/) && mayBeRecorded && choose('recorded')) continue;
     const isEcho = operations.every(

@@ -139,7 +139,7 @@ export async function prepareHistory(
   const isLiteral = hasHeader || isRaw || custom !== undefined;
   const { history: normalizedHistory, models } = isLiteral
     ? { ...normalized, models: undefined }
-    : withConditions(normalized.history, job, reading);
+    : withConditions(normalized.history, job, reading, read.annotations);
   const {
     initial,
     initials,

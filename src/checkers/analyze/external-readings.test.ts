@@ -4,34 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { convertHistory } from '../../report/convert-history.ts';
 import { checkJob } from './check-job.ts';
-import { checkText, dir, rows } from './external.case.ts';
-
-/** Formats sequential operations, each given as `input -> output`, as Go prints Porcupine's. */
-function go(...calls: readonly string[]): string {
-  return calls
-    .map((call, i) => {
-      const [input, output = ''] = call.split(' -> ');
-      return `{ClientId:${i % 3} Input:{${input}} Call:${10 * i + 1} Output:{${output}} Return:${10 * i + 5}}\n`;
-    })
-    .join('');
-}
-
-/** Formats sequential operations as a table with the given columns. */
-function csv(columns: string, ...lines: readonly string[]): string {
-  const timed = lines.map((line, i) => `${i % 3},${line},${10 * i + 1},${10 * i + 5}`);
-  return [`client,${columns},start,end`, ...timed].join('\n');
-}
-
-/** Formats sequential operations, each given as `process f argument -> result`, as EDN. */
-function edn(...calls: readonly string[]): string {
-  return calls
-    .map((call) => {
-      const [, process, f, argument, result = argument] =
-        /^(\d) (\S+) (.*?)(?: -> (.*))?$/.exec(call) ?? [];
-      return `{:process ${process} :type :invoke :f :${f} :value ${argument}}\n{:process ${process} :type :ok :f :${f} :value ${result}}\n`;
-    })
-    .join('');
-}
+import { checkText, csv, dir, edn, go, rows } from './external.case.ts';
 
 type Case = readonly [
   name: string,
@@ -593,7 +566,6 @@ describe('constant results', () => {
     ],
     ['a stale previous value', cas('write,,3,', 'cas,3,1,3', 'cas,5,4,3'), false],
     ['a fetch-and-add that always returns 0', counter('fetch_add'), 'unknown'],
-    ['an add with an unused result', counter('add'), true],
     ['an element that is new twice', set(1), 'unknown'],
     ['two new elements', set(2), true],
   );

@@ -88,3 +88,30 @@ export function testFormats(forms: Readonly<Record<string, (read: number) => str
     expect(await checkText(form(2))).toMatch(/^true/);
   });
 }
+
+/** Formats sequential operations, each given as `input -> output`, as Go prints Porcupine's. */
+export function go(...calls: readonly string[]): string {
+  return calls
+    .map((call, i) => {
+      const [input, output = ''] = call.split(' -> ');
+      return `{ClientId:${i % 3} Input:{${input}} Call:${10 * i + 1} Output:{${output}} Return:${10 * i + 5}}\n`;
+    })
+    .join('');
+}
+
+/** Formats sequential operations as a table with the given columns. */
+export function csv(columns: string, ...lines: readonly string[]): string {
+  const timed = lines.map((line, i) => `${i % 3},${line},${10 * i + 1},${10 * i + 5}`);
+  return [`client,${columns},start,end`, ...timed].join('\n');
+}
+
+/** Formats sequential operations, each given as `process f argument -> result`, as EDN. */
+export function edn(...calls: readonly string[]): string {
+  return calls
+    .map((call) => {
+      const [, process, f, argument, result = argument] =
+        /^(\d) (\S+) (.*?)(?: -> (.*))?$/.exec(call) ?? [];
+      return `{:process ${process} :type :invoke :f :${f} :value ${argument}}\n{:process ${process} :type :ok :f :${f} :value ${result}}\n`;
+    })
+    .join('');
+}

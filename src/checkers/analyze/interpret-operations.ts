@@ -10,6 +10,7 @@ import type { CheckJob } from './check-types.ts';
 import { interpretOutcomes } from './outcomes.ts';
 import type { Reading } from './reading.ts';
 import { fieldNames, listOperations } from './recorded-operations.ts';
+import { interpretColumn } from './unfamiliar-columns.ts';
 import { interpretVersions, splitVersions } from './versions.ts';
 
 /** Decides how each operation ended. This precedes normalization, which joins statements into transactions. */
@@ -35,10 +36,16 @@ export function withOutcomes(
 
 /** Interprets conditions and results, which requires the keys. Returns the plausible models if there are versions. */
 export function withConditions(
-  history: History,
+  recorded: History,
   job: CheckJob,
   reading: Reading,
+  annotations: Iterable<string> = [],
 ): { history: History; models?: string[] | undefined } {
+  let history = recorded;
+  for (const name of annotations) {
+    interpretColumn(listOperations(history), name, reading, true);
+    history = changed(history);
+  }
   const hasPairs = isVersioned(history.events);
   if (!hasPairs && !surveyEvents(history.events).hasDetails)
     return { history: withoutPredicateReads(history, reading) };

@@ -16,6 +16,8 @@ interface Question<T extends string> {
   readonly isStrictFirst?: boolean;
   /** Set if the first answer is so usual that the others are tried only if the history is not valid with it. */
   readonly isUsualFirst?: boolean;
+  /** The answers that only add constraints to the first, so that their anomalies are the least certain. */
+  readonly stricter?: readonly string[];
   /** Returns the flag that selects an answer, if there is a more usual one than `--assume`. */
   readonly flag?: (answer: T) => string | undefined;
   /** The answers that `--assume` accepts, if there are more than the plausible ones. */
@@ -88,7 +90,11 @@ export async function checkReadings(
   );
   if (unused !== undefined)
     throw new UserError(`--assume ${unused}: the history has no such outcome or question.`);
-  const [first, last] = [checked[0], checked.at(-1)] as [(typeof checked)[0], (typeof checked)[0]];
+  const lenient = checked.findLast(
+    ({ reading }) =>
+      ![...reading.choices.values()].some(({ stricter, answer }) => stricter?.includes(answer)),
+  );
+  const [first, last] = [checked[0], lenient] as [(typeof checked)[0], (typeof checked)[0]];
   const { valid } = first.result.verdict;
   const agree = checked.every(({ result }) => result.verdict.valid === valid);
   if (agree && checked.length === pending.length) {

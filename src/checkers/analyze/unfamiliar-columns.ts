@@ -1,61 +1,100 @@
-/** Decides from its values what a column beside the operation may be: metadata, a key, a lock holder or an outcome. */
-import { isIncidental, isZero, roleOf } from '../../history/formats/field-roles.ts';
+/** Decides from its values which roles a field may have, and applies the role that it has in one reading. */
+import type { Value } from '../../base/operation.ts';
+import {
+  AS_VERSION,
+  FAILURE,
+  isEmpty,
+  isIncidental,
+  isZero,
+  roleOf,
+  statesCondition,
+} from '../../history/formats/field-roles.ts';
 import { cellText } from '../../history/formats/row-record.ts';
 import { isRead } from '../../history/formats/vocabulary.ts';
 import type { Reading } from './reading.ts';
-import { type Operation, byName, fieldOf, rewrite, writtenValues } from './recorded-operations.ts';
+import { type Operation, byName, rewrite, writtenValues } from './recorded-operations.ts';
 
-/** Applies the role that the column has in this reading. Returns false if the column remains uninterpreted. */
+type Operations = readonly Operation[];
+type CellOf = (op: Operation) => Value | undefined;
+
+/** Returns false if the field remains uninterpreted. An annotation is a property of the event rather than of `fields`. */
 export function interpretColumn(
-  all: readonly Operation[],
+  all: Operations,
   name: string,
   reading: Reading,
+  isAnnotation = false,
 ): boolean {
-  const valueOf = (op: Operation): unknown => fieldOf(op, name);
+  const cellIn = (event: Operation['end']): Value | undefined =>
+    Reflect.get((isAnnotation ? event : event.fields) ?? {}, name) ?? undefined;
+  const cellOf: CellOf = ({ invoke, end }) => cellIn(end) ?? cellIn(invoke);
+  const named = roleOf(name);
   const isLock = all.every(({ f }) => f === 'acquire' || f === 'release');
-  const isHolder = isLock && roleOf(name) === 'holder';
-  const parts = [...Map.groupBy(all, valueOf).values()];
-  const isRepeated = parts.length > 1 && parts.length < all.length;
-  const mayBeMetadata = (): boolean =>
-    all.every((op) => isIncidental(name, valueOf(op))) &&
-    [...byName(all)].every(([, named]) => named.some((op) => valueOf(op) !== undefined)) &&
-    !(isRepeated && mayBeFlag(all.map((op) => cellText(valueOf(op) ?? ''))));
-  if (!isHolder && !mayBeMetadata()) return false;
-  if (!isHolder && isRepeated && mayBeVersion(all, name))
-    reading.gaps.push(
-      `the field ${name} varies with the values, as a version would. Use --map version=${name} (or ifversion) if it is one, and otherwise --map ignore=${name}.`,
-    );
-  const isConfined = (part: readonly Operation[]): boolean => {
-    const written = writtenValues(part);
-    return part.every(
-      ({ f, end }) => !isRead(f) || isZero(end.value) || written.has(cellText(end.value)),
-    );
+  const isHolder = isLock && named === 'holder';
+  const parts = Map.groupBy(all, cellOf);
+  const cells = [...parts.keys()].filter((cell) => !isZero(cell));
+  const isRepeated = parts.size > 1 && parts.size < all.length;
+  const conditional = [...parts].flatMap(([cell, part]) =>
+    statesCondition(name, cell) ? part.filter(({ f }) => !isLock && !isRead(f)) : [],
+  );
+  const mayBeMetadata =
+    isAnnotation ||
+    ([...parts.keys()].every((cell) => isIncidental(name, cell)) &&
+      [...byName(all)].every(([, each]) => each.some((op) => cellOf(op) !== undefined)) &&
+      !(isRepeated && mayBeFlag([...parts.keys()].map((cell) => cellText(cell ?? '')))));
+  const isOption = named === undefined && cells.length === 1;
+  const isAccounted = mayBeMetadata || isHolder || named === 'expiry' || conditional.length > 0;
+  if (!isAccounted && !isOption) return false;
+  const isDuration =
+    isOption && conditional.length === 0 && /^\d+[a-z]*$|\b[ep]x\b/i.test(cellText(cells[0]));
+  const varies = mayBeMetadata && isRepeated && !isRequestCounter(all, cellOf);
+  const doubtful =
+    mayBeMetadata && parts.size > 1 && named === undefined ? findDoubtful(all, name, parts) : [];
+  const isVersion = varies && mayBeVersion(all, cellOf);
+  // As a part of the key, a version would excuse every stale read. Only a few values leave doubt about which it is.
+  const isSequence =
+    /seq|serial/i.test(name) || (isVersion && cells.length > 8 && all[0]?.invoke.key !== undefined);
+  const roles = {
+    ignore: true,
+    key: varies && !parts.has(undefined) && !isSequence && mayBeKey(all, cellOf),
+    holder: isLock && named === undefined && parts.size < all.length,
+    outcome: doubtful.length > 0,
+    expiry:
+      named === 'expiry' || (isDuration && all.every((op) => !isRead(op.f) || isZero(cellOf(op)))),
+    version: isVersion,
+    previous: mayBeMetadata && mayBePrevious(all, cellOf),
   };
-  const isText = all.every((op) => typeof valueOf(op) === 'string');
-  const mayBeKey =
-    isRepeated &&
-    all.every(({ invoke }) => invoke.key === undefined || (isText && !isLock)) &&
-    !all.some(({ invoke }) => Array.isArray(invoke.value)) &&
-    !all.every((op) => isZero(op.end.value) || valueOf(op) === op.end.value) &&
-    parts.every(isConfined);
-  // A word that marks only writes, none of which is ever read, may say that they were not applied.
-  const read = new Set(all.flatMap(({ f, end }) => (isRead(f) ? cellText(end.value) : [])));
-  const isUnread = (op: Operation): boolean =>
-    op.f === 'write' && !/\d/.test(String(valueOf(op))) && !read.has(cellText(op.invoke.value));
-  const unread = isRepeated ? parts.filter((part) => part.every(isUnread)).flat() : [];
-  const roles = { ignore: true, key: mayBeKey, holder: isLock && isRepeated, outcome: unread[0] };
   const allowed = Object.keys(roles) as (keyof typeof roles)[];
   const answers = isHolder ? ['holder'] : allowed.filter((each) => roles[each]);
-  const role = reading.choose({ id: name, answers, allowed, isUsualFirst: true });
-  if (role !== 'ignore') reading.facts.add(`${name} gives the ${role}`);
-  if (role === 'outcome') for (const { end } of unread) end.type = 'info';
-  for (const op of all) {
-    if (valueOf(op) === undefined) continue;
-    const [text, { key }] = [cellText(valueOf(op)), op.invoke];
+  // Versions and previous values add constraints, so they must be tried even if the history is otherwise valid.
+  const stricter = ['version', 'previous'] as const;
+  const isUsualFirst = !stricter.some((each) => roles[each]);
+  const role = reading.choose({ id: name, answers, allowed, isUsualFirst, stricter });
+  const isAssumed = reading.assumed(name, allowed) !== undefined;
+  if (role !== 'ignore') reading.facts.add(`${name} as ${role}`);
+  if (role === 'outcome') for (const { end } of doubtful) end.type = 'info';
+  if (role === 'expiry') allowExpiry(all, cellOf);
+  if (conditional.length > 0 && !isAssumed) {
+    for (const { end } of conditional) if (end.type === 'ok') end.type = 'info';
+    reading.gaps.push(
+      `the field ${name} states a condition that was not checked. Use --assume ${name}=ignore if it does not matter, or record these updates as cas.`,
+    );
+  }
+  const written = writtenValues(role === 'previous' ? all : []);
+  for (const op of role === 'ignore' ? [] : all) {
+    const [cell, { key }] = [cellOf(op), op.invoke];
+    if (cell === undefined) continue;
+    const text = cellText(cell);
     if (role === 'key') rewrite(op, { key: key === undefined ? text : `${text}/${key}` });
     if (role === 'holder') rewrite(op, { value: `client ${text}` });
+    if (role === 'previous' && op.f === 'write' && op.end.type === 'ok')
+      rewrite(op, {
+        f: 'cas',
+        value: [isEmpty(cell) && !written.has(text) ? null : cell, op.invoke.value],
+      });
+    for (const event of role === 'version' ? [op.invoke, op.end] : [])
+      event.fields = { ...event.fields, [name + AS_VERSION]: cellIn(event) };
   }
-  return true;
+  return isAccounted || isAssumed || role !== 'ignore';
 }
 
 /** A numeric flag, a status code or a version usually starts at 0 or 1. */
@@ -63,15 +102,88 @@ function mayBeFlag(cells: readonly string[]): boolean {
   return /^[01]$/.test(cells[0] ?? '') || cells.every((cell) => /^[01yntf]?$/i.test(cell));
 }
 
-function mayBeVersion(all: readonly Operation[], name: string): boolean {
-  const cells = all.map((op) => fieldOf(op, name));
-  const versions = new Map<string, number>();
-  const steps = all.flatMap((op, i) => {
-    const data = `${op.invoke.key} ${cellText(op.end.value)}`;
-    if (op.f === 'write' && op.end.type === 'ok') versions.set(data, Number(cells[i]));
-    return isRead(op.f) && versions.has(data) ? Number(cells[i]) - Number(versions.get(data)) : [];
+/** Returns whether every client numbers its requests consecutively from the same start. */
+function isRequestCounter(all: Operations, cellOf: CellOf): boolean {
+  const numbered = all.filter((op) => cellOf(op) !== undefined);
+  const clients = [...Map.groupBy(numbered, ({ invoke }) => invoke.process).values()];
+  const starts = new Set(clients.flatMap((ops) => ops.map((op, i) => Number(cellOf(op)) - i)));
+  return numbered.length > clients.length && starts.size === 1 && !starts.has(Number.NaN);
+}
+
+/** A field may be part of the key if no read returns a value that was written only under another cell. */
+function mayBeKey(all: Operations, cellOf: CellOf): boolean {
+  if (all.some(({ f, invoke }) => f !== 'cas' && Array.isArray(invoke.value))) return false;
+  if (all.every((op) => cellOf(op) === op.invoke.process || cellOf(op) === op.end.value))
+    return false;
+  return [...Map.groupBy(all, cellOf).values()].every((part) => {
+    if (part.some(({ f }) => f === 'add' || f === 'append')) return true;
+    const written = writtenValues(part);
+    return part.every(
+      ({ f, end }) => !isRead(f) || isEmpty(end.value) || written.has(cellText(end.value)),
+    );
   });
+}
+
+/** Returns the operations that the field may mark as not applied: by a rare flag, or by a word that only unread writes have. */
+function findDoubtful(all: Operations, name: string, parts: Map<unknown, Operations>): Operations {
+  const read = new Set(all.flatMap(({ f, end }) => (isRead(f) ? cellText(end.value) : [])));
+  const kinds = Map.groupBy(all, ({ f }) => f);
+  return [...parts].flatMap(([cell, part]) => {
+    if (FAILURE.test(name.replace('?', ''))) return isZero(cell) ? [] : part;
+    if (typeof cell !== 'string' || /\d/.test(cell)) return [];
+    const isRare = part.every(({ f }) => 2 * part.length <= Number(kinds.get(f)?.length));
+    if ((isRare && /^(?:true|false)$/.test(cell)) || FAILURE.test(cell))
+      return part.filter(({ end }) => end.type === 'ok');
+    const isUnread = part.every(
+      ({ f, invoke }) => f === 'write' && !read.has(cellText(invoke.value)),
+    );
+    return isUnread && parts.size < all.length ? part : [];
+  });
+}
+
+/** Makes the operations that may have observed an expired key indeterminate. A stale read of a register remains an anomaly. */
+function allowExpiry(all: Operations, cellOf: CellOf): void {
+  for (const ofKey of Map.groupBy(all, ({ invoke }) => invoke.key).values()) {
+    if (ofKey.every((op) => isEmpty(cellOf(op)))) continue;
+    const isRegister = ofKey.every(({ f }) => /^(?:read|write|delete)$/.test(f));
+    for (const { f, end } of ofKey) {
+      delete end.mismatch;
+      const mayBeExpired = !isRegister || (f !== 'write' && isEmpty(end.value));
+      if (end.type === 'ok' && mayBeExpired) end.type = 'info';
+    }
+  }
+}
+
+function mayBePrevious(all: Operations, cellOf: CellOf): boolean {
+  const written = writtenValues(all);
+  const others = all.filter((op) => !isEmpty(cellOf(op)) && cellOf(op) !== op.end.value);
+  const known = others.filter((op) => written.has(cellText(cellOf(op))));
+  const isVaried = 3 * new Set(known.map(cellOf)).size >= written.size;
+  return isVaried && 2 * known.length > others.length && !others.some(({ f }) => isRead(f));
+}
+
+function mayBeVersion(all: Operations, cellOf: CellOf): boolean {
+  const numbered = all.filter((op) => op.end.type === 'ok' && /^\d+$/.test(cellText(cellOf(op))));
+  const updates = numbered.filter(({ f }) => f === 'write' || f === 'cas');
+  // A version changes with most updates of a key, unlike a leader's term or a shard.
+  const distinct = new Set(updates.map((op) => `${op.invoke.key} ${cellText(cellOf(op))}`)).size;
+  if (2 * distinct < Math.max(updates.length, 1) || new Set(numbered.map(cellOf)).size < 2)
+    return false;
+  const versions = new Map<string, number>();
+  const steps = numbered.flatMap((op) => {
+    const [value = cellText(op.end.value)] = writtenValues([op]);
+    const [data, version] = [`${op.invoke.key} ${value}`, Number(cellOf(op))];
+    if (!isRead(op.f)) versions.set(data, version);
+    return isRead(op.f) && versions.has(data) ? version - Number(versions.get(data)) : [];
+  });
+  // If no read reports it, a version must count the updates of its key almost exactly.
+  if (steps.length === 0)
+    return (
+      distinct + 1 >= 0.9 * updates.length &&
+      [...Map.groupBy(updates, ({ invoke }) => invoke.key).values()].every((ofKey) =>
+        ofKey.every((op) => Number(cellOf(op)) <= ofKey.length),
+      )
+    );
   // A read repeats the version that the write produced, or increments the one that it required.
-  const count = (step: number): number => steps.filter((each) => each === step).length;
-  return 2 * Math.max(count(0), count(1)) >= Math.max(steps.length, 1);
+  return [0, 1].some((step) => 2 * steps.filter((each) => each === step).length >= steps.length);
 }

@@ -10,6 +10,7 @@ import { isValue } from '../event-values.ts';
 import { significantFields } from '../formats/field-roles.ts';
 import { isSample, nemesisEvent } from '../nemesis-records.ts';
 import { timedOutNote } from '../timed-out.ts';
+import { AnnotationSample } from './annotation-sample.ts';
 import { valueEnd } from './characters.ts';
 import type { EventPicker } from './event-picker.ts';
 import { learnTemplate } from './learn-template.ts';
@@ -58,6 +59,7 @@ export abstract class EventReader {
   readonly #picker: EventPicker | undefined;
   readonly #event = emptyEvent();
   readonly #templates: TemplateMatcher;
+  readonly #sample = new AnnotationSample();
   #count = 0;
   #learnedTemplates = 0;
   #eventsUntilLearning = 0;
@@ -150,7 +152,10 @@ export abstract class EventReader {
     const { process, value = null } = record;
     this.#count++;
     if (process === 'nemesis' || process === 'final') return this.#consumeNonClient(record);
-    if (this.builder.header === undefined && significantFields(record) !== undefined) return false;
+    if (this.builder.header === undefined) {
+      if (significantFields(record) !== undefined || !this.#sample.add(record)) return false;
+      this.builder.mayBeMisread ||= this.#sample.formsGroups;
+    }
     // The value is omitted here if it is a transaction, which is read directly from the bytes, or if the reader is only
     // selecting events.
     const valueInPlace =
@@ -170,7 +175,7 @@ export abstract class EventReader {
     }
     const unmodifiedEvent = { ...event };
     if (!this.take(event, from)) return false;
-    if (this.learns && this.#eventsUntilLearning-- <= 0) {
+    if (this.learns && !this.#sample.isOpen && this.#eventsUntilLearning-- <= 0) {
       this.#learn(from, to, unmodifiedEvent);
       this.#eventsUntilLearning = Math.max(0, ++this.#learnedTemplates - EAGER_TEMPLATES_MAX);
     }

@@ -11,10 +11,12 @@ import type { RecordSink } from '../formats/record-sink.ts';
 import {
   FAILURE,
   type Fields,
+  isEmpty,
   isIncidental,
   isTransient,
   isZero,
   roleOf,
+  statesCondition,
 } from '../formats/field-roles.ts';
 import type { Rows } from '../formats/rows.ts';
 import type { EventPicker } from './event-picker.ts';
@@ -125,10 +127,10 @@ export class TableReader extends LineReader {
     const record = this.#toRecord(parsedRow);
     this.#hasExtraFields ||= 'node' in record || 'error' in record;
     const { fields = {} } = 'begins' in parsedRow ? parsedRow.invoke : parsedRow.record;
-    // An integer with an unknown name may be a version or a flag, which only the whole table shows.
-    const isInteger = ([name, x]: [string, unknown]): boolean =>
-      isIncidental(name, x) && /^\d+$/.test(String(x));
-    if (isFirst && Object.entries(fields as Fields).some(isInteger)) return false;
+    // Only the whole table shows whether an unknown column holds versions, flags or previous values.
+    const mayBeData = ([name, x]: [string, unknown]): boolean =>
+      isIncidental(name, x) && (/^\d+$/.test(String(x)) || isEmpty(x));
+    if (isFirst && Object.entries(fields as Fields).some(mayBeData)) return false;
     // Whether an empty string is a value or means nil can be decided only from the whole table.
     if (record['value'] === '' || this.#table.rows.needsAllRows) return false;
     return this.#hasPlainFields(record) && this.record(record, from, to);
@@ -149,7 +151,7 @@ export class TableReader extends LineReader {
         (isWrite
           ? /success|error|status/.test(roleOf(name) ?? '')
           : isTransient(String(value)) && value !== 'false');
-      this.builder.mayBeMisread ||= isCause || value === null;
+      this.builder.mayBeMisread ||= isCause || value === null || !isZero(value);
       return !isCause;
     });
     const isUnset = ([name, value]: [string, unknown]): boolean =>
@@ -163,7 +165,7 @@ export class TableReader extends LineReader {
     const text = JSON.stringify(entries.filter(([, value]) => value !== null));
     const incidental = entries.filter(([, value]) => value === null).join();
     return (
-      entries.every((entry) => isPlain(entry) || isUnset(entry)) &&
+      entries.every((entry) => (isPlain(entry) || isUnset(entry)) && !statesCondition(...entry)) &&
       getOrCreate(this.#firstFields, `${String(f)} ${type === 'invoke'}`, () => text) === text &&
       getOrCreate(this.#firstFields, `${type === 'invoke'}`, () => incidental) === incidental
     );

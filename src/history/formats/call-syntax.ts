@@ -53,7 +53,9 @@ export function withCall(
   call: ParsedCall,
 ): [FieldColumns, readonly unknown[]] {
   const indices = Object.keys(call).map((field, i) => [field, cells.length + i]);
-  return [{ ...columns, ...Object.fromEntries(indices) }, [...cells, ...Object.values(call)]];
+  // The text of the call would otherwise remain as an unknown column.
+  const others = cells.map((cell, at) => (at === columns.f ? null : cell));
+  return [{ ...columns, ...Object.fromEntries(indices) }, [...others, ...Object.values(call)]];
 }
 
 /** Decides from the operation's name and the number of arguments which argument is the key and which is the value. */

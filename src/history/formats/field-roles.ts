@@ -1,6 +1,6 @@
 /** Classifies the fields that remain after an operation's name, key, value and times have been found. */
 import { getOrCreate } from '../../base/get-or-create.ts';
-import { isRead, parseEventType } from './vocabulary.ts';
+import { canonicalName, isOperation, isRead, parseEventType } from './vocabulary.ts';
 
 /** The remaining fields of an invocation or a completion, by their names in the file. */
 export type Fields = Readonly<Record<string, unknown>>;
@@ -20,6 +20,8 @@ const ROLES = {
   status: /^(?:status|outcome|state|reason|rc|(?:status|http|grpc|result|response)?code)$/,
   condition: /^(?:expect|cond|required|base(?!ur)|if(?!ace))/,
   holder: /^(?:lock)?(?:owner|holder)(?:id|name)?$/,
+  expiry:
+    /^(?:key|lock|lease|cache)?ttl|expir|^(?:[ep]x(?:at)?|exp(?:time)?|lease(?!id|holder|owner).+)$|^(?:maxage|lifetime|timetolive|valid(?:for|until))/,
   metadata:
     /(?:^|client|req|request|op|operation|call|trace|span|msg|message|session|conn|node|server|run|test|event|correlation|txn?|[ptg]|uu|gu|leader|worker|thread|cmd|command)id$|(?:time|timestamp|latency|duration|elapsed|version|index|.addr|.address|nanos|millis|edat)$|^(?:seq\w*|serial|i|n|no|idx|line|row|ts|date|node|server|replica|host\w*|peer|endpoint|port|url|uri|leader|term|region|shard|partition|zone|dc|client|process|thread|worker|attempts?|retries|retry|level|logger|caller|notes?|remarks?|description|comments?|message|msg|metadata|bytes|size|run|seed|test)$/,
 } as const;
@@ -33,6 +35,15 @@ const INPUT_NAME =
   /^(?:input|in|request|req|args|params|op|operation)\.|^(?:expect|if|prev|old|cond|required|base)/i;
 const OUTPUT_NAME = /^(?:output|out|response|resp|result|res|ret|reply|answer)[._]|^new/i;
 
+/** The suffix with which a reading renames a field that it takes for a version. */
+export const AS_VERSION = ' (version)';
+
+/** Matches `name=value` for an option that makes an update depend on whether its key exists. */
+const CONDITION =
+  /(?:\b|_)(?:[nx]x|excl|(?:create|insert|update).?(?:only|new)|no.?(?:overwrite|clobber)|(?:only|put|set)?(?:if|not|must).?(?:not.?)?(?:exists?|absent|present|missing))\b(?!\??=(?:false|0|no|)$)|\b(?:overwrite|replace|upsert|prev.?exists?)\??=false/i;
+const EVENT_FIELD =
+  /^(?:type|f|key|value(?:\..*)?|res(?:ult|ponse)?|ret(?:urned)?|output|observed|mismatch|final\??|un(?:timed|known)Client|txn|ends|fields|)$/;
+
 const besideNames = new Map<string, boolean>();
 const roles = new Map<string, Role | null>();
 
@@ -43,6 +54,7 @@ export function roleOf(name: string): Role | undefined {
 
 function findRole(name: string): Role | undefined {
   const letters = name.replaceAll(/^.*\.|[^a-z]/gi, '').toLowerCase();
+  if (name.endsWith(AS_VERSION)) return 'version';
   // An index in a request is a condition, as in Consul, whereas any other index is a position in a log.
   if (letters === 'index' && sideOf(name) === 'input') return 'version';
   const role = (Object.keys(ROLES) as Role[]).find((each) => ROLES[each].test(letters));
@@ -65,7 +77,25 @@ export function isIncidental(name: string, value: unknown): boolean {
       !/^(?:data|value|payload|body|command|cmd)\./i.test(name),
   );
   if (!isBeside || typeof value !== 'string') return isBeside;
+  if (statesCondition(name, value)) return false;
   return !/^(?:false|yes|no)$/.test(value) && !isSuccessWord(value) && !FAILURE.test(value);
+}
+
+export function statesCondition(name: string, value: unknown): boolean {
+  return CONDITION.test(`${name}=${String(value ?? '')}`);
+}
+
+/**
+ * Returns whether a property of an event is an annotation, which is metadata unless its values suggest otherwise.
+ * Jepsen lets a test add any field, and a name such as `seq` or `shard` may also denote a version or a part of the key.
+ */
+export function isAnnotation(name: string, value: unknown, f: unknown): boolean {
+  if (EVENT_FIELD.test(name) || typeof (value ?? null) === 'object') return false;
+  if (roleOf(name) !== undefined && !/\b(?:seq\w*|serial|shard|partition)\b/i.test(name))
+    return false;
+  return (
+    (f !== 'txn' && isOperation(canonicalName(String(f)))) || FAILURE.test(name.replace('?', ''))
+  );
 }
 
 /** Returns the fields that state a condition or an outcome in an event with Jepsen's field names, if it has any. */
@@ -105,6 +135,11 @@ export function splitVersion(value: unknown): { value: unknown; version: unknown
 /** Returns whether a value is what a program records for a field that it did not set. */
 export function isZero(value: unknown): boolean {
   return (value ?? 0) === 0 || (typeof value === 'string' && /^(?:|0|false|no|<nil>)$/.test(value));
+}
+
+/** Returns whether a value is zero or a placeholder for an absent one. */
+export function isEmpty(value: unknown): boolean {
+  return isZero(value) || /^(?:-1?|\W?(?:none|nil|null)\W?|)$/i.test(String(value));
 }
 
 export function isSuccessWord(value: unknown): boolean {

@@ -1,5 +1,12 @@
 /** Attaches to a row's events the cells that the reader has not fully interpreted, so that the check accounts for them. */
-import { FAILURE, isSuccessWord, isTransient, roleOf, sideOf } from './field-roles.ts';
+import {
+  FAILURE,
+  isAnnotation,
+  isSuccessWord,
+  isTransient,
+  roleOf,
+  sideOf,
+} from './field-roles.ts';
 import { type ColumnMap, type Field, type FieldColumns, ignoredColumns } from './fields.ts';
 import { type ParsedRow, cellText } from './row-record.ts';
 import { isRead, parseOutcome } from './vocabulary.ts';
@@ -33,6 +40,8 @@ export function addRemainingFields(row: ParsedRow, map: ColumnMap, invoke: Json,
     candidatesByLayout.set(row.columns, (candidates = findCandidates(row, map)));
   for (const { at, field, name, side, isMetadata } of candidates) {
     const cell = row.cells[at] ?? '';
+    if (isMetadata && cell !== '' && isAnnotation(name, cell, end['f']))
+      invoke[name] = end[name] = cell;
     if (cell === '' || (isMetadata && !(typeof cell === 'string' && FAILURE.test(cell)))) continue;
     if (field !== undefined && isInterpreted(field, row, end)) continue;
     if (side !== 'output') ((invoke['fields'] ??= {}) as Json)[name] = cell;

@@ -5,7 +5,7 @@
 import { plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
-import { significantFields, splitVersion } from '../formats/field-roles.ts';
+import { isAnnotation, significantFields, splitVersion } from '../formats/field-roles.ts';
 import { normalizeOperationName, parseEventType } from '../formats/vocabulary.ts';
 import { NameSet } from '../name-set.ts';
 import { numberIn } from './canonical-text.ts';
@@ -22,6 +22,7 @@ type Json = Record<string, unknown>;
 
 /** Normalizes the events of other tools one at a time, before the parser validates them. */
 export class EventNormalizer {
+  readonly annotations = new Set<string>();
   readonly #timeoutPolicy: TimeoutPolicy;
   #timedOut = 0;
   /**
@@ -54,6 +55,8 @@ export class EventNormalizer {
     const { process, error } = json;
     if (process === 'nemesis' || process === 'final') return true;
     const { type, f } = json;
+    for (const name in json)
+      if (!EVENT_FIELDS.has(name) && isAnnotation(name, json[name], f)) this.annotations.add(name);
     const fields = significantFields(json);
     if (fields !== undefined)
       Object.assign(json, {
