@@ -17,8 +17,9 @@ export function writeModelHistory(
   object: BenchObject,
   operations: number,
   isFaulty: boolean,
+  seed = 'bench/models',
 ): void {
-  const r = random('bench/models');
+  const r = random(seed);
   const requests = object.create(r);
   const out = new LineWriter(path);
   const pending = new Map<number, Pending>();
