@@ -3,59 +3,56 @@ import { plural } from '../base/format.ts';
 import { wrap } from '../base/wrap.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
 import type { ScheduleStep } from '../harness/sql/run-schedule.ts';
+import { isObject } from '../history/formats/flatten.ts';
 import { aligned, COLUMNS } from './text.ts';
 
-interface Rows {
-  readonly columns: readonly string[];
-  readonly rows: readonly (readonly (string | null)[])[];
-}
+type Guard<T> = (x: unknown) => x is T;
 
-/** A history that is checked again has only the rows, because the search needs the database. */
-interface Detail extends Rows {
-  readonly suspects?: readonly {
-    name: string;
-    key: number;
-    event: number;
-    variables: string;
-  }[];
-  readonly schedulesTried?: number;
-  readonly schedule?: Rows & {
-    readonly setup: readonly string[];
-    readonly steps: readonly ScheduleStep[];
-  };
+const isText = (x: unknown): x is string => typeof x === 'string';
+const isRow: Guard<(string | null)[]> = Array.isArray;
+const isStep = (x: unknown): x is ScheduleStep =>
+  isObject(x) && isListOf(x['statements'], isText) && isText(x['result'] ?? '');
+
+function isListOf<T>(x: unknown, isItem: Guard<T>): x is T[] {
+  return Array.isArray(x) && x.every(isItem);
 }
 
 const SEPARATOR = ' │ ';
 
-/** Returns no lines for other anomalies. */
-export function violationLines({ type, why, detail }: Anomaly): string[] {
+/** Returns no lines for other anomalies, including those of a custom checker that uses the same type. */
+export function violationLines({ type, why, detail = {} }: Anomaly): string[] {
   if (type !== 'invariant-violation') return [];
-  const { suspects = [], schedule, schedulesTried = 0, ...found } = detail as unknown as Detail;
+  // A history that is checked again has only the rows, because the search needs the database.
+  const { suspects = [], schedulesTried } = detail;
+  const schedule = isObject(detail['schedule']) ? detail['schedule'] : undefined;
+  const { setup = [], steps = [] } = schedule ?? {};
+  const found = formatRows(detail);
+  if (found.length === 0 || !isListOf(suspects, isObject)) return [];
+  if (!isListOf(setup, isText) || !isListOf(steps, isStep)) return [];
+  const names = suspects.map(({ name }) => String(name));
   const listed = suspects.map(({ name, key, event, variables }) => [
-    `event ${event}`,
-    name,
-    `key = ${key}${variables && `, ${variables}`}`,
+    `event ${String(event)}`,
+    String(name),
+    [`key = ${String(key)}`, variables].filter(Boolean).join(', '),
   ]);
   const paragraphs = [
-    [why, formatRows(found)],
+    [why, found],
     listed.length > 0 && [
       schedule ? 'The transactions behind it:' : 'The last transactions before it:',
       aligned(listed, []),
     ],
     schedule === undefined
-      ? schedulesTried > 0 && [
+      ? typeof schedulesTried === 'number' &&
+        schedulesTried > 0 && [
           `None of ${plural(schedulesTried, 'schedule')} of up to three of them reproduced it. It may need more transactions, or a fault.`,
           [],
         ]
       : [
           'To reproduce it, run the set-up statements without :key in an empty schema, and then:',
           [
-            ...schedule.setup.flatMap((each) => wrap(each, COLUMNS - 4)),
-            ...(schedule.setup.length > 0 ? [''] : []),
-            ...formatSteps(
-              schedule.steps,
-              suspects.map(({ name }) => name),
-            ),
+            ...setup.flatMap((each) => wrap(each, COLUMNS - 4)),
+            ...(setup.length > 0 ? [''] : []),
+            ...formatSteps(steps, names),
           ],
         ],
     schedule && ['The invariant then returns:', formatRows(schedule)],
@@ -73,7 +70,8 @@ export function violationLines({ type, why, detail }: Anomaly): string[] {
     .slice(1);
 }
 
-function formatRows({ columns, rows }: Rows): string[] {
+function formatRows({ columns, rows }: Readonly<Record<string, unknown>>): string[] {
+  if (!isRow(columns) || !isListOf(rows, isRow)) return [];
   return aligned(
     [columns, ...rows].map((row) =>
       row.map((value) => String(value ?? 'NULL').replaceAll(/\s/g, ' ')),
