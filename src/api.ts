@@ -51,6 +51,7 @@ export {
   rememberSecrets,
   RespClient,
   type RespReply,
+  type SqlRows,
   type StartOptions,
   type Knobs,
   type KnobValue,

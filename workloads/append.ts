@@ -2,8 +2,8 @@
  * Appends unique elements to lists and reads whole lists. The replicas store elements at a fixed width, so a length in
  * bytes gives an element's position. A read reveals the order of all earlier appends.
  */
+import { pickWeighted } from '../src/base/random.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
-import { pickWeighted } from './unique-values.ts';
 
 /** The number of digits per element, which is enough for ninety million elements. */
 const WIDTH = 8;

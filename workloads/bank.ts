@@ -5,9 +5,9 @@
  * appends, which every target with `txn` supports. Accounts start at 0 and may be overdrawn.
  */
 import type { Op, Outcome, Value } from '../src/base/operation.ts';
+import { pickWeighted } from '../src/base/random.ts';
 import type { Workload, WorkloadOptions } from '../src/harness/clients/workload.ts';
 import { itemsOf } from '../src/history/written.ts';
-import { pickWeighted } from './unique-values.ts';
 
 const ACCOUNTS: readonly number[] = [0, 1, 2, 3, 4];
 const MAX_AMOUNT = 99;

@@ -2,13 +2,9 @@
  * Inserts objects into directories and lists them. The history records each directory as a set, because a listing has
  * no meaningful order and need not be an atomic snapshot.
  */
+import { pickWeighted } from '../src/base/random.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
-import {
-  freshValue,
-  initUniqueValues,
-  pickWeighted,
-  type UniqueValuesState,
-} from './unique-values.ts';
+import { freshValue, initUniqueValues, type UniqueValuesState } from './unique-values.ts';
 
 const listing: Workload<UniqueValuesState> = {
   name: 'listing',

@@ -3,11 +3,11 @@
  * client polls from where it left off. At the end, a new client on every node reads each log from its beginning.
  */
 import type { Op, Value } from '../src/base/operation.ts';
+import { pickWeighted } from '../src/base/random.ts';
 import type { Adapter } from '../src/harness/clients/adapter.ts';
 import type { Workload, WorkloadOptions } from '../src/harness/clients/workload.ts';
 import { itemsOf } from '../src/history/written.ts';
 import { initMessages, type MessagesState, pad, unpad } from './messages.ts';
-import { pickWeighted } from './unique-values.ts';
 
 const log: Workload<MessagesState> = {
   name: 'log',

@@ -3,8 +3,8 @@
  * written once, so a read that omits it certainly saw it absent.
  */
 import type { Op, Value } from '../src/base/operation.ts';
+import { pickWeighted } from '../src/base/random.ts';
 import type { Workload, WorkloadOptions } from '../src/harness/clients/workload.ts';
-import { pickWeighted } from './unique-values.ts';
 
 interface State extends Pick<WorkloadOptions, 'mix' | 'txnLength'> {
   rows: number;

@@ -2,9 +2,9 @@
  * Jepsen's queue workload. Clients enqueue unique elements and dequeue them in any order, and drain the queue at the
  * end. The drain is a series of final dequeues, so that a failure does not discard the elements drained before it.
  */
+import { pickWeighted } from '../src/base/random.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
 import { initMessages, type MessagesState, pad, unpad } from './messages.ts';
-import { pickWeighted } from './unique-values.ts';
 
 /** There is only one queue, because a broker has to declare each queue before the run. */
 const KEY = 0;

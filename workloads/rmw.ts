@@ -5,10 +5,10 @@
  * and goes only to counter keys, which receive nothing but `add` and `read`, so the sums order the updates. The share
  * of counter keys equals the share of `add` among the updates.
  */
+import { pickWeighted } from '../src/base/random.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
 import {
   compareAndSet,
-  pickWeighted,
   freshValue,
   initUniqueValues,
   type UniqueValuesState,

@@ -1,9 +1,9 @@
 /**
- * Helpers for the register workloads: weighted choice, and values that are written only once per run, so that every
+ * Helpers for the register workloads: values that are written only once per run, so that every
  * read identifies the write that it saw.
  */
 import type { Op, Value } from '../src/base/operation.ts';
-import type { Random } from '../src/base/random.ts';
+import { pickWeighted, type Random } from '../src/base/random.ts';
 import type { WorkloadOptions } from '../src/harness/clients/workload.ts';
 
 /** The gap between values in plans without `shortValues`, which is kept so that old runs replay unchanged. */
@@ -40,19 +40,4 @@ export function compareAndSet(
   { key, seen = null }: { readonly key: number; readonly seen: Value | undefined },
 ): Op | undefined {
   return state.mix['cas'] ? { f: 'cas', key, value: [seen, freshValue(state)] } : undefined;
-}
-
-/** Picks one of the names at random according to its weight. Returns undefined if all weights are 0. */
-export function pickWeighted<T extends string>(
-  random: Random,
-  mix: WorkloadOptions['mix'],
-  names: readonly T[],
-): T | undefined {
-  const total = names.reduce((sum, name) => sum + (mix[name] ?? 0), 0);
-  if (total === 0) return undefined;
-  let at = random.below(total);
-  return names.find((name) => {
-    at -= mix[name] ?? 0;
-    return at < 0;
-  });
 }

@@ -4,10 +4,9 @@
  * next one. The rest never restart, so that long-lived watches are tested too.
  */
 import type { Op, Value } from '../src/base/operation.ts';
-import type { Random } from '../src/base/random.ts';
+import { pickWeighted, type Random } from '../src/base/random.ts';
 import type { HistoryEvent } from '../src/history/event.ts';
 import type { Workload } from '../src/harness/clients/workload.ts';
-import { pickWeighted } from './unique-values.ts';
 
 type Change = readonly [revision: number, key?: number, value?: Value];
 

@@ -33,6 +33,18 @@ export function resumeRandom(state: readonly [number, number, number, number]): 
   return new Sfc32([...state], hashSeed(state.join()));
 }
 
+/** Picks one of the names at random according to its weight. Returns undefined if all weights are 0. */
+export function pickWeighted<T extends string>(
+  source: Random,
+  weights: Readonly<Partial<Record<string, number>>>,
+  names: readonly T[],
+): T | undefined {
+  const total = names.reduce((sum, name) => sum + (weights[name] ?? 0), 0);
+  if (total === 0) return undefined;
+  let rest = source.below(total);
+  return names.find((name) => (rest -= weights[name] ?? 0) < 0);
+}
+
 function fromWords(seed: Words): Random {
   const generator = new Sfc32([...seed], seed);
   for (let i = 0; i < 12; i++) generator.next();

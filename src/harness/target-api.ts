@@ -8,6 +8,7 @@ export { didYouMean } from '../base/nearest.ts';
 export { Definite, type Op, type Outcome, Unavailable, type Value } from '../base/operation.ts';
 export { redact, rememberSecrets } from '../base/secrets.ts';
 export { UserError } from '../base/user-error.ts';
+export type { SqlRows } from './sql/sql-access.ts';
 export type {
   Client,
   Endpoint,

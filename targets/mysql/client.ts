@@ -1,8 +1,13 @@
 /** One MySQL or MariaDB session through `mysql2`, which neither retries nor reconnects. */
 import type { FieldPacket, QueryError, ResultSetHeader } from 'mysql2';
-import { advertisedAddress, dial, type Endpoint } from '../../src/harness/target-api.ts';
+import {
+  advertisedAddress,
+  dial,
+  type Endpoint,
+  type SqlRows,
+} from '../../src/harness/target-api.ts';
 import { type Login, tlsOptions, withOptionalTls } from '../shared/login.ts';
-import { type SqlConnection, SqlError, sqlConnection, type SqlResult } from '../sql/connection.ts';
+import { type SqlConnection, SqlError, sqlConnection } from '../sql/connection.ts';
 
 export const MYSQL_DIALECT = {
   onConflictUpdate: 'ON DUPLICATE KEY UPDATE',
@@ -60,7 +65,7 @@ async function open(
   });
 }
 
-function convertResult(result: unknown, fields: readonly FieldPacket[] = []): SqlResult {
+function convertResult(result: unknown, fields: readonly FieldPacket[] = []): SqlRows {
   if (!Array.isArray(result))
     return { rows: [], changed: (result as ResultSetHeader).affectedRows };
   const rows = (result as (string | number | Buffer | null)[][]).map((row) =>

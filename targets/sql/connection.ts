@@ -1,6 +1,6 @@
 /** The interface that the SQL drivers are adapted to. */
 import type { Socket } from 'node:net';
-import { closeOnFailure } from '../../src/harness/target-api.ts';
+import { closeOnFailure, type SqlRows } from '../../src/harness/target-api.ts';
 
 /** An error response from the server, as opposed to a lost connection. */
 export class SqlError extends Error {
@@ -16,20 +16,12 @@ export class SqlError extends Error {
   }
 }
 
-/** The result of a statement. */
-export interface SqlResult {
-  readonly columns?: readonly string[];
-  readonly rows: readonly (readonly (string | null)[])[];
-  /** The number of rows that the statement changed. */
-  readonly changed: number;
-}
-
 export interface SqlSession {
   /** Executes one statement. Rejects with an `SqlError` if the server returns an error. */
   query(
     statement: string,
     parameters?: readonly (number | string | boolean | null)[],
-  ): Promise<SqlResult>;
+  ): Promise<SqlRows>;
   close(): void;
 }
 

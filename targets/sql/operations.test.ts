@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { outcomeFromResponse, outcomeFromError } from '../../src/base/client-outcome.ts';
 import type { Op, Outcome } from '../../src/base/operation.ts';
-import { SqlError, type SqlResult, type SqlSession } from './connection.ts';
+import type { SqlRows } from '../../src/harness/target-api.ts';
+import { SqlError, type SqlSession } from './connection.ts';
 import { invokeSql } from './operations.ts';
 
 const DIALECT = {
@@ -14,7 +15,7 @@ const DIALECT = {
 
 /** A mock session that responds by the first word of a statement and records the statements. */
 function session(
-  responses: Readonly<Record<string, Partial<SqlResult> | Error>>,
+  responses: Readonly<Record<string, Partial<SqlRows> | Error>>,
 ): SqlSession & { readonly said: string[] } {
   const statements: string[] = [];
   return {

@@ -5,6 +5,7 @@ import { basename, resolve } from 'node:path';
 import { fileError } from '../../base/file-error.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
+import { pickWeighted } from '../../base/random.ts';
 import { INVARIANTS } from '../../checkers/properties/invariants.ts';
 import type { Workload } from '../clients/workload.ts';
 import { mentionsKey, parseScript, type Script } from './script.ts';
@@ -54,8 +55,7 @@ function createWorkload(
     next({ mix, isViolated }, { key, random }) {
       if (isViolated) return 'done';
       if (random.chance(EVALUATION_PERCENT, 100)) return { f: INVARIANTS, key, value: null };
-      let rest = random.below(Object.values(mix).reduce((a, b) => a + b));
-      const f = Object.keys(mix).find((each) => (rest -= mix[each] ?? 0) < 0) as string;
+      const f = pickWeighted(random, mix, Object.keys(mix)) as string;
       return { f, key, value: random.below(1_000_000) };
     },
     update(state, { f, type, result }) {
