@@ -40,7 +40,7 @@ export const AS_VERSION = ' (version)';
 
 /** Matches `name=value` for an option that makes an update depend on whether its key exists. */
 const CONDITION =
-  /(?:\b|_)(?:[nx]x|excl|(?:create|insert|update).?(?:only|new)|no.?(?:overwrite|clobber)|(?:only|put|set)?(?:if|not|must).?(?:not.?)?(?:exists?|absent|present|missing))\b(?!\??=(?:false|0|no|)$)|\b(?:overwrite|replace|upsert|prev.?exists?)\??=false/i;
+  /(?:\b|_)(?:[nx]x|excl|(?:create|insert|update).?(?:only|new)|no.?(?:overwrite|clobber)|(?:only|put|set)?(?:if|not|must).?(?:not.?)?(?:exists?|absent|present|missing))\b(?!\??=(?:false|0|no|null|undefined|)$)|\b(?:overwrite|replace|upsert|prev.?exists?)\??=false/i;
 const EVENT_FIELD =
   /^(?:type|f|key|value(?:\..*)?|res(?:ult|ponse)?|ret(?:urned)?|output|observed|mismatch|final\??|un(?:timed|known)Client|txn|ends|fields|)$/;
 
@@ -82,7 +82,7 @@ export function isIncidental(name: string, value: unknown): boolean {
 }
 
 export function statesCondition(name: string, value: unknown): boolean {
-  return CONDITION.test(`${name}=${String(value ?? '')}`);
+  return CONDITION.test(`${name}=${String(value)}`);
 }
 
 /**
