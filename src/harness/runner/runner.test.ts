@@ -316,3 +316,13 @@ test('waits for nodes that are all still paused after healing', async () => {
   const { runRecord } = await driveMap(planOf(), {}, undefined, {}, silent);
   expect(runRecord.notRecovered.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3']);
 });
+
+test('waits for a fault whose injection outlasts the time limit', async () => {
+  const delayInjections = (system: MapSystem): void => {
+    const inject = system.inject.bind(system);
+    system.inject = (...args) => void system.at(system.nowNs() + 20e9, () => inject(...args));
+  };
+  const plan = planOf({ ...withFaults('kill:one'), timeLimitMs: 4000 });
+  const { runRecord } = await driveMap(plan, {}, undefined, {}, delayInjections);
+  expect(runRecord.faults[0]?.bitten).toBe(true);
+});

@@ -73,6 +73,8 @@ const MS = 1e6;
 const SAMPLE_NS = 100 * MS;
 /** The grace period after the clients' timeout. An operation that is still in flight then is left incomplete. */
 const LINGER_NS = 3000 * MS;
+/** How much longer a run waits for a fault whose injection has begun. */
+const INJECTION_NS = 30_000 * MS;
 const SETTLE_NS = 200 * MS;
 /** How long the load continues after a schedule whose length is not known in advance. */
 const FINAL_LOAD_NS = 2000 * MS;
@@ -274,7 +276,17 @@ export class Runner {
     this.#clients.stop();
     this.#nemesis.stop();
     const lingerNs = plan.clients.timeoutMs * MS + LINGER_NS;
-    system.at(system.nowNs() + lingerNs, () => this.#heal());
+    system.at(system.nowNs() + lingerNs, () => this.#healAfterInjections(INJECTION_NS));
+  }
+
+  /** A busy container engine may still be injecting a fault, which would otherwise count as ineffective. */
+  #healAfterInjections(leftNs: number): void {
+    const { system, plan } = this.#options;
+    const isInjecting = this.#nemesis.records.some(
+      ({ startNs, endNs }) => startNs !== undefined && endNs === undefined,
+    );
+    if (!isInjecting || leftNs <= 0 || plan.sim !== undefined) return this.#heal();
+    system.at(system.nowNs() + SETTLE_NS, () => this.#healAfterInjections(leftNs - SETTLE_NS));
   }
 
   #healWhenDone(): void {
