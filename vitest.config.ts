@@ -124,8 +124,8 @@ function selectTests(
   const conformance = find(CONFORMANCE);
   const files = find(TESTS).filter((file) => {
     if (mode === 'quick') return !isSlow(file);
-    if (mode === 'rest') return (isSlow(file) && !isNightly(file)) || conformance.includes(file);
-    return mode !== 'nightly' || isNightly(file);
+    if (mode === 'rest') return isSlow(file) && !isNightly(file);
+    return mode !== 'nightly' || isNightly(file) || conformance.includes(file);
   });
   const shared = new Set(find(`${SHARED}/**/*.test.ts`, NEEDS_ISOLATION));
   const unit = files.filter((file) => !isCluster(file));
@@ -138,7 +138,12 @@ function selectTests(
 }
 
 /** These take minutes. Starting them first keeps one of them from running alone at the end. */
-const LONGEST = ['docs/guides', 'commands/targets'].map((name) => `${name}.cluster.test.ts`);
+const LONGEST = [
+  'docs/guides',
+  'commands/targets',
+  'commands/kubernetes',
+  'examples/compose/compose',
+].map((name) => `${name}.cluster.test.ts`);
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

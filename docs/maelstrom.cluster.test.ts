@@ -10,7 +10,7 @@ import { executableBlocks } from './fenced-blocks.ts';
 const directory = mkdtempSync(join(tmpdir(), 'hermes-challenge-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-const START = fileURLToPath(new URL('../bin/dev.js', import.meta.url));
+const START = fileURLToPath(new URL('../bin/run.js', import.meta.url));
 const programs = executableBlocks(
   readFileSync(new URL('guides/maelstrom.md', import.meta.url), 'utf8'),
 );
