@@ -97,7 +97,7 @@ async function record(
   rounds: RoundRunner,
   abort: AbortSignal,
 ): Promise<RoundOutcome> {
-  const { seed, limitMs, requests } = task;
+  const { seed, limitMs, fresh, requests } = task;
   const runs: RoundRun[] = [];
   const outcomes: RunOutcome[] = [];
   try {
@@ -107,10 +107,9 @@ async function record(
       ...(await Promise.all(requests.slice(1).map(prepare))),
     ])
       runs.push({ setup, directory: await createRunIn(task.dir, { seed, startedAt: new Date() }) });
-    if (task.fresh) await rounds.close();
-    const finished = await rounds.run(runs, { ...toOptions(task, abort), seed, limitMs });
+    const finished = await rounds.run(runs, { ...toOptions(task, abort), seed, limitMs, fresh });
     if (finished.some((result) => result instanceof Error)) abort.throwIfAborted();
-    let isDelayed = false;
+    const delaysMs: number[] = [];
     for (const result of finished) {
       if (result instanceof Error) {
         outcomes.push(toWasted(result));
@@ -127,8 +126,10 @@ async function record(
       );
       rounds.left.push(...left);
       // Without faults, the clients saturate the machine on purpose.
-      isDelayed ||= faults.length > 0 && recorder.loopDelay.p99Ms > MAX_LOOP_DELAY_MS;
+      if (faults.length > 0) delaysMs.push(recorder.loopDelay.p99Ms);
     }
+    // The runs that end last are also delayed by the analysis of the others.
+    const isDelayed = delaysMs.length > 0 && Math.min(...delaysMs) > MAX_LOOP_DELAY_MS;
     const isStalled = outcomes.every(
       ({ run }) => run.class === 'wasted' && run.cause === NO_PROGRESS,
     );

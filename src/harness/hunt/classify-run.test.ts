@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { toForm } from '../../checkers/signature.ts';
-import { classifyRun, type FinishedRun } from './classify-run.ts';
+import { withoutShared, type CountedRun, classifyRun, type FinishedRun } from './classify-run.ts';
 
 const PLAN = { workload: { name: 'register' }, nodes: ['n1'], ops: 200, faults: [] };
 const invalid = (...types: string[]) => ({
@@ -76,4 +76,19 @@ test('a form does not depend on numbers, addresses or times', () => {
     '2027-02-03T11:12:13Z panic: index 1234 at 0x1a',
   ];
   expect(forms.map(toForm)).toEqual(['N panic: index N at N', 'N panic: index N at N']);
+});
+
+test('a round counts its faults and each of its failures once', () => {
+  const failed = (...signatures: string[]): CountedRun => ({
+    ...{ class: 'failed', features: {}, operations: 1, exposures: 2, leaderChanges: 1 },
+    failures: signatures.map((signature) => ({ signature, status: 'new', why: '' })),
+    faults: { injected: 3, effective: 2 },
+  });
+  const run = failed('crash: exited with code 2', 'a', 'b');
+  expect(withoutShared(run, [{ class: 'wasted', cause: '', why: '' }])).toBe(run);
+  expect(withoutShared(run, [failed('crash: panic', 'a')])).toMatchObject({
+    failures: [{ signature: 'b' }],
+    faults: { injected: 0, effective: 0 },
+    exposures: 2,
+  });
 });

@@ -20,6 +20,8 @@ const CONTENDED = {
   ops: 3000,
   races: true,
 };
+/** The operations per second of each run but the first. */
+const OTHER_RATE = 20;
 const BASIC_FAULTS = ['partition', 'kill', 'pause', 'power'];
 /** A system that fails over faster than this gains nothing from adaptive faults. */
 const MIN_ADAPTIVE_FAILOVER_MS = 1000;
@@ -43,13 +45,19 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const kinds = BASIC_FAULTS.filter(
     (kind) => fixed.nemesis === undefined && mode?.faults.includes(kind),
   );
-  const basic = kinds.map((kind, i) => {
+  const basic = kinds.map((kind) => {
     const flags = {
       nodes,
       nemesis: ['fitted', kind],
       timeLimitS: Math.ceil((4 * failoverMs) / 1000),
     };
-    return drawRound(seed + i, withFlags({ ...space, knobs: {} }, { ...flags, mode: mode?.name }));
+    const source = random(seed).split(kind);
+    const basicSpace = withFlags({ ...space, knobs: {} }, { ...flags, mode: mode?.name });
+    return addWorkloads(
+      source,
+      withoutStoreWide(drawFirst(source.next(), source, basicSpace), space),
+      basicSpace,
+    );
   });
   return [...contended, ...basic];
 }
@@ -63,37 +71,81 @@ export function drawRound(seed: number, space: SearchSpace, previous?: PlanReque
     source,
     previous === undefined ? space : onCluster(space, previous),
   );
+  return addWorkloads(source, first, space);
+}
+
+/** Completes a round with other workloads that have the cluster and the faults of its first run. */
+function addWorkloads(source: Random, first: PlanRequest, space: SearchSpace): Round {
   if (mustRunAlone(first, space)) return [first];
-  const { nemesis, timeLimitS, adaptive } = first;
-  const shared = withFlags(onCluster(space, first), {
-    nemesis,
-    timeLimitS,
-    adaptive,
-    concurrency: '6',
-  });
-  const others = source
-    .shuffle(shared.workloads.filter(({ name }) => name !== first.workload))
-    .map((workload) => drawRequest(source.next(), { ...shared, workloads: [workload] }))
+  const { nemesis, timeLimitS = 0, adaptive } = first;
+  const shared = withFlags(onCluster(space, first), { nemesis, timeLimitS, adaptive });
+  const others = orderByRarity(source.shuffle([...shared.workloads]))
+    .filter(({ name }) => name !== first.workload)
+    .map((workload, i): PlanRequest => {
+      const load = source.chance(1, 2)
+        ? { rate: `${OTHER_RATE}` }
+        : { ops: Math.ceil(OTHER_RATE * timeLimitS) };
+      const flags = {
+        concurrency: i < 2 ? '12' : '6',
+        ...(canDrawLoad(space) && nemesis?.[0] !== 'none' && load),
+      };
+      const request = drawRequest(
+        source.next(),
+        withFlags({ ...shared, workloads: [workload] }, flags),
+      );
+      return withoutStoreWide(request, space);
+    })
     .filter((request) => !mustRunAlone(request, space));
-  return [first, ...others.slice(0, MAX_RUNS - 1)];
+  if (others.length === 0) return [first];
+  const concurrency = space.fixed.concurrency ?? source.pick(['6', '12', '24']);
+  return [{ ...first, concurrency }, ...others.slice(0, MAX_RUNS - 1)];
+}
+
+/** Moves the workloads that invoke an operation which no other does to the front. */
+function orderByRarity(workloads: readonly WorkloadChoice[]): WorkloadChoice[] {
+  const all = workloads.flatMap(({ operations }) => operations);
+  const rare = workloads.filter(({ operations }) =>
+    operations.some((f) => all.indexOf(f) === all.lastIndexOf(f)),
+  );
+  return [...new Set([...rare, ...workloads])];
 }
 
 function drawFirst(seed: number, source: Random, space: SearchSpace): PlanRequest {
-  const { fixed, failoverMs } = space;
-  const request = drawRequest(seed, space);
+  const { failoverMs, isolatesRuns } = space;
+  // The other workloads take part in most rounds, so one that must run alone gets a second chance to be drawn.
+  const candidates = Array.from({ length: isolatesRuns ? 2 : 1 }, (_, i) =>
+    drawRequest(seed + i, space),
+  );
+  const request =
+    candidates.find((each) => mustRunAlone(each, space)) ?? (candidates[0] as PlanRequest);
   const isFitted = /\b(?:fitted|combined)\b/.test(request.nemesis?.join() ?? '');
   if (!isFitted || failoverMs <= MIN_ADAPTIVE_FAILOVER_MS) return request;
   // Only a steady load shows when the system has reacted.
-  const load = (fixed.ops ?? fixed.rate) === undefined && {
+  const load = canDrawLoad(space) && {
     ops: undefined,
     rate: source.pick(['40', '80']),
   };
   return given({ ...request, ...load, adaptive: true });
 }
 
+function withoutStoreWide(request: PlanRequest, { storeWide, fixed }: SearchSpace): PlanRequest {
+  const entries = request.mix
+    ?.split(',')
+    .filter((entry) => !storeWide.includes(operationOf(entry)));
+  return given({ ...request, mix: fixed.mix ?? (entries?.join() || request.mix) });
+}
+
+function canDrawLoad({ fixed }: SearchSpace): boolean {
+  return (fixed.ops ?? fixed.rate) === undefined;
+}
+
+function operationOf(mixEntry: string): string {
+  return mixEntry.replace(/=.*/, '').trim();
+}
+
 function mustRunAlone({ workload, mix }: PlanRequest, space: SearchSpace): boolean {
   const operations =
-    mix?.split(',').map((entry) => entry.split('=')[0]?.trim()) ??
+    mix?.split(',').map(operationOf) ??
     space.workloads.find(({ name }) => name === workload)?.operations;
   return !space.isolatesRuns || space.storeWide.some((f) => operations?.includes(f));
 }

@@ -118,3 +118,19 @@ describe('merging shards', () => {
     );
   });
 });
+
+test('the runs without faults with which a hunt begins cannot make it pass', () => {
+  const decide = (effective: number, needsFaults: boolean) =>
+    conclude(
+      addTallies(EMPTY_TALLY, {
+        runs: { ...EMPTY_TALLY.runs, passed: 20 },
+        groups: [],
+        coverage: {
+          ...EMPTY_TALLY.coverage,
+          needsFaults,
+          faults: { injected: effective, effective },
+        },
+      }),
+    ).valid;
+  expect([decide(0, true), decide(10, true), decide(0, false)]).toEqual(['unknown', true, true]);
+});

@@ -1,12 +1,15 @@
 /** Performs rounds on a warm cluster. The runs of a round are concurrent and have the faults of the first one. */
 import { cp } from 'node:fs/promises';
+import { type checkFile, FileChecker } from '../../checkers/analyze/check-in-worker.ts';
 import type { RunDirectory } from '../../history/store.ts';
+import { KeyedMutex } from '../cluster/keyed-mutex.ts';
 import type { SharedSystem } from '../cluster/open-cluster.ts';
 import { makePlan } from '../plan/make-plan.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import { type FuzzResult, type FuzzRunOptions, fuzzRun } from '../runner/fuzz-run.ts';
 import { SharedNemesis } from '../runner/shared-nemesis.ts';
+import { canRunInParallel } from '../shrink/shrink-parallel.ts';
 import type { System } from '../target.ts';
 import { WarmCluster } from './warm-cluster.ts';
 
@@ -20,6 +23,8 @@ export interface RoundOptions extends FuzzRunOptions {
   readonly seed: number;
   /** The time after which adaptive faults end, if their schedule has not. */
   readonly limitMs?: number;
+  /** Whether the only run starts a cluster of its own, exactly as `hermes fuzz` does. */
+  readonly fresh?: boolean;
 }
 
 type JoinedRun = RoundRun & { readonly system: SharedSystem };
@@ -30,6 +35,8 @@ export class RoundRunner {
   /** Whether the latest round had several runs, or followed another on its cluster. */
   wasShared = false;
   #cluster: WarmCluster | undefined;
+  readonly #checks = new KeyedMutex();
+  #checker: FileChecker | undefined;
 
   get isWarm(): boolean {
     return this.#cluster !== undefined;
@@ -41,8 +48,11 @@ export class RoundRunner {
    */
   async run(runs: readonly RoundRun[], options: RoundOptions): Promise<(FuzzResult | Error)[]> {
     const { setup, directory } = runs[0] as RoundRun;
-    if (!setup.isolatesRuns)
-      return [await fuzzRun(setup, options.seed, { ...options, directory }, {})];
+    if (!setup.isolatesRuns || options.fresh === true) {
+      if (!canRunInParallel(setup.context)) await this.#stopCluster();
+      this.wasShared = false;
+      return [await runAlone(setup, { ...options, directory })];
+    }
     const cluster = await this.#acquire(setup, options);
     this.wasShared = cluster.rounds++ > 0 || runs.length > 1;
     const attempts = await Promise.all(
@@ -52,7 +62,7 @@ export class RoundRunner {
     let isReusable = false;
     try {
       if (joined.length === 0) return attempts as Error[];
-      const { results, isHealed } = await runTogether(cluster, joined, options);
+      const { results, isHealed } = await runTogether(cluster, joined, options, this.#checkFile);
       isReusable =
         isHealed &&
         results.some(
@@ -68,12 +78,21 @@ export class RoundRunner {
       );
     } finally {
       await Promise.all(joined.map(({ system }) => system.stop()));
-      if (!isReusable) await this.close();
+      if (!isReusable) await this.#stopCluster();
     }
   }
 
-  /** Removes the cluster, so that the next round starts a new one. */
   async close(): Promise<void> {
+    await Promise.all([this.#stopCluster(), this.#checker?.close()]);
+  }
+
+  /** All histories are checked in one thread, because starting a thread costs more than most checks. */
+  readonly #checkFile: typeof checkFile = (job, limits) =>
+    this.#checks.run('', () =>
+      (this.#checker ??= new FileChecker(limits, { soon: false })).check(job),
+    );
+
+  async #stopCluster(): Promise<void> {
     const cluster = this.#cluster;
     this.#cluster = undefined;
     this.left.push(...((await cluster?.stop()) ?? []));
@@ -81,9 +100,19 @@ export class RoundRunner {
 
   async #acquire(setup: TestSetup, options: RoundOptions): Promise<WarmCluster> {
     const plan = planRun(withGroups(setup, this.#cluster), options);
-    if ((await this.#cluster?.fits(setup, plan)) === false) await this.close();
+    if ((await this.#cluster?.fits(setup, plan)) === false) await this.#stopCluster();
     return (this.#cluster ??= await WarmCluster.start(setup, plan, options.store, options.abort));
   }
+}
+
+function runAlone(setup: TestSetup, options: RoundOptions): Promise<FuzzResult> {
+  const { seed, limitMs } = options;
+  const limit = new AbortController();
+  const onRunning = (): void => {
+    if (setup.request.adaptive === true && limitMs !== undefined)
+      setTimeout(() => limit.abort(), limitMs).unref();
+  };
+  return fuzzRun(setup, seed, { ...options, interrupt: limit.signal }, { onRunning });
 }
 
 async function join(
@@ -103,6 +132,7 @@ async function runTogether(
   cluster: WarmCluster,
   runs: readonly JoinedRun[],
   options: RoundOptions,
+  check: typeof checkFile,
 ): Promise<{ readonly results: (FuzzResult | Error)[]; readonly isHealed: boolean }> {
   const first = runs[0] as JoinedRun;
   const { faults, adaptive } = planRun(first.setup, options);
@@ -118,6 +148,7 @@ async function runTogether(
     const open = async (): Promise<System> => system;
     const shared = {
       createNemesis: nemesis.join.bind(nemesis, i),
+      checkFile: check,
       release: async () => (i === 0 ? copyLogs() : undefined),
     };
     const logPatterns = i === 0 ? options.logPatterns : undefined;

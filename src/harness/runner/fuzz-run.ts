@@ -63,7 +63,10 @@ export interface FuzzRunOptions extends StopSignals {
    */
   readonly trace?: boolean | 'if possible' | undefined;
   /** Set if the run shares its cluster. It then calls `release` instead of stopping the system. */
-  readonly shared?: Pick<RunnerOptions, 'createNemesis'> & { release(): Promise<void> };
+  readonly shared?: Pick<RunnerOptions, 'createNemesis'> & {
+    readonly checkFile: typeof checkFile;
+    release(): Promise<void>;
+  };
   /** Renders `throughput.svg`. */
   readonly draw?: ((run: ChartInput) => string) | undefined;
   /** Renders `report.html`. */
@@ -308,7 +311,10 @@ async function check({ recorder, complete, attempts }: Recording, run: Run): Pro
   const { directory, options } = run;
   const result = complete
     ? await attempts.try('reading the history back', () =>
-        checkFile({ path: directory.history, request: {} }, options.check),
+        (options.shared?.checkFile ?? checkFile)(
+          { path: directory.history, request: {} },
+          options.check,
+        ),
       )
     : undefined;
   return result?.verdict ?? checkHistory(recorder.history, { limits: IN_MEMORY });

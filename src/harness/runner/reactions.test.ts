@@ -20,7 +20,7 @@ async function measure(reactions: Reactions, outageS: number, more: Partial<Faul
   const fault = { kind: 'pause', shape: 'one', links: [], forNs: 10e9, adaptive, ...more } as Fault;
   const startMs = Date.now();
   let seconds: number | undefined;
-  reactions.watch(fault, ['n1'], () => (seconds = Math.floor((Date.now() - startMs) / 1000)));
+  reactions.watch(fault, ['n1'], () => (seconds ??= Math.floor((Date.now() - startMs) / 1000)));
   for (let ms = 0; ms < 12_000; ms += 100) {
     for (const f of ['read', 'write'])
       for (const type of ['invoke', f === 'write' && ms < outageS * 1000 ? 'fail' : 'ok'])
@@ -37,6 +37,11 @@ test.each([
   [11, undefined],
 ])('an outage of %i s ends the fault after %s s', async (outageS, expected) => {
   expect(await measure(create(), outageS)).toBe(expected);
+});
+
+test('a fault ends after twice the earlier reaction time if the system does not react', async () => {
+  const reactions = create();
+  expect([await measure(reactions, 3), await measure(reactions, 11)]).toEqual([3, 6]);
 });
 
 test('a fault of a majority does not wait for a failover', async () => {

@@ -53,6 +53,9 @@ export class Reactions {
       return after(unnoticedNs, heal);
     const expectedNs = this.#reactionNs.get(kind);
     if (offsetNs < 0 && expectedNs !== undefined) return after(expectedNs + offsetNs, heal);
+    // A system that needs twice as long as before has probably lost its quorum.
+    if (expectedNs !== undefined)
+      after(Math.max(unnoticedNs, 2 * Math.max(...this.#reactionNs.values()), forNs / 3), heal);
     const poll = (): void => {
       if (system.nowNs() - startNs >= forNs) return;
       if (this.#outageEndNs >= startNs + OUTAGE_NS) {

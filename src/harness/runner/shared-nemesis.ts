@@ -38,9 +38,14 @@ export class SharedNemesis {
     });
   }
 
-  /** Whether every fault that was injected has been healed without an error. */
+  /** Whether every fault that found a target has been healed without an error. */
   get isHealed(): boolean {
-    return this.#done && this.#nemesis.records.every(({ error }) => error === undefined);
+    return (
+      this.#done &&
+      this.#nemesis.records.every(
+        ({ error, nodes, links }) => error === undefined || nodes.length + links.length === 0,
+      )
+    );
   }
 
   join(run: number, options: NemesisRunOptions): RunNemesis {

@@ -10,6 +10,7 @@ import {
   shrinkPlan,
   sizeOf,
   until,
+  withRecordedFaults,
 } from './shrink-plan.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
@@ -191,4 +192,15 @@ test("extracts the workload's operations from a history, without the final reads
     [0, 40],
   ]);
   expect(ops).toBe(3);
+});
+
+test('adaptive faults get their recorded times, and those that never started are dropped', () => {
+  const faults = [1, 2].map((id) => ({ id, atNs: id * 100, forNs: 90, sequence: 1, adaptive: {} }));
+  const nemesis = [
+    { time: 40, value: { id: 1 } },
+    { time: 70, value: { id: 1, endedNs: 60 } },
+  ];
+  expect(withRecordedFaults({ adaptive: true, faults } as never, nemesis as never)).toEqual({
+    faults: [{ id: 1, atNs: 40, forNs: 20 }],
+  });
 });
