@@ -7,6 +7,7 @@ import { sourceConfig } from '../docs/write.ts';
 import { WORDS } from '../src/base/words.ts';
 import { fold } from '../src/base/fold.ts';
 import { ROOT_EXAMPLES } from '../src/cli/help.ts';
+import { commandsPage } from '../docs/commands-page.ts';
 import { renderCommandReference } from '../src/cli/commands-page.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -53,7 +54,7 @@ test('no glossary term has the name of a command, which would hide it in hermes 
 
 test('docs/reference/commands.md is up to date (npm run docs regenerates it)', () => {
   const page = readFileSync(new URL('../docs/reference/commands.md', import.meta.url), 'utf8');
-  expect(page).toBe(renderCommandReference(config));
+  expect(page).toBe(commandsPage(config));
 });
 
 test.each([40, 60, 80])('help does not split words at %i columns', (columns) => {

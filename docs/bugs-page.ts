@@ -21,7 +21,8 @@ The column *Detected by* lists the methods that found the bug in the last run of
 
 A method that is not listed was either not tried or did not find the bug within its time limit. [bugs.json](../bugs.json) records
 the number of states, seeds or runs that each attempt took, and the hardware. \`hermes bugs\` prints the smallest known example of
-each bug, and explains why a method cannot find it.
+each bug, and explains why a method cannot find it. \`hermes replay NAME --rules published\` draws a trace that the column
+*Example* names.
 `;
 
 /** Returns the page of injectable bugs as Markdown. The links in `examples` must be relative to `docs/`. */
@@ -35,21 +36,22 @@ export function renderBugTable(
     `\`${bug.name}\``,
     bug.breaks,
     bug.anomaly,
-    listMethods(bug, results.bugs[bug.zoo] ?? {}).join(', '),
+    describeMethods(bug, results.bugs[bug.zoo] ?? {}),
     (examples[bug.zoo] ?? []).join(', ').replaceAll('](../', '](../../'),
   ]);
   const head = ['Bug', 'Name', 'Mistake', 'Effect', 'Detected by', 'Example'];
   return [INTRODUCTION, ...table(head, rows), ''].join('\n');
 }
 
-function listMethods(bug: ListedBug, { explore, sim, clients, real }: Detections): string[] {
+function describeMethods(bug: ListedBug, { explore, sim, clients, real }: Detections): string {
   const attempts = [
     [`explorer (\`${bug.explore}\`)`, explore],
     ['simulator', sim],
     ['history', clients],
     ['real cluster', real],
   ] as const;
-  return attempts.flatMap(([name, result]) =>
+  const methods = attempts.flatMap(([name, result]) =>
     result === undefined || 'tried' in result ? [] : [name],
   );
+  return methods.length === attempts.length ? `all (\`${bug.explore}\`)` : methods.join(', ');
 }

@@ -17,16 +17,9 @@ export async function builtInWorkloads(): Promise<Workload[]> {
 export function withTables(page: string, workloads: readonly Workload[]): string {
   const tables: Record<string, readonly string[]> = {
     main: table(['Checker', 'Requirement'], MAIN_CHECKERS),
-    models: table(['Model', 'Operations'], MODEL_NAMES.map(modelRow)),
+    models: table(['Model', 'Operations'], modelRows()),
     consistency: [`${CONSISTENCY_MODELS.map((name) => `\`${name}\``).join(', ')}.`],
-    properties: table(
-      ['Checker', 'Requirement', 'Required input'],
-      PROPERTIES.map(({ name, demands, requires }) => [
-        `\`${name}\``,
-        demands,
-        requires.replace(/^It requires (.*)\.$/, '$1'),
-      ]),
-    ),
+    properties: table(['Checker', 'Requirement', 'Required input'], propertyRows()),
     workloads: table(
       ['Workload', 'Description', 'Operations', 'Checkers'],
       workloads.map(workloadRow),
@@ -49,11 +42,22 @@ const MAIN_CHECKERS = [
   ['`divergent`', 'all replicas hold the same values at the end of the run'],
 ];
 
-function modelRow(name: (typeof MODEL_NAMES)[number]): string[] {
-  return [
-    `\`${name}\``,
+/** Models with the same operations share a row. */
+function modelRows(): string[][] {
+  const groups = Map.groupBy(MODEL_NAMES, (name) =>
     OPERATIONS[kindOfModel(name)].filter((f) => !f.startsWith('not')).join(', '),
-  ];
+  );
+  return [...groups].map(([operations, names]) => [`\`${names.join('`, `')}\``, operations]);
+}
+
+function propertyRows(): string[][] {
+  return PROPERTIES.map(({ name, demands, requires }, i) => [
+    `\`${name}\``,
+    demands,
+    requires === PROPERTIES[i - 1]?.requires
+      ? 'as above'
+      : requires.replace(/^It requires (.*)\.$/, '$1'),
+  ]);
 }
 
 function workloadRow({ name, about = '', needs, checks }: Workload): string[] {

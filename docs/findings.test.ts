@@ -6,6 +6,7 @@ import type { HistoryEvent } from '../src/history/event.ts';
 import { FINDINGS } from '../src/kv/protocols/hermes/findings.ts';
 import { hermes } from '../src/kv/protocols/hermes/hermes.ts';
 import { runNamedTrace, type Rules } from '../src/kv/replay/named-trace.ts';
+import { withDiagrams } from './diagrams.ts';
 import { findingsDoc } from './write.ts';
 
 test(
@@ -22,6 +23,18 @@ test(
       }
   },
 );
+
+test('every command without a diagram draws a violation', { timeout: 120_000 }, async () => {
+  const page = readFileSync(new URL('reference/findings.md', import.meta.url), 'utf8');
+  const commands = page.match(/(?<=^ {4}hermes ).*/gm) ?? [];
+  expect(commands).toHaveLength(8);
+  for (const command of commands) {
+    const words = command.replace('replay', 'trace').replaceAll(/ --\w+/g, '');
+    const diagram = await withDiagrams(`<!-- drawn: ${words} -->\n<!-- /drawn -->`);
+    expect(diagram).toContain(`$ hermes ${command}\n`);
+    expect(diagram).toMatch(/\b(linearizable|I6): /);
+  }
+});
 
 describe.each(FINDINGS)('$id: the client history of $trace', ({ trace }) => {
   test.each<[Rules, boolean]>([

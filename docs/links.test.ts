@@ -26,6 +26,12 @@ test.each(pages)('every link to a heading in %s resolves', (page) => {
   }
 });
 
+test('the index links to every page', () => {
+  const index = readFileSync(join(root, 'docs/README.md'), 'utf8');
+  const listed = globSync('{guides,reference,internals}/*.md', { cwd: join(root, 'docs') });
+  expect(listed.filter((page) => !index.includes(`](${page})`))).toEqual([]);
+});
+
 /** Returns the anchors that GitHub generates for the headings of a page. */
 function listAnchors(path: string): string[] {
   return Array.from(readFileSync(path, 'utf8').matchAll(/^#+ (.*)$/gm), ([, heading = '']) =>

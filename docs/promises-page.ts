@@ -2,8 +2,6 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Mode } from '../src/base/mode.ts';
-import { isConsistencyModel } from '../src/checkers/elle/models.ts';
-import { findProperty } from '../src/checkers/properties/properties.ts';
 import { loadTarget, TARGETS } from '../src/harness/plan/user-modules.ts';
 import { loadUrlTarget } from '../src/harness/target/url-target.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../src/kv/protocols/protocols.ts';
@@ -61,33 +59,54 @@ const INTRODUCTION = `# Promises
 
 <!-- npm run docs generates this page from the modes in targets/ and src/kv/protocols. -->
 
-Each row names a promise of a mode and the [check](checkers.md) that tests it. The first mode is the default. Consistency
-models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\`, \`long-fork\` and \`list-after-write\` to their
-own. A *caveat* marks where the check demands more than the vendor promises, and is printed with the verdict.
+Each row lists the [checks](checkers.md) of a mode, with the vendor's promise in parentheses. The first mode is the default.
+Consistency models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\`, \`long-fork\` and
+\`list-after-write\` to their own. A [caveat](#caveats) marks where a check demands more than the vendor promises.
+\`hermes fuzz\` prints it with the verdict, and \`hermes hunt\` avoids whatever has one.
 
-For every row, \`targets/promises.test.ts\` breaks the promise in a valid recorded history and requires that check to reject it.`;
+For every check, \`targets/promises.test.ts\` breaks the promise in a valid recorded history and requires that check to reject it.`;
 
 export async function promisesPage(): Promise<string> {
-  const sections = (await listSystems()).flatMap(({ flag, name, modes }) => {
-    const caveats: string[] = [];
-    const rows = modes.flatMap((mode) => {
-      const numbers = listCaveats(mode).map(
-        (text) => caveats.indexOf(text) + 1 || caveats.push(text),
-      );
-      return listChecks(mode).map((check) => [
-        `\`${mode.name}\``,
-        mode.documented?.[check] ?? describeCheck(check),
-        `\`${check}\``,
-        mode.unconditional?.includes(check) === true ? '' : numbers.join(', '),
-      ]);
-    });
-    return [
-      `## \`--${flag} ${name}${flag === 'address' ? '://' : ''}\``,
-      table(['Mode', 'Promise', 'Check', 'Caveats'], rows).join('\n'),
-      caveats.map((text, i) => `${i + 1}. ${text}`).join('\n'),
-    ];
+  const systems = await listSystems();
+  const caveats = [...new Set(systems.flatMap(({ modes }) => modes.flatMap(listCaveats)))];
+  const byTable = Map.groupBy(systems, ({ modes }) => renderModes(modes, caveats));
+  const sections = [...byTable].map(
+    ([text, same]) => `## ${same.map(renderFlag).join(', ')}\n\n${text}`,
+  );
+  const notes = caveats.map((text, i) => `${i + 1}. ${text}`).join('\n');
+  return `${[INTRODUCTION, ...sections, '## Caveats', notes].join('\n\n')}\n`;
+}
+
+function renderFlag({ flag, name }: System): string {
+  return `\`--${flag} ${name}${flag === 'address' ? '://' : ''}\``;
+}
+
+/** Returns a table in which modes with the same checks and caveats share a row. */
+function renderModes(modes: readonly Mode[], caveats: readonly string[]): string {
+  const hasCaveats = modes.some((mode) => listCaveats(mode).length > 0);
+  const groups = Map.groupBy(modes, (mode) => describeChecks(mode) + citeCaveats(mode, caveats));
+  const rows = [...groups.values()].map((same) => [
+    same.map(({ name }) => `\`${name}\``).join(', '),
+    describeChecks(same[0] as Mode),
+    ...(hasCaveats ? [citeCaveats(same[0] as Mode, caveats)] : []),
+  ]);
+  return table(['Mode', 'Checks', ...(hasCaveats ? ['Caveats'] : [])], rows).join('\n');
+}
+
+function describeChecks(mode: Mode): string {
+  const checks = listChecks(mode).map((check) => {
+    const promise = mode.documented?.[check];
+    return promise === undefined ? `\`${check}\`` : `\`${check}\` (${promise})`;
   });
-  return `${[INTRODUCTION, ...sections].filter(Boolean).join('\n\n')}\n`;
+  return checks.join(', ');
+}
+
+function citeCaveats(mode: Mode, caveats: readonly string[]): string {
+  const numbers = listCaveats(mode).map((text) => caveats.indexOf(text) + 1);
+  const list = numbers.toSorted((a, b) => a - b).join(', ');
+  const { unconditional = [] } = mode;
+  if (list === '' || unconditional.length === 0) return list;
+  return `${list}, except for \`${unconditional.join('`, `')}\``;
 }
 
 function listCaveats({ caveat, workloadCaveats = {}, faultCaveats = {} }: Mode): string[] {
@@ -99,10 +118,4 @@ function listCaveats({ caveat, workloadCaveats = {}, faultCaveats = {} }: Mode):
     ),
     ...[...byFault].map(([text, faults]) => `Under \`${faults.join('`, `')}\`: ${text}`),
   ];
-}
-
-function describeCheck(check: string): string {
-  if (isConsistencyModel(check)) return `transactions: ${check.replaceAll('-', ' ')}`;
-  if (check === 'linearizable') return 'single operations are linearizable';
-  return findProperty(check)?.demands ?? 'updates are linearizable, and reads may be stale';
 }

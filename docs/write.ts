@@ -2,13 +2,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Config, settings } from '@oclif/core';
-import { wordsPage } from '../src/base/words.ts';
 import { listBugs } from '../src/kv/bugs/bug-list.ts';
 import { findBugExamples } from '../src/kv/bugs/bug-examples.ts';
 import type { DetectionResults } from '../src/kv/bugs/detect-bug.ts';
 import { renderBugTable } from './bugs-page.ts';
 import { builtInWorkloads, withTables } from './checks-page.ts';
-import { renderCommandReference } from '../src/cli/commands-page.ts';
+import { commandsPage } from './commands-page.ts';
+import { glossaryPage } from './glossary-page.ts';
 import { withDiagrams } from './diagrams.ts';
 import { promisesPage } from './promises-page.ts';
 import { withFileContents } from './fenced-blocks.ts';
@@ -48,7 +48,7 @@ export async function bugsDoc(): Promise<string> {
 if (import.meta.main) {
   const library = new URL('reference/library.md', import.meta.url);
   writeFileSync(library, withFileContents(readFileSync(library, 'utf8'), exampleFile));
-  writeFileSync(new URL('reference/glossary.md', import.meta.url), wordsPage());
+  writeFileSync(new URL('reference/glossary.md', import.meta.url), glossaryPage());
   writeFileSync(new URL('reference/bugs.md', import.meta.url), await bugsDoc());
   writeFileSync(new URL('reference/findings.md', import.meta.url), await findingsDoc());
   writeFileSync(new URL('reference/promises.md', import.meta.url), await promisesPage());
@@ -58,6 +58,6 @@ if (import.meta.main) {
   }
   writeFileSync(
     new URL('reference/commands.md', import.meta.url),
-    renderCommandReference(await sourceConfig()),
+    commandsPage(await sourceConfig()),
   );
 }

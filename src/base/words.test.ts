@@ -1,6 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { WORDS, wordOf, wordsPage } from './words.ts';
+import { WORDS, wordOf } from './words.ts';
 
 test.each(WORDS.map((entry) => [entry.word, entry] as const))(
   '%s: has a definition, and an example that is JSON or fits in 80 columns',
@@ -39,10 +38,4 @@ test.each([
   ['served', 'serving'],
 ])('keeps the old term %s as an alias of %s', (alias, word) => {
   expect(wordOf(alias)?.word).toBe(word);
-});
-
-test('docs/reference/glossary.md is up to date (npm run docs regenerates it)', () => {
-  expect(readFileSync(new URL('../../docs/reference/glossary.md', import.meta.url), 'utf8')).toBe(
-    wordsPage(),
-  );
 });

@@ -539,12 +539,3 @@ function find(lower: string): Word | undefined {
     [word, ...(also ?? [])].some((spelling) => spelling.toLowerCase() === lower),
   );
 }
-
-/** Returns the contents of `docs/reference/glossary.md`. */
-export function wordsPage(): string {
-  const entries = WORDS.map(({ word, also, means, example }) => {
-    const heading = also === undefined ? word : `${word} (${also.join(', ')})`;
-    return `## ${heading}\n\n${means}\n\n\`\`\`\n${example}\n\`\`\`\n`;
-  });
-  return `# Glossary\n\n\`hermes help TERM\` prints the same entries. \`npm run docs\` generates this page from \`src/base/words.ts\`.\n\n${entries.join('\n')}`;
-}

@@ -9,16 +9,20 @@ export function renderCommandReference(config: Interfaces.Config, columns = 100)
     maxWidth: columns,
     stripAnsi: true,
   });
-  const commands = config.commands
-    .filter((command) => command.hidden !== true && command.aliases.includes(command.id) === false)
-    .toSorted((a, b) => (a.id < b.id ? -1 : 1));
-  const sections = commands.map((command) => help.entry(command));
+  const sections = listCommands(config).map((command) => help.entry(command));
   const globalFlags = GLOBAL.exec(sections[0] ?? '')?.[0] ?? '';
   return [
-    '# Commands\n\nThis page is the output of `hermes help --markdown`. `npm run docs` regenerates it.\n',
+    '# Commands\n\nThis page is the output of `hermes help --markdown`.\n',
     `Every command also accepts these flags:\n\n\`\`\`\n${globalFlags.trim()}\n\`\`\`\n`,
     ...sections.map((section) => section.replace(GLOBAL, '')),
   ].join('\n');
+}
+
+/** Returns the visible commands in alphabetical order, without their aliases. */
+export function listCommands(config: Interfaces.Config): Command.Loadable[] {
+  return config.commands
+    .filter((command) => command.hidden !== true && command.aliases.includes(command.id) === false)
+    .toSorted((a, b) => (a.id < b.id ? -1 : 1));
 }
 
 /** Matches the help section that all commands share. */

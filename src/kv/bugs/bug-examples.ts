@@ -8,7 +8,7 @@ import { isTraceName } from '../replay/named-trace.ts';
 /** The directory of shrunk schedules from simulated runs, with file names such as `M1-name.txt`. */
 const SHRUNK_DIRECTORY = 'src/kv/sim/found';
 
-/** Returns the command and the link that demonstrate each bug, as Markdown for a page in `docs/`. */
+/** Returns the name of the trace and the link that demonstrate each bug, as Markdown for a page in `docs/`. */
 export async function findBugExamples(bugs: readonly ListedBug[]): Promise<BugExamples> {
   const files = await readdir(join(await packageRoot(), SHRUNK_DIRECTORY));
   const examples = bugs.map(async ({ zoo, name }) => {
@@ -19,7 +19,7 @@ export async function findBugExamples(bugs: readonly ListedBug[]): Promise<BugEx
       await Promise.all(trace.map(async (t) => ((await isTraceName(t)) ? [t] : [])))
     ).flat();
     const references = [
-      ...namedTraces.slice(0, 1).map((t) => `\`hermes replay ${t} --rules published\``),
+      ...namedTraces.slice(0, 1).map((t) => `\`${t}\``),
       ...(files.includes(file) ? [`[shrunk](../${SHRUNK_DIRECTORY}/${file})`] : []),
     ];
     return [zoo, references] as const;

@@ -1,0 +1,41 @@
+/** Generates `glossary.md` from the entries of `hermes help TERM`. A term that another page defines is only indexed. */
+import { type Word, WORDS } from '../src/base/words.ts';
+
+/** The terms that other pages define, by the link to the page. */
+export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
+  '[Benchmarks](bench.md)': 'closed loop, open loop',
+  '[Checkers](checkers.md)':
+    'chain, checker, divergent, elle, frontier, invalid, kafka, linearizable-updates, monotonic, no-serial-order, phantom-row, property, read-committed-biswas, self-check, set-full, stats, valid, watch, watch-log, weak, wgl, zones',
+  '[Faults](faults.md)':
+    'clock, corrupt, delete, disconnect, disk, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, shape, throttle, upgrade',
+  '[The Hermes protocol](../internals/protocol.md)':
+    'ACK, coordinator, epoch, incarnation, INV, invariant, RMW, timestamp, VAL, view',
+  '[History formats](histories.md)': 'add, append, cas, fail, getset, history, ok, process',
+  '[Hunting for bugs](../guides/hunt.md)': 'signature, wasted',
+  '[Injectable bugs](bugs.md)': 'bug',
+  '[Running replicas manually](../guides/replica.md)': 'RESP',
+  '[Runs](runs.md)': 'crash, log-pattern, netns, outage, panic, runtime',
+  '[Sharding](../guides/shards.md)': 'shard',
+  '[The simulator](../internals/simulator.md)': 'stuck',
+  '[Targets](targets.md)': 'knob, target',
+  '[Unknown verdicts](../guides/unknown.md)':
+    'budget, fault-not-applied, initial-check, livelock, lost, no-response, not-proved, not-recovered, nothing-to-check, unknown',
+  '[Workloads](workloads.md)': 'mutex, workload',
+};
+
+const INTRODUCTION = `# Glossary
+
+<!-- npm run docs generates this page from src/base/words.ts. -->
+
+\`hermes help TERM\` explains every term on this page with an example, including [those that other pages define](#other-terms).`;
+
+export function glossaryPage(): string {
+  const indexed = new Set(Object.values(DEFINED_ELSEWHERE).flatMap((terms) => terms.split(', ')));
+  const entries = WORDS.filter(({ word }) => !indexed.has(word)).map(renderEntry);
+  const index = Object.entries(DEFINED_ELSEWHERE).map(([link, terms]) => `- ${link}: ${terms}`);
+  return `${[INTRODUCTION, ...entries, '## Other terms', index.join('\n')].join('\n\n')}\n`;
+}
+
+function renderEntry({ word, also, means }: Word): string {
+  return `## ${word}${also === undefined ? '' : ` (${also.join(', ')})`}\n\n${means}`;
+}
