@@ -125,7 +125,11 @@ function drawFirst(seed: number, source: Random, space: SearchSpace): PlanReques
     ops: undefined,
     rate: source.pick(['40', '80']),
   };
-  return given({ ...request, ...load, adaptive: true });
+  // A node that recovers wrongly may lose a single write, which the next write of that key would hide.
+  const keys = request.nemesis?.[0] === 'combined' && {
+    opsPerKey: space.fixed.opsPerKey ?? source.pick([2, 4]),
+  };
+  return given({ ...request, ...load, ...keys, adaptive: true });
 }
 
 function withoutStoreWide(request: PlanRequest, { storeWide, fixed }: SearchSpace): PlanRequest {

@@ -27,6 +27,7 @@ export function makeAdaptive(
     // These faults have steps of their own, last for the whole run, or are healed by their successor.
     const isTimed =
       getShapeSpec(fault)?.rolling === true ||
+      fault.shape === 'restart' ||
       kind === 'member' ||
       atNs === 0 ||
       next?.preemptsAfterNs !== undefined;

@@ -98,8 +98,12 @@ async function createSetup(
   return {
     request,
     context,
-    // A client program chooses its own key names.
-    isolatesRuns: subject.isolatesRuns === true && starter !== undefined && client === undefined,
+    // A client program chooses its own key names, and a deployment that hermes did not create cannot be replaced.
+    isolatesRuns:
+      subject.isolatesRuns === true &&
+      starter !== undefined &&
+      client === undefined &&
+      !deployment.services?.kubernetes?.existing,
     async derive(other) {
       const derived = await resolveWithCluster(other, clusterFlags);
       return createSetup(
