@@ -96,6 +96,15 @@ test('some runs leave out an operation, and what is skipped has a reason', async
   );
 });
 
+test('a SQL file runs only in the modes that support one', async () => {
+  const { space } = await draw({ system: 'postgres', workload: 'examples/sql/booking.sql' }, 0);
+  expect(space.workloads[0]?.modes.map(({ name }) => name)).toEqual([
+    'serializable',
+    'repeatable-read',
+    'read-committed',
+  ]);
+});
+
 test('a mode with stale reads gets only the workloads that tolerate them', async () => {
   const { space } = await draw({ protocol: 'raft', mode: 'local' }, 0);
   expect(space.workloads.map(({ name }) => name)).toEqual([

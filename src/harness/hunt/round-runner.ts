@@ -66,7 +66,8 @@ export class RoundRunner {
       isReusable =
         isHealed &&
         results.some(
-          (result) => !(result instanceof Error) && result.verdict.valid !== 'unknown',
+          (result) =>
+            !(result instanceof Error) && result.history.events.some(({ type }) => type === 'ok'),
         ) &&
         results.every(
           (result, i) =>

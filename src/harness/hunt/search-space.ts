@@ -46,8 +46,15 @@ export async function surveySystem({ request, context, isolatesRuns }: TestSetup
     else if (request.nemesis === undefined) skipped.push(...choice.skipped);
   const workloads: WorkloadChoice[] = [];
   for (const name of request.workload === undefined ? WORKLOADS : [request.workload]) {
-    const { value: workload } = await loadWorkload(name);
-    const choice = surveyWorkload(name, modes, request, { ...context, workload }, skipped);
+    const { value: workload, script } = await loadWorkload(name);
+    const { target } = context.subject;
+    const withSql = modes.filter(
+      ({ mode }) => script && ((mode && target.inMode?.(mode.name)) ?? target).sql,
+    );
+    const usable = withSql.length > 0 ? withSql : modes;
+    for (const each of modes.filter((mode) => !usable.includes(mode)))
+      skipped.push({ what: `mode ${each.name}`, reason: 'it cannot run a SQL file' });
+    const choice = surveyWorkload(name, usable, request, { ...context, workload }, skipped);
     if (choice !== undefined) workloads.push(choice);
   }
   if (workloads.length === 0)
