@@ -53,7 +53,7 @@ function restrictPart(part: string): OxlintOverride[] {
         : `^(\\.\\./){${part.startsWith('src/') ? 2 : 1},}${other}/`,
       message: `${part} must not import ${other}; see src/README.md.`,
     })),
-    { regex: '/api\\.ts$', message: 'api.ts is only for users.' },
+    { regex: '/api(-check)?\\.ts$', message: 'api.ts is only for users.' },
     ...(part === 'targets'
       ? [
           {

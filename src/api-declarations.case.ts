@@ -9,6 +9,7 @@ interface File {
   readonly declared: Map<string, string>;
   /** The origin of each imported name. */
   readonly imported: Map<string, { path: string; name: string }>;
+  readonly exported: Set<string>;
 }
 
 /**
@@ -33,7 +34,12 @@ export function reachable(entry: string, read: (path: string) => string): string
     found.set(id, text);
     for (const word of new Set(text.match(/[A-Za-z_$][\w$]*/g))) visit(path, word);
   };
-  const exported = [...open(entry).imported.keys()];
+  for (const [, path = ''] of read(entry).matchAll(/^export \* from '(.+)\.[tj]s'/gm))
+    for (const [name, origin] of open(posix.join(entry, '..', `${path}.d.ts`)).imported) {
+      open(entry).imported.set(name, origin);
+      open(entry).exported.add(name);
+    }
+  const exported = [...open(entry).exported];
   for (const name of exported) visit(entry, name);
   const ids = [...found.keys()].toSorted();
   const list = exported.toSorted().map((name) => `export ${name}`);
@@ -44,7 +50,7 @@ function parse(path: string, source: string): File {
   const text = source
     .replace(/^[ \t]*\/\*[^]*?\*\/[ \t]*\n|\/\*[^]*?\*\//gm, '')
     .replace(/^\s*\/\/.*\n/gm, '');
-  const file: File = { declared: new Map(), imported: new Map() };
+  const file: File = { declared: new Map(), imported: new Map(), exported: new Set() };
   for (const statement of statements(text)) {
     const link = /^(?:import|export)\s+(?:type\s+)?\{([^]*)\}\s*from\s*['"](\.[^'"]+)['"]/.exec(
       statement,
@@ -56,8 +62,9 @@ function parse(path: string, source: string): File {
           .replace(/^\s*type\s/, '')
           .trim()
           .split(/\s+as\s+/);
-        if (name !== undefined && name !== '')
-          file.imported.set(local ?? name, { path: target, name });
+        if (name === undefined || name === '') continue;
+        if (statement.startsWith('export')) file.exported.add(local ?? name);
+        file.imported.set(local ?? name, { path: target, name });
       }
       continue;
     }
@@ -67,6 +74,7 @@ function parse(path: string, source: string): File {
       );
     if (own === null) continue;
     const [, declaration = '', name = ''] = own;
+    if (statement.startsWith('export')) file.exported.add(name);
     const before = file.declared.get(name); // An overloaded function has several declarations.
     file.declared.set(name, before === undefined ? declaration : `${before}\n${declaration}`);
   }

@@ -1,25 +1,11 @@
 /** The public API. Nothing inside the project imports this file. */
-export type { NodeName, NodeStatus, Op, OpName, Outcome, Value } from './base/operation.ts';
-export { Definite, Unavailable } from './base/operation.ts';
+import type { fuzz as runFuzz } from './harness/runner/fuzz.ts';
+import type { serve as startReplica } from './kv/replicated/serve.ts';
+
+export * from './api-check.ts';
+export type { FuzzOptions } from './harness/runner/fuzz.ts';
+export type { Served, ServeOptions } from './kv/replicated/serve.ts';
 export { random, type Random } from './base/random.ts';
-export type {
-  Checker,
-  CheckerAnswer,
-  CheckerResult,
-  Model,
-  NondeterministicModel,
-} from './checkers/checker.ts';
-export type { ConsistencyModel } from './checkers/elle/models.ts';
-export { explain } from './checkers/explain.ts';
-export type { ModelName } from './checkers/models/models.ts';
-export {
-  checkLinearizable,
-  type CheckLinearizableOptions,
-  checkProperties,
-  checkTransactions,
-  type CheckTransactionsOptions,
-} from './checkers/user-checks.ts';
-export type { Anomaly, Limits, Verdict } from './checkers/verdict.ts';
 export type { Workload, WorkloadOptions } from './harness/clients/workload.ts';
 export type {
   Fault,
@@ -28,13 +14,9 @@ export type {
   Nemesis,
   NemesisOptions,
 } from './harness/nemesis/fault.ts';
-export type { History, HistoryEvent, NemesisEvent } from './history/event.ts';
-export { record, type Recording } from './history/record.ts';
 export { type Connection, type ConnectOptions, connect } from './kv/replicated/connect.ts';
-export { type Served, type ServeOptions, serve } from './kv/replicated/serve.ts';
 export type { LogGroup, LogRecords, ReplicaLog } from './kv/server/replica-log.ts';
 export type { StateMachine } from './kv/replicated/state-machine.ts';
-export { fuzz, type FuzzOptions } from './harness/runner/fuzz.ts';
 export type { Client, NodeInfo, Program, Responses, Target } from './harness/target.ts';
 export {
   advertisedAddress,
@@ -58,5 +40,12 @@ export {
   type TlsSettings,
   type UrlClient,
   type UrlSettings,
-  UserError,
 } from './harness/target-api.ts';
+
+/** Performs a complete run, as `hermes fuzz` does. The first call loads the harness. */
+export const fuzz: typeof runFuzz = async (request) =>
+  (await import('./harness/runner/fuzz.ts')).fuzz(request);
+
+/** Starts one replica of a state machine. The first call loads the protocols. */
+export const serve: typeof startReplica = async (options) =>
+  (await import('./kv/replicated/serve.ts')).serve(options);

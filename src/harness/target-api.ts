@@ -1,6 +1,6 @@
 /**
  * The part of the public API that targets use. The built-in targets import nothing else from `src`, so they can do only
- * what a user's target can. They do not import `api.ts` itself, because it also loads the checkers and the built-in store.
+ * what a user's target can. They do not import `api.ts` itself, because it also loads the checkers.
  */
 export { fileError } from '../base/file-error.ts';
 export type { Mode } from '../base/mode.ts';

@@ -1,5 +1,4 @@
 /** Connects a client to a node, or to an address that the node named in a redirect. */
-import { request } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Endpoint } from '../target.ts';
 import type { HostPort } from './address.ts';
@@ -22,6 +21,8 @@ export async function dial(
 ): Promise<Socket> {
   const timeoutError = (): Error => new Error('connection timed out');
   if (node.service === undefined) return openSocket({ host, port }, signal, timeoutError);
+  // An import of node:http also loads Node's WebSocket client, which slows down every import of the library.
+  const { request } = process.getBuiltinModule('node:http');
   const socket = await openSocket({ path: node.service.gateway }, signal, timeoutError);
   return new Promise((resolve, reject) => {
     const fail = (error: Error): void => {

@@ -5,7 +5,7 @@ import { UserError } from '../../base/user-error.ts';
 import { LEASE_TICK_MS, MAX_LEASE_MS } from '../protocols/rsm/client-table.ts';
 import { ExactlyOnceClient } from './exactly-once.ts';
 import { FailoverClient, RETRY_DELAY_MS, type RequestArguments } from './failover-client.ts';
-import { parseAddress } from './serve.ts';
+import { parseAddress } from './parse-address.ts';
 import { fromBytes, toBytes } from './state-machine.ts';
 
 export interface ConnectOptions {

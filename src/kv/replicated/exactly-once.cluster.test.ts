@@ -15,7 +15,8 @@ import { LOG_PROTOCOLS } from '../protocols/rsm/log-protocols.ts';
 import { pause, show, startReplicas } from '../server/replicas.case.ts';
 import { type ConnectOptions, type Connection, connect } from './connect.ts';
 import { Counter, type CounterCluster, startCounters } from './counter.case.ts';
-import { parseAddress, serve } from './serve.ts';
+import { parseAddress } from './parse-address.ts';
+import { serve } from './serve.ts';
 
 type Client = Connection<number, number, null, number> & Disposable;
 

@@ -10,12 +10,13 @@ import {
   createDataDirectory,
   nextIncarnation,
 } from '../server/identity.ts';
-import { type HostPort, isLoopback } from '../server/listen.ts';
+import { isLoopback } from '../server/listen.ts';
 import { openLog } from '../server/log.ts';
 import { memoryLog, type ReplicaLog } from '../server/replica-log.ts';
 import { ReplicaHost } from '../server/replica-host.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { LOG_PROTOCOLS } from '../protocols/rsm/log-protocols.ts';
+import { parseAddress } from './parse-address.ts';
 import { type StateMachine, toByteMachine } from './state-machine.ts';
 
 export interface ServeOptions {
@@ -127,15 +128,4 @@ export async function serve(options: ServeOptions): Promise<Served> {
     await unlock();
     throw error;
   }
-}
-
-/** Parses `host:port`. Throws a `UserError` for any other input. */
-export function parseAddress(text: string): HostPort {
-  const [, host = '', port = ''] = /^\[?([^\]]+?)\]?:(\d{1,5})$/.exec(text) ?? [];
-  if (host === '' || Number(port) > 65_535)
-    throw new UserError(
-      `Invalid address "${text}".`,
-      'Expected host:port, such as 127.0.0.1:7001.',
-    );
-  return { host, port: Number(port) };
 }
