@@ -1,7 +1,6 @@
 import { globSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { BUNDLED } from './scripts/bundled.js';
 
 if (!process.features.typescript) {
   throw new Error(
@@ -180,13 +179,13 @@ export default defineConfig(({ mode }) => {
         include: [
           '{src,commands,workloads,targets}/**',
           'dist/{commands,src/{harness,report,cli}}/**/*.js',
+          'dist/src/chunks/{commands,harness,report,cli}-*.js',
         ],
         exclude: [
           '**/*.{test,case,bench}.{ts,tsx}',
           '**/*.{md,txt,d.ts}',
           '{src,dist/src}/harness/cluster/{hosts,docker/inside}/**',
           'src/web/playground/**', // It runs in a browser.
-          ...BUNDLED.map((file) => `dist/${file}.js`),
         ],
         excludeAfterRemap: true,
         reporter: [['text', { skipFull: true }], 'json-summary'],

@@ -85,8 +85,9 @@ beforeAll(() => {
     JSON.stringify({ name: 'ends', version: '1.0.0', type: 'module', oclif }),
   );
   for (const [name, body] of Object.entries(COMMANDS)) {
-    const source = `import { HermesCommand } from '../src/cli/hermes-command.js';
-      import { UserError } from '../src/base/user-error.js';
+    const source = `import Targets from ${JSON.stringify(join(repo, 'dist/commands/targets.js'))};
+      import { UserError } from '../src/api-check.js';
+      const HermesCommand = Object.getPrototypeOf(Targets);
       export default class Ends extends HermesCommand { ${body} }`;
     writeFileSync(join(root, `dist/commands/${name}.js`), source);
   }

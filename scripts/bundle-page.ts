@@ -1,7 +1,6 @@
 // Builds dist/page.html, the self-contained browser playground. It uses the same modules as the commands, with browser
 // substitutes for those that need Node.
 import { createHash } from 'node:crypto';
-import { mkdir, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { type Plugin, type Rolldown, build } from 'vite';
 import { PAGE_SCRIPT } from '../src/report/html/page-script.ts';
@@ -49,13 +48,14 @@ const MARK = 'ONLY_IN_NODE_';
 /** Bundles the page's script or another entry point. Throws if the result depends on Node. */
 export async function bundle(
   entry = `${root}src/web/playground/main.tsx`,
+  plugins: Plugin[] = [],
 ): Promise<Rolldown.OutputChunk> {
   const buildOutput = await build({
     root,
     configFile: false,
     logLevel: 'error',
     publicDir: false,
-    plugins: [substituteNodeModules],
+    plugins: [substituteNodeModules, plugins],
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     build: {
       write: false,
@@ -107,8 +107,8 @@ const substituteNodeModules: Plugin = {
  * Returns the complete HTML file. Its content security policy allows its own script, also as a worker, and forbids
  * network access.
  */
-export async function pageText() {
-  const { code, moduleIds } = await bundle();
+export async function pageText(plugins: Plugin[] = []): Promise<string> {
+  const { code, moduleIds } = await bundle(undefined, plugins);
   // The page is published on its own, so it must carry the licence notices. They go in an HTML comment, so any `-->` in
   // them is escaped.
   const licenses = formatLicenses(moduleIds).replaceAll(/--(?=!?>)/g, '-- ');
@@ -134,9 +134,4 @@ ${licenses}-->
 </body>
 </html>
 `;
-}
-
-if (import.meta.main) {
-  await mkdir(`${root}dist`, { recursive: true });
-  await writeFile(`${root}dist/page.html`, await pageText());
 }

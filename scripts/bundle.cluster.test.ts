@@ -1,8 +1,7 @@
-/**
- * Checks that the bundled build loads few files at start-up and contains one copy of each class that is compared by
- * identity.
- */
+/** Checks which modules the build loads. Its source maps list the modules of each file. */
 import { spawnSync } from 'node:child_process';
+import { existsSync, globSync, readFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
@@ -16,17 +15,61 @@ registerHooks({ load(url, context, next) { if (url.startsWith('file:')) loaded.a
 process.on('exit', () => process.stderr.write([...loaded].join('\\n')));
 `)}`;
 
-function listLoadedFiles(...argv: string[]): string[] {
-  const all = ['--import', LOGGING_HOOK, 'bin/run.js', ...argv];
-  const { stderr, status } = spawnSync(process.execPath, all, { cwd: root, encoding: 'utf8' });
-  expect(status).toBe(0);
-  return stderr.split('\n').filter((line) => line.startsWith('file:'));
+function listSources(file: string): string[] {
+  if (!existsSync(`${file}.map`)) return [];
+  const { sources } = JSON.parse(readFileSync(`${file}.map`, 'utf8')) as { sources: string[] };
+  return sources.map((source) => relative(root, join(file, '..', source)));
 }
 
-test('checking a small history loads fewer than 90 files, with oclif bundled into one', () => {
-  const loaded = listLoadedFiles('check', 'histories/examples/valid.jsonl', '--verdict-only');
-  expect(loaded.filter((url) => url.endsWith('/cli/oclif.js'))).toHaveLength(1);
-  expect(loaded.filter((url) => url.includes('/@oclif/'))).toEqual([]);
-  expect(loaded.filter((url) => url.endsWith('/base/user-error.js'))).toHaveLength(1);
-  expect(loaded.length).toBeLessThan(90); // The unbundled build loads about 300.
+/** Runs Node, and returns the files that it loads together with their sources. */
+function listLoaded(...argv: string[]): string[] {
+  const all = ['--import', LOGGING_HOOK, ...argv];
+  const { stderr, status } = spawnSync(process.execPath, all, { cwd: root, encoding: 'utf8' });
+  expect(status, stderr).toBe(0);
+  const files = (stderr.match(/^file:.*/gm) ?? []).map((url) => fileURLToPath(url));
+  return files.flatMap((file) => [relative(root, file), ...listSources(file)]);
+}
+
+const matching = (paths: string[], pattern: RegExp): string[] =>
+  paths.filter((path) => pattern.test(path));
+
+test('each module exists once', () => {
+  const sources = globSync('dist/**/*.js', { cwd: root }).flatMap((file) =>
+    listSources(root + file),
+  );
+  expect(sources).toContain('src/base/secrets.ts');
+  expect(sources.filter((source, i) => sources.indexOf(source) !== i)).toEqual([]);
+});
+
+test('hermes check loads no cluster, no store and no library but oclif', () => {
+  const loaded = listLoaded('bin/run.js', 'check', 'histories/examples/valid.jsonl');
+  expect(loaded).toContain('src/checkers/analyze/check-job.ts');
+  expect(matching(loaded, /^src\/(kv|harness\/cluster\/supervisor)\//)).toEqual([]);
+  const isLibrary = /\/library-/;
+  expect(matching(loaded, isLibrary)).toEqual(
+    matching(listLoaded('bin/run.js', '--version'), isLibrary),
+  );
+});
+
+test.each([
+  ['hermes/check', /^(src\/(harness|kv)|targets)\/|\/library-/],
+  ['hermes', /^(src\/(harness\/(cluster|runner)|kv\/server)|targets)\/|\/library-/],
+])('importing %s loads nothing that matches %s', (name, unwanted) => {
+  const loaded = listLoaded('-e', `import('${name}')`);
+  expect(loaded).toContain('src/history/record.ts');
+  expect(matching(loaded, unwanted)).toEqual([]);
+});
+
+test('fuzz --target etcd loads neither the built-in store nor a database driver', () => {
+  // These flags load everything that a run does, but need no etcd and make no connection.
+  const flags = ['--target', 'etcd', '--address', '127.0.0.1:1', '--print-plan'];
+  const loaded = listLoaded('bin/run.js', 'fuzz', ...flags);
+  expect(loaded).toContain('src/harness/runner/runner.ts');
+  expect(matching(loaded, /^src\/kv\//)).toEqual([]);
+  const libraries = globSync('dist/src/chunks/library-*.js', { cwd: root });
+  const drivers = libraries.filter((file) =>
+    /MongoClient|PGPASSWORD|ER_DUP_ENTRY/.test(readFileSync(root + file, 'utf8')),
+  );
+  expect(drivers).toHaveLength(3);
+  expect(loaded.filter((file) => drivers.includes(file))).toEqual([]);
 });

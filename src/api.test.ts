@@ -1,29 +1,91 @@
 /** Pins the public interface. */
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
+import { sourceConfig } from '../docs/write.ts';
+import * as check from './api-check.ts';
 import * as api from './api.ts';
 import { reachable } from './api-declarations.case.ts';
+import { testDirectory } from './history/directory.case.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
+const out = testDirectory();
+
+const readDeclarations = (entry: string): string =>
+  reachable(entry, (path) => readFileSync(join(out, path), 'utf8'));
+
+beforeAll(() => {
+  const project = {
+    extends: join(root, 'tsconfig.build.json'),
+    compilerOptions: { outDir: out, typeRoots: [join(root, 'node_modules/@types')] },
+    files: [join(root, 'src/api-documents.case.ts')],
+  };
+  writeFileSync(join(out, 'tsconfig.json'), JSON.stringify(project));
+  execFileSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', out], {
+    stdio: 'inherit',
+  });
+}, 120_000);
+
+/**
+ * Returns the names in a report that no longer exist. Each line has the form `owner: name name …`. New names are
+ * compatible, and HERMES_REWRITE=1 records them.
+ */
+function findRemoved(report: string, lines: readonly string[]): string[] {
+  const file = new URL(report, import.meta.url);
+  if (process.env['HERMES_REWRITE']) writeFileSync(file, `${lines.toSorted().join('\n')}\n`);
+  const current = new Set(lines.flatMap(qualifyNames));
+  const recorded = readFileSync(file, 'utf8').trim().split('\n').flatMap(qualifyNames);
+  return recorded.filter((name) => !current.has(name));
+}
+
+function qualifyNames(line: string): string[] {
+  const [owner, names = ''] = line.split(': ');
+  return names.split(' ').map((name) => `${owner}: ${name}`);
+}
+
 test('the declarations match the snapshot (npx vitest run src/api.test.ts -u regenerates it)', async () => {
-  const out = mkdtempSync(join(tmpdir(), 'hermes-api-'));
-  try {
-    const args = ['-p', 'tsconfig.build.json', '--emitDeclarationOnly', '--incremental', 'false'];
-    const tsc = join(root, 'node_modules/typescript/bin/tsc');
-    spawnSync(process.execPath, [tsc, ...args, '--tsBuildInfoFile', 'null', '--outDir', out], {
-      cwd: root,
-    });
-    const text = reachable('src/api.d.ts', (path) => readFileSync(join(out, path), 'utf8'));
-    await expect(text).toMatchFileSnapshot('api.declarations.txt');
-  } finally {
-    rmSync(out, { recursive: true, force: true });
-  }
+  await expect(readDeclarations('src/api.d.ts')).toMatchFileSnapshot('api.declarations.txt');
+});
+
+test('no command, flag, alias or choice was removed', async () => {
+  const lines = (await sourceConfig()).commands.map(({ id, flags }) => {
+    const spellings = Object.entries(flags).flatMap(([name, flag]) => [
+      ...[name, ...(flag.aliases ?? [])].map((spelling) => `--${spelling}`),
+      ...(flag.char === undefined ? [] : [`-${flag.char}`]),
+      ...(flag.type === 'boolean' && flag.allowNo ? [`--no-${name}`] : []),
+      ...(flag.type === 'option' ? (flag.options ?? []).map((value) => `--${name}=${value}`) : []),
+    ]);
+    return `${id.replaceAll(':', ' ')}: ${spellings.toSorted().join(' ')}`;
+  });
+  expect(findRemoved('api.flags.txt', lines)).toEqual([]);
 }, 60_000);
+
+test('no field of a JSON document was removed', () => {
+  const lines = readDeclarations('src/api-documents.case.d.ts')
+    .split('\n\n')
+    .flatMap((text) => {
+      const name = /^(?:interface|type) (\w+)/m.exec(text)?.[1];
+      const fields = [...new Set(text.match(/(?<=^ +(?:readonly )?)\w+(?=\??:)/gm))].toSorted();
+      return name === undefined || fields.length === 0 ? [] : `${name}: ${fields.join(' ')}`;
+    });
+  expect(findRemoved('api.fields.txt', lines)).toEqual([]);
+});
+
+test('hermes/check exports the functions that record and check', () => {
+  expect(Object.keys(check).toSorted()).toEqual([
+    'Definite',
+    'Unavailable',
+    'UserError',
+    'checkLinearizable',
+    'checkProperties',
+    'checkTransactions',
+    'explain',
+    'record',
+  ]);
+});
 
 test('exports the expected values', () => {
   const values = Object.entries(api).map(([name, value]) => `${name}: ${typeof value}`);

@@ -1,12 +1,13 @@
 // A test as a user would write it, importing only the package by name.
+import { Definite as MainDefinite, fuzz, serve, type Workload } from 'hermes';
 import {
   checkLinearizable,
+  Definite,
   explain,
   record,
   type History,
   type Verdict,
-  type Workload,
-} from 'hermes';
+} from 'hermes/check';
 import { expect, test } from 'vitest';
 
 async function twoClients(
@@ -62,3 +63,13 @@ test('exports the type of a custom workload', () => {
     }),
   ).toEqual({ f: 'read', key: 1, value: null });
 });
+
+test('both entry points share their classes', () => {
+  expect(MainDefinite).toBe(Definite);
+});
+
+test('loads the harness and the store on demand', async () => {
+  const { verdict } = await fuzz({ runtime: 'sim', ops: 200, seed: 1, allowMissingFaults: true });
+  expect(verdict.valid, explain(verdict)).toBe(true);
+  await expect(serve({ protocol: 'none' } as never)).rejects.toThrow('"none"');
+}, 120_000);

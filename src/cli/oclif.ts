@@ -1,7 +1,4 @@
-/**
- * Re-exports the parts of oclif that hermes uses. To speed up startup, the build replaces this file and its more than
- * one hundred imports with a single bundle (`scripts/bundle.js`). oclif's own index would load 50 % more.
- */
+/** Re-exports the parts of oclif that hermes uses. oclif's own index would load 50 % more. */
 import type { InferredFlags } from '@oclif/core/interfaces';
 
 export * as Args from '@oclif/core/args';

@@ -1,5 +1,2 @@
-/**
- * Re-exports jiti from a separate module, so that the build can bundle it and its compiler into one file (see
- * `scripts/bundle.js`).
- */
+/** Re-exports jiti with its compiler. Import this module on demand, because it is large. */
 export { createJiti } from 'jiti/static';

@@ -1,2 +1,2 @@
-/** The bundle entry for execa. It is imported lazily, so that commands that run no external program do not load it. */
+/** Re-exports execa. It is imported lazily, so that commands that run no external program do not load it. */
 export { execa } from 'execa';

@@ -12,6 +12,7 @@ import {
   findProcesses,
   findClusterProcesses,
 } from '../lab.case.ts';
+import { start } from '../../../cli/start.case.ts';
 import { driverConforms } from '../driver.case.ts';
 import { resolveRuntime } from '../runtimes.ts';
 import { clusterNames } from '../state/state-directory.ts';
@@ -121,6 +122,15 @@ describe.skipIf(reason !== undefined)(
     test('runs a program with notAsRoot without any root privileges on the host', async () => {
       await expectRootDropped((await resolveRuntime('netns', { hosts: ['m1'] })).runtime);
       expect(onHosts(['m1'])).toEqual([]);
+    });
+
+    test('the build installs itself on the hosts and completes a run', async () => {
+      const flags = 'fuzz --hosts m1,m2 --runtime netns --nodes 2 --nemesis none --ops 200'.split(
+        ' ',
+      );
+      const store = ['--store', join(machines.dir, 'runs')];
+      const { code, stdout, stderr } = await start([...flags, ...store], {}, 'bin/run.js').ended;
+      expect(code, stdout + stderr).toBe(0);
     });
 
     test('binds plain processes and their forwarded ports only to loopback', async () => {

@@ -1,5 +1,5 @@
 /**
- * Builds the tar archives that are imported as images or unpacked on remote hosts. This module is a bundle entry and is
+ * Builds the tar archives that are imported as images or unpacked on remote hosts. This module is
  * imported lazily, because an archive is needed only once per version.
  */
 import { createReadStream } from 'node:fs';

@@ -53,8 +53,8 @@ export interface ProgramFiles {
 export function programFiles(
   source: string = SOURCE,
   entryPoints: readonly string[] = ENTRIES,
+  extension: string = extname(import.meta.url),
 ): ProgramFiles {
-  const extension = extname(import.meta.url);
   const files = new Map<string, string>();
   const pending = entryPoints.map((entry) => join(source, entry + extension));
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
@@ -109,7 +109,7 @@ function withoutWarnings<T>(work: () => T): T {
 
 /** Matches `import … from 'x'`, `export … from 'x'`, `import 'x'` and `import('x')`, but not type-only imports. */
 const IMPORT =
-  /^(?:import|export)\s+(?!type\b)(?:[^'"`;]*?\sfrom\s+)?'([^']+)'|\bimport\(\s*'([^']+)'\s*\)/gm;
+  /^(?:import|export)\s+(?!type\b)(?:[^'"`;]*?\sfrom\s+)?['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]\s*\)/gm;
 
 function findImports(text: string, path: string): string[] {
   const importedFiles: string[] = [];

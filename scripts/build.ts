@@ -1,0 +1,65 @@
+/** Builds `dist` and `oclif.manifest.json`. It does not check types. */
+import { rm, writeFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import { Plugin } from '@oclif/core';
+import { build } from 'rolldown';
+import { dts } from 'rolldown-plugin-dts';
+import sbom from 'rollup-plugin-sbom';
+import { normalizePath } from 'vite';
+import { HOST_ENTRIES, programFiles } from '../src/harness/cluster/docker/image/program-files.ts';
+import { pageText } from './bundle-page.ts';
+import { writeBundle } from './bundle.ts';
+import { formatLicenses } from './licenses.ts';
+
+const root = normalizePath(fileURLToPath(new URL('..', import.meta.url)));
+const manifest = `${root}oclif.manifest.json`;
+
+for (const path of [manifest, `${root}dist`]) await rm(path, { recursive: true, force: true });
+await Promise.all([writeDeclarations(), writeCode()]);
+// This throws if the code for containers or remote hosts lacks a file or imports a package.
+for (const entries of [undefined, HOST_ENTRIES]) programFiles(`${root}dist/src`, entries, '.js');
+await writeManifest();
+
+/** Writes the playground and the bundle, with one SBOM for both. */
+async function writeCode(): Promise<void> {
+  type Options = NonNullable<Parameters<typeof sbom>[0]>;
+  const options: Options = {
+    outDir: '.',
+    outFilename: 'sbom.cdx',
+    includeWellKnown: false,
+    specVersion: '1.6',
+    saveTimestamp: false,
+  };
+  let beforeCollect: Options['beforeCollect'] = () => {};
+  const afterCollect: Options['afterCollect'] = ({ components }) => {
+    beforeCollect = (bom) => components.forEach((component) => bom.components.add(component));
+  };
+  const page = await pageText([sbom({ ...options, afterCollect })]);
+  const modules = await writeBundle(root, [sbom({ ...options, beforeCollect })]);
+  await writeFile(`${root}dist/page.html`, page);
+  await writeFile(`${root}dist/libraries.md`, formatLicenses(modules));
+}
+
+async function writeDeclarations(): Promise<void> {
+  const logger = { info() {}, warn() {}, error: console.error };
+  await build({
+    input: [`${root}src/api.ts`, `${root}src/api-check.ts`],
+    platform: 'node',
+    checks: { pluginTimings: false },
+    plugins: [dts({ tsconfig: `${root}tsconfig.build.json`, dtsOnly: true, logger })],
+    output: { dir: `${root}dist/src` },
+  });
+}
+
+/** With a manifest, oclif loads only the command that it runs. */
+async function writeManifest(): Promise<void> {
+  const plugin = new Plugin({
+    root,
+    type: 'core',
+    ignoreManifest: true,
+    errorOnManifestCreate: true,
+    respectNoCacheDefault: true,
+  });
+  await plugin.load();
+  await writeFile(manifest, JSON.stringify(plugin.manifest));
+}
