@@ -10,18 +10,20 @@ import { kubernetesRuntime } from '../src/harness/cluster/kubernetes/kubernetes-
 import {
   CONTEXT,
   ETCD,
+  ETCD_OUTAGE,
   fuzz,
+  getReadiness,
   install,
   kubectl,
   kubernetesSkipReason,
   listOwnNamespaces,
+  signalHermes,
   startHermes,
   startLab,
   writeNemesis,
 } from '../src/harness/cluster/kubernetes/lab.case.ts';
 import { surveyDeployment } from '../src/harness/cluster/kubernetes/survey.ts';
-import { findClusterProcesses, usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
-import { sendSignal } from '../src/harness/cluster/local/node-process.ts';
+import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
 import { killGroups } from '../src/harness/cluster/watchdog.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
@@ -82,32 +84,17 @@ describe.skipIf(problem !== undefined)(
         const survey = await surveyDeployment(settings);
         // The survey's watchdog would otherwise last as long as this process, and count as a leftover.
         await killGroups();
-        return kubernetesRuntime(survey, settings).runtime;
+        return kubernetesRuntime(survey, settings)[0];
       },
     });
 
     test('existing pods recover after kill -9, and their serializable reads are stale', async () => {
       const namespace = await installed;
       const existing = `${ADDRESS} --namespace ${namespace} --selector app=etcd --yes --time-limit 300`;
-      const nemesis = writeNemesis(dir, [
-        {
-          kind: 'partition',
-          links: [
-            ['etcd-0', 'etcd-1'],
-            ['etcd-0', 'etcd-2'],
-          ],
-        },
-        { kind: 'pause', nodes: ['etcd-2'] },
-      ]);
-      const jsonpath = '{.items[*].status.containerStatuses[0].ready}';
-      const readiness = (): Promise<string> =>
-        kubectl(namespace, ['get', 'pods', '--selector=app=etcd', `--output=jsonpath=${jsonpath}`]);
+      const nemesis = writeNemesis(dir, ETCD_OUTAGE);
+      const readiness = (): Promise<string> => getReadiness(namespace, 'app=etcd');
       const env = { HERMES_STATE: join(dir, 'killed') };
-      const killAll = (): void => {
-        // Stopping the processes first keeps the supervisor and the watchdogs from cleaning up.
-        for (const signal of ['SIGSTOP', 'SIGKILL'] as const)
-          for (const pid of findClusterProcesses(env.HERMES_STATE)) sendSignal(pid, signal);
-      };
+      const killAll = (): void => signalHermes(env.HERMES_STATE, 'SIGKILL');
       onTestFinished(killAll);
       const { child } = startHermes(
         dir,
@@ -126,7 +113,7 @@ describe.skipIf(problem !== undefined)(
         .toContain('Completed');
       const results = await fuzz(
         dir,
-        `${existing} --mode serializable --expect linearizable --nemesis partition:one --stop-on-violation --seed 2`,
+        `${existing} --mode serializable --expect linearizable --nemesis partition:one --stop-on-violation --keys 2 --rate 100 --seed 2`,
       );
       expect(results).toMatchObject({
         valid: false,

@@ -29,7 +29,7 @@ export async function examine(
   // The disk and loopback checks run alone so that other checks do not distort their timings.
   const state = await examineStateDirectory();
   const processes = process.platform === 'win32' ? [] : await examineProcesses();
-  const [namespaces, machineFaults, containers, compose, programs, remoteFindings, kubernetes] =
+  const [namespaces, machineFaults, containers, compose, programs, remoteFindings] =
     await Promise.all([
       examineNamespaces(),
       examineMachineFaults(),
@@ -37,7 +37,6 @@ export async function examine(
       examineCompose(),
       examinePrograms(),
       examineHosts(hosts),
-      examineKubernetes(context),
     ]);
   const localFindings = [
     ...machine,
@@ -49,7 +48,8 @@ export async function examine(
     compose,
     ...programs,
   ];
-  const findings = [...localFindings, ...remoteFindings, ...kubernetes];
+  const findings = [...localFindings, ...remoteFindings];
+  if (context !== undefined) findings.push(await examineKubernetes(context));
   return {
     ready: findings.every((finding) => finding.works || !finding.needed),
     runtimes: RUNTIMES.filter((name) => findings.some((f) => f.name === name && f.works)),

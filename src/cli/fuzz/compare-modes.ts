@@ -24,8 +24,8 @@ export async function compareModes(
   options: SessionOptions,
   modes: readonly string[],
 ): Promise<ModeComparison> {
-  const { request, seed = freshSeed(), junit, print } = options;
-  const { context } = await prepareTest(request);
+  const { seed = freshSeed(), junit, print } = options;
+  const { request, context } = await prepareTest(options.request);
   for (const mode of modes) planMode(mode, context);
   const runs: FuzzResult[] = [];
   const verdicts: Pick<Verdict, 'valid'>[] = [];

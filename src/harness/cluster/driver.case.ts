@@ -47,13 +47,13 @@ export function memberScript(host: string, port: number): string {
     })).listen(${port}, '${host}')`;
 }
 
-async function request(member: Endpoint, line: string, timeoutMs = 10_000): Promise<string> {
+export async function request(member: Endpoint, line: string, timeoutMs = 10_000): Promise<string> {
   const socket = await dial(member, AbortSignal.timeout(timeoutMs));
   socket.setTimeout(timeoutMs, () => socket.destroy(new Error('timeout'))).write(`${line}\n`);
   return text(socket);
 }
 
-function createTarget(command: string, env = {}): Target {
+export function createTarget(command: string, env = {}): Target {
   return {
     name: 'member',
     operations: [],

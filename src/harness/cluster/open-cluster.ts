@@ -13,7 +13,11 @@ import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo, RuntimeOptions, System, Target } from '../target.ts';
 import { ClusterSystem } from './cluster-system.ts';
 import type { SupervisorConfig } from './supervisor/supervisor-config.ts';
-import { requireSupervisor, startSupervisor } from './supervisor/supervisor-client.ts';
+import {
+  requireSupervisor,
+  startSupervisor,
+  type SupervisorClient,
+} from './supervisor/supervisor-client.ts';
 import { withTimeout } from './with-timeout.ts';
 import { clusterDir, FILES } from './state/state-directory.ts';
 import { buildNodeCommands } from '../target/node-commands.ts';
@@ -32,6 +36,7 @@ const STEP_TIMEOUTS_MS = { network: 30_000, start: 30_000, ready: 60_000 };
 const LOGIN_GRACE_MS = 10_000;
 /** The number of start attempts when a port turns out to be in use. */
 const MAX_ATTEMPTS = 3;
+const RECOVERY_TIMEOUT_MS = 30_000;
 
 /** The settings with which a kind of cluster starts. */
 export interface StartupSettings extends Pick<
@@ -113,7 +118,7 @@ export async function attachCluster(
 
 /** One run's connection to a cluster that other runs use too. `stop` leaves the cluster and the run's data. */
 export interface SharedSystem extends System {
-  removeData(): Promise<unknown>;
+  removeData(): Promise<readonly string[]>;
 }
 
 /** Sets up another run on a cluster that this process has started. */
@@ -125,7 +130,7 @@ export async function shareCluster(
 ): Promise<SharedSystem> {
   const client = await requireSupervisor(name);
   try {
-    const { nodes, capabilities } = await client.call('describe', {});
+    const { nodes, capabilities, layout } = await client.call('describe', {});
     await client.call('events', {});
     const infos = clientNodes(nodes.map((node) => ({ ...node, run, sharedWith: node.run })));
     await setUp(target, infos);
@@ -138,7 +143,12 @@ export async function shareCluster(
       capabilities,
       clientTimeoutMs,
     };
-    return Object.assign(new ClusterSystem(options), { removeData: () => tearDown(target, infos) });
+    return Object.assign(new ClusterSystem(options), {
+      removeData: () =>
+        layout?.kubernetes?.existing
+          ? healAndTearDown(client, target, infos)
+          : tearDown(target, infos),
+    });
   } catch (error) {
     client.close();
     throw error;
@@ -176,7 +186,9 @@ async function open(
       infos,
       capabilities: config.capabilities,
       clientTimeoutMs: options.clientTimeoutMs,
-      ...(isExisting && { teardown: async () => (mayHaveData ? tearDown(target, infos) : []) }),
+      ...(isExisting && {
+        teardown: async () => (mayHaveData ? healAndTearDown(client, target, infos) : []),
+      }),
     });
     onPhase(`${plural(count, layout === undefined ? 'replica' : 'service')} serving`);
     const stop = Promise.race([abortedPromise, rejectOnExit(system)]);
@@ -209,6 +221,20 @@ async function open(
     } else await system.stop();
     throw error;
   }
+}
+
+/** A run may be aborted during a fault, and its data can be removed only once the nodes serve again. */
+async function healAndTearDown(
+  client: SupervisorClient,
+  target: Target,
+  infos: readonly NodeInfo[],
+): Promise<string[]> {
+  // If the connection is closed, the supervisor is already healing the run's faults.
+  const { faults } = await client.call('describe', {}).catch(() => ({ faults: [] }));
+  for (const { id } of faults) client.call('undo', { id }).catch(() => {});
+  const deadline = AbortSignal.timeout(RECOVERY_TIMEOUT_MS);
+  await Promise.allSettled(infos.map((info) => untilReady(target, info, deadline)));
+  return tearDown(target, infos);
 }
 
 function buildPrograms(target: Target, infos: readonly NodeInfo[]): Record<NodeName, Programs> {

@@ -73,11 +73,16 @@ export class RoundRunner {
           (result, i) =>
             !(result instanceof Error) && cluster.survives((joined[i] as JoinedRun).setup, result),
         );
-      if (isReusable) await Promise.all(joined.map(({ system }) => system.removeData()));
       return attempts.map((each) =>
         each instanceof Error ? each : (results.shift() as FuzzResult | Error),
       );
     } finally {
+      // Pods that were already running outlive the hunt, and so would its data.
+      const isExisting = setup.context.services?.kubernetes?.existing === true;
+      const removals =
+        isReusable || isExisting ? joined.map(({ system }) => system.removeData()) : [];
+      const left = await Promise.all(removals);
+      if (isExisting) this.left.push(...left.flat());
       await Promise.all(joined.map(({ system }) => system.stop()));
       if (!isReusable) await this.#stopCluster();
     }

@@ -1,4 +1,4 @@
-/** Spreads the steps of a rolling upgrade over a fault schedule. */
+/** Builds the schedules whose faults wait for each other: rolling upgrades, and runs on Kubernetes. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault } from './fault.ts';
 
@@ -41,16 +41,22 @@ export function addUpgradeSteps(
   const stepBefore = (i: number): number =>
     i >= mixed ? nodes.length - 1 : Math.floor((i * (nodes.length - 1)) / mixed);
   const order = steps.flatMap((step, k) => [step, ...faults.filter((_, i) => stepBefore(i) === k)]);
-  return toSequence(order, faults);
+  return toSequence(order, faults, MIN_GAP_NS);
+}
+
+/** Lets the clients be served between faults. A Service reaches a new pod only some time after the pod is ready. */
+export function separateFaults(faults: readonly Fault[]): Fault[] {
+  const order = faults.map((fault) => ({ ...fault, recoveryNs: RECOVERY_NS }));
+  return toSequence(order, faults, WARM_UP_NS);
 }
 
 /** Makes each fault wait until the previous one has been healed. Each keeps the gap that it has in `faults`. */
-export function toSequence(order: readonly Fault[], faults = order): Fault[] {
-  let endNs = WARM_UP_NS - MIN_GAP_NS;
+function toSequence(order: readonly Fault[], faults: readonly Fault[], minGapNs: number): Fault[] {
+  let endNs = WARM_UP_NS - minGapNs;
   return order.map(({ preemptsAfterNs: _, ...fault }, position) => {
     const previous = faults.findLast(({ atNs }) => atNs < fault.atNs);
     const gapNs = previous === undefined ? 0 : fault.atNs - previous.atNs - previous.forNs;
-    const atNs = endNs + Math.max(MIN_GAP_NS, gapNs);
+    const atNs = endNs + Math.max(minGapNs, gapNs);
     endNs = atNs + fault.forNs;
     return { ...fault, id: position + 1, atNs, sequence: 0 };
   });

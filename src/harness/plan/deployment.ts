@@ -8,6 +8,7 @@ import {
   parseAddresses,
   openUnmanaged,
 } from '../cluster/open-unmanaged.ts';
+import type { Layout } from '../cluster/compose/layout.ts';
 import type { Survey } from '../cluster/kubernetes/survey.ts';
 import type { FaultKind } from '../nemesis/fault.ts';
 import { listNodes, type NodeGroups } from '../nemesis/groups.ts';
@@ -67,7 +68,10 @@ export async function resolveDeployment(
   { target: probe, simulator }: Subject,
   workload: Workload,
 ): Promise<Deployment> {
-  if (request.survey !== undefined) return kubernetesCluster(request, request.survey, probe);
+  if (request.survey !== undefined) {
+    const { kubernetesRuntime } = await import('../cluster/kubernetes/kubernetes-runtime.ts');
+    return deployLayout(...kubernetesRuntime(request.survey, request), probe);
+  }
   if (request.compose !== undefined) return composeCluster(request, request.compose, probe);
   if (request.address !== undefined) return externalCluster(request.address, probe);
   if (request.cluster !== undefined) return runningCluster(request, request.cluster, probe);
@@ -117,27 +121,23 @@ async function composeCluster(
 ): Promise<Deployment> {
   const { composeRuntime } = await import('../cluster/compose/compose-runtime.ts');
   const { runtime, layout, evidence, copied } = await composeRuntime({ ...request, compose });
+  return {
+    ...(await deployLayout(runtime, layout, target, copied)),
+    observeGroups: (run) => observeGroups(run, layout, evidence, request.groups),
+  };
+}
+
+async function deployLayout(
+  runtime: Runtime,
+  layout: Layout,
+  target: Target,
+  copied: readonly string[] = [],
+): Promise<Deployment> {
   const { endpoints, ...services } = layout;
   return {
     ...(await deployOn(runtime, target, listNodes(layout))),
     nodes: endpoints.map(({ name }) => name),
     services: { ...services, copied },
-    observeGroups: (run) => observeGroups(run, layout, evidence, request.groups),
-  };
-}
-
-async function kubernetesCluster(
-  request: PlanRequest,
-  survey: Survey,
-  target: Target,
-): Promise<Deployment> {
-  const { kubernetesRuntime } = await import('../cluster/kubernetes/kubernetes-runtime.ts');
-  const { runtime, layout } = kubernetesRuntime(survey, request);
-  const { endpoints, ...services } = layout;
-  return {
-    ...(await deployOn(runtime, target, listNodes(layout))),
-    nodes: endpoints.map(({ name }) => name),
-    services: { ...services, copied: [] },
   };
 }
 

@@ -11,7 +11,7 @@ import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { CHECKER_NAMES, LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
 import { MODEL_NAMES, isConsistencyModel } from '../../checkers/elle/models.ts';
-import { toSequence } from '../nemesis/upgrade-schedule.ts';
+import { separateFaults } from '../nemesis/upgrade-schedule.ts';
 import { scheduleEndNs } from '../nemesis/fault-schedule.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { given } from '../../base/given.ts';
@@ -80,7 +80,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const untilHealed =
     hasPods && drawn.length > 0 && (request.timeLimitS ?? request.ops) === undefined;
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
-  const faults = untilHealed && !isTimed ? toSequence(drawn) : drawn;
+  const faults = untilHealed && !isTimed ? separateFaults(drawn) : drawn;
   const isOpenEnded = upgrade !== undefined || untilHealed;
   // The steps of an upgrade have no fixed times to which bursts could be tied.
   const pacing = planPacing(

@@ -1,14 +1,10 @@
 /** Explains why pods do not start. Kubernetes itself retries forever. */
 import { suggestFix } from './kubectl.ts';
-import { type ApiEvent, type ContainerStatus, findCondition, type Pod } from './objects.ts';
+import type { ApiEvent, ContainerStatus, Pod } from './objects.ts';
+import { findCondition, findExit, listStatuses } from './objects.ts';
 
-export interface Problem {
-  /** The problem is final once this object has had one for `graceMs`. */
-  readonly subject: string;
-  readonly graceMs: number;
-  readonly message: string;
-  readonly fix: string;
-}
+/** A problem is final once its subject has had one for `graceMs`. */
+export type Problem = Readonly<{ subject: string; text: string; fix: string; graceMs: number }>;
 
 const GRACE_MS = 10_000;
 /** A provisioner may need minutes for a volume, and an autoscaler for a node. */
@@ -19,83 +15,52 @@ const MAX_RESTARTS = 3;
 
 export const BUILD_AGENT =
   'Build it with hermes agent-image NAME, push it or load it into the nodes, and pass --agent-image NAME.';
+const LOAD_IMAGE = 'Check its name and the imagePullSecrets, or load it into the nodes.';
+const CORRECT = 'Correct its manifest, and include the objects that it refers to.';
 
-/** `events` must be in the order of their last occurrence. */
 export function diagnosePod(pod: Pod, events: readonly ApiEvent[]): Problem[] {
-  const { name: subject, uid } = pod.metadata;
-  const { initContainerStatuses = [], containerStatuses = [], phase } = pod.status;
-  const problems = [...initContainerStatuses, ...containerStatuses].flatMap((status) =>
-    diagnoseContainer(subject, status),
-  );
-  const last = events.findLast(({ involvedObject }) => involvedObject.uid === uid);
-  const isBlocked = last?.reason === 'FailedMount' || last?.reason === 'FailedCreatePodSandBox';
-  const cause = findCondition(pod, 'PodScheduled', 'False') ?? (isBlocked ? last : undefined);
-  if (phase !== 'Pending' || cause === undefined) return problems;
-  const isAboutVolumes = /volume/i.test(cause.message ?? '');
-  const isProvisioning = events.some(
-    ({ reason = '', involvedObject }) =>
-      PROVISIONING.test(reason) && (involvedObject.uid === uid || (isAboutVolumes && !isBlocked)),
-  );
-  const fix = isAboutVolumes
+  const { name, uid } = pod.metadata;
+  const own = events.filter(({ involvedObject }) => involvedObject.uid === uid);
+  const isBlocked = /^Failed(?:Mount|CreatePodSandBox)$/.test(own.at(-1)?.reason ?? '');
+  const cause = (isBlocked ? own.at(-1) : findCondition(pod, 'PodScheduled', 'False'))?.message;
+  if (pod.status.phase !== 'Pending' || cause === undefined)
+    return listStatuses(pod).flatMap((status) => diagnoseContainer(name, status));
+  const needsVolume = /volume/i.test(cause);
+  const related = needsVolume && !isBlocked ? events : own;
+  const isSlow = related.some(({ reason = '' }) => PROVISIONING.test(reason));
+  const fix = needsVolume
     ? 'Check that its Secrets, ConfigMaps and storage classes exist, and that the cluster can provide its volumes.'
     : 'Lower its resource requests, relax its affinity rules, or add nodes.';
-  const message = `the pod ${subject} stays pending: ${cause.message?.replace(/ (?:preemption:|no new claims).*/, '')}`;
-  return [{ subject, graceMs: isProvisioning ? PROVISIONING_MS : GRACE_MS, message, fix }];
+  const text = `stays pending: ${cause.replace(/ (?:preemption:|no new claims).*/, '')}`;
+  return [{ subject: `the pod ${name}`, text, fix, graceMs: isSlow ? PROVISIONING_MS : GRACE_MS }];
 }
 
-export function diagnoseContainer(
-  pod: string,
-  { name, image, state, lastState, restartCount }: ContainerStatus,
-): Problem[] {
+export function diagnoseContainer(pod: string, status: ContainerStatus): Problem[] {
+  const { name, image, state, restartCount } = status;
   const { reason = '', message = reason } = state.waiting ?? {};
-  const report = (graceMs: number, text: string, fix: string): Problem[] => [
-    {
-      subject: `${pod}/${name}`,
-      graceMs,
-      message: text,
-      fix: name.startsWith('hermes-') ? BUILD_AGENT : fix,
-    },
+  const subject = name === pod ? `the pod ${pod}` : `the container ${name} of ${pod}`;
+  const report = (text: string, fix = CORRECT, graceMs = 0): Problem[] => [
+    { subject, text, fix: name.startsWith('hermes-') ? BUILD_AGENT : fix, graceMs },
   ];
-  if (/Image/.test(reason))
-    return report(
-      0,
-      `the pod ${pod} cannot pull the image ${image}: ${message}`,
-      'Check its name and the imagePullSecrets, or load it into the nodes (kind load docker-image).',
-    );
+  if (/Image/.test(reason)) return report(`cannot pull ${image}: ${message}`, LOAD_IMAGE);
   if (reason.startsWith('CreateContainer'))
-    return report(
-      GRACE_MS,
-      `the container ${name} of ${pod} cannot be created: ${message}`,
-      'Correct its manifest, and include the objects that it refers to.',
-    );
-  const exit = state.terminated ?? lastState?.terminated;
-  if (exit === undefined || exit.exitCode === 0 || state.running !== undefined) return [];
-  if (exit.reason === 'StartError')
-    return report(
-      0,
-      `the container ${name} of ${pod} cannot start: ${exit.message}`,
-      'Check its command.',
-    );
-  return restartCount < MAX_RESTARTS
-    ? []
-    : report(
-        0,
-        `the container ${name} of ${pod} keeps exiting with code ${exit.exitCode}.`,
-        `See nodes/${pod}.log in the run's directory.`,
-      );
+    return report(`cannot start: ${message}`, CORRECT, GRACE_MS);
+  const exit = state.running === undefined ? findExit(status) : undefined;
+  if (exit?.reason === 'StartError') return report(`cannot start: ${exit.message}`);
+  if (reason !== 'CrashLoopBackOff' || restartCount < MAX_RESTARTS) return [];
+  return report(
+    `keeps exiting with code ${exit?.exitCode}.`,
+    "See its log in the run's directory.",
+  );
 }
 
 /** Finds the controllers whose pods were rejected at admission, and the Jobs that have failed. */
 export function diagnoseControllers(events: readonly ApiEvent[]): Problem[] {
-  const latest = new Map(
-    events.map((event) => [`${event.involvedObject.kind}/${event.involvedObject.name}`, event]),
-  );
-  return [...latest]
-    .filter(([, { reason }]) => reason === 'FailedCreate' || reason === 'BackoffLimitExceeded')
-    .map(([subject, { message = '' }]) => ({
-      subject,
-      graceMs: GRACE_MS,
-      message: `${subject} failed: ${message}`,
-      fix: suggestFix(message) ?? 'Correct its manifest.',
-    }));
+  const bySubject = Map.groupBy(events, ({ involvedObject: { kind, name } }) => `${kind}/${name}`);
+  return [...bySubject].flatMap(([subject, list]) => {
+    const { reason, message = '' } = list.at(-1) as ApiEvent;
+    if (reason !== 'FailedCreate' && reason !== 'BackoffLimitExceeded') return [];
+    const fix = suggestFix(message) ?? CORRECT;
+    return [{ subject, text: `failed: ${message}`, fix, graceMs: GRACE_MS }];
+  });
 }

@@ -1,56 +1,35 @@
 /** Runs the user's `kubectl`, which brings their authentication plugins. Every call names the context. */
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import type { ChildProcessWithoutNullStreams as Child } from 'node:child_process';
 import { delimiter, resolve } from 'node:path';
 import { redact } from '../../../base/secrets.ts';
 import { UserError } from '../../../base/user-error.ts';
+import { type ObservedChild, observeChild } from '../observe-child.ts';
 import { type ProgramResult, runProgram } from '../run-program.ts';
 import { spawnGroup } from '../watchdog.ts';
 
-export interface Connection {
-  readonly context: string;
-  /** The value of KUBECONFIG, with absolute paths because the supervisor has another working directory. */
-  readonly kubeconfig: string | undefined;
-}
+/** `kubeconfig` is KUBECONFIG with absolute paths, because the supervisor has another working directory. */
+export type Connection = { readonly context: string; readonly kubeconfig: string | undefined };
+/** A string is split at its spaces, which the names of Kubernetes objects never contain. */
+type Command = string | readonly string[];
+/** `ended` resolves with the error that describes the end of the command. */
+export type Stream = Pick<ObservedChild, 'end'> & { child: Child; ended: Promise<UserError> };
 
-export const INSTALL_KUBECTL =
-  'Install kubectl 1.33 or later: https://kubernetes.io/docs/tasks/tools/';
-export const GRANT_ROLE =
-  'Ask an administrator for the permissions in examples/kubernetes/rbac.yaml.';
-const TIMEOUT_MS = 60_000;
-
-const FIXES: readonly (readonly [RegExp, string])[] = [
-  [
-    /PodSecurity/,
-    'Change the label pod-security.kubernetes.io/enforce of the namespace, or the securityContext of the pod.',
-  ],
-  [/forbidden: User|attempting to grant/, GRANT_ROLE],
-  [/context.*(?:does not exist|not found)/, 'List the contexts with: kubectl config get-contexts'],
-  [
-    /refused|Unable to connect|logged in|no response/,
-    'Check that the cluster is running and that you are logged in.',
-  ],
-];
+export const GRANT_ROLE = 'Ask for the permissions in examples/kubernetes/rbac.yaml.';
+const NAME_CONTEXT = 'Pass one from "kubectl config get-contexts" to --context.';
 
 export function toConnection(context: string): Connection {
+  // kubectl would take an empty name for the current context.
+  if (!context) throw new UserError('hermes never uses the current context.', NAME_CONTEXT);
   const files = process.env['KUBECONFIG']?.split(delimiter).filter(Boolean);
   return { context, kubeconfig: files?.map((file) => resolve(file)).join(delimiter) };
 }
 
-export function suggestFix(message: string): string | undefined {
-  return FIXES.find(([pattern]) => pattern.test(message))?.[1];
-}
-
-/** Reduces stderr to its errors. kubectl may quote a whole object, which may be a Secret. */
-export function summarizeErrors(stderr: string): string {
-  const lines = stderr.split('\n').filter((line) => !/^(?:[EWI]\d{4} |Warning:|\s*$)/.test(line));
-  const errors = lines
-    .slice(0, 3)
-    .map((line) =>
-      line
-        .replace(/^(?:error|Error from server[^:]*): (?:error when \w+ "STDIN": )?/, '')
-        .replace(/(?:\{"|map\[).*/, '…'),
-    );
-  return redact(errors.join('; '));
+export function suggestFix(reason: string): string | undefined {
+  if (/PodSecurity/.test(reason)) return "Adapt the pod, or the namespace's Pod Security level.";
+  if (/forbidden: User|attempting to grant/.test(reason)) return GRANT_ROLE;
+  if (/context.*(?:does not exist|not found)/.test(reason)) return NAME_CONTEXT;
+  const isDown = /refused|Unable to connect|logged in|no response/.test(reason);
+  return isDown ? 'Check that the cluster is running and that you are logged in.' : undefined;
 }
 
 export class Kubectl {
@@ -58,74 +37,59 @@ export class Kubectl {
   readonly env: NodeJS.ProcessEnv;
 
   constructor({ context, kubeconfig }: Connection, namespace?: string) {
-    // kubectl would take an empty name for the current context.
-    if (context === '')
-      throw new UserError(
-        'hermes never uses the current Kubernetes context implicitly.',
-        'Name one with --context. To list them: kubectl config get-contexts',
-      );
-    this.argv = [
-      'kubectl',
-      `--context=${context}`,
-      ...(namespace ? [`--namespace=${namespace}`] : []),
-    ];
+    this.argv = ['kubectl', '--context', context, ...(namespace ? ['-n', namespace] : [])];
     this.env = { ...process.env, KUBECONFIG: kubeconfig };
   }
 
-  async attempt(args: readonly string[], input?: string | Uint8Array): Promise<ProgramResult> {
-    const result = await runProgram([...this.argv, ...args], {
-      env: this.env,
-      input,
-      timeoutMs: TIMEOUT_MS,
-    });
-    if (result.missing) throw new UserError('kubectl is not installed.', INSTALL_KUBECTL);
+  async attempt(command: Command, input?: string | Uint8Array): Promise<ProgramResult> {
+    const args = typeof command === 'string' ? command.split(' ') : command;
+    const options = { env: this.env, input, timeoutMs: 60_000 };
+    const result = await runProgram([...this.argv, ...args], options);
+    if (result.missing) throw new UserError('kubectl was not found.', 'Install 1.33 or later.');
     return result;
   }
 
   /** Returns stdout. Throws a `UserError` that says that `action` failed, and why. */
-  async run(action: string, args: readonly string[], input?: string | Uint8Array): Promise<string> {
-    const { succeeded, stdout, stderr, status } = await this.attempt(args, input);
-    if (succeeded) return stdout;
-    const reason = summarizeErrors(stderr) || status;
-    throw new UserError(`cannot ${action}: ${reason}`, suggestFix(reason));
+  async run(action: string, command: Command, input?: string | Uint8Array): Promise<string> {
+    const { succeeded, stdout, stderr, status } = await this.attempt(command, input);
+    if (!succeeded) throw toError(action, stderr, status);
+    return stdout;
   }
 
   /** Returns the objects that exist among those that the arguments select. */
   async get<T>(resource: string, ...args: readonly string[]): Promise<T[]> {
-    const json = await this.run(`read ${resource}`, [
-      'get',
-      resource,
-      ...args,
-      '--ignore-not-found',
-      '--output=json',
-    ]);
-    const result = JSON.parse(json || '{"items": []}') as T & { items?: T[] };
-    return result.items ?? [result];
+    const command = ['get', resource, ...args, '--ignore-not-found', '--output=json'];
+    const result = JSON.parse((await this.run(`read ${resource}`, command)) || '{"items": []}');
+    return (result.items ?? [result]) as T[];
   }
 
-  async create(what: string, items: readonly object[]): Promise<void> {
-    await this.run(
-      `create ${what}`,
-      ['create', '--filename=-'],
-      items.map((item) => JSON.stringify(item)).join('\n'),
-    );
+  async create(what: string, ...items: readonly object[]): Promise<void> {
+    const input = items.map((item) => JSON.stringify({ apiVersion: 'v1', ...item })).join('\n');
+    await this.run(`create ${what}`, 'create --filename=-', input);
   }
 
   async fetchVersion(): Promise<string> {
-    const json = await this.run('reach the cluster', [
-      'get',
-      '--raw=/version',
-      '--request-timeout=15s',
-    ]);
+    const json = await this.run('reach the cluster', 'get --raw=/version --request-timeout=15s');
     return (JSON.parse(json) as { gitVersion: string }).gitVersion;
   }
 
-  async can(verb: string, resource: string): Promise<boolean> {
-    return (await this.attempt(['auth', 'can-i', verb, resource])).succeeded;
+  async can(permission: string): Promise<boolean> {
+    return (await this.attempt(`auth can-i ${permission}`)).succeeded;
   }
 
   /** Starts a command that does not outlive this process. */
-  spawn(args: readonly string[]): ChildProcessWithoutNullStreams {
-    return spawnGroup([...this.argv, ...args], { env: this.env }) as ChildProcessWithoutNullStreams;
+  stream(action: string, command: string): Stream {
+    const child = spawnGroup([...this.argv, ...command.split(' ')], { env: this.env }) as Child;
+    const { ended, output, end } = observeChild(child);
+    return { child, end, ended: ended.then(() => toError(action, output(), 'disconnected')) };
   }
+}
+
+function toError(action: string, stderr: string, status: string): UserError {
+  const errors = stderr
+    .replaceAll(/^(?:[EWI]\d{4} |Warning:).*|^error[^:]*: (?:error when \w+ "STDIN": )?/gim, '')
+    // kubectl may quote a whole object, which may be a Secret.
+    .replaceAll(/(?:\{\\?"|map\[).*/g, '…');
+  const reason = redact(errors.trim().split(/\n+/, 3).join('; ')) || status;
+  return new UserError(`cannot ${action}: ${reason}`, suggestFix(reason));
 }

@@ -1,265 +1,165 @@
 /** The driver of pods on Kubernetes. Clients reach them through a gateway pod, and faults come from agents inside them. */
 import { once } from 'node:events';
-import type { Server } from 'node:http';
+import { mkdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { NodeName } from '../../../base/operation.ts';
 import { rememberSecrets } from '../../../base/secrets.ts';
-import { UserError } from '../../../base/user-error.ts';
 import { createGateway } from '../compose/gateway.ts';
-import type { Layout } from '../compose/layout.ts';
 import { INSIDE, insideEntry } from '../docker/inside-paths.ts';
 import { Tunnel } from '../docker/tunnel.ts';
 import type { Driver, DriverConfig, Emit, MemberSpec, Placement, Signal } from '../driver.ts';
-import { observeChild } from '../observe-child.ts';
+import { KeyedMutex } from '../keyed-mutex.ts';
 import { PEER_PORT } from '../ports.ts';
 import { FILES } from '../state/state-directory.ts';
-import type { Problem } from './diagnose.ts';
-import { suggestFix, summarizeErrors } from './kubectl.ts';
-import { GATEWAY } from './leftovers.ts';
-import { hasStableNames, isService } from './members.ts';
+import { GATEWAY } from './agent-specs.ts';
+import type { KubernetesConfig } from './kubernetes-runtime.ts';
+import { hasStableNames } from './members.ts';
 import { Namespace } from './namespace.ts';
-import { findOwner, hasEnded, type Pod } from './objects.ts';
-import { PodMember } from './pod-member.ts';
-import type { Survey } from './survey.ts';
-
-export interface KubernetesConfig extends Survey {
-  readonly layout: Layout;
-  /** The secrets to mask in the logs. */
-  readonly secrets: readonly string[];
-  /** Whether pods get agents only once a fault needs them. */
-  readonly defersAgents: boolean;
-}
+import { findOwner, isLive, keepsRunning, nameObject, type Pod } from './objects.ts';
+import { type DriverContext, PodMember } from './pod-member.ts';
 
 /** Some systems never report their standbys as ready, so the wait for readiness is bounded. */
 const READY_MS = 60_000;
 
 export default function createDriver(config: DriverConfig<KubernetesConfig>, emit: Emit): Driver {
   for (const secret of config.options.secrets) rememberSecrets({ SECRET: secret });
-  return new KubernetesDriver(config, emit);
+  return new KubernetesDriver({ ...config, emit, namespace: new Namespace(config.options) });
 }
 
 class KubernetesDriver implements Driver {
-  readonly #config: DriverConfig<KubernetesConfig>;
-  readonly #emit: Emit;
-  readonly #namespace: Namespace;
-  /** A node without an entry is a Service. */
-  readonly #members = new Map<NodeName, PodMember>();
+  readonly #context: DriverContext;
+  readonly #mutex = new KeyedMutex();
+  #members: readonly PodMember[] = [];
   #tunnel: Tunnel | undefined;
-  #gateway: Server | undefined;
 
-  constructor(config: DriverConfig<KubernetesConfig>, emit: Emit) {
-    this.#config = config;
-    this.#emit = emit;
-    this.#namespace = new Namespace(config.options);
+  constructor(context: DriverContext) {
+    this.#context = context;
   }
 
   async create(specs: readonly MemberSpec[]): Promise<readonly Placement[]> {
-    const [namespace, { logDir, options }] = [this.#namespace, this.#config];
-    const context = {
-      namespace,
-      logDir,
-      emit: this.#emit,
-      isPrivileged: options.isPrivileged,
-      isExisting: options.objects === undefined,
-    };
-    for (const member of options.members)
-      this.#members.set(
-        member.name,
-        new PodMember(member, {
-          ...context,
-          isTested: !options.layout.spared.includes(member.name),
-        }),
-      );
+    const { namespace, logDir, options, emit } = this.#context;
+    mkdirSync(logDir, { recursive: true });
+    const members = options.members.map((member) => new PodMember(member, this.#context));
+    this.#members = members;
     namespace.pods.onChange = () => this.#assignPods();
-    namespace.events.onChange = (event) =>
-      event && this.#members.forEach((member) => member.handleEvent(event));
+    namespace.events.onChange = (event) => event && members.map((each) => each.handleEvent(event));
     await namespace.open(true);
     await Promise.all([this.#openTunnel(), this.#awaitPods()]);
-    namespace.onLost = ({ message }) => this.#emit({ type: 'lost', reason: message });
+    const { signal } = namespace.lifetime;
+    signal.throwIfAborted();
+    signal.addEventListener('abort', () => emit({ type: 'lost', reason: signal.reason.message }));
     return specs.map(({ node }) => {
-      const addresses = this.#members.get(node)?.addresses ?? [];
+      const addresses = this.#find(node)?.addresses ?? [];
       return { node, host: addresses[0] ?? '', peerPort: PEER_PORT, addresses, dataDir: '' };
     });
   }
 
   async start(node: NodeName): Promise<void> {
-    if (this.#members.has(node)) await this.#member(node).start();
-    else this.#emit({ type: 'state', node, state: 'running' });
+    if (!this.#find(node)) this.#context.emit({ type: 'state', node, state: 'running' });
+    await this.#find(node)?.start();
   }
 
-  async signal(node: NodeName, signal: Signal): Promise<boolean> {
-    return this.#member(node).signal(signal);
+  signal(node: NodeName, signal: Signal): Promise<boolean> {
+    return this.#mutex.run(node, async () => this.#find(node)?.signal(signal) ?? false);
   }
 
   async exec(node: NodeName, argv: readonly string[], input?: string): Promise<string> {
-    return this.#member(node).exec(argv, input);
+    return this.#find(node)?.exec(argv, input) ?? '';
   }
 
   forward(client: Socket, node: NodeName): void {
     const host = this.#resolve(node);
-    const port = this.#config.options.layout.endpoints.find(({ name }) => name === node)?.port;
+    const port = this.#context.options.layout.endpoints.find(({ name }) => name === node)?.port;
     if (host === undefined || port === undefined) client.destroy();
     else this.#tunnel?.forward(client, { host, port });
   }
 
-  async replace(
-    nodes: readonly NodeName[],
-    how: 'delete' | 'rollout',
-  ): Promise<readonly NodeName[]> {
-    const members = nodes
-      .map((node) => this.#member(node))
-      .filter((member) => member.markOutdated());
-    if (members.length === 0) return [];
-    const { kubectl } = this.#namespace;
-    if (how === 'delete')
-      await kubectl.run('delete a pod', [
-        'delete',
-        'pods',
-        ...members.map(({ pod }) => `${pod?.metadata.name}`),
-        '--wait=false',
-      ]);
-    else
-      await kubectl.run('restart a workload', [
-        'rollout',
-        'restart',
-        ...new Set(members.map(({ spec }) => `${spec.owner}`)),
-      ]);
-    await this.#namespace.until('the deletion of a pod', () =>
-      members.some(({ isDeleted }) => isDeleted),
+  async replace(nodes: readonly NodeName[], how: 'delete' | 'rollout'): Promise<NodeName[]> {
+    const { namespace } = this.#context;
+    const live = this.#members.filter(({ spec, pod }) => nodes.includes(spec.name) && isLive(pod));
+    if (live.length === 0) return [];
+    for (const member of live) member.outdated = member.pod?.metadata.uid;
+    const deletion = ['delete', 'pods', '--wait=0', ...live.map(({ pod }) => pod?.metadata.name)];
+    const rollout = ['rollout', 'restart', ...new Set(live.map(({ spec }) => spec.owner))];
+    await namespace.kubectl.run('replace pods', (how === 'delete' ? deletion : rollout).join(' '));
+    await namespace.until('a pod to shut down', () =>
+      live.some(({ pod, outdated }) => !isLive(pod) || pod?.metadata.uid !== outdated),
     );
-    return members.map(({ spec }) => spec.name);
+    return live.map(({ spec }) => spec.name);
   }
 
   async awaitReplacement(node: NodeName): Promise<void> {
-    return this.#member(node).awaitReplacement();
+    await this.#find(node)?.awaitRecovery(this.#find(node)?.outdated);
   }
 
   destroy(): Promise<readonly string[]> {
-    const leftovers = this.#namespace.close();
-    this.#gateway?.close();
-    this.#tunnel?.close();
-    return leftovers;
+    return this.#context.namespace.close(true);
   }
 
-  #member(node: NodeName): PodMember {
-    const member = this.#members.get(node);
-    if (member === undefined) throw new Error(`${node} is not a pod`);
-    return member;
+  /** Returns undefined for a Service. */
+  #find(node: NodeName): PodMember | undefined {
+    return this.#members.find(({ spec }) => spec.name === node);
   }
 
   /** Gives each member the pod of its name or, if its controller chooses new names, one that has no member yet. */
   #assignPods(): void {
-    const pods = this.#namespace.pods.objects;
-    const members = [...this.#members.values()];
-    const isLive = (pod: Pod | undefined): boolean =>
-      pod !== undefined && !pod.metadata.deletionTimestamp && !hasEnded(pod);
-    const taken = new Set([
-      ...this.#members.keys(),
-      ...this.#config.options.excluded.map(({ name }) => name),
-      ...members.map(({ pod }) => pod?.metadata.name),
-    ]);
-    const free = new Set(
-      [...pods.values()].filter(
-        (pod) => isLive(pod) && isService(pod) && !taken.has(pod.metadata.name),
-      ),
-    );
-    for (const member of members) {
-      const { name, owner } = member.spec;
-      const own = pods.get(name) ?? pods.get(member.pod?.metadata.name ?? name);
-      const successor =
-        isLive(own) || hasStableNames(owner)
-          ? undefined
-          : [...free].find(({ metadata }) => findOwner(metadata) === owner);
-      if (successor !== undefined) free.delete(successor);
-      member.update(successor ?? own);
+    const { namespace, options, emit } = this.#context;
+    const pods = namespace.pods.items
+      .filter(({ metadata }) => !options.excluded.some(({ name }) => name === metadata.name))
+      .filter(keepsRunning);
+    const byOwner = Map.groupBy(pods, ({ metadata }) => findOwner(metadata));
+    const belongs = ({ metadata: { name } }: Pod, { spec, pod }: PodMember): boolean =>
+      name === spec.name || name === pod?.metadata.name;
+    const isFree = (pod: Pod): boolean =>
+      isLive(pod) && !this.#members.some((each) => belongs(pod, each));
+    for (const member of this.#members) {
+      const siblings = byOwner.get(member.spec.owner) ?? [];
+      const own = siblings.find((pod) => belongs(pod, member));
+      const isVacant = !isLive(own) && !hasStableNames(member.spec.owner);
+      member.update((isVacant && siblings.find(isFree)) || own);
     }
-    for (const { metadata, status } of free) {
-      const owner = findOwner(metadata);
-      if (status.podIP && owner && members.some(({ spec }) => spec.owner === owner))
-        this.#emit({
+    for (const { owner } of options.members)
+      if (owner && byOwner.get(owner)?.some((pod) => pod.status.podIP && isFree(pod)))
+        emit({
           type: 'note',
-          text: `${owner} ran an additional pod, which no fault affects until it replaces another`,
+          text: `faults missed a pod of ${owner} while it was an extra replica`,
         });
-    }
   }
 
   async #awaitPods(): Promise<void> {
-    const namespace = this.#namespace;
-    const members = [...this.#members.values()];
-    const isOwn = this.#config.options.objects !== undefined;
-    const diagnose = (): Problem[] =>
-      namespace.diagnose(isOwn ? undefined : members.flatMap(({ pod }) => pod ?? []));
-    await namespace.until(
-      'the pods to run',
-      () => members.every(({ isRunning }) => isRunning),
-      diagnose,
-    );
-    const deadline = performance.now() + READY_MS;
-    await namespace.until(
-      'the pods to be ready',
-      () =>
-        members.every((member) =>
-          performance.now() < deadline ? member.isReady : member.isRunning,
-        ),
-      diagnose,
-    );
-    const jobs =
-      this.#config.options.objects?.filter(
-        ({ kind, metadata }) => kind === 'Job' && metadata.name,
-      ) ?? [];
-    const hasCompleted = (job: string): boolean =>
-      [...namespace.events.objects.values()].some(
-        ({ involvedObject, reason }) => involvedObject.name === job && reason === 'Completed',
+    const [{ namespace, options }, members] = [this.#context, this.#members];
+    const until = (what: string, check: () => boolean): Promise<void> =>
+      namespace.until(what, check, () =>
+        namespace.diagnose(options.objects ? undefined : members.flatMap(({ pod }) => pod ?? [])),
       );
-    await namespace.until(
-      'the Jobs to complete',
-      () => jobs.every(({ metadata }) => hasCompleted(metadata.name)),
-      diagnose,
-    );
-    await Promise.all(members.map((member) => this.#startAgents(member)));
-  }
-
-  /** An agent takes a second or two to start, which would otherwise shorten the first fault. */
-  async #startAgents(member: PodMember): Promise<void> {
-    const { layout, signals, isPrivileged, defersAgents } = this.#config.options;
-    if (defersAgents || layout.spared.includes(member.spec.name)) return;
-    await Promise.all([
-      isPrivileged && member.exec(['ss', '-V']),
-      signals === true && layout.aimed.includes(member.spec.name) && member.prepareSignals(),
-    ]);
+    await until('all pods to run', () => members.every(({ isRunning }) => isRunning));
+    const deadline = performance.now() + READY_MS;
+    await until('all pods to be ready', () => members.every((each) => each.isReady(deadline)));
+    const jobs = options.objects?.filter(({ kind }) => kind === 'Job').map(nameObject) ?? [];
+    await until(`${jobs.join(', ')} to complete`, () => {
+      const events = namespace.events.items.filter(({ reason }) => reason === 'Completed');
+      return events.length >= jobs.length;
+    });
   }
 
   /** The tunnel uses `exec`, because the output of an attached process would also go to the pod's log. */
   async #openTunnel(): Promise<void> {
-    const child = this.#namespace.kubectl.spawn([
-      'exec',
-      '--stdin',
-      GATEWAY,
-      `--container=${GATEWAY}`,
-      '--',
-      INSIDE.node,
-      insideEntry('tunnel'),
-    ]);
-    const { ended, output } = observeChild(child);
-    const failure = ended.then(() => {
-      const reason = summarizeErrors(output()) || 'the connection ended';
-      return new UserError(`cannot reach the gateway pod: ${reason}`, suggestFix(reason));
-    });
-    void failure.then((error) => this.#namespace.fail(error));
+    const { namespace, dir } = this.#context;
+    const command = `exec -i ${GATEWAY} -c ${GATEWAY} -- ${INSIDE.node} ${insideEntry('tunnel')}`;
+    const { child, ended } = namespace.kubectl.stream('reach the gateway pod', command);
+    void ended.then((error) => namespace.lifetime.abort(error));
     this.#tunnel = new Tunnel(child.stdout, child.stdin);
-    await this.#tunnel.opened().catch(async () => Promise.reject(await failure));
-    this.#gateway = createGateway(this.#tunnel, (host) => this.#resolve(host));
-    await once(this.#gateway.listen(FILES.gateway(this.#config.dir)), 'listening');
+    await this.#tunnel.opened().catch(async () => Promise.reject(await ended));
+    const gateway = createGateway(this.#tunnel, (host) => this.#resolve(host));
+    await once(gateway.listen(FILES.gateway(dir)), 'listening');
   }
 
   /** The hosts of `--address` always lead into this namespace. Any other host comes from a server's redirect. */
   #resolve(host: string): string | undefined {
-    const endpoint = this.#config.options.layout.endpoints.find(
-      (each) => each.host === host || each.name === host,
-    );
-    const member = this.#members.get(endpoint?.name ?? host);
-    if (member !== undefined)
-      return member.addresses.find((address) => address === member.pod?.status.podIP);
-    return endpoint === undefined ? host : `${endpoint.name}.${this.#namespace.name}.svc`;
+    const { namespace, options } = this.#context;
+    const node = options.layout.endpoints.find((each) => each.host === host)?.name;
+    const member = this.#find(node ?? host);
+    if (member) return member.addresses.find((each) => each === member.pod?.status.podIP);
+    return node === undefined ? host : `${node}.${namespace.name}.svc`;
   }
 }

@@ -1,81 +1,60 @@
 /** The runtime of `--kubernetes` and `--selector`. */
 import { fromKeys } from '../../../base/from-keys.ts';
 import { listSecrets } from '../../../base/secrets.ts';
+import type { PlanRequest } from '../../plan/plan-request.ts';
 import type { Runtime } from '../../target.ts';
-import { parseAddressList } from '../../target/address.ts';
 import type { Layout } from '../compose/layout.ts';
 import { createRuntime } from '../create-runtime.ts';
-import type { KubernetesConfig } from './kubernetes-driver.ts';
 import { planLayout } from './layout.ts';
 import { rememberObjectSecrets } from './secrets.ts';
-import type { KubernetesSettings, Survey } from './survey.ts';
+import type { Survey } from './survey.ts';
+
+/** With `defersAgents`, a pod gets an agent only once a fault needs it. */
+export type KubernetesConfig = Survey & {
+  layout: Layout;
+  secrets: string[];
+  defersAgents: boolean;
+};
 
 /** The driver's own timeouts are shorter, and name the cause. */
 const TIMEOUTS_MS = { network: 1_200_000, start: 600_000, ready: 120_000 };
+const UNSUPPORTED = ['member', 'clock', 'disk', 'power', 'corrupt', 'messages'];
 
-export function kubernetesRuntime(
-  survey: Survey,
-  settings: KubernetesSettings,
-): { readonly runtime: Runtime; readonly layout: Layout } {
+export function kubernetesRuntime(survey: Survey, request: PlanRequest): [Runtime, Layout] {
   const { objects, members, packets, context } = survey;
   objects?.forEach(rememberObjectSecrets);
-  const roles = planLayout(survey, parseAddressList(settings.address ?? '').hosts, settings);
-  const kubernetes = {
-    existing: objects === undefined,
-    volatile: members
-      .filter(
-        ({ name, isPersistent }) =>
-          !isPersistent && roles.data?.includes(name) && roles.aimed.includes(name),
-      )
-      .map(({ name }) => name),
-  };
-  const layout = { ...roles, kubernetes };
+  const roles = planLayout(survey, request, request.address);
+  const durable = members.filter(({ isPersistent }) => isPersistent).map(({ name }) => name);
+  const volatile = (roles.data ?? []).filter((name) => !durable.includes(name));
+  const layout = { ...roles, kubernetes: { existing: !objects, volatile } };
+  const defersAgents = !objects && request.nemesis?.includes('none') === true;
   const runtime = createRuntime({ name: 'kubernetes', isRemote: async () => true }, async () => ({
-    ...{
-      driver: 'kubernetes/kubernetes-driver',
-      layout,
-      packets,
-      timeoutsMs: TIMEOUTS_MS,
-      hasControllers: true,
-    },
+    ...{ driver: 'kubernetes/kubernetes-driver', layout, packets, timeoutsMs: TIMEOUTS_MS },
+    ...{ hasControllers: true, limits: listLimits(survey, layout) },
     location: `in the Kubernetes context ${context}`,
-    firstPhase: objects === undefined ? 'gateway pod' : 'namespace, images and pods',
-    limits: listLimits(survey, layout),
-    options: {
-      ...survey,
-      layout,
-      secrets: listSecrets(),
-      defersAgents: kubernetes.existing && settings.nemesis?.includes('none') === true,
-    } satisfies KubernetesConfig,
+    firstPhase: objects === undefined ? 'gateway and agents' : 'namespace, images and pods',
+    options: { ...survey, layout, defersAgents, secrets: listSecrets() } satisfies KubernetesConfig,
   }));
-  return { runtime, layout };
+  return [runtime, layout];
 }
 
 /** Returns the faults that do not work on this deployment, each with the reason. */
-function listLimits(
-  { members, excluded, packets, signals, unpatchable }: Survey,
-  layout: Layout,
-): Readonly<Record<string, string>> {
+function listLimits(survey: Survey, layout: Layout): Readonly<Record<string, string>> {
+  const { members, excluded, packets, signals, mayPatch } = survey;
   const aimed = members.filter(({ name }) => layout.aimed.includes(name));
   const others = [...excluded, ...members.filter((member) => !aimed.includes(member))];
   const unowned = aimed.find(({ owner }) => owner === undefined);
   const fixed = aimed.find(({ canRollOut }) => !canRollOut);
   const sibling = others.find(({ owner }) => aimed.some((member) => member.owner === owner));
+  const limit = (reason: unknown, ...kinds: string[]): object =>
+    typeof reason === 'string' ? fromKeys(kinds, () => reason) : {};
   return {
-    ...fromKeys(
-      ['member', 'clock', 'disk', 'power', 'corrupt', 'messages'],
-      () => 'it is not available on Kubernetes',
-    ),
-    ...(typeof packets === 'string' &&
-      fromKeys(['partition', 'disconnect', 'link'], () => packets)),
-    ...(typeof packets === 'object' &&
-      packets.disconnect !== true && { disconnect: packets.disconnect }),
-    ...(signals !== true &&
-      fromKeys(['pause', 'kill', 'throttle', 'partition:restart'], () => signals)),
+    ...limit('it is not available on Kubernetes', ...UNSUPPORTED),
+    ...limit(packets, 'partition', 'link'),
+    ...limit(typeof packets === 'string' ? packets : packets.disconnect, 'disconnect'),
+    ...limit(signals, 'pause', 'kill', 'throttle', 'partition:restart'),
     ...(unowned && { delete: `no controller would replace the pod ${unowned.name}` }),
-    ...(unpatchable.length > 0 && {
-      rollout: `you may not patch a ${unpatchable.join(' or ')}; see examples/kubernetes/rbac.yaml`,
-    }),
+    ...(!mayPatch && { rollout: 'your Role does not allow patching the workloads' }),
     ...(sibling && { rollout: `it would also replace ${sibling.name}, which faults must spare` }),
     ...(fixed && { rollout: `kubectl rollout restart does not control the pod ${fixed.name}` }),
   };

@@ -22,12 +22,14 @@ import {
 } from '../docker/image/machine-root.ts';
 import { programFiles, SOURCE } from '../docker/image/program-files.ts';
 import { freshName } from '../docker/lab.case.ts';
+import { findClusterProcesses } from '../lab.case.ts';
+import { sendSignal } from '../local/node-process.ts';
 import { findTool, runTool } from '../netns/tool.ts';
 import { observeChild } from '../observe-child.ts';
 import { freePorts } from '../ports.ts';
 import { DEFAULT_AGENT_IMAGE } from './agent-script.ts';
 import { Kubectl, toConnection } from './kubectl.ts';
-import { RUN_LABEL } from './leftovers.ts';
+import { RUN_LABEL } from './agent-specs.ts';
 
 const { HERMES_TEST_CONTEXT, HERMES_TEST_LOAD = 'kind load image-archive' } = process.env;
 /** The namespaces that `install` has created. */
@@ -119,6 +121,24 @@ export function writeNemesis(dir: string, faults: readonly Partial<Fault>[]): st
   writeFileSync(file, `export default { name: 'fixed', schedule: () => ${schedule} };`);
   return file;
 }
+
+/** Returns the readiness of the pods with a label, such as `true false true`. */
+export function getReadiness(namespace: string, selector: string): Promise<string> {
+  const output = '--output=jsonpath={.items[*].status.containerStatuses[0].ready}';
+  return kubectl(namespace, ['get', 'pods', '--selector', selector, output]);
+}
+
+/** Stops every process of a state directory first, so that neither a supervisor nor a watchdog can clean up. */
+export function signalHermes(state: string, signal: 'SIGSTOP' | 'SIGKILL'): void {
+  for (const each of ['SIGSTOP', signal] as const)
+    for (const pid of findClusterProcesses(state)) sendSignal(pid, each);
+}
+
+/** These faults leave no member of `ETCD` ready, and each of them alone leaves one unready. */
+export const ETCD_OUTAGE: readonly Partial<Fault>[] = [
+  { kind: 'partition', links: ['etcd-1', 'etcd-2'].map((peer) => ['etcd-0', peer]) },
+  { kind: 'pause', nodes: ['etcd-2'] },
+];
 
 export async function listOwnNamespaces(): Promise<string[]> {
   const names = await kubectl(undefined, [

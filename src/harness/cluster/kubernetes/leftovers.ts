@@ -1,29 +1,39 @@
-/** Finds the namespaces of runs that could not clean up. A live run keeps its gateway pod running. */
-import { type Connection, Kubectl } from './kubectl.ts';
-import { type ApiObject, hasEnded, type Pod } from './objects.ts';
-
-/** The label of the namespaces and pods that hermes creates. Its value is unique to one start. */
-export const RUN_LABEL = 'hermes.id';
-/** The name is fixed, so that two runs cannot inject faults into one namespace. */
-export const GATEWAY = 'hermes-gateway';
+/** Deals with what other runs have created. A live run keeps its gateway pod running. */
+import { UserError } from '../../../base/user-error.ts';
+import { GATEWAY, RUN_LABEL } from './agent-specs.ts';
+import type { Kubectl } from './kubectl.ts';
+import { type ApiObject, isLive, type Pod } from './objects.ts';
 
 /** A younger namespace may not have its gateway yet. */
 const STARTUP_MS = 60_000;
 
-/** Returns none if the user may not list namespaces. */
-export async function findAbandonedNamespaces(connection: Connection): Promise<string[]> {
-  const namespaces = await new Kubectl(connection)
-    .get<ApiObject>('namespaces', `--selector=${RUN_LABEL}`)
-    .catch(() => []);
-  const check = async ({ metadata }: ApiObject): Promise<string[]> => {
-    if (metadata.deletionTimestamp !== undefined) return [];
-    const [gateway] = await new Kubectl(connection, metadata.name).get<Pod>('pods', GATEWAY);
+/** Returns the command that removes the namespaces of runs that could not clean up, if there are any. */
+export async function findAbandoned(kubectl: Kubectl): Promise<string | undefined> {
+  const names: string[] = [];
+  for (const { metadata } of await kubectl.get<ApiObject>('namespaces', '-l', RUN_LABEL)) {
+    if (metadata.deletionTimestamp) continue;
+    const [gateway] = await kubectl.get<Pod>('pods', GATEWAY, '-n', metadata.name);
     const isOld = Date.now() - Date.parse(metadata.creationTimestamp ?? '') > STARTUP_MS;
-    return (gateway === undefined ? isOld : hasEnded(gateway)) ? [metadata.name] : [];
-  };
-  return (await Promise.all(namespaces.map((each) => check(each).catch(() => [])))).flat();
+    if (gateway === undefined ? isOld : !isLive(gateway)) names.push(metadata.name);
+  }
+  return names[0] && [...kubectl.argv, 'delete namespace', ...names].join(' ');
 }
 
-export function formatRemoval({ context }: Connection, namespaces: readonly string[]): string {
-  return `kubectl --context ${context} delete namespace ${namespaces.join(' ')}`;
+/** Throws a `UserError` if a namespace exists. It waits for one that the previous run is still deleting. */
+export async function requireNewNamespace(kubectl: Kubectl, name: string): Promise<void> {
+  const [existing] = await kubectl.get<ApiObject>('namespaces', name);
+  if (existing?.metadata.deletionTimestamp)
+    await kubectl.attempt(`wait --for=delete namespace/${name} --timeout=60s`);
+  else if (existing !== undefined)
+    throw new UserError(
+      `the namespace ${name} already exists, and hermes applies manifests only to a new one.`,
+      'Name another (helm template -n trial), or test its pods with --namespace and --selector.',
+    );
+}
+
+export async function removeEndedGateway(kubectl: Kubectl): Promise<void> {
+  const [previous] = await kubectl.get<Pod>('pods', '-l', RUN_LABEL);
+  const fix = `Wait for it. If it was killed, its pod ${GATEWAY} ends within a minute.`;
+  if (isLive(previous)) throw new UserError('another run is using this namespace.', fix);
+  if (previous) await kubectl.run('delete the old gateway', `delete pods -l ${RUN_LABEL}`);
 }

@@ -1,101 +1,40 @@
-/** Reads the manifests of `--kubernetes`, and checks that deleting one namespace removes all of them. */
+/** Reads the manifests of `--kubernetes`. */
 import { existsSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { UserError } from '../../../base/user-error.ts';
-import { rejectHostAccess } from './guards.ts';
+import { rejectClusterScope, rejectHostAccess } from './guards.ts';
 import type { Kubectl } from './kubectl.ts';
-import type { ApiObject } from './objects.ts';
+import { type ApiObject, nameObject } from './objects.ts';
 import { rememberObjectSecrets } from './secrets.ts';
-
-export interface Manifests {
-  /** The namespace that the manifests or `--namespace` name. */
-  readonly namespace: string | undefined;
-  readonly objects: readonly ApiObject[];
-}
 
 /** This command changes nothing and prints each object on a line. kubectl's own parser decides what `0644` or `yes` means. */
 const PARSE = ['annotate', '--local', 'hermes-', '--output=jsonpath={@}{"\\n"}'];
+const USAGE = 'Name a file or a directory of manifests, or pipe them into --kubernetes -.';
 
-/** `paths` are files, directories, or `-` for stdin. */
-export async function readManifests(
-  kubectl: Kubectl,
-  paths: readonly string[],
-  namespace: string | undefined,
-): Promise<Manifests> {
+export async function readManifests(kubectl: Kubectl, ...paths: string[]): Promise<ApiObject[]> {
   const objects = (await Promise.all(paths.map((path) => parse(kubectl, path))))
     .flat()
-    .filter(isInstalled);
+    // `helm template` also prints the hooks for tests, upgrades and removal.
+    .filter(({ metadata }) => metadata.annotations?.['helm.sh/hook']?.includes('install') ?? true);
   objects.forEach(rememberObjectSecrets);
   for (const object of objects) rejectHostAccess(nameObject(object), object.spec);
-  const named = objects.map(({ kind, metadata }) =>
-    kind === 'Namespace' ? metadata.name : metadata.namespace,
-  );
-  const namespaces = [...new Set([namespace, ...named].filter(Boolean))];
-  if (namespaces.length > 1)
-    throw new UserError(
-      `the manifests${namespace ? ' and --namespace' : ''} name several namespaces: ${namespaces.join(', ')}.`,
-      'Put all objects into one namespace, or name none.',
-    );
   await rejectClusterScope(kubectl, objects);
-  return { namespace: namespaces[0], objects };
-}
-
-export function nameObject({ kind, metadata }: ApiObject): string {
-  return `${kind}/${metadata.name ?? metadata.generateName}`;
+  // A pod is rejected if its service account does not exist yet.
+  return objects.toSorted((a, b) => Number('spec' in a) - Number('spec' in b));
 }
 
 async function parse(kubectl: Kubectl, path: string): Promise<ApiObject[]> {
-  if (path !== '-' && !existsSync(path))
-    throw new UserError(
-      `--kubernetes: ${path} does not exist.`,
-      'Name a file or a directory of manifests, or - for stdin.',
-    );
+  if (path !== '-' && !existsSync(path)) throw new UserError(`${path} does not exist.`, USAGE);
   const input = path === '-' && !process.stdin.isTTY ? await buffer(process.stdin) : undefined;
-  if (path === '-' && !input?.length)
-    throw new UserError(
-      '--kubernetes - expects manifests on stdin, which is empty.',
-      'Pipe them into this command, for example from helm template.',
-    );
+  if (path === '-' && !input?.length) throw new UserError('expected manifests on stdin.', USAGE);
   const lines = await kubectl.run('read the manifests', [...PARSE, `--filename=${path}`], input);
-  return lines
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line) as ApiObject);
-}
-
-/** `helm template` also prints the hooks for tests, upgrades and removal. */
-function isInstalled({ metadata }: ApiObject): boolean {
-  return metadata.annotations?.['helm.sh/hook']?.includes('install') ?? true;
-}
-
-async function rejectClusterScope(kubectl: Kubectl, objects: readonly ApiObject[]): Promise<void> {
-  // The command fails if any aggregated API is down, but still lists the others.
-  const { stdout } = await kubectl.attempt(['api-resources', '--no-headers']);
-  const toKey = (apiVersion = '', kind = ''): string =>
-    `${apiVersion.replace(/[^/]*$/, '')}${kind}`;
-  const scopes = new Map(
-    [...stdout.matchAll(/(\S+) +(true|false) +(\S+) *$/gm)].map(([, version, namespaced, kind]) => [
-      toKey(version, kind),
-      namespaced,
-    ]),
+  const objects = (lines.match(/[^\n]+/g) ?? []).map((line) => JSON.parse(line) as ApiObject);
+  const unnamed = objects.find(
+    ({ apiVersion, metadata }) => !apiVersion || !(metadata?.name ?? metadata?.generateName),
   );
-  const select = (namespaced: string | undefined): string =>
-    objects
-      .filter(
-        ({ apiVersion, kind }) =>
-          toKey(apiVersion, kind) !== 'Namespace' &&
-          scopes.get(toKey(apiVersion, kind)) === namespaced,
-      )
-      .map(nameObject)
-      .join(', ');
-  if (select('false') !== '')
+  if (unnamed)
     throw new UserError(
-      `the manifests contain cluster-scoped objects, which would outlive the namespace: ${select('false')}.`,
-      'Apply those yourself, and remove them from the manifests.',
+      `a ${unnamed.kind} in the manifests has no metadata.name or no apiVersion.`,
     );
-  if (select(undefined) !== '')
-    throw new UserError(
-      `the cluster does not know the kind of ${select(undefined)}.`,
-      'Check apiVersion and kind, or install the operator that defines them.',
-    );
+  return objects;
 }

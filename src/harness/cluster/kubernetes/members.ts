@@ -1,126 +1,77 @@
-/** Derives the members of a deployment from its manifests or its pods. A member outlives the pods that embody it. */
-import type { NodeName } from '../../../base/operation.ts';
+/** Derives the members of a deployment from its manifests or its pods. A member keeps its name when its pod is replaced. */
 import { UserError } from '../../../base/user-error.ts';
 import { gatherEvidence, type Evidence } from '../../roles/evidence.ts';
-import { nameObject } from './manifests.ts';
-import {
-  type ApiObject,
-  findMainContainer,
-  findOwner,
-  type Pod,
-  type PodTemplate,
-} from './objects.ts';
+import type { ApiObject, Pod, PodTemplate } from './objects.ts';
+import { findMainContainer, findOwner, keepsRunning, nameObject } from './objects.ts';
 
-export interface Member {
-  readonly name: NodeName;
-  /** The controller that replaces the member's pod, as `Kind/name`. */
-  readonly owner: string | undefined;
+/** `owner` is the controller that replaces the pod, as `Kind/name`. */
+export type PodName = { readonly name: string; readonly owner?: string | undefined };
+type Slot = PodName & { readonly template: PodTemplate };
+
+export interface Member extends Slot {
   /** The members with the same value replicate each other. */
   readonly group: string;
-  /** Whether `kubectl rollout restart` replaces all pods of the owner. */
   readonly canRollOut: boolean;
   readonly isPersistent: boolean;
-  readonly template: PodTemplate;
 }
-
-export const WORKLOAD_KINDS: readonly string[] = ['StatefulSet', 'Deployment', 'DaemonSet'];
 
 /** Returns the members that the manifests will create, or undefined if an operator or the cluster decides that. */
 export function predictMembers(objects: readonly ApiObject[]): Member[] | undefined {
-  if (objects.some((object) => isCustom(object) || /^(?:DaemonSet|Replica)/.test(object.kind)))
-    return undefined;
-  return objects.flatMap((object) => {
+  const isCustom = objects.some(({ apiVersion }) => /\..*(?<!\.k8s\.io)\//.test(apiVersion));
+  if (isCustom || objects.some(({ kind }) => /^(?:Daemon|Replica)/.test(kind))) return undefined;
+  const slots = objects.filter(keepsRunning).flatMap((object): Slot[] => {
     const { kind, metadata, spec } = object;
-    if (kind === 'Pod')
-      return isService(object as PodTemplate)
-        ? [describe(metadata.name, object as PodTemplate, undefined, [])]
-        : [];
-    if (!WORKLOAD_KINDS.includes(kind)) return [];
-    return Array.from({ length: spec?.replicas ?? 1 }, (_, i) =>
-      describe(
-        `${metadata.name}-${i + (spec?.ordinals?.start ?? 0)}`,
-        spec?.template as PodTemplate,
-        nameObject(object),
-        objects,
-      ),
-    );
+    if (kind === 'Pod') return [{ name: metadata.name, template: object as PodTemplate }];
+    if (kind !== 'StatefulSet' && kind !== 'Deployment') return [];
+    return Array.from({ length: spec?.replicas ?? 1 }, (_, i) => ({
+      name: `${metadata.name}-${i + (spec?.ordinals?.start ?? 0)}`,
+      owner: nameObject(object),
+      template: spec?.template as PodTemplate,
+    }));
   });
+  return slots.map((slot) => describe(slot, objects));
 }
 
 /** Pods with random names are numbered instead, so that a plan also fits their replacements. */
 export function observeMembers(pods: readonly Pod[], workloads: readonly ApiObject[]): Member[] {
-  return [...Map.groupBy(pods, ({ metadata }) => findOwner(metadata))].flatMap(
-    ([owner, siblings]) =>
-      siblings.map((pod, i) => {
-        const isRandom = pod.metadata.generateName !== undefined && !hasStableNames(owner);
-        return describe(
-          isRandom ? `${owner?.split('/')[1]}-${i}` : pod.metadata.name,
-          pod,
-          owner,
-          workloads,
-        );
-      }),
-  );
+  const byOwner = Map.groupBy(pods, ({ metadata }) => findOwner(metadata));
+  return pods.map((pod) => {
+    const owner = findOwner(pod.metadata);
+    const numbered = `${owner?.split('/')[1]}-${byOwner.get(owner)?.indexOf(pod)}`;
+    const name = pod.metadata.generateName && !hasStableNames(owner) ? numbered : pod.metadata.name;
+    return describe({ name, owner, template: pod }, workloads);
+  });
 }
 
 export function hasStableNames(owner: string | undefined): boolean {
   return owner?.startsWith('StatefulSet/') ?? true;
 }
 
-/** Returns false for a pod that runs to completion, as those of Jobs do. */
-export function isService({ spec }: PodTemplate): boolean {
-  return (spec?.restartPolicy ?? 'Always') === 'Always';
+export function toEvidence({ name, template }: Slot): Evidence {
+  const main = findMainContainer(template);
+  const command = [main.command ?? [], main.args ?? []].flat().map(String);
+  const image = String(main.image).replace(/@.*|:[^/]*$/, '');
+  return gatherEvidence({ name, image, command, isBuilt: false, settings: '', references: [] });
 }
 
-export function isCustom({ apiVersion }: ApiObject): boolean {
-  return apiVersion.includes('.') && !apiVersion.includes('.k8s.io/');
-}
-
-export function gatherMemberEvidence({
-  name,
-  template,
-}: Pick<Member, 'name' | 'template'>): Evidence {
-  const { image, command, args } = findMainContainer(template);
-  const argv = [...(command ?? []), ...(args ?? [])].map(String);
-  return gatherEvidence({
-    name,
-    image: String(image).replace(/@.*|:[^/]*$/, ''),
-    isBuilt: false,
-    command: argv,
-    settings: '',
-    references: [],
-  });
-}
-
-function describe(
-  name: NodeName,
-  template: PodTemplate,
-  owner: string | undefined,
-  objects: readonly ApiObject[],
-): Member {
-  if (!Array.isArray(template?.spec?.containers) || !template.spec.containers[0])
-    throw new UserError(
-      `${owner ?? name} has no list of containers.`,
-      'Check the indentation of its manifest.',
-    );
+function describe(slot: Slot, objects: readonly ApiObject[]): Member {
+  const { name, owner, template } = slot;
+  if (!template?.spec?.containers?.[0]?.name)
+    throw new UserError(`${owner ?? name} has no list of containers.`, 'Check its indentation.');
   const workload = objects.find((object) => nameObject(object) === owner);
   const operator = workload && findOwner(workload.metadata);
-  const { replicas, updateStrategy, volumeClaimTemplates } = workload?.spec ?? {};
-  const { image, variant } = gatherMemberEvidence({ name, template });
+  const { replicas, updateStrategy: strategy, volumeClaimTemplates: claims } = workload?.spec ?? {};
+  const { image, variant } = toEvidence(slot);
   // Some operators own the pods of several roles directly, and others create a StatefulSet for each replica.
   const isWholeGroup = workload !== undefined && (operator === undefined || replicas !== 1);
+  const group = isWholeGroup ? `${owner}` : `${operator ?? owner} ${image} ${variant}`;
+  // An operator would revert the change of the template that starts a rollout.
+  const isFixed = operator || strategy?.type === 'OnDelete' || strategy?.rollingUpdate?.partition;
+  const claim = claims?.[0] ?? template.spec.volumes?.find((each) => each.persistentVolumeClaim);
   return {
-    ...{ name, owner, template },
-    group: isWholeGroup ? `${owner}` : `${operator ?? owner} ${image} ${variant}`,
-    // An operator would revert the change of the template.
-    canRollOut:
-      workload !== undefined &&
-      operator === undefined &&
-      updateStrategy?.type !== 'OnDelete' &&
-      !updateStrategy?.rollingUpdate?.partition,
-    isPersistent: Boolean(
-      volumeClaimTemplates?.length ||
-      template.spec.volumes?.some((volume) => volume.persistentVolumeClaim),
-    ),
+    ...slot,
+    group,
+    canRollOut: Boolean(workload && !isFixed),
+    isPersistent: Boolean(claim),
   };
 }

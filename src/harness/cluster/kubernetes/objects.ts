@@ -1,23 +1,16 @@
 /** The fields of Kubernetes objects that hermes reads. */
 
 type Labels = Readonly<Record<string, string>>;
+type Strings<Key extends string> = { readonly [K in Key]?: string };
+type Condition = Strings<'type' | 'status' | 'message'>;
 
-export interface Metadata {
+export interface Metadata extends Strings<'namespace' | 'generateName' | 'uid'> {
   readonly name: string;
-  readonly namespace?: string;
-  readonly generateName?: string;
-  readonly uid?: string;
   readonly labels?: Labels;
   readonly annotations?: Labels;
   readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
   readonly ownerReferences?: readonly { kind: string; name: string; controller?: boolean }[];
-}
-
-interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly message?: string;
 }
 
 /** A manifest or a live object of any kind. */
@@ -36,37 +29,25 @@ export interface ApiObject {
     readonly type?: string;
     readonly ports?: readonly { readonly port: number }[];
   };
-  readonly status?: { readonly conditions?: readonly Condition[] };
 }
 
-export interface PodTemplate {
-  readonly metadata?: Partial<Metadata>;
-  readonly spec: PodSpec;
-}
+export type PodTemplate = { readonly metadata?: Partial<Metadata>; readonly spec: PodSpec };
 
-interface PodSpec {
-  readonly containers: readonly Container[];
-  readonly hostNetwork?: boolean;
-  readonly hostPID?: boolean;
+interface PodSpec extends Strings<'restartPolicy'> {
+  readonly containers: readonly [Container, ...Container[]];
   readonly shareProcessNamespace?: boolean;
-  readonly restartPolicy?: string;
   readonly volumes?: readonly { readonly persistentVolumeClaim?: unknown }[];
 }
 
-export interface Container {
-  readonly name: string;
-  readonly image: string;
+interface Container extends Required<Strings<'name' | 'image'>> {
   readonly command?: readonly string[];
   readonly args?: readonly string[];
-  readonly livenessProbe?: unknown;
   readonly securityContext?: object;
 }
 
 export interface Pod extends PodTemplate {
   readonly metadata: Metadata;
-  readonly status: {
-    readonly phase: string;
-    readonly podIP?: string;
+  readonly status: Strings<'phase' | 'podIP'> & {
     readonly podIPs?: readonly { readonly ip: string }[];
     readonly conditions?: readonly Condition[];
     readonly initContainerStatuses?: readonly ContainerStatus[];
@@ -75,67 +56,66 @@ export interface Pod extends PodTemplate {
   };
 }
 
-export interface ContainerStatus {
+export interface ContainerStatus extends Strings<'image' | 'containerID'> {
   readonly name: string;
-  readonly image: string;
-  readonly containerID?: string;
   readonly restartCount: number;
-  readonly state: ContainerState;
-  readonly lastState?: ContainerState;
+  readonly state: { running?: Strings<'startedAt'>; waiting?: Cause; terminated?: Termination };
+  readonly lastState?: { readonly terminated?: Termination };
 }
 
-interface ContainerState {
-  readonly running?: { readonly startedAt: string };
-  readonly waiting?: { readonly reason?: string; readonly message?: string };
-  readonly terminated?: Termination;
-}
+type Cause = Strings<'reason' | 'message'>;
+type Termination = Cause & Strings<'containerID' | 'finishedAt'> & { readonly exitCode: number };
 
-export interface Termination {
-  readonly containerID?: string;
-  readonly exitCode: number;
-  readonly reason?: string;
-  readonly message?: string;
-  readonly finishedAt: string;
-}
-
-export interface ApiEvent {
+export interface ApiEvent extends Cause {
   readonly metadata: Metadata;
-  readonly involvedObject: { readonly kind: string; readonly name: string; readonly uid?: string };
-  readonly reason?: string;
-  readonly message?: string;
+  readonly involvedObject: Strings<'kind' | 'name' | 'uid'>;
+}
+
+export function nameObject({ kind, metadata }: ApiObject): string {
+  return `${kind}/${metadata.name ?? metadata.generateName}`;
 }
 
 /** Returns the container that pauses and kills affect, which is the one that `kubectl exec` would choose. */
 export function findMainContainer({ metadata, spec }: PodTemplate): Container {
   const preferred = metadata?.annotations?.['kubectl.kubernetes.io/default-container'];
-  return (
-    spec.containers.find(({ name }) => name === preferred) ?? (spec.containers[0] as Container)
-  );
+  return spec.containers.find(({ name }) => name === preferred) ?? spec.containers[0];
 }
 
-export function findStatus({ status }: Pod, container: string): ContainerStatus | undefined {
-  const all = [...(status.containerStatuses ?? []), ...(status.ephemeralContainerStatuses ?? [])];
+export function listStatuses({ status }: Pod): ContainerStatus[] {
+  return [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+}
+
+export function findStatus(pod: Pod, container: string): ContainerStatus | undefined {
+  const all = [...listStatuses(pod), ...(pod.status.ephemeralContainerStatuses ?? [])];
   return all.find(({ name }) => name === container);
 }
 
-export function findCondition(
-  { status }: Pick<ApiObject, 'status'>,
-  type: string,
-  value: 'True' | 'False',
-): Condition | undefined {
-  return status?.conditions?.find((each) => each.type === type && each.status === value);
+export function findExit(status: ContainerStatus | undefined): Termination | undefined {
+  return status?.state.terminated ?? status?.lastState?.terminated;
+}
+
+export function findCondition(pod: Pod, type: string, status = 'True'): Condition | undefined {
+  return pod.status.conditions?.find((each) => each.type === type && each.status === status);
 }
 
 export function hasEnded({ status }: Pod): boolean {
   return status.phase === 'Succeeded' || status.phase === 'Failed';
 }
 
+export function isLive(pod: Pod | undefined): boolean {
+  return pod !== undefined && !pod.metadata.deletionTimestamp && !hasEnded(pod);
+}
+
+/** Returns false for a pod that runs to completion, as those of Jobs do. */
+export function keepsRunning({ spec }: Pick<ApiObject, 'spec'>): boolean {
+  return (spec?.restartPolicy ?? 'Always') === 'Always';
+}
+
 /** Returns the controller of an object as `Kind/name`. A Deployment stands for its ReplicaSets. */
 export function findOwner({ ownerReferences, labels }: Metadata): string | undefined {
   const owner = ownerReferences?.find(({ controller }) => controller) ?? ownerReferences?.[0];
-  const hash = labels?.['pod-template-hash'];
-  if (owner?.kind === 'ReplicaSet' && hash !== undefined)
-    return `Deployment/${owner.name.slice(0, -hash.length - 1)}`;
+  const hash = owner?.kind === 'ReplicaSet' && labels?.['pod-template-hash'];
+  if (hash) return `Deployment/${owner.name.slice(0, -hash.length - 1)}`;
   return owner && `${owner.kind}/${owner.name}`;
 }
 

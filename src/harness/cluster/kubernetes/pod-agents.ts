@@ -1,70 +1,48 @@
 /** The agents in one pod. Each is started when it is first needed, and again after it has exited. */
 import { getOrCreate } from '../../../base/get-or-create.ts';
-import { type Agent, asRootWith, IDLE_AGENT, NETWORK_AGENT } from './agent.ts';
+import type { Agent } from './agent.ts';
+import { confine, IDLE_AGENT, NETWORK_AGENT } from './agent-specs.ts';
 import type { Namespace } from './namespace.ts';
 import { findMainContainer, type Pod } from './objects.ts';
 
-export class PodAgents {
-  /** Called when the network agent has exited, and so has removed the pod's packet faults. */
-  onNetworkLost: () => void = () => {};
-  readonly #namespace: Namespace;
-  readonly #pod: Pod;
-  readonly #isPrivileged: boolean;
-  readonly #agents = new Map<string, Promise<Agent>>();
-  /** The user and group of the main container's processes, once they are known. */
-  #user: object | undefined;
-
-  constructor(namespace: Namespace, pod: Pod, isPrivileged: boolean) {
-    this.#namespace = namespace;
-    this.#pod = pod;
-    this.#isPrivileged = isPrivileged;
-  }
-
+export interface PodAgents {
   /** This agent survives restarts of the pod's containers. Without privileges, it can still list sockets. */
-  network(): Promise<Agent> {
-    return this.#share('network', async () => {
-      const agent = await this.#namespace.addAgent(
-        this.#pod,
-        this.#isPrivileged ? NETWORK_AGENT : IDLE_AGENT,
-      );
-      void agent.closed.then(() => setImmediate(() => this.onNetworkLost()));
-      return agent;
-    });
-  }
-
+  network(): Promise<Agent>;
   /** This agent joins the PID namespace of the main container, and therefore exits with it. */
-  process(containerId: string): Promise<Agent> {
-    return this.#share(this.#pod.spec.shareProcessNamespace ? 'shared' : containerId, () =>
-      this.#startTracer(),
-    );
-  }
+  process(containerId: string): Promise<Agent>;
+  /** Called when the network agent has exited, and so has removed the pod's packet faults. */
+  onReset?: () => void;
+}
 
-  /** Without SYS_PTRACE, a tracer needs the user of its target, which only the image may know. */
-  async #startTracer(): Promise<Agent> {
-    const { name, securityContext } = findMainContainer(this.#pod);
-    const agent = await this.#namespace.addAgent(this.#pod, {
-      ...(this.#pod.spec.shareProcessNamespace
-        ? { role: 'shared' }
-        : { role: 'process', targetContainerName: name }),
-      securityContext: this.#isPrivileged
-        ? asRootWith('SYS_PTRACE')
-        : { runAsUser: 65_534, ...securityContext, ...this.#user },
-    });
-    if (this.#isPrivileged || this.#user !== undefined) return agent;
-    const [own, user] = await Promise.all([agent.call('self'), agent.call('user')]);
-    if (own === user || user === '') return agent;
-    const [runAsUser, runAsGroup] = user.split(' ').map(Number);
-    this.#user = { runAsUser, runAsGroup };
-    await agent.close();
-    return this.#startTracer();
-  }
-
-  #share(key: string, start: () => Promise<Agent>): Promise<Agent> {
-    return getOrCreate(this.#agents, key, () => {
+export function createAgents(namespace: Namespace, pod: Pod, isPrivileged: boolean): PodAgents {
+  const running = new Map<string, Promise<Agent>>();
+  const share = (key: string, start: () => Promise<Agent>, onExit?: () => void): Promise<Agent> =>
+    getOrCreate(running, key, () => {
       const agent = start();
-      const forget = (): boolean => this.#agents.delete(key);
-      agent.then(({ closed }) => closed).then(forget, forget);
+      const ended = agent.then(({ stream }) => stream.ended).finally(() => running.delete(key));
+      ended.then(onExit, () => {});
       return agent;
     });
-  }
+  const isShared = pod.spec.shareProcessNamespace === true;
+  const main = findMainContainer(pod);
+  // Without SYS_PTRACE, a tracer needs the user of its target, which only the image may know.
+  const startTracer = async (user?: object): Promise<Agent> => {
+    const unprivileged = { runAsUser: 65_534, ...main.securityContext, ...user };
+    const agent = await namespace.addAgent(pod, {
+      ...(isShared ? { role: 'shared' } : { role: 'process', targetContainerName: main.name }),
+      securityContext: isPrivileged ? confine('SYS_PTRACE') : unprivileged,
+    });
+    if (isPrivileged || user !== undefined) return agent;
+    const [own, needed] = await Promise.all([agent.call('self'), agent.call('user')]);
+    if (needed === own || needed === '') return agent;
+    const [runAsUser, runAsGroup] = needed.split(' ').map(Number);
+    agent.stream.child.stdin.end();
+    return startTracer({ runAsUser, runAsGroup });
+  };
+  const spec = isPrivileged ? NETWORK_AGENT : IDLE_AGENT;
+  const agents: PodAgents = {
+    network: () => share('network', () => namespace.addAgent(pod, spec), agents.onReset),
+    process: (containerId) => share(isShared ? 'shared' : containerId, startTracer),
+  };
+  return agents;
 }

@@ -1,284 +1,206 @@
-/** Follows one member through the restarts and replacements of its pod, and pauses, kills and deletes it. */
+/** Follows one member through the restarts and replacements of its pod, and pauses and kills it. */
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SIGNALS } from '../docker/container.ts';
-import type { Emit, ProcessState, Signal } from '../driver.ts';
-import { KeyedMutex } from '../keyed-mutex.ts';
+import type { DriverConfig, Emit, ProcessState, Signal } from '../driver.ts';
+import { lastLines } from '../local/node-process.ts';
 import type { Agent } from './agent.ts';
+import type { KubernetesConfig } from './kubernetes-runtime.ts';
 import type { Member } from './members.ts';
 import type { Namespace } from './namespace.ts';
-import {
-  type ApiEvent,
-  type ContainerStatus,
-  findCondition,
-  findMainContainer,
-  findStatus,
-  hasEnded,
-  type Pod,
-  type Termination,
-} from './objects.ts';
-import { PodAgents } from './pod-agents.ts';
-import { PodLogs } from './pod-logs.ts';
-import { listReactions } from './reactions.ts';
+import { type ApiEvent, type ContainerStatus, hasEnded, isLive, type Pod } from './objects.ts';
+import { findCondition, findExit, findMainContainer, findStatus, listStatuses } from './objects.ts';
+import { createAgents, type PodAgents } from './pod-agents.ts';
+import { copyLog } from './pod-logs.ts';
+import { type Causes, listReactions } from './reactions.ts';
 
-export interface MemberContext {
-  readonly namespace: Namespace;
-  readonly emit: Emit;
-  readonly logDir: string;
-  readonly isPrivileged: boolean;
-  readonly isExisting: boolean;
-  /** Whether a crash of the member says something about the system under test. */
-  readonly isTested: boolean;
-}
+export type DriverContext = DriverConfig<KubernetesConfig> & { namespace: Namespace; emit: Emit };
 
 /** The kubelet delays successive restarts by 0, 10, 20, 40 and up to 300 s, until a container has run for ten minutes. */
 const MAX_KILLS = 3;
 const BACK_OFF_RESET_MS = 600_000;
-const KILLED = 137;
 /** How long a new container may take to become ready. Another active fault may prevent that. */
 const READY_MS = 15_000;
 
 export class PodMember {
   readonly spec: Member;
   pod: Pod | undefined;
+  /** The UID of the last pod that a fault has replaced. */
+  outdated: string | undefined;
   /** The addresses of the member's pod, and of a predecessor that is still shutting down. */
   addresses: readonly string[] = [];
-  readonly #context: MemberContext;
-  readonly #logs: PodLogs;
-  readonly #mutex = new KeyedMutex();
-  readonly #causes = new Map<string | undefined, string>();
+  readonly #context: DriverContext;
+  readonly #logFile: string;
+  readonly #logs = new Set<string>();
+  readonly #causes: Causes = new Map();
   readonly #uids = new Set<string | undefined>();
   #agents: PodAgents | undefined;
   #state: ProcessState = 'down';
-  #hasStarted = false;
   /** A killed member counts as down until `start`, although the kubelet may restart it sooner. */
-  #isKilled = false;
+  #phase: 'new' | 'started' | 'killed' = 'new';
   #pausedBy: Agent | undefined;
-  /** Whether each new container gets its agent at once, so that a fault need not wait for it. */
-  #expectsSignals = false;
-  /** The UID of the pod that a fault is replacing. */
-  #outdated: string | undefined;
 
-  constructor(spec: Member, context: MemberContext) {
+  constructor(spec: Member, context: DriverContext) {
     this.spec = spec;
     this.#context = context;
-    this.#logs = new PodLogs(context.namespace, join(context.logDir, `${spec.name}.log`), (text) =>
-      this.#note(text),
-    );
+    this.#logFile = join(context.logDir, `${spec.name}.log`);
+    appendFileSync(this.#logFile, '');
   }
 
   get isRunning(): boolean {
-    return this.#isLive && this.#status?.state.running !== undefined;
-  }
-
-  get isReady(): boolean {
-    return this.isRunning && findCondition(this.pod as Pod, 'Ready', 'True') !== undefined;
-  }
-
-  /** Whether Kubernetes has begun to remove the pod that `markOutdated` saw. */
-  get isDeleted(): boolean {
-    return !this.#isLive || this.pod?.metadata.uid !== this.#outdated;
-  }
-
-  get #isLive(): boolean {
-    return this.pod !== undefined && !this.pod.metadata.deletionTimestamp && !hasEnded(this.pod);
+    return isLive(this.pod) && this.#status?.state.running !== undefined;
   }
 
   get #status(): ContainerStatus | undefined {
     return this.pod && findStatus(this.pod, findMainContainer(this.pod).name);
   }
 
+  /** After the deadline, a running pod counts as ready. */
+  isReady(deadline: number): boolean {
+    const isLate = performance.now() > deadline;
+    return this.isRunning && (isLate || findCondition(this.pod as Pod, 'Ready') !== undefined);
+  }
+
   update(pod: Pod | undefined): void {
     const [before, previous] = [this.pod, this.#status];
     this.pod = pod;
-    if (pod !== undefined && pod !== before) {
-      this.#logs.follow(pod, this.#context.isExisting && !this.#hasStarted);
-      if (!this.#uids.has(pod.metadata.uid)) this.#adopt(pod);
-      else if (before !== undefined && this.#hasStarted && this.#isLive)
-        this.#reportChanges(before, pod, previous);
-    }
+    if (pod) this.#followLogs(pod);
+    if (pod && !this.#uids.has(pod.metadata.uid)) this.#adopt(pod);
+    else if (before && this.#phase !== 'new' && isLive(pod)) this.#reportExits(before, previous);
     this.#updateAddresses();
-    if (previous?.containerID !== this.#status?.containerID) {
-      this.#setState('down');
-      if (this.#expectsSignals) this.prepareSignals().catch(() => {});
+    if (previous?.containerID !== this.#status?.containerID && this.#phase !== 'new') {
+      this.#updateState(false);
+      this.#startAgents().catch(() => {});
     }
     this.#updateState();
   }
 
-  handleEvent({ involvedObject, reason, message = '' }: ApiEvent): void {
-    const [, container = '', probe] = /^Container (\S+) failed (\w+) probe/.exec(message) ?? [];
-    if (
-      reason === 'Killing' &&
-      probe !== undefined &&
-      this.pod &&
-      involvedObject.uid === this.pod.metadata.uid
-    )
+  handleEvent({ involvedObject, message = '' }: ApiEvent): void {
+    const [, container, probe] = /^Container (\S+) failed (\w+) probe/.exec(message) ?? [];
+    if (container && this.pod && involvedObject.uid === this.pod.metadata.uid)
       this.#causes.set(findStatus(this.pod, container)?.containerID, `its ${probe} probe failed`);
   }
 
-  async prepareSignals(): Promise<Agent | undefined> {
-    this.#expectsSignals = true;
-    return this.isRunning ? this.#agents?.process(this.#status?.containerID as string) : undefined;
+  async start(): Promise<void> {
+    const isFirst = this.#phase === 'new';
+    this.#phase = 'started';
+    this.#updateState();
+    await (isFirst ? this.#startAgents() : this.awaitRecovery());
   }
 
   /** Waits for the kubelet, which alone can start a container. */
-  async start(): Promise<void> {
-    this.#isKilled = false;
-    if (this.#hasStarted) await this.#awaitRecovery(() => true);
-    this.#hasStarted = true;
-    this.#updateState();
+  async awaitRecovery(outdated?: string): Promise<void> {
+    const { namespace } = this.#context;
+    const what = `${this.spec.name} to run again`;
+    await namespace.until(what, () => this.isRunning && this.pod?.metadata.uid !== outdated);
+    const deadline = performance.now() + READY_MS;
+    await namespace.until(what, () => this.isReady(deadline));
   }
 
-  signal(signal: Signal): Promise<boolean> {
-    return this.#mutex.run('signal', async () => {
-      if (signal === 'resume') return this.#resume();
-      if (signal === 'pause') return this.#state === 'running' && this.#pause();
-      if (signal === 'kill') return this.#state !== 'down' && this.#kill();
-      throw new Error('Kubernetes does not let a member stay stopped');
-    });
+  /** Calls must not overlap. */
+  async signal(signal: Signal): Promise<boolean> {
+    if (signal === 'kill') return this.#state !== 'down' && this.#kill();
+    if (signal === 'pause') return this.#state === 'running' && this.#pause().then(() => true);
+    if (signal !== 'resume') throw new Error('Kubernetes does not let a member stay stopped');
+    const agent = this.#pausedBy;
+    await agent?.call('resume').catch(() => this.#note('a pause ended early, as its agent exited'));
+    this.#pausedBy = undefined;
+    this.#updateState();
+    return agent !== undefined;
   }
 
   /** A pod without a network has no rules or sockets, so the output is then empty. */
   async exec(argv: readonly string[], input = ''): Promise<string> {
     const agents = this.#agents;
-    const hasNetwork = (): boolean =>
-      this.#isLive && this.#agents === agents && Boolean(this.pod?.status.podIP);
-    if (agents === undefined || !hasNetwork()) return '';
-    try {
-      return await (await agents.network()).call('run', input, ...argv);
-    } catch (error) {
-      if (hasNetwork()) throw error;
-      return '';
-    }
+    const isGone = (): boolean => !isLive(this.pod) || this.#agents !== agents;
+    if (agents === undefined || isGone() || !this.pod?.status.podIP) return '';
+    const output = agents.network().then((agent) => agent.call('run', input, ...argv));
+    return output.catch((error: Error) => (isGone() ? '' : Promise.reject(error)));
   }
 
-  /** Notes that a fault is about to replace the pod. Returns false if it is already being replaced. */
-  markOutdated(): boolean {
-    if (this.#isLive) this.#outdated = this.pod?.metadata.uid;
-    return this.#isLive;
+  /** An agent takes a second or two to start, which would otherwise shorten the next fault. */
+  async #startAgents(): Promise<void> {
+    const { layout, signals, isPrivileged, defersAgents } = this.#context.options;
+    if (defersAgents || !this.isRunning || layout.spared.includes(this.spec.name)) return;
+    const isTraced = signals === true && layout.aimed.includes(this.spec.name);
+    const tracer = isTraced && this.#agents?.process(this.#status?.containerID as string);
+    await Promise.all([tracer, isPrivileged && this.#agents?.network()]);
   }
 
-  awaitReplacement(): Promise<void> {
-    return this.#awaitRecovery(() => this.isDeleted);
-  }
-
-  async #awaitRecovery(isNew: () => boolean): Promise<void> {
-    const { namespace } = this.#context;
-    const what = `${this.spec.name} to run again`;
-    await namespace.until(what, () => this.isRunning && isNew());
-    this.#updateState();
-    const deadline = performance.now() + READY_MS;
-    await namespace.until(what, () => this.isReady || performance.now() > deadline);
-  }
-
-  async #pause(): Promise<boolean> {
-    const agent = await this.prepareSignals();
-    if (agent === undefined) return false;
-    await agent.call('pause');
+  async #pause(): Promise<void> {
+    const agent = await this.#agents?.process(this.#status?.containerID as string);
+    await agent?.call('pause');
     this.#pausedBy = agent;
     this.#updateState();
-    return true;
-  }
-
-  async #resume(): Promise<boolean> {
-    const agent = this.#pausedBy;
-    if (agent === undefined) return false;
-    await agent
-      .call('resume')
-      .catch(() =>
-        this.#note(
-          `a pause of ${this.spec.name} ended early, because its container or its agent exited`,
-        ),
-      );
-    this.#pausedBy = undefined;
-    this.#updateState();
-    return true;
   }
 
   async #kill(): Promise<boolean> {
-    const { name } = this.spec;
     const { containerID: id, restartCount, state } = this.#status as ContainerStatus;
-    if (
-      restartCount >= MAX_KILLS &&
-      Date.now() - Date.parse(state.running?.startedAt ?? '') < BACK_OFF_RESET_MS
-    ) {
-      this.#note(
-        `${name} was not killed again, because the kubelet would delay its restart by 40 s or more`,
-      );
+    const uptimeMs = Date.now() - Date.parse(state.running?.startedAt ?? '');
+    if (restartCount >= MAX_KILLS && uptimeMs < BACK_OFF_RESET_MS) {
+      this.#note('a kill was skipped, because the restart would be delayed by 40 s or more');
       return false;
     }
-    const agent = await this.prepareSignals();
-    if (agent === undefined) return false;
     // Pausing first reveals any error, because the agent dies with its target before it can respond to the kill.
-    await agent.call('pause');
+    await this.#pause();
     this.#causes.set(id, 'the injected kill');
-    this.#isKilled = true;
+    this.#phase = 'killed';
+    this.#pausedBy?.call('kill').catch(() => {});
     this.#pausedBy = undefined;
-    agent.call('kill').catch(() => {});
-    await this.#context.namespace.until(
-      `${name} to exit`,
-      () => !this.isRunning || this.#status?.containerID !== id,
-    );
-    return findExit(this.#status)?.exitCode === KILLED;
+    const hasExited = (): boolean => !this.isRunning || this.#status?.containerID !== id;
+    await this.#context.namespace.until(`${this.spec.name} to exit`, hasExited);
+    return SIGNALS[findExit(this.#status)?.exitCode ?? 0] === 'SIGKILL';
+  }
+
+  #followLogs(pod: Pod): void {
+    const tail = this.#phase === 'new' && this.#context.options.objects === undefined ? 0 : -1;
+    for (const { name: container, containerID } of listStatuses(pod)) {
+      if (containerID === undefined || this.#logs.has(containerID)) continue;
+      this.#logs.add(containerID);
+      const copied = copyLog(this.#context.namespace, { pod, container, tail }, this.#logFile);
+      copied.catch(({ message }: Error) => this.#note(`the log is omitted: ${message}`));
+    }
   }
 
   #adopt(pod: Pod): void {
-    const { namespace, isPrivileged, emit } = this.#context;
-    const { name: node, owner } = this.spec;
+    const { namespace, options, emit } = this.#context;
+    const { name: node, owner = 'Kubernetes' } = this.spec;
     this.#uids.add(pod.metadata.uid);
-    const agents = (this.#agents = new PodAgents(namespace, pod, isPrivileged));
-    agents.onNetworkLost = () => {
-      if (namespace.isOpen && this.#agents === agents && this.#isLive)
-        emit({ type: 'network', node, addresses: this.addresses, isReset: true });
-    };
-    const text = `${owner ?? 'Kubernetes'} replaced the pod of ${node}${pod.metadata.name === node ? '' : ` with ${pod.metadata.name}`}`;
-    if (this.#hasStarted) emit({ type: 'reaction', node, kind: 'replacement', text });
+    const agents = (this.#agents = createAgents(namespace, pod, options.isPrivileged));
+    agents.onReset = () => this.#updateAddresses(this.#agents === agents && isLive(this.pod));
+    const text = `${owner} replaced the pod of ${node}`;
+    if (this.#phase !== 'new') emit({ type: 'reaction', node, kind: 'replacement', text });
   }
 
-  #reportChanges(before: Pod, pod: Pod, previous: ContainerStatus | undefined): void {
-    const { emit, isTested } = this.#context;
-    const node = this.spec.name;
-    for (const reaction of listReactions(before, pod, this.#causes))
-      emit({ type: 'reaction', node, ...reaction });
+  #reportExits(before: Pod, previous: ContainerStatus | undefined): void {
+    const [{ emit, options }, node] = [this.#context, this.spec.name];
+    for (const reaction of listReactions(node, before, this.pod as Pod, this.#causes))
+      emit({ type: 'reaction', ...reaction });
     const exit = findExit(this.#status);
-    if (!isTested || exit === undefined || exit.containerID === findExit(previous)?.containerID)
-      return;
+    const signal =
+      exit?.containerID !== findExit(previous)?.containerID && SIGNALS[exit?.exitCode ?? 0];
     // Servers may exit by design and rely on the kubelet, but never through these signals.
-    const signal = SIGNALS[exit.exitCode];
-    if (signal === 'SIGSEGV' || signal === 'SIGABRT')
-      void this.#logs
-        .tail(exit.containerID)
-        .then((log) => emit({ type: 'exit', node, code: null, signal, log }));
+    if ((signal === 'SIGSEGV' || signal === 'SIGABRT') && !options.layout.spared.includes(node))
+      emit({ type: 'exit', node, code: null, signal, log: lastLines(this.#logFile) });
   }
 
-  #updateAddresses(): void {
+  #updateAddresses(hasLostRules = false): void {
     const { namespace, emit } = this.#context;
-    const pods = [...namespace.pods.objects.values()].filter(
-      (pod) => this.#uids.has(pod.metadata.uid) && !hasEnded(pod),
-    );
-    const addresses = pods.flatMap(({ status }) => status.podIP ?? []).toSorted();
-    if (addresses.join() === this.addresses.join()) return;
-    const isReset = addresses.some((address) => !this.addresses.includes(address));
+    const pods = namespace.pods.items.filter(({ metadata }) => this.#uids.has(metadata.uid));
+    const addresses = pods.filter((pod) => !hasEnded(pod)).flatMap((pod) => pod.status.podIP ?? []);
+    const isReset = hasLostRules || addresses.some((each) => !this.addresses.includes(each));
+    if (!isReset && addresses.length === this.addresses.length) return;
     this.addresses = addresses;
     emit({ type: 'network', node: this.spec.name, addresses, isReset });
-    if (isReset && this.#hasStarted && this.#expectsSignals)
-      this.#agents?.network().catch(() => {});
   }
 
-  #updateState(): void {
-    if (!this.#hasStarted || this.#isKilled || !this.isRunning) this.#setState('down');
-    else this.#setState(this.#pausedBy?.isClosed === false ? 'paused' : 'running');
-  }
-
-  #setState(state: ProcessState): void {
+  #updateState(isUp = this.#phase === 'started' && this.isRunning): void {
+    const state = !isUp ? 'down' : this.#pausedBy && !this.#pausedBy.failure ? 'paused' : 'running';
     if (state !== this.#state) this.#context.emit({ type: 'state', node: this.spec.name, state });
     this.#state = state;
   }
 
   #note(text: string): void {
-    this.#context.emit({ type: 'note', text });
+    this.#context.emit({ type: 'note', text: `${this.spec.name}: ${text}` });
   }
-}
-
-function findExit(status: ContainerStatus | undefined): Termination | undefined {
-  return status?.state.terminated ?? status?.lastState?.terminated;
 }

@@ -2,43 +2,26 @@
 import type { Reaction } from '../../target.ts';
 import { type ContainerStatus, findMainContainer, findStatus, type Pod } from './objects.ts';
 
-/** `causes` holds the known reasons for the ends of containers, by container id. */
-export function listReactions(
-  before: Pod,
-  after: Pod,
-  causes: ReadonlyMap<string | undefined, string>,
-): Pick<Reaction, 'kind' | 'text'>[] {
-  return (after.status.containerStatuses ?? []).flatMap(
-    (status): Pick<Reaction, 'kind' | 'text'>[] => {
-      const previous = findStatus(before, status.name);
-      const { name } = after.metadata;
-      const subject =
-        status.name === findMainContainer(after).name
-          ? name
-          : `the container ${status.name} of ${name}`;
-      const delay = findBackOff(status);
-      if (delay !== undefined && delay !== findBackOff(previous))
-        return [
-          { kind: 'back-off', text: `the kubelet delays the restart of ${subject} by ${delay}` },
-        ];
-      if (status.restartCount <= (previous?.restartCount ?? 0)) return [];
-      const exit = status.lastState?.terminated;
-      const ending =
-        exit?.reason === 'OOMKilled'
-          ? 'it exceeded its memory limit'
-          : `it exited with code ${exit?.exitCode ?? 'unknown'}`;
-      const seconds =
-        (Date.parse(status.state.running?.startedAt ?? '') - Date.parse(exit?.finishedAt ?? '')) /
-        1000;
-      const downtime = seconds >= 0 ? ` (down for ${seconds || 'less than 1'} s)` : '';
-      return [
-        {
-          kind: 'restart',
-          text: `the kubelet restarted ${subject} after ${causes.get(previous?.containerID) ?? ending}${downtime}`,
-        },
-      ];
-    },
-  );
+/** The known reasons for the exits of containers, by container id. */
+export type Causes = Map<string | undefined, string>;
+
+export function listReactions(node: string, before: Pod, after: Pod, causes: Causes): Reaction[] {
+  return (after.status.containerStatuses ?? []).flatMap((status): Reaction[] => {
+    const { name, restartCount, state, lastState } = status;
+    const previous = findStatus(before, name);
+    const subject = name === findMainContainer(after).name ? node : `${name} in ${node}`;
+    const delay = findBackOff(status);
+    if (delay !== undefined && delay !== findBackOff(previous))
+      return [{ node, kind: 'back-off', text: `the kubelet waits ${delay} to restart ${subject}` }];
+    if (restartCount <= (previous?.restartCount ?? 0)) return [];
+    const { reason, exitCode = 'unknown', finishedAt = '' } = lastState?.terminated ?? {};
+    const exit =
+      reason === 'OOMKilled' ? 'it ran out of memory' : `it exited with code ${exitCode}`;
+    const seconds = (Date.parse(state.running?.startedAt ?? '') - Date.parse(finishedAt)) / 1000;
+    const downtime = seconds >= 0 ? ` (down for ${seconds || 'less than 1'} s)` : '';
+    const cause = `${causes.get(previous?.containerID) ?? exit}${downtime}`;
+    return [{ node, kind: 'restart', text: `the kubelet restarted ${subject} after ${cause}` }];
+  });
 }
 
 function findBackOff(status: ContainerStatus | undefined): string | undefined {

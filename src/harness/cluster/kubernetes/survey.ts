@@ -1,208 +1,114 @@
 /** Learns what planning needs to know about a deployment on Kubernetes. All runs of a command share one survey. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { UserError } from '../../../base/user-error.ts';
-import type { FaultScope } from '../../roles/scope.ts';
-import { parseAddressList } from '../../target/address.ts';
+import type { PlanRequest } from '../../plan/plan-request.ts';
 import { logToStderr } from '../create-runtime.ts';
 import { DEFAULT_AGENT_IMAGE } from './agent-script.ts';
-import { confirmFaults } from './confirm.ts';
-import type { Problem } from './diagnose.ts';
-import { rejectHostAccess, rejectNamespace } from './guards.ts';
+import { GATEWAY } from './agent-specs.ts';
+import { confirm, describeImpact } from './confirm.ts';
+import { rejectHostAccess, selectNamespace } from './guards.ts';
 import { Kubectl, toConnection } from './kubectl.ts';
 import { type Inventory, planLayout } from './layout.ts';
-import { findAbandonedNamespaces, formatRemoval, GATEWAY } from './leftovers.ts';
+import { findAbandoned, requireNewNamespace } from './leftovers.ts';
 import { readManifests } from './manifests.ts';
-import { isService, observeMembers, predictMembers, WORKLOAD_KINDS } from './members.ts';
-import { Namespace, type NamespaceOptions, requireNewNamespace } from './namespace.ts';
-import { type ApiObject, findCondition, findOwner, hasEnded, type Pod } from './objects.ts';
+import { observeMembers, predictMembers } from './members.ts';
+import { Namespace, type NamespaceOptions } from './namespace.ts';
+import type { ApiObject, Pod } from './objects.ts';
+import { findCondition, findOwner, isLive, keepsRunning } from './objects.ts';
 import { type Permissions, probePermissions } from './probe.ts';
 
-export interface KubernetesSettings extends FaultScope {
-  readonly kubernetes?: readonly string[] | undefined;
-  readonly context?: string | undefined;
-  readonly namespace?: string | undefined;
-  readonly selector?: string | undefined;
-  readonly agentImage?: string | undefined;
-  readonly address?: string | undefined;
-  readonly nemesis?: readonly string[] | undefined;
-  readonly upgradeTo?: string | undefined;
-  readonly yes?: boolean | undefined;
-}
-
-interface Pods extends Inventory {
-  /** The pods of the namespace that the selector leaves out. No fault may reach them. */
-  readonly excluded: readonly { readonly name: string; readonly owner: string | undefined }[];
-}
-
-/** A survey is JSON-serializable and contains secrets. */
-export interface Survey extends NamespaceOptions, Pods, Permissions {
-  /** The kinds of workloads that the user may not patch. */
-  readonly unpatchable: readonly string[];
-}
+/** A survey is JSON-serializable and contains secrets. `mayPatch` refers to the members' workloads. */
+export type Survey = NamespaceOptions & Inventory & Permissions & { readonly mayPatch: boolean };
 
 /** An operator is assumed to have created all pods once they have been ready for this long. */
 const STABLE_MS = 15_000;
-const NO_PODS: Problem = {
-  subject: 'operator',
-  graceMs: 60_000,
-  message: 'the manifests have created no pods within a minute.',
-  fix: 'Check that their operator is running and watches new namespaces.',
-};
+const NO_PODS = { subject: 'the operator', text: 'has created no pods.', graceMs: 60_000 };
+const USAGE = 'Pass --address, and either --kubernetes FILE or both --namespace and --selector.';
 
-const surveys = new Map<string, Promise<Survey>>();
-
-/** Stdin is read, and the user is asked, only once for the same settings. */
-export function surveyDeployment(settings: KubernetesSettings): Promise<Survey> {
-  const { kubernetes, context, namespace, selector, agentImage, aim, spare, groups } = settings;
-  const key = JSON.stringify([
-    kubernetes,
-    context,
-    namespace,
-    selector,
-    agentImage,
-    selector && [aim, spare, groups],
-  ]);
-  return getOrCreate(surveys, key, () =>
-    survey(settings).catch((error: unknown) => {
-      surveys.delete(key);
-      throw error;
-    }),
-  );
-}
-
-async function survey(settings: KubernetesSettings): Promise<Survey> {
-  const options = await resolveOptions(settings);
-  const { objects } = options;
-  const known =
-    objects === undefined
-      ? await inspect(new Kubectl(options, options.namespace), settings.selector)
-      : predict(objects);
+export async function surveyDeployment(request: PlanRequest): Promise<Survey> {
+  const options = await resolveOptions(request);
+  const { objects, context, namespace: name } = options;
+  const kubectl = new Kubectl(options, name);
+  const known = objects ? predict(objects) : await inspect(kubectl, request.selector);
   // Planning the layout now reports a wrong address before anything is created.
-  const layout =
-    known && planLayout(known, parseAddressList(settings.address ?? '').hosts, settings);
-  if (objects === undefined && known && layout)
-    await confirmFaults(settings, known.members, layout);
-  logToStderr(`kubernetes: probing which faults the context ${options.context} allows`);
+  const layout = known && planLayout(known, request, request.address);
+  if (objects === undefined && known && layout) {
+    logToStderr(
+      `hermes will test running pods in the namespace ${name} of the context ${context}.`,
+    );
+    logToStderr(describeImpact(known, layout));
+    if (request.yes !== true) await confirm();
+  }
+  logToStderr(`kubernetes: probing which faults the context ${context} allows`);
   // Deleting a namespace takes a while, so the probe avoids the name that the first run needs.
-  const isScratch = objects !== undefined && known !== undefined;
-  const namespace = new Namespace(isScratch ? { ...options, namespace: undefined } : options);
+  const namespace = new Namespace({ ...options, namespace: objects && known ? undefined : name });
   try {
-    const permissions = await probePermissions(
-      namespace,
-      await namespace.open(known === undefined),
+    const permissions = await probePermissions(namespace, await namespace.open(!known));
+    const inventory = known ?? (await awaitOperator(namespace));
+    const owners = new Set(
+      inventory.members.flatMap((each) => (each.canRollOut ? each.owner : [])),
     );
-    const pods = known ?? (await awaitOperator(namespace));
-    const kinds = WORKLOAD_KINDS.filter((kind) =>
-      pods.members.some(({ owner }) => owner?.startsWith(`${kind}/`)),
-    );
-    const allowed = await Promise.all(
-      kinds.map((kind) => namespace.kubectl.can('patch', `${kind.toLowerCase()}s.apps`)),
-    );
-    return {
-      ...options,
-      ...pods,
-      ...permissions,
-      unpatchable: kinds.filter((_, i) => !allowed[i]),
-    };
+    const checks = [...owners].map((owner) => namespace.kubectl.can(`patch ${owner}`));
+    const mayPatch = (await Promise.all(checks)).every(Boolean);
+    return { ...options, ...inventory, ...permissions, mayPatch };
   } finally {
     await namespace.close(false);
   }
 }
 
-async function resolveOptions(settings: KubernetesSettings): Promise<NamespaceOptions> {
-  const { kubernetes, context = '', selector, agentImage = DEFAULT_AGENT_IMAGE } = settings;
+async function resolveOptions(request: PlanRequest): Promise<NamespaceOptions> {
+  const { kubernetes, context = '', selector, agentImage = DEFAULT_AGENT_IMAGE } = request;
   const connection = toConnection(context);
+  const hasOneSource = kubernetes ? selector === undefined : request.namespace && selector?.trim();
+  if (!hasOneSource || !request.address) throw new UserError('it is unclear what to test.', USAGE);
+  if (request.upgradeTo) throw new UserError('--upgrade-to does not work on Kubernetes.');
   const kubectl = new Kubectl(connection);
-  if (kubernetes === undefined ? !settings.namespace || !selector?.trim() : selector !== undefined)
-    throw new UserError(
-      'expected either manifests or running pods to test.',
-      'Pass --kubernetes FILE, or both --namespace and --selector.',
-    );
-  if (settings.upgradeTo !== undefined)
-    throw new UserError(
-      '--upgrade-to does not work on Kubernetes.',
-      'For a rolling restart, use --nemesis rollout.',
-    );
-  if (settings.address === undefined)
-    throw new UserError(
-      'a test on Kubernetes needs --address, which names the pods or the Service that clients connect to.',
-      "For example: --address 'etcd://db-*'",
-    );
   await kubectl.fetchVersion();
-  const [{ namespace, objects }, abandoned] = await Promise.all([
-    kubernetes === undefined
-      ? { namespace: settings.namespace, objects: undefined }
-      : readManifests(kubectl, kubernetes, settings.namespace),
-    findAbandonedNamespaces(connection),
-  ]);
-  if (abandoned.length > 0)
-    logToStderr(
-      `kubernetes: an earlier run left a namespace behind; remove it with: ${formatRemoval(connection, abandoned)}`,
-    );
-  if (namespace !== undefined) rejectNamespace(namespace);
-  if (namespace !== undefined && objects !== undefined)
-    await requireNewNamespace(connection, namespace);
+  // A user with only a Role may not list namespaces.
+  const removal = await findAbandoned(kubectl).catch(() => undefined);
+  if (removal) logToStderr(`kubernetes: an earlier run left a namespace behind. Run: ${removal}`);
+  const objects = kubernetes && (await readManifests(kubectl, ...kubernetes));
+  const namespace = selectNamespace(objects ?? [], request.namespace);
+  if (namespace && objects) await requireNewNamespace(kubectl, namespace);
   return { ...connection, namespace, objects, agentImage };
 }
 
-function predict(objects: readonly ApiObject[]): Pods | undefined {
+/** An ExternalName would lead the clients to servers that are not under test. */
+function selectServices(objects: readonly ApiObject[]): ApiObject[] {
+  return objects.filter(({ kind, spec }) => kind === 'Service' && spec?.type !== 'ExternalName');
+}
+
+function predict(objects: readonly ApiObject[]): Inventory | undefined {
   const members = predictMembers(objects);
-  return (
-    members && { members, services: objects.filter(({ kind }) => kind === 'Service'), excluded: [] }
-  );
+  return members && { members, services: selectServices(objects), excluded: [] };
 }
 
-async function inspect(kubectl: Kubectl, selector = ''): Promise<Pods> {
-  const [all, matching, objects] = await Promise.all([
-    kubectl.get<Pod>('pods'),
-    kubectl.get<Pod>('pods', `--selector=${selector}`),
-    kubectl.get<ApiObject>('services,statefulsets,deployments,daemonsets'),
-  ]);
-  const pods = matching.filter(
-    (pod) => isService(pod) && !hasEnded(pod) && !pod.metadata.deletionTimestamp,
-  );
-  if (pods.length === 0)
-    throw new UserError(
-      `no running pod matches --selector ${selector}.`,
-      `List the labels with: ${kubectl.argv.join(' ')} get pods --show-labels`,
-    );
+async function inspect(kubectl: Kubectl, selector = ''): Promise<Inventory> {
+  const matching = await kubectl.get<Pod>('pods', `--selector=${selector}`);
+  const pods = matching.filter((pod) => keepsRunning(pod) && isLive(pod));
+  const fix = `List the labels with: ${kubectl.argv.join(' ')} get pods --show-labels`;
+  if (pods.length === 0) throw new UserError(`no running pod matches --selector ${selector}.`, fix);
   for (const { metadata, spec } of pods) rejectHostAccess(metadata.name, spec);
-  const others = all.filter(
-    ({ metadata }) => !matching.some((pod) => pod.metadata.name === metadata.name),
-  );
-  return {
-    members: observeMembers(pods, objects),
-    services: objects.filter(({ kind }) => kind === 'Service'),
-    excluded: others.map(({ metadata }) => ({ name: metadata.name, owner: findOwner(metadata) })),
-  };
+  const objects = await kubectl.get<ApiObject>('pods,services,statefulsets,deployments,daemonsets');
+  const uids = new Set(matching.map(({ metadata }) => metadata.uid));
+  const excluded = objects
+    .filter(({ kind, metadata }) => kind === 'Pod' && !uids.has(metadata.uid))
+    .map(({ metadata }) => ({ name: metadata.name, owner: findOwner(metadata) }));
+  return { members: observeMembers(pods, objects), services: selectServices(objects), excluded };
 }
 
-async function awaitOperator(namespace: Namespace): Promise<Pods> {
+async function awaitOperator(namespace: Namespace): Promise<Inventory> {
   logToStderr('kubernetes: applying the manifests once, to see which pods they create');
-  const listReady = (): string | false => {
-    const pods = [...namespace.pods.objects.values()].filter(
-      (pod) => !hasEnded(pod) && pod.metadata.name !== GATEWAY,
-    );
-    return (
-      pods.every((pod) => isService(pod) && findCondition(pod, 'Ready', 'True')) &&
-      pods
-        .map(({ metadata }) => metadata.name)
-        .toSorted()
-        .join()
-    );
+  const countReady = (): number => {
+    const pods = namespace.pods.items.filter((pod) => isLive(pod) && pod.metadata.name !== GATEWAY);
+    return pods.every((pod) => keepsRunning(pod) && findCondition(pod, 'Ready')) ? pods.length : 0;
   };
-  const diagnose = (): Problem[] => [
-    ...namespace.diagnose(),
-    ...(namespace.pods.objects.size > 1 ? [] : [NO_PODS]),
-  ];
-  for (;;) {
-    const names = await namespace.until(
-      'the pods of the manifests to be ready',
-      listReady,
-      diagnose,
+  const noPods = { ...NO_PODS, fix: 'Check that it is running and watches new namespaces.' };
+  for (let count = -1; count !== countReady(); await sleep(STABLE_MS)) {
+    await namespace.until('all pods to be ready', countReady, () =>
+      namespace.diagnose().concat(namespace.pods.items.length > 1 ? [] : noPods),
     );
-    await sleep(STABLE_MS);
-    if (listReady() === names) return inspect(namespace.kubectl);
+    count = countReady();
   }
+  return inspect(namespace.kubectl);
 }

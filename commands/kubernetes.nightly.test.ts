@@ -1,0 +1,308 @@
+/** The Kubernetes scenarios that are too slow for CI. */
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { start } from '../src/cli/start.case.ts';
+import { INSIDE } from '../src/harness/cluster/docker/inside-paths.ts';
+import { freshName, inject, undo } from '../src/harness/cluster/docker/lab.case.ts';
+import { createTarget, memberScript, request } from '../src/harness/cluster/driver.case.ts';
+import { findNode } from '../src/harness/cluster/find-node.ts';
+import { DEFAULT_AGENT_IMAGE } from '../src/harness/cluster/kubernetes/agent-script.ts';
+import { kubernetesRuntime } from '../src/harness/cluster/kubernetes/kubernetes-runtime.ts';
+import {
+  CONTEXT,
+  ETCD,
+  ETCD_OUTAGE,
+  EXAMPLES,
+  fuzz,
+  getReadiness,
+  install,
+  kubectl,
+  kubernetesSkipReason,
+  listOwnNamespaces,
+  SERVER_IMAGE,
+  signalHermes,
+  startHermes,
+  startLab,
+  writeNemesis,
+} from '../src/harness/cluster/kubernetes/lab.case.ts';
+import { surveyDeployment } from '../src/harness/cluster/kubernetes/survey.ts';
+import { usePrivateStateDirectory } from '../src/harness/cluster/lab.case.ts';
+import { findTool, runTool } from '../src/harness/cluster/netns/tool.ts';
+import { withSupervisor } from '../src/harness/cluster/supervisor/with-supervisor.ts';
+import type { Results } from '../src/harness/runner/results.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+
+const state = usePrivateStateDirectory();
+const dir = testDirectory();
+const POLL = { timeout: 180_000, interval: 1_000 };
+const ADDRESS = '--address etcd://etcd-*';
+const LEVEL = 'pod-security.kubernetes.io/enforce';
+afterAll(() => state.remove());
+
+const withPodField = (field: string): string =>
+  ETCD.replace('      containers:', `      ${field}\n$&`);
+const withObject = (fields: string, base = ETCD): string =>
+  `${base}---\n{ apiVersion: v1, ${fields} }\n`;
+const withLevel = (level: string, base = ETCD): string =>
+  withObject(
+    `kind: Namespace, metadata: { name: ${freshName()}, labels: { ${LEVEL}: ${level} } }`,
+    base,
+  );
+const listEffective = ({ faultKinds }: Results): string[] =>
+  faultKinds.flatMap(({ kind, bitten }) => (bitten > 0 ? kind : [])).toSorted();
+
+async function expectError(
+  flags: string,
+  manifests: string | undefined,
+  pattern: RegExp,
+  env = {},
+): Promise<void> {
+  const { code, stderr } = await startHermes(dir, `fuzz ${flags}`, manifests, env).ended;
+  expect(stderr.replaceAll(/\s+/g, ' ')).toMatch(pattern);
+  expect(code).toBe(254);
+}
+
+describe.skipIf(kubernetesSkipReason() !== undefined)('Kubernetes', { timeout: 600_000 }, () => {
+  beforeAll(() => startLab(dir, ['etcd', 'redis-server', 'redis-cli']), 480_000);
+
+  test.each([
+    ['hostNetwork', '', withPodField('hostNetwork: true'), /uses hostNetwork/],
+    ['kube-system', '--namespace kube-system', ETCD, /belongs to Kubernetes/],
+    ['an existing namespace', '--namespace default', ETCD, /default already exists/],
+    ['two namespaces', '--namespace one', withLevel('baseline'), /several namespaces/],
+    [
+      'cluster scope',
+      '',
+      withObject('kind: PersistentVolume, metadata: { name: v }'),
+      /cluster-scoped objects: PersistentVolume\/v/,
+    ],
+    ['a missing name', '', withObject('kind: Service, metadata: null'), /has no metadata.name/],
+    ['an unknown kind', '', withObject('kind: Typo, metadata: { name: t }'), /unknown kinds: Typo/],
+    [
+      'a malformed Secret',
+      '',
+      withObject('stringData: { password: hunter22 }'),
+      /^(?!.*hunter22).*'Kind' is missing/,
+    ],
+    [
+      'a missing image',
+      '',
+      ETCD.replace(SERVER_IMAGE, '127.0.0.1:1/absent'),
+      /cannot pull 127.*imagePullSecrets/,
+    ],
+    ['a missing agent', '--agent-image 127.0.0.1:1/absent', ETCD, /cannot pull.*agent-image NAME/],
+    ['a wrong agent', `--agent-image ${SERVER_IMAGE}`, ETCD, /did not run the current agent/],
+    [
+      'a pending pod',
+      '',
+      withPodField('nodeSelector: { absent: label }'),
+      /stays pending.*selector.*add nodes/,
+    ],
+    [
+      'a forbidden agent',
+      '--nemesis partition',
+      withLevel('baseline'),
+      /level baseline forbids the agent; label/,
+    ],
+    [
+      'a forbidden pod',
+      '',
+      withLevel('restricted', ETCD.replace('drop: [ALL]', '')),
+      /StatefulSet\/etcd failed.*PodSecurity/,
+    ],
+  ])('explains %s', (_, flags, manifests, pattern) =>
+    expectError(`${ADDRESS} ${flags}`.trim(), manifests, pattern),
+  );
+
+  test('Sentinel loses an acknowledged write, and its password is masked', async () => {
+    const chart = await runTool([
+      'helm',
+      'template',
+      'cache',
+      join(EXAMPLES, 'sentinel'),
+      '-n',
+      freshName(),
+      '--set',
+      `image=${SERVER_IMAGE}`,
+    ]);
+    const token = 'known-only-from-the-secret';
+    const leaking = withObject(
+      `kind: Secret, metadata: { name: s }, data: { x: ${btoa(token)} }`,
+      chart.replace('exec redis-server', `echo "leak $REDISCLI_AUTH ${token}"; $&`),
+    );
+    const results = await fuzz(
+      dir,
+      '--address redis://:example-password@cache-sentinel:26379 --workload set --nemesis partition:leader --failover 8',
+      leaking,
+    );
+    expect(results.anomalies?.map(({ type }) => type)).toContain('lost');
+    const stored = globSync(`${results.files['dir']}/**/*.*`)
+      .map((file) => readFileSync(file, 'utf8'))
+      .join();
+    expect(stored).toContain('leak *** ***');
+    expect(['example-password', token].filter((secret) => stored.includes(secret))).toEqual([]);
+  });
+
+  test('follows the pods of a Deployment through replacements and restarts', async () => {
+    const name = freshName();
+    const labels = { app: 'web' };
+    const command = [INSIDE.node, '-e', memberScript('0.0.0.0', 80)];
+    // The probe fails while the server is paused.
+    const livenessProbe = {
+      periodSeconds: 2,
+      timeoutSeconds: 30,
+      exec: { command: ['perl', '-e', 'open F, "/proc/1/status"; exit grep /tracing stop/, <F>'] },
+    };
+    const pod = {
+      terminationGracePeriodSeconds: 1,
+      containers: [{ name: 'web', image: DEFAULT_AGENT_IMAGE, command, livenessProbe }],
+    };
+    const spec = {
+      replicas: 2,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: pod },
+    };
+    const file = join(dir, 'web.json');
+    writeFileSync(
+      file,
+      JSON.stringify({
+        apiVersion: 'apps/v1',
+        kind: 'Deployment',
+        metadata: { name: 'web' },
+        spec,
+      }),
+    );
+    const settings = { kubernetes: [file], context: CONTEXT, address: 'web-*:80' };
+    const [runtime, { aimed: nodes }] = kubernetesRuntime(
+      await surveyDeployment(settings),
+      settings,
+    );
+    const system = await runtime.open(
+      createTarget(''),
+      { name, nodes, links: 'direct' },
+      () => {},
+      new AbortController().signal,
+    );
+    onTestFinished(async () => void (await system.stop()), 120_000);
+    let events = '';
+    system.onEvent((event) => (events += `${JSON.stringify(event)}\n`));
+    const dialPeer = (): Promise<string> =>
+      withSupervisor(name, (_, { nodes: infos }) =>
+        request(findNode(infos, 'web-0'), `dial ${findNode(infos, 'web-1').listen.host} 80`),
+      );
+    const ask = (node: string): Promise<string> =>
+      request(findNode(system.infos ?? [], node), 'hello');
+
+    await inject(system, { id: 1, kind: 'partition', links: [['web-0', 'web-1']] });
+    await inject(system, {
+      id: 2,
+      kind: 'link',
+      shape: 'rate',
+      links: [['web-0', 'web-1']],
+      params: { kbit: 100 },
+    });
+    await inject(system, { id: 3, kind: 'rollout', nodes });
+    expect(await undo(system, 3)).toMatchObject({ bitten: true, counters: { replaced: 2 } });
+    for (const node of nodes) {
+      await expect
+        .poll(() => events, POLL)
+        .toContain(`${node} was briefly outside a network fault`);
+      await expect.poll(() => ask(node), POLL).not.toBe('');
+    }
+    // The rules are rebuilt once more when the old pods are gone, which may miss a packet in the counters.
+    const listAddresses = (): Promise<string[]> =>
+      withSupervisor(name, async (_, cluster) => cluster.nodes.flatMap((node) => node.addresses));
+    await expect.poll(listAddresses, POLL).toHaveLength(2);
+    expect([await dialPeer(), await dialPeer()]).toEqual(['', '']);
+    const partition = await undo(system, 1);
+    expect(partition.bitten, JSON.stringify(partition) + events).toBe(true);
+    await expect.poll(dialPeer, POLL).toBe('reached');
+    expect((await undo(system, 2)).counters['packetsPassed']).toBeGreaterThan(0);
+
+    await inject(system, { id: 4, kind: 'pause', nodes: ['web-0'] });
+    await expect
+      .poll(() => events, POLL)
+      .toContain('restarted web-0 after its liveness probe failed');
+    await undo(system, 4);
+    const kills = [];
+    for (const id of [5, 6, 7]) {
+      await inject(system, { id, kind: 'kill', nodes: ['web-0'] });
+      kills.push((await undo(system, id)).bitten);
+    }
+    expect(kills).toEqual([true, true, false]);
+    expect(events).toMatch(/waits \d+s to restart web-0/);
+    expect(events).not.toMatch(/"exit"|escaped/);
+  });
+
+  test('running pods need consent and only the documented Role', async () => {
+    const namespace = await install(
+      `${ETCD}---\n${readFileSync(join(EXAMPLES, 'rbac.yaml'), 'utf8')}`,
+    );
+    await kubectl(namespace, ['label', 'namespace', namespace, `${LEVEL}=restricted`]);
+    mkdirSync(join(dir, 'bin'));
+    writeFileSync(
+      join(dir, 'bin/kubectl'),
+      `#!/bin/sh\nexec ${findTool('kubectl')} --as=tester "$@"`,
+      { mode: 0o755 },
+    );
+    const env = { PATH: `${dir}/bin:${process.env['PATH']}` };
+    const flags = `${ADDRESS} --namespace ${namespace} --selector app=etcd`;
+    await expectError(flags, undefined, /cannot list resource "pods".*rbac.yaml/, env);
+    await kubectl(namespace, ['create', 'rolebinding', 'hermes', '--role=hermes', '--user=tester']);
+    await expectError(ADDRESS, ETCD, /cannot create a namespace.*rbac.yaml/, env);
+    await expectError(flags, undefined, /etcd-0, etcd-1, etcd-2.*ephemeral containers.*--yes/, env);
+    const listPods = (): Promise<string> => kubectl(namespace, ['get', 'pods', '--output=json']);
+    expect(await listPods()).not.toContain('hermes-agent');
+    const results = await fuzz(
+      dir,
+      `${flags} --yes --nemesis all,delete,rollout --seed 1`,
+      undefined,
+      env,
+    );
+    expect(results, results.why).toMatchObject({ valid: true, left: [] });
+    expect(results.skipped).toContainEqual({
+      kind: 'partition',
+      reason: expect.stringContaining('level restricted'),
+    });
+    const signals = JSON.stringify(results.skipped).includes('Yama') ? [] : ['kill', 'pause'];
+    expect(listEffective(results)).toEqual(['delete', ...signals, 'rollout']);
+    expect(await listPods()).not.toContain('hermes-gateway');
+  });
+
+  test('faults expire without a heartbeat, and the namespace is reported', async () => {
+    const namespace = freshName();
+    const env = { HERMES_STATE: join(dir, 'stopped') };
+    onTestFinished(() => signalHermes(env.HERMES_STATE, 'SIGKILL'));
+    const flags = `${ADDRESS} --namespace ${namespace}`;
+    const { child } = startHermes(
+      dir,
+      `fuzz ${flags} --nemesis ${writeNemesis(dir, ETCD_OUTAGE)}`,
+      ETCD,
+      env,
+    );
+    let progress = '';
+    child.stderr.on('data', (text: string) => (progress += text));
+    await expect.poll(() => progress, POLL).toMatch(/partition one.*pause one/);
+    await expect.poll(() => getReadiness(namespace, 'app=etcd'), POLL).toBe('false false false');
+    const doctor = async (): Promise<string> =>
+      (await start(['doctor', '--json', '--context', CONTEXT]).ended).stdout;
+    expect(await doctor()).not.toContain(namespace);
+    await expectError(`${flags} --selector app=etcd --yes`, undefined, /another run is using/);
+    // The connections of stopped processes stay open, as they do when the network fails.
+    signalHermes(env.HERMES_STATE, 'SIGSTOP');
+    await expect.poll(() => getReadiness(namespace, 'app=etcd'), POLL).toBe('true true true');
+    await expect.poll(doctor, POLL).toContain(`delete namespace ${namespace}`);
+    await expectError(flags, ETCD, /left a namespace behind/);
+    await kubectl(undefined, ['delete', 'namespace', namespace, '--wait=false']);
+  });
+
+  test('Ctrl-C during the start leaves no namespace', async () => {
+    const namespace = freshName();
+    const { child, ended } = startHermes(dir, `fuzz ${ADDRESS} --namespace ${namespace}`, ETCD);
+    await expect.poll(listOwnNamespaces, POLL).toContain(`namespace/${namespace}`);
+    child.kill('SIGINT');
+    await ended;
+    await expect.poll(listOwnNamespaces, POLL).toEqual([]);
+  });
+});
