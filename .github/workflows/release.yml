@@ -20,7 +20,7 @@ jobs:
       - name: Check that the tag names the package's version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
       - run: npm ci
-      - run: .ci/package
+      - run: .ci/package --all
       - run: npm pack
       - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file CHANGELOG.md hermes-*.tgz dist/sbom.cdx.json
         env:
