@@ -65,7 +65,8 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     ],
     endsEarly: true,
   },
-  // A server with a gap in its log either fails to start or lacks a write.
+  // A server with a gap in its log either fails to start or lacks a write. Other bugs of 3.8.0 have the same
+  // signatures, so only the kept run shows which one a hunt found.
   zookeeper: {
     args: ['--target', 'zookeeper'],
     budget: '20m',
