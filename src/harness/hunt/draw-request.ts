@@ -69,6 +69,9 @@ const LOADS = {
   },
 } as const;
 
+/** In a shorter round, the clients of several workloads spend most of their time connecting. */
+export const MIN_ROUND_S = 15;
+
 /** Returns the flags of the run with this seed. It is a pure function. */
 export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
@@ -160,7 +163,7 @@ function drawKnobs(source: Random, { knobs }: SearchSpace): KnobSetting[] {
 /** Draws the duration and the rate. Without `--rate`, the operations of a run with faults come in bursts. */
 function drawLoad(
   source: Random,
-  { fixed, simulated, failoverMs }: SearchSpace,
+  { fixed, simulated, failoverMs, isolatesRuns }: SearchSpace,
   hasFaults: boolean,
   knobFailoverMs: number | undefined,
 ): Pick<PlanRequest, 'timeLimitS' | 'ops' | 'rate'> {
@@ -168,7 +171,11 @@ function drawLoad(
   const { failovers, steady, bursts, burstThirds } = simulated ? LOADS.simulated : LOADS.real;
   const failoverS = fixed.failoverS ?? (knobFailoverMs ?? failoverMs) / 1000;
   const timeLimitS =
-    fixed.timeLimitS ?? Math.ceil(failoverS * source.between(failovers[0], failovers[1]));
+    fixed.timeLimitS ??
+    Math.max(
+      isolatesRuns ? MIN_ROUND_S : 0,
+      Math.ceil(failoverS * source.between(failovers[0], failovers[1])),
+    );
   if (fixed.rate !== undefined || fixed.ops !== undefined) return { timeLimitS };
   return source.chance(burstThirds, 3)
     ? { timeLimitS, ops: source.pick(bursts) * timeLimitS }

@@ -5,7 +5,7 @@
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
-import { drawRequest, type SearchSpace, type WorkloadChoice } from './draw-request.ts';
+import { drawRequest, MIN_ROUND_S, type SearchSpace, type WorkloadChoice } from './draw-request.ts';
 
 export type Round = readonly [PlanRequest, ...PlanRequest[]];
 
@@ -49,7 +49,7 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
     const flags = {
       nodes,
       nemesis: ['fitted', kind],
-      timeLimitS: Math.ceil((4 * failoverMs) / 1000),
+      timeLimitS: Math.max(MIN_ROUND_S, Math.ceil((4 * failoverMs) / 1000)),
     };
     const source = random(seed).split(kind);
     const basicSpace = withFlags({ ...space, knobs: {} }, { ...flags, mode: mode?.name });
