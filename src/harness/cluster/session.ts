@@ -150,14 +150,18 @@ let connectCount = 0;
 
 /**
  * Returns a target that opens only a few connections to a node at a time. If the clients of many runs log in at once,
- * they may all exceed the timeout, and then retry together indefinitely.
+ * they may all exceed the timeout, and then retry together indefinitely. The queue pauses after a failure, because their
+ * attempts to reach a node that is down would otherwise take more processor time than the workloads.
  */
 export function withQueuedConnects(target: Target): Target {
   const connect: Target['connect'] = (node) =>
     new Promise((resolve, reject) => {
       void connecting.run(`${node.name} ${connectCount++ % CONCURRENT_CONNECTS}`, async () => {
         const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS);
-        const attempt = (async () => target.connect(node, signal))().then(resolve, reject);
+        const attempt = (async () => target.connect(node, signal))().then(resolve, (error) => {
+          reject(error);
+          return new Promise((resume) => setTimeout(resume, RETRY_DELAY_MS));
+        });
         await Promise.race([attempt, aborted(signal).catch(ignore)]);
       });
     });
