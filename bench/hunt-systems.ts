@@ -27,6 +27,8 @@ interface Benchmark {
   readonly budget: string;
   /** The signatures of each known bug. */
   readonly bugs: readonly RegExp[];
+  /** The signatures of further defects of this version, which are neither awaited nor false alarms. */
+  readonly others?: RegExp;
   /** Whether a hunt ends once it has found them all. */
   readonly endsEarly?: boolean;
 }
@@ -47,7 +49,8 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   nats: {
     args: ['--target', 'nats'],
     budget: '8m',
-    bugs: [/^nonlinearizable-updates(?:: lost update)?$/],
+    bugs: [/^nonlinearizable-updates: lost update$/],
+    others: /^(?:nonlinearizable-updates|monotonic-reads)$/,
   },
   patroni: {
     args: ['--compose', flags.patroni, '--address', 'postgres://postgres@haproxy/postgres'],
@@ -65,12 +68,13 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     ],
     endsEarly: true,
   },
-  // A server with a gap in its log either fails to start or lacks a write. Other bugs of 3.8.0 have the same
-  // signatures, so only the kept run shows which one a hunt found.
+  // A server with a gap in its log lacks a write, but only the kept run shows whether a kill and a power loss caused the
+  // gap. A crash does not count, because 3.8.0 also fails to start if a power loss alone leaves its newest log empty.
   zookeeper: {
     args: ['--target', 'zookeeper'],
     budget: '20m',
-    bugs: [/^(?:crash|diverge|nonlinearizable)/],
+    bugs: [/^(?:diverge|nonlinearizable)/],
+    others: /^crash: exited with code 1$/,
     endsEarly: true,
   },
 };
@@ -156,7 +160,8 @@ for (const name of flags.only.split(',')) {
     .flatMap(({ groups }) => groups)
     .filter(
       ({ status, signature }) =>
-        status !== 'suspect' && !benchmark.bugs.some((bug) => bug.test(signature)),
+        status !== 'suspect' &&
+        ![...benchmark.bugs, benchmark.others].some((bug) => bug?.test(signature)),
     );
   if (others.length > 0) process.exitCode = 1;
   rows.push(`| ${name} | ${pairs.toFixed(1)} | ${found} | ${others.length} |`);

@@ -148,7 +148,7 @@ function latencyTable(results: Results): string[] {
   return aligned([['name', ...outcomes, 'median', 'p99'], ...rows], [1, 2, 3, 4, 5, 6]);
 }
 
-function describeRaces({ races }: Results): string | undefined {
+export function describeRaces({ races }: Pick<Results, 'races'>): string | undefined {
   if (races === undefined) return undefined;
   return `${count(races)} between compare-and-sets that expected the same current value`;
 }

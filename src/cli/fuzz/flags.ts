@@ -153,7 +153,7 @@ export const FUZZ_FLAGS = {
     nemesis: Flags.string({
       multiple: true,
       description:
-        'faults to inject: kind[:shape],… (such as partition, kill, power, clock), none, all, swarm, fitted, combined, or a file such as ./faults.ts',
+        'faults to inject: kind[:shape],… (such as partition, kill, power, clock), none, all, swarm, fitted, sweep, combined, or a file such as ./faults.ts',
     }),
     group: Flags.string({
       multiple: true,

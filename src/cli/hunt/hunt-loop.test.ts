@@ -13,6 +13,7 @@ const COUNTED = {
   operations: 1,
   faults: { injected: 0, effective: 0 },
   exposures: 0,
+  races: 0,
   leaderChanges: null,
 };
 const PASSED: ClassifiedRun = { ...COUNTED, class: 'passed', failures: [] };
@@ -30,13 +31,14 @@ const WORKLOAD = {
 };
 
 beforeEach(() => void vi.useFakeTimers());
-afterEach(() => void vi.useRealTimers());
+afterEach(() => void vi.useRealTimers().restoreAllMocks());
 
 /** Hunts for ten minutes with one job. A run takes 20 s, and shrinking takes 60 s. */
 async function runLoop(
   runs: readonly (ClassifiedRun | Error)[],
   shrinks: object[] = [],
   shared = false,
+  jobs = 1,
 ) {
   const started: { kind: string; atS: number; task: Task }[] = [];
   const perform = async (task: Task) => {
@@ -61,12 +63,13 @@ async function runLoop(
     nodeCounts: [],
     workloads: [WORKLOAD],
     knobs: {},
+    storeWide: [],
   };
   const stop = new AbortController().signal;
   const fixed = {
     stream: '1',
     budgetMs: 600_000,
-    jobs: 1,
+    jobs,
     initialJobs: 1,
     shrink: true,
     known: new Set(),
@@ -116,6 +119,15 @@ test('a failure on a shared cluster is repeated on a new one until that succeeds
   ]);
 });
 
+test('a job that the limit allows starts without waiting for a round to end', async () => {
+  vi.spyOn(JobLimit.prototype, 'update').mockImplementation(function (this: JobLimit) {
+    this.limit = 2;
+  });
+  vi.spyOn(JobLimit.prototype, 'record').mockReturnValue();
+  const { started } = await runLoop([], [], false, 2);
+  expect(started.slice(0, 4).map(({ atS }) => atS)).toEqual([0, 10, 20, 30]);
+});
+
 test('the job limit follows the idle processors and the free memory', () => {
   const machine = { idleMs: 0, totalMs: 0, freeBytes: 16e9 };
   const jobs = new JobLimit(1, 6, () => ({ ...machine }));
@@ -131,10 +143,23 @@ test('the job limit follows the idle processors and the free memory', () => {
     jobs.record({ startMs, endMs: machine.totalMs, overloaded });
     return jobs.limit;
   };
-  expect([record(0.6), record(0.1, 6e9)]).toEqual([1, 1]);
-  expect([0.1, 0.2, 0.4, 0.6, 1].map((busy) => record(busy))).toEqual([2, 4, 6, 6, 5]);
+  expect([record(0.85, 15e9, false, 15_000), record(0.1, 6e9)]).toEqual([1, 1]);
+  expect([0.7, 0.2, 0.4, 0.6, 1].map((busy) => record(busy))).toEqual([2, 4, 6, 6, 5]);
   expect([record(0.1, 1e8), record(0.1, 15e9, true), record(0.1, 15e9, true, 0)]).toEqual([
     4, 3, 3,
   ]);
   expect(jobs.state).toEqual({ limit: 3, max: 6 });
+});
+
+test('the job limit waits for the first round, and for the clusters that it has added', () => {
+  const machine = { idleMs: 0, totalMs: 0, freeBytes: 16e9 };
+  const jobs = new JobLimit(1, 6, () => ({ ...machine }));
+  const limits = Array.from({ length: 8 }, (_, i) => {
+    machine.idleMs += 9000;
+    machine.totalMs += 10_000;
+    if (i === 1) jobs.record({ startMs: 5000, endMs: machine.totalMs, overloaded: false });
+    else jobs.update(machine.totalMs);
+    return jobs.limit;
+  });
+  expect(limits).toEqual([1, 2, 2, 2, 4, 4, 4, 6]);
 });

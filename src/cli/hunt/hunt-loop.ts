@@ -6,7 +6,12 @@ import { random } from '../../base/random.ts';
 import { redact } from '../../base/secrets.ts';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
 import type { SearchSpace } from '../../harness/hunt/draw-request.ts';
-import { drawRound, listFirstRounds, type Round } from '../../harness/hunt/draw-round.ts';
+import {
+  drawRound,
+  fitFailover,
+  listFirstRounds,
+  type Round,
+} from '../../harness/hunt/draw-round.ts';
 import type { ActiveTask, Example, FailureGroup } from '../../harness/hunt/hunt-result.ts';
 import {
   addTallies,
@@ -18,7 +23,7 @@ import {
   type Tally,
   tallyRun,
 } from '../../harness/hunt/hunt-tally.ts';
-import { JobLimit } from '../../harness/hunt/job-limit.ts';
+import { JobLimit, WINDOW_MS } from '../../harness/hunt/job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../harness/plan/plan-request.ts';
 import { type RoundOutcome, type RunTask, toWastedRound } from './hunt-task.ts';
 import type { WorkerPool } from './worker-pool.ts';
@@ -72,6 +77,7 @@ export class HuntLoop {
   #drawnRounds = 0;
   #finishedRounds = 0;
   #shortestRunMs = 0;
+  #reactionMs = 0;
 
   constructor(options: LoopOptions) {
     this.#options = options;
@@ -106,8 +112,17 @@ export class HuntLoop {
       // An idle worker's cluster would load the machine.
       closing = Promise.all([closing, this.#closeIdle()]).then(() => {});
       if (tasks.size === 0) return closing;
-      await Promise.race(tasks);
+      await this.#waitForChange(tasks);
     }
+  }
+
+  /** Returns when a task has ended, or after the job limit has been reconsidered. */
+  async #waitForChange(tasks: ReadonlySet<Promise<void>>): Promise<void> {
+    const window = Promise.withResolvers<void>();
+    const timer = setTimeout(window.resolve, WINDOW_MS);
+    await Promise.race([...tasks, window.promise]).finally(() => clearTimeout(timer));
+    // The load says nothing about the limit while another number of tasks is running.
+    if (tasks.size === this.jobs.limit) this.jobs.update(this.elapsedMs);
   }
 
   async #closeIdle(): Promise<void> {
@@ -167,10 +182,11 @@ export class HuntLoop {
     const { request: previous, rounds = 0 } = this.#warm ?? {};
     this.#warm = undefined;
     const first = this.#firstRounds.shift();
-    const requests = first ?? drawRound(seed, space, previous);
+    const drawn = first ?? drawRound(seed, space, previous);
+    const requests = fitFailover(seed, drawn, space, this.#reactionMs);
     const outcome = await this.#perform({ seed, requests, limitMs, fresh: false }, stop);
     if (outcome?.warm === true && first === undefined && rounds + 1 < ROUNDS_PER_CLUSTER)
-      this.#warm = { request: requests[0], rounds: rounds + 1 };
+      this.#warm = { request: drawn[0], rounds: rounds + 1 };
   }
 
   /** Runs an example alone on a new cluster, if some new failure has occurred only on shared ones. */
@@ -227,6 +243,7 @@ export class HuntLoop {
     );
     if (outcome === null) return null;
     this.#finishedRounds++;
+    this.#reactionMs = Math.max(this.#reactionMs, outcome.reactionMs ?? 0);
     const endMs = this.elapsedMs;
     if (!space.simulated) this.jobs.record({ startMs, endMs, overloaded: outcome.overloaded });
     for (const [i, { run, recorded }] of outcome.runs.entries()) {

@@ -39,6 +39,8 @@ export interface RoundOutcome {
   readonly overloaded: boolean;
   /** Whether the worker has kept the cluster. */
   readonly warm: boolean;
+  /** The longest time that the system took to serve again during a fault, or 0 if it never had to. */
+  readonly reactionMs?: number;
 }
 
 /** Returns the outcome of a run that ended with an error instead of a verdict. */

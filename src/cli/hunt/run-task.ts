@@ -110,6 +110,7 @@ async function record(
     const finished = await rounds.run(runs, { ...toOptions(task, abort), seed, limitMs, fresh });
     if (finished.some((result) => result instanceof Error)) abort.throwIfAborted();
     const delaysMs: number[] = [];
+    let reactionMs = 0;
     for (const result of finished) {
       if (result instanceof Error) {
         outcomes.push(toWasted(result));
@@ -125,6 +126,10 @@ async function record(
         isNeeded(run, task) ? { run, recorded: await keep(result, task, rounds) } : { run },
       );
       rounds.left.push(...left);
+      reactionMs = Math.max(
+        reactionMs,
+        ...faults.map(({ counters }) => counters['reactionMs'] ?? 0),
+      );
       // Without faults, the clients saturate the machine on purpose.
       if (faults.length > 0) delaysMs.push(recorder.loopDelay.p99Ms);
     }
@@ -133,7 +138,7 @@ async function record(
     const isStalled = outcomes.every(
       ({ run }) => run.class === 'wasted' && run.cause === NO_PROGRESS,
     );
-    return { runs: outcomes, overloaded: isDelayed || isStalled, warm: rounds.isWarm };
+    return { runs: outcomes, overloaded: isDelayed || isStalled, warm: rounds.isWarm, reactionMs };
   } finally {
     for (const [i, { directory }] of runs.entries())
       if (outcomes[i]?.recorded === undefined)

@@ -20,7 +20,7 @@ function classify(verdict: object, plan: object = {}, firstOkAt = 100, known: st
     { f: 'stop kill', time: 200 },
   ];
   const run = {
-    plan: { ...PLAN, ...plan },
+    plan: { ...PLAN, clients: {}, ...plan },
     verdict,
     history: { events, nemesis },
     faults: [],
@@ -80,7 +80,7 @@ test('a form does not depend on numbers, addresses or times', () => {
 
 test('a round counts its faults and each of its failures once', () => {
   const failed = (...signatures: string[]): CountedRun => ({
-    ...{ class: 'failed', features: {}, operations: 1, exposures: 2, leaderChanges: 1 },
+    ...{ class: 'failed', features: {}, operations: 1, exposures: 2, races: 0, leaderChanges: 1 },
     failures: signatures.map((signature) => ({ signature, status: 'new', why: '' })),
     faults: { injected: 3, effective: 2 },
   });

@@ -3,6 +3,7 @@ import { given } from '../../base/given.ts';
 import { getSignature, matchesSignature } from '../../checkers/signature.ts';
 import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
+import { countRaces } from '../clients/count-races.ts';
 import { findCaveat } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { FaultResult } from '../runner/results.ts';
@@ -38,6 +39,7 @@ export interface CountedRun {
   readonly faults: { readonly injected: number; readonly effective: number };
   /** The number of effective faults during which the run's check could have failed. */
   readonly exposures: number;
+  readonly races: number;
   readonly leaderChanges: number | null;
 }
 
@@ -102,6 +104,7 @@ export function classifyRun(
       effective: effective.length,
     },
     exposures: verdict.valid === 'unknown' ? 0 : effective.length,
+    races: (plan.clients.races && countRaces(history.events)) || 0,
     leaderChanges,
   };
 }

@@ -11,8 +11,8 @@ import type { PlanRequest } from '../plan/plan-request.ts';
 import { resolveSubject } from '../plan/resolve-subject.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import { loadWorkload, TARGETS } from '../plan/user-modules.ts';
-import { drawRequest } from './draw-request.ts';
-import { drawRound, listFirstRounds } from './draw-round.ts';
+import { drawRequest, type SearchSpace } from './draw-request.ts';
+import { drawRound, fitFailover, listFirstRounds } from './draw-round.ts';
 import { surveySystem } from './search-space.ts';
 
 /** Draws and plans runs for a machine that supports every fault, without needing the system's server. */
@@ -199,7 +199,7 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       .flat()
       .map(({ workload, mode, nemesis }) => `${workload} ${mode} ${nemesis?.join()}`);
     expect(runs.slice(0, pairs.length).toSorted()).toEqual(pairs.toSorted());
-    expect(runs[pairs.length]).toContain('fitted,');
+    expect(runs[pairs.length]).toContain('sweep,');
   });
 
   test('have distinct workloads, whose commands give the same cluster and faults', async () => {
@@ -224,4 +224,40 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       expect([mode, nodes, args]).toEqual([round[0].mode, round[0].nodes, round[0].args]);
     }
   });
+});
+
+test('the first faults use the extreme knobs, repeat crashes and follow store-wide operations', async () => {
+  const { space, context } = await draw({ system: 'etcd', args: ['--snapshot-count=77'] }, 0);
+  const firsts = listFirstRounds(1, space)
+    .map(([first]) => first)
+    .filter(({ nemesis }) => nemesis?.[0] !== 'none');
+  for (const { args } of firsts) {
+    expect(args).toContain('--experimental-compaction-batch-limit=1');
+    expect(args?.filter((arg) => arg.includes('snapshot'))).toEqual(['--snapshot-count=77']);
+  }
+  expect(firsts.map(({ nemesis }) => nemesis?.join())).toContain('combined,kill,power,disk:slow');
+  const { value: workload } = await loadWorkload('watch');
+  const { faults } = makePlan(firsts.at(-1) as PlanRequest, 1, { ...context, workload });
+  expect(new Set(faults.map(({ kind, after, waitNs }) => `${kind} ${after} ${waitNs}`))).toEqual(
+    new Set(['kill compact 4500000000']),
+  );
+});
+
+test('most rounds assume a shorter failover once a cluster of the user has reacted sooner', async () => {
+  const { space } = await draw({ system: 'nats' }, 0);
+  const assumed = { ...space, failoverMs: 40_000, nodeCounts: [] };
+  const fit = (reactionMs: number, within: SearchSpace = assumed) =>
+    new Set(
+      Array.from({ length: 30 }, (_, seed) =>
+        fitFailover(seed, [{}, {}], within, reactionMs).map(({ failoverS }) => failoverS),
+      ).map(String),
+    );
+  expect([fit(8000), fit(1000)]).toEqual([new Set(['12,12', ',']), new Set(['10,10', ','])]);
+  for (const unchanged of [
+    fit(0),
+    fit(30_000),
+    fit(8000, { ...assumed, fixed: { failoverS: 40 } }),
+    fit(8000, { ...assumed, nodeCounts: [3] }),
+  ])
+    expect(unchanged).toEqual(new Set([',']));
 });

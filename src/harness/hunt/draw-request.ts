@@ -78,8 +78,7 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const { fixed } = space;
   const workload = drawWorkload(source.split('workload'), space.workloads);
   const mode = drawMode(source.split('mode'), workload.modes, space.simulated);
-  const knobs = drawKnobs(source.split('knobs'), space);
-  const failoverMs = knobs.find((knob) => knob.failoverMs !== undefined)?.failoverMs;
+  const settings = applyKnobs(drawKnobs(source.split('knobs'), space), fixed);
   // Some bugs need contention rather than faults, and a run without faults is short.
   const hasFaults =
     fixed.nemesis === undefined
@@ -87,7 +86,9 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
       : !fixed.nemesis.includes('none');
   const load = space.simulated ? LOADS.simulated : LOADS.real;
   const canCombine = !space.simulated && mode.faults.includes('kill');
-  const style = canCombine && source.split('style').chance(1, 3) ? 'combined' : 'fitted';
+  const styles = space.simulated
+    ? ['fitted']
+    : ['fitted', 'sweep', canCombine ? 'combined' : 'fitted'];
   const sizes = source.split('sizes');
   const drawn: PlanRequest = {
     mode: mode.name,
@@ -102,14 +103,18 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
     ),
     maxTxnLength: workload.transactional ? sizes.pick([2, 4, 8]) : undefined,
     concurrency: `${sizes.pick<number>(load.clients)}n`,
-    ...drawLoad(source.split('load'), space, hasFaults, failoverMs),
+    ...drawLoad(source.split('load'), space, hasFaults, settings),
     races: (!space.simulated && source.split('races').chance(1, 2)) || undefined,
-    nemesis: [hasFaults ? style : 'none'],
-    failoverS: failoverMs === undefined ? undefined : failoverMs / 1000,
+    nemesis: [hasFaults ? source.split('style').pick(styles) : 'none'],
   };
+  return given({ ...drawn, ...given(fixed), ...settings });
+}
+
+/** Returns the flags that configure a cluster with these knobs and the user's settings. */
+export function applyKnobs(knobs: readonly KnobSetting[], fixed: PlanRequest): PlanRequest {
+  const failoverMs = knobs.find((knob) => knob.failoverMs !== undefined)?.failoverMs;
   return given({
-    ...drawn,
-    ...given(fixed),
+    failoverS: fixed.failoverS ?? (failoverMs === undefined ? undefined : failoverMs / 1000),
     args: concat(
       knobs.flatMap(({ args = [] }) => args),
       fixed.args,
@@ -165,11 +170,10 @@ function drawLoad(
   source: Random,
   { fixed, simulated, failoverMs, isolatesRuns }: SearchSpace,
   hasFaults: boolean,
-  knobFailoverMs: number | undefined,
+  { failoverS = failoverMs / 1000 }: PlanRequest,
 ): Pick<PlanRequest, 'timeLimitS' | 'ops' | 'rate'> {
   if (!hasFaults) return { timeLimitS: 5, ops: simulated ? 500 : 5000 };
   const { failovers, steady, bursts, burstThirds } = simulated ? LOADS.simulated : LOADS.real;
-  const failoverS = fixed.failoverS ?? (knobFailoverMs ?? failoverMs) / 1000;
   const timeLimitS =
     fixed.timeLimitS ??
     Math.max(

@@ -5,7 +5,14 @@
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
-import { drawRequest, MIN_ROUND_S, type SearchSpace, type WorkloadChoice } from './draw-request.ts';
+import {
+  applyKnobs,
+  drawRequest,
+  MIN_ROUND_S,
+  type ModeChoice,
+  type SearchSpace,
+  type WorkloadChoice,
+} from './draw-request.ts';
 
 export type Round = readonly [PlanRequest, ...PlanRequest[]];
 
@@ -20,15 +27,17 @@ const CONTENDED = {
   ops: 3000,
   races: true,
 };
-/** The operations per second of each run but the first. */
-const OTHER_RATE = 20;
+/** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
+const OTHER_RATE = 10;
 const BASIC_FAULTS = ['partition', 'kill', 'pause', 'power'];
+/** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
+const REPEATED_CRASHES = ['combined', 'kill', 'power', 'disk:slow'];
 /** A system that fails over faster than this gains nothing from adaptive faults. */
 const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 
 /** Returns the first rounds: every workload in every mode at full contention without faults, and then each basic fault. */
 export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
-  const { fixed, workloads, nodeCounts, failoverMs } = space;
+  const { fixed, workloads, nodeCounts } = space;
   if (space.simulated || fixed.nemesis?.includes('none') === false) return [];
   const nodes = nodeCounts.find((count) => count >= 3) ?? nodeCounts[0];
   const modes = new Map(workloads.flatMap((each) => each.modes).map((mode) => [mode.name, mode]));
@@ -42,24 +51,44 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
     return [...groups.values(), ...alone.map((request) => [request])] as unknown as Round[];
   });
   const [mode] = modes.values();
-  const kinds = BASIC_FAULTS.filter(
-    (kind) => fixed.nemesis === undefined && mode?.faults.includes(kind),
-  );
-  const basic = kinds.map((kind) => {
-    const flags = {
-      nodes,
-      nemesis: ['fitted', kind],
-      timeLimitS: Math.max(MIN_ROUND_S, Math.ceil((4 * failoverMs) / 1000)),
-    };
-    const source = random(seed).split(kind);
-    const basicSpace = withFlags({ ...space, knobs: {} }, { ...flags, mode: mode?.name });
-    return addWorkloads(
-      source,
-      withoutStoreWide(drawFirst(source.next(), source, basicSpace), space),
-      basicSpace,
-    );
+  if (fixed.nemesis !== undefined || mode === undefined) return contended;
+  return [...contended, ...listBasicRounds(random(seed), space, mode, nodes)];
+}
+
+/** Every knob has its most extreme value in these rounds, because each fault gets only one of them to reach rare code. */
+function listBasicRounds(
+  source: Random,
+  space: SearchSpace,
+  mode: ModeChoice,
+  nodes: number | undefined,
+): Round[] {
+  const knobs = Object.values(space.knobs).flatMap((values) => values.slice(0, 1));
+  const settings = applyKnobs(knobs, space.fixed);
+  const failoverS = settings.failoverS ?? space.failoverMs / 1000;
+  const timeLimitS = Math.max(MIN_ROUND_S, Math.ceil(4 * failoverS));
+  const base = withFlags(onCluster(space, { ...settings, mode: mode.name, nodes }), { timeLimitS });
+  const schedules = [...BASIC_FAULTS.map((kind) => ['sweep', kind]), REPEATED_CRASHES];
+  const shared = schedules
+    .filter((nemesis) => tolerates(mode, nemesis))
+    .map((nemesis) => {
+      const fixed = withFlags(base, { nemesis });
+      const first = withoutStoreWide(drawFirst(source.next(), source, fixed), fixed);
+      return addWorkloads(source, first, fixed);
+    });
+  const alone = base.workloads.flatMap((workload): Round[] => {
+    const nemesisAfter = space.storeWide.find((f) => f in workload.mix);
+    const nemesis = ['sweep', 'kill'];
+    if (nemesisAfter === undefined || !tolerates(mode, nemesis)) return [];
+    const mix = Object.entries(workload.mix).map((entry) => entry.join('='));
+    const flags = { nemesis, nemesisAfter, mix: mix.join() };
+    const fixed = withFlags({ ...base, workloads: [workload] }, flags);
+    return [[drawFirst(source.next(), source, fixed)]];
   });
-  return [...contended, ...basic];
+  return [...shared, ...alone];
+}
+
+function tolerates({ faults }: ModeChoice, [, ...words]: readonly string[]): boolean {
+  return words.every((word) => faults.includes(word.replace(/:.*/, '')));
 }
 
 /** Draws a round at random. With `previous`, it keeps the settings of that run's cluster. It is a pure function. */
@@ -71,7 +100,44 @@ export function drawRound(seed: number, space: SearchSpace, previous?: PlanReque
     source,
     previous === undefined ? space : onCluster(space, previous),
   );
-  return addWorkloads(source, first, space);
+  return addWorkloads(source, focus(source.split('focus'), first, space), space);
+}
+
+/** Half of the time, restricts combined faults to crashes, and makes faults follow the run's store-wide operation. */
+function focus(source: Random, request: PlanRequest, space: SearchSpace): PlanRequest {
+  if (space.fixed.nemesis !== undefined || request.nemesis?.[0] === 'none' || source.chance(1, 2))
+    return request;
+  const mode = space.workloads
+    .flatMap(({ modes }) => modes)
+    .find(({ name }) => name === request.mode);
+  const crashes = request.nemesis?.[0] === 'combined' && mode && tolerates(mode, REPEATED_CRASHES);
+  return given({
+    nemesisAfter: request.mix
+      ?.split(',')
+      .map(operationOf)
+      .find((f) => space.storeWide.includes(f)),
+    ...request,
+    ...(crashes && { nemesis: REPEATED_CRASHES }),
+  });
+}
+
+/**
+ * Shortens the faults of a round if the system has always reacted much sooner than its client assumes, which is common
+ * if the user configured it. `reactionMs` is its slowest reaction so far. That may not have been a failover, so one round
+ * in four keeps the assumed time, and the others keep at least a quarter of it.
+ */
+export function fitFailover(
+  seed: number,
+  round: Round,
+  space: SearchSpace,
+  reactionMs: number,
+): Round {
+  const failoverS = Math.ceil(Math.max(1.5 * reactionMs, space.failoverMs / 4) / 1000);
+  const isAssumed = space.nodeCounts.length === 0 && space.fixed.failoverS === undefined;
+  const isShorter = reactionMs > 0 && failoverS * 1000 < space.failoverMs;
+  if (!isAssumed || !isShorter || random(seed).split('failover').chance(1, 4)) return round;
+  const [first, ...others] = round;
+  return [{ ...first, failoverS }, ...others.map((request) => ({ ...request, failoverS }))];
 }
 
 /** Completes a round with other workloads that have the cluster and the faults of its first run. */
@@ -118,7 +184,7 @@ function drawFirst(seed: number, source: Random, space: SearchSpace): PlanReques
   );
   const request =
     candidates.find((each) => mustRunAlone(each, space)) ?? (candidates[0] as PlanRequest);
-  const isFitted = /\b(?:fitted|combined)\b/.test(request.nemesis?.join() ?? '');
+  const isFitted = /\b(?:fitted|sweep|combined)\b/.test(request.nemesis?.join() ?? '');
   if (!isFitted || failoverMs <= MIN_ADAPTIVE_FAILOVER_MS) return request;
   // Only a steady load shows when the system has reacted.
   const load = canDrawLoad(space) && {

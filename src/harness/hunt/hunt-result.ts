@@ -123,6 +123,8 @@ export interface Coverage {
   readonly faults: { readonly injected: number; readonly effective: number };
   /** The number of pairs of an effective fault and a workload that was checked during it. Older results lack it. */
   readonly exposures?: number;
+  /** How often concurrent compare-and-sets expected the same current value. Older results lack it. */
+  readonly races?: number;
   /** Whether the hunt was meant to inject faults. It then cannot pass on its runs without faults alone. */
   readonly needsFaults?: boolean;
   /** The number of leader or view changes, or null if the system reports neither. */

@@ -15,6 +15,7 @@ const PASSED: CountedRun = {
   operations: 100,
   faults: { injected: 2, effective: 1 },
   exposures: 1,
+  races: 3,
   leaderChanges: null,
 };
 const WASTED: ClassifiedRun = { class: 'wasted', cause: 'it did not start', why: '' };
@@ -47,6 +48,7 @@ test('groups agree with a direct count, however the runs are split into shards',
     expect(tally).toEqual(sum(runs));
     const counted = runs.filter((run) => run.class !== 'wasted');
     expect(tally.coverage.operations).toBe(100 * counted.length);
+    expect(tally.coverage.races).toBe(3 * counted.length);
     expect(tally.groups.reduce((total, { count }) => total + count, 0)).toBe(tally.runs.failed);
     for (const { signature, count, firstMs, shared } of tally.groups) {
       const members = counted.filter(({ failures }) => failures[0]?.signature === signature);

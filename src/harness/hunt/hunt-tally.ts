@@ -39,7 +39,7 @@ export function tallyRun(
   const runs = { ...EMPTY_TALLY.runs, [run.class]: 1 };
   if (run.class === 'wasted')
     return { runs, groups: [], coverage: { ...EMPTY_TALLY.coverage, wasted: { [run.cause]: 1 } } };
-  const { failures, features, operations, faults, exposures, leaderChanges } = run;
+  const { failures, features, operations, faults, exposures, races, leaderChanges } = run;
   const counts = listKinds(features).map((kind) => [
     kind,
     Object.fromEntries((features[kind] ?? []).map((name) => [name, 1])),
@@ -60,6 +60,7 @@ export function tallyRun(
       operations,
       faults,
       exposures,
+      races,
       leaderChanges,
     },
   };
@@ -131,6 +132,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
     operations: a.operations + b.operations,
     faults: addCounts(a.faults, b.faults),
     exposures: (a.exposures ?? 0) + (b.exposures ?? 0),
+    races: (a.races ?? 0) + (b.races ?? 0),
     ...given({ needsFaults: a.needsFaults ?? b.needsFaults }),
     leaderChanges:
       a.leaderChanges === null ? b.leaderChanges : a.leaderChanges + (b.leaderChanges ?? 0),

@@ -13,7 +13,9 @@ export interface MachineSample {
 }
 
 /** A shorter measurement could fall entirely into the start of a cluster or an election. */
-const WINDOW_MS = 15_000;
+export const WINDOW_MS = 10_000;
+const MAX_STARTUP_MS = 60_000;
+const SPARE_BUSY = 0.8;
 const TARGET_BUSY = 0.9;
 const MAX_BUSY = 0.97;
 const RESERVED_BYTES = 512 * 2 ** 20;
@@ -36,6 +38,9 @@ export class JobLimit {
   #window: MachineSample & { readonly startMs: number };
   #peak: number;
   #loweredAtMs = -Infinity;
+  #raisedAtMs = -Infinity;
+  /** How long new clusters may take to start, judging by the first round. Until then, they may use little of the machine. */
+  #startupMs: number | undefined;
 
   /** Only an overloaded round lowers the limit below `initial`. */
   constructor(initial: number, max: number, sample: () => MachineSample = sampleMachine) {
@@ -50,6 +55,12 @@ export class JobLimit {
     return { limit: this.limit, max: this.#peak };
   }
 
+  /** Adjusts the limit while rounds are running, because those of a slow system end only once a minute. */
+  update(nowMs: number): void {
+    if (this.#startupMs !== undefined)
+      this.record({ startMs: nowMs, endMs: nowMs, overloaded: false });
+  }
+
   /** Adjusts the limit after a round. */
   record(round: {
     readonly startMs: number;
@@ -57,13 +68,16 @@ export class JobLimit {
     readonly overloaded: boolean;
   }): void {
     const { startMs, endMs, overloaded } = round;
+    this.#startupMs ??= Math.min(MAX_STARTUP_MS, 2 * (endMs - startMs));
     // A round that started before the last decrease says nothing about the current limit.
     if (startMs < this.#loweredAtMs) return;
     if (!overloaded && endMs - this.#window.startMs < WINDOW_MS) return;
     const now = this.#sample();
-    const change = overloaded ? -1 : this.#chooseChange(now);
+    const isStarting = endMs < this.#raisedAtMs + this.#startupMs;
+    const change = overloaded ? -1 : isStarting ? 0 : this.#chooseChange(now);
     this.#window = { ...now, startMs: endMs };
     if (change < 0) this.#loweredAtMs = endMs;
+    if (change > 0 && this.limit < this.#max) this.#raisedAtMs = endMs;
     this.limit = Math.max(1, Math.min(this.#max, this.limit + change));
     this.#peak = Math.max(this.#peak, this.limit);
   }
@@ -73,12 +87,12 @@ export class JobLimit {
     const busy = 1 - (idleMs - this.#window.idleMs) / (totalMs - this.#window.totalMs);
     if (busy > MAX_BUSY || freeBytes < RESERVED_BYTES) return this.limit > this.#initial ? -1 : 0;
     const usedBytes = Math.max(1, this.#initialFreeBytes - freeBytes);
+    // The estimate attributes all load to the jobs, although other programs may cause most of it.
+    const estimate = Math.floor(this.limit * (TARGET_BUSY / busy - 1));
+    const byProcessors = Math.max(estimate, busy < SPARE_BUSY ? 1 : 0);
+    const byMemory = Math.floor((this.limit * (freeBytes - RESERVED_BYTES)) / (2 * usedBytes));
     // The limit at most doubles, because later clusters may be larger.
-    const growth = Math.min(
-      1,
-      TARGET_BUSY / busy - 1,
-      (freeBytes - RESERVED_BYTES) / (2 * usedBytes),
-    );
-    return growth > 0 ? Math.floor(this.limit * growth) : 0;
+    // A window in which no processor time was counted gives no estimate.
+    return Math.min(this.limit, byProcessors, byMemory) || 0;
   }
 }

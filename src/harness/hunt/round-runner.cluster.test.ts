@@ -83,6 +83,14 @@ test('runs share one fault and then the cluster, but no data', async () => {
   expect(rounds.wasShared).toBe(false);
 });
 
+test('a run with a store-wide operation starts on a new cluster', async () => {
+  const target = writeTarget('none', { ...DURABLE, storeWide: ['write'] });
+  await perform(target, ['set']);
+  expect(rounds.isWarm).toBe(true);
+  await perform(target, ['register']);
+  expect(rounds.wasShared).toBe(false);
+});
+
 test('a crash fails every run of its round, each with the logs, and ends the cluster', async () => {
   const results = await perform(
     writeTarget('panics on restart', DURABLE),

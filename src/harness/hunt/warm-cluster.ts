@@ -76,6 +76,8 @@ export class WarmCluster {
     const isSuitable =
       this.#describeSettings(setup, plan) === this.#settings &&
       (disks === undefined || disks === this.#disks) &&
+      // The data of earlier runs would make a store-wide operation too slow to complete.
+      !usesWholeStore(setup, plan) &&
       // The caveat of an earlier fault would have to excuse this run too.
       (!this.#hadCaveat || plan.caveat !== undefined) &&
       performance.now() - this.#startedAt < MAX_AGE_MS;
@@ -114,18 +116,15 @@ export class WarmCluster {
   }
 
   /** Records a finished run, and returns whether it left the cluster fit for another. */
-  survives(
-    { context }: TestSetup,
-    { plan, verdict }: Pick<FuzzResult, 'plan' | 'verdict'>,
-  ): boolean {
-    const { survives, storeWide = [] } = context.subject.target;
-    const { faults, caveat, workload } = plan;
+  survives(setup: TestSetup, { plan, verdict }: Pick<FuzzResult, 'plan' | 'verdict'>): boolean {
+    const { survives } = setup.context.subject.target;
+    const { faults, caveat } = plan;
     this.#hadFault ||= faults.length > 0;
     this.#hadCaveat ||= faults.length > 0 && caveat !== undefined;
     const hasLastingEffect =
       faults.some(({ kind, shape }) => LASTING_FAULTS.has(kind) && shape !== 'slow') ||
       (survives?.data !== 'disk' && faults.some(killsNodes)) ||
-      usedOperations(context.workload, workload.mix, false).some((f) => storeWide.includes(f));
+      usesWholeStore(setup, plan);
     if (hasLastingEffect || this.#hadExit) return false;
     if (verdict.valid === 'unknown') return !SUSPECT_REASONS.has(verdict.reason);
     // Without faults, an anomaly that cites operations is a race between clients, which affects only their keys.
@@ -149,4 +148,9 @@ export class WarmCluster {
     const nodes = services === undefined ? this.#system.infos : [];
     return JSON.stringify([plan.nodes, nodes?.map((node) => target.program?.(node, start))]);
   }
+}
+
+function usesWholeStore({ context: { subject, workload } }: TestSetup, plan: Plan): boolean {
+  const { storeWide = [] } = subject.target;
+  return usedOperations(workload, plan.workload.mix, false).some((f) => storeWide.includes(f));
 }

@@ -69,6 +69,12 @@ test('a slow disk is the only disk fault of its run', () => {
   expect(slow.flat().filter(({ kind }) => kind === 'disk')).toHaveLength(slow.length);
 });
 
+test('a slow disk is part of every run if it is the only disk fault that the user named', () => {
+  const shapes = (kinds: string) => new Set(schedules({}, kinds).map(([first]) => first?.shape));
+  expect(shapes('kill,disk:slow')).toEqual(new Set(['slow']));
+  expect(shapes('kill,disk:slow,disk:torn')).toContain('torn');
+});
+
 test('accepts only shapes that affect one node', () => {
   expect(() => schedules({}, 'kill:all')).toThrow('cannot use kill:all');
   expect(() => schedules({}, 'kill,loss')).toThrow('cannot use loss');

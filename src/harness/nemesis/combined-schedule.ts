@@ -56,8 +56,10 @@ export function buildCombinedSchedule(
   if (usable.length === 0) return [];
   // A slow disk prolongs recovery and the time for which data is unsynced. Other disk faults would overwrite its setting.
   const withoutDisk = usable.filter(({ kind }) => kind !== 'disk');
+  const canBeSlow = durable && allowsShape(allowed, SLOW_DISK) && withoutDisk.length > 0;
+  const isNamed = allowed.some(({ kind, shapesNamed }) => kind === 'disk' && shapesNamed);
   const isSlow =
-    durable && allowsShape(allowed, SLOW_DISK) && withoutDisk.length > 0 && random.chance(1, 2);
+    canBeSlow && (random.chance(1, 2) || (isNamed && withoutDisk.length === usable.length));
   const choices = isSlow ? withoutDisk : usable;
   const draw = { ...options, random, choices, nodes, target: random.pick(candidates) };
   const params = { delayMs: random.between(20, 200) };

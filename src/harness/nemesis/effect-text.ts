@@ -32,6 +32,7 @@ const COUNTER_LABELS: Readonly<Record<string, string>> = {
   packets: 'packets dropped',
   bytes: 'bytes dropped',
   stoppedMs: 'ms paused',
+  reactionMs: 'ms until updates resumed',
   clockMovedUs: 'µs of clock skew',
   wallMovedMs: 'ms of wall clock skew',
   writesFailed: 'writes failed',

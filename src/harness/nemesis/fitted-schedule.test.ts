@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import type { Fault } from './fault.ts';
-import { buildFittedSchedule, type FittedOptions } from './fitted-schedule.ts';
+import { buildFittedSchedule, buildSweepSchedule, type FittedOptions } from './fitted-schedule.ts';
 import { parseNemesis } from './nemesis.ts';
 
 const CHOICES = parseNemesis(['partition:[one,restart],pause:one,kill:[one,all],disk,power:all']);
@@ -116,4 +116,16 @@ test.each(['pause:one', 'partition:bridge', 'kill:one', 'messages:lose', 'messag
 test('an interval that the user chose rules out chains', () => {
   const faults = simulatedSchedules('pause:one', { intervalNs: 1e9 }).flat();
   expect(faults.filter(({ onMessage }) => onMessage !== undefined)).toEqual([]);
+});
+
+test('a sweep uses every shape before it repeats one, and its faults never overlap', () => {
+  const count = CHOICES.flatMap(({ shapes }) => shapes).length;
+  const options = { ...OPTIONS, durationNs: 300e9, durable: true, external: true };
+  for (let seed = 0; seed < cases(50); seed++) {
+    const faults = buildSweepSchedule(random(seed), CHOICES, ['n1', 'n2', 'n3'], options);
+    const names = faults.map(({ kind, shape }) => `${kind}:${shape}`);
+    for (const from of [0, count])
+      expect(new Set(names.slice(from, from + count)).size).toBe(count);
+    expect(overlaps(faults)).toEqual([]);
+  }
 });

@@ -113,6 +113,36 @@ export function buildFittedSchedule(
     .map((fault, i) => ({ ...fault, id: i + 1 }));
 }
 
+/**
+ * Builds the schedule of `--nemesis sweep`: one sequence that uses every shape before it repeats any. Its faults never
+ * overlap, so a quorum usually goes on writing while a node falls behind.
+ */
+export function buildSweepSchedule(
+  random: Random,
+  choices: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  options: FittedOptions,
+): Fault[] {
+  if (choices.length === 0) return [];
+  let unused: readonly FaultChoice[] = [];
+  const nextShape = (): Shape => {
+    if (unused.length === 0) unused = choices;
+    const next = drawShape(random, unused);
+    unused = unused.flatMap((choice) => {
+      const shapes = choice.shapes.filter(
+        (shape) => choice.kind !== next.kind || shape !== next.shape,
+      );
+      return shapes.length === 0 ? [] : [{ ...choice, shapes }];
+    });
+    return next;
+  };
+  return drawSequence(random, nextShape, nodes, options).map((fault, i) => ({
+    ...fault,
+    sequence: 1,
+    id: i + 1,
+  }));
+}
+
 function drawSequences(
   random: Random,
   choices: readonly FaultChoice[],
@@ -121,18 +151,19 @@ function drawSequences(
 ): Fault[][] {
   const { durable, external } = options;
   // Without knowing which nodes have the data, only faults that never overlap are certain to spare a copy.
-  const count = external && !durable ? 1 : random.pick((external ? EXTERNAL : BUILT_IN).sequences);
-  const recovery = options.real && { recoveryNs: WAIT_FAILOVERS * options.failoverNs };
+  const intensity = external ? EXTERNAL : BUILT_IN;
+  const count = external && !durable ? 1 : random.pick(intensity.sequences);
   const sequences: Fault[][] = [];
   for (let sequence = 1; sequence <= count; sequence++) {
     const free = choices.filter(
       ({ kind }) => !external || !sequences.flat().some((fault) => shareState(fault.kind, kind)),
     );
-    const drawn =
-      free.length === 0
-        ? []
-        : drawSequence(random.split(`sequence ${sequence}`), free, nodes, options);
-    sequences.push(drawn.map((fault) => ({ ...fault, ...recovery })));
+    const source = random.split(`sequence ${sequence}`);
+    const length = free.length === 0 ? 0 : source.pick(intensity.shapes);
+    const shapes = Array.from({ length }, () => drawShape(source, free));
+    sequences.push(
+      length === 0 ? [] : drawSequence(source, () => source.pick(shapes), nodes, options),
+    );
   }
   return sequences;
 }
@@ -160,12 +191,12 @@ function shareState(...kinds: readonly FaultKind[]): boolean {
 
 function drawSequence(
   random: Random,
-  choices: readonly FaultChoice[],
+  nextShape: () => Shape,
   nodes: readonly NodeName[],
-  { durationNs, failoverNs, intervalNs, durable, external, triggers }: FittedOptions,
+  { durationNs, failoverNs, intervalNs, durable, external, real, triggers }: FittedOptions,
 ): Fault[] {
-  const { shapes: counts, gaps, lengths } = external ? EXTERNAL : BUILT_IN;
-  const shapes = Array.from({ length: random.pick(counts) }, () => drawShape(random, choices));
+  const { gaps, lengths } = external ? EXTERNAL : BUILT_IN;
+  const recovery = real && { recoveryNs: WAIT_FAILOVERS * failoverNs };
   const meanGapNs = intervalNs ?? failoverNs * random.pick(gaps);
   const meanLengthNs = failoverNs * random.pick(lengths);
   const strength = random.pick([0.4, 1, 1.5]);
@@ -174,7 +205,7 @@ function drawSequence(
   const faults: Fault[] = [];
   for (let atNs = 0; ;) {
     const gapNs = Math.round((meanGapNs * random.between(50, 150)) / 100);
-    const shape = random.pick(shapes);
+    const shape = nextShape();
     // A node that has lost its memory or its membership needs time to copy the data before another one may be killed.
     const rejoinNs = external && !durable && killsNodes(shape) ? REJOIN_NS : 0;
     atNs += faults.length === 0 ? Math.min(gapNs, durationNs / 4) : gapNs + rejoinNs;
@@ -190,9 +221,8 @@ function drawSequence(
       ...(KINDS[shape.kind].usesRandomness && { seed: random.next() }),
       ...(durable && 'survivors' in drawn.params && { survivors: 0 }),
     };
-    faults.push(
-      withStrength({ ...shape, ...drawn, id: 0, atNs, forNs, params, ...trigger }, strength),
-    );
+    const fault = { ...shape, ...drawn, id: 0, atNs, forNs, params, ...trigger };
+    faults.push({ ...withStrength(fault, strength), ...recovery });
     atNs += forNs;
   }
 }

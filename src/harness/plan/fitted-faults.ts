@@ -13,6 +13,8 @@ import type { PlanRequest } from './plan-request.ts';
 export const FITTED = 'fitted';
 /** The word that selects schedules in which the same faults follow each other on one node. */
 export const COMBINED = 'combined';
+/** The word that selects schedules which inject each of the same faults in turn. */
+export const SWEEP = 'sweep';
 
 export interface FittedFaults {
   readonly usable: readonly FaultChoice[];

@@ -1,4 +1,5 @@
 /** Plans the fault schedule from `--nemesis`, from the injected bugs' needs, or from the defaults. */
+import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -6,14 +7,18 @@ import { makeAdaptive } from '../nemesis/adaptive-schedule.ts';
 import type { FaultKind, Nemesis, Schedule } from '../nemesis/fault.ts';
 import { customSchedule, buildSchedule, stretchFaults } from '../nemesis/fault-schedule.ts';
 import { buildCombinedSchedule } from '../nemesis/combined-schedule.ts';
-import { buildFittedSchedule, type FittedOptions } from '../nemesis/fitted-schedule.ts';
+import {
+  buildFittedSchedule,
+  buildSweepSchedule,
+  type FittedOptions,
+} from '../nemesis/fitted-schedule.ts';
 import { aimAtGroups, placeholderNodes } from '../nemesis/groups.ts';
 import { KINDS } from '../nemesis/kinds.ts';
 import { type FaultChoice, formatNemesis, parseNemesis } from '../nemesis/nemesis.ts';
 import { addUpgradeSteps } from '../nemesis/upgrade-schedule.ts';
 import type { PlanContext } from './plan-context.ts';
 import { requirePositive } from './plan-numbers.ts';
-import { COMBINED, FITTED, selectFittedFaults } from './fitted-faults.ts';
+import { COMBINED, FITTED, selectFittedFaults, SWEEP } from './fitted-faults.ts';
 import type { Plan } from './plan.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -44,6 +49,8 @@ export function estimateWorkloadNs(
   const seconds = ops / (perSecond > 0 ? perSecond : OPS_PER_CLIENT_SECOND * clients);
   return seconds * 1e9 <= DEFAULT_SCHEDULE_NS ? undefined : Math.round(seconds * 1e9);
 }
+
+const FITTED_STYLES: readonly string[] = [COMBINED, SWEEP, FITTED];
 
 /** The failover time that a fitted schedule assumes if the target states none, and its default length in that unit. */
 const DEFAULT_FAILOVER_MS = 1_000;
@@ -89,12 +96,12 @@ export function planNemesis(
       ? undefined
       : requirePositive('--nemesis-interval', request.nemesisIntervalS) * 1e9;
   const draw = { request, context, nodes, durationNs, intervalNs, source };
-  const style = [COMBINED, FITTED].find((word) => builtInNames?.includes(word));
+  const style = FITTED_STYLES.find((word) => builtInNames?.includes(word));
   const { schedule: builtInSchedule, words: builtInWords } =
     builtInNames !== undefined && style !== undefined
       ? drawFitted(
           style,
-          builtInNames.filter((word) => word !== FITTED && word !== COMBINED),
+          builtInNames.filter((word) => !FITTED_STYLES.includes(word)),
           draw,
         )
       : drawClassic(builtInNames, bugs, draw);
@@ -210,9 +217,10 @@ function drawFitted(
     triggers: listTriggers(usedOperations(workload, mix, usesTransactions(workload, context)), mix),
   };
   const dataNodes = services?.aimed.filter((node) => services.data?.includes(node)) ?? [];
+  const build = style === SWEEP ? buildSweepSchedule : buildFittedSchedule;
   const faults =
-    style === FITTED
-      ? buildFittedSchedule(source.split('faults'), usable, nodes, options)
+    style !== COMBINED
+      ? build(source.split('faults'), usable, nodes, options)
       : buildCombinedSchedule(source.split('faults'), usable, services?.groups.flat() ?? nodes, {
           ...options,
           candidates: dataNodes.length > 0 ? dataNodes : (services?.aimed ?? nodes),
@@ -238,7 +246,7 @@ function splitNemesis(text: string): string[] {
  */
 function withTrigger(
   faults: Schedule['faults'],
-  { nemesisAfter: after }: PlanRequest,
+  { nemesisAfter: after, adaptive }: PlanRequest,
   context: PlanContext,
 ): Schedule['faults'] {
   if (after === undefined) return faults;
@@ -246,7 +254,13 @@ function withTrigger(
   const operations = usesTransactions(context.workload, context)
     ? ['txn']
     : [...new Set([...needs, ...Object.keys(mix)])];
-  if (operations.includes(after)) return faults.map((fault) => ({ ...fault, after }));
+  // By default a fault waits only for its own length, which an adaptive schedule has no need to keep.
+  if (operations.includes(after))
+    return faults.map((fault) => ({
+      ...(adaptive && given({ waitNs: fault.recoveryNs })),
+      ...fault,
+      after,
+    }));
   throw new UserError(
     `--nemesis-after ${after}: the workload ${name} has no such operation.`,
     `Its operations are: ${operations.join(', ')}.`,

@@ -262,7 +262,11 @@ export class NemesisRun {
       const fromNs = (after ?? sequence) === undefined ? atNs : startNs;
       if (entry.cutShort) this.#end(entry);
       else this.#at(fromNs + forNs, () => this.#end(entry));
-      this.#reactions?.watch(entry.fault, entry.nodes, () => this.#end(entry));
+      this.#reactions?.watch(entry.fault, entry.nodes, (reactionNs) => {
+        if (reactionNs !== undefined && entry.state === 'on')
+          entry.counters = { ...entry.counters, reactionMs: Math.round(reactionNs / 1e6) };
+        this.#end(entry);
+      });
       this.#schedulePreemption(entry);
     });
   }

@@ -15,12 +15,20 @@ function create(leader?: () => Promise<string>): Reactions {
 }
 
 /** Returns the whole seconds after which a fault of n1 is healed, if reads succeed and writes fail for `outageS`. */
-async function measure(reactions: Reactions, outageS: number, more: Partial<Fault> = {}) {
+async function measure(
+  reactions: Reactions,
+  outageS: number,
+  more: Partial<Fault> = {},
+  onHeal: (reactionNs?: number) => void = () => {},
+) {
   const adaptive = { unnoticedNs: 2e9, offsetNs: 1e8 };
   const fault = { kind: 'pause', shape: 'one', links: [], forNs: 10e9, adaptive, ...more } as Fault;
   const startMs = Date.now();
   let seconds: number | undefined;
-  reactions.watch(fault, ['n1'], () => (seconds ??= Math.floor((Date.now() - startMs) / 1000)));
+  reactions.watch(fault, ['n1'], (reactionNs) => {
+    seconds ??= Math.floor((Date.now() - startMs) / 1000);
+    onHeal(reactionNs);
+  });
   for (let ms = 0; ms < 12_000; ms += 100) {
     for (const f of ['read', 'write'])
       for (const type of ['invoke', f === 'write' && ms < outageS * 1000 ? 'fail' : 'ok'])
@@ -37,6 +45,12 @@ test.each([
   [11, undefined],
 ])('an outage of %i s ends the fault after %s s', async (outageS, expected) => {
   expect(await measure(create(), outageS)).toBe(expected);
+});
+
+test('the reaction time is reported only if an outage ended during the fault', async () => {
+  const reported: unknown[] = [];
+  for (const outageS of [0, 3]) await measure(create(), outageS, {}, (ns) => reported.push(ns));
+  expect(reported).toEqual([undefined, 3e9]);
 });
 
 test('a fault ends after twice the earlier reaction time if the system does not react', async () => {

@@ -40,8 +40,11 @@ export class Reactions {
     this.#respondedNs = nowNs;
   }
 
-  /** Calls `heal` when a fault that has just been injected into `nodes` should end, unless its planned end comes first. */
-  watch(fault: Fault, nodes: readonly NodeName[], heal: () => void): void {
+  /**
+   * Calls `heal` when a fault that has just been injected into `nodes` should end, unless its planned end comes first. If
+   * an outage has ended during the fault, the argument is the time that this took.
+   */
+  watch(fault: Fault, nodes: readonly NodeName[], heal: (reactionNs?: number) => void): void {
     const { adaptive, kind, shape, links, forNs } = fault;
     if (adaptive === undefined) return;
     const { unnoticedNs, offsetNs } = adaptive;
@@ -59,16 +62,20 @@ export class Reactions {
     const poll = (): void => {
       if (system.nowNs() - startNs >= forNs) return;
       if (this.#outageEndNs >= startNs + OUTAGE_NS) {
-        this.#reactionNs.set(kind, this.#outageEndNs - startNs);
-        return after(Math.abs(offsetNs), heal);
+        const reactionNs = this.#outageEndNs - startNs;
+        this.#reactionNs.set(kind, reactionNs);
+        return after(Math.abs(offsetNs), () => heal(reactionNs));
       }
       if (this.#respondedNs < startNs + unnoticedNs) return after(POLL_NS, poll);
       if (system.leader === undefined) return heal();
       // With asynchronous replication, an isolated leader serves its clients until it is replaced.
-      system.leader().then((leader) => {
-        if (leader !== undefined && nodes.includes(leader)) after(LEADER_POLL_NS, poll);
-        else after(Math.abs(offsetNs), heal);
-      }, heal);
+      system.leader().then(
+        (leader) => {
+          if (leader !== undefined && nodes.includes(leader)) after(LEADER_POLL_NS, poll);
+          else after(Math.abs(offsetNs), heal);
+        },
+        () => heal(),
+      );
     };
     poll();
   }

@@ -1,7 +1,7 @@
 /** Describes what a hunt tested and what it did not. */
 import { count, plural } from '../../base/format.ts';
 import type { FeatureKind, HuntResult } from '../../harness/hunt/hunt-result.ts';
-import { labelRows } from '../run-text.ts';
+import { describeRaces, labelRows } from '../run-text.ts';
 import { type Line, withText } from '../text.ts';
 import { describeRuns, describeTime } from './hunt-summary.ts';
 
@@ -14,6 +14,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     operations,
     faults,
     exposures = 0,
+    races,
     leaderChanges,
     wasted,
     skipped,
@@ -41,6 +42,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     ...(verbose ? [featureLine('nodes', 'nodes'), featureLine('settings', 'knob')] : []),
     ['operations', `${count(operations)} succeeded`],
     ...(verbose ? [featureLine('', 'operation')] : []),
+    ['races', races ? describeRaces({ races }) : undefined],
     [
       'faults',
       faults.injected === 0
