@@ -141,6 +141,7 @@ const LONGEST = [
   'docs/guides',
   'commands/targets',
   'commands/kubernetes',
+  'commands/exact',
   'examples/compose/compose',
 ].map((name) => `${name}.cluster.test.ts`);
 

@@ -13,6 +13,7 @@ export default class DoctorCommand extends HermesCommand {
   ];
   static override flags = {
     hosts: Flags.string({ summary: 'also check these SSH hosts, such as m1,m2,m3' }),
+    exact: Flags.boolean({ summary: 'also test that QEMU is deterministic, as --exact requires' }),
     context: Flags.string({
       summary: 'also check this Kubernetes context, and list the namespaces left behind',
     }),
@@ -24,7 +25,8 @@ export default class DoctorCommand extends HermesCommand {
     const hosts = flags.hosts === undefined ? [] : parseHosts(flags.hosts);
     const { examine } = await import('../src/cli/doctor/examine.ts');
     const { formatExamination } = await import('../src/cli/doctor/doctor-text.ts');
-    const examination = await examine(hosts, flags.context);
+    if (flags.exact) this.progress('booting two guests, which takes about half a minute');
+    const examination = await examine(hosts, flags.context, flags.exact);
     this.log(formatExamination(examination));
     if (!examination.ready) process.exitCode = EXIT.user;
     return examination;

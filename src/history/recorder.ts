@@ -24,6 +24,8 @@ export interface RecorderOptions {
    * A callback that is invoked once if the history file can no longer be written. Recording then continues in memory.
    */
   onError?(error: UserError): void;
+  /** Called just before the event with this index is added to the history. */
+  readonly beforeEvent?: ((index: number, history: History) => void) | undefined;
 }
 
 /**
@@ -55,12 +57,14 @@ export class Recorder {
   readonly #final: FinalSample[] = [];
   readonly #nowNs: () => number;
   readonly #writer: BatchWriter | undefined;
+  readonly #beforeEvent: RecorderOptions['beforeEvent'];
   #index = 0;
   #time = 0;
 
   constructor(header: HistoryHeader, options: RecorderOptions, writer: BatchWriter | undefined) {
     this.#nowNs = () => options.nowNs();
     this.#writer = writer;
+    this.#beforeEvent = options.beforeEvent;
     this.history = { header, events: this.#events, nemesis: this.#nemesis, final: this.#final };
   }
 
@@ -68,7 +72,7 @@ export class Recorder {
   invoke(process: number, op: Op, node?: NodeName): HistoryEvent {
     return this.#client(
       {
-        index: this.#index++,
+        index: this.#nextIndex(),
         process,
         type: 'invoke',
         f: op.f,
@@ -89,7 +93,7 @@ export class Recorder {
     const { process, f, key, node } = invocation;
     const value: Value = outcome.type === 'ok' ? outcome.value : invocation.value;
     const event: Mutable<HistoryEvent> = {
-      index: this.#index++,
+      index: this.#nextIndex(),
       process,
       type: outcome.type,
       f,
@@ -113,7 +117,7 @@ export class Recorder {
    */
   nemesis(f: string, value: NemesisEvent['value']): NemesisEvent {
     const event: NemesisEvent = {
-      index: this.#index++,
+      index: this.#nextIndex(),
       process: 'nemesis',
       type: 'info',
       f,
@@ -128,7 +132,7 @@ export class Recorder {
   /** Records the final value of a key on one replica. */
   final(report: FinalReport): FinalSample {
     const sample: FinalSample = {
-      index: this.#index++,
+      index: this.#nextIndex(),
       process: 'final',
       f: 'peek',
       ...report,
@@ -158,6 +162,11 @@ export class Recorder {
     this.#events.push(eventWithNode);
     this.#writer?.push(eventWithNode);
     return eventWithNode;
+  }
+
+  #nextIndex(): number {
+    this.#beforeEvent?.(this.#index, this.history);
+    return this.#index++;
   }
 
   /** Returns a timestamp that never decreases, even if rounding makes the clock go backward. */

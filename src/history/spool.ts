@@ -65,7 +65,7 @@ function createSpoolDirectory(): string {
   return directory;
 }
 
-function isAlive(pid: number): boolean {
+export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
     return true;

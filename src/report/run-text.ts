@@ -24,7 +24,7 @@ export function formatRunLine({ verdict, results }: FuzzResult): string {
 }
 
 export function formatRun(
-  { verdict, history, results }: FuzzResult,
+  { verdict, history, results }: Pick<FuzzResult, 'verdict' | 'history' | 'results'>,
   options: SummaryOptions = {},
 ): string {
   return verdictText({
@@ -62,6 +62,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['notes', results.notes.join('; ') || undefined],
     ['not removed', results.left.join('; ') || undefined],
     hasReport ? ['report', `${directory}report.html`] : ['files', directory],
+    ...labelRows('exact', describeExact(results, directory)),
     ['repeat', results.again],
     ['shrink', results.valid === false ? `hermes shrink ${directory}` : undefined],
     ['try next', suggestion],
@@ -77,6 +78,25 @@ export function labelRows(label: string, rows: readonly string[]): Line[] {
 export function formatDirectory(dir: string): string {
   const path = relative('.', dir);
   return `${path.startsWith('..') ? dir : path || '.'}/`;
+}
+
+function describeExact({ exact, traceHash, evidence }: Results, directory: string): string[] {
+  if (exact === undefined || traceHash === undefined) return [];
+  const { verified, differsAt } = exact;
+  if (verified === false)
+    return [`no: a replay ${describeDivergence(differsAt ?? null)}; the verdict still holds`];
+  const event = evidence.at(-1)?.index;
+  return [
+    `${verified ? 'a replay was identical' : 'not replayed yet'} (hash ${traceHash})`,
+    `hermes replay ${directory}${event === undefined ? '' : ` --shell-at ${event}`}`,
+  ];
+}
+
+/** `event` is the first one that differs in a replay, or null if none does. */
+export function describeDivergence(event: number | null): string {
+  return event === null
+    ? 'had the same history, but other logs'
+    : `differed from event ${event} on`;
 }
 
 function describeTest(results: Results): string {

@@ -1,6 +1,7 @@
 /** Runs the checks of `hermes doctor`. They take about half a second and leave nothing behind. */
 import type { Finding } from './finding.ts';
 import { examineCompose, examineContainers } from './containers.ts';
+import { examineExact } from './exact.ts';
 import { examineHosts } from './hosts.ts';
 import { examineKubernetes } from './kubernetes.ts';
 import { examineMachine } from './machine.ts';
@@ -24,6 +25,7 @@ export interface Examination {
 export async function examine(
   hosts: readonly string[] = [],
   context?: string,
+  bootsGuest = false,
 ): Promise<Examination> {
   const machine = examineMachine();
   // The disk and loopback checks run alone so that other checks do not distort their timings.
@@ -46,6 +48,7 @@ export async function examine(
     ...machineFaults,
     ...containers,
     compose,
+    await examineExact(bootsGuest),
     ...programs,
   ];
   const findings = [...localFindings, ...remoteFindings];

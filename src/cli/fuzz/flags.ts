@@ -90,6 +90,16 @@ export const FUZZ_FLAGS = {
     runtime: Flags.string({
       description: 'where the nodes run: auto, process, netns, docker or sim',
     }),
+    exact: Flags.boolean({
+      description:
+        'run everything in an emulated guest, so that hermes replay gives the same history',
+      exclusive: ['keep', 'keep-on-failure', 'trace', 'against'],
+    }),
+    'guest-file': Flags.string({
+      multiple: true,
+      description: 'copy this file or directory into the guest, at the same path',
+      dependsOn: ['exact'],
+    }),
     hosts: Flags.string({
       description: 'run the nodes on these SSH hosts: m1,m2,m3',
     }),
@@ -97,7 +107,9 @@ export const FUZZ_FLAGS = {
       description: 'URL of the Docker engine (default: DOCKER_HOST, then the current context)',
     }),
     cpus: Flags.string({ description: 'CPU limit of each container' }),
-    memory: Flags.string({ description: 'memory limit of each container, for example 256m' }),
+    memory: Flags.string({
+      description: 'memory limit of each container, such as 256m, or of the guest (default: 2g)',
+    }),
     cluster: Flags.string({
       description: 'test a cluster that hermes cluster up started',
       exclusive: CLUSTER_SETTINGS,

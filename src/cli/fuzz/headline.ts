@@ -24,7 +24,7 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   return [
     'hermes fuzz',
     seeds,
-    `${system}, ${size}, ${plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
+    `${system}, ${size}, ${plan.exact ? 'exact' : plan.runtime}${plan.hosts === undefined ? '' : ` on ${plan.hosts.join(', ')}`}`,
     `${workload.name} on ${plural(workload.keys, 'key')}`,
     `${plural(clients.count, 'client')}, ${limit}`,
   ].join(' · ');

@@ -245,7 +245,8 @@ export class HuntLoop {
     this.#finishedRounds++;
     this.#reactionMs = Math.max(this.#reactionMs, outcome.reactionMs ?? 0);
     const endMs = this.elapsedMs;
-    if (!space.simulated) this.jobs.record({ startMs, endMs, overloaded: outcome.overloaded });
+    if (!space.simulated && !space.fixed.exact)
+      this.jobs.record({ startMs, endMs, overloaded: outcome.overloaded });
     for (const [i, { run, recorded }] of outcome.runs.entries()) {
       const request = requests[i] as PlanRequest;
       if (run.class === 'passed')

@@ -2,10 +2,12 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { given } from '../../base/given.ts';
+import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { matchesSignature } from '../../checkers/signature.ts';
 import type { ClassifiedRun } from '../../harness/hunt/classify-run.ts';
 import { drawRequest } from '../../harness/hunt/draw-request.ts';
+import { limitToGuests } from '../../harness/hunt/guest-space.ts';
 import { HUNT_FILES, HUNT_FORMAT, type HuntResult } from '../../harness/hunt/hunt-result.ts';
 import { countUseful } from '../../harness/hunt/hunt-tally.ts';
 import { conclude } from '../../harness/hunt/hunt-verdict.ts';
@@ -51,16 +53,18 @@ export async function runHunt(options: HuntOptions): Promise<HuntResult> {
   const { request, store, shard, known, seed = freshSeed() } = options;
   checkStoreWritable(store);
   const setup = await prepareTest(request);
-  const { space, skipped } = await surveySystem(setup);
+  const { space: whole, skipped } = await surveySystem(setup);
+  const space = request.exact ? limitToGuests(whole, random(seed)) : whole;
   // Planning one run reports invalid flags before anything starts.
   const trial = drawRequest(seed, space);
   makePlan(trial, seed, (await prepareTest(trial)).context);
   const jobs = chooseJobs(options.jobs, setup.context);
-  const initialJobs = space.simulated
-    ? jobs
-    : options.jobs === undefined
-      ? 1
-      : availableParallelism();
+  const initialJobs =
+    space.simulated || request.exact
+      ? jobs
+      : options.jobs === undefined
+        ? 1
+        : availableParallelism();
   const needsFaults =
     !space.simulated &&
     request.nemesis === undefined &&
@@ -151,12 +155,12 @@ function describeSystem({ bugs }: PlanRequest, { system, build }: PlanContext): 
   return [system, build?.version, bugs && `with ${bugs.join(', ')}`].filter(Boolean).join(' ');
 }
 
-/** A simulation keeps one core busy, whereas a real cluster mostly waits for timeouts. */
+/** A simulation or a guest keeps one core busy, whereas a real cluster mostly waits for timeouts. */
 function chooseJobs(requested: number | undefined, context: PlanContext): number {
   if (canRunInParallel(context))
     return (
       requested ??
-      (context.runtime === 'sim'
+      (context.runtime === 'sim' || context.exact
         ? availableParallelism()
         : Math.min(MAX_DEFAULT_JOBS, 3 * availableParallelism()))
     );

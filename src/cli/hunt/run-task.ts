@@ -1,6 +1,8 @@
 /** Performs one round of a hunt in a worker process, and keeps on disk only the runs that are needed as examples. */
 import { rm } from 'node:fs/promises';
 import type { Limits } from '../../checkers/verdict.ts';
+import { getSignature } from '../../checkers/signature.ts';
+import { keepSnapshot } from '../../harness/exact/exact-record.ts';
 import {
   classifyRun,
   type ClassifiedRun,
@@ -54,6 +56,8 @@ export async function performRound(
   try {
     const setup = await prepare(task.requests[0]);
     const plan = makePlan(setup.request, task.seed, setup.context);
+    // A guest enforces its own time limit.
+    if (plan.exact !== undefined) return await record(task, setup, rounds, stop);
     timeout = AbortSignal.timeout(
       plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS,
     );
@@ -153,12 +157,14 @@ async function keep(
 ): Promise<NonNullable<RunOutcome['recorded']>> {
   // A missing report must not hide the failure.
   await writeReport(dir, { store: task.dir, out: undefined }).catch(() => {});
+  if (plan.exact !== undefined) await keepSnapshot(dir).catch(() => {});
   const size = sizeOf(makeExplicit(plan, history.events));
   return {
     seed: task.seed,
     again: results.again,
     dir,
     size,
+    ...(results.exact && { exact: results.exact.verified }),
     ...(wasShared && { repeated: false }),
   };
 }
@@ -171,6 +177,10 @@ function toOptions(task: RunTask, abort: AbortSignal): FuzzRunOptions {
     keep: 'never',
     // The hunt as a whole must have effective faults, but not each of its runs.
     allowMissingFaults: true,
+    needsReplay: (anomalies) =>
+      anomalies
+        .map(getSignature)
+        .some((signature) => !task.saturated.some((key) => key.endsWith(signature))),
     interrupt: new AbortController().signal,
     abort,
   };

@@ -13,6 +13,7 @@ import type { History } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { diagramRun } from '../../kv/replay/diagram-run.ts';
 import { clientEvents } from '../../kv/trace/client-events.ts';
+import { keepSnapshot } from '../../harness/exact/exact-record.ts';
 import type { BestEffort } from '../../harness/runner/best-effort.ts';
 import { type FuzzResult, fuzzRun } from '../../harness/runner/fuzz-run.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
@@ -47,6 +48,7 @@ export interface RealTrialOptions {
 const MISS_PROBABILITY = 0.1;
 /** The total number of runs that measure the failure rate of the smallest plan. */
 const MEASURED_RUNS = 10;
+const MEASURED_EXACT_RUNS = 2;
 /**
  * The original plan gets this many times the usual number of runs, because there is nothing to shrink unless it fails.
  */
@@ -101,7 +103,9 @@ export class RealTrial implements Trial {
     const maxTries =
       this.#failed === undefined
         ? this.#options.tries * FIRST_PLAN_FACTOR
-        : requiredTries(this.#failures, this.#runs, this.#options.tries);
+        : this.#options.setup.context.exact
+          ? 1
+          : requiredTries(this.#failures, this.#runs, this.#options.tries);
     const failed = await this.#firstFailure([...plans.values()], tries ?? maxTries);
     if (failed === undefined) {
       if (tries === undefined) for (const text of plans.keys()) this.#passing.add(text);
@@ -126,13 +130,15 @@ export class RealTrial implements Trial {
     if (this.#failed === undefined) throw new Error('no failed run to show');
     const { directory, history, results } = this.#failed.result;
     await cp(directory.dir, into.dir, { recursive: true });
+    await attempts.try('keeping the snapshot', () => keepSnapshot(into.dir));
     const stored = await readFile(into.results, 'utf8');
     await writeFile(
       into.results,
       stored.replaceAll(directory.dir, () => into.dir),
     );
     const reproduction = { failures: 1, tries: this.#failed.tries };
-    const plans = Array.from({ length: MEASURED_RUNS - reproduction.tries }, () => plan);
+    const runs = plan.exact ? MEASURED_EXACT_RUNS : MEASURED_RUNS;
+    const plans = Array.from({ length: runs - reproduction.tries }, () => plan);
     await attempts.try('measuring the failure rate', () =>
       this.#runAll(plans, this.#options.stopMeasuring, (_, failed) => {
         reproduction.tries++;
@@ -172,7 +178,10 @@ export class RealTrial implements Trial {
     const found = new AbortController();
     const finished: Plan[] = [];
     let first: { result: FuzzResult; tries: number } | undefined;
-    const rounds = Array.from({ length: maxTries }, () => plans).flat();
+    // An exact plan always has the same outcome, so another try needs another seed, which changes only its timing.
+    const rounds = Array.from({ length: maxTries }, (_, i) =>
+      plans.map((plan) => (plan.exact ? { ...plan, seed: plan.seed + i } : plan)),
+    ).flat();
     const stop = AbortSignal.any([found.signal, this.#options.stopSearch]);
     await this.#runAll(rounds, stop, (result, failed) => {
       finished.push(result.plan);

@@ -143,7 +143,9 @@ async function searchReal(
     interrupt,
     abort,
     tries,
-    jobs = Math.min(4, Math.max(2, availableParallelism())),
+    jobs = recorded.plan.exact
+      ? availableParallelism()
+      : Math.min(4, Math.max(2, availableParallelism())),
   } = request;
   const limitMs = request.timeLimitS * 1000;
   const usableMs = limitMs - Math.min(MAX_CLEANUP_MS, limitMs * CLEANUP_SHARE);

@@ -121,19 +121,22 @@ export interface SharedSystem extends System {
   removeData(): Promise<readonly string[]>;
 }
 
-/** Sets up another run on a cluster that this process has started. */
+/** Sets up another run on a cluster that this process has started. The run that started it is not set up again. */
 export async function shareCluster(
   name: string,
   target: Target,
   clientTimeoutMs: number,
   run: string,
+  direct = false,
 ): Promise<SharedSystem> {
   const client = await requireSupervisor(name);
   try {
     const { nodes, capabilities, layout } = await client.call('describe', {});
     await client.call('events', {});
-    const infos = clientNodes(nodes.map((node) => ({ ...node, run, sharedWith: node.run })));
-    await setUp(target, infos);
+    const infos = clientNodes(nodes)
+      .map((node) => (run === name ? node : { ...node, run, sharedWith: node.run }))
+      .map((node) => (direct ? withOwnAddresses(node) : node));
+    if (run !== name) await setUp(target, infos);
     if (capabilities.power === true && target.setup !== undefined) await client.call('flush', {});
     const options = {
       client,
@@ -153,6 +156,11 @@ export async function shareCluster(
     client.close();
     throw error;
   }
+}
+
+function withOwnAddresses(node: NodeInfo): NodeInfo {
+  const places = node.places?.map((place) => ({ ...place, outside: place.host }));
+  return { ...node, host: node.listen.host, port: node.listen.port, ...(places && { places }) };
 }
 
 async function open(

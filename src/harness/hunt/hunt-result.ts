@@ -85,6 +85,8 @@ export interface Example {
   readonly size: PlanSize;
   /** Whether `again` has shown the failure on a new cluster. It is absent if the run had a new cluster to itself. */
   readonly repeated?: boolean;
+  /** With `--exact`, whether a replay of the run was identical, or null if there was none. */
+  readonly exact?: boolean | null;
 }
 
 export type Shrunk =

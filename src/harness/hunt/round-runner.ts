@@ -48,7 +48,7 @@ export class RoundRunner {
    */
   async run(runs: readonly RoundRun[], options: RoundOptions): Promise<(FuzzResult | Error)[]> {
     const { setup, directory } = runs[0] as RoundRun;
-    if (!setup.isolatesRuns || options.fresh === true) {
+    if (!setup.isolatesRuns || setup.context.exact || options.fresh === true) {
       if (!canRunInParallel(setup.context)) await this.#stopCluster();
       this.wasShared = false;
       return [await runAlone(setup, { ...options, directory })];
@@ -115,7 +115,8 @@ function runAlone(setup: TestSetup, options: RoundOptions): Promise<FuzzResult> 
   const { seed, limitMs } = options;
   const limit = new AbortController();
   const onRunning = (): void => {
-    if (setup.request.adaptive === true && limitMs !== undefined)
+    // A guest's clock is not the host's, and interrupting it would not be repeatable.
+    if (setup.request.adaptive === true && !setup.context.exact && limitMs !== undefined)
       setTimeout(() => limit.abort(), limitMs).unref();
   };
   return fuzzRun(setup, seed, { ...options, interrupt: limit.signal }, { onRunning });

@@ -27,7 +27,7 @@ import type { Subject } from '../subject.ts';
 export interface OpenOptions {
   /** A name that is unique among this user's clusters. It also prefixes the run's keys. */
   readonly run: string;
-  /** The run whose cluster this one uses, instead of starting its own. */
+  /** The run whose cluster this one uses, instead of starting its own. If it is `run`, the target is not set up again. */
   readonly sharedWith?: string | undefined;
   readonly logDir: string;
   /** Whether each replica writes a trace to `logDir`. With `true`, a system that cannot write traces is rejected. */
@@ -35,6 +35,10 @@ export interface OpenOptions {
   readonly onPhase: (phase: string) => void;
   readonly signal: AbortSignal;
   readonly upgrade?: RuntimeOptions['upgrade'];
+  /** Whether the clients of a shared cluster connect to the nodes' own addresses, to which the caller has a route. */
+  readonly direct?: boolean;
+  /** The disks for the faults of later runs. By default, they are those that the plan needs. */
+  readonly disks?: RuntimeOptions['disks'];
 }
 
 /** Describes where a run's nodes are deployed and which faults can be injected there. */
@@ -47,6 +51,7 @@ export interface Deployment {
   readonly nodes: readonly NodeName[] | undefined;
   /** The services of a Compose project. */
   readonly services?: Plan['services'];
+  readonly exact?: Plan['exact'];
   open(plan: Plan, target: Target, options: OpenOptions): Promise<System>;
   /** Returns other groups than the planned ones if the run's started cluster shows that those are wrong. */
   readonly observeGroups?: (run: string) => Promise<NodeGroups['groups'] | undefined>;
@@ -57,7 +62,7 @@ type SurveyedRequest = PlanRequest & { readonly survey?: Survey };
 
 /** Adds the survey to a request for Kubernetes. It holds secrets, so such a request must never be stored. */
 export async function withSurvey(request: SurveyedRequest): Promise<SurveyedRequest> {
-  if (!isOnKubernetes(request) || request.survey !== undefined) return request;
+  if (!isOnKubernetes(request) || request.exact || request.survey !== undefined) return request;
   const { surveyDeployment } = await import('../cluster/kubernetes/survey.ts');
   return { ...request, survey: await surveyDeployment(request) };
 }
@@ -68,6 +73,12 @@ export async function resolveDeployment(
   { target: probe, simulator }: Subject,
   workload: Workload,
 ): Promise<Deployment> {
+  if (request.exact === true) {
+    const { runtime, exact } = (await import('../exact/exact-runtime.ts')).createExactRuntime(
+      request,
+    );
+    return { ...(await deployOn(runtime, probe)), exact };
+  }
   if (request.survey !== undefined) {
     const { kubernetesRuntime } = await import('../cluster/kubernetes/kubernetes-runtime.ts');
     return deployLayout(...kubernetesRuntime(request.survey, request), probe);
@@ -85,7 +96,11 @@ function requestedRuntime(request: PlanRequest): string {
 }
 
 export function isSimulated(request: PlanRequest): boolean {
-  return (request.cluster ?? request.address) === undefined && requestedRuntime(request) === 'sim';
+  return (
+    !request.exact &&
+    (request.cluster ?? request.address) === undefined &&
+    requestedRuntime(request) === 'sim'
+  );
 }
 
 function simulatedCluster(
@@ -152,9 +167,13 @@ async function deployOn(
     starter: runtime,
     capabilities: await runtime.probe(target),
     nodes: undefined,
-    open: (plan, runTarget, { run, logDir, onPhase, signal, upgrade, sharedWith }) => {
+    open: (
+      plan,
+      runTarget,
+      { run, logDir, onPhase, signal, upgrade, sharedWith, disks, direct },
+    ) => {
       if (sharedWith !== undefined)
-        return shareCluster(sharedWith, runTarget, plan.clients.timeoutMs, run);
+        return shareCluster(sharedWith, runTarget, plan.clients.timeoutMs, run, direct);
       const settings = {
         name: run,
         nodes: nodes ?? plan.nodes,
@@ -162,7 +181,7 @@ async function deployOn(
         links: 'proxy',
         regions: plan.regions,
         logDir,
-        disks: neededDisks(plan, runTarget),
+        disks: disks ?? neededDisks(plan, runTarget),
         upgrade,
         detached: false,
         clientTimeoutMs: plan.clients.timeoutMs,

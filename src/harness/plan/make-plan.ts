@@ -115,7 +115,12 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     system: context.system,
     ...given({ target, build, upgrade, args: request.args, client }),
     runtime: context.runtime,
-    ...given({ hosts, flags: planFlags(request), services: context.services }),
+    ...given({
+      exact: context.exact,
+      hosts,
+      flags: planFlags(request),
+      services: context.services,
+    }),
     nodes,
     ...given({ regions }),
     options: {

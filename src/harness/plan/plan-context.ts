@@ -13,6 +13,7 @@ export interface PlanContext {
   readonly version: string;
   readonly commit: string;
   readonly runtime: string;
+  readonly exact?: NonNullable<Plan['exact']>;
   /** The remote hosts on which the nodes run. */
   readonly hosts?: readonly string[];
   /** The name of the system under test. */

@@ -16,6 +16,10 @@ export interface PlanRequest {
   /** The path of a file with the round-trip times between regions, or `example`. */
   readonly regions?: string | undefined;
   readonly runtime?: string | undefined;
+  /** Whether the cluster and its clients run in an emulated guest, which makes the run repeatable. */
+  readonly exact?: boolean | undefined;
+  /** The files and directories that the guest needs besides those that hermes infers. */
+  readonly guestFiles?: readonly string[] | undefined;
   /** The SSH hosts on which the nodes run. */
   readonly hosts?: readonly string[] | undefined;
   /** The URL of the Docker engine. `cpus` and `memory` limit each container. */
@@ -136,6 +140,8 @@ export const FLAGS = {
   expect: 'expect',
   bugs: 'bug',
   runtime: 'runtime',
+  exact: 'exact',
+  guestFiles: 'guest-file',
   hosts: 'hosts',
   dockerHost: 'docker-host',
   cpus: 'cpus',
@@ -234,6 +240,7 @@ export function formatFlags(
       field === 'compose' ||
       field === 'kubernetes' ||
       field === 'profiles' ||
+      field === 'guestFiles' ||
       field === 'groups'
     )
       for (const each of request[field] ?? []) add(`--${flag}`, each);

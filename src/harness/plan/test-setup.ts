@@ -198,6 +198,7 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
       module: workload.module,
       nodes: deployment.nodes,
       services: deployment.services,
+      exact: deployment.exact,
       regions,
     }),
   };

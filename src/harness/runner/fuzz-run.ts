@@ -2,23 +2,24 @@
  * Runs one seed from plan to verdict: starts the system, runs the workload and the faults, checks the history, writes
  * `results.json` and stops the system.
  */
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { aborted } from '../../base/aborted.ts';
 import { checkHistory, joinVerdicts } from '../../checkers/check.ts';
-import { OnlineChecker } from '../../checkers/online/online-checker.ts';
-import type { Limits, Verdict } from '../../checkers/verdict.ts';
-import { openWriter } from '../../history/batch-writer.ts';
-import { openRecorder, type Recorder } from '../../history/recorder.ts';
+import type { Anomaly, Limits, Verdict } from '../../checkers/verdict.ts';
 import { createRun, type RunDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import type { History } from '../../history/event.ts';
 import type { System } from '../target.ts';
-import { BestEffort } from './best-effort.ts';
+import type { BestEffort } from './best-effort.ts';
 import { type CheckLimits, checkFile } from '../../checkers/analyze/check-in-worker.ts';
-import { Runner, type RunnerOptions } from './runner.ts';
-import type { RunRecord, Progress, OnlineViolation } from './run-record.ts';
+import type { RunnerOptions } from './runner.ts';
+import type { RunRecord } from './run-record.ts';
+import {
+  type Recording,
+  type RecordingObserver,
+  recordRun,
+  type RunToRecord,
+} from './record-run.ts';
 import { findLongOutage } from './long-outage.ts';
-import { buildHeader } from './history-header.ts';
 import { beyondPromise, damagedNodes } from './damaged-nodes.ts';
 import { excuseDistortedWaits } from './distorted-waits.ts';
 import { decideRunVerdict, mustServe } from './run-verdict.ts';
@@ -35,8 +36,7 @@ import { checkNodeLogs } from '../../checkers/analyze/node-logs.ts';
 import type { Plan } from '../plan/plan.ts';
 import { formatRepeatCommand } from '../plan/plan-request.ts';
 import { readSamples } from './read-samples.ts';
-import { type LoopDelay, makeResults, type Results } from './results.ts';
-import { RunClock } from './run-clock.ts';
+import { makeResults, type Results } from './results.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import type { StopSignals } from './stop-signals.ts';
 import { listWarnings } from '../plan/plan-warnings.ts';
@@ -67,6 +67,8 @@ export interface FuzzRunOptions extends StopSignals {
     readonly checkFile: typeof checkFile;
     release(): Promise<void>;
   };
+  /** Decides whether an invalid run of `--exact` is replayed. By default, it is unless `plan` is given. */
+  readonly needsReplay?: (anomalies: readonly Anomaly[]) => boolean;
   /** Renders `throughput.svg`. */
   readonly draw?: ((run: ChartInput) => string) | undefined;
   /** Renders `report.html`. */
@@ -88,14 +90,8 @@ export interface PagedRun extends ChartInput {
 }
 
 /** Callbacks that report the progress of a run. */
-export interface FuzzObserver {
+export interface FuzzObserver extends RecordingObserver {
   onPlan?(plan: Plan, directory: RunDirectory, warnings: readonly string[]): void;
-  /** Called when a set-up step starts. */
-  onPhase?(phase: string): void;
-  /** Called just before the first operation, with a function that returns the current progress. */
-  onRunning?(look: () => Progress): void;
-  /** Called when the online check finds a violation, which makes the run invalid. */
-  onViolation?(seen: OnlineViolation): void;
   onChecking?(): void;
 }
 
@@ -126,8 +122,13 @@ export async function fuzzRun(
   observer.onPlan?.(plan, directory, warnings);
   const startupSignal = AbortSignal.any([options.interrupt, options.abort]);
   const run = runName();
-  // A simulated node writes the virtual time into each line itself.
-  const logWatcher = plan.sim === undefined ? new LogWatcher(directory) : undefined;
+  // A simulated node writes the virtual time into each line itself, and a guest watches its own logs.
+  const logWatcher = (plan.sim ?? plan.exact) === undefined ? new LogWatcher(directory) : undefined;
+  const started = { name: run, setup, plan, warnings, directory, options, observer, logWatcher };
+  if (plan.exact !== undefined) {
+    const { recordInGuest } = await import('../exact/record-in-guest.ts');
+    return conclude(await recordInGuest(started), started, undefined);
+  }
   let system: System | undefined;
   try {
     system = await setup.open(plan, {
@@ -137,8 +138,8 @@ export async function fuzzRun(
       onPhase: (phase) => observer.onPhase?.(phase),
       signal: startupSignal,
     });
-    const started = { name: run, setup, plan, warnings, directory, options, observer, logWatcher };
-    return await runOn(system, options.plan === undefined ? await replan(started) : started);
+    const planned = options.plan === undefined ? await replan(started) : started;
+    return await conclude(await recordRun(system, planned), planned, system);
   } catch (error) {
     await (options.shared?.release() ?? system?.stop());
     await logWatcher?.save().catch(() => {});
@@ -147,15 +148,10 @@ export async function fuzzRun(
   }
 }
 
-interface Run {
+interface Run extends RunToRecord {
   readonly name: string;
-  readonly setup: TestSetup;
-  readonly plan: Plan;
-  readonly warnings: readonly string[];
-  readonly directory: RunDirectory;
   readonly options: FuzzRunOptions;
   readonly observer: FuzzObserver;
-  readonly logWatcher: LogWatcher | undefined;
 }
 
 function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {
@@ -176,23 +172,26 @@ async function replan(run: Run): Promise<Run> {
   return { ...run, plan, warnings: [change, ...listWarnings(plan, context.subject)] };
 }
 
-async function runOn(system: System, run: Run): Promise<FuzzResult> {
+/** Checks a recording, stops its system and writes the results. A guest has already stopped its own system. */
+async function conclude(
+  recorded: Recording,
+  run: Run,
+  system: System | undefined,
+): Promise<FuzzResult> {
   const { plan, directory, options, observer } = run;
-  const recorded = await record(system, run);
-  const { runRecord, recorder, loopDelay, beganUs, attempts } = recorded;
-  const { traceHash } = system;
+  const { runRecord, history, loopDelay, beganUs, attempts, traceHash } = recorded;
   observer.onChecking?.();
   // The logs are read while the nodes still run, because hermes' own shutdown of the cluster is not under test.
   const panics = await attempts.try("reading the nodes' logs", () => collectPanics(run, runRecord));
   const tails = logTails(directory.nodes);
   // Shrinking runs many stored plans, and needs only their verdicts.
   const explained = await attempts.try('searching for a schedule', async () =>
-    options.plan === undefined ? system.explain?.(recorder.history, options.interrupt) : undefined,
+    options.plan === undefined ? system?.explain?.(history, options.interrupt) : undefined,
   );
   const stop = (): Promise<{ readonly left: readonly string[] } | undefined> =>
     attempts.try(
       'stopping the cluster',
-      () => options.shared?.release().then(() => undefined) ?? system.stop(),
+      () => options.shared?.release().then(() => undefined) ?? system?.stop(),
     );
   const earlyStop = options.keep === 'never' ? stop() : undefined;
   const checked = await Promise.race([check(recorded, run), aborted(options.abort)]);
@@ -210,7 +209,7 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     mustServe: mustServe(plan),
     panics: panics ?? [],
     services: plan.services,
-    outage: findLongOutage(plan, recorder.history.events, runRecord.faults),
+    outage: findLongOutage(plan, history.events, runRecord.faults),
   });
   const { context } = run.setup;
   // With --expect, the user names the guarantee, so it does not matter what the system promises.
@@ -223,10 +222,12 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     plan,
     context,
   );
-  if (options.keep === 'always' || (options.keep === 'on-failure' && verdict.valid !== true))
+  if (
+    system &&
+    (options.keep === 'always' || (options.keep === 'on-failure' && verdict.valid !== true))
+  )
     await attempts.try('keeping the cluster', () => keep(system));
   const stopResult = await (earlyStop ?? stop());
-  const { history } = recorder;
   // A simulated run writes its trace as it goes.
   if ((options.trace ?? false) !== false && plan.sim === undefined) {
     await attempts.try('gathering the trace', async () =>
@@ -253,7 +254,12 @@ async function runOn(system: System, run: Run): Promise<FuzzResult> {
     left: stopResult?.left ?? [],
     logs: verdict.valid === 'unknown' && NOT_RECOVERED.has(verdict.reason) ? tails : undefined,
   });
-  const finalResults = await writeRun(results, chartInput, run, attempts);
+  const exact = plan.exact && (await import('../exact/verify-run.ts'));
+  const needsReplay =
+    verdict.valid === false &&
+    (options.needsReplay?.(verdict.anomalies) ?? options.plan === undefined);
+  const verified = exact && { exact: await exact.verifyRun(run, needsReplay, attempts) };
+  const finalResults = await writeRun({ ...results, ...verified }, chartInput, run, attempts);
   return { plan, results: finalResults, verdict, history, directory };
 }
 
@@ -307,7 +313,7 @@ async function writeRun(
 }
 
 /** Checks the history on disk, or the one in memory if the file is incomplete. */
-async function check({ recorder, complete, attempts }: Recording, run: Run): Promise<Verdict> {
+async function check({ history, complete, attempts }: Recording, run: Run): Promise<Verdict> {
   const { directory, options } = run;
   const result = complete
     ? await attempts.try('reading the history back', () =>
@@ -317,93 +323,11 @@ async function check({ recorder, complete, attempts }: Recording, run: Run): Pro
         ),
       )
     : undefined;
-  return result?.verdict ?? checkHistory(recorder.history, { limits: IN_MEMORY });
+  return result?.verdict ?? checkHistory(history, { limits: IN_MEMORY });
 }
 
 /** The limits for an in-process check, which has no worker that could be terminated. */
 const IN_MEMORY: Limits = { steps: 5_000_000 };
-
-interface Recording {
-  readonly runRecord: RunRecord;
-  readonly recorder: Recorder;
-  readonly loopDelay: LoopDelay;
-  /** The monotonic time at which the run started, in microseconds. */
-  readonly beganUs: number;
-  /** Whether the whole history reached the disk. */
-  readonly complete: boolean;
-  readonly attempts: BestEffort;
-}
-
-/** Runs the plan on a started system. */
-async function record(system: System, run: Run): Promise<Recording> {
-  const { plan, directory, options, observer, setup } = run;
-  const clock = new RunClock(system);
-  const recorder = await openRecorder({
-    path: directory.history,
-    header: buildHeader(plan, setup.context.workload),
-    nowNs: () => clock.nowNs(),
-    onError: () => runner.interrupt(),
-  });
-  const events = await openWriter(directory.events);
-  const { workload } = setup.context;
-  const runner = new Runner({
-    plan,
-    system,
-    workload,
-    clock,
-    recorder,
-    follower: new OnlineChecker(recorder.history.header),
-    warnings: run.warnings,
-    independentKeys: setup.context.subject.independentKeys,
-    stopOnViolation: options.stopOnViolation,
-    createNemesis: options.shared?.createNemesis,
-    sample: (line) => events.push(line),
-    onProgress: (look) => {
-      run.logWatcher?.begin();
-      observer.onRunning?.(look);
-    },
-    onViolation: (seen) => observer.onViolation?.(seen),
-  });
-  const delay = monitorEventLoopDelay({ resolution: 5 });
-  delay.enable();
-  if (plan.initialCheck !== undefined) observer.onPhase?.('initial check of the client');
-  const removeAbortListener = onAbort(options, runner);
-  try {
-    const runRecord = await Promise.race([runner.run(), aborted(options.abort)]);
-    const beganUs = Number(process.hrtime.bigint() / 1000n) - Math.round(clock.nowNs() / 1000);
-    const attempts = new BestEffort();
-    const complete = await attempts.succeeds('writing the history', () => recorder.close());
-    await attempts.try('writing the node events', () => events.close());
-    return {
-      runRecord,
-      recorder,
-      loopDelay: summarizeDelay(delay),
-      beganUs,
-      complete,
-      attempts,
-    };
-  } finally {
-    removeAbortListener();
-    delay.disable();
-    await Promise.allSettled([recorder.close(), events.close()]);
-  }
-}
-
-function onAbort({ interrupt }: FuzzRunOptions, runner: Runner): () => void {
-  const stop = (): void => runner.interrupt();
-  if (interrupt.aborted) stop();
-  interrupt.addEventListener('abort', stop, { once: true });
-  return () => interrupt.removeEventListener('abort', stop);
-}
-
-/**
- * Summarizes the event loop delay. The monitor samples every 5 ms, so that interval is subtracted from each
- * measurement.
- */
-function summarizeDelay(delay: { percentile(p: number): number; readonly max: number }): LoopDelay {
-  const ms = (ns: number): number => Math.max(0, Math.round(ns / 1e4 - 500) / 100);
-  return { p50Ms: ms(delay.percentile(50)), p99Ms: ms(delay.percentile(99)), maxMs: ms(delay.max) };
-}
 
 async function keep(system: System): Promise<void> {
   if ('keep' in system && typeof system.keep === 'function')

@@ -27,11 +27,12 @@ const POLL_MS = 10;
 export class LogWatcher {
   readonly #directory: RunDirectory;
   readonly #sizes = new Map<NodeName, Size[]>();
-  readonly #timer = setInterval(() => this.#poll(), POLL_MS).unref();
+  readonly #timer: NodeJS.Timeout;
   #originMs: number | undefined;
   #saved: Promise<void> | undefined;
 
-  constructor(directory: RunDirectory) {
+  constructor(directory: RunDirectory, pollMs = POLL_MS) {
+    this.#timer = setInterval(() => this.#poll(), pollMs).unref();
     this.#directory = directory;
   }
 

@@ -8,12 +8,31 @@ import { isUrl } from '../target/address.ts';
 import { TARGETS } from '../plan/user-modules.ts';
 import { prepareTest, type TestSetup } from '../plan/test-setup.ts';
 
+/** The part of a plan that determines its setup. Without a workload, the target's usual one is used. */
+export type SetupPlan = Pick<
+  Plan,
+  | 'protocol'
+  | 'bugs'
+  | 'system'
+  | 'target'
+  | 'build'
+  | 'client'
+  | 'runtime'
+  | 'hosts'
+  | 'nodes'
+  | 'flags'
+  | 'services'
+  | 'exact'
+> & {
+  readonly workload?: Partial<Pick<Plan['workload'], 'name' | 'module'>>;
+};
+
 /**
  * Restores the setup of a recorded plan. `system` overrides the plan's target. Throws a `UserError` if the cluster is
  * down or the target's file is unknown.
  */
 export async function restoreSetup(
-  plan: Plan,
+  plan: SetupPlan,
   system: string | undefined,
   yes?: boolean,
 ): Promise<TestSetup> {
@@ -35,10 +54,15 @@ export async function restoreSetup(
     hosts: plan.hosts,
     bugs: plan.bugs,
     nodes: plan.nodes.length,
-    workload: plan.workload.module ?? plan.workload.name,
+    workload: plan.workload?.module ?? plan.workload?.name,
     system: system ?? plan.target?.path ?? builtIn,
     [usesImages(plan.runtime) ? 'image' : 'bin']: plan.build?.path,
     client: plan.client,
+    ...(plan.exact && {
+      exact: true,
+      memory: `${plan.exact.memoryMb}m`,
+      guestFiles: plan.exact.files,
+    }),
     ...plan.flags,
     yes,
     ...(plan.services && toScope(plan.services)),
@@ -48,6 +72,6 @@ export async function restoreSetup(
 }
 
 /** Returns the name of the plan's system if it is one of the built-in third-party targets. */
-function builtInSystem({ protocol, system }: Plan): string | undefined {
+function builtInSystem({ protocol, system }: SetupPlan): string | undefined {
   return protocol === '' && TARGETS.includes(system) ? system : undefined;
 }

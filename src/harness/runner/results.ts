@@ -100,8 +100,10 @@ export interface Results extends VerdictDocument, Pick<Plan, PlanFields | 'skipp
   /** The leaders in order, each with its term (`term 3`), if the nodes report them. */
   readonly leaders?: readonly { readonly node: NodeName; readonly of: string }[];
   readonly recorder: { readonly loopDelay: LoopDelay };
-  /** For a simulated run, a hash of all its events. Equal plans give equal hashes. */
+  /** For a simulated or exact run, a hash of all its events. Equal plans give equal hashes. */
   readonly traceHash?: string;
+  /** With `--exact`, whether a replay was identical, or null if there was none, and the first event that differed. */
+  readonly exact?: { readonly verified: boolean | null; readonly differsAt?: number | null };
   /** The violation that the online check detected, if any. */
   readonly seen: OnlineViolationResult | null;
   /** The checks and keys that the online check deferred to the final check, with the reasons. */

@@ -46,8 +46,12 @@ export class Tally {
     return new Map([...this.#errors.values()].map(({ text, count }) => [text, count]));
   }
 
-  /** The error of the last failed attempt to connect. */
-  connectError: string | undefined;
+  /** The errors of the failed attempts to connect, in order. */
+  readonly connectErrors: string[] = [];
+  get connectError(): string | undefined {
+    return this.connectErrors.at(-1);
+  }
+
   readonly #errors = new Map<string, { text: string; count: number }>();
   /** The failed attempts of each operation, or null once the operation has had a response. */
   readonly #unanswered = new Map<string, Unanswered | null>();
@@ -59,7 +63,7 @@ export class Tally {
   }
 
   takeConnectError(text: string): void {
-    this.connectError = text;
+    this.connectErrors.push(text);
     this.#error(`connect: ${text}`);
   }
 

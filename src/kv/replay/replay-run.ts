@@ -56,7 +56,11 @@ export async function replayRun(
   // The replay becomes the latest run, which `hermes diagram` draws by default.
   const trace = options.trace ?? (existsSync(directory.trace) && 'if possible');
   const result = await fuzzRun(setup, plan.seed, { ...options, store, plan, trace }, observer);
-  const [recorded, replayedHash] = [results?.traceHash, result.results.traceHash];
+  // An exact run gets here only with another target, whose history is expected to differ.
+  const [recorded, replayedHash] = [
+    plan.exact ? undefined : results?.traceHash,
+    result.results.traceHash,
+  ];
   const { version, commit } = await buildInfo();
   const otherVersion = plan.version !== version || plan.commit !== commit;
   return {

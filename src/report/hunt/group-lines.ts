@@ -1,4 +1,5 @@
 /** Describes a group of failed runs. */
+import { shellQuote } from '../../base/shell-quote.ts';
 import { count, plural } from '../../base/format.ts';
 import type { FailureGroup, GroupStatus, Shrunk } from '../../harness/hunt/hunt-result.ts';
 import { describeSize } from '../../harness/shrink/shrink-plan.ts';
@@ -73,7 +74,9 @@ export function describeShrunk(shrunk: Shrunk): string {
 
 /** Returns the commands that replay the smallest run and repeat the recorded run. */
 export function commandLines({ shrunk, examples }: FailureGroup): Line[] {
+  const exact = examples.find((example) => example.exact === true);
   return withText([
+    ['exact', exact && `hermes replay ${shellQuote(exact.dir)}`],
     ['replay', shrunk !== undefined && 'dir' in shrunk ? shrunk.again : undefined],
     ['repeat', (examples.find(({ repeated }) => repeated !== false) ?? examples[0])?.again],
   ]);

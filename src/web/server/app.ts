@@ -6,6 +6,7 @@ import { runDirectory } from '../../history/store.ts';
 import { pageFile } from '../../report/html/read-report.ts';
 import { removeRuns } from '../../kv/replay/stored-runs.ts';
 import { readDocument } from '../../harness/runner/read-run.ts';
+import { keepSnapshot } from '../../harness/exact/exact-record.ts';
 import { packRun } from './archive.ts';
 import { SECURITY_HEADERS, rejectionReason } from './guard.ts';
 import { listPage, parseQuery } from './list-page.ts';
@@ -103,6 +104,7 @@ export function createApp({ store, checkerPage, readOnly, onError }: AppOptions)
     if (run === undefined) return notFound(c);
     // The recipient of the archive may not have hermes, so the report is included if it can be generated.
     await ensureReport(run).catch(() => undefined);
+    await keepSnapshot(run.dir);
     const headers = { 'content-type': 'application/gzip', ...downloadHeaders(`${run.id}.tar.gz`) };
     return c.body(toWebStream(packRun(runs.store, run.id)), 200, headers);
   });

@@ -15,15 +15,17 @@ const POLL_INTERVAL_MS = 100;
  */
 const STALE_MS = 15 * 60_000;
 
-/** Runs `work` while holding the image lock of the engine with this URL. */
+/** Runs `work` while holding the image lock of the engine with this URL, or of the snapshot with this name. */
 export async function withImageLock<T>(
   url: string,
   onStep: (text: string) => void,
   work: () => Promise<T>,
+  signal?: AbortSignal,
 ): Promise<T> {
   const file = lockFile(url);
   let notified = false;
   while (!tryAcquire(file)) {
+    signal?.throwIfAborted();
     if (!notified) onStep('image: waiting for another hermes process to build it');
     notified = true;
     await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));

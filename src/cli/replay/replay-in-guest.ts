@@ -1,0 +1,146 @@
+/** Implements `hermes replay` for a run of `--exact`. An identical replay has the run's own files, so it stores none. */
+import { createInterface } from 'node:readline';
+import { aborted } from '../../base/aborted.ts';
+import { printable } from '../../base/printable.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { Verdict } from '../../checkers/verdict.ts';
+import { readExactRecord } from '../../harness/exact/exact-record.ts';
+import type { Guest } from '../../harness/exact/guest.ts';
+import type { Frame } from '../../harness/exact/protocol.ts';
+import { type Divergence, replayExactly } from '../../harness/exact/replay-exactly.ts';
+import { readRun } from '../../harness/runner/read-run.ts';
+import { restoreSetup } from '../../harness/runner/restore-setup.ts';
+import { readHistory } from '../../history/read.ts';
+import { describeDivergence, formatRun } from '../../report/run-text.ts';
+import { listenToSignals } from '../fuzz/signals.ts';
+
+const PROGRESS_NS = 3e9;
+
+export interface GuestReplayOptions {
+  readonly run: string | undefined;
+  readonly store: string;
+  readonly shellAt: number | undefined;
+  readonly verbose: boolean;
+  readonly print: (text: string) => void;
+  readonly note: (line: string) => void;
+}
+
+/** Returns undefined if the run was not recorded with `--exact`. */
+export async function replayInGuest(
+  options: GuestReplayOptions,
+): Promise<{ readonly valid: Verdict['valid']; readonly document: object } | undefined> {
+  const { shellAt, print, note } = options;
+  const { directory, plan, results } = await readRun(options.run, options.store);
+  const record = await readExactRecord(directory.dir);
+  if (record === undefined && shellAt !== undefined)
+    throw new UserError(
+      `--shell-at needs a run of --exact, but ${directory.dir} is not one.`,
+      'Record one with hermes fuzz --exact.',
+    );
+  if (record === undefined) return undefined;
+  using signals = listenToSignals(() => {});
+  const signal = AbortSignal.any([signals.interrupt, signals.abort]);
+  let reportedNs = 0;
+  let greeting: Frame | undefined;
+  const divergence = await replayExactly(directory, record, {
+    shellAt,
+    signal,
+    restoreSetup: () => restoreSetup(plan, undefined),
+    onPhase: (phase) => note(`  ${phase}`),
+    onFrame(frame) {
+      greeting = frame;
+      if (frame.type !== 'progress' || frame.timeNs < reportedNs + PROGRESS_NS) return;
+      reportedNs = frame.timeNs;
+      note(
+        `  ${(frame.timeNs / 1e9).toFixed(1)} of ${((results?.durationMs ?? plan.timeLimitMs) / 1000).toFixed(1)} s, identical so far`,
+      );
+    },
+    onStop(guest) {
+      print(
+        `✔ stopped before event ${shellAt}, with an identical history. Time passes only while a command runs.`,
+      );
+      return converse(guest, greeting as Frame, print, signal);
+    },
+  });
+  const same = divergence === undefined;
+  const replay = {
+    of: directory.dir,
+    before: results?.valid ?? null,
+    same,
+    otherVersion: false,
+    notes: [],
+    ...(divergence && { divergence }),
+  };
+  if (same && shellAt !== undefined) return { valid: true, document: { replay } };
+  if (same && results !== undefined) {
+    const { history } = await readHistory(directory.history);
+    const files = { ...results.files, dir: directory.dir };
+    print(
+      formatRun(
+        {
+          verdict: { ...results, operations: results.ops } as Verdict,
+          history,
+          results: { ...results, files, exact: { verified: true } },
+        },
+        options,
+      ),
+    );
+  }
+  print(same ? `✔ identical to ${directory.dir}` : formatDivergence(divergence));
+  const valid = same ? (results?.valid ?? 'unknown') : 'unknown';
+  return { valid, document: { ...(same && results), valid, replay } };
+}
+
+function formatDivergence({ event, recorded, replayed }: Divergence): string {
+  const lines =
+    event === null
+      ? []
+      : [`  recorded  ${recorded ?? 'no event'}`, `  replayed  ${replayed ?? 'no event'}`];
+  return [
+    `? the replay ${describeDivergence(event)}`,
+    ...lines.map((line) => printable(line)),
+  ].join('\n');
+}
+
+/** Passes each line of stdin to the guest's shell, until `exit` or the end of the input. */
+async function converse(
+  guest: Guest,
+  first: Frame,
+  print: (text: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const input = createInterface({
+    input: process.stdin,
+    ...(process.stdin.isTTY && { output: process.stdout }),
+  });
+  // On a terminal, readline receives Ctrl-C as a key.
+  input.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
+  const lines = input[Symbol.asyncIterator]();
+  const show = (frame: Frame): void => {
+    if (frame.type !== 'output') return;
+    const text = frame.text.replace(/\n$/, '').split('\n');
+    if (frame.text !== '')
+      print(
+        text
+          .map((line) =>
+            line
+              .split('\t')
+              .map((part) => printable(part))
+              .join('\t'),
+          )
+          .join('\n'),
+      );
+    input.setPrompt(`guest:${printable(frame.prompt)}# `);
+  };
+  try {
+    for (show(first); ;) {
+      if (process.stdin.isTTY) input.prompt();
+      const { done, value } = await Promise.race([lines.next(), aborted(signal)]);
+      if (done || value.trim() === 'exit') return;
+      await guest.send(value);
+      for await (const [frame] of guest.frames(signal)) show(frame);
+    }
+  } finally {
+    input.close();
+  }
+}

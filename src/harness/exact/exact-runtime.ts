@@ -1,0 +1,84 @@
+/** The runtime of `--exact` as the host sees it. It only answers planning, because the guest starts the nodes. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fromKeys } from '../../base/from-keys.ts';
+import { given } from '../../base/given.ts';
+import { UserError } from '../../base/user-error.ts';
+import { createRuntime } from '../cluster/create-runtime.ts';
+import { PACKET_FEATURES } from '../cluster/netns/probe.ts';
+import { FLAGS, type PlanRequest, withoutSecrets } from '../plan/plan-request.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Runtime } from '../target.ts';
+import { findKernel, findQemu } from './host-programs.ts';
+
+const MEMORY_MB = { default: 2048, min: 512, max: 65_536 };
+/** These flags place the nodes outside the guest, or need programs that it lacks. */
+const EXCLUDED = [
+  'cluster',
+  'address',
+  'compose',
+  'kubernetes',
+  'context',
+  'namespace',
+  'selector',
+  'hosts',
+  'image',
+  'dockerHost',
+  'cpus',
+  'upgradeTo',
+] as const;
+
+/** Throws a `UserError` if the request or this machine does not allow a guest. */
+export function createExactRuntime(request: PlanRequest): {
+  runtime: Runtime;
+  exact: NonNullable<Plan['exact']>;
+} {
+  const { runtime = 'netns', args = [], guestFiles = [] } = request;
+  const field =
+    EXCLUDED.find((each) => request[each] !== undefined) ??
+    (['auto', 'netns'].includes(runtime) ? undefined : 'runtime');
+  if (field !== undefined)
+    throw new UserError(
+      `--exact cannot be combined with --${FLAGS[field]}: it starts one build of a target inside its own guest.`,
+      `Remove --${FLAGS[field]}, and name the system with --target.`,
+    );
+  if (withoutSecrets(request).args?.some((arg, i) => arg !== args[i]))
+    throw new UserError(
+      '--arg contains a secret, which the snapshot of --exact would store.',
+      'Remove it; the guest has no network.',
+    );
+  const missing = guestFiles.find((path) => !existsSync(path));
+  if (missing !== undefined) throw new UserError(`--guest-file ${missing} does not exist.`);
+  const exact = {
+    memoryMb: parseMemory(request.memory),
+    ...given({ files: request.guestFiles?.map((path) => resolve(path)) }),
+  };
+  findKernel();
+  // The build is identified in the background while the plan is made.
+  findQemu().catch(() => {});
+  // The kernel has every module that the faults need, so nothing has to be probed.
+  const support = {
+    packets: fromKeys(PACKET_FEATURES, () => true as const),
+    machine: { mount: true, files: true, clock: true } as const,
+  };
+  return {
+    exact,
+    runtime: createRuntime({ name: 'netns' }, async () => ({
+      driver: '',
+      options: {},
+      location: 'in a guest',
+      ...support,
+    })),
+  };
+}
+
+function parseMemory(text: string | undefined): number {
+  if (text === undefined) return MEMORY_MB.default;
+  const [, number, unit = ''] = /^(\d+)([mg])b?$/i.exec(text) ?? [];
+  const mb = Number(number) * (unit.toLowerCase() === 'g' ? 1024 : 1);
+  if (mb >= MEMORY_MB.min && mb <= MEMORY_MB.max) return mb;
+  throw new UserError(
+    `Invalid --memory "${text}": expected the guest's memory, from ${MEMORY_MB.min}m to ${MEMORY_MB.max / 1024}g.`,
+    'For example: --memory 4g',
+  );
+}

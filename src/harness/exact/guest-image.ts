@@ -1,0 +1,196 @@
+/**
+ * Builds the guest's root file system from this machine's programs. It is an initramfs, because a disk would complete
+ * requests at times that depend on the host. The same files always give the same bytes.
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, globSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { TarEntry } from '../cluster/docker/image/archive.ts';
+import { installedPackages, listPackageFiles } from '../cluster/docker/image/installed-packages.ts';
+import {
+  machineRoot,
+  skeleton,
+  usrMergeLinks,
+  withLibraries,
+} from '../cluster/docker/image/machine-root.ts';
+import { findTool, isTool } from '../cluster/netns/tool.ts';
+import { findKernel, type Kernel, readModules } from './host-programs.ts';
+
+/** The whole image is held in the guest's memory, twice while it boots. */
+const MAX_IMAGE_BYTES = 2 ** 30;
+/** Every switch between processes flushes QEMU's caches, so timers that are this close expire together. */
+const TIMER_SLACK_NS = 1_000_000;
+/** The host's configuration may hold secrets, and test servers do not read it. Only the JVM needs its own. */
+const HOST_CONFIGURATION = /^etc\/(?!alternatives\/|java|zookeeper\/)/;
+
+export interface ImageContents {
+  /** The directory of hermes' package. */
+  readonly root: string;
+  /** The Debian packages to copy, if they are installed. */
+  readonly packages: readonly string[];
+  /** Further files. Each has the same path in the guest, and brings its shared libraries. */
+  readonly files: readonly string[];
+}
+
+export interface GuestImage {
+  readonly kernel: Kernel;
+  /** The hash of the kernel and the file system. */
+  readonly sha256: string;
+  readonly bytes: number;
+  /** Yields the file system as a cpio archive. */
+  archive(): Iterable<Uint8Array>;
+}
+
+/** Throws a `UserError` if a program is missing or the image is too large. */
+export async function describeImage({ root, packages, files }: ImageContents): Promise<GuestImage> {
+  const hermes = globSync(['package.json', 'bin/{library/*,*.cjs}', 'dist/**/*.{js,cjs}'], {
+    cwd: root,
+  });
+  const tools = ['sh', 'unshare', 'nsenter', 'setpriv'].map((name) => findTool(name) as string);
+  const [base, packaged, programs] = await Promise.all([
+    machineRoot(),
+    packages.length === 0
+      ? []
+      : installedPackages(packages).then((found) => (found ? listPackageFiles(found) : [])),
+    withLibraries([...tools, ...files.filter(isNative)]),
+  ]);
+  const main = join(root, 'dist/src/harness/exact/inside/main.js');
+  return assemble(`ip link set lo up\nnode ${shellQuote(main)}`, [
+    ...packaged.filter(({ path }) => !HOST_CONFIGURATION.test(path)),
+    ...[...hermes.map((name) => join(root, name)), ...files].flatMap(copyPath),
+    ...programs,
+    ...base,
+  ]);
+}
+
+/** Returns an image that has only BusyBox, and runs a shell script. */
+export function describeScriptImage(script: string): Promise<GuestImage> {
+  return assemble(script, [...skeleton(), ...usrMergeLinks()]);
+}
+
+async function assemble(script: string, files: readonly TarEntry[]): Promise<GuestImage> {
+  const kernel = findKernel();
+  const busybox = findTool('busybox') as string;
+  const entries = [
+    ...files,
+    ...(await withLibraries([busybox])),
+    ...readModules(kernel).map((bytes, i) => ({
+      path: `modules/${String(i).padStart(2, '0')}`,
+      content: { bytes },
+    })),
+    textEntry('etc/hosts', '127.0.0.1 localhost guest\n'),
+    textEntry('init', formatInit(busybox, script)),
+  ];
+  const sorted = withParents(entries);
+  const bytes = sorted.reduce(
+    (sum, { content }) => sum + ('size' in content ? content.size : 0),
+    0,
+  );
+  if (bytes > MAX_IMAGE_BYTES)
+    throw new UserError(
+      `the guest's files take ${Math.ceil(bytes / 2 ** 20)} MB, but the limit is ${MAX_IMAGE_BYTES / 2 ** 20} MB.`,
+      'Name fewer files with --guest-file.',
+    );
+  const hash = createHash('sha256').update(readFileSync(kernel.path));
+  for (const chunk of formatCpio(sorted)) hash.update(chunk);
+  return { kernel, sha256: hash.digest('hex'), bytes, archive: () => formatCpio(sorted) };
+}
+
+/**
+ * The guest's first process. A full file system or a killed node would look like a bug of the system, so the kernel
+ * panics instead when it runs out of memory.
+ */
+function formatInit(busybox: string, script: string): string {
+  return `#!${busybox} sh
+${busybox} mkdir /busybox && ${busybox} --install -s /busybox
+export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/busybox HOME=/root NODE_ENV=production
+busybox mount -t proc proc /proc; busybox mount -t sysfs sys /sys; busybox mount -t devtmpfs dev /dev
+mkdir -p /dev/shm /var; busybox mount -t tmpfs -o size=1T shm /dev/shm; ln -sn /run /var/run
+busybox mount -o remount,size=1T /
+echo 1 >/proc/sys/vm/panic_on_oom; echo 1 >/proc/sys/vm/overcommit_memory; echo guest >/proc/sys/kernel/hostname
+for module in /modules/*; do busybox insmod $module; done
+ulimit -n 65536; echo ${TIMER_SLACK_NS} >/proc/self/timerslack_ns
+${script}
+echo "the guest's program exited with code $?"; busybox reboot -f
+`;
+}
+
+function textEntry(path: string, text: string): TarEntry {
+  return { path, content: { bytes: Buffer.from(text) }, mode: 0o755 };
+}
+
+/** Returns whether the file is an executable or an addon in ELF format. */
+function isNative(path: string): boolean {
+  return (
+    (isTool(path) || path.endsWith('.node')) &&
+    readFileSync(path).subarray(1, 4).toString() === 'ELF'
+  );
+}
+
+/** Returns the entries of a file, and of every symbolic link on the way to it. */
+function copyPath(path: string): TarEntry[] {
+  if (!existsSync(path)) return [];
+  const real = realpathSync(path);
+  const links: TarEntry[] = [];
+  for (let at = path; real !== path && at !== '/'; at = dirname(at))
+    if (lstatSync(at).isSymbolicLink())
+      links.push({
+        path: join(realpathSync(dirname(at)), basename(at)).slice(1),
+        content: { link: realpathSync(at) },
+      });
+  const stats = statSync(real);
+  const content = stats.isFile()
+    ? { file: real, size: stats.size }
+    : ({ directory: true } as const);
+  return [...links, { path: real.slice(1), content, mode: stats.mode & 0o100 ? 0o755 : 0o644 }];
+}
+
+/** Adds the missing directories and sorts by path. Of two entries for one path, the later one stays. */
+function withParents(entries: readonly TarEntry[]): TarEntry[] {
+  const byPath = new Map(entries.map((entry) => [entry.path, entry]));
+  // The loop also visits the directories that it adds.
+  for (const path of byPath.keys())
+    if (path.includes('/') && !byPath.has(dirname(path)))
+      byPath.set(dirname(path), { path: dirname(path), content: { directory: true } });
+  return [...byPath.values()].toSorted((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** Yields the "newc" format that the kernel unpacks. Every file belongs to root and has the time 0. */
+function* formatCpio(entries: readonly TarEntry[]): Generator<Uint8Array> {
+  const pad = (length: number): Buffer => Buffer.alloc(-length & 3);
+  for (const [inode, { path, content, mode }] of [
+    ...entries,
+    textEntry('TRAILER!!!', ''),
+  ].entries()) {
+    const [type, data] =
+      'directory' in content
+        ? [0o40000 | (mode ?? 0o755), Buffer.alloc(0)]
+        : 'link' in content
+          ? [0o120777, Buffer.from(content.link)]
+          : [
+              0o100000 | (mode ?? 0o644),
+              'bytes' in content ? content.bytes : readFileSync(content.file),
+            ];
+    const fields = [
+      inode,
+      type,
+      0,
+      0,
+      1,
+      0,
+      data.length,
+      0,
+      0,
+      0,
+      0,
+      Buffer.byteLength(path) + 1,
+      0,
+    ];
+    const header = Buffer.from(
+      `070701${fields.map((field) => field.toString(16).padStart(8, '0')).join('')}${path}\0`,
+    );
+    yield* [header, pad(header.length), data, pad(data.length)];
+  }
+}

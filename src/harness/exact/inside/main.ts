@@ -1,0 +1,158 @@
+/** The entry point in the guest. It starts a cluster, pauses for the snapshot, and then records one run on it. */
+import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import type { UserError } from '../../../base/user-error.ts';
+import type { History } from '../../../history/event.ts';
+import { runDirectory, type RunDirectory } from '../../../history/store.ts';
+import { NETNS } from '../../cluster/netns/addresses.ts';
+import { runBatch } from '../../cluster/netns/create-network.ts';
+import { runTool } from '../../cluster/netns/tool.ts';
+import { makePlan } from '../../plan/make-plan.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { TestSetup } from '../../plan/test-setup.ts';
+import { LogWatcher } from '../../runner/log-times.ts';
+import { type Recording, recordRun, type RunToRecord } from '../../runner/record-run.ts';
+import { restoreSetup } from '../../runner/restore-setup.ts';
+import type { Progress } from '../../runner/run-record.ts';
+import type { System } from '../../target.ts';
+import type { BootMessage, RunMessage } from '../protocol.ts';
+import { FileSender, header, pause, readMessage, send } from './devices.ts';
+import { runShell } from './shell.ts';
+
+const CLUSTER = 'guest';
+const REPORT_MS = 500;
+const LOG_POLL_MS = 100;
+/** A run that exceeds its time limit by this much has hung. */
+const OVERTIME_MS = 300_000;
+const WARM_UP = { ops: 100, rate: 'max', nemesis: ['none'] };
+
+const directory = runDirectory('/cluster');
+const files = new FileSender(directory.dir);
+const never = new AbortController().signal;
+const onPhase = (text: string): void => send({ type: 'phase', text });
+const opening = { logDir: directory.nodes, trace: false, onPhase, signal: never, direct: true };
+
+try {
+  const { settings, disks, env } = readMessage() as BootMessage;
+  Object.assign(process.env, env);
+  onPhase('hermes in the guest');
+  mkdirSync(directory.nodes, { recursive: true });
+  const setup = await restoreSetup(settings, undefined);
+  const request = { ...setup.request, ...WARM_UP, mode: settings.mode?.name };
+  const { workload: _, ...cluster } = settings;
+  const plan = { ...makePlan(request, 0, setup.context), ...cluster };
+  const system = await setup.open(plan, { ...opening, run: CLUSTER, disks });
+  await joinBridge();
+  if (setup.isolatesRuns) await warmUp(setup, plan);
+  pause();
+  await perform(setup, system, readMessage() as RunMessage);
+} catch (error) {
+  const { message, hint } = error as UserError;
+  send({ type: 'error', message, hint });
+}
+pause();
+
+/** Lets the clients reach the nodes without the two processes that forward their connections on a host. */
+async function joinBridge(): Promise<void> {
+  const pid = findDriver();
+  await runBatch([
+    `link add hub type veth peer name guest netns ${pid}`,
+    `addr add ${NETNS.tunnel}/24 dev hub`,
+    'link set hub up',
+  ]);
+  await runTool([
+    'nsenter',
+    `--net=/proc/${pid}/ns/net`,
+    ...'ip link set guest master br0 up'.split(' '),
+  ]);
+}
+
+/** Compiling code is slow under emulation, so it is done once, before the snapshot. */
+async function warmUp(setup: TestSetup, plan: Plan): Promise<void> {
+  onPhase('warming up the cluster for its snapshot');
+  const scratch = runDirectory('/run');
+  const system = await setup.open(plan, { ...opening, run: 'warm-up', sharedWith: CLUSTER });
+  await record(system, { setup, plan, directory: scratch });
+  await system.stop();
+}
+
+function record(
+  system: System,
+  run: Pick<RunToRecord, 'setup' | 'plan' | 'directory'> & Partial<RunToRecord>,
+): Promise<Recording> {
+  return recordRun(system, {
+    warnings: [],
+    options: { interrupt: never, abort: never },
+    observer: {},
+    logWatcher: undefined,
+    isGuest: true,
+    ...run,
+  });
+}
+
+async function perform(
+  first: TestSetup,
+  cluster: System,
+  { plan, stopOnViolation }: RunMessage,
+): Promise<void> {
+  setTimeout(() => {
+    writeFileSync(process.stderr.fd, 'the run did not end\n');
+    process.exit(1);
+  }, plan.timeLimitMs + OVERTIME_MS);
+  const setup = await first.derive({
+    ...first.request,
+    workload: plan.workload.module ?? plan.workload.name,
+  });
+  // A target that does not isolate its runs was set up before the snapshot, under the cluster's name.
+  const system = await setup.open(plan, {
+    ...opening,
+    run: setup.isolatesRuns ? 'run' : CLUSTER,
+    sharedWith: CLUSTER,
+  });
+  const logWatcher = new LogWatcher(directory, LOG_POLL_MS);
+  let look: (() => Progress) | undefined;
+  const report = (): void => {
+    const { tally, status: _, ...progress } = look?.() ?? {};
+    if (tally === undefined) return;
+    send({ type: 'progress', invoked: tally.invoked, ...(progress as Progress) });
+    files.send('*.jsonl');
+  };
+  const timer = setInterval(report, REPORT_MS);
+  const { runRecord, loopDelay } = await record(system, {
+    ...{ setup, plan, directory, logWatcher },
+    options: { interrupt: never, abort: never, stopOnViolation },
+    observer: {
+      onPhase,
+      onRunning(getProgress) {
+        look = getProgress;
+        report();
+      },
+    },
+    beforeEvent: (index, history) => index === header[1] && stop(directory, cluster, history),
+  });
+  clearInterval(timer);
+  report();
+  await logWatcher.save();
+  files.send('{*.jsonl,nodes/*.log}', true);
+  const { tally, ...rest } = runRecord;
+  send({ type: 'done', record: rest, connectErrors: tally.connectErrors, loopDelay });
+}
+
+/** Completes the history file, whose last lines are still buffered, and opens the shell. */
+function stop({ history: path }: RunDirectory, cluster: System, history: History): never {
+  const events = [...history.events, ...history.nemesis, ...(history.final ?? [])].toSorted(
+    (a, b) => a.index - b.index,
+  );
+  const text = Buffer.from(
+    [history.header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(''),
+  );
+  writeFileSync(path, text);
+  send({ type: 'stopped', history: text.toString('utf8', files.sentBytes('history.jsonl')) });
+  return runShell(directory, cluster.infos ?? [], findDriver());
+}
+
+/** Returns the process that owns the cluster's namespaces. */
+function findDriver(): number {
+  const isDriver = (file: string): boolean =>
+    /^[^\0]*node\0[^\0]*local\/main\.js\0/.test(readFileSync(file, 'utf8'));
+  return Number(globSync('/proc/[0-9]*/cmdline').find(isDriver)?.split('/')[2]);
+}
