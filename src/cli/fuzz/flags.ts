@@ -93,7 +93,7 @@ export const FUZZ_FLAGS = {
     exact: Flags.boolean({
       description:
         'run everything in an emulated guest, so that hermes replay gives the same history',
-      exclusive: ['keep', 'keep-on-failure', 'trace', 'against'],
+      exclusive: ['keep', 'keep-on-failure', 'trace', 'against', 'max-outage'],
     }),
     'guest-file': Flags.string({
       multiple: true,

@@ -1,6 +1,7 @@
 /** Implements `hermes replay` for a run of `--exact`. An identical replay has the run's own files, so it stores none. */
 import { createInterface } from 'node:readline';
 import { aborted } from '../../base/aborted.ts';
+import { duration } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
@@ -40,6 +41,7 @@ export async function replayInGuest(
   if (record === undefined) return undefined;
   using signals = listenToSignals(() => {});
   const signal = AbortSignal.any([signals.interrupt, signals.abort]);
+  const totalMs = results?.durationMs ?? plan.timeLimitMs;
   let reportedNs = 0;
   let greeting: Frame | undefined;
   const divergence = await replayExactly(directory, record, {
@@ -51,40 +53,22 @@ export async function replayInGuest(
       greeting = frame;
       if (frame.type !== 'progress' || frame.timeNs < reportedNs + PROGRESS_NS) return;
       reportedNs = frame.timeNs;
-      note(
-        `  ${(frame.timeNs / 1e9).toFixed(1)} of ${((results?.durationMs ?? plan.timeLimitMs) / 1000).toFixed(1)} s, identical so far`,
-      );
+      note(`  identical for ${duration(reportedNs / 1e6)} of ${duration(totalMs)}`);
     },
     onStop(guest) {
-      print(
-        `✔ stopped before event ${shellAt}, with an identical history. Time passes only while a command runs.`,
-      );
+      print(`✔ identical up to event ${shellAt}; time passes only while a command runs`);
       return converse(guest, greeting as Frame, print, signal);
     },
   });
   const same = divergence === undefined;
-  const replay = {
-    of: directory.dir,
-    before: results?.valid ?? null,
-    same,
-    otherVersion: false,
-    notes: [],
-    ...(divergence && { divergence }),
-  };
+  const comparison = { of: directory.dir, before: results?.valid ?? null, same, divergence };
+  const replay = { ...comparison, otherVersion: false, notes: [] };
   if (same && shellAt !== undefined) return { valid: true, document: { replay } };
   if (same && results !== undefined) {
     const { history } = await readHistory(directory.history);
-    const files = { ...results.files, dir: directory.dir };
-    print(
-      formatRun(
-        {
-          verdict: { ...results, operations: results.ops } as Verdict,
-          history,
-          results: { ...results, files, exact: { verified: true } },
-        },
-        options,
-      ),
-    );
+    const verdict = { ...results, operations: results.ops } as Verdict;
+    const current = { files: { ...results.files, dir: directory.dir }, exact: { verified: true } };
+    print(formatRun({ verdict, history, results: { ...results, ...current } }, options));
   }
   print(same ? `✔ identical to ${directory.dir}` : formatDivergence(divergence));
   const valid = same ? (results?.valid ?? 'unknown') : 'unknown';
@@ -92,14 +76,9 @@ export async function replayInGuest(
 }
 
 function formatDivergence({ event, recorded, replayed }: Divergence): string {
-  const lines =
-    event === null
-      ? []
-      : [`  recorded  ${recorded ?? 'no event'}`, `  replayed  ${replayed ?? 'no event'}`];
-  return [
-    `? the replay ${describeDivergence(event)}`,
-    ...lines.map((line) => printable(line)),
-  ].join('\n');
+  const lines = [`  recorded  ${recorded ?? 'no event'}`, `  replayed  ${replayed ?? 'no event'}`];
+  const heading = `? the replay ${describeDivergence(event)}`;
+  return event === null ? heading : [heading, ...lines.map((line) => printable(line))].join('\n');
 }
 
 /** Passes each line of stdin to the guest's shell, until `exit` or the end of the input. */
@@ -109,32 +88,20 @@ async function converse(
   print: (text: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const input = createInterface({
-    input: process.stdin,
-    ...(process.stdin.isTTY && { output: process.stdout }),
-  });
+  const output = process.stdin.isTTY ? process.stdout : undefined;
+  const input = createInterface({ input: process.stdin, output });
   // On a terminal, readline receives Ctrl-C as a key.
   input.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
   const lines = input[Symbol.asyncIterator]();
   const show = (frame: Frame): void => {
     if (frame.type !== 'output') return;
-    const text = frame.text.replace(/\n$/, '').split('\n');
-    if (frame.text !== '')
-      print(
-        text
-          .map((line) =>
-            line
-              .split('\t')
-              .map((part) => printable(part))
-              .join('\t'),
-          )
-          .join('\n'),
-      );
+    const text = frame.text.replaceAll(/[^\t\n]+/g, (part) => printable(part));
+    if (text !== '') print(text.replace(/\n$/, ''));
     input.setPrompt(`guest:${printable(frame.prompt)}# `);
   };
   try {
     for (show(first); ;) {
-      if (process.stdin.isTTY) input.prompt();
+      input.prompt();
       const { done, value } = await Promise.race([lines.next(), aborted(signal)]);
       if (done || value.trim() === 'exit') return;
       await guest.send(value);

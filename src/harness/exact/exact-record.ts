@@ -1,9 +1,12 @@
 /** The file `exact.json`, which holds everything but the snapshot that an exact replay needs. */
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
 import { readDocument } from '../runner/read-run.ts';
 import { EXACT_FORMAT, type RunMessage } from './protocol.ts';
 import { attachSnapshot, type Snapshot } from './snapshot-cache.ts';
+
+const FILE = 'exact.json';
 
 export interface ExactRecord {
   readonly format: typeof EXACT_FORMAT;
@@ -13,16 +16,16 @@ export interface ExactRecord {
   readonly message: RunMessage;
 }
 
-export function exactFile(runDir: string): string {
-  return join(runDir, 'exact.json');
+export function writeExactRecord(dir: string, record: Omit<ExactRecord, 'format'>): Promise<void> {
+  return writeAtomically(join(dir, FILE), [JSON.stringify({ format: EXACT_FORMAT, ...record })]);
 }
 
 /** Returns undefined for a run that was not recorded with `--exact`. */
 export async function readExactRecord(runDir: string): Promise<ExactRecord | undefined> {
-  const record = await readDocument<ExactRecord>(exactFile(runDir));
+  const record = await readDocument<ExactRecord>(join(runDir, FILE));
   if (record === undefined || record.format === EXACT_FORMAT) return record;
   throw new UserError(
-    `${exactFile(runDir)} is not in the format ${EXACT_FORMAT}.`,
+    `${join(runDir, FILE)} is not in the format ${EXACT_FORMAT}.`,
     'Replay it with the version of hermes that recorded it.',
   );
 }

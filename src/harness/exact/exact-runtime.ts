@@ -9,34 +9,27 @@ import { PACKET_FEATURES } from '../cluster/netns/probe.ts';
 import { FLAGS, type PlanRequest, withoutSecrets } from '../plan/plan-request.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Runtime } from '../target.ts';
-import { findKernel, findQemu } from './host-programs.ts';
+import { findKernel } from './host-programs.ts';
 
 const MEMORY_MB = { default: 2048, min: 512, max: 65_536 };
 /** These flags place the nodes outside the guest, or need programs that it lacks. */
-const EXCLUDED = [
-  'cluster',
-  'address',
-  'compose',
-  'kubernetes',
-  'context',
-  'namespace',
-  'selector',
-  'hosts',
-  'image',
-  'dockerHost',
-  'cpus',
-  'upgradeTo',
-] as const;
+const EXCLUDED =
+  /^(?:cluster|address|compose|kubernetes|context|namespace|selector|hosts|image|dockerHost|cpus|upgradeTo|runtime)$/;
+/** The kernel has every module that the faults need, so nothing has to be probed. */
+const RUNTIME = createRuntime({ name: 'netns' }, async () => ({
+  ...{ driver: '', options: {}, location: 'in a guest' },
+  packets: fromKeys(PACKET_FEATURES, () => true),
+  machine: { mount: true, files: true, clock: true },
+}));
 
 /** Throws a `UserError` if the request or this machine does not allow a guest. */
-export function createExactRuntime(request: PlanRequest): {
-  runtime: Runtime;
-  exact: NonNullable<Plan['exact']>;
-} {
-  const { runtime = 'netns', args = [], guestFiles = [] } = request;
-  const field =
-    EXCLUDED.find((each) => request[each] !== undefined) ??
-    (['auto', 'netns'].includes(runtime) ? undefined : 'runtime');
+export function createExactRuntime(request: PlanRequest): [Runtime, NonNullable<Plan['exact']>] {
+  const { runtime = '', args = [], guestFiles = [] } = request;
+  const flags = given({
+    ...request,
+    ...(/^(?:auto|netns)$/.test(runtime) && { runtime: undefined }),
+  });
+  const field = Object.keys(flags).find((each): each is keyof PlanRequest => EXCLUDED.test(each));
   if (field !== undefined)
     throw new UserError(
       `--exact cannot be combined with --${FLAGS[field]}: it starts one build of a target inside its own guest.`,
@@ -49,27 +42,9 @@ export function createExactRuntime(request: PlanRequest): {
     );
   const missing = guestFiles.find((path) => !existsSync(path));
   if (missing !== undefined) throw new UserError(`--guest-file ${missing} does not exist.`);
-  const exact = {
-    memoryMb: parseMemory(request.memory),
-    ...given({ files: request.guestFiles?.map((path) => resolve(path)) }),
-  };
+  const memoryMb = parseMemory(request.memory);
   findKernel();
-  // The build is identified in the background while the plan is made.
-  findQemu().catch(() => {});
-  // The kernel has every module that the faults need, so nothing has to be probed.
-  const support = {
-    packets: fromKeys(PACKET_FEATURES, () => true as const),
-    machine: { mount: true, files: true, clock: true } as const,
-  };
-  return {
-    exact,
-    runtime: createRuntime({ name: 'netns' }, async () => ({
-      driver: '',
-      options: {},
-      location: 'in a guest',
-      ...support,
-    })),
-  };
+  return [RUNTIME, { memoryMb, files: guestFiles.map((path) => resolve(path)) }];
 }
 
 function parseMemory(text: string | undefined): number {

@@ -4,17 +4,12 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { TarEntry } from '../cluster/docker/image/archive.ts';
 import { installedPackages, listPackageFiles } from '../cluster/docker/image/installed-packages.ts';
-import {
-  machineRoot,
-  skeleton,
-  usrMergeLinks,
-  withLibraries,
-} from '../cluster/docker/image/machine-root.ts';
+import * as machine from '../cluster/docker/image/machine-root.ts';
 import { findTool, isTool } from '../cluster/netns/tool.ts';
 import { findKernel, type Kernel, readModules } from './host-programs.ts';
 
@@ -24,6 +19,8 @@ const MAX_IMAGE_BYTES = 2 ** 30;
 const TIMER_SLACK_NS = 1_000_000;
 /** The host's configuration may hold secrets, and test servers do not read it. Only the JVM needs its own. */
 const HOST_CONFIGURATION = /^etc\/(?!alternatives\/|java|zookeeper\/)/;
+
+const HERMES_FILES = ['package.json', 'bin/{library/*,*.cjs}', 'dist/**/*.{js,cjs}'];
 
 export interface ImageContents {
   /** The directory of hermes' package. */
@@ -45,20 +42,17 @@ export interface GuestImage {
 
 /** Throws a `UserError` if a program is missing or the image is too large. */
 export async function describeImage({ root, packages, files }: ImageContents): Promise<GuestImage> {
-  const hermes = globSync(['package.json', 'bin/{library/*,*.cjs}', 'dist/**/*.{js,cjs}'], {
-    cwd: root,
-  });
+  const hermes = globSync(HERMES_FILES, { cwd: root });
   const tools = ['sh', 'unshare', 'nsenter', 'setpriv'].map((name) => findTool(name) as string);
   const [base, packaged, programs] = await Promise.all([
-    machineRoot(),
-    packages.length === 0
-      ? []
-      : installedPackages(packages).then((found) => (found ? listPackageFiles(found) : [])),
-    withLibraries([...tools, ...files.filter(isNative)]),
+    machine.machineRoot(),
+    packages.length > 0 &&
+      installedPackages(packages).then((found) => found && listPackageFiles(found)),
+    machine.withLibraries([...tools, ...files.filter(isNative)]),
   ]);
   const main = join(root, 'dist/src/harness/exact/inside/main.js');
   return assemble(`ip link set lo up\nnode ${shellQuote(main)}`, [
-    ...packaged.filter(({ path }) => !HOST_CONFIGURATION.test(path)),
+    ...(packaged || []).filter(({ path }) => !HOST_CONFIGURATION.test(path)),
     ...[...hermes.map((name) => join(root, name)), ...files].flatMap(copyPath),
     ...programs,
     ...base,
@@ -67,27 +61,21 @@ export async function describeImage({ root, packages, files }: ImageContents): P
 
 /** Returns an image that has only BusyBox, and runs a shell script. */
 export function describeScriptImage(script: string): Promise<GuestImage> {
-  return assemble(script, [...skeleton(), ...usrMergeLinks()]);
+  return assemble(script, [...machine.skeleton(), ...machine.usrMergeLinks()]);
 }
 
 async function assemble(script: string, files: readonly TarEntry[]): Promise<GuestImage> {
   const kernel = findKernel();
   const busybox = findTool('busybox') as string;
-  const entries = [
+  const sorted = withParents([
     ...files,
-    ...(await withLibraries([busybox])),
-    ...readModules(kernel).map((bytes, i) => ({
-      path: `modules/${String(i).padStart(2, '0')}`,
-      content: { bytes },
-    })),
+    ...(await machine.withLibraries([busybox])),
+    ...readModules(kernel).map((bytes, i) => ({ path: `modules/${100 + i}`, content: { bytes } })),
     textEntry('etc/hosts', '127.0.0.1 localhost guest\n'),
     textEntry('init', formatInit(busybox, script)),
-  ];
-  const sorted = withParents(entries);
-  const bytes = sorted.reduce(
-    (sum, { content }) => sum + ('size' in content ? content.size : 0),
-    0,
-  );
+  ]);
+  const sizes = sorted.map(({ content }) => ('size' in content ? content.size : 0));
+  const bytes = sizes.reduce((sum, size) => sum + size, 0);
   if (bytes > MAX_IMAGE_BYTES)
     throw new UserError(
       `the guest's files take ${Math.ceil(bytes / 2 ** 20)} MB, but the limit is ${MAX_IMAGE_BYTES / 2 ** 20} MB.`,
@@ -121,30 +109,25 @@ function textEntry(path: string, text: string): TarEntry {
   return { path, content: { bytes: Buffer.from(text) }, mode: 0o755 };
 }
 
-/** Returns whether the file is an executable or an addon in ELF format. */
 function isNative(path: string): boolean {
-  return (
-    (isTool(path) || path.endsWith('.node')) &&
-    readFileSync(path).subarray(1, 4).toString() === 'ELF'
-  );
+  return (isTool(path) || path.endsWith('.node')) && readFileSync(path).indexOf('\x7fELF') === 0;
 }
 
 /** Returns the entries of a file, and of every symbolic link on the way to it. */
 function copyPath(path: string): TarEntry[] {
   if (!existsSync(path)) return [];
-  const real = realpathSync(path);
-  const links: TarEntry[] = [];
-  for (let at = path; real !== path && at !== '/'; at = dirname(at))
+  const [file, stats] = [realpathSync(path), statSync(path)];
+  const content = stats.isFile() ? { file, size: stats.size } : ({ directory: true } as const);
+  const entries: TarEntry[] = [
+    { path: file.slice(1), content, mode: stats.mode & 0o100 ? 0o755 : 0o644 },
+  ];
+  for (let at = path; file !== path && at !== '/'; at = dirname(at))
     if (lstatSync(at).isSymbolicLink())
-      links.push({
-        path: join(realpathSync(dirname(at)), basename(at)).slice(1),
+      entries.push({
+        path: machine.resolveParent(at).slice(1),
         content: { link: realpathSync(at) },
       });
-  const stats = statSync(real);
-  const content = stats.isFile()
-    ? { file: real, size: stats.size }
-    : ({ directory: true } as const);
-  return [...links, { path: real.slice(1), content, mode: stats.mode & 0o100 ? 0o755 : 0o644 }];
+  return entries;
 }
 
 /** Adds the missing directories and sorts by path. Of two entries for one path, the later one stays. */
@@ -160,37 +143,20 @@ function withParents(entries: readonly TarEntry[]): TarEntry[] {
 /** Yields the "newc" format that the kernel unpacks. Every file belongs to root and has the time 0. */
 function* formatCpio(entries: readonly TarEntry[]): Generator<Uint8Array> {
   const pad = (length: number): Buffer => Buffer.alloc(-length & 3);
-  for (const [inode, { path, content, mode }] of [
-    ...entries,
-    textEntry('TRAILER!!!', ''),
-  ].entries()) {
-    const [type, data] =
-      'directory' in content
-        ? [0o40000 | (mode ?? 0o755), Buffer.alloc(0)]
-        : 'link' in content
-          ? [0o120777, Buffer.from(content.link)]
-          : [
-              0o100000 | (mode ?? 0o644),
-              'bytes' in content ? content.bytes : readFileSync(content.file),
-            ];
-    const fields = [
-      inode,
-      type,
-      0,
-      0,
-      1,
-      0,
-      data.length,
-      0,
-      0,
-      0,
-      0,
-      Buffer.byteLength(path) + 1,
-      0,
-    ];
-    const header = Buffer.from(
-      `070701${fields.map((field) => field.toString(16).padStart(8, '0')).join('')}${path}\0`,
-    );
+  const hex = (field: number): string => field.toString(16).padStart(8, '0');
+  for (const entry of [...entries, textEntry('TRAILER!!!', '')]) {
+    const [[mode, data], name] = [readEntry(entry), `${entry.path}\0`];
+    const fields = [0, mode, 0, 0, 1, 0, data.length, 0, 0, 0, 0, Buffer.byteLength(name), 0];
+    const header = Buffer.from(`070701${fields.map(hex).join('')}${name}`);
     yield* [header, pad(header.length), data, pad(data.length)];
   }
+}
+
+function readEntry({ content, mode }: TarEntry): [mode: number, data: Uint8Array] {
+  if ('directory' in content) return [0o40000 | (mode ?? 0o755), Buffer.alloc(0)];
+  if ('link' in content) return [0o120777, Buffer.from(content.link)];
+  return [
+    0o100000 | (mode ?? 0o644),
+    'file' in content ? readFileSync(content.file) : content.bytes,
+  ];
 }

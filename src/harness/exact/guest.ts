@@ -10,14 +10,8 @@ import { findTool, runTool } from '../cluster/netns/tool.ts';
 import { observeChild, type ObservedChild } from '../cluster/observe-child.ts';
 import { spawnGroup } from '../cluster/watchdog.ts';
 import { QEMU } from './host-programs.ts';
-import {
-  type BootMessage,
-  type Frame,
-  MAILBOX,
-  NO_EVENT,
-  PAUSE_SLOT,
-  type RunMessage,
-} from './protocol.ts';
+import type { BootMessage, Frame, RunMessage } from './protocol.ts';
+import { MAILBOX, NO_EVENT, PAUSE_SLOT } from './protocol.ts';
 
 /** The files in a guest's working directory. The first two make up a snapshot. */
 export const GUEST_FILES = {
@@ -28,7 +22,7 @@ export const GUEST_FILES = {
 } as const;
 
 const POLL_MS = 20;
-/** A healthy guest reports once per second of its own time, which takes about seven seconds on an idle host. */
+/** A healthy guest reports twice per second of its own time, and its boot is silent for about 20 s on an idle host. */
 const STALL_MS = 300_000;
 
 const KERNEL_FLAGS = [
@@ -58,6 +52,12 @@ export interface GuestOptions {
   readonly disturbs?: boolean | undefined;
 }
 
+interface MonitorMessage {
+  readonly event?: string;
+  readonly error?: { readonly desc: string };
+  readonly return?: unknown;
+}
+
 function listFlags(memoryMb: number, boots: boolean): string[] {
   const flags = [
     // Without a fixed size of the translation cache, the host's memory would decide when it is flushed.
@@ -75,17 +75,8 @@ function listFlags(memoryMb: number, boots: boolean): string[] {
     `-device loader,file=mailbox,addr=${MAILBOX.address},force-raw=on`,
     `-device pvpanic-pci,addr=${PAUSE_SLOT} -action panic=pause -drive if=none,format=qcow2,file=${GUEST_FILES.devices}`,
   ].flatMap((text) => text.split(' '));
-  return boots
-    ? [
-        ...flags,
-        '-kernel',
-        GUEST_FILES.kernel,
-        '-initrd',
-        GUEST_FILES.image,
-        '-append',
-        KERNEL_FLAGS,
-      ]
-    : flags;
+  const { kernel, image } = GUEST_FILES;
+  return boots ? [...flags, '-kernel', kernel, '-initrd', image, '-append', KERNEL_FLAGS] : flags;
 }
 
 export class Guest implements AsyncDisposable {
@@ -107,10 +98,8 @@ export class Guest implements AsyncDisposable {
         `the plan exceeds ${MAILBOX.bytes / 2 ** 20} MB, the limit of --exact.`,
         'Use fewer operations.',
       );
-    writeFileSync(
-      join(dir, 'mailbox'),
-      Buffer.concat([Buffer.from(Int32Array.of(json.length, shellAt).buffer), json]),
-    );
+    const header = Buffer.from(Int32Array.of(json.length, shellAt).buffer);
+    writeFileSync(join(dir, 'mailbox'), Buffer.concat([header, json]));
     await runTool(['mkfifo', join(dir, 'input')]);
     const guest = new Guest(options);
     try {
@@ -137,11 +126,7 @@ export class Guest implements AsyncDisposable {
     );
     this.#observed = observeChild(this.#child);
     createInterface({ input: this.#child.stdout as Readable }).on('line', (line) => {
-      const {
-        event,
-        error,
-        return: result,
-      } = JSON.parse(line) as { event?: string; error?: { desc: string }; return?: unknown };
+      const { event, error, return: result } = JSON.parse(line) as MonitorMessage;
       if (event === 'STOP') this.#isPaused = true;
       if (error !== undefined)
         this.#responses.shift()?.reject(this.#fail(`QEMU failed: ${error.desc}`));
@@ -155,7 +140,7 @@ export class Guest implements AsyncDisposable {
 
   /**
    * Yields the guest's frames, each with its bytes, until it pauses itself. Throws a `GuestError` if it exits or hangs,
-   * and the reason of `signal` once that is aborted.
+   * a `UserError` that it reports, or the reason of `signal` once that is aborted.
    */
   async *frames(signal: AbortSignal): AsyncGenerator<readonly [Frame, Buffer]> {
     const { dir, stallMs = STALL_MS } = this.#options;
@@ -173,6 +158,8 @@ export class Guest implements AsyncDisposable {
       pending = Buffer.concat([pending, buffer.subarray(0, bytesRead)]);
       for (let end; (end = pending.indexOf('\n') + 1) > 0;) {
         const frame = JSON.parse(pending.toString('utf8', 0, end)) as Frame;
+        if (frame.type === 'error')
+          throw new UserError(`in the guest, ${frame.message}`, frame.hint);
         const next = end + (frame.type === 'file' ? frame.bytes : 0);
         if (next > pending.length) break;
         yield [frame, pending.subarray(end, next)];
@@ -192,19 +179,11 @@ export class Guest implements AsyncDisposable {
    * processor's thread has stopped first. On one core and without preemption on wake-up, it has.
    */
   async serializeThreads(): Promise<void> {
-    const [{ 'thread-id': thread }] = (await this.#call('query-cpus-fast')) as [
-      { 'thread-id': number },
-    ];
-    const core = readFileSync(`/proc/${thread}/stat`, 'utf8').split(') ')[1]?.split(' ')[36];
-    await runTool(['chrt', '--all-tasks', '--batch', '--pid', '0', `${this.#child.pid}`]);
-    await runTool([
-      'taskset',
-      '--all-tasks',
-      '--cpu-list',
-      '--pid',
-      `${core}`,
-      `${this.#child.pid}`,
-    ]);
+    const [cpu] = (await this.#call('query-cpus-fast')) as [{ 'thread-id': number }];
+    const stat = readFileSync(`/proc/${cpu['thread-id']}/stat`, 'utf8');
+    const [pid, core = ''] = [`${this.#child.pid}`, stat.split(') ')[1]?.split(' ')[36]];
+    await runTool(['chrt', '--all-tasks', '--batch', '--pid', '0', pid]);
+    await runTool(['taskset', '--all-tasks', '--cpu-list', '--pid', core, pid]);
   }
 
   /** Completes the snapshot of a paused guest. */
@@ -216,7 +195,8 @@ export class Guest implements AsyncDisposable {
 
   /** Sends a line to the shell of a paused guest, and lets it continue. */
   async send(line: string): Promise<void> {
-    writeFileSync(join(this.#options.dir, 'input'), `${JSON.stringify(line)}\n`);
+    // Opening a pipe only for writing would block if QEMU has exited.
+    writeFileSync(join(this.#options.dir, 'input'), `${JSON.stringify(line)}\n`, { flag: 'r+' });
     this.#isPaused = false;
     await this.#call('cont');
   }

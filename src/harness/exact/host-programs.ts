@@ -44,10 +44,6 @@ let qemu: Promise<Build> | undefined;
 
 /** Throws a `UserError` if this machine cannot run a guest. */
 export function findQemu(): Promise<Build> {
-  if (process.platform !== 'linux' || process.arch !== 'x64')
-    throw new UserError(
-      `--exact needs Linux on x86-64, because the guest runs this machine's programs; this is ${process.platform} on ${process.arch}.`,
-    );
   requireTools(EMULATOR);
   const need = { program: QEMU, package: 'qemu-system-x86', version: ['--version'] };
   return (qemu ??= identifyBuild(findTool(QEMU) as string, need));
@@ -111,6 +107,10 @@ function isReadable(path: string): boolean {
 }
 
 function requireTools(packages: Readonly<Record<string, readonly string[]>>): void {
+  if (process.platform !== 'linux' || process.arch !== 'x64')
+    throw new UserError(
+      `--exact needs Linux on x86-64, because the guest runs this machine's programs; this is ${process.platform} on ${process.arch}.`,
+    );
   const missing = Object.entries(packages).filter(
     ([, tools]) => !tools.every((tool) => findTool(tool)),
   );

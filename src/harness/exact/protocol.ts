@@ -4,7 +4,6 @@
  * guest. Snapshots outlive releases, so an incompatible change needs a new `EXACT_FORMAT`.
  */
 import type { Plan } from '../plan/plan.ts';
-import type { LoopDelay } from '../runner/results.ts';
 import type { SetupPlan } from '../runner/restore-setup.ts';
 import type { Progress, RunRecord } from '../runner/run-record.ts';
 import type { RuntimeOptions } from '../target.ts';
@@ -46,7 +45,6 @@ export type Frame =
       readonly type: 'done';
       readonly record: Omit<RunRecord, 'tally'>;
       readonly connectErrors: readonly string[];
-      readonly loopDelay: LoopDelay;
     }
   /** The guest has stopped for a shell. `history` holds the lines that the `file` frames have not delivered yet. */
   | { readonly type: 'stopped'; readonly history: string }

@@ -1,5 +1,5 @@
 /** Records a run in a guest, and returns what `record-run.ts` returns for a run on this machine. */
-import { appendFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { readHistory } from '../../history/read.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
@@ -8,9 +8,9 @@ import { buildHeader } from '../runner/history-header.ts';
 import type { Recording, RunToRecord } from '../runner/record-run.ts';
 import type { Progress, RunRecord } from '../runner/run-record.ts';
 import { Tally } from '../runner/tally.ts';
-import { type ExactRecord, exactFile } from './exact-record.ts';
+import { writeExactRecord } from './exact-record.ts';
 import { GuestError } from './guest.ts';
-import { EXACT_FORMAT, type Frame } from './protocol.ts';
+import type { Frame } from './protocol.ts';
 import { runGuest } from './run-guest.ts';
 import type { Snapshot } from './snapshot-cache.ts';
 import { ensureSnapshot, planSnapshot } from './take-snapshot.ts';
@@ -22,23 +22,15 @@ class Follower {
   readonly tally = new Tally();
   last: Extract<Frame, { type: 'progress' }> | undefined;
   done: Extract<Frame, { type: 'done' }> | undefined;
-  hasHistory = false;
   readonly #pending = new Map<HistoryEvent['process'], HistoryEvent>();
 
   get progress(): Progress {
-    return {
-      phase: 'working',
-      timeNs: 0,
-      faults: [],
-      ...this.last,
-      tally: this.tally,
-      status: new Map(),
-    };
+    const { tally, last } = this;
+    return { phase: 'working', timeNs: 0, faults: [], ...last, tally, status: new Map() };
   }
 
   /** The tally leaves out the final reads, which follow the number of invocations that the guest has reported. */
   takeHistory(text: string): void {
-    this.hasHistory = true;
     for (const line of text.split('\n').slice(0, -1)) {
       const event = JSON.parse(line) as HistoryEvent;
       const invocation = this.#pending.get(event.process);
@@ -55,18 +47,9 @@ class Follower {
   toRecord(): RunRecord {
     const { faults, timeNs: durationNs, violation } = this.progress;
     for (const text of this.done?.connectErrors ?? []) this.tally.takeConnectError(text);
-    const empty = {
-      notRecovered: [],
-      notServed: [],
-      crashes: [],
-      changes: [],
-      judgedLate: [],
-      notes: [],
-    };
-    return {
-      ...(this.done?.record ?? { ...empty, faults, durationNs, violation, interrupted: false }),
-      tally: this.tally,
-    };
+    const none = { notRecovered: [], notServed: [], crashes: [], changes: [], judgedLate: [] };
+    const partial = { ...none, faults, durationNs, violation, interrupted: false, notes: [] };
+    return { ...(this.done?.record ?? partial), tally: this.tally };
   }
 }
 
@@ -88,51 +71,31 @@ export async function recordInGuest(run: RunToRecord): Promise<Recording> {
   let [snapshot, sha256, ending]: [Snapshot?, string?, Partial<RunRecord>?] = [];
   try {
     onPhase("the guest's files");
-    const [found, snapshotDir] = await ensureSnapshot(await planSnapshot(plan, setup), {
-      onPhase,
-      signal,
-    });
+    const recipe = await planSnapshot(plan, setup);
+    const [found, snapshotDir] = await ensureSnapshot(recipe, { onPhase, signal });
     snapshot = found;
     onPhase('resuming the snapshot of the cluster');
     const onHistory = (text: string): void => follower.takeHistory(text);
-    sha256 = await runGuest({
-      ...snapshot,
-      snapshotDir,
-      message,
-      into: directory.dir,
-      signal,
-      onFrame,
-      onHistory,
-    });
+    const guest = { snapshotDir, memoryMb: found.memoryMb, message, into: directory.dir };
+    sha256 = await runGuest({ ...guest, signal, onFrame, onHistory });
   } catch (error) {
     if (error instanceof GuestError) {
       await writeAtomically(`${directory.dir}/console.log`, [error.console]);
-      const log = error.console.trim().split('\n').slice(-CONSOLE_LINES);
-      ending = {
-        gone: { type: 'gone', text: error.message, log, timeNs: follower.progress.timeNs },
-      };
-    } else if (error === options.interrupt.reason && follower.last !== undefined)
-      ending = { interrupted: true };
+      const [text, log] = [error.message, error.console.trim().split('\n').slice(-CONSOLE_LINES)];
+      ending = { gone: { type: 'gone', text, log, timeNs: follower.progress.timeNs } };
+    } else if (error === options.interrupt.reason && follower.last) ending = { interrupted: true };
     else throw error;
   }
-  if (!follower.hasHistory)
-    appendFileSync(
-      directory.history,
-      `${JSON.stringify({ hermes: 1, ...buildHeader(plan, setup.context.workload) })}\n`,
-    );
-  const exact: ExactRecord | undefined = snapshot && {
-    format: EXACT_FORMAT,
-    snapshot,
-    sha256: sha256 ?? null,
-    message,
-  };
-  if (exact !== undefined)
-    await writeAtomically(exactFile(directory.dir), [`${JSON.stringify(exact)}\n`]);
+  const header = { hermes: 1, ...buildHeader(plan, setup.context.workload) };
+  if (!existsSync(directory.history))
+    writeFileSync(directory.history, `${JSON.stringify(header)}\n`);
+  if (snapshot)
+    await writeExactRecord(directory.dir, { snapshot, sha256: sha256 ?? null, message });
   const record = follower.toRecord();
   return {
     runRecord: { ...record, ...ending, notes: [...run.warnings, ...record.notes] },
     history: (await readHistory(directory.history)).history,
-    loopDelay: follower.done?.loopDelay ?? { p50Ms: 0, p99Ms: 0, maxMs: 0 },
+    loopDelay: { p50Ms: 0, p99Ms: 0, maxMs: 0 },
     beganUs: 0,
     complete: true,
     attempts: new BestEffort(),

@@ -35,11 +35,9 @@ export async function replayExactly(
 ): Promise<Divergence | undefined> {
   // The first line is the header, so the event with index i is in line i + 1.
   const recorded = (await readFile(directory.history, 'utf8')).split('\n').slice(0, -1);
-  const { shellAt } = options;
-  if (shellAt !== undefined && shellAt >= recorded.length - 1)
-    throw new UserError(
-      `Invalid --shell-at ${shellAt}: the run's last event is ${recorded.length - 2}.`,
-    );
+  const [{ shellAt }, last] = [options, recorded.length - 2];
+  if (shellAt !== undefined && shellAt > last)
+    throw new UserError(`Invalid --shell-at ${shellAt}: the run's last event is ${last}.`);
   const finished = new AbortController();
   let line = 0;
   let divergence: Divergence | undefined;
@@ -68,10 +66,7 @@ export async function replayExactly(
     const endsAlike =
       error instanceof GuestError && record.sha256 === null && line === recorded.length;
     if (error instanceof GuestError && !endsAlike)
-      throw new UserError(
-        `the replay failed: ${error.message}.`,
-        error.console.trim().split('\n').slice(-10).join('\n'),
-      );
+      throw new UserError(`the replay failed: ${error.message}.`, error.console.slice(-1000));
     if (!endsAlike && error !== finished.signal.reason) throw error;
   }
   return divergence;
@@ -104,8 +99,5 @@ async function locateSnapshot(
     );
   const [rebuilt, dir] = await ensureSnapshot(recipe, options);
   if (isSame(rebuilt)) return dir;
-  throw new UserError(
-    "the run's snapshot is gone, and booting again did not reach the same state.",
-    fix,
-  );
+  throw new UserError("the run's snapshot is gone, and a new boot reached another state.", fix);
 }

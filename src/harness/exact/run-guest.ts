@@ -6,7 +6,6 @@ import { join, resolve } from 'node:path';
 import { Guest, GUEST_FILES, type GuestOptions } from './guest.ts';
 import type { Frame, RunMessage } from './protocol.ts';
 import { createWorkDirectory } from './snapshot-cache.ts';
-import { rejectError } from './take-snapshot.ts';
 
 /** A snapshot may come from another person, so its guest may write no other files. */
 const RUN_FILE = /^(?:(?:history|events|log-times)\.jsonl|nodes\/[\w-][\w.-]*\.log)$/;
@@ -34,7 +33,6 @@ export async function runGuest(run: GuestRun): Promise<string> {
   const hash = createHash('sha256');
   let isStopped = false;
   for await (const [frame, bytes] of guest.frames(run.signal)) {
-    rejectError(frame);
     hash.update(JSON.stringify(frame)).update(bytes);
     run.onFrame?.(frame);
     isStopped ||= frame.type === 'stopped';

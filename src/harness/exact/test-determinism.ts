@@ -23,10 +23,7 @@ export async function bootProbe(disturbs: boolean, signal: AbortSignal): Promise
   const inputs = { qemu: await findQemu(), image: image.sha256, cluster: '', memoryMb: 256 };
   let witness = '';
   const onPhase = (text: string): void => void (witness = text);
-  const { instructions, clockNs } = await takeSnapshot({ inputs, image }, join(work.dir, 'probe'), {
-    onPhase,
-    signal,
-    disturbs,
-  });
-  return `${witness} after ${instructions} instructions and ${clockNs} ns`;
+  const recipe = { inputs, image, message: undefined, disturbs };
+  const saved = await takeSnapshot(recipe, join(work.dir, 'probe'), { onPhase, signal });
+  return `${witness} after ${saved.instructions} instructions and ${saved.clockNs} ns`;
 }

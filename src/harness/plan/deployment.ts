@@ -74,7 +74,7 @@ export async function resolveDeployment(
   workload: Workload,
 ): Promise<Deployment> {
   if (request.exact === true) {
-    const { runtime, exact } = (await import('../exact/exact-runtime.ts')).createExactRuntime(
+    const [runtime, exact] = (await import('../exact/exact-runtime.ts')).createExactRuntime(
       request,
     );
     return { ...(await deployOn(runtime, probe)), exact };

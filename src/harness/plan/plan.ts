@@ -38,7 +38,7 @@ export interface Plan {
   readonly client?: string;
   readonly runtime: string;
   /** If set, the runtime is inside an emulated guest, which has this much memory and these additional files. */
-  readonly exact?: { readonly memoryMb: number; readonly files?: readonly string[] };
+  readonly exact?: { readonly memoryMb: number; readonly files: readonly string[] };
   /** The SSH hosts on which the nodes run, if they do not run locally. */
   readonly hosts?: readonly string[];
   /** The flags that select the Compose project and the client, with absolute paths and masked secrets. */

@@ -2,15 +2,14 @@
 import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { UserError } from '../../../base/user-error.ts';
 import type { History } from '../../../history/event.ts';
-import { runDirectory, type RunDirectory } from '../../../history/store.ts';
+import { runDirectory } from '../../../history/store.ts';
 import { NETNS } from '../../cluster/netns/addresses.ts';
-import { runBatch } from '../../cluster/netns/create-network.ts';
 import { runTool } from '../../cluster/netns/tool.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { TestSetup } from '../../plan/test-setup.ts';
 import { LogWatcher } from '../../runner/log-times.ts';
-import { type Recording, recordRun, type RunToRecord } from '../../runner/record-run.ts';
+import { recordRun } from '../../runner/record-run.ts';
 import { restoreSetup } from '../../runner/restore-setup.ts';
 import type { Progress } from '../../runner/run-record.ts';
 import type { System } from '../../target.ts';
@@ -23,6 +22,7 @@ const REPORT_MS = 500;
 const LOG_POLL_MS = 100;
 /** A run that exceeds its time limit by this much has hung. */
 const OVERTIME_MS = 300_000;
+const MISSING_FILE = 'If the guest lacks a file of this machine, add it with --guest-file PATH.';
 const WARM_UP = { ops: 100, rate: 'max', nemesis: ['none'] };
 
 const directory = runDirectory('/cluster');
@@ -30,6 +30,8 @@ const files = new FileSender(directory.dir);
 const never = new AbortController().signal;
 const onPhase = (text: string): void => send({ type: 'phase', text });
 const opening = { logDir: directory.nodes, trace: false, onPhase, signal: never, direct: true };
+const options = { interrupt: never, abort: never };
+const recording = { warnings: [], options, observer: {}, logWatcher: undefined, isGuest: true };
 
 try {
   const { settings, disks, env } = readMessage() as BootMessage;
@@ -44,70 +46,39 @@ try {
   await joinBridge();
   if (setup.isolatesRuns) await warmUp(setup, plan);
   pause();
-  await perform(setup, system, readMessage() as RunMessage);
+  await perform(setup, system);
 } catch (error) {
-  const { message, hint } = error as UserError;
-  send({ type: 'error', message, hint });
+  const { message, hint = '' } = error as UserError;
+  const isMissing = /ENOENT|not found|No such file|Cannot find/i.test(`${message} ${hint}`);
+  send({ type: 'error', message, hint: isMissing ? `${hint}\n${MISSING_FILE}`.trim() : hint });
 }
 pause();
 
 /** Lets the clients reach the nodes without the two processes that forward their connections on a host. */
 async function joinBridge(): Promise<void> {
-  const pid = findDriver();
-  await runBatch([
-    `link add hub type veth peer name guest netns ${pid}`,
-    `addr add ${NETNS.tunnel}/24 dev hub`,
-    'link set hub up',
-  ]);
-  await runTool([
-    'nsenter',
-    `--net=/proc/${pid}/ns/net`,
-    ...'ip link set guest master br0 up'.split(' '),
-  ]);
+  const script = `ip link add hub type veth peer name guest netns $0 && ip addr add ${NETNS.tunnel}/24 dev hub &&
+    ip link set hub up && nsenter --net=/proc/$0/ns/net ip link set guest master br0 up`;
+  await runTool(['sh', '-c', script, `${findDriver()}`]);
 }
 
 /** Compiling code is slow under emulation, so it is done once, before the snapshot. */
 async function warmUp(setup: TestSetup, plan: Plan): Promise<void> {
   onPhase('warming up the cluster for its snapshot');
-  const scratch = runDirectory('/run');
   const system = await setup.open(plan, { ...opening, run: 'warm-up', sharedWith: CLUSTER });
-  await record(system, { setup, plan, directory: scratch });
+  await recordRun(system, { ...recording, setup, plan, directory: runDirectory('/run') });
   await system.stop();
 }
 
-function record(
-  system: System,
-  run: Pick<RunToRecord, 'setup' | 'plan' | 'directory'> & Partial<RunToRecord>,
-): Promise<Recording> {
-  return recordRun(system, {
-    warnings: [],
-    options: { interrupt: never, abort: never },
-    observer: {},
-    logWatcher: undefined,
-    isGuest: true,
-    ...run,
-  });
-}
-
-async function perform(
-  first: TestSetup,
-  cluster: System,
-  { plan, stopOnViolation }: RunMessage,
-): Promise<void> {
+async function perform(first: TestSetup, cluster: System): Promise<void> {
+  const { plan, stopOnViolation } = readMessage() as RunMessage;
   setTimeout(() => {
-    writeFileSync(process.stderr.fd, 'the run did not end\n');
-    process.exit(1);
+    throw new Error('the run did not end');
   }, plan.timeLimitMs + OVERTIME_MS);
-  const setup = await first.derive({
-    ...first.request,
-    workload: plan.workload.module ?? plan.workload.name,
-  });
+  const workload = plan.workload.module ?? plan.workload.name;
+  const setup = await first.derive({ ...first.request, workload });
   // A target that does not isolate its runs was set up before the snapshot, under the cluster's name.
-  const system = await setup.open(plan, {
-    ...opening,
-    run: setup.isolatesRuns ? 'run' : CLUSTER,
-    sharedWith: CLUSTER,
-  });
+  const run = setup.isolatesRuns ? 'run' : CLUSTER;
+  const system = await setup.open(plan, { ...opening, run, sharedWith: CLUSTER });
   const logWatcher = new LogWatcher(directory, LOG_POLL_MS);
   let look: (() => Progress) | undefined;
   const report = (): void => {
@@ -117,35 +88,28 @@ async function perform(
     files.send('*.jsonl');
   };
   const timer = setInterval(report, REPORT_MS);
-  const { runRecord, loopDelay } = await record(system, {
-    ...{ setup, plan, directory, logWatcher },
-    options: { interrupt: never, abort: never, stopOnViolation },
-    observer: {
-      onPhase,
-      onRunning(getProgress) {
-        look = getProgress;
-        report();
-      },
-    },
-    beforeEvent: (index, history) => index === header[1] && stop(directory, cluster, history),
+  const onRunning = (getProgress: () => Progress): void => {
+    look = getProgress;
+    report();
+  };
+  const { runRecord } = await recordRun(system, {
+    ...{ ...recording, setup, plan, directory, logWatcher, observer: { onPhase, onRunning } },
+    options: { ...options, stopOnViolation },
+    beforeEvent: (index, history) => index === header[1] && stop(cluster, history),
   });
   clearInterval(timer);
   report();
   await logWatcher.save();
   files.send('{*.jsonl,nodes/*.log}', true);
   const { tally, ...rest } = runRecord;
-  send({ type: 'done', record: rest, connectErrors: tally.connectErrors, loopDelay });
+  send({ type: 'done', record: rest, connectErrors: tally.connectErrors });
 }
 
 /** Completes the history file, whose last lines are still buffered, and opens the shell. */
-function stop({ history: path }: RunDirectory, cluster: System, history: History): never {
-  const events = [...history.events, ...history.nemesis, ...(history.final ?? [])].toSorted(
-    (a, b) => a.index - b.index,
-  );
-  const text = Buffer.from(
-    [history.header, ...events].map((line) => `${JSON.stringify(line)}\n`).join(''),
-  );
-  writeFileSync(path, text);
+function stop(cluster: System, { header: first, events, nemesis, final = [] }: History): never {
+  const lines = [first, ...[...events, ...nemesis, ...final].toSorted((a, b) => a.index - b.index)];
+  const text = Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  writeFileSync(directory.history, text);
   send({ type: 'stopped', history: text.toString('utf8', files.sentBytes('history.jsonl')) });
   return runShell(directory, cluster.infos ?? [], findDriver());
 }
