@@ -11,6 +11,7 @@ import {
   fitFailover,
   listFirstRounds,
   type Round,
+  withoutDiskFaults,
 } from '../../harness/hunt/draw-round.ts';
 import type { ActiveTask, Example, FailureGroup } from '../../harness/hunt/hunt-result.ts';
 import {
@@ -78,6 +79,7 @@ export class HuntLoop {
   #finishedRounds = 0;
   #shortestRunMs = 0;
   #reactionMs = 0;
+  readonly #powerLosses: boolean[] = [];
 
   constructor(options: LoopOptions) {
     this.#options = options;
@@ -183,7 +185,11 @@ export class HuntLoop {
     this.#warm = undefined;
     const first = this.#firstRounds.shift();
     const drawn = first ?? drawRound(seed, space, previous);
-    const requests = fitFailover(seed, drawn, space, this.#reactionMs);
+    // Whether an image that is built declares a volume is known only once it runs.
+    const hasNoDisks = this.#powerLosses.length >= 2 && !this.#powerLosses.includes(true);
+    if (hasNoDisks) this.notes.add('no power loss took effect, so the nodes may have no volumes');
+    const usable = hasNoDisks ? withoutDiskFaults(drawn, space) : drawn;
+    const requests = fitFailover(seed, usable, space, this.#reactionMs);
     const outcome = await this.#perform({ seed, requests, limitMs, fresh: false }, stop);
     if (outcome?.warm === true && first === undefined && rounds + 1 < ROUNDS_PER_CLUSTER)
       this.#warm = { request: drawn[0], rounds: rounds + 1 };
@@ -243,6 +249,7 @@ export class HuntLoop {
     );
     if (outcome === null) return null;
     this.#finishedRounds++;
+    this.#powerLosses.push(...(outcome.powerLosses ?? []));
     this.#reactionMs = Math.max(this.#reactionMs, outcome.reactionMs ?? 0);
     const endMs = this.elapsedMs;
     if (!space.simulated && !space.fixed.exact)

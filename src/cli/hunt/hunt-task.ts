@@ -41,6 +41,8 @@ export interface RoundOutcome {
   readonly warm: boolean;
   /** The longest time that the system took to serve again during a fault, or 0 if it never had to. */
   readonly reactionMs?: number;
+  /** Whether each power loss of the round took effect. */
+  readonly powerLosses?: readonly boolean[];
 }
 
 /** Returns the outcome of a run that ended with an error instead of a verdict. */

@@ -17,7 +17,7 @@ import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { Plan } from '../../harness/plan/plan.ts';
 import { prepareTest, type TestSetup } from '../../harness/plan/test-setup.ts';
 import type { FuzzResult, FuzzRunOptions } from '../../harness/runner/fuzz-run.ts';
-import { listViewChanges } from '../../harness/runner/results.ts';
+import { type FaultResult, listViewChanges } from '../../harness/runner/results.ts';
 import { makeExplicit, sizeOf } from '../../harness/shrink/shrink-plan.ts';
 import { createRunIn } from '../../history/store.ts';
 import { writeReport } from '../../report/html/read-report.ts';
@@ -114,7 +114,7 @@ async function record(
     const finished = await rounds.run(runs, { ...toOptions(task, abort), seed, limitMs, fresh });
     if (finished.some((result) => result instanceof Error)) abort.throwIfAborted();
     const delaysMs: number[] = [];
-    let reactionMs = 0;
+    let injected: readonly FaultResult[] = [];
     for (const result of finished) {
       if (result instanceof Error) {
         outcomes.push(toWasted(result));
@@ -130,10 +130,7 @@ async function record(
         isNeeded(run, task) ? { run, recorded: await keep(result, task, rounds) } : { run },
       );
       rounds.left.push(...left);
-      reactionMs = Math.max(
-        reactionMs,
-        ...faults.map(({ counters }) => counters['reactionMs'] ?? 0),
-      );
+      injected = faults.filter(({ startMs }) => startMs !== null);
       // Without faults, the clients saturate the machine on purpose.
       if (faults.length > 0) delaysMs.push(recorder.loopDelay.p99Ms);
     }
@@ -142,7 +139,13 @@ async function record(
     const isStalled = outcomes.every(
       ({ run }) => run.class === 'wasted' && run.cause === NO_PROGRESS,
     );
-    return { runs: outcomes, overloaded: isDelayed || isStalled, warm: rounds.isWarm, reactionMs };
+    return {
+      runs: outcomes,
+      overloaded: isDelayed || isStalled,
+      warm: rounds.isWarm,
+      reactionMs: Math.max(0, ...injected.map(({ counters }) => counters['reactionMs'] ?? 0)),
+      powerLosses: injected.filter(({ kind }) => kind === 'power').map(({ bitten }) => bitten),
+    };
   } finally {
     for (const [i, { directory }] of runs.entries())
       if (outcomes[i]?.recorded === undefined)

@@ -12,7 +12,13 @@ import { resolveSubject } from '../plan/resolve-subject.ts';
 import type { TestSetup } from '../plan/test-setup.ts';
 import { loadWorkload, TARGETS } from '../plan/user-modules.ts';
 import { drawRequest, type SearchSpace } from './draw-request.ts';
-import { drawRound, fitFailover, listFirstRounds } from './draw-round.ts';
+import {
+  drawRound,
+  fitFailover,
+  listFirstRounds,
+  type Round,
+  withoutDiskFaults,
+} from './draw-round.ts';
 import { surveySystem } from './search-space.ts';
 
 /** Draws and plans runs for a machine that supports every fault, without needing the system's server. */
@@ -260,4 +266,18 @@ test('most rounds assume a shorter failover once a cluster of the user has react
     fit(8000, { ...assumed, nodeCounts: [3] }),
   ])
     expect(unchanged).toEqual(new Set([',']));
+});
+
+test('a round without disk faults has every other kind', async () => {
+  const { space, context } = await draw({ system: 'etcd', workload: 'register' }, 0);
+  const { value: workload } = await loadWorkload('register');
+  const listKinds = (change: (round: Round) => Round) =>
+    new Set(
+      Array.from({ length: 300 }, (_, seed) =>
+        makePlan(change(drawRound(seed, space))[0], seed, { ...context, workload }),
+      ).flatMap(({ faults }) => faults.map(({ kind }) => kind)),
+    );
+  const remaining = listKinds((round) => withoutDiskFaults(round, space));
+  const removed = [...listKinds((round) => round)].filter((kind) => !remaining.has(kind));
+  expect(removed.toSorted()).toEqual(['disk', 'power']);
 });

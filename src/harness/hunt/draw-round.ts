@@ -30,6 +30,7 @@ const CONTENDED = {
 /** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
 const OTHER_RATE = 10;
 const BASIC_FAULTS = ['partition', 'kill', 'pause', 'power'];
+const DISK_FAULTS = ['power', 'disk', 'corrupt'];
 /** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
 const REPEATED_CRASHES = ['combined', 'kill', 'power', 'disk:slow'];
 /** A system that fails over faster than this gains nothing from adaptive faults. */
@@ -107,10 +108,8 @@ export function drawRound(seed: number, space: SearchSpace, previous?: PlanReque
 function focus(source: Random, request: PlanRequest, space: SearchSpace): PlanRequest {
   if (space.fixed.nemesis !== undefined || request.nemesis?.[0] === 'none' || source.chance(1, 2))
     return request;
-  const mode = space.workloads
-    .flatMap(({ modes }) => modes)
-    .find(({ name }) => name === request.mode);
-  const crashes = request.nemesis?.[0] === 'combined' && mode && tolerates(mode, REPEATED_CRASHES);
+  const crashes =
+    request.nemesis?.[0] === 'combined' && tolerates(findMode(request, space), REPEATED_CRASHES);
   return given({
     nemesisAfter: request.mix
       ?.split(',')
@@ -136,8 +135,25 @@ export function fitFailover(
   const isAssumed = space.nodeCounts.length === 0 && space.fixed.failoverS === undefined;
   const isShorter = reactionMs > 0 && failoverS * 1000 < space.failoverMs;
   if (!isAssumed || !isShorter || random(seed).split('failover').chance(1, 4)) return round;
-  const [first, ...others] = round;
-  return [{ ...first, failoverS }, ...others.map((request) => ({ ...request, failoverS }))];
+  return withRoundFlags(round, { failoverS });
+}
+
+/** Leaves out the faults that act on a node's disk, unless the user has chosen the faults. */
+export function withoutDiskFaults(round: Round, space: SearchSpace): Round {
+  const [style = 'none'] = round[0].nemesis ?? [];
+  if (space.fixed.nemesis !== undefined || style === 'none') return round;
+  const kinds = findMode(round[0], space).faults.filter(
+    (kind) => !DISK_FAULTS.includes(kind) && (style !== 'combined' || BASIC_FAULTS.includes(kind)),
+  );
+  return withRoundFlags(round, { nemesis: [style, ...kinds] });
+}
+
+function withRoundFlags([first, ...others]: Round, flags: PlanRequest): Round {
+  return [{ ...first, ...flags }, ...others.map((request) => ({ ...request, ...flags }))];
+}
+
+function findMode({ mode }: PlanRequest, { workloads }: SearchSpace): ModeChoice {
+  return inMode(workloads, mode)[0]?.modes[0] as ModeChoice;
 }
 
 /** Completes a round with other workloads that have the cluster and the faults of its first run. */

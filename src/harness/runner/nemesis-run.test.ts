@@ -22,6 +22,7 @@ function createFixture(stuck: number, ...faults: readonly Fault[]) {
   const undos: number[] = [];
   const base: FaultReport = { id: 1, links: [], nodes: [], counters: {}, bitten: true };
   const system = {
+    nodes: ['n1', 'n2'],
     nowNs: () => now,
     at: (ns: number, fn: () => void) => {
       const timer = { ns, fn };
@@ -174,4 +175,16 @@ test('a fault can wait for an operation on its own node', () => {
   system.at(1.4e9, () => run.after('write', 'n1'));
   untilIdle();
   expect(run.records[0]?.startNs).toBe(1.4e9);
+});
+
+test.each([
+  [{ recoveryNs: 1e9 }, 1.2e9],
+  [{}, 2e9],
+])('a fault with %j of a node behind a proxy starts after %d ns', (more, startNs) => {
+  const fault = { ...CUT, nodes: ['db1'], after: 'write', afterOnNode: true, ...more };
+  const { run, system, untilIdle } = createFixture(0, fault);
+  run.start();
+  system.at(1.2e9, () => run.after('write', 'n2'));
+  untilIdle();
+  expect(run.records[0]?.startNs).toBe(startNs);
 });

@@ -46,7 +46,10 @@ type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
 };
 
 export interface NemesisRunOptions {
-  readonly system: Pick<System, 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader'>;
+  readonly system: Pick<
+    System,
+    'nodes' | 'nowNs' | 'at' | 'inject' | 'undo' | 'onMessage' | 'leader'
+  >;
   readonly recorder: { nemesis(f: string, value: NemesisEvent['value']): void };
   readonly faults: readonly Fault[];
   /** Whether ineffective kinds of faults are retried. The default is true. */
@@ -158,7 +161,11 @@ export class NemesisRun {
     for (const resume of this.#recovering) resume();
     for (const entry of this.#entries) {
       if (entry.waits === undefined || entry.fault.after !== f) continue;
-      if (entry.fault.afterOnNode !== true || entry.nodes.includes(node)) this.#beginIfIdle(entry);
+      const { afterOnNode, recoveryNs } = entry.fault;
+      // A node behind a proxy serves no client itself, so waiting for it only makes sense while it may be recovering.
+      const isBehindProxy = entry.nodes.some((each) => !this.#options.system.nodes.includes(each));
+      const takesAnyNode = afterOnNode !== true || (isBehindProxy && recoveryNs !== undefined);
+      if (takesAnyNode || entry.nodes.includes(node)) this.#beginIfIdle(entry);
     }
   }
 
