@@ -15,12 +15,7 @@ const MEMORY_MB = { default: 2048, min: 512, max: 65_536 };
 /** These flags place the nodes outside the guest, or need programs that it lacks. */
 const EXCLUDED =
   /^(?:cluster|address|compose|kubernetes|context|namespace|selector|hosts|image|dockerHost|cpus|upgradeTo|runtime)$/;
-/** The kernel has every module that the faults need, so nothing has to be probed. */
-const RUNTIME = createRuntime({ name: 'netns' }, async () => ({
-  ...{ driver: '', options: {}, location: 'in a guest' },
-  packets: fromKeys(PACKET_FEATURES, () => true),
-  machine: { mount: true, files: true, clock: true },
-}));
+const SLOW_DISKS = 'disk faults are slow in a guest, so they must be named in --nemesis';
 
 /** Throws a `UserError` if the request or this machine does not allow a guest. */
 export function createExactRuntime(request: PlanRequest): [Runtime, NonNullable<Plan['exact']>] {
@@ -44,7 +39,15 @@ export function createExactRuntime(request: PlanRequest): [Runtime, NonNullable<
   if (missing !== undefined) throw new UserError(`--guest-file ${missing} does not exist.`);
   const memoryMb = parseMemory(request.memory);
   findKernel();
-  return [RUNTIME, { memoryMb, files: guestFiles.map((path) => resolve(path)) }];
+  // The kernel has every module that the faults need, so nothing has to be probed.
+  const disks =
+    /\b(?:power|disk|corrupt|all)\b|\.[cm]?[jt]s\b/.test(`${request.nemesis}`) || SLOW_DISKS;
+  const guest = createRuntime({ name: 'netns' }, async () => ({
+    ...{ driver: '', options: {}, location: 'in a guest' },
+    packets: fromKeys(PACKET_FEATURES, () => true),
+    machine: { mount: disks, files: disks, clock: true },
+  }));
+  return [guest, { memoryMb, files: guestFiles.map((path) => resolve(path)) }];
 }
 
 function parseMemory(text: string | undefined): number {

@@ -50,7 +50,7 @@ export async function describeImage({ root, packages, files }: ImageContents): P
       installedPackages(packages).then((found) => found && listPackageFiles(found)),
     machine.withLibraries([...tools, ...files.filter(isNative)]),
   ]);
-  const main = join(root, 'dist/src/harness/exact/inside/main.js');
+  const main = join(root, 'dist/src/harness/exact/in-guest/main.js');
   return assemble(`ip link set lo up\nnode ${shellQuote(main)}`, [
     ...(packaged || []).filter(({ path }) => !HOST_CONFIGURATION.test(path)),
     ...[...hermes.map((name) => join(root, name)), ...files].flatMap(copyPath),

@@ -5,30 +5,35 @@ import { join } from 'node:path';
 import { getOrCreate } from '../../../base/get-or-create.ts';
 import { type Frame, MAILBOX, PAUSE_SLOT } from '../protocol.ts';
 
-const memory = openSync('/dev/mem', 'r');
-const port = openSync('/dev/vport0p1', 'w');
-const input = openSync('/dev/vport0p2', 'r');
+const descriptors = new Map<string, number>();
+
+/** Devices are opened on first use, because the bundle may load this module on the host too. */
+function device(name: 'mem' | 'vport0p1' | 'vport0p2'): number {
+  return getOrCreate(descriptors, name, () => openSync(`/dev/${name}`, 'r+'));
+}
 
 /** The header of the mailbox. The compiler cannot turn an element into a constant, which would change the code. */
 export const header = new Int32Array(2);
 
 export function readMessage(): unknown {
-  readSync(memory, header, { position: MAILBOX.address });
+  // The host's commands are dropped unless their port is open.
+  device('vport0p2');
+  readSync(device('mem'), header, { position: MAILBOX.address });
   const json = Buffer.alloc(header[0] as number);
-  readSync(memory, json, { position: MAILBOX.address + MAILBOX.headerBytes });
+  readSync(device('mem'), json, { position: MAILBOX.address + MAILBOX.headerBytes });
   return JSON.parse(json.toString());
 }
 
 /** Waits for the next command of the shell. */
 export function readCommand(): string {
   const bytes: number[] = [];
-  for (const byte = Buffer.alloc(1); readSync(input, byte) === 1 && byte[0] !== 0x0a;)
+  for (const byte = Buffer.alloc(1); readSync(device('vport0p2'), byte) === 1 && byte[0] !== 0x0a;)
     bytes.push(byte[0] as number);
   return JSON.parse(Buffer.from(bytes).toString()) as string;
 }
 
 export function send(frame: Frame): void {
-  writeFileSync(port, `${JSON.stringify(frame)}\n`);
+  writeFileSync(device('vport0p1'), `${JSON.stringify(frame)}\n`);
 }
 
 /** Stops the emulator until the host lets it continue. Node cannot write to a device's memory, but BusyBox can. */
@@ -62,7 +67,7 @@ export class FileSender {
       const bytes = isFinal ? length : added.lastIndexOf('\n') + 1;
       if (bytes === 0) continue;
       send({ type: 'file', name, bytes });
-      writeFileSync(port, added.subarray(0, bytes));
+      writeFileSync(device('vport0p1'), added.subarray(0, bytes));
       file.sent += bytes;
     }
   }
