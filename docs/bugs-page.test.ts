@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { renderBugTable } from './bugs-page.ts';
 
-test('lists only the methods that detected a bug, and links to its examples', () => {
+test('counts only the attempts that detected a bug, and links to its shrunk run', () => {
   const bug = {
     protocol: 'p',
     name: 'one',
@@ -20,7 +20,8 @@ test('lists only the methods that detected a bug, and links to its examples', ()
     { machine: 'a machine', bugs },
     { M1: ['[shrunk](../src/M1.txt)'] },
   );
-  expect(page).toContain(
-    '| M1 | `one` | a \\| b | wrong | explorer (`3-w1`), simulator | [shrunk](../../src/M1.txt) |',
-  );
+  expect(page).toContain('| [M1](../../src/M1.txt) `one` | a \\| b |');
+  expect(page).toContain('any bug except M1.');
+  expect(page).toContain('| `hermes explore` | 1 |');
+  expect(page).toContain('history | 0 |');
 });

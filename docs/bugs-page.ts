@@ -12,18 +12,19 @@ number or name, and \`hermes fuzz --bug\` also selects the workload and faults t
 
 The prefix of the number identifies the protocol: M for Hermes, A for ABD, C for CRAQ, R for Raft, P for Multi-Paxos,
 E for EPaxos, W for WPaxos, Y for Gryff and Z for ZAB.
-The column *Detected by* lists the methods that found the bug in the last run of \`npm run bugs\`:
+A linked number leads to a shrunk run, and \`hermes bugs\` prints each bug's anomaly and smallest known example.`;
 
-- *explorer*: \`hermes explore\`, with the configuration in parentheses
-- *simulator*: \`hermes fuzz --runtime sim\`, which also checks the protocol's invariants
-- *history*: the same simulation, using only the clients' history
-- *real cluster*: \`hermes fuzz --runtime process\`
+const METHODS = [
+  ['explore', '`hermes explore`'],
+  ['sim', "`hermes fuzz --runtime sim`, which also checks the protocol's invariants"],
+  ['clients', "the same simulation, using only the clients' history"],
+  ['real', '`hermes fuzz --runtime process`'],
+] as const;
 
-A method that is not listed was either not tried or did not find the bug within its time limit. [bugs.json](../bugs.json) records
-the number of states, seeds or runs that each attempt took, and the hardware. \`hermes bugs\` prints the smallest known example of
-each bug, and explains why a method cannot find it. \`hermes replay NAME --rules published\` draws a trace that the column
-*Example* names.
-`;
+const DETECTION = `## Detection
+
+\`npm run bugs\` tries each method within a time limit, and [bugs.json](../bugs.json) records every attempt with its effort and the
+hardware. \`hermes bugs\` explains why a method cannot find a bug.`;
 
 /** Returns the page of injectable bugs as Markdown. The links in `examples` must be relative to `docs/`. */
 export function renderBugTable(
@@ -31,27 +32,37 @@ export function renderBugTable(
   results: DetectionResults,
   examples: BugExamples,
 ): string {
-  const rows = bugs.map((bug) => [
-    bug.zoo,
-    `\`${bug.name}\``,
-    bug.breaks,
-    bug.anomaly,
-    describeMethods(bug, results.bugs[bug.zoo] ?? {}),
-    (examples[bug.zoo] ?? []).join(', ').replaceAll('](../', '](../../'),
-  ]);
-  const head = ['Bug', 'Name', 'Mistake', 'Effect', 'Detected by', 'Example'];
-  return [INTRODUCTION, ...table(head, rows), ''].join('\n');
+  const rows = bugs.map((bug) => [nameBug(bug, examples), bug.breaks]);
+  const counts = METHODS.map(([method, text]) => [text, countDetected(bugs, results, method)]);
+  const blocks = [
+    INTRODUCTION,
+    describeTraces(bugs, examples),
+    table(['Bug', 'Mistake'], rows).join('\n'),
+    DETECTION,
+    table(['Method', `Bugs found, of ${bugs.length}`], counts).join('\n'),
+  ];
+  return `${blocks.join('\n\n')}\n`;
 }
 
-function describeMethods(bug: ListedBug, { explore, sim, clients, real }: Detections): string {
-  const attempts = [
-    [`explorer (\`${bug.explore}\`)`, explore],
-    ['simulator', sim],
-    ['history', clients],
-    ['real cluster', real],
-  ] as const;
-  const methods = attempts.flatMap(([name, result]) =>
-    result === undefined || 'tried' in result ? [] : [name],
+function nameBug({ zoo, name }: ListedBug, examples: BugExamples): string {
+  const path = /\]\((.*)\)/.exec(examples[zoo]?.join(' ') ?? '')?.[1];
+  return `${path === undefined ? zoo : `[${zoo}](../${path})`} \`${name}\``;
+}
+
+function describeTraces(bugs: readonly ListedBug[], examples: BugExamples): string {
+  const lacking = bugs
+    .map(({ zoo }) => zoo)
+    .filter((zoo) => examples[zoo]?.[0]?.startsWith('`') !== true);
+  return `\`hermes replay NUMBER --rules published\` draws a trace of any bug except ${lacking.join(', ')}.`;
+}
+
+function countDetected(
+  bugs: readonly ListedBug[],
+  results: DetectionResults,
+  method: keyof Detections,
+): string {
+  const attempts = bugs.map(({ zoo }) => results.bugs[zoo]?.[method]);
+  return String(
+    attempts.filter((attempt) => attempt !== undefined && !('tried' in attempt)).length,
   );
-  return methods.length === attempts.length ? `all (\`${bug.explore}\`)` : methods.join(', ');
 }

@@ -61,7 +61,9 @@ function propertyRows(): string[][] {
 }
 
 function workloadRow({ name, about = '', needs, checks }: Workload): string[] {
-  return [`\`${name}\``, about, needs.join(', '), checks.join(', ')];
+  // The description ends with what the workload checks, which the last column and `checkers.md` state.
+  const description = about.replace(/; checks .*|, checked as .*/, '');
+  return [`\`${name}\``, description, needs.join(', '), checks.join(', ')];
 }
 
 /** Returns the lines of a Markdown table. */

@@ -14,13 +14,14 @@ const page = readFileSync(fileURLToPath(new URL('reference/faults.md', import.me
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const able = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
 
-/** The rows of the table of shapes. */
-const rows = Array.from(page.matchAll(/^\| `([a-z]+):([a-z-]+)` \|.*?\| ?([^|]*)\|$/gm)).map(
-  ([, kind = '', shape = '', params = '']) => ({
-    kind: kind as FaultKind,
-    shape,
-    params: Array.from(params.matchAll(/`(\w+)`/g), ([, name = '']) => name),
-  }),
+/** The shapes in the table, whose rows may list several of one kind. */
+const rows = Array.from(page.matchAll(/^\| `([a-z]+):([^|]+) \|.*?\| ?([^|]*)\|$/gm)).flatMap(
+  ([, kind = '', shapes = '', params = '']) =>
+    Array.from(shapes.matchAll(/[a-z-]+/g), ([shape]) => ({
+      kind: kind as FaultKind,
+      shape,
+      params: Array.from(params.matchAll(/`(\w+)`/g), ([, name = '']) => name),
+    })),
 );
 
 describe('the table of shapes', () => {

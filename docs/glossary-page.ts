@@ -3,23 +3,26 @@ import { type Word, WORDS } from '../src/base/words.ts';
 
 /** The terms that other pages define, by the link to the page. */
 export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
-  '[Benchmarks](bench.md)': 'closed loop, open loop',
+  '[Benchmarks](bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
-    'chain, checker, divergent, elle, frontier, invalid, kafka, linearizable-updates, monotonic, no-serial-order, phantom-row, property, read-committed-biswas, self-check, set-full, stats, valid, watch, watch-log, weak, wgl, zones',
+    'chain, checker, divergent, elle, evidence, frontier, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stats, valid, watch, watch-log, weak, wgl, zones',
   '[Faults](faults.md)':
-    'clock, corrupt, delete, disconnect, disk, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, shape, throttle, upgrade',
+    'clock, corrupt, delete, disconnect, disk, effective, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, shape, throttle, upgrade',
   '[The Hermes protocol](../internals/protocol.md)':
-    'ACK, coordinator, epoch, incarnation, INV, invariant, RMW, timestamp, VAL, view',
-  '[History formats](histories.md)': 'add, append, cas, fail, getset, history, ok, process',
+    'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
+  '[History formats](histories.md)':
+    'add, append, cas, fail, getset, history, indeterminate, ok, process',
   '[Hunting for bugs](../guides/hunt.md)': 'signature, wasted',
   '[Injectable bugs](bugs.md)': 'bug',
   '[Running replicas manually](../guides/replica.md)': 'RESP',
   '[Runs](runs.md)': 'crash, log-pattern, netns, outage, panic, runtime',
   '[Sharding](../guides/shards.md)': 'shard',
   '[The simulator](../internals/simulator.md)': 'stuck',
+  '[SQL transactions](../guides/sql.md)': 'invariant-violation',
   '[Targets](targets.md)': 'knob, target',
+  '[Tutorial](../guides/tutorial.md)': 'seed',
   '[Unknown verdicts](../guides/unknown.md)':
-    'budget, fault-not-applied, initial-check, livelock, lost, no-response, not-proved, not-recovered, nothing-to-check, unknown',
+    'budget, fault-not-applied, initial-check, livelock, lost, no-response, not-proved, not-recovered, nothing-to-check, supervisor, unknown',
   '[Workloads](workloads.md)': 'mutex, workload',
 };
 

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import * as api from '../src/api.ts';
-import { MODEL_NAMES } from '../src/checkers/models/models.ts';
 import { executableBlocks, withFileContents } from './fenced-blocks.ts';
 import { exampleFile } from './write.ts';
 
@@ -10,11 +9,10 @@ const page = readFileSync(new URL('reference/library.md', import.meta.url), 'utf
 test('the examples match the tested files (npm run docs regenerates them)', () => {
   expect(page).toBe(withFileContents(page, exampleFile));
   expect(executableBlocks(page).filter(({ text }) => text.includes("from 'hermes'"))).toHaveLength(
-    5,
+    1,
   );
 });
 
-test('the page mentions every exported function and every model', () => {
+test('the page mentions every exported function', () => {
   for (const name of Object.keys(api)) expect(page).toMatch(new RegExp(`\\b${name}(\\.\\w+)?\\(`));
-  for (const name of MODEL_NAMES) expect(page).toContain(`\`${name}\``);
 });

@@ -1,4 +1,4 @@
-/** Runs the echo programs of the Maelstrom guide in each language that is installed. */
+/** Runs the echo program of the Maelstrom guide, if Python is installed. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,21 +16,15 @@ const programs = executableBlocks(
 );
 const run = (command: string, ...args: string[]): ReturnType<typeof spawnSync> =>
   spawnSync(command, args, { cwd: directory, encoding: 'utf8' });
-const isInstalled = (command: string): boolean =>
-  run('sh', '-c', `command -v ${command}`).status === 0;
-const COMMANDS: Readonly<Record<string, string>> = { python: 'python3', js: 'node' };
+const hasPython = run('python3', '--version').status === 0;
 
-test('the guide has examples in four languages', () => {
-  expect(programs.map(({ language }) => language)).toEqual(['python', 'js', 'ruby', 'go']);
+test('the guide has one example, in Python', () => {
+  expect(programs.map(({ language }) => language)).toEqual(['python']);
 });
 
-const runnable = programs.filter(({ language }) => isInstalled(COMMANDS[language] ?? language));
-
-test.each(runnable)('$file passes the first challenge', ({ language, file = '', text }) => {
+test.runIf(hasPython).each(programs)('$file passes the first challenge', ({ file = '', text }) => {
   writeFileSync(join(directory, file), text, { mode: 0o755 });
-  if (language === 'go') run('go', 'build', file);
-  const bin = language === 'go' ? './echo' : `./${file}`;
-  const flags = ['--challenge', '1', '--time-limit', '1', '--bin', bin];
+  const flags = ['--challenge', '1', '--time-limit', '1', '--bin', `./${file}`];
   const { status, stdout, stderr } = run(process.execPath, START, 'maelstrom', 'test', ...flags);
   expect(status, `${stdout}${stderr}`).toBe(0);
   expect(stdout).toContain('pass  correct');

@@ -59,44 +59,73 @@ const INTRODUCTION = `# Promises
 
 <!-- npm run docs generates this page from the modes in targets/ and src/kv/protocols. -->
 
-Each row lists the [checks](checkers.md) of a mode, with the vendor's promise in parentheses. The first mode is the default.
+Each row lists the [checks](checkers.md) of a mode, with the vendor's promise in parentheses where it first appears.
+A system's first mode is its default.
 Consistency models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\`, \`long-fork\` and
 \`list-after-write\` to their own. A [caveat](#caveats) marks where a check demands more than the vendor promises.
 \`hermes fuzz\` prints it with the verdict, and \`hermes hunt\` avoids whatever has one.
 
 For every check, \`targets/promises.test.ts\` breaks the promise in a valid recorded history and requires that check to reject it.`;
 
+/** Most caveats name all of these faults, so the page lists them once. */
+const CRASH_FAULTS =
+  '`power`, `disk:lose-unsynced`, `disk:torn`, `kill`, `partition:restart`, `corrupt`, `disk:full`, `disk:eio`';
+
 export async function promisesPage(): Promise<string> {
   const systems = await listSystems();
   const caveats = [...new Set(systems.flatMap(({ modes }) => modes.flatMap(listCaveats)))];
-  const byTable = Map.groupBy(systems, ({ modes }) => renderModes(modes, caveats));
-  const sections = [...byTable].map(
-    ([text, same]) => `## ${same.map(renderFlag).join(', ')}\n\n${text}`,
+  const quoted = new Set<string>();
+  const summarize = ({ modes }: System): string =>
+    modes.map((mode) => mode.name + summarizeMode(mode, caveats)).join();
+  const identical = [...Map.groupBy(systems, summarize).values()];
+  const sections = [...Map.groupBy(identical, (same) => same[0]?.flag)].map(
+    ([flag, group]) => `## \`--${flag}\`\n\n${renderSystems(group, caveats, quoted)}`,
   );
-  const notes = caveats.map((text, i) => `${i + 1}. ${text}`).join('\n');
-  return `${[INTRODUCTION, ...sections, '## Caveats', notes].join('\n\n')}\n`;
+  const notes = caveats.map((text, i) => `${i + 1}. ${text.replace(CRASH_FAULTS, 'crash faults')}`);
+  const legend = `The *crash faults* are ${CRASH_FAULTS}.`;
+  return `${[INTRODUCTION, ...sections, '## Caveats', legend, notes.join('\n')].join('\n\n')}\n`;
 }
 
-function renderFlag({ flag, name }: System): string {
-  return `\`--${flag} ${name}${flag === 'address' ? '://' : ''}\``;
+/** Returns a table in which systems or modes with the same checks and caveats share a row. */
+function renderSystems(
+  groups: readonly (readonly System[])[],
+  caveats: readonly string[],
+  quoted: Set<string>,
+): string {
+  const rows = groups.flatMap((same) =>
+    [...Map.groupBy(same[0]?.modes ?? [], (mode) => summarizeMode(mode, caveats)).values()].map(
+      (modes, i) => [
+        i === 0 ? same.map(nameSystem).join(', ') : '',
+        modes.map(({ name }) => `\`${name}\``).join(', '),
+        describeChecks(modes[0] as Mode, quoted),
+        citeCaveats(modes[0] as Mode, caveats),
+      ],
+    ),
+  );
+  const columns = rows.some((row) => row[3] !== '') ? 4 : 3;
+  const head = ['System', 'Mode', 'Checks', 'Caveats'].slice(0, columns);
+  return table(
+    head,
+    rows.map((row) => row.slice(0, columns)),
+  ).join('\n');
 }
 
-/** Returns a table in which modes with the same checks and caveats share a row. */
-function renderModes(modes: readonly Mode[], caveats: readonly string[]): string {
-  const hasCaveats = modes.some((mode) => listCaveats(mode).length > 0);
-  const groups = Map.groupBy(modes, (mode) => describeChecks(mode) + citeCaveats(mode, caveats));
-  const rows = [...groups.values()].map((same) => [
-    same.map(({ name }) => `\`${name}\``).join(', '),
-    describeChecks(same[0] as Mode),
-    ...(hasCaveats ? [citeCaveats(same[0] as Mode, caveats)] : []),
-  ]);
-  return table(['Mode', 'Checks', ...(hasCaveats ? ['Caveats'] : [])], rows).join('\n');
+function nameSystem({ flag, name }: System): string {
+  return `\`${name}${flag === 'address' ? '://' : ''}\``;
 }
 
-function describeChecks(mode: Mode): string {
+function summarizeMode(mode: Mode, caveats: readonly string[]): string {
+  return describeChecks(mode, new Set()) + citeCaveats(mode, caveats);
+}
+
+/** Omits the promises that are already in `quoted`, and adds the others to it. */
+function describeChecks(mode: Mode, quoted: Set<string>): string {
   const checks = listChecks(mode).map((check) => {
     const promise = mode.documented?.[check];
-    return promise === undefined ? `\`${check}\`` : `\`${check}\` (${promise})`;
+    const text = `\`${check}\` (${promise})`;
+    if (promise === undefined || quoted.has(text)) return `\`${check}\``;
+    quoted.add(text);
+    return text;
   });
   return checks.join(', ');
 }
@@ -110,11 +139,12 @@ function citeCaveats(mode: Mode, caveats: readonly string[]): string {
 }
 
 function listCaveats({ caveat, workloadCaveats = {}, faultCaveats = {} }: Mode): string[] {
+  const byWorkload = Map.groupBy(Object.keys(workloadCaveats), (name) => workloadCaveats[name]);
   const byFault = Map.groupBy(Object.keys(faultCaveats), (fault) => faultCaveats[fault]);
   return [
     ...(caveat === undefined ? [] : [caveat]),
-    ...Object.entries(workloadCaveats).map(
-      ([name, text]) => `With \`--workload ${name}\`: ${text}`,
+    ...[...byWorkload].map(
+      ([text, names]) => `With \`--workload ${names.join('` or `')}\`: ${text}`,
     ),
     ...[...byFault].map(([text, faults]) => `Under \`${faults.join('`, `')}\`: ${text}`),
   ];
