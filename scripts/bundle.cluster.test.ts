@@ -1,7 +1,7 @@
 /** Checks which modules the build loads. Its source maps list the modules of each file. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, readFileSync } from 'node:fs';
-import { basename, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
@@ -39,18 +39,6 @@ test('each module exists once', () => {
   );
   expect(sources).toContain('src/base/secrets.ts');
   expect(sources.filter((source, i) => sources.indexOf(source) !== i)).toEqual([]);
-});
-
-test("only the guest's programs import the module that opens its devices", () => {
-  const files = globSync('dist/**/*.js', { cwd: root });
-  const chunk = files.find((file) =>
-    listSources(root + file).includes('src/harness/exact/inside/devices.ts'),
-  );
-  const importers = files.filter((file) =>
-    readFileSync(root + file, 'utf8').includes(`/${basename(String(chunk))}"`),
-  );
-  expect(importers).not.toEqual([]);
-  expect(importers.filter((file) => !file.includes('/exact/inside/'))).toEqual([]);
 });
 
 test('hermes check loads no cluster, no store and no library but oclif', () => {

@@ -8,7 +8,7 @@ import type { Rolldown } from 'vite';
 /**
  * Loading an entry point or a dynamic import loads at most the static imports of its group, which is the first pattern
  * that matches. The remaining ones form one group. Those that import the built-in store are grouped separately.
- * Unless noted, the patterns affect only the startup time.
+ * The patterns affect only the startup time.
  */
 const GROUPS = [
   /^commands\/|^src\/cli\/(main|help|config-file)/,
@@ -19,8 +19,6 @@ const GROUPS = [
   /^src\/checkers\/|^src\/history\//,
   /check-files|read-report/,
   /^src\/kv\/server\//,
-  // The guest's modules open its devices when they are loaded, so no other program may share their chunks.
-  /^src\/harness\/exact\/inside\//,
   /\/inside\/|abilities|(disk|clock|local)\/main/,
   /^src\/harness\/cluster\//,
   /^targets\/|^workloads\//,
